@@ -92,16 +92,17 @@ const absent = windows.Tick(math.MaxInt64)
 func (p *pipeline) sized(s *shuffled) {
 	parts := max(len(p.query.Union), 1)
 	part := int(s.from) % parts
+	agreed := true
 	for i := part; i < int(s.of); i += parts {
 		u := &p.upstreams[i]
 		if u.watermark == absent {
 			u.watermark = windows.Unset // the topic has got more
 		}
 		if u.of != 0 && u.of != s.of || u.of == 0 && u.watermark == windows.Unset {
-			return
+			agreed = false
 		}
 	}
-	for i := part; i < len(p.upstreams); i += parts {
+	for i := part; agreed && i < len(p.upstreams); i += parts {
 		if i >= int(s.of) {
 			p.upstreams[i].watermark = absent
 		}

@@ -69,6 +69,7 @@ func TestPartitionsThatAreGoneHoldNoWindows(t *testing.T) {
 	hear(0, 2, 21, 11) // the topic has two now, but partition 1 may not know of a third yet
 	hear(1, 2, 22, 21)
 	hear(1, 3, 23, 21) // it has three again
+	hear(0, 2, 24, 21) // the third counts as soon as one sender knows of it
 	hear(0, 3, 24, 21)
 	hear(2, 3, 25, 23)
 }
