@@ -74,7 +74,9 @@ func (t *term) checkpoint(c *commit, released bool) {
 	cp.WrittenAt = c.started.Stamp.UnixMilli()
 	cp.Node = t.group.Life
 	cp.Released = released
-	cp.SourceID = t.sourceID
+	if t.Kind == KindPipelines {
+		copy(cp.PlanHash[:], t.sourceID[:])
+	}
 	t.core.Checkpoint(cp)
 	if t.arrival.known {
 		cp.Arrival = int64(t.arrival.estimate(t.moment(c.started)))

@@ -29,7 +29,7 @@ func (t *term) findInput(ctx context.Context, r *Restoring) error {
 	if c == nil {
 		return nil
 	}
-	if !anotherTopic(topic.ID, c.SourceID) {
+	if !anotherTopic(topic.ID, sourceOf(c)) {
 		if err := t.checkStore(r); err != nil {
 			return err
 		}
@@ -59,6 +59,9 @@ func (t *term) findInput(ctx context.Context, r *Restoring) error {
 	return nil
 }
 
+// sourceOf is the id of the topic that a checkpoint is about, zeros if it does not say.
+func sourceOf(c *eventlog.Checkpoint) [16]byte { return [16]byte(c.PlanHash[:]) }
+
 // anotherTopic reports whether two ids of topics with the same name say that one was made after
 // the other was deleted. Zeros say nothing.
 func anotherTopic(a, b [16]byte) bool {
@@ -76,7 +79,7 @@ func (t *term) checkStore(r *Restoring) error {
 	if err != nil {
 		return err
 	}
-	if !anotherTopic(saved.SourceID, r.Checkpoint.SourceID) {
+	if !anotherTopic(sourceOf(saved), sourceOf(r.Checkpoint)) {
 		return nil
 	}
 	r.Usable = false

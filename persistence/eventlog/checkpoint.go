@@ -22,14 +22,13 @@ type Checkpoint struct {
 	RewindOffset                   int64
 	RewindArrival, RewindWatermark int64
 	SettingsVersion                uint64
-	PlanHash                       [32]byte
-	Pipelines                      []PipelineClock
+	// PlanHash stands for what else the core's work depends on: for devices the routes, for
+	// pipelines the input topic, whose id it begins with. Zeros: the writer did not say.
+	PlanHash  [32]byte
+	Pipelines []PipelineClock
 	// SplitFrom is the first input offset, plus one, whose record may hold several
 	// events; 0: the writer read one a record.
 	SplitFrom uint64
-	// SourceID is the id of the input topic, by which one that was deleted and made again is
-	// told apart; zeros: the log gives none, or the writer did not note it.
-	SourceID  [16]byte
 	WrittenAt int64 // Unix milliseconds
 	Released  bool  // the owner has shut down and released the partition
 	Node      string
@@ -58,7 +57,6 @@ const (
 	checkpointVersion1 = 1
 	checkpointVersion2 = 2 // pipelines have guards
 	checkpointVersion3 = 3 // records may hold several events
-	checkpointVersion4 = 4 // the input topic has an id
 	checkpointReleased = 1 << 0
 	pipelineSuspended  = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
@@ -70,9 +68,6 @@ const (
 
 // version is the first one that holds all of the checkpoint.
 func (c *Checkpoint) version() byte {
-	if c.SourceID != ([16]byte{}) {
-		return checkpointVersion4
-	}
 	if c.SplitFrom > 0 {
 		return checkpointVersion3
 	}
@@ -136,16 +131,13 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 	if version >= checkpointVersion3 {
 		b = binary.AppendUvarint(b, c.SplitFrom)
 	}
-	if version >= checkpointVersion4 {
-		b = append(b, c.SourceID[:]...)
-	}
 	return seal(b, start)
 }
 
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
 // ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
-	w := newDecoder("checkpoint", checkpointVersion4, b)
+	w := newDecoder("checkpoint", checkpointVersion3, b)
 	c := new(Checkpoint)
 	c.Released = w.flags(checkpointReleased)&checkpointReleased != 0
 	c.Core = w.str()
@@ -183,9 +175,6 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 	}
 	if w.err == nil && b[0] >= checkpointVersion3 {
 		c.SplitFrom = w.uvarint()
-	}
-	if w.err == nil && b[0] >= checkpointVersion4 {
-		copy(c.SourceID[:], w.take(uint64(len(c.SourceID))))
 	}
 	if err := w.end(); err != nil {
 		return nil, err

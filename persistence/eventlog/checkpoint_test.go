@@ -19,7 +19,7 @@ func sampleCheckpoint() *Checkpoint {
 		JournalSeq: 7, JournalOffset: 42, OutboxSeq: 3,
 		RewindOffset: 900, RewindArrival: 16_999_999_000_000_000, RewindWatermark: 16_999_998_950_000_000,
 		SettingsVersion: 12, WrittenAt: 1_700_000_000_000, Released: true, Node: "n1",
-		SplitFrom: 901, SourceID: [16]byte{1, 2, 15: 3},
+		SplitFrom: 901,
 		Pipelines: []PipelineClock{
 			{ID: "t", From: 0, MaxTs: 16_999_999_970_000_000, Watermark: 16_999_999_950_000_000, Arrival: 17_000_000_000_000_000,
 				Rewind: 900, RewindM: 16_999_998_970_000_000, RewindW: 16_999_998_950_000_000, RewindA: 16_999_999_000_000_000,
@@ -65,7 +65,7 @@ func TestCheckpointRefusesEveryDamage(t *testing.T) {
 	refused("bytes too many under a right checksum", seal(append(bytes.Clone(body), 0), 0))
 	refused("bytes too few under a right checksum", seal(bytes.Clone(body[:len(body)-1]), 0))
 	other := bytes.Clone(body)
-	other[0] = 5
+	other[0] = 4
 	refused("another version", seal(other, 0))
 	other = bytes.Clone(body)
 	other[1] = 0x80
@@ -121,9 +121,7 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 	second.Pipelines[0].Guard, second.Pipelines[0].RewindGuard = Guard{22, 20}, Guard{14, 12}
 	third := second
 	third.SplitFrom = 901
-	fourth := third
-	fourth.SourceID = [16]byte(want.PlanHash[:])
-	for i, want := range []*Checkpoint{want, &second, &third, &fourth} {
+	for i, want := range []*Checkpoint{want, &second, &third} {
 		b := pageExample(t, "checkpoint.md", i)
 		if int(b[0]) != i+1 {
 			t.Errorf("example %d is of version %d", i+1, b[0])
