@@ -14,6 +14,8 @@ type deviceSession struct {
 	id   identity
 	link ingest.Link
 
+	section [1][]byte // room for the data of the message that the connection's reader decodes
+
 	mu       sync.Mutex // guards the following; no link is called under it
 	links    map[*peer.Link]place
 	ended    bool

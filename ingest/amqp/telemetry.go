@@ -28,7 +28,8 @@ const (
 
 // takeTelemetry hands what came to the hub. A batch is accepted when all of it is in the log.
 func (d *deviceSession) takeTelemetry(del peer.Delivery) {
-	var m codec.Message
+	m := codec.Message{Data: d.section[:0]}
+	defer clear(d.section[:])
 	if err := m.Read(slices.Clone(del.Payload)); err != nil {
 		del.Settle(refused(fmt.Errorf("%w: %w", ingest.ErrInvalid, err)))
 		return

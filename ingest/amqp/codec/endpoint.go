@@ -20,16 +20,16 @@ func (f *Fields) enter() (descriptor uint64, fields Fields, ok bool) {
 		return 0, Fields{}, false
 	}
 	if code != codeDescribed {
-		f.n.fail("type 0x%02x in place of a described list", code)
+		f.r.fail("type 0x%02x in place of a described list", code)
 		return 0, Fields{}, false
 	}
-	switch d := f.n.Value().(type) {
+	switch d := f.r.Value().(type) {
 	case uint64:
 		descriptor = d
 	case Symbol:
 		descriptor = names[d]
 	}
-	return descriptor, f.n.fields(), true
+	return descriptor, f.r.fields(), true
 }
 
 // address reads a string; other addresses, such as those of dynamic nodes, are none here.

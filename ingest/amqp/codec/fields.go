@@ -40,7 +40,11 @@ var names = map[Symbol]uint64{
 // descriptor reads the constructor and descriptor of a described value; 0 for
 // one that has no number here.
 func (r *Reader) descriptor() uint64 {
-	if code := r.uint(1); code != codeDescribed {
+	if b := r.b; len(b) >= 3 && b[0] == codeDescribed && b[1] == codeSmallUlong { // as all clients write it
+		r.b = b[3:]
+		return uint64(b[2])
+	}
+	if r.byte() != codeDescribed {
 		r.fail("a described value is missing")
 		return 0
 	}
@@ -55,19 +59,20 @@ func (r *Reader) descriptor() uint64 {
 
 // Fields reads the fields of a struct, of which those at the end may be left out.
 type Fields struct {
-	n    *inner
-	left int
+	r      *Reader
+	left   int // fields
+	behind int // bytes behind the list
 }
 
 // fields enters a list.
 func (r *Reader) fields() Fields {
-	code := byte(r.uint(1))
+	code := r.byte()
 	switch code {
 	case codeList0:
 		return Fields{}
 	case codeList8, codeList32:
-		n := r.within(code, codeList8)
-		return Fields{n, n.count}
+		count, behind := r.enter(code, codeList8)
+		return Fields{r, count, behind}
 	}
 	r.fail("a list is missing")
 	return Fields{}
@@ -75,18 +80,18 @@ func (r *Reader) fields() Fields {
 
 // end leaves the list; fields that a later version may have are skipped.
 func (f Fields) end() {
-	if f.n != nil {
-		f.n.done()
+	if f.r != nil {
+		f.r.leave(f.behind)
 	}
 }
 
 // code is the constructor of the next field, codeNull if it has no value.
 func (f *Fields) code() byte {
-	if f.left == 0 || f.n.err != nil {
+	if f.left == 0 || f.r.err != nil {
 		return codeNull
 	}
 	f.left--
-	return byte(f.n.uint(1))
+	return f.r.byte()
 }
 
 func (f *Fields) any() any {
@@ -94,7 +99,7 @@ func (f *Fields) any() any {
 	if code == codeNull {
 		return nil
 	}
-	return f.n.valueOf(code)
+	return f.r.valueOf(code)
 }
 
 // number reads an unsigned integer of any width, or what stands for none.
@@ -105,29 +110,30 @@ func (f *Fields) number(none uint64) uint64 {
 	case codeUint0, codeUlong0:
 		return 0
 	case codeUbyte, codeSmallUint, codeSmallUlong:
-		return f.n.uint(1)
+		return f.r.uint(1)
 	case codeUshort:
-		return f.n.uint(2)
+		return f.r.uint(2)
 	case codeUint:
-		return f.n.uint(4)
+		return f.r.uint(4)
 	case codeUlong:
-		return f.n.uint(8)
+		return f.r.uint(8)
 	default:
-		f.n.fail("type 0x%02x in place of a number", code)
+		f.r.fail("type 0x%02x in place of a number", code)
 		return none
 	}
 }
 
 func (f *Fields) uint(none uint32) uint32 { return uint32(f.number(uint64(none))) }
 
-// optional reads a number that may be missing.
-func (f *Fields) optional() *uint32 {
+// optional reads a number that may be missing, into n.
+func (f *Fields) optional(n *uint32) *uint32 {
 	const none = 1 << 40
-	if v := f.number(none); v != none {
-		n := uint32(v)
-		return &n
+	v := f.number(none)
+	if v == none {
+		return nil
 	}
-	return nil
+	*n = uint32(v)
+	return n
 }
 
 func (f *Fields) bool() bool {
@@ -137,9 +143,9 @@ func (f *Fields) bool() bool {
 	case codeTrue:
 		return true
 	case codeBoolean:
-		return f.n.uint(1) != 0
+		return f.r.uint(1) != 0
 	default:
-		f.n.fail("type 0x%02x in place of a boolean", code)
+		f.r.fail("type 0x%02x in place of a boolean", code)
 		return false
 	}
 }
@@ -150,11 +156,11 @@ func (f *Fields) bytes() []byte {
 	case codeNull:
 		return nil
 	case codeBinary8, codeString8, codeSymbol8:
-		return f.n.sized(1)
+		return f.r.sized(1)
 	case codeBinary32, codeString32, codeSymbol32:
-		return f.n.sized(4)
+		return f.r.sized(4)
 	default:
-		f.n.fail("type 0x%02x in place of a text", code)
+		f.r.fail("type 0x%02x in place of a text", code)
 		return nil
 	}
 }

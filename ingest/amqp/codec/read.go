@@ -72,19 +72,33 @@ func (r *Reader) uint(width int) uint64 {
 	return be.Uint64(b)
 }
 
-// sized cuts off as many bytes as a length of that width says.
-func (r *Reader) sized(width int) []byte {
+// byte reads a constructor, or another single byte.
+func (r *Reader) byte() byte {
+	if len(r.b) == 0 {
+		r.fail("a byte is missing")
+		return 0
+	}
+	c := r.b[0]
+	r.b = r.b[1:]
+	return c
+}
+
+// length reads a length of that width, which the bytes that are left must cover.
+func (r *Reader) length(width int) int {
 	n := r.uint(width)
 	if n > uint64(len(r.b)) {
 		r.fail("a value of %d bytes in the %d that are left", n, len(r.b))
-		return nil
+		return 0
 	}
-	return r.take(int(n))
+	return int(n)
 }
+
+// sized cuts off as many bytes as a length of that width says.
+func (r *Reader) sized(width int) []byte { return r.take(r.length(width)) }
 
 // Value reads any value.
 func (r *Reader) Value() any {
-	code := byte(r.uint(1))
+	code := r.byte()
 	if r.err != nil {
 		return nil
 	}
@@ -102,7 +116,7 @@ func (r *Reader) count() bool {
 
 // binary reads a binary value where nothing else may be.
 func (r *Reader) binary() []byte {
-	code := byte(r.uint(1))
+	code := r.byte()
 	switch {
 	case r.err != nil || !r.count():
 		return nil
@@ -198,108 +212,4 @@ func (r *Reader) text(width int) string {
 		return ""
 	}
 	return string(b)
-}
-
-// compound reads values that hold others.
-func (r *Reader) compound(code byte) any {
-	if r.depth++; r.depth > maxDepth {
-		r.fail("values are nested deeper than %d levels", maxDepth)
-		return nil
-	}
-	defer func() { r.depth-- }()
-	switch code {
-	case codeDescribed:
-		descriptor := r.Value()
-		return &Described{descriptor, r.Value()}
-	case codeList0:
-		return []any{}
-	case codeList8, codeList32:
-		n := r.within(code, codeList8)
-		return n.elements(func() any { return n.Value() })
-	case codeMap8, codeMap32:
-		n := r.within(code, codeMap8)
-		if n.count%2 != 0 {
-			r.fail("a map has a key without a value")
-			return nil
-		}
-		m := make(Map, 0, n.count/2)
-		for range n.count / 2 {
-			key := n.Value()
-			m = append(m, Pair{key, n.Value()})
-			if n.err != nil {
-				break
-			}
-		}
-		n.done()
-		return m
-	case codeArray8, codeArray32:
-		return r.array(code)
-	}
-	r.fail("there is no type 0x%02x", code)
-	return nil
-}
-
-// inner reads what a list, map or array holds.
-type inner struct {
-	Reader
-	outer *Reader
-	count int
-}
-
-// within enters a compound value; small is its code with a length of one byte.
-func (r *Reader) within(code, small byte) *inner {
-	width := 4
-	if code == small {
-		width = 1
-	}
-	n := &inner{Reader: Reader{b: r.sized(width), err: r.err, depth: r.depth, read: r.read}, outer: r}
-	count := n.uint(width)
-	// Each value takes a byte or more, but for those of an array that have but one value.
-	if count > uint64(len(n.b)) && (code != codeArray8 && code != codeArray32 || count > maxValues) {
-		n.fail("%d values in %d bytes", count, len(n.b))
-		count = 0
-	}
-	n.count = int(count)
-	return n
-}
-
-func (n *inner) elements(read func() any) []any {
-	all := make([]any, 0, min(n.count, len(n.b)+1))
-	for range n.count {
-		all = append(all, read())
-		if n.err != nil {
-			break
-		}
-	}
-	n.done()
-	return all
-}
-
-// done goes back to what holds the value.
-func (n *inner) done() {
-	n.outer.read = n.read
-	if n.err != nil && n.outer.err == nil {
-		n.outer.err, n.outer.b = n.err, nil
-	}
-}
-
-func (r *Reader) array(code byte) Array {
-	n := r.within(code, codeArray8)
-	of := byte(n.uint(1))
-	var descriptor any
-	more := 0 // values that each element stands for, beside its own
-	if of == codeDescribed {
-		before := n.read
-		descriptor = n.Value()
-		more = n.read - before + 1
-		of = byte(n.uint(1))
-	}
-	return n.elements(func() any {
-		n.read += more
-		v := n.valueOf(of)
-		if descriptor != nil {
-			return &Described{descriptor, v}
-		}
-		return v
-	})
 }

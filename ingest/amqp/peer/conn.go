@@ -13,8 +13,7 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
 
-// Conn is one connection. The fields before mu are set by the handshake and don't change
-// after it.
+// Conn is one connection. The first fields are set by the handshake and don't change after it.
 type Conn struct {
 	s            *Server
 	nc           net.Conn
@@ -24,6 +23,8 @@ type Conn struct {
 	opened       *codec.Open   // by the peer
 	maxFrame     int           // that the peer takes
 	beat         time.Duration // after which the peer wants to hear something, 0: never
+
+	head [codec.HeaderSize]byte // the reader's
 
 	lastSeen atomic.Int64 // server clock of the last frame
 	running  atomic.Bool  // open was exchanged
@@ -165,7 +166,7 @@ func (c *Conn) read() error {
 			return Errorf(Framing, "a frame of type %d behind open", h.Type)
 		}
 		if len(buf.body) > 0 { // others only show that the peer lives
-			err = c.frame(h.Channel, buf.body)
+			err = c.frame(h.Channel, buf)
 		}
 		c.s.putFrame(buf)
 		if err != nil {
@@ -176,17 +177,17 @@ func (c *Conn) read() error {
 
 // frameBuffer holds a frame while it is acted on.
 type frameBuffer struct {
-	all  [maxFrame]byte
-	body []byte
+	decoder codec.Decoder
+	body    []byte
+	all     [maxFrame]byte // last, so that the collector need not look at it
 }
 
 // readFrame reads a frame of at most so many bytes.
 func (c *Conn) readFrame(most uint32) (h codec.Header, buf *frameBuffer, err error) {
-	var head [codec.HeaderSize]byte
-	if _, err = io.ReadFull(c.nc, head[:]); err != nil {
+	if _, err = io.ReadFull(c.nc, c.head[:]); err != nil {
 		return h, nil, err
 	}
-	if h, err = codec.ReadHeader(head); err != nil {
+	if h, err = codec.ReadHeader(c.head); err != nil {
 		return h, nil, err
 	}
 	if h.Size > most {
@@ -203,8 +204,8 @@ func (c *Conn) readFrame(most uint32) (h codec.Header, buf *frameBuffer, err err
 }
 
 // frame acts on one frame.
-func (c *Conn) frame(channel uint16, b []byte) error {
-	body, err := codec.ReadBody(b)
+func (c *Conn) frame(channel uint16, buf *frameBuffer) error {
+	body, err := buf.decoder.ReadBody(buf.body)
 	if err != nil {
 		return err
 	}
