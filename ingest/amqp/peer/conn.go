@@ -30,21 +30,22 @@ type Conn struct {
 	running  atomic.Bool  // open was exchanged
 	busy     atomic.Bool  // the reader works or waits for the handler, not for the peer
 
-	mu        sync.Mutex // guards the following; nothing that blocks is done under it
-	space     sync.Cond  // the reader waits for messages to be settled
-	trust     func()     // nil once the peer is trusted
-	closing   bool       // nothing but what is in out will be written
-	closed    bool       // nc is closed
-	writing   bool       // a writer is at work
-	out       []byte
-	inWrite   int   // bytes that the writer has taken
-	lastSent  int64 // server clock
-	sessions  map[uint16]*session
-	links     int
-	unsettled int     // bytes of messages that wait for the handler, with parts of others
-	waiting   []*Link // whose Send returned false
-	calls     []func()
-	reason    *codec.Error // why it ends, nil: the peer wanted it
+	mu         sync.Mutex // guards the following; nothing that blocks is done under it
+	space      sync.Cond  // the reader waits for messages to be settled
+	trust      func()     // nil once the peer is trusted
+	closing    bool       // nothing but what is in out will be written
+	closed     bool       // nc is closed
+	writing    bool       // a writer is at work
+	out        []byte
+	inWrite    int   // bytes that the writer has taken
+	lastSent   int64 // server clock
+	sessions   map[uint16]*session
+	links      int
+	unsettled  int     // bytes of messages that wait for the handler
+	unfinished int     // bytes of messages whose last frame has not come
+	waiting    []*Link // whose Send returned false
+	calls      []func()
+	reason     *codec.Error // why it ends, nil: the peer wanted it
 }
 
 // Remote is the peer's address.

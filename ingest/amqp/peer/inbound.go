@@ -50,6 +50,7 @@ func (s *session) transfer(t *codec.Transfer) error {
 	for c.unsettled > c.s.limits.Unsettled && !c.closing {
 		c.space.Wait()
 	}
+	c.unsettled += d.size
 	c.unlock()
 	l.inbound.Take(d)
 	return nil
@@ -57,8 +58,9 @@ func (s *session) transfer(t *codec.Transfer) error {
 
 // joinLocked puts a frame to those before it. whole is true with the last one.
 func (l *Link) joinLocked(t *codec.Transfer) (d Delivery, whole bool) {
-	c, p := l.s.c, l.part
-	if p == nil {
+	c := l.s.c
+	p, begun := l.takePartLocked()
+	if !begun {
 		switch {
 		case t.DeliveryID == nil:
 			l.detachLocked(Errorf(Framing, "a message without a delivery id"))
@@ -69,34 +71,41 @@ func (l *Link) joinLocked(t *codec.Transfer) (d Delivery, whole bool) {
 		}
 		l.credit--
 		l.count++
-		p = &part{id: *t.DeliveryID, format: t.MessageFormat}
+		p = part{id: *t.DeliveryID, format: t.MessageFormat}
 	}
 	p.settled = p.settled || t.Settled
-	if t.Aborted {
-		l.part = nil
-		c.unsettled -= len(p.payload)
+	switch size := len(p.payload) + len(t.Payload); {
+	case t.Aborted:
 		l.creditLocked()
-		return d, false
-	}
-	if size := len(p.payload) + len(t.Payload); l.inbound.MaxSize > 0 && size > l.inbound.MaxSize+l.inbound.Slack {
-		l.part = p
+		c.flushLocked()
+	case l.inbound.MaxSize > 0 && size > l.inbound.MaxSize+l.inbound.Slack:
 		l.detachLocked(Errorf(TooLarge, "a message of more than %d bytes", l.inbound.MaxSize))
-		return d, false
-	}
-	if t.More {
+	case t.More && c.unfinished+size > c.s.limits.Unfinished:
+		l.detachLocked(Errorf(LimitExceeded, "the unfinished messages of this connection have more than %d bytes: finish some before others begin", c.s.limits.Unfinished))
+	case t.More:
 		p.payload = append(p.payload, t.Payload...)
-		c.unsettled += len(t.Payload)
-		l.part = p
-		return d, false
+		l.part = new(p)
+		c.unfinished += size
+	default:
+		d = Delivery{Payload: t.Payload, Format: p.format, link: l, id: p.id, size: size, settled: p.settled}
+		if begun {
+			p.payload = append(p.payload, t.Payload...)
+			d.Payload = p.payload
+		}
+		l.open++
+		return d, true
 	}
-	payload := t.Payload
-	if l.part != nil {
-		payload = append(p.payload, t.Payload...)
-		l.part = nil
+	return d, false
+}
+
+// takePartLocked takes from the link what has come of its unfinished message, if it has one.
+func (l *Link) takePartLocked() (p part, ok bool) {
+	if l.part == nil {
+		return p, false
 	}
-	c.unsettled += len(t.Payload)
-	l.open++
-	return Delivery{Payload: payload, Format: p.format, link: l, id: p.id, size: len(payload), settled: p.settled}, true
+	p, l.part = *l.part, nil
+	l.s.c.unfinished -= len(p.payload)
+	return p, true
 }
 
 // Settle tells the peer what became of a message, from any goroutine, once.

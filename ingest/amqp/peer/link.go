@@ -199,10 +199,7 @@ func (l *Link) endLocked() {
 		return
 	}
 	l.state = ended
-	if l.part != nil {
-		l.s.c.unsettled -= len(l.part.payload)
-		l.part = nil
-	}
+	l.takePartLocked()
 	if !l.Attach.Receiver {
 		l.s.c.later(l.inbound.Closed)
 		return

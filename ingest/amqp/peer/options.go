@@ -32,9 +32,12 @@ type Limits struct {
 	// Links is how many links a trusted connection may have, and Untrusted another.
 	// Defaults 8192 and 64.
 	Links, Untrusted int
-	// Unsettled is how many bytes of messages may wait for the handler, with those of
-	// which only a part came; beyond, a connection is no longer read. Default 4 MiB.
+	// Unsettled is how many bytes of messages may wait for the handler; beyond, a connection is
+	// no longer read. Default 4 MiB.
 	Unsettled int
+	// Unfinished is how many bytes a connection may have sent of messages whose last frame has not
+	// come. Only reading on can finish them, so the link that adds more is ended. Default 16 MiB.
+	Unfinished int
 	// Outbound bounds what waits to be written to a peer. Default 1 MiB.
 	Outbound int
 	// WriteTime is how long one write may take. Default 30 s.
@@ -50,6 +53,7 @@ func (l *Limits) ensureDefaults() {
 	def(&l.Links, 8192)
 	def(&l.Untrusted, 64)
 	def(&l.Unsettled, 4<<20)
+	def(&l.Unfinished, 16<<20)
 	def(&l.Outbound, 1<<20)
 	def(&l.WriteTime, 30*time.Second)
 	def(&l.Idle, 4*time.Minute)
