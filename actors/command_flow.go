@@ -107,7 +107,10 @@ func (d *deviceActor) commandsReceived(m *commandsReceived) {
 	f.more = f.more || m.Waiting > 0
 	for i := range m.Commands {
 		c := &m.Commands[i]
-		d.tell(&ingest.Command{Lock: c.Lock, Bag: c.Bag, Body: c.Body, Packet: c.Packet, Again: c.Again})
+		d.tell(&ingest.Command{
+			Lock: c.Lock, Bag: c.Bag, Body: c.Body, Packet: c.Packet, Again: c.Again,
+			Sequence: c.Sequence, Enqueued: c.Enqueued, Deliveries: c.Deliveries,
+		})
 	}
 	if f.more {
 		d.fetchCommands()

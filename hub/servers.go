@@ -92,7 +92,9 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	n.refusals = newRefusedSignIns(n.Env.Clock.Now)
 	gate := mqtt.New(mqtt.Options{Hub: devicesHub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note})
-	amqpGate := amqp.New(amqp.Options{Hub: devicesHub, Verify: gateway.Requests{Hub: access}.Verify, Services: gateway.Services{Hub: access, Accepts: filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger), Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
+	amqpGate := amqp.New(amqp.Options{Hub: devicesHub, Verify: gateway.Requests{Hub: access}.Verify, VerifyShared: access.VerifyShared,
+		Services: gateway.Services{Hub: access, Accepts: filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
+		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Limits: peer.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note})
 	n.node.ShareReaders(amqpGate)
 	if n.files, err = n.openFiles(filters); err != nil {

@@ -74,8 +74,9 @@ type Session interface {
 	// DesiredChanged delivers a patch of desired properties that already
 	// carries $version; it is dropped when the client has not subscribed.
 	DesiredChanged(version int64, patch []byte)
-	// Method asks the client to run a method. payload is JSON and not changed
-	// any more. false means that the request can't reach the client: it is not
+	// Method asks the client to run a method. rid has at most 16 letters and digits;
+	// payload is JSON and not changed any more.
+	// false means that the request can't reach the client: it is not
 	// subscribed, its connection ends, or it takes no message of that size.
 	Method(rid, name string, payload []byte) bool
 	// Command delivers a command under its lock. false means that it can't reach
@@ -93,6 +94,10 @@ type Command struct {
 	Body   []byte
 	Packet uint16
 	Again  bool
+
+	Sequence   int64     // rises with each command of a device
+	Enqueued   time.Time // zero, and the other two unknown, from a node of an earlier version
+	Deliveries int       // with this one
 }
 
 // Feature is what a client can be sent beside answers, once it asks for it.

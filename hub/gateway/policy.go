@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -127,4 +128,20 @@ func (g *Hub) recheck(what, group string) {
 		name = g.cas.file
 	}
 	g.logger.Info("credentials that sessions share have changed", "what", what, "name", name, "sessions", len(list), "cut", cut)
+}
+
+// VerifyShared reports whether a token is that of a policy for all devices. Each one that connects by
+// it is verified again.
+func (g *Hub) VerifyShared(token string, remote netip.AddrPort) error {
+	if !g.Accepts(remote.Addr()) {
+		return fmt.Errorf("%w %s", errFiltered, remote.Addr())
+	}
+	t, err := credential.ParseToken(token)
+	if err != nil {
+		return err
+	}
+	if err := (&verifier{gateway: g, token: &t}).signedByPolicy(); err != nil {
+		return err
+	}
+	return t.Covers(g.hosts, "devices")
 }

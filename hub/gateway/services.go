@@ -26,42 +26,54 @@ var _ amqp.Services = Services{}
 
 // Admit implements amqp.Services.
 func (s Services) Admit(token string, audience []string, remote netip.AddrPort) (amqp.Service, error) {
-	if !s.Accepts(remote.Addr()) {
-		return nil, fmt.Errorf("%w: %w %s", ingest.ErrUnauthorized, errFiltered, remote.Addr())
-	}
 	t, err := credential.ParseToken(token)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
 	}
-	p, ok := s.policies.Policy(t.Policy)
-	if !ok || !p.Permissions.Has(credential.ServiceConnect) {
-		return nil, fmt.Errorf("%w: policy %.64q %w", ingest.ErrUnauthorized, t.Policy, errServicePolicy)
-	}
-	which, err := t.Verify(p.Keys, s.Now(), ClockSkew)
-	if errors.Is(err, credential.ErrSignature) {
-		which, err = t.Verify(p.Keys.AsText(), s.Now(), ClockSkew)
-	}
+	audit, err := s.verify(t, remote)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
 	}
-	back := &service{Hub: s.Hub, token: t, expires: t.Expires.Add(ClockSkew), audit: device.Audit{Actor: "policy:" + p.Name, Credential: which, Address: remote.String()}}
+	back := &service{Services: s, token: t, remote: remote, audit: audit}
 	if !back.Covers(audience) {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, t.Covers(s.hosts, audience...))
 	}
 	return back, nil
 }
 
+// verify checks a back end against the address filter and its policy as they are now.
+func (s Services) verify(t credential.Token, remote netip.AddrPort) (device.Audit, error) {
+	if !s.Accepts(remote.Addr()) {
+		return device.Audit{}, fmt.Errorf("%w %s", errFiltered, remote.Addr())
+	}
+	p, ok := s.policies.Policy(t.Policy)
+	if !ok || !p.Permissions.Has(credential.ServiceConnect) {
+		return device.Audit{}, fmt.Errorf("policy %.64q %w", t.Policy, errServicePolicy)
+	}
+	which, err := t.Verify(p.Keys, s.Now(), ClockSkew)
+	if errors.Is(err, credential.ErrSignature) {
+		which, err = t.Verify(p.Keys.AsText(), s.Now(), ClockSkew)
+	}
+	return device.Audit{Actor: "policy:" + p.Name, Credential: which, Address: remote.String()}, err
+}
+
 var errServicePolicy = errors.New("is missing or has no ServiceConnect")
 
 // service is a back end that was admitted.
 type service struct {
-	*Hub
-	token   credential.Token
-	expires time.Time
-	audit   device.Audit
+	Services
+	token  credential.Token
+	remote netip.AddrPort
+	audit  device.Audit
 }
 
-func (s *service) Expires() time.Time { return s.expires }
+func (s *service) Expires() time.Time { return s.token.Expires.Add(ClockSkew) }
+
+// Revoked implements amqp.Service.
+func (s *service) Revoked() bool {
+	_, err := s.verify(s.token, s.remote)
+	return err != nil
+}
 
 // Covers implements amqp.Service. A token for messages to devices is good for all that services do, as
 // SDKs put no other; one for a part of the events is good for that part.

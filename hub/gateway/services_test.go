@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/hubtest"
 )
 
 // SDKs of IoT Hub decode the key of a policy, and clients of Event Hubs don't.
@@ -53,5 +54,23 @@ func TestTokensOfServices(t *testing.T) {
 				t.Errorf("covers %v: %t, %v: %t", c.covers, s.Covers(c.covers), c.not, s.Covers(c.not))
 			}
 		})
+	}
+}
+
+func TestAServiceEndsWithItsKey(t *testing.T) {
+	r := newRig(t)
+	services := Services{Hub: r.gateway, Accepts: func(netip.Addr) bool { return true }}
+	p, _ := r.policies.Policy("service")
+	s, err := services.Admit(credential.Sign("hub.example.org", time.Now().Add(time.Hour), p.Keys.Secondary, "service"), nil, netip.AddrPort{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range []string{credential.Primary, credential.Secondary} {
+		if _, err := r.policies.Rotate(t.Context(), "service", key, hubtest.Audit); err != nil {
+			t.Fatal(err)
+		}
+		if s.Revoked() != (key == credential.Secondary) {
+			t.Errorf("after a new %s key: revoked is %t", key, s.Revoked())
+		}
 	}
 }

@@ -22,6 +22,12 @@ func (d *deviceSession) Command(c ingest.Command) bool {
 		return false
 	}
 	m := fromBag(props, "/devices/"+d.id.String()+"/messages/deviceBound", c.Body)
+	if !c.Enqueued.IsZero() { // the SDK for .NET looks for exactly these types
+		m.Annotations = append(m.Annotations,
+			codec.Pair{Key: codec.Symbol("x-opt-sequence-number"), Value: uint64(c.Sequence)},
+			codec.Pair{Key: codec.Symbol("iothub-enqueuedtime"), Value: codec.TimestampOf(c.Enqueued)},
+			codec.Pair{Key: codec.Symbol("iothub-deliverycount"), Value: uint8(c.Deliveries)})
+	}
 	sent := l.Send(peer.Message{Payload: m.Append(nil), Done: func(s codec.State) {
 		d.link.Settle(c.Lock, outcome(s), func(error) {})
 	}})
@@ -65,6 +71,10 @@ func fromBag(props []ingest.Property, to string, body []byte) *codec.Message {
 			if t, err := time.Parse(time.RFC3339Nano, p.Value); err == nil {
 				m.Properties.Expiry = codec.TimestampOf(t)
 			}
+		case "$.ctime":
+			m.ApplicationProperties = append(m.ApplicationProperties, codec.Pair{Key: creationTime, Value: p.Value})
+		case "$.schema":
+			m.ApplicationProperties = append(m.ApplicationProperties, codec.Pair{Key: messageSchema, Value: p.Value})
 		case "$.to":
 		default:
 			if name, system := ingest.SystemName(p.Key); system {

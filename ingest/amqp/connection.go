@@ -1,8 +1,8 @@
 package amqp
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"sync"
 	"time"
@@ -25,117 +25,28 @@ type connection struct {
 	protocol string
 	cbs      *peer.Requests
 	signIns  chan struct{}
+	attaches turns // of devices that have no session yet
 
-	mu        sync.Mutex // guards the following
-	devices   map[identity]*deviceSession
-	service   *serviceSession     // nil: no back end has signed in
-	tokens    map[identity]string // of devices that may attach links
-	beginning map[identity]*sync.Mutex
-	closed    bool
+	mu      sync.Mutex // guards the following
+	devices map[identity]*deviceSession
+	service *serviceSession     // nil: no back end has signed in
+	tokens  map[identity]string // of devices that may attach links
+	shared  string              // token of a policy, for the devices that have put none
+	closed  bool
 }
 
 var _ peer.Handler = (*connection)(nil)
 
 func newConnection(s *Server, c *peer.Conn, protocol string) *connection {
-	n := &connection{s: s, conn: c, protocol: protocol, signIns: make(chan struct{}, signIns), devices: make(map[identity]*deviceSession), tokens: make(map[identity]string), beginning: make(map[identity]*sync.Mutex)}
+	n := &connection{s: s, conn: c, protocol: protocol, signIns: make(chan struct{}, signIns), devices: make(map[identity]*deviceSession), tokens: make(map[identity]string)}
 	n.cbs = peer.NewCBS(n.putToken)
 	return n
-}
-
-// Plain implements peer.Handler: ID@sas.HUB, or POLICY@sas.root.HUB, with a token as password.
-func (n *connection) Plain(ctx context.Context, name, password string) error {
-	id, hub, ok := strings.Cut(name, "@sas.")
-	if !ok || id == "" {
-		return errors.New("the name is DEVICE@sas.HUB or POLICY@sas.root.HUB")
-	}
-	if strings.HasPrefix(hub, "root.") {
-		return n.admitService(path(commandsAddress), password)
-	}
-	dev, module, _ := strings.Cut(id, "/")
-	return n.take(ctx, identity{dev, module}, password)
-}
-
-// putToken keeps the token of a device for its links, or prolongs the session that it has.
-func (n *connection) putToken(audience, _, token string, done func(error)) {
-	id, ok := parseAudience(audience)
-	if !ok {
-		done(n.admitService(segmentsOf(audience), token))
-		return
-	}
-	n.signIns <- struct{}{}
-	go func() {
-		defer func() { <-n.signIns }()
-		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
-		defer cancel()
-		done(n.take(ctx, id, token))
-	}()
-}
-
-// take verifies a token of a device. Its session begins with its first link, which says what
-// model the device is.
-func (n *connection) take(ctx context.Context, id identity, token string) error {
-	n.mu.Lock()
-	d := n.devices[id]
-	n.mu.Unlock()
-	var err error
-	if d != nil {
-		err = d.link.Renew(ctx, token)
-	} else {
-		err = n.s.verify(ctx, n.credentials(id, token))
-	}
-	if err != nil {
-		n.s.tellRefused(n.conn, n.protocol, id, err)
-		return err
-	}
-	n.conn.Trust()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.tokens[id] = token
-	return nil
-}
-
-// credentials are those of a device. Without a token the certificate of the connection stands for
-// it.
-func (n *connection) credentials(id identity, token string) ingest.Credentials {
-	c := ingest.Credentials{
-		Protocol: n.protocol, DeviceID: id.device, ModuleID: id.module, Token: token, Remote: n.conn.Remote(),
-		Silence: n.s.limits.Idle, Commands: 1,
-	}
-	if token == "" {
-		c.PeerCertificates = n.conn.Certificates()
-	}
-	if o := n.conn.Opened(); o != nil {
-		c.Host = o.Hostname
-	}
-	return c
-}
-
-// admitService lets a back end in, or prolongs its stay.
-func (n *connection) admitService(audience []string, token string) error {
-	if n.s.service == nil {
-		return ingest.ErrUnauthorized
-	}
-	admitted, err := n.s.service.Admit(token, audience, n.conn.Remote())
-	if err != nil {
-		n.s.tellRefused(n.conn, n.protocol, identity{}, err)
-		return err
-	}
-	n.conn.Trust()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.service == nil {
-		n.service = newServiceSession(n)
-	}
-	if !n.service.renew(audience, admitted) {
-		return peer.Errorf(peer.LimitExceeded, "tokens for more than %d audiences", maxAudiences)
-	}
-	return nil
 }
 
 // deviceOf returns the session of a device, and begins it with the first of its links.
 func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Attach) (*deviceSession, error) {
 	n.mu.Lock()
-	d, token := n.devices[id], n.tokens[id]
+	d, token := n.devices[id], cmp.Or(n.tokens[id], n.shared)
 	n.mu.Unlock()
 	if d != nil {
 		return d, nil
@@ -197,12 +108,9 @@ func (n *connection) Attach(l *peer.Link) {
 		return
 	}
 	// The links of a device may come together: one of them begins its session.
-	first := n.queueFor(id)
 	n.signIns <- struct{}{}
-	go func() {
+	n.attaches.run(id, func() {
 		defer func() { <-n.signIns }()
-		first.Lock()
-		defer first.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
 		defer cancel()
 		d, err := n.deviceOf(ctx, id, l.Attach)
@@ -213,17 +121,7 @@ func (n *connection) Attach(l *peer.Link) {
 			return
 		}
 		d.attach(l, p)
-	}()
-}
-
-// queueFor has the links of a device that has no session yet go one after the other.
-func (n *connection) queueFor(id identity) *sync.Mutex {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.beginning[id] == nil {
-		n.beginning[id] = new(sync.Mutex)
-	}
-	return n.beginning[id]
+	})
 }
 
 // addressOf is the end of a link that is ours.
@@ -243,7 +141,6 @@ func (n *connection) forget(d *deviceSession) {
 	defer n.mu.Unlock()
 	if n.devices[d.id] == d {
 		delete(n.devices, d.id)
-		delete(n.beginning, d.id)
 	}
 }
 

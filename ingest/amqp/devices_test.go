@@ -194,6 +194,9 @@ func TestTwinsAndMethods(t *testing.T) {
 	if m.ApplicationProperties["IoThub-methodname"] != "reboot" || string(m.GetData()) != "null" {
 		t.Errorf("%v %s", m.ApplicationProperties, m.GetData())
 	}
+	if _, ok := m.Properties.CorrelationID.(amqp.UUID); !ok {
+		t.Errorf("the id of the call is a %T, and most SDKs answer only to a UUID", m.Properties.CorrelationID)
+	}
 	r.must(reply.Send(r.ctx, &amqp.Message{Data: [][]byte{[]byte("true")}, Properties: &amqp.MessageProperties{CorrelationID: m.Properties.CorrelationID}, ApplicationProperties: map[string]any{"IoThub-status": int32(200)}}, nil))
 	if got := next(t, l.answers); got != "5 0 true" {
 		t.Errorf("answer %s", got)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -37,6 +39,16 @@ func (h *fakeHub) Connect(_ context.Context, c ingest.Credentials, s ingest.Sess
 
 func (h *fakeHub) verify(_ context.Context, c ingest.Credentials) error {
 	if c.Token == "bad" {
+		return ingest.ErrUnauthorized
+	}
+	if c.Token == "busy" {
+		return device.ErrBusy
+	}
+	return nil
+}
+
+func verifyShared(token string, _ netip.AddrPort) error {
+	if !strings.HasPrefix(token, "shared") {
 		return ingest.ErrUnauthorized
 	}
 	return nil
@@ -143,7 +155,7 @@ func newServicesRig(t *testing.T, o *amqp.ConnOptions, s Services) *rig {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
 	r := &rig{t: t, ctx: ctx, hub: &fakeHub{links: make(chan *fakeLink, 300)}}
-	r.server = New(Options{Hub: r.hub, Verify: r.hub.verify, Services: s, Name: "hub", Limits: peer.Limits{HandshakeTime: patience}})
+	r.server = New(Options{Hub: r.hub, Verify: r.hub.verify, VerifyShared: verifyShared, Services: s, Name: "hub", Limits: peer.Limits{HandshakeTime: patience}})
 	here, there := net.Pipe()
 	r.server.ServeConn(there, "amqp")
 	var err error

@@ -1,7 +1,9 @@
 package amqp
 
 import (
+	"encoding/hex"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
 	"github.com/gemello/gemello/ingest/amqp/peer"
@@ -25,7 +27,7 @@ func (d *deviceSession) Method(rid, name string, payload []byte) bool {
 		payload = []byte("null") // Node takes an empty request for a broken one
 	}
 	m := codec.Message{ApplicationProperties: codec.Map{{Key: methodName, Value: name}}, Data: [][]byte{payload}}
-	m.Properties.CorrelationID = rid
+	m.Properties.CorrelationID = correlationOf(rid)
 	return l.Send(peer.Message{Payload: m.Append(nil), Settled: true})
 }
 
@@ -42,5 +44,21 @@ func (d *deviceSession) takeMethodAnswer(del peer.Delivery) {
 	if !ok || int64(int32(status)) != status {
 		status, body = 0, []byte("?") // the caller learns that the answer is unfit
 	}
-	d.link.MethodResponse(idText(m.Properties.CorrelationID), int(status), body)
+	d.link.MethodResponse(ridOf(m.Properties.CorrelationID), int(status), body)
+}
+
+// correlationOf packs the id of a call into a UUID: the SDKs for C, Java and .NET answer to no other.
+func correlationOf(rid string) (u codec.UUID) {
+	copy(u[:], rid)
+	return u
+}
+
+// ridOf undoes correlationOf, for a UUID that comes back as such or as text. Anything else is the id
+// of no call.
+func ridOf(correlation any) string {
+	b, err := hex.DecodeString(strings.ReplaceAll(idText(correlation), "-", ""))
+	if err != nil || len(b) != len(codec.UUID{}) {
+		return ""
+	}
+	return strings.TrimRight(string(b), "\x00")
 }

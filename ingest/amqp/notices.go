@@ -61,9 +61,11 @@ func nextFile(ctx context.Context, back Service) (*notice, error) {
 	return &notice{body, filesType, f.Enqueued, settle}, nil
 }
 
-func (n *notice) message() []byte {
+// message is the notice from the hub of that name, without which the SDK for .NET takes no feedback.
+func (n *notice) message(hub string) []byte {
 	m := codec.Message{Data: [][]byte{n.body}}
 	m.Properties.ContentType, m.Properties.ContentEncoding = n.kind, "utf-8"
+	m.Properties.UserID = []byte(hub)
 	m.Properties.Creation = codec.TimestampOf(n.enqueued)
 	m.Annotations = codec.Map{{Key: codec.Symbol("iothub-enqueuedtime"), Value: codec.TimestampOf(n.enqueued)}}
 	return m.Append(nil)
@@ -93,20 +95,20 @@ func (s *serviceSession) giveNotices(ctx context.Context, out *sender, from noti
 		case n == nil:
 			_ = from.await(ctx, back) // that of ctx ends the loop
 		default:
-			n.give(ctx, out)
+			n.give(ctx, out, s.n.s.name)
 		}
 	}
 }
 
 // give sends the notice. It waits with it while the receiver does not read: each notice that is given
 // back counts as a delivery, of which it has a few.
-func (n *notice) give(ctx context.Context, out *sender) {
+func (n *notice) give(ctx context.Context, out *sender, hub string) {
 	settle := func(o device.Outcome) {
 		ctx, cancel := context.WithTimeout(context.Background(), serviceTime)
 		defer cancel()
 		_ = n.settle(ctx, o) // what isn't settled comes again when its lock ends
 	}
-	if !out.send(ctx, peer.Message{Payload: n.message(), Done: func(st codec.State) { go settle(outcome(st)) }}) {
+	if !out.send(ctx, peer.Message{Payload: n.message(hub), Done: func(st codec.State) { go settle(outcome(st)) }}) {
 		settle(device.OutcomeAbandon)
 	}
 }

@@ -3,6 +3,7 @@ package amqp
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,14 +16,16 @@ import (
 type Options struct {
 	Hub ingest.Hub
 	// Verify says whether a credential would let a device in. It makes no session.
-	Verify     func(ctx context.Context, c ingest.Credentials) error
-	Services   Services              // nil: none is let in
-	Events     Events                // nil: nobody reads them here
-	Name       string                // of the hub, as peers are told
-	Logger     *slog.Logger          // nil discards
-	Registerer prometheus.Registerer // nil registers nothing
-	Clock      func() time.Time      // nil is time.Now
-	Limits     peer.Limits
+	Verify func(ctx context.Context, c ingest.Credentials) error
+	// VerifyShared says whether a token is that of a policy for all devices; nil: none is.
+	VerifyShared func(token string, remote netip.AddrPort) error
+	Services     Services              // nil: none is let in
+	Events       Events                // nil: nobody reads them here
+	Name         string                // of the hub, as peers are told
+	Logger       *slog.Logger          // nil discards
+	Registerer   prometheus.Registerer // nil registers nothing
+	Clock        func() time.Time      // nil is time.Now
+	Limits       peer.Limits
 	// Refused is told of each sign-in that fails; nil: nobody is. It must not block.
 	Refused func(ingest.Refusal)
 }
@@ -30,20 +33,21 @@ type Options struct {
 // Server accepts AMQP connections for a hub.
 type Server struct {
 	*peer.Server
-	hub     ingest.Hub
-	verify  func(context.Context, ingest.Credentials) error
-	service Services
-	name    string
-	events  Events
-	readers *eventReaders
-	limits  peer.Limits
-	log     *slog.Logger
-	refused func(ingest.Refusal)
+	hub          ingest.Hub
+	verify       func(context.Context, ingest.Credentials) error
+	verifyShared func(string, netip.AddrPort) error
+	service      Services
+	name         string
+	events       Events
+	readers      *eventReaders
+	limits       peer.Limits
+	log          *slog.Logger
+	refused      func(ingest.Refusal)
 }
 
 // New returns a Server that accepts nothing until it serves a listener or connection.
 func New(o Options) *Server {
-	s := &Server{hub: o.Hub, verify: o.Verify, service: o.Services, name: o.Name, events: o.Events, readers: newEventReaders(&o), limits: o.Limits, log: o.Logger, refused: o.Refused}
+	s := &Server{hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, service: o.Services, name: o.Name, events: o.Events, readers: newEventReaders(&o), limits: o.Limits, log: o.Logger, refused: o.Refused}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

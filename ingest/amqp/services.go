@@ -2,16 +2,13 @@ package amqp
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"net/netip"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/codec"
 	"github.com/gemello/gemello/ingest/amqp/peer"
 )
@@ -26,6 +23,8 @@ type Services interface {
 // Service is a back end that was let in.
 type Service interface {
 	Expires() time.Time
+	// Revoked reports whether it would no longer be let in, as after a change of its policy.
+	Revoked() bool
 	// Covers reports whether the token is good for an address, by its segments.
 	Covers(address []string) bool
 	// SendCommand queues a command for a device or module.
@@ -55,6 +54,7 @@ const (
 // serviceSession is a back end with its links.
 type serviceSession struct {
 	n          *connection
+	commands   turns          // of each device
 	management *peer.Requests // describes the events
 
 	mu       sync.Mutex              // guards the following
@@ -98,13 +98,13 @@ func (s *serviceSession) expire(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := len(s.admitted)
-	maps.DeleteFunc(s.admitted, func(_ string, one Service) bool { return !now.Before(one.Expires()) })
+	maps.DeleteFunc(s.admitted, func(_ string, one Service) bool { return !now.Before(one.Expires()) || one.Revoked() })
 	if len(s.admitted) == before {
 		return
 	}
 	for l, address := range s.links {
 		if s.serviceLocked(address) == nil {
-			go l.End(peer.Errorf(peer.Unauthorized, "the token has expired"))
+			go l.End(peer.Errorf(peer.Unauthorized, "the token has expired, or its policy has changed"))
 		}
 	}
 }
@@ -203,63 +203,4 @@ func (s *serviceSession) attach(l *peer.Link) {
 		closed()
 		l.Refuse(peer.Errorf(peer.NotAllowed, "no messages go that way at %s", addressOf(l.Attach)))
 	}
-}
-
-// takeCommand queues a command for the device that the message is for.
-func (s *serviceSession) takeCommand(del peer.Delivery) {
-	m, err := codec.ReadMessage(slices.Clone(del.Payload))
-	if err != nil {
-		del.Settle(codec.State{Outcome: codec.Rejected, Error: peer.Errorf(peer.Decode, "%v", err)})
-		return
-	}
-	c, err := command(m)
-	if err != nil {
-		del.Settle(refused(err))
-		return
-	}
-	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), serviceTime)
-		defer cancel()
-		back := s.service(path(commandsAddress))
-		if back == nil {
-			del.Settle(refused(errNoService))
-			return
-		}
-		if err := back.SendCommand(ctx, c); err != nil {
-			del.Settle(refused(err))
-			return
-		}
-		del.Settle(accepted)
-	}()
-}
-
-// command makes the hub's form of a message that a service sends to a device.
-func command(m *codec.Message) (device.NewCommand, error) {
-	parts := path(m.Properties.To)
-	var c device.NewCommand
-	if len(parts) < 4 || !strings.EqualFold(parts[0], "devices") {
-		return c, errors.Join(ingest.ErrNotFound, errors.New("the message is for /devices/ID/messages/devicebound"))
-	}
-	c.DeviceID = parts[1]
-	if strings.EqualFold(parts[2], "modules") {
-		c.ModuleID = parts[3]
-	}
-	one, err := message(m)
-	if err != nil {
-		return c, err
-	}
-	props, err := properties(m)
-	if err != nil {
-		return c, err
-	}
-	c.Body, c.Bag, c.Size = one.Body, one.Bag, ingest.MessageSize(len(one.Body), props)
-	c.MessageID = idText(m.Properties.MessageID)
-	ack, _ := codec.Text(m.ApplicationProperties.Get("iothub-ack"))
-	if c.Ack, err = device.ParseAck(ack); err != nil {
-		return c, err
-	}
-	if m.Properties.Expiry != 0 {
-		c.Expires = m.Properties.Expiry.Time()
-	}
-	return c, c.Validate()
 }

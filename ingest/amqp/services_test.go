@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,7 @@ type fakeServices struct {
 	commands chan device.NewCommand
 	files    chan *device.FileDelivery // that wait; settled ones come to settled
 	settled  chan settled
+	revoked  *atomic.Bool
 	waits    chan struct{} // gets a token when a service waits for files, which looks again then
 }
 
@@ -38,6 +40,8 @@ type fakeService struct {
 }
 
 func (s fakeService) Expires() time.Time { return time.Now().Add(time.Hour) }
+
+func (s fakeService) Revoked() bool { return s.revoked != nil && s.revoked.Load() }
 
 func (s fakeService) Covers(address []string) bool {
 	return len(address) >= len(s.within) && slices.Equal(address[:len(s.within)], s.within)
@@ -98,6 +102,9 @@ func TestServicesAreToldOfFiles(t *testing.T) {
 		var n device.FileNotice
 		if err := n.UnmarshalBinary(m.GetData()); err != nil || n.BlobName != "d1/a.txt" || n.Size != 7 || *m.Properties.ContentType != filesType {
 			t.Errorf("%s of %s, %v", m.GetData(), *m.Properties.ContentType, err)
+		}
+		if len(m.DeliveryTag) != 16 || string(m.Properties.UserID) != "hub" {
+			t.Errorf("the SDK for .NET takes no notice with tag %x from %q", m.DeliveryTag, m.Properties.UserID)
 		}
 		if want.Outcome == device.OutcomeComplete {
 			r.must(in.AcceptMessage(r.ctx, m))
@@ -182,5 +189,18 @@ func TestNoticesWaitForAReceiverThatDoesNotRead(t *testing.T) {
 	}
 	if len(services.settled) > 0 {
 		t.Errorf("settled without an answer: %+v", <-services.settled)
+	}
+}
+
+func TestARevokedServiceLosesItsLinks(t *testing.T) {
+	services := fakeServices{revoked: new(atomic.Bool)}
+	r := newServicesRig(t, nil, services)
+	r.signIn(r.session(), "messages", "hub/messages")
+	in, err := r.session().NewReceiver(r.ctx, feedbackAddress, nil)
+	r.must(err)
+	services.revoked.Store(true)
+	var e *amqp.Error
+	if _, err := in.Receive(r.ctx, nil); !errors.As(err, &e) || e.Condition != amqp.ErrCondUnauthorizedAccess {
+		t.Errorf("%v", err)
 	}
 }

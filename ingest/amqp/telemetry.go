@@ -189,12 +189,15 @@ func properties(m *codec.Message) ([]ingest.Property, error) {
 	return append(all, application...), nil
 }
 
-// systemKeys are those in the bag of system properties that SDKs send among the application's.
-var systemKeys = map[string]string{
-	"iothub-outputname":        "$.on",
-	"iothub-creation-time-utc": "$.ctime",
-	"iothub-message-schema":    "$.schema",
-}
+// System properties that SDKs send and expect among the application's.
+const (
+	outputName    = "iothub-outputname"
+	creationTime  = "iothub-creation-time-utc"
+	messageSchema = "iothub-message-schema"
+)
+
+// systemKeys are their keys in a bag.
+var systemKeys = map[string]string{outputName: "$.on", creationTime: "$.ctime", messageSchema: "$.schema"}
 
 // idText is an id of whatever type as text: the same one comes as a string from one SDK and as a
 // UUID from another.

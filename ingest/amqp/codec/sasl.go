@@ -18,8 +18,9 @@ type SASLOutcome struct{ Code uint8 }
 
 // Outcomes of a sign-in.
 const (
-	SASLOK   = 0
-	SASLAuth = 1 // refused
+	SASLOK        = 0
+	SASLAuth      = 1 // refused
+	SASLTransient = 4 // a fault of ours that will pass
 )
 
 func readSASL(descriptor uint64, f *Fields) Body {

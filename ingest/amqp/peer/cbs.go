@@ -26,15 +26,20 @@ func NewCBS(put func(audience, kind, token string, done func(error))) *Requests 
 			return
 		}
 		put(property("name"), property("type"), token, func(err error) {
-			var refused *codec.Error
 			switch {
 			case err == nil:
 				say(200, "OK")
-			case errors.As(err, &refused) && refused.Condition != Unauthorized:
-				say(503, refused.Description)
+			case transient(err):
+				say(503, err.Error())
 			default:
 				say(401, err.Error())
 			}
 		})
 	}}
+}
+
+// transient reports whether a sign-in has failed for another reason than its credential.
+func transient(err error) bool {
+	var e *codec.Error
+	return errors.As(err, &e) && e.Condition != Unauthorized
 }

@@ -170,7 +170,11 @@ func (c *Conn) sasl(ctx context.Context) error {
 			err = c.handler.Plain(ctx, string(part[1]), string(part[2]))
 		}
 		if err != nil {
-			_ = c.writeSASL(nil, &codec.SASLOutcome{Code: codec.SASLAuth})
+			outcome := codec.SASLOutcome{Code: codec.SASLAuth}
+			if transient(err) {
+				outcome.Code = codec.SASLTransient
+			}
+			_ = c.writeSASL(nil, &outcome)
 			return fmt.Errorf("%w: %w", errSignIn, err)
 		}
 	}

@@ -209,9 +209,7 @@ func (l *Link) endLocked() {
 			continue
 		}
 		delete(l.s.sent, id)
-		if m.done != nil {
-			l.s.c.later(func() { m.done(codec.State{}) })
-		}
+		l.s.c.later(func() { m.done(codec.State{}) })
 	}
 	l.s.c.later(l.outbound.Closed)
 }

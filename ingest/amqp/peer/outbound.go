@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"crypto/rand"
 	"encoding/binary"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
@@ -59,13 +60,15 @@ func (l *Link) Send(m Message) bool {
 	s.nextDelivery++
 	l.credit--
 	l.count++
-	if !m.Settled {
+	switch {
+	case m.Done == nil: // nothing is kept of it: readers of events may never settle
+	case m.Settled:
+		c.later(func() { m.Done(codec.State{Outcome: codec.Accepted}) })
+	default:
 		if s.sent == nil {
 			s.sent = make(map[uint32]sent)
 		}
 		s.sent[id] = sent{l, m.Done}
-	} else if m.Done != nil {
-		c.later(func() { m.Done(codec.State{Outcome: codec.Accepted}) })
 	}
 	c.makeRoomLocked(len(m.Payload) + transferOverhead)
 	l.splitLocked(id, m)
@@ -76,11 +79,22 @@ func (l *Link) Send(m Message) bool {
 // transferOverhead is the most that a frame has beside its part of the payload.
 const transferOverhead = 64
 
+// deliveryTag names a message within its link. Azure's SDKs for .NET make the lock token of a command
+// or a notice from it: it has to have the 16 bytes of a UUID, and not come again on a later link.
+func deliveryTag(id uint32, m *Message) []byte {
+	if m.Done == nil {
+		return binary.BigEndian.AppendUint32(nil, id)
+	}
+	var tag codec.UUID
+	rand.Read(tag[:])
+	return tag[:]
+}
+
 // splitLocked queues a message in frames that the peer takes. What its window has no room for
 // is held until it says that there is.
 func (l *Link) splitLocked(id uint32, m Message) {
 	s, c := l.s, l.s.c
-	t := codec.Transfer{Handle: l.Attach.Handle, DeliveryID: &id, DeliveryTag: binary.BigEndian.AppendUint32(nil, id), Settled: m.Settled}
+	t := codec.Transfer{Handle: l.Attach.Handle, DeliveryID: &id, DeliveryTag: deliveryTag(id, &m), Settled: m.Settled}
 	for left := m.Payload; ; {
 		n := min(len(left), c.maxFrame-transferOverhead)
 		t.Payload, left = left[:n], left[n:]

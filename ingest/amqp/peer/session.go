@@ -189,9 +189,7 @@ func (s *session) dispositionLocked(d *codec.Disposition) {
 			return
 		}
 		delete(s.sent, id)
-		if m.done != nil {
-			s.c.later(func() { m.done(d.State) })
-		}
+		s.c.later(func() { m.done(d.State) })
 	}
 	if n := d.Last - d.First; n < uint32(len(s.sent)) {
 		for id := d.First; ; id++ {

@@ -1,0 +1,146 @@
+package amqp
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/amqp/peer"
+)
+
+// Plain implements peer.Handler: ID@sas.HUB, or POLICY@sas.root.HUB, with a token as password.
+func (n *connection) Plain(ctx context.Context, name, password string) error {
+	id, hub, ok := strings.Cut(name, "@sas.")
+	if !ok || id == "" {
+		return errors.New("the name is DEVICE@sas.HUB or POLICY@sas.root.HUB")
+	}
+	if strings.HasPrefix(hub, "root.") {
+		return n.takePolicy(ctx, path(commandsAddress), password)
+	}
+	dev, module, _ := strings.Cut(id, "/")
+	return verdict(n.take(ctx, identity{dev, module}, password))
+}
+
+// putToken keeps a token for the links that will come, and prolongs those that there are.
+func (n *connection) putToken(audience, _, token string, done func(error)) {
+	id, ok := parseAudience(audience)
+	if !ok {
+		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
+		defer cancel()
+		done(verdict(n.takePolicy(ctx, segmentsOf(audience), token)))
+		return
+	}
+	n.signIns <- struct{}{}
+	go func() {
+		defer func() { <-n.signIns }()
+		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
+		defer cancel()
+		done(verdict(n.take(ctx, id, token)))
+	}()
+}
+
+// verdict tells a token that is refused, after which SDKs give up, from a hub that can't look at it
+// now, which they ask again.
+func verdict(err error) error {
+	if err == nil || errors.Is(err, ingest.ErrUnauthorized) {
+		return err
+	}
+	return condition(err)
+}
+
+// take verifies a token of a device. Its session begins with its first link, which says what
+// model the device is.
+func (n *connection) take(ctx context.Context, id identity, token string) error {
+	n.mu.Lock()
+	d := n.devices[id]
+	n.mu.Unlock()
+	var err error
+	if d != nil {
+		err = d.link.Renew(ctx, token)
+	} else {
+		err = n.s.verify(ctx, n.credentials(id, token))
+	}
+	if err != nil {
+		n.s.tellRefused(n.conn, n.protocol, id, err)
+		return err
+	}
+	n.conn.Trust()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.tokens[id] = token
+	return nil
+}
+
+// credentials are those of a device. Without a token the certificate of the connection stands for
+// it.
+func (n *connection) credentials(id identity, token string) ingest.Credentials {
+	c := ingest.Credentials{
+		Protocol: n.protocol, DeviceID: id.device, ModuleID: id.module, Token: token, Remote: n.conn.Remote(),
+		Silence: n.s.limits.Idle, Commands: 1,
+	}
+	if token == "" {
+		c.PeerCertificates = n.conn.Certificates()
+	}
+	if o := n.conn.Opened(); o != nil {
+		c.Host = o.Hostname
+	}
+	return c
+}
+
+// takePolicy takes a token that names no device. By the rights of its policy it stands for a back end,
+// for all devices, or for both.
+func (n *connection) takePolicy(ctx context.Context, audience []string, token string) error {
+	err := n.admitService(audience, token)
+	if n.s.verifyShared != nil && n.s.verifyShared(token, n.conn.Remote()) == nil {
+		n.share(ctx, token)
+		if errors.Is(err, ingest.ErrUnauthorized) {
+			return nil
+		}
+	}
+	if err != nil {
+		n.s.tellRefused(n.conn, n.protocol, identity{}, err)
+	}
+	return err
+}
+
+// share makes a token that of all devices without one of their own. The SDK for .NET puts no other
+// when a connection string names a policy.
+func (n *connection) share(ctx context.Context, token string) {
+	n.conn.Trust()
+	n.mu.Lock()
+	var sessions []*deviceSession
+	for id, d := range n.devices {
+		if n.shared != "" && n.tokens[id] == "" {
+			sessions = append(sessions, d)
+		}
+	}
+	n.shared = token
+	n.mu.Unlock()
+	for _, d := range sessions {
+		if err := d.link.Renew(ctx, token); err != nil { // it ends with the token before, and the others go on
+			n.s.tellRefused(n.conn, n.protocol, d.id, err)
+		}
+	}
+}
+
+// admitService lets a back end in, or prolongs its stay.
+func (n *connection) admitService(audience []string, token string) error {
+	if n.s.service == nil {
+		return ingest.ErrUnauthorized
+	}
+	admitted, err := n.s.service.Admit(token, audience, n.conn.Remote())
+	if err != nil {
+		return err
+	}
+	n.conn.Trust()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.service == nil {
+		n.service = newServiceSession(n)
+	}
+	if !n.service.renew(audience, admitted) {
+		return peer.Errorf(peer.LimitExceeded, "tokens for more than %d audiences", maxAudiences)
+	}
+	return nil
+}
