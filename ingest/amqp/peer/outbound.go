@@ -10,10 +10,7 @@ import (
 // flowLocked takes the peer's state of the link, with credit if we are to send.
 func (l *Link) flowLocked(f *codec.Flow) {
 	if l.Attach.Receiver {
-		l.credit = f.DeliveryCount + f.LinkCredit - l.count
-		if int32(l.credit) < 0 {
-			l.credit = 0
-		}
+		l.credit = remaining(f.LinkCredit, f.DeliveryCount, l.count)
 		if f.Drain { // nothing waits here: what there is was sent as soon as it could
 			l.count += l.credit
 			l.credit = 0
@@ -25,6 +22,13 @@ func (l *Link) flowLocked(f *codec.Flow) {
 	answer := l.s.state()
 	answer.Handle, answer.DeliveryCount, answer.LinkCredit, answer.Drain = &l.Attach.Handle, l.count, l.credit, f.Drain
 	l.s.c.frameLocked(l.s.channel, answer)
+}
+
+// remaining is what is left of a window or credit that the peer granted when it had seen so many of
+// what we have sent. The two counts wrap around; a grant does not, and may take all 32 bits.
+func remaining(granted, seen, sent uint32) uint32 {
+	underWay := uint32(max(0, int32(sent-seen)))
+	return granted - min(granted, underWay)
 }
 
 // canSendLocked reports whether a message of that size can go.

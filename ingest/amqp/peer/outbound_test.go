@@ -1,17 +1,24 @@
 package peer
 
 import (
+	"math"
 	"testing"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
 
-func TestNothingIsKeptOfAMessageWhoseOutcomeNobodyAwaits(t *testing.T) {
+// receiver attaches a link on handle 0, by which a message comes as soon as it may.
+func receiver(t *testing.T) (*client, *Link) {
 	h := asker{links: make(chan *Link, 1)}
 	c := dialTo(t, h, Limits{}).open()
 	c.send(0, &codec.Attach{Name: "l", Receiver: true, Source: &codec.Source{Address: "a"}})
 	l := <-h.links
 	l.Give(Outbound{Ready: func() { l.Send(Message{Payload: []byte("x")}) }})
+	return c, l
+}
+
+func TestNothingIsKeptOfAMessageWhoseOutcomeNobodyAwaits(t *testing.T) {
+	c, l := receiver(t)
 	c.send(0, &codec.Flow{Handle: id(0), IncomingWindow: 100, LinkCredit: 1})
 	c.want(&codec.Transfer{})
 	l.s.c.mu.Lock()
@@ -23,4 +30,25 @@ func TestNothingIsKeptOfAMessageWhoseOutcomeNobodyAwaits(t *testing.T) {
 	// A receiver that settles second still gets its answer.
 	c.send(0, &codec.Disposition{Receiver: true, State: codec.State{Outcome: codec.Accepted}})
 	c.wantAccepted(0)
+}
+
+// The SDK for C says that it has no limit by the greatest number there is.
+func TestTheWidestWindowAndCreditLetMessagesGo(t *testing.T) {
+	c, _ := receiver(t)
+	c.send(0, &codec.Flow{Handle: id(0), NextIncomingID: id(0), IncomingWindow: math.MaxUint32, LinkCredit: math.MaxUint32})
+	c.want(&codec.Transfer{})
+}
+
+func TestWhatIsUnderWayCountsAgainstAGrant(t *testing.T) {
+	for _, c := range []struct{ granted, seen, sent, want uint32 }{
+		{10, 5, 8, 7},
+		{2, 5, 8, 0},
+		{10, math.MaxUint32, 2, 7},
+		{math.MaxUint32, 5, 8, math.MaxUint32 - 3},
+		{10, 1, 0, 10},
+	} {
+		if got := remaining(c.granted, c.seen, c.sent); got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
 }

@@ -107,10 +107,7 @@ func (s *session) flowLocked(f *codec.Flow) {
 	if f.NextIncomingID != nil {
 		next = *f.NextIncomingID
 	}
-	s.outgoing = next + f.IncomingWindow - s.nextOutgoing
-	if int32(s.outgoing) < 0 {
-		s.outgoing = 0
-	}
+	s.outgoing = remaining(f.IncomingWindow, next, s.nextOutgoing)
 	for len(s.held) > 0 && s.outgoing > 0 {
 		s.c.out = append(s.c.out, s.held[0]...)
 		s.held = s.held[1:]
