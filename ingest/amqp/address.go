@@ -16,6 +16,7 @@ const (
 	devicebound
 	methods
 	twin
+	places // how many there are
 )
 
 // identity names a device, or a module of it.

@@ -11,10 +11,8 @@ import (
 
 // Command implements ingest.Session. The device's outcome settles the command.
 func (d *deviceSession) Command(c ingest.Command) bool {
-	d.mu.Lock()
-	l := d.commands
-	d.mu.Unlock()
-	if l == nil {
+	q := d.queue(devicebound)
+	if q == nil {
 		return false
 	}
 	props, err := ingest.ParseBag(c.Bag)
@@ -28,15 +26,22 @@ func (d *deviceSession) Command(c ingest.Command) bool {
 			codec.Pair{Key: codec.Symbol("iothub-enqueuedtime"), Value: codec.TimestampOf(c.Enqueued)},
 			codec.Pair{Key: codec.Symbol("iothub-deliverycount"), Value: uint8(c.Deliveries)})
 	}
-	sent := l.Send(peer.Message{Payload: m.Append(nil), Done: func(s codec.State) {
+	sent := q.Send(peer.Message{Payload: m.Append(nil), Done: func(s codec.State) {
 		d.link.Settle(c.Lock, outcome(s), func(error) {})
 	}})
-	if !sent || l.Credit() == 0 {
-		// The next one is locked when the link has credit again.
-		d.link.Ready(ingest.FeatureCommands, false)
-		l.Wake()
-	}
+	d.pauseCommands(q.Link)
 	return sent
+}
+
+// pauseCommands reports whether the link is out of credit, and then has no command locked until it
+// has some again.
+func (d *deviceSession) pauseCommands(l *peer.Link) bool {
+	if l.Credit() > 0 {
+		return false
+	}
+	d.link.Ready(ingest.FeatureCommands, false)
+	l.Wake()
+	return true
 }
 
 // outcome is what a device's answer means for a command. One without an answer, as when the link

@@ -16,15 +16,12 @@ type deviceSession struct {
 
 	section [1][]byte // room for the data of the message that the connection's reader decodes
 
-	mu       sync.Mutex // guards the following; no link is called under it
-	links    map[*peer.Link]place
-	ended    bool
-	desired  bool // the device wants to hear of desired properties
-	commands *peer.Link
-	methods  *peer.Link
-	twin     *peer.Queue
-	twinLink *peer.Link
-	reason   ingest.Reason // of a close that came before begin
+	mu      sync.Mutex // guards the following; no link is called under it
+	links   map[*peer.Link]place
+	ended   bool
+	desired bool                // the device wants to hear of desired properties
+	queues  [places]*peer.Queue // of the links by which commands, calls and twins leave
+	reason  ingest.Reason       // of a close that came before begin
 }
 
 var _ ingest.Session = (*deviceSession)(nil)
@@ -108,36 +105,33 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 const (
 	requestCredit = 50
 	maxRequest    = 192 << 10
-	maxAnswers    = 1 << 20 // of twins, that the device has not taken
+	maxQueued     = 1 << 20 // of a link, that the device has not taken
 )
 
 // give makes a link the one by which commands, calls or twins leave.
 func (d *deviceSession) give(l *peer.Link, p place, closed func()) {
+	q := &peer.Queue{Link: l, Most: maxQueued}
 	d.mu.Lock()
-	switch p {
-	case devicebound:
-		d.commands = l
-	case methods:
-		d.methods = l
-	case twin:
-		q := &peer.Queue{Most: maxAnswers}
-		d.twin, d.twinLink = q, l
-		d.mu.Unlock()
-		q.Give(l, closed)
-		return
-	}
+	d.queues[p] = q
 	d.mu.Unlock()
-	l.Give(peer.Outbound{Ready: func() { d.ready(p) }, Closed: closed})
+	ready := func() {
+		switch {
+		case p == devicebound && !d.pauseCommands(l):
+			d.link.Ready(ingest.FeatureCommands, true)
+		case p == methods:
+			d.link.Ready(ingest.FeatureMethods, true)
+		}
+	}
+	if !q.Give(ready, closed) {
+		closed()
+	}
 }
 
-// ready says that a link takes messages.
-func (d *deviceSession) ready(p place) {
-	switch p {
-	case devicebound:
-		d.link.Ready(ingest.FeatureCommands, true)
-	case methods:
-		d.link.Ready(ingest.FeatureMethods, true)
-	}
+// queue is nil while the device has no link that receives from a place.
+func (d *deviceSession) queue(p place) *peer.Queue {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.queues[p]
 }
 
 // detached takes note of a link that has ended. A device without links has gone.
@@ -148,14 +142,9 @@ func (d *deviceSession) detached(l *peer.Link, p place) {
 		return
 	}
 	delete(d.links, l)
-	left, off := len(d.links), false
-	for _, of := range []**peer.Link{&d.commands, &d.methods, &d.twinLink} {
-		if *of == l {
-			*of, off = nil, true
-		}
-	}
-	if d.twinLink == nil {
-		d.twin = nil
+	left, off := len(d.links), d.queues[p] != nil && d.queues[p].Link == l
+	if off {
+		d.queues[p] = nil
 	}
 	d.mu.Unlock()
 	switch {

@@ -17,10 +17,8 @@ const (
 
 // Method implements ingest.Session.
 func (d *deviceSession) Method(rid, name string, payload []byte) bool {
-	d.mu.Lock()
-	l := d.methods
-	d.mu.Unlock()
-	if l == nil {
+	q := d.queue(methods)
+	if q == nil {
 		return false
 	}
 	if len(payload) == 0 {
@@ -28,7 +26,7 @@ func (d *deviceSession) Method(rid, name string, payload []byte) bool {
 	}
 	m := codec.Message{ApplicationProperties: codec.Map{{Key: methodName, Value: name}}, Data: [][]byte{payload}}
 	m.Properties.CorrelationID = correlationOf(rid)
-	return l.Send(peer.Message{Payload: m.Append(nil), Settled: true})
+	return q.Send(peer.Message{Payload: m.Append(nil), Settled: true})
 }
 
 // takeMethodAnswer hands the answer of a device to whoever called.

@@ -73,9 +73,7 @@ func (d *deviceSession) answerTwin(id any, status int32, version int64, body []b
 // sendTwin sends a message by the twin's link. A device that does not read is closed rather than left
 // with an old twin: it reads the twin again when it comes back.
 func (d *deviceSession) sendTwin(m *codec.Message) {
-	d.mu.Lock()
-	q := d.twin
-	d.mu.Unlock()
+	q := d.queue(twin)
 	if q == nil {
 		return
 	}

@@ -27,8 +27,13 @@ func TestNothingIsKeptOfAMessageWhoseOutcomeNobodyAwaits(t *testing.T) {
 	if kept > 0 {
 		t.Errorf("%d are kept", kept)
 	}
-	// A receiver that settles second still gets its answer.
-	c.send(0, &codec.Disposition{Receiver: true, State: codec.State{Outcome: codec.Accepted}})
+}
+
+func TestAReceiverThatSettlesSecondIsToldThatItsOutcomeWasTaken(t *testing.T) {
+	c, _ := receiver(t)
+	c.send(0, &codec.Flow{Handle: id(0), IncomingWindow: 100, LinkCredit: 1})
+	c.want(&codec.Transfer{})
+	c.send(0, &codec.Disposition{Receiver: true, State: codec.State{Outcome: codec.Released}})
 	c.wantAccepted(0)
 }
 

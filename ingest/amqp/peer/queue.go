@@ -1,46 +1,73 @@
 package peer
 
-import "sync"
+import (
+	"sync"
 
-// Queue keeps messages of a link until its peer takes them, such as answers that it has not given
-// credit for yet.
+	"github.com/gemello/gemello/ingest/amqp/codec"
+)
+
+// Queue keeps messages of a link until its peer takes them: while it has given no credit, or the
+// connection has much to write.
 type Queue struct {
+	Link *Link
 	Most int // bytes that may wait
 
 	mu      sync.Mutex // guards the following
-	link    *Link
 	waiting []Message
 	bytes   int
+	closed  bool
 }
 
-// Give accepts a link by which we send, and has the queue send by it from now on. closed may be nil.
-func (q *Queue) Give(l *Link, closed func()) bool {
-	q.mu.Lock()
-	q.link = l
-	q.mu.Unlock()
-	return l.Give(Outbound{Ready: q.flush, Closed: closed})
+// Give accepts the link. ready is called when the peer takes messages and none waits; it may be nil.
+// Those that wait when the link ends are done without an outcome.
+func (q *Queue) Give(ready, closed func()) bool {
+	return q.Link.Give(Outbound{
+		Ready: func() {
+			if q.flush() && ready != nil {
+				ready()
+			}
+		},
+		Closed: func() {
+			q.close()
+			closed()
+		},
+	})
 }
 
-// Send sends a message, now or later. It is false when too much waits, or there is no link.
+// Send sends a message, now or later. It is false when too much waits, or the link has ended.
 func (q *Queue) Send(m Message) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.link == nil || q.bytes+len(m.Payload) > q.Most {
+	if q.closed || q.bytes+len(m.Payload) > q.Most {
 		return false
 	}
-	if len(q.waiting) > 0 || !q.link.Send(m) {
+	if len(q.waiting) > 0 || !q.Link.Send(m) {
 		q.waiting = append(q.waiting, m)
 		q.bytes += len(m.Payload)
 	}
 	return true
 }
 
-func (q *Queue) flush() {
+// flush sends what can go, and reports whether that was all.
+func (q *Queue) flush() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for len(q.waiting) > 0 && q.link.Send(q.waiting[0]) {
+	for len(q.waiting) > 0 && q.Link.Send(q.waiting[0]) {
 		q.bytes -= len(q.waiting[0].Payload)
 		q.waiting[0] = Message{}
 		q.waiting = q.waiting[1:]
+	}
+	return len(q.waiting) == 0
+}
+
+func (q *Queue) close() {
+	q.mu.Lock()
+	left := q.waiting
+	q.waiting, q.closed = nil, true
+	q.mu.Unlock()
+	for _, m := range left {
+		if m.Done != nil {
+			m.Done(codec.State{})
+		}
 	}
 }

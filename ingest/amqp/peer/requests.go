@@ -15,13 +15,7 @@ type Requests struct {
 	Answer func(m *codec.Message, reply func(*codec.Message))
 
 	mu     sync.Mutex // guards the following
-	queues []*answers
-}
-
-// answers are those of one link.
-type answers struct {
-	Queue
-	link *Link
+	queues []*Queue
 }
 
 // Bounds of a node: requests of the peer under way, their size, and the bytes of answers that it
@@ -38,16 +32,16 @@ func (r *Requests) Attach(l *Link) {
 		l.Take(Inbound{Credit: requestCredit, MaxSize: requestSize, Take: func(d Delivery) { r.take(l, d) }})
 		return
 	}
-	a := &answers{Queue: Queue{Most: answerBytes}, link: l}
+	a := &Queue{Link: l, Most: answerBytes}
 	r.mu.Lock()
 	r.queues = append(r.queues, a)
 	r.mu.Unlock()
 	closed := func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.queues = slices.DeleteFunc(r.queues, func(one *answers) bool { return one == a })
+		r.queues = slices.DeleteFunc(r.queues, func(one *Queue) bool { return one == a })
 	}
-	if !a.Give(l, closed) {
+	if !a.Give(nil, closed) {
 		closed()
 	}
 }
@@ -71,17 +65,17 @@ func (r *Requests) take(from *Link, d Delivery) {
 
 // queueFor finds the link by which an answer leaves: many clients name the same address in each of
 // their sessions, so the request's session comes first.
-func (r *Requests) queueFor(from *Link, address string) *answers {
+func (r *Requests) queueFor(from *Link, address string) *Queue {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var best *answers
+	var best *Queue
 	points := -1
 	for _, a := range r.queues {
 		n := 0
-		if a.link.s == from.s {
+		if a.Link.s == from.s {
 			n += 2
 		}
-		if t := a.link.Attach.Target; t != nil && t.Address == address {
+		if t := a.Link.Attach.Target; t != nil && t.Address == address {
 			n++
 		}
 		if n > points {

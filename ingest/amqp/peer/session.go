@@ -202,7 +202,7 @@ func (s *session) dispositionLocked(d *codec.Disposition) {
 			}
 		}
 	}
-	if !d.Settled {
-		s.c.frameLocked(s.channel, &codec.Disposition{First: d.First, Last: d.Last, Settled: true, State: d.State})
+	if !d.Settled { // Azure says so that it has taken the outcome, whichever; to its SDKs for .NET all else is a failure
+		s.c.frameLocked(s.channel, &codec.Disposition{First: d.First, Last: d.Last, Settled: true, State: codec.State{Outcome: codec.Accepted}})
 	}
 }
