@@ -71,11 +71,12 @@ verify: build ## kill nodes at random, then check that nothing is lost or repeat
 torture: build ## kill the log ROUNDS times (500) under transactions, then compare with what clients know
 	$(GO) test -v -count=1 -timeout 2h -run Promises ./internal/torture -rounds $(ROUNDS) -seed $(SEED) -binary $(CURDIR)/bin/gemello $(TORTURE)
 
+# Left to itself, Go spends up to a minute on shrinking each input that reaches new code.
 fuzz: ## every fuzz target for TIME (20s)
 	@for pkg in $$($(GO) list ./...); do \
 	  for target in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
 	    echo "$$pkg $$target"; \
-	    $(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(TIME) $$pkg || exit 1; \
+	    $(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(TIME) -fuzzminimizetime 1s $$pkg || exit 1; \
 	  done; \
 	done
 
