@@ -156,3 +156,15 @@ func TestAReaderIsEndedWhereverTheStrongerOneIs(t *testing.T) {
 		t.Errorf("left are %+v", all)
 	}
 }
+
+// The client for Go settles nothing, and gives credit again only for what is settled.
+func TestAReaderThatNeverSettlesGetsMoreThanItsFirstCredit(t *testing.T) {
+	r, events := newEventsRig(t)
+	close(events.stronger)
+	in, err := r.session().NewReceiver(r.ctx, "hub/ConsumerGroups/g/Partitions/0", &amqp.ReceiverOptions{Credit: 2})
+	r.must(err)
+	for range 10 {
+		_, err := in.Receive(r.ctx, nil)
+		r.must(err)
+	}
+}

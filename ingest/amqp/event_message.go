@@ -150,6 +150,7 @@ func describeEvents(ctx context.Context, events Events, m *codec.Message) *codec
 		return described(200, nil, codec.Map{
 			{Key: "name", Value: h.Name}, {Key: "type", Value: "com.microsoft:eventhub"}, {Key: "created_at", Value: codec.TimestampOf(h.Created)},
 			{Key: "partition_count", Value: int32(h.Partitions)}, {Key: "partition_ids", Value: ids},
+			{Key: "georeplication_factor", Value: int32(1)}, // the client for Go takes no answer without it
 		})
 	case property("type") == "com.microsoft:partition":
 		n, err := strconv.ParseInt(property("partition"), 10, 32)

@@ -142,6 +142,8 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 		closed()
 		return
 	}
+	// Unless a reader insists, events come settled: the client for Go gives credit again only for those.
+	settled := l.Attach.SendSettleMode != codec.SendUnsettled
 	metric := len(offered(l.Attach.DesiredCapabilities)) > 0
 	go func() {
 		var payload []byte
@@ -152,7 +154,7 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 				payload = codec.AppendDeliveryAnnotations(payload, append(newestFields[codec.Symbol](newest), now))
 			}
 			payload = appendEvent(payload, e)
-			if !out.send(ctx, peer.Message{Payload: payload, Settled: l.Attach.SendSettleMode == codec.SendSettled}) {
+			if !out.send(ctx, peer.Message{Payload: payload, Settled: settled}) {
 				return errLinkEnded
 			}
 			return nil
