@@ -80,7 +80,7 @@ func (p *pipeline) shown() (mark, arrival windows.Tick) {
 	if p.stamped() {
 		quiet = p.core.quietRead
 	}
-	if quiet == windows.Unset || quiet <= arrival {
+	if p.suspended || quiet == windows.Unset || quiet <= arrival {
 		return mark, arrival
 	}
 	floor := quiet

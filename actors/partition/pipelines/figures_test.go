@@ -37,3 +37,19 @@ func TestWatermarkOfAQuietPartitionGoesOn(t *testing.T) {
 		t.Errorf("journal %v, want the plans alone: no tick closed a window", r.core.Effects().Journal)
 	}
 }
+
+func TestTheClocksOfASuspendedPipelineStandStill(t *testing.T) {
+	c := New(Options{Source: "s", Partitions: 1}, 0)
+	defs := []Definition{{Name: "runs", Query: "SELECT a INTO o FROM s", Early: DefaultEarly}, {Name: "stands", Query: "SELECT a INTO gone FROM s", Early: DefaultEarly}}
+	if _, err := c.Switch(defs, 1, map[string]string{"stands": "its topic is gone"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Tick(windows.Hour, windows.Hour); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]windows.Tick{"runs": windows.Hour, "stands": windows.Unset} {
+		if got, _ := c.Time(name, windows.Hour); got.Figures.Watermark != want {
+			t.Errorf("%s: the watermark is %s, want %s", name, got.Figures.Watermark, want)
+		}
+	}
+}
