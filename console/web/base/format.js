@@ -37,6 +37,9 @@ const formats = [];
 /** A number with separators and at most so many decimals, as 180,412 or −67. @param {number | null | undefined} n @param {number} [decimals] */
 export const count = (n, decimals = 0) => (n == null || !isFinite(n) ? '–' : (formats[decimals] ??= new Intl.NumberFormat('en-US', { maximumFractionDigits: decimals })).format(n).replace('-', '−'));
 
+/** A number of things, as 1 row or 1,200 rows. @param {number | null | undefined} n @param {string} one @param {string} [many] */
+export const counted = (n, one, many = `${one}s`) => `${count(n)} ${n === 1 ? one : many}`;
+
 /** @param {number | null | undefined} n */
 export function bytes(n) {
   if (n == null || !isFinite(n)) return '–';

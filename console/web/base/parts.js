@@ -45,7 +45,11 @@ export const command = (...words) => {
 };
 
 /** @param {string | number} word */
-export const quote = (word) => (/^[\w@%+=:,./-]+$/.test(String(word)) ? String(word) : `'${String(word).replaceAll("'", "'\\''")}'`);
+export function quote(word) {
+  const text = String(word);
+  if (/^[\w@%+=:,./-]+$/.test(text)) return text;
+  return text.includes("'") && !/["$`\\!]/.test(text) ? `"${text}"` : `'${text.replaceAll("'", "'\\''")}'`;
+}
 
 /** What went wrong, why, and what to do, with its tracking id. @param {unknown} error @param {() => void} [retry] */
 export const problem = (error, retry) => {

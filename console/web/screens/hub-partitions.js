@@ -1,7 +1,7 @@
 // Who has which partition of the devices, how far each is behind, and what would follow if its owner died.
 
 import { get } from '../base/api.js';
-import { count, duration } from '../base/format.js';
+import { count, counted, duration } from '../base/format.js';
 import { h, s } from '../base/nodes.js';
 import { command, problem, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
@@ -67,7 +67,7 @@ export function partitions(page, _place, signal) {
     const lag = c.partitions.filter((p) => p.owner === m.process).reduce((n, p) => n + p.lag.devices + p.lag.pipelines, 0);
     const words = [m.noAnswer, m.leaving && 'leaving', m.diskFull && 'disk full', m.weight === 0 && 'takes no partitions'].filter(Boolean).join(', ');
     return h('tr', { key: m.process }, h('td', { class: 'm' }, m.node, m.asked && h('small', { class: 'note' }, 'this node'), m.address && h('div', {}, h('small', {}, m.address, m.zone && `, zone ${m.zone}`))),
-      h('td', { class: 'strips' }, strip(m, c.partitions.length), h('div', { class: words ? 'narrow late' : 'narrow' }, `${count(lag)} behind, ${words || `${count(m.connections)} connections`}`)),
+      h('td', { class: 'strips' }, strip(m, c.partitions.length), h('div', { class: words ? 'narrow late' : 'narrow' }, `${count(lag)} behind, ${words || `${counted(m.connections, 'connection')}`}`)),
       h('td', { class: 'n m' }, late(lag)), h('td', { class: 'n m' }, m.noAnswer ? '–' : count(m.connections)),
       h('td', { class: m.noAnswer || m.diskFull ? 'bad' : words ? 'late' : '' }, words || 'up'));
   }

@@ -2,7 +2,7 @@
 
 import { amend } from '../base/address.js';
 import { call, get, now, path } from '../base/api.js';
-import { count, duration, ms } from '../base/format.js';
+import { count, counted, duration, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, empty, problem, said, waiting } from '../base/parts.js';
@@ -58,7 +58,7 @@ export function routes(page, place, signal) {
     return h('tr', { key: route.name, class: hit ? 'hit' : off ? 'off' : '' },
       h('td', {}, h('button', { type: 'button', class: 'link m', title: 'Change or delete', click: () => edit(route) }, route.name), off && ' off'),
       h('td', { class: 'm wide' }, source, source && route.condition && ' where ', route.condition || (source ? '' : 'all messages'),
-        h('div', { class: 'narrow' }, `to ${route.endpoints.join(', ')}, ${count(route.matched ?? 0)} messages`)),
+        h('div', { class: 'narrow' }, `to ${route.endpoints.join(', ')}, ${counted(route.matched ?? 0, 'message')}`)),
       h('td', { class: 'm wide' }, route.endpoints.join(', ')), taken, h('td', { class: 'n m' }, count(route.matched ?? 0)));
   }
 
@@ -81,7 +81,7 @@ export function routes(page, place, signal) {
     return h('tr', { key: e.name }, h('td', { class: 'm' }, e.name, hook && h('div', {}, h('small', {}, hook.url))),
       h('td', { class: `wide ${e.suspended ? 'bad' : late}` }, e.suspended ? 'suspended' : hook?.state ?? 'written at once', cause && `: ${cause}`,
         hook?.deadLetters ? h('div', { class: 'bad' }, `${count(hook.deadLetters)} became dead letters`) : null,
-        h('div', { class: 'narrow' }, `${count(e.copies)} copies`, waits > 0 && `, ${count(waits)} waiting`),
+        h('div', { class: 'narrow' }, `${counted(e.copies, 'copy', 'copies')}`, waits > 0 && `, ${count(waits)} waiting`),
         hook && h('div', {}, h('button', { type: 'button', class: 'small', click: () => remove('webhook', hook.name) }, 'Delete'))),
       h('td', { class: 'n m' }, count(e.copies)), h('td', { class: `n m ${late}` }, hook ? count(waits) : '–'), h('td', { class: `n m ${late}` }, waits && isFinite(behind) ? duration(Math.max(0, behind)) : '–'));
   }

@@ -2,7 +2,7 @@
 
 import { go, href } from '../base/address.js';
 import { call, get, path } from '../base/api.js';
-import { count, duration, json, ms, quoted } from '../base/format.js';
+import { count, counted, duration, json, ms, quoted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, problem, said, time, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
@@ -56,7 +56,7 @@ export function openJob(page, place, signal) {
         h('dt', {}, ended(job) || job.status === 'running' ? 'began' : 'begins'), h('dd', {}, time(job.startTime)),
         job.endTime ? [h('dt', {}, 'ended'), h('dd', {}, time(job.endTime), ` after ${duration(ms(job.endTime) - ms(job.startTime))}`)]
           : [h('dt', {}, 'ends at the latest'), h('dd', {}, time(endOf(job)))],
-        h('dt', {}, 'pace'), h('dd', {}, job.maxDevicesPerSecond ? `${count(job.maxDevicesPerSecond)} devices a second` : 'as fast as they answer')));
+        h('dt', {}, 'pace'), h('dd', {}, job.maxDevicesPerSecond ? `${counted(job.maxDevicesPerSecond, 'device')} a second` : 'as fast as they answer')));
   }
 
   async function cancel() {

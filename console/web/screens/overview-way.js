@@ -2,7 +2,7 @@
 
 import { now } from '../base/api.js';
 import { href } from '../base/address.js';
-import { count, duration } from '../base/format.js';
+import { count, counted, duration } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { slowest } from '../frame/hub.js';
 
@@ -24,7 +24,7 @@ export function way({ status, statistics, pipelines = [] }, figures) {
   const stops = [
     ['devices', href('devices'), count(connected), connected === devices ? 'connected' : `of ${count(devices)} connected`, devices === 0 ? 'none was made yet' : connected === devices ? 'all of them' : `${count(devices - connected)} are away`],
     ['messages', href('telemetry'), rate(sum(figures, 'messages')), 'a second', 'as the devices send them'],
-    ['log', href('topics', log), count(kept?.records), 'records', `on disk, in ${count(kept?.partitions)} partitions`],
+    ['log', href('topics', log), count(kept?.records), 'records', `on disk, in ${counted(kept?.partitions, 'partition')}`],
     ['pipelines', href('pipelines'), count(running.length), 'running', idle ? h('span', { class: 'late' }, `${count(idle)} not running`)
       : isFinite(behind) ? h('span', { class: 'time' }, `event time ${duration(Math.max(0, behind))} behind`) : 'none was written yet'],
     ['topics', into.length === 1 ? href('topics', into[0]) : href('topics'), into.length ? rate(sum(figures, 'rows')) : '–', 'rows a second', into.length ? `into ${into.length === 1 ? into[0] : `${count(into.length)} topics`}` : 'no query writes any'],

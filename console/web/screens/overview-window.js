@@ -2,7 +2,7 @@
 
 import { now } from '../base/api.js';
 import { amend, go, href } from '../base/address.js';
-import { clock, count, iso, json, ms, span } from '../base/format.js';
+import { clock, count, counted, iso, json, ms, span } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h, keep } from '../base/nodes.js';
 import { command, empty, problem, waiting } from '../base/parts.js';
@@ -110,7 +110,7 @@ export function lastWindow(place, signal) {
     const to = href('topics', into[0] ?? '');
     return [
       h('h2', { class: 'rows-of' }, isFinite(end) ? `Rows of the window to ${clock(end)}` : 'Newest rows',
-        closed && h('small', {}, `${count(closed.records)} records gave ${count(closed.rows)} rows, ${seconds(now() - end)} ago`), into[0] && h('a', { href: to }, into[0])),
+        closed && h('small', {}, `${counted(closed.records, 'record')} gave ${counted(closed.rows, 'row')}, ${seconds(now() - end)} ago`), into[0] && h('a', { href: to }, into[0])),
       list.length ? h('div', { class: 'scroll' }, h('table', { key: end },
         h('thead', {}, h('tr', {}, names.map((n) => h('th', { key: n, class: typeof list[0].value === 'object' && typeof (/** @type {any} */ (list[0].value))?.[n] === 'number' ? 'n' : '' }, n)))),
         h('tbody', { class: 'm' }, list.map((r) => h('tr', { key: `${r.partition}:${r.offset}` }, names.length ? names.map((n) => cell(/** @type {any} */ (r.value)?.[n])) : h('td', {}, json(r.value, { longest: 200 })))))))

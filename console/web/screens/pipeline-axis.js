@@ -1,7 +1,7 @@
 // The axis of event time, on which the watermark stands still and everything else drifts, and
 // the clocks of the partitions above it.
 
-import { clock, count, duration } from '../base/format.js';
+import { clock, counted, duration } from '../base/format.js';
 import { LETTER, write } from './pipeline-canvas.js';
 
 /** @typedef {import('./pipeline-canvas.js').Stage} Stage */
@@ -64,7 +64,7 @@ export function clocks(s, a, shown) {
     }
   }
   const { waits } = moment;
-  if (waits) write(s, `partition ${waits.partition} has ${count(waits.lag)} records to read first`, a.at - 8, TOP + 14, ink.amber, 'right');
+  if (waits) write(s, `partition ${waits.partition} has ${counted(waits.lag, 'record')} to read first`, a.at - 8, TOP + 14, ink.amber, 'right');
   else if (moment.last && n > 1) write(s, `partition ${moment.last.partition} is the last`, a.at - 8, Math.max(TOP + 12, last + 4), ink['ink-2'], 'right');
   if (ahead && a.right - a.at > 190) write(s, 'others are further ahead →', a.right, TOP + 14, ink['ink-2'], 'right');
 }

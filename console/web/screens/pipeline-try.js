@@ -5,7 +5,7 @@
 // over the last minutes, one after another.
 
 import { Failure, events, path, request } from '../base/api.js';
-import { clock, count, duration } from '../base/format.js';
+import { clock, count, counted, duration } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { problem, waiting } from '../base/parts.js';
 import { pause } from '../base/state.js';
@@ -104,14 +104,14 @@ export function trial({ name, signal, changed }) {
   function parts() {
     const { seen, live, running } = state, m = line.newest, topics = [...seen.outputs.keys()], topic = seen.outputs.has(state.topic) ? state.topic : topics[0], o = topic ? seen.outputs.get(topic) : undefined;
     const w = isFinite(state.chosen) ? m?.steps[0]?.windows.get(state.chosen) : undefined;
-    const words = running && !live ? (m ? `reading, at ${clock(m.now)}` : '') : live ? `live data since ${clock(state.since)}, told anew as it comes` : seen.end ? `${count(seen.end.records)} records gave ${count(seen.end.rows)} ${seen.end.rows === 1 ? 'row' : 'rows'}, in ${duration(seen.took)}` : '';
+    const words = running && !live ? (m ? `reading, at ${clock(m.now)}` : '') : live ? `live data since ${clock(state.since)}, told anew as it comes` : seen.end ? `${counted(seen.end.records, 'record')} gave ${count(seen.end.rows)} ${seen.end.rows === 1 ? 'row' : 'rows'}, in ${duration(seen.took)}` : '';
     return [
       h('section', { class: 'sheet tried' },
         h('div', { class: 'bar' }, h('h2', {}, 'Trial'), h('small', { role: 'status' }, words, words && '. ', 'Nothing is written.'),
           h('span', { class: 'end' }, running && h('button', { type: 'button', click: () => { stop(); changed(); } }, 'Stop'), h('button', { type: 'button', click: close }, 'Close'))),
         seen.end?.cut && h('p', { class: 'empty late' }, `It ended at ${m ? clock(m.now) : 'its bounds'}: ${cuts[seen.end.cut] ?? seen.end.cut}. `, !live && !running && state.back > SHORT && h('button', { type: 'button', click: () => run(state.body, SHORT) }, 'Try on the last 10 minutes')),
         state.error ? problem(state.error) : !m ? waiting('Reading records') : time?.node,
-        w && h('p', { class: 'empty' }, `The window to ${clock(w.end)} ${w.closed ? `gave ${count(w.rows)} rows of` : 'is open and holds'} ${count(w.records)} records.`)),
+        w && h('p', { class: 'empty' }, `The window to ${clock(w.end)} ${w.closed ? `gave ${counted(w.rows, 'row')} of` : 'is open and holds'} ${counted(w.records, 'record')}.`)),
       h('div', { class: 'split' },
         h('section', { class: 'sheet' },
           h('div', { class: 'bar' }, h('h2', {}, 'Rows that it would give'), o && h('small', {}, `the last of ${count(o.n)}`),

@@ -1,7 +1,7 @@
 // Why a window is open, or what came of it: the clocks that hold it, in numbers that add up to
 // the watermark.
 
-import { clock, count, duration, iso, ms, span } from '../base/format.js';
+import { clock, count, counted, duration, iso, ms, span } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { href } from '../base/address.js';
 
@@ -34,7 +34,7 @@ export function why(o) {
   if (detail?.suspended) return h('p', { class: 'bad' }, `The pipeline is suspended: ${detail.suspended}`);
   if (closed) {
     return [
-      h('p', {}, key ? (row ? ['Closed. The row of ', h('code', {}, key), ` counts ${count(row.records)} records.`] : ['Closed. It has no row for ', h('code', {}, key), ': none of its records fell into the window.'])
+      h('p', {}, key ? (row ? ['Closed. The row of ', h('code', {}, key), ` counts ${counted(row.records, 'record')}.`] : ['Closed. It has no row for ', h('code', {}, key), ': none of its records fell into the window.'])
         : w ? `Closed. Its ${count(rows)} ${rows === 1 ? 'row is' : 'rows are'} in the topic; nothing changes them any more.` : 'Closed. No record fell into it, or it was before this node took over.'),
       row && h('p', {}, h('a', { href: href('topics', row.topic, { key, record: `${row.partition}:${row.offset}` }) }, `${row.topic}, partition ${row.partition}, offset ${count(row.offset)}`)),
       w && h('dl', {}, fact('records', count(w.records)), w.keys !== undefined && fact('groups', count(w.keys)), fact('rows', count(w.rows))),
@@ -48,8 +48,8 @@ export function why(o) {
     h('dl', {},
       fact('held by', `partition ${held.partition}`),
       sum(held, o.timed).map(([name, value, tone]) => fact(name, value, tone)),
-      held.lag > 0 ? fact('still to read', `${count(held.lag)} records`, 'late') : wait > 0 && fact('if nothing more comes', `closes ${clock(idle)}`),
-      w && fact('holds', `${count(w.records)} records`)),
+      held.lag > 0 ? fact('still to read', `${counted(held.lag, 'record')}`, 'late') : wait > 0 && fact('if nothing more comes', `closes ${clock(idle)}`),
+      w && fact('holds', `${counted(w.records, 'record')}`)),
   ];
 }
 

@@ -2,7 +2,7 @@
 
 import { get } from '../base/api.js';
 import { amend, go, href } from '../base/address.js';
-import { bytes, count } from '../base/format.js';
+import { bytes, count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, empty, time, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
@@ -27,7 +27,7 @@ async function all(page, place, signal) {
   const where = place.query.get('where') ?? ''; // typed into the one field: it filters the topic that is opened
   const table = rows({
     label: 'Topics', signal, key: (/** @type {Topic} */ t) => t.topic,
-    columns: [{ title: 'topic', width: 'minmax(160px, 2fr)' }, { title: 'records', width: '112px', class: 'n' }, { title: 'a second', width: '80px', class: 'n' }, { title: 'bytes', width: '80px', class: 'n' },
+    columns: [{ title: 'topic', width: 'minmax(160px, 2fr)' }, { title: 'records, at most', width: '128px', class: 'n' }, { title: 'a second', width: '80px', class: 'n' }, { title: 'bytes', width: '80px', class: 'n' },
       { title: 'partitions', width: '72px', class: 'n' }, { title: 'newest', width: '136px' }, { title: 'written by', width: 'minmax(120px, 1fr)' }],
     cells: (t) => [h('a', { href: href('topics', t.topic, { where }) }, t.topic), count(t.records), t.rate === undefined ? '–' : count(t.rate, t.rate < 10 ? 1 : 0),
       bytes(t.bytes), count(t.partitions), t.newest ? time(t.newest) : 'nothing yet', writers(t)],
@@ -70,7 +70,7 @@ async function one(page, place, signal) {
     topic: place.id, partitions: () => topic?.partitions ?? known()?.partitions ?? 0, messages: false,
     title: () => {
       const t = topic ?? known();
-      return [h('h1', { class: 'm' }, place.id), t && h('span', {}, `${count(t.records)} records in ${count(t.partitions)} ${t.partitions === 1 ? 'partition' : 'partitions'}`,
+      return [h('h1', { class: 'm' }, place.id), t && h('span', {}, `at most ${counted(t.records, 'record')} in ${counted(t.partitions, 'partition')}`,
         topic && topic.writers.length > 0 && [', written by ', writers(topic)])];
     },
   });

@@ -1,6 +1,6 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { bytes, clock, count, duration, iso, json, ms, span, when } from '../../../console/web/base/format.js';
+import { bytes, clock, count, counted, duration, iso, json, ms, span, when } from '../../../console/web/base/format.js';
 
 test('times are in UTC, and the year 1 is never', () => {
   equal(ms('2026-11-24T09:28:05'), Date.UTC(2026, 10, 24, 9, 28, 5));
@@ -17,6 +17,8 @@ test('times are in UTC, and the year 1 is never', () => {
 test('numbers and spans have the units that matter', () => {
   equal(count(-1234.56, 1), '−1,234.6');
   equal(count(undefined), '–');
+  equal(counted(1, 'copy', 'copies'), '1 copy');
+  equal(counted(1200, 'row'), '1,200 rows');
   equal(bytes(1536), '1.5 KiB');
   equal(bytes(0), '0 B');
   for (const [t, text] of /** @type {[number, string][]} */ ([[38, '38 ms'], [2100, '2.1 s'], [59_990, '1 min'], [8_040_000, '2 h 14 min'], [90_000_000, '1 d 1 h'], [-1500, '−1.5 s']])) equal(duration(t), text);

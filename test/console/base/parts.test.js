@@ -5,10 +5,10 @@ test('a command is quoted for a shell and copied', async () => {
   const page = await blank();
   await inPage(async (load) => {
     const { command, said } = await load('base/parts.js');
-    document.querySelector('main')?.append(command('twin', 'patch', "it's; rm -rf", '{"a":1}', 7));
+    document.querySelector('main')?.append(command('twin', 'patch', "it's; rm -rf", "it's $HOME", '{"a":1}', 7));
     said.watch((/** @type {string} */ v) => { if (v) document.title = v; });
   }, undefined, page);
-  const text = `gemello twin patch 'it'\\''s; rm -rf' '{"a":1}' 7`;
+  const text = `gemello twin patch "it's; rm -rf" 'it'\\''s $HOME' '{"a":1}' 7`;
   equal(await page.textContent('.command code'), text);
   await page.click('.command button');
   await page.waitForFunction(() => document.title === 'Command copied');
