@@ -17,9 +17,9 @@ const (
 )
 
 var (
-	metricsMessages    = []string{"gemello_mqtt_messages_received_total", "gemello_https_messages_received_total", "gemello_bridge_messages_total"}
-	metricsBytes       = []string{"gemello_mqtt_received_bytes_total", "gemello_https_received_bytes_total", "gemello_bridge_message_bytes_total"}
-	metricsConnections = []string{"gemello_mqtt_connections"}
+	metricsMessages    = []string{"gemello_mqtt_messages_received_total", "gemello_amqp_messages_received_total", "gemello_https_messages_received_total", "gemello_bridge_messages_total"}
+	metricsBytes       = []string{"gemello_mqtt_received_bytes_total", "gemello_amqp_received_bytes_total", "gemello_https_received_bytes_total", "gemello_bridge_message_bytes_total"}
+	metricsConnections = []string{"gemello_mqtt_connections", "gemello_amqp_devices"}
 	metricsDisk        = []string{"gemello_log_disk_bytes", "gemello_core_store_bytes"}
 
 	readable = slices.Concat(metricsMessages, metricsBytes, metricsConnections, metricsDisk, []string{metricRows, metricRecords, metricLag})

@@ -34,8 +34,10 @@ func (d *deviceSession) begin(link ingest.Link) bool {
 	d.mu.Unlock()
 	if ended {
 		link.Close(d.reason, nil)
+		return false
 	}
-	return !ended
+	d.n.s.metrics.devices.Inc()
+	return true
 }
 
 // Close implements ingest.Session: the device loses its links, and the connection goes on.
@@ -68,6 +70,7 @@ func (d *deviceSession) end(r ingest.Reason, e *codec.Error) {
 		}
 	}
 	if link != nil {
+		d.n.s.metrics.devices.Dec()
 		link.Close(r, nil)
 	}
 }

@@ -40,14 +40,14 @@ type Server struct {
 	name         string
 	events       Events
 	readers      *eventReaders
-	limits       peer.Limits
+	metrics      *metrics
 	log          *slog.Logger
 	refused      func(ingest.Refusal)
 }
 
 // New returns a Server that accepts nothing until it serves a listener or connection.
 func New(o Options) *Server {
-	s := &Server{hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, service: o.Services, name: o.Name, events: o.Events, readers: newEventReaders(&o), limits: o.Limits, log: o.Logger, refused: o.Refused}
+	s := &Server{hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, service: o.Services, name: o.Name, events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

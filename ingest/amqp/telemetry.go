@@ -43,6 +43,7 @@ func (d *deviceSession) takeTelemetry(del peer.Delivery) {
 		del.Settle(refused(err))
 		return
 	}
+	d.n.s.metrics.received(1, len(one.Body))
 	d.link.Publish(one, func(err error) { del.Settle(outcomeOf(err)) })
 }
 
@@ -57,6 +58,11 @@ func (d *deviceSession) takeBatch(del peer.Delivery, data [][]byte) {
 		del.Settle(accepted)
 		return
 	}
+	size := 0
+	for i := range messages {
+		size += len(messages[i].Body)
+	}
+	d.n.s.metrics.received(len(messages), size)
 	d.link.PublishAll(messages, func(err error) { del.Settle(outcomeOf(err)) })
 }
 

@@ -77,7 +77,7 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 func (n *connection) credentials(id identity, token string) ingest.Credentials {
 	c := ingest.Credentials{
 		Protocol: n.protocol, DeviceID: id.device, ModuleID: id.module, Token: token, Remote: n.conn.Remote(),
-		Silence: n.s.limits.Idle, Commands: 1,
+		Silence: n.conn.Idle(), Commands: 1,
 	}
 	if token == "" {
 		c.PeerCertificates = n.conn.Certificates()

@@ -1,6 +1,17 @@
 package amqp
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
+
+func TestTheHubIsToldHowLongADeviceMayBeSilent(t *testing.T) {
+	f := newFrames(t, "d1")
+	f.attach(2, "/devices/d1/messages/events")
+	if got := next(t, f.hub.links).cred.Silence; got != 4*time.Minute {
+		t.Errorf("%v", got)
+	}
+}
 
 func TestABusyHubDoesNotRefuseAToken(t *testing.T) {
 	r := newRig(t, nil)

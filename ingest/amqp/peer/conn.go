@@ -57,6 +57,9 @@ func (c *Conn) Certificates() []*x509.Certificate { return c.certificates }
 // Opened is how the peer introduced itself.
 func (c *Conn) Opened() *codec.Open { return c.opened }
 
+// Idle is after how long without a frame the peer counts as lost.
+func (c *Conn) Idle() time.Duration { return c.s.limits.Idle }
+
 // Trust lifts the bounds of peers that nobody has vouched for.
 func (c *Conn) Trust() {
 	c.mu.Lock()

@@ -1,0 +1,26 @@
+package amqp
+
+import "github.com/prometheus/client_golang/prometheus"
+
+// metrics count what devices do; those of connections are package peer's.
+type metrics struct {
+	devices         prometheus.Gauge
+	messages, bytes prometheus.Counter
+}
+
+func newMetrics(r prometheus.Registerer) *metrics {
+	m := &metrics{
+		devices:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "gemello_amqp_devices", Help: "Devices and modules that are connected over AMQP; a connection may carry many."}),
+		messages: prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_amqp_messages_received_total", Help: "Telemetry received over AMQP, each message of a batch by itself."}),
+		bytes:    prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_amqp_received_bytes_total", Help: "Bytes of the bodies of that telemetry."}),
+	}
+	if r != nil {
+		r.MustRegister(m.devices, m.messages, m.bytes)
+	}
+	return m
+}
+
+func (m *metrics) received(messages, bytes int) {
+	m.messages.Add(float64(messages))
+	m.bytes.Add(float64(bytes))
+}
