@@ -1,7 +1,9 @@
 package sql
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -36,9 +38,8 @@ type Lookup struct {
 type lookupColumn struct {
 	slot    int32
 	kind    windows.Kind
-	texts   map[string]int32 // numbers of lists
-	numbers map[int64]int32
-	lists   [][]asking
+	texts   map[string][]asking
+	numbers map[int64][]asking
 	all     []asking
 	wary    []asking // those of them in which something may fail
 }
@@ -75,24 +76,39 @@ func (s *Scanner) Lookup(queries []int) *Lookup {
 		}
 		for i := range e.values {
 			if v := &e.values[i]; c.kind == windows.String {
-				add(c, c.texts, v.Str(), asking{int32(n), e.all})
+				c.texts[v.Str()] = append(c.texts[v.Str()], asking{int32(n), e.all})
 			} else {
-				add(c, c.numbers, v.Bigint(), asking{int32(n), e.all})
+				c.numbers[v.Bigint()] = append(c.numbers[v.Bigint()], asking{int32(n), e.all})
 			}
 		}
 	}
 	for i := range l.columns {
-		l.columns[i].compact()
+		l.columns[i].compact(len(s.envs))
 	}
 	return l
 }
 
-// compact puts the lists into one array: most have one query, and thousands of them would lie
-// all over the memory.
-func (c *lookupColumn) compact() {
-	all := slices.Concat(c.lists...)
-	for i, list := range c.lists {
-		c.lists[i], all = all[:len(list):len(list)], all[len(list):]
+// compact puts the texts into one string, and the lists of a single query, which most are, into one
+// array. Thousands of them would lie all over the memory, and each record would wait for two.
+func (c *lookupColumn) compact(queries int) {
+	singles := make([]asking, queries)
+	shared := func(list []asking) []asking {
+		if len(list) > 1 {
+			return list
+		}
+		n := list[0].query
+		singles[n] = list[0]
+		return singles[n : n+1]
+	}
+	keys := slices.Sorted(maps.Keys(c.texts))
+	joined, texts := strings.Join(keys, ""), make(map[string][]asking, len(keys))
+	for _, key := range keys {
+		texts[joined[:len(key)]] = shared(c.texts[key])
+		joined = joined[len(key):]
+	}
+	c.texts = texts
+	for _, n := range slices.Sorted(maps.Keys(c.numbers)) {
+		c.numbers[n] = shared(c.numbers[n])
 	}
 }
 
@@ -102,17 +118,8 @@ func (l *Lookup) column(slot int32, kind windows.Kind) *lookupColumn {
 			return c
 		}
 	}
-	l.columns = append(l.columns, lookupColumn{slot: slot, kind: kind, texts: map[string]int32{}, numbers: map[int64]int32{}, lists: [][]asking{nil}})
+	l.columns = append(l.columns, lookupColumn{slot: slot, kind: kind, texts: map[string][]asking{}, numbers: map[int64][]asking{}})
 	return &l.columns[len(l.columns)-1]
-}
-
-func add[K comparable](c *lookupColumn, by map[K]int32, key K, a asking) {
-	list, ok := by[key]
-	if !ok {
-		list = int32(len(c.lists))
-		by[key], c.lists = list, append(c.lists, nil)
-	}
-	c.lists[list] = append(c.lists[list], a)
 }
 
 // Rest are the queries that must try every record.
@@ -130,9 +137,9 @@ func (l *Lookup) Find(yield func(query int, accepts bool)) {
 		case v.Kind() != c.kind:
 			list = c.all
 		case c.kind == windows.String:
-			list = c.lists[c.texts[v.Str()]]
+			list = c.texts[v.Str()]
 		default:
-			list = c.lists[c.numbers[v.Bigint()]]
+			list = c.numbers[v.Bigint()]
 		}
 		for _, a := range list {
 			yield(int(a.query), a.all)

@@ -68,6 +68,10 @@ type Core struct {
 	watches    []*watch // nil: nobody looks at a pipeline
 	other      bool     // the payload at hand names another device than its sender
 
+	// Scratch of pipeline.add: one for all pipelines stays in the processor's cache.
+	groupKey []byte
+	args     []windows.Value
+
 	// What the newest Tick said, until a record comes. It closed no window, so that
 	// nothing but the figures shows it.
 	quiet, quietRead windows.Tick

@@ -40,8 +40,6 @@ type pipeline struct {
 	links     []*link                     // of windows over windows
 	operators []*windows.Operator         // op and those of the links
 	emitRow   func(*windows.Result) error // emit, bound once
-	key       []byte                      // scratch of apply
-	args      []windows.Value             // and of add
 
 	query     *sql.Query
 	accepts   bool // late records may revise rows
@@ -165,24 +163,25 @@ func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick
 }
 
 func (p *pipeline) add(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
-	p.key = p.input.AppendKey(p.key[:0], p.env)
-	p.args = p.input.AppendArgs(p.args[:0], p.env)
+	c := p.core
+	c.groupKey = p.input.AppendKey(c.groupKey[:0], p.env)
+	c.args = p.input.AppendArgs(c.args[:0], p.env)
 	if len(p.env.Errors) > 0 {
 		p.rowErrors(r)
 		return nil
 	}
-	if p.keyAt >= 0 && !p.core.o.FromDevices && !p.core.o.SinglePartition {
+	if p.keyAt >= 0 && !c.o.FromDevices && !c.o.SinglePartition {
 		// A single string key lies in its tuple as it is, between tag and end.
-		same := len(p.query.Keys) == 1 && len(r.Key) > 0 && len(p.key) == len(r.Key)+2 && string(p.key[1:len(p.key)-1]) == string(r.Key)
+		same := len(p.input.Keys) == 1 && len(r.Key) > 0 && len(c.groupKey) == len(r.Key)+2 && string(c.groupKey[1:len(c.groupKey)-1]) == string(r.Key)
 		if !same && strays(p.query, p.env, r.Key) {
 			p.figures.KeyMismatch++
 		}
 	}
 	var out windows.Outcome
 	if over != nil {
-		out = p.op.AddFor(over, r.Offset, ts, p.key, p.args)
+		out = p.op.AddFor(over, r.Offset, ts, c.groupKey, c.args)
 	} else {
-		out = p.op.Add(r.Offset, ts, p.key, p.args)
+		out = p.op.Add(r.Offset, ts, c.groupKey, c.args)
 	}
 	if out.NewSlice {
 		p.rewind.mark(r.Offset, before)
