@@ -165,11 +165,10 @@ func (a *amqpWire) twinSays(_ *amqp.Receiver, m *amqp.Message) {
 
 // correlation is the id of the request that a message belongs to.
 func correlation(m *amqp.Message) string {
-	if m.Properties == nil {
+	if m.Properties == nil || m.Properties.CorrelationID == nil {
 		return ""
 	}
-	id, _ := m.Properties.CorrelationID.(string)
-	return id
+	return fmt.Sprint(m.Properties.CorrelationID) // text, or the UUID of a call
 }
 
 func (a *amqpWire) called(_ *amqp.Receiver, m *amqp.Message) {
