@@ -1,4 +1,4 @@
-// Package devices simulates devices that send telemetry over MQTT and TLS, as
+// Package devices simulates devices that send telemetry over MQTT or AMQP with TLS, as
 // real ones do: each has an identity, a SAS token and a connection of its own.
 //
 // Nouns: a fleet is the devices of one [Run]; the pacer says when which device

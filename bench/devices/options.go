@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -19,6 +20,12 @@ var ErrOptions = errors.New("simulate")
 // ErrUnauthorized is returned when the hub refuses the credentials.
 var ErrUnauthorized = errors.New("the hub refuses the credentials")
 
+// The protocols of devices.
+const (
+	MQTT = "mqtt"
+	AMQP = "amqp"
+)
+
 // Options say what to simulate and against which hub.
 type Options struct {
 	// Connection is a policy's connection string, or a device's for one device.
@@ -28,9 +35,11 @@ type Options struct {
 	// Registry, when set, takes the calls that create and read devices in place of the
 	// hub's REST interface; a body and an answer have that interface's form.
 	Registry func(ctx context.Context, method, id string, body []byte) (status int, answer []byte, err error)
-	// MQTT and HTTPS are addresses to dial in place of the host name's ports
-	// 8883 and 443.
-	MQTT, HTTPS string
+	// Protocol is MQTT or AMQP; empty: MQTT.
+	Protocol string
+	// MQTT, AMQP and HTTPS are addresses to dial in place of the host name's ports
+	// 8883, 5671 and 443.
+	MQTT, AMQP, HTTPS string
 	// Through, when set, returns the addresses at which the hub's MQTT is there, in place
 	// of MQTT. Each connection is opened to any of them.
 	Through func() []string
@@ -86,18 +95,18 @@ func (o *Options) ensureDefaults() error {
 		o.Now = time.Now
 	}
 	peer := o.peer()
-	if o.MQTT == "" {
-		o.MQTT = net.JoinHostPort(peer, "8883")
-	}
-	if o.HTTPS == "" {
-		o.HTTPS = net.JoinHostPort(peer, "443")
-	}
+	o.Protocol = cmp.Or(o.Protocol, MQTT)
+	o.MQTT = cmp.Or(o.MQTT, net.JoinHostPort(peer, "8883"))
+	o.AMQP = cmp.Or(o.AMQP, net.JoinHostPort(peer, "5671"))
+	o.HTTPS = cmp.Or(o.HTTPS, net.JoinHostPort(peer, "443"))
 	if o.TLS == nil {
 		o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
 	o.TLS = o.TLS.Clone()
 	o.TLS.ServerName = peer
 	switch c := o.Connection; {
+	case o.Protocol != MQTT && o.Protocol != AMQP:
+		return fmt.Errorf("%w: protocol: %q is not allowed; allowed: mqtt, amqp", ErrOptions, o.Protocol)
 	case o.Devices < 1:
 		return fmt.Errorf("%w: devices: %d is not allowed; allowed: 1 or more", ErrOptions, o.Devices)
 	case !(o.Rate > 0 && o.Rate <= 1e7):

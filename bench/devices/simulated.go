@@ -7,10 +7,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"time"
-
-	"github.com/eclipse/paho.golang/packets"
-	"github.com/eclipse/paho.golang/paho"
 
 	"github.com/gemello/gemello/device/credential"
 )
@@ -22,6 +20,16 @@ const (
 	maxBackoff = 30 * time.Second
 )
 
+// client is the connection of a device that has signed in. It answers methods by itself.
+type client interface {
+	// publish returns when the hub has acknowledged.
+	publish(ctx context.Context, reading []byte) error
+	// done is closed when the connection has ended.
+	done() <-chan struct{}
+	// close says goodbye and waits for done.
+	close()
+}
+
 // simulated is one device. Its fields belong to the goroutine that connects it
 // and afterwards to the one that sends.
 type simulated struct {
@@ -32,7 +40,7 @@ type simulated struct {
 	due    chan struct{}
 	sky    *weather
 	seq    int64
-	client *paho.Client    // nil: not connected
+	client client          // nil: not connected
 	lives  context.Context // ends with the connection
 }
 
@@ -52,39 +60,20 @@ func (d *simulated) connect(ctx context.Context) error {
 	dialer := &tls.Dialer{NetDialer: &net.Dialer{}, Config: o.TLS}
 	conn, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return fmt.Errorf("reach the hub's MQTT at %s: %w", addr, err)
+		return fmt.Errorf("reach the hub's %s at %s: %w", strings.ToUpper(o.Protocol), addr, err)
 	}
-	client := paho.NewClient(paho.ClientConfig{
-		ClientID:          d.id,
-		Conn:              packets.NewThreadSafeConn(conn),
-		PacketTimeout:     callTimeout,
-		OnPublishReceived: []func(paho.PublishReceived) (bool, error){d.answer},
-	})
-	most := uint16(receiveMax)
-	ack, err := client.Connect(ctx, &paho.Connect{
-		ClientID: d.id, KeepAlive: keepAlive, CleanStart: true,
-		Username: o.Connection.HostName + "/" + d.id + "/?api-version=" + apiVersion + "&DeviceClientType=gemello-simulate", UsernameFlag: true,
-		Password: []byte(d.password(o)), PasswordFlag: true,
-		Properties: &paho.ConnectProperties{ReceiveMaximum: &most},
-	})
+	signIn := d.signInMQTT
+	if o.Protocol == AMQP {
+		signIn = d.signInAMQP
+	}
+	client, err := signIn(ctx, conn)
 	if err != nil {
 		conn.Close()
-		if ack != nil && (ack.ReasonCode == packets.ConnackBadUsernameOrPassword || ack.ReasonCode == packets.ConnackNotAuthorized) {
-			return fmt.Errorf("connect %s: %w", d.id, ErrUnauthorized)
-		}
-		if ack != nil {
-			return fmt.Errorf("connect %s: refused with reason 0x%02x", d.id, ack.ReasonCode)
-		}
 		return fmt.Errorf("connect %s: %w", d.id, err)
-	}
-	if _, err := client.Subscribe(ctx, &paho.Subscribe{Subscriptions: []paho.SubscribeOptions{{Topic: methodPrefix + "#"}}}); err != nil {
-		_ = client.Disconnect(&paho.Disconnect{}) // the connection may be gone already
-		<-client.Done()
-		return fmt.Errorf("subscribe %s to methods: %w", d.id, err)
 	}
 	lives, lost := context.WithCancel(context.Background())
 	go func() {
-		<-client.Done()
+		<-client.done()
 		lost()
 	}()
 	d.client, d.lives = client, lives
@@ -94,6 +83,9 @@ func (d *simulated) connect(ctx context.Context) error {
 
 // address is where to connect next.
 func (o *Options) address() (string, error) {
+	if o.Protocol == AMQP {
+		return o.AMQP, nil
+	}
 	if o.Through == nil {
 		return o.MQTT, nil
 	}
@@ -115,7 +107,7 @@ func (d *simulated) password(o *Options) string {
 // send sends what is due until ctx ends, and connects again after a loss.
 func (d *simulated) send(ctx context.Context) {
 	for d.client != nil || d.reconnect(ctx) {
-		err := d.sendOn(ctx, d.client.Done())
+		err := d.sendOn(ctx, d.client.done())
 		if ctx.Err() != nil {
 			return
 		}
@@ -161,11 +153,7 @@ func (d *simulated) publish(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.lives, cancel)()
-	_, err := d.client.Publish(ctx, &paho.Publish{
-		QoS:     1,
-		Topic:   "devices/" + d.id + "/messages/events/%24.ct=application%2Fjson&%24.ce=utf-8",
-		Payload: d.sky.appendReading(make([]byte, 0, 128), d.id, d.seq, d.fleet.o.Now()),
-	})
+	err := d.client.publish(ctx, d.sky.appendReading(make([]byte, 0, 128), d.id, d.seq, d.fleet.o.Now()))
 	if err == nil {
 		d.fleet.acked.Add(1)
 	}
@@ -206,7 +194,6 @@ func (d *simulated) close() {
 	if d.client == nil {
 		return
 	}
-	_ = d.client.Disconnect(&paho.Disconnect{}) // the connection may be gone already
-	<-d.client.Done()
+	d.client.close()
 	d.client = nil
 }

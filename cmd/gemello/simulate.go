@@ -28,7 +28,7 @@ const simulatePolicy = "iothubowner"
 func newSimulateCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate",
-		Short: "Send telemetry and answer methods as simulated devices, over MQTT and TLS",
+		Short: "Send telemetry and answer methods as simulated devices, over MQTT or AMQP",
 		Long:  "Send telemetry as simulated devices until interrupted. They answer every direct method with its own payload.\n\nWithout --hub the node is found like every command finds it and the devices are created in it.",
 		Args:  cobra.NoArgs,
 	}
@@ -43,6 +43,8 @@ func newSimulateCmd(a *app) *cobra.Command {
 	secrets := a.secretFlags("simulate")
 	secrets.add(fs, &hub, "hub", "connection string of a policy, or of the device with --devices 1")
 	fs.StringVar(&o.MQTT, "mqtt", "", "host:port of MQTT over TLS, in place of the hub's host name and 8883")
+	fs.StringVar(&o.Protocol, "protocol", devices.MQTT, "of the devices: mqtt or amqp")
+	fs.StringVar(&o.AMQP, "amqp", "", "host:port of AMQP over TLS, in place of the hub's host name and 5671")
 	fs.StringVar(&o.HTTPS, "https", "", "host:port of the service REST, in place of the hub's host name and 443")
 	fs.DurationVar(&duration, "duration", 0, "stop after this long; 0: when interrupted")
 	fs.DurationVar(&o.ReportEvery, "report", 5*time.Second, "how often figures are printed")
@@ -137,7 +139,7 @@ func lendPorts(run *hub.RunInfo, o *devices.Options) {
 	for _, p := range []struct {
 		name string
 		addr *string
-	}{{"mqtts", &o.MQTT}, {"https", &o.HTTPS}} {
+	}{{"mqtts", &o.MQTT}, {"amqps", &o.AMQP}, {"https", &o.HTTPS}} {
 		if addrs := run.Listen[p.name]; *p.addr == "" && len(addrs) > 0 {
 			*p.addr = reachable(addrs[0])
 		}
