@@ -16,7 +16,7 @@ test('records come, the node evaluates the condition, and an error is marked at 
   await page.keyboard.press('Enter');
   await page.waitForFunction((r) => { const all = [...document.querySelectorAll(r)]; return all.length > 0 && all.every((row) => row.textContent?.includes('demo-0007')); }, rows);
   equal(query(page).get('where'), "deviceId = 'demo-0007'");
-  match(await page.locator('.command code').first().textContent() ?? '', /gemello tail gemello\.device-log --where 'deviceId = /);
+  match(await page.locator('.command code').first().textContent() ?? '', /gemello tail gemello\.device-log --where "deviceId = 'demo-0007'" --last 1000/);
   await field.fill('temperature >');
   await page.keyboard.press('Enter');
   await page.locator('.editor .marks li', { hasText: 'column 14' }).waitFor();
