@@ -25,7 +25,7 @@ func (h *testHub) overAMQP(t *testing.T, verdict error) Options {
 		if err := server.Shutdown(context.Background()); err != nil {
 			t.Error(err)
 		}
-		<-served
+		_ = <-served // says that the server was shut down
 	})
 	o := h.options(t, 1, 200)
 	o.Protocol, o.AMQP, o.MQTT = AMQP, l.Addr().String(), "127.0.0.1:0"
