@@ -26,6 +26,10 @@ type Env struct {
 	Errors []RowError
 	// Counts go up until the caller takes them.
 	Counts Counts
+	// Legacy evaluates by the rules of the builds up to f558cfa9, which gave some wrong
+	// results. Input that such a build has processed must replay to the same rows, so the caller
+	// sets Legacy until the barrier at which the corrections take effect.
+	Legacy bool
 
 	query    *Query
 	envelope *Envelope
