@@ -51,7 +51,10 @@ func (k Key) Query(g Grant) string {
 // come in more ways than one, and the signature tells which it is. Blobs is empty for a request
 // about the container itself.
 func (k Key) Verify(q url.Values, container string, blobs []string, from netip.Addr, now time.Time) (*Grant, error) {
-	// Who writes a plus sign into an address without escaping it means a blank to others.
+	if err := checkFields(q, container); err != nil {
+		return nil, err
+	}
+	// A plus sign that the client did not escape has been decoded as a space.
 	signature := strings.ReplaceAll(q.Get("sig"), " ", "+")
 	g := &Grant{Container: container, Permissions: q.Get("sp")}
 	switch {
@@ -71,7 +74,7 @@ func (k Key) Verify(q url.Values, container string, blobs []string, from netip.A
 		}
 	case q.Get("sr") == "b":
 		for _, b := range blobs {
-			if b != "" && k.verify(serviceText(q, k.Account, container, b), signature) {
+			if b != "" && !strings.Contains(b, "\n") && k.verify(serviceText(q, k.Account, container, b), signature) {
 				g.Blob = b
 				break
 			}

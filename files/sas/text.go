@@ -1,6 +1,7 @@
 package sas
 
 import (
+	"fmt"
 	"net/url"
 	"strings"
 )
@@ -13,6 +14,34 @@ const (
 	withScope   = "2020-12-06" // ses
 	withHeaders = "2013-08-15" // the headers of answers
 )
+
+// signedFields are the query parameters that go into the text of a service or account signature.
+var signedFields = [...]string{
+	"sp", "st", "se", "si", "sip", "spr", "sv", "sr", "snapshot", "ses", "ss", "srt", "rscc", "rscd", "rsce", "rscl", "rsct",
+}
+
+// permissionLetters are all the letters that Azure defines for sp.
+const permissionLetters = "racwdxyltfmeopiu"
+
+// checkFields refuses a query whose signed text could be split into fields in more than one way.
+//
+// The text is the fields joined by line feeds. If one field could hold a line feed, the text that
+// was signed for one blob would also be the text for another blob, permission and expiry, and the
+// same signature would be valid for both.
+func checkFields(q url.Values, container string) error {
+	for _, name := range signedFields {
+		if strings.Contains(q.Get(name), "\n") {
+			return fmt.Errorf("%w: the parameter %s contains a line feed; use the URL as it was issued", ErrRefused, name)
+		}
+	}
+	if strings.ContainsAny(container, "\n/") {
+		return fmt.Errorf("%w: the container name %.80q contains a line feed or a slash", ErrRefused, container)
+	}
+	if sp := q.Get("sp"); strings.Trim(sp, permissionLetters) != "" {
+		return fmt.Errorf("%w: sp=%.40q is not a list of permissions; use letters of %q", ErrRefused, sp, permissionLetters)
+	}
+	return nil
+}
 
 // serviceText is what the signature of a service is made of. Fields are signed as they are in
 // the query, once decoded; those that are not there count as empty.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/files"
@@ -167,6 +168,11 @@ func (r *request) BeginUpload(_ context.Context, name string) (https.Upload, err
 	}
 	if err := r.Limiter.post(r.ref.String(), 1); err != nil {
 		return https.Upload{}, err
+	}
+	// The name becomes a line of the signed text. An external account accepts whatever fits the
+	// signature, so a line feed must never be signed.
+	if strings.ContainsFunc(name, unicode.IsControl) {
+		return https.Upload{}, fmt.Errorf("%w: the blob name %.80q contains a control character; choose a name without any", ingest.ErrInvalid, name)
 	}
 	blob := r.ref.Device + "/" + name
 	if err := u.Files.CheckName(blob); err != nil {

@@ -1,0 +1,28 @@
+package gateway
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/ingest/https"
+)
+
+func TestUnsafeUploadNamesAreRefused(t *testing.T) {
+	r := newHTTPSRig(t)
+	now := time.Now()
+	r.handler = https.New(https.Options{Hub: Requests{Hub: r.gateway, Uploads: newUploads(t, &now)}})
+	for name, want := range map[string]string{
+		"x\n\n2099-01-01\n/blob/gemello/exports/devices.txt": "control character",
+		"a\rb": "control character", "a\x00": "control character", "a\u0085": "control character",
+	} {
+		body, err := json.Marshal(map[string]string{"blobName": name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, b := r.want(400, "POST", "/devices/d1/files"+apiV, string(body)); !strings.Contains(b, want) {
+			t.Errorf("%q: %s", name, b)
+		}
+	}
+}
