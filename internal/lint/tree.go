@@ -52,6 +52,9 @@ func Load(root fs.FS) (*Tree, error) {
 			}
 			return nil
 		}
+		if d.Name() == ".git" { // in a linked work tree, a file with the repository's path
+			return nil
+		}
 		info, err := d.Info()
 		if err != nil || !info.Mode().IsRegular() || info.Size() > 1<<20 {
 			return err
