@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 
@@ -59,12 +60,18 @@ func (f *ipFilters) reload() error {
 	return nil
 }
 
-// follow takes over changes of this and other nodes until ctx ends.
-func (f *ipFilters) follow(ctx context.Context) {
+// follow takes over changes of this and other nodes until ctx ends. It calls changed after each
+// change of the rules, so that connected clients can be checked against them.
+func (f *ipFilters) follow(ctx context.Context, changed func()) {
+	var checked ipfilter.Filter
 	for {
 		moved := f.node.SettingsMoved()
 		if err := f.reload(); err != nil {
 			f.logger.Error("the hub's IP filter stays as it was", "err", err)
+		}
+		if _, rules := f.Rules(); !slices.Equal(rules, checked) {
+			checked = rules
+			changed()
 		}
 		select {
 		case <-moved:

@@ -115,7 +115,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	g.Add(func() error { <-ctx.Done(); return nil }, func(error) { cancel() })
 	g.Add(func() error { return n.node.Wait(ctx) }, func(error) {})
 	g.Add(func() error { n.policies.Follow(ctx); return nil }, func(error) { cancel() })
-	g.Add(func() error { filters.follow(ctx); return nil }, func(error) { cancel() })
+	g.Add(func() error { filters.follow(ctx, access.RecheckAddresses); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.figures.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.files.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { return n.blobJobs.Run(ctx) }, func(error) { cancel() })

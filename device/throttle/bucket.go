@@ -12,8 +12,9 @@ import (
 // times: a wall clock that is set back by an hour would refuse everything for an hour.
 type Bucket struct{ until atomic.Int64 }
 
-// Take takes n, at most the rate's N, and returns 0; or it takes nothing and
-// returns how long to wait until n can be taken.
+// Take takes n and returns 0, or takes nothing and returns how long to wait until n
+// can be taken. More than the rate's N can be taken from a full bucket, and later
+// events wait until all of it is made up for: otherwise batches would pass any rate.
 func (b *Bucket) Take(r Rate, at time.Duration, n int) time.Duration { return b.take(r, at, n, false) }
 
 // Reserve takes n in any case and returns how long to wait before the event may
@@ -26,11 +27,14 @@ func (b *Bucket) take(r Rate, at time.Duration, n int, always bool) time.Duratio
 	if r.N == 0 || n <= 0 {
 		return 0
 	}
-	cost := int64(r.each()) * int64(min(n, r.N))
+	cost, burst := int64(r.each())*int64(n), r.N
+	if !always {
+		burst = max(burst, n)
+	}
 	for {
 		old := b.until.Load()
 		until := max(old, int64(at)) + cost
-		wait := time.Duration(until-int64(at)) - r.each()*time.Duration(r.N)
+		wait := time.Duration(until-int64(at)) - r.each()*time.Duration(burst)
 		if wait > 0 && !always {
 			return wait
 		}

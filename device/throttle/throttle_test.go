@@ -31,8 +31,8 @@ func TestBurstThenTheRate(t *testing.T) {
 	if w := b.Take(r, start+time.Hour, 25); w != 0 {
 		t.Errorf("more than the burst waits %v for ever", w)
 	}
-	if w := b.Take(r, start+time.Hour, 1); w != 100*time.Millisecond {
-		t.Errorf("after all was taken: %v", w)
+	if w := b.Take(r, start+time.Hour, 1); w != 1600*time.Millisecond {
+		t.Errorf("after 25 were taken at 10/s, the next waits %v, want 1.6s", w)
 	}
 	if w := new(Bucket).Take(Rate{}, start, 1000); w != 0 {
 		t.Errorf("no rate waits %v", w)

@@ -33,6 +33,7 @@ type Hub struct {
 	logger   *slog.Logger
 	Now      func() time.Time
 	shared   sharedSessions
+	open     openLinks
 	cas      *DeviceCAs // nil: no CA is trusted for devices
 	Limiter  *Limiter
 	Accepts  func(netip.Addr) bool // addresses of devices
@@ -100,6 +101,7 @@ func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 		return nil, IngestError(err)
 	}
 	l.watchShared(v, s)
+	l.watchAddress()
 	return l, nil
 }
 
@@ -246,19 +248,6 @@ func (l *link) Publish(m ingest.Message, done func(error)) {
 	l.publish(l.ctx, m, done)
 }
 
-func (l *link) PublishAll(all []ingest.Message, done func(error)) {
-	l.Limiter.Messages(l.ctx, &l.usage, len(all))
-	l.node.PublishAll(l.ctx, l.telemetry(), contentsOf(all), func(err error) { done(IngestError(err)) })
-}
-
-func contentsOf(all []ingest.Message) []registry.Content {
-	contents := make([]registry.Content, len(all))
-	for i, m := range all {
-		contents[i] = registry.Content(m)
-	}
-	return contents
-}
-
 func (l *link) publish(ctx context.Context, m ingest.Message, done func(error)) {
 	t := l.telemetry()
 	t.Bag, t.Body = m.Bag, m.Body
@@ -319,6 +308,7 @@ func (l *link) Close(_ ingest.Reason, will *ingest.Message) {
 			l.Will(*will)
 		}
 		l.forgetShared()
+		l.open.remove(l)
 		l.node.DetachWith(l.ref, l.id, l.expiry)
 		l.node.Presence(background, registry.Connection{Ref: l.ref, Session: l.id, Expiry: l.expiry, Audit: l.audit()})
 	})

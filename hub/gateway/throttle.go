@@ -21,6 +21,7 @@ const tableItems = 100_000
 type Limiter struct {
 	hub                *throttle.Limits
 	messages, requests throttle.Rate // of one connection
+	hubBurst           int           // messages that the hub's rate allows at once; 0: any number
 	connects           *throttle.Table
 	posts, polls       *throttle.Table      // messages and idle polls over HTTPS, where a device has no connection
 	Elapsed            func() time.Duration // by the monotonic clock
@@ -46,7 +47,7 @@ func NewLimiter(c *config.ThrottleConfig, registerer prometheus.Registerer) (*Li
 	}
 	started := time.Now()
 	l := &Limiter{
-		hub: throttle.NewLimits(rates), messages: own[0], requests: own[1],
+		hub: throttle.NewLimits(rates), messages: own[0], requests: own[1], hubBurst: rates[throttle.D2C].N,
 		connects: throttle.NewTable(own[2], tableItems), Elapsed: func() time.Duration { return time.Since(started) },
 		posts: throttle.NewTable(own[0], tableItems), polls: throttle.NewTable(own[3], tableItems),
 		counted: throttledCounter(),
@@ -114,6 +115,23 @@ func (l *Limiter) Messages(ctx context.Context, u *Usage, n int) {
 	if wait := max(own, all); wait >= throttlePause {
 		l.Sleep(ctx, wait)
 	}
+}
+
+// maxPart is the largest number of messages of a batch that go to the log together.
+const maxPart = 1000
+
+// partSize returns how many messages of a batch are counted and published together: no
+// more than the rates allow in one burst. If a whole batch were counted at once, a device
+// could leave before its wait is over, and all other devices would wait for messages
+// that were never sent.
+func (l *Limiter) partSize() int {
+	size := maxPart
+	for _, burst := range [...]int{l.messages.N, l.hubBurst} {
+		if burst > 0 {
+			size = min(size, burst)
+		}
+	}
+	return size
 }
 
 // throttlePause is how far ahead of its rate a sender may get before it waits, then

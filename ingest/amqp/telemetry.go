@@ -26,6 +26,11 @@ const (
 	batchSlack      = maxEncoded
 )
 
+// maxBatch bounds the messages of a batch. The C SDK sends all that is queued as one batch and
+// stops only at maxEncoded, where a message takes 10 bytes or more, so a lower bound would
+// reject the backlog of a device that was offline.
+const maxBatch = maxEncoded / 10
+
 // takeTelemetry hands what came to the hub. A batch is accepted when all of it is in the log.
 func (d *deviceSession) takeTelemetry(del peer.Delivery) {
 	m := codec.Message{Data: d.section[:0]}
@@ -38,7 +43,7 @@ func (d *deviceSession) takeTelemetry(del peer.Delivery) {
 		d.takeBatch(del, m.Data)
 		return
 	}
-	one, err := message(&m)
+	one, err := telemetryMessage(&m)
 	if err != nil {
 		del.Settle(refused(err))
 		return
@@ -109,19 +114,31 @@ func condition(err error) *codec.Error {
 }
 
 func decodeBatch(data [][]byte) ([]ingest.Message, error) {
+	if len(data) > maxBatch {
+		return nil, fmt.Errorf("%w: the batch has %d messages, %d are allowed; send several batches", ingest.ErrTooLarge, len(data), maxBatch)
+	}
 	all := make([]ingest.Message, 0, len(data))
 	var m codec.Message
 	for i, b := range data {
 		if err := m.Read(b); err != nil {
 			return nil, fmt.Errorf("%w: message %d of the batch: %w", ingest.ErrInvalid, i, err)
 		}
-		one, err := message(&m)
+		one, err := telemetryMessage(&m)
 		if err != nil {
 			return nil, fmt.Errorf("message %d of the batch: %w", i, err)
 		}
 		all = append(all, one)
 	}
 	return all, nil
+}
+
+// telemetryMessage is message with the bound on properties that telemetry has on every transport.
+func telemetryMessage(m *codec.Message) (ingest.Message, error) {
+	one, err := message(m)
+	if err == nil && len(one.Bag) > ingest.MaxBag {
+		return ingest.Message{}, fmt.Errorf("%w: the properties have %d bytes when encoded, %d are allowed; send large values in the body", ingest.ErrTooLarge, len(one.Bag), ingest.MaxBag)
+	}
+	return one, err
 }
 
 // message makes the hub's form of one of AMQP, whose memory its body may share.

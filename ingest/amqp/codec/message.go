@@ -62,12 +62,20 @@ func ReadMessage(b []byte) (*Message, error) {
 func (m *Message) Read(b []byte) error {
 	*m = Message{Data: m.Data[:0]}
 	r := Reader{b: b}
-	for len(r.b) > 0 && r.err == nil {
+	for values := 0; len(r.b) > 0 && r.err == nil; {
 		r.read = 0 // the bound is for a section: a batch has one for each of its messages
 		m.section(&r, r.descriptor())
+		if values += r.read; values > len(b)+spareValues {
+			r.fail("%d values in a message of %d bytes", values, len(b))
+		}
 	}
 	return r.err
 }
+
+// spareValues is how many more values than bytes a message may have. Elements of an array of
+// nulls or truth values take no bytes, so without this bound a small message could cost as much
+// to decode as a large one, once for each of its sections.
+const spareValues = 64
 
 func (m *Message) section(r *Reader, descriptor uint64) {
 	switch descriptor {
