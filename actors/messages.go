@@ -122,6 +122,8 @@ type (
 		Status  int
 		Payload []byte
 		Err     *wire.Error
+		// Stalled says that the call was not sent, because the owner has not committed lately.
+		Stalled bool
 	}
 	// callable asks whether a method would reach the client now.
 	callable      struct{}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // methodsPerDevice bounds the calls of one device, waiting for it or under way.
@@ -47,6 +48,7 @@ type methodEnd struct {
 	status  int
 	payload []byte
 	err     error
+	stalled bool // see invoked.Stalled
 }
 
 // methodQueue holds the calls of one device. It is owned by the actor's goroutine.
@@ -60,18 +62,18 @@ type methodQueue struct {
 func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 	sender, root := ctx.Sender(), ctx.ActorSystem().Root
 	c := &methodCall{MethodCall: m.Call, rid: d.node.nextRID(), reply: func(r methodEnd) {
-		root.Send(sender, &invoked{r.status, r.payload, d.node.codec.Pack(r.err)})
+		root.Send(sender, &invoked{Status: r.status, Payload: r.payload, Err: d.node.codec.Pack(r.err), Stalled: r.stalled})
 	}}
 	q := &d.methods
 	if len(q.calls) >= methodsPerDevice {
 		c.reply(methodEnd{err: fmt.Errorf("%w: %s has %d calls of methods under way", device.ErrBusy, d.ref, methodsPerDevice)})
 		return
 	}
-	if !d.node.MayAnswer(d.node.PartitionOf(d.ref.Device)) {
-		c.reply(methodEnd{err: fmt.Errorf("%w: another process may have the partition of %s", device.ErrUnavailable, d.ref)})
+	p := d.node.PartitionOf(d.ref.Device)
+	if !d.node.MayAnswer(p) {
+		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the owner of partition %d cannot commit to the log; the method was not sent", device.ErrUnavailable, p)})
 		return
 	}
-	p := d.node.PartitionOf(d.ref.Device)
 	if d.sendMethod(c) {
 		d.node.underWay.begin(p, c)
 		q.add(c)
@@ -230,20 +232,12 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 			return none, err
 		}
 	}
-	// The actor keeps the time; this is for the case that its messages are lost.
-	limit, cancel := context.WithTimeout(ctx, c.ConnectTimeout+c.ResponseTimeout+methodGrace)
-	defer cancel()
-	r, err := ask[*invoked](limit, n, ref, &invoke{c})
-	switch {
-	case err == nil:
-	case ctx.Err() != nil:
-		return none, ctx.Err()
-	case errors.Is(err, context.DeadlineExceeded):
-		return none, device.ErrNoAnswer
-	case isBusy(err):
-		return none, fmt.Errorf("%w: the device's actor has too much to do", device.ErrBusy)
-	default:
-		return none, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
+	r, err := n.askToInvoke(ctx, ref, c)
+	if err == nil && r.Stalled {
+		r, err = n.invokeAfterStall(ctx, ref, c, r)
+	}
+	if err != nil {
+		return none, err
 	}
 	failed := n.codec.Unpack(r.Err)
 	if errors.Is(failed, device.ErrNotOnline) && c.ConnectTimeout <= 0 {
@@ -255,6 +249,55 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 		return none, failed
 	}
 	return device.ReadMethodResult(r.Status, r.Payload)
+}
+
+// askToInvoke hands a call to the device's actor and waits for the end of the call.
+func (n *Node) askToInvoke(ctx context.Context, ref device.Ref, c device.MethodCall) (*invoked, error) {
+	// The actor keeps the time; this is for the case that its messages are lost.
+	limit, cancel := context.WithTimeout(ctx, c.ConnectTimeout+c.ResponseTimeout+methodGrace)
+	defer cancel()
+	r, err := ask[*invoked](limit, n, ref, &invoke{c})
+	switch {
+	case err == nil:
+		return r, nil
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, device.ErrNoAnswer
+	case isBusy(err):
+		return nil, fmt.Errorf("%w: the device's actor has too much to do", device.ErrBusy)
+	}
+	return nil, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
+}
+
+// stallPause separates the attempts to send a call whose partition does not commit.
+const stallPause = 50 * time.Millisecond
+
+// invokeAfterStall waits up to moveWithin for the partition's next commit, then sends a call that
+// the actor refused with the reply r. It returns the last refusal if no commit comes.
+//
+// The caller waits, not the actor, because the partition may move meanwhile and the call must
+// then go to the new owner. A refused call never reached the device, so no method runs twice.
+func (n *Node) invokeAfterStall(ctx context.Context, ref device.Ref, c device.MethodCall, r *invoked) (*invoked, error) {
+	wait, cancel := context.WithTimeout(ctx, moveWithin)
+	defer cancel()
+	for r.Stalled && pause.For(wait, stallPause) {
+		// A core answers reads only while its commits are recent, so this read returns after the next one.
+		_, err := n.SealedIdentity(wait, ref)
+		if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
+			return nil, err
+		}
+		if err != nil {
+			continue
+		}
+		if r, err = n.askToInvoke(ctx, ref, c); err != nil {
+			return nil, err
+		}
+	}
+	if r.Stalled && ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	return r, nil
 }
 
 // maxMethodTime is the longest that a call of a method may take.
