@@ -166,7 +166,7 @@ func (a routingAdapter) Status(ctx context.Context) (api.RoutingStatus, error) {
 		Fallback: !s.Routing.NoFallback, Routes: []api.Route{}, Enrichments: []api.Enrichment{}, Webhooks: []api.Webhook{}, Endpoints: []api.RoutingEndpoint{},
 		Messages: map[string]int64{
 			"routed": s.Figures.Routed, "fallback": s.Figures.Fallback, "unmatched": s.Figures.Unmatched,
-			"tooLarge": s.Figures.TooLarge, "suspended": s.Figures.Suspended,
+			"tooLarge": s.Figures.TooLarge, "suspended": s.Figures.Suspended, "refused": s.Figures.Refused,
 		},
 	}
 	for i := range s.Routing.Routes {

@@ -54,6 +54,7 @@ type RoutingFigures struct {
 	Routed    int64 // matched a route
 	Fallback  int64 // went to the built-in endpoint for want of a route
 	Unmatched int64 // dropped: no route, and the fallback is off or does not take them
+	Refused   int64 // sent to the dead-letter topic: the sender was disabled or deleted
 	TooLarge  int64 // copies dropped: over MaxMessage with their enrichments
 	Suspended int64 // copies dropped: the endpoint's topic refused records
 	Endpoints []EndpointFigures

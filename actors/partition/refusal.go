@@ -16,13 +16,15 @@ const (
 	ReasonTsInvalid  = "ts_invalid" // TIMESTAMP BY gave NULL or no datetime
 	ReasonRowError   = "row_error"  // an expression failed
 	ReasonRowLarge   = "row_too_large"
-	ReasonControl    = "control"      // a control record of the device log that can't be applied
-	ReasonCommand    = "command"      // a command that ended without being completed
-	ReasonLate       = "late"         // before arrival − late tolerance
-	ReasonOutOfOrder = "out_of_order" // before the watermark
-	ReasonEarly      = "early"        // after arrival + early tolerance
-	ReasonPastGrace  = "past_grace"   // its windows are gone
-	ReasonWebhook    = "webhook"      // a message that a webhook did not take
+	ReasonControl    = "control"         // a control record of the device log that can't be applied
+	ReasonCommand    = "command"         // a command that ended without being completed
+	ReasonDisabled   = "device_disabled" // telemetry of a device that was disabled before it in the log
+	ReasonDeleted    = "device_deleted"  // the same of an identity that was deleted
+	ReasonLate       = "late"            // before arrival − late tolerance
+	ReasonOutOfOrder = "out_of_order"    // before the watermark
+	ReasonEarly      = "early"           // after arrival + early tolerance
+	ReasonPastGrace  = "past_grace"      // its windows are gone
+	ReasonWebhook    = "webhook"         // a message that a webhook did not take
 )
 
 // maxQuoted bounds the payload that a dead-letter or late row repeats.

@@ -51,6 +51,7 @@ func (m *routingMetrics) observe(p int32, f *partition.RoutingFigures) {
 	count(m.messages, "m", "routed", f.Routed)
 	count(m.messages, "m", "fallback", f.Fallback)
 	count(m.messages, "m", "unmatched", f.Unmatched)
+	count(m.messages, "m", "refused", f.Refused)
 	count(m.messages, "m", "too_large", f.TooLarge)
 	count(m.messages, "m", "suspended", f.Suspended)
 	for i := range f.Endpoints {

@@ -39,6 +39,7 @@ func (rt *Router) RoutingStatus(ctx context.Context) (Status, error) {
 		s.Figures.Routed += r.Routed
 		s.Figures.Fallback += r.Fallback
 		s.Figures.Unmatched += r.Unmatched
+		s.Figures.Refused += r.Refused
 		s.Figures.TooLarge += r.TooLarge
 		s.Figures.Suspended += r.Suspended
 		for _, x := range r.Routes {

@@ -39,10 +39,17 @@ func appendEvent(b []byte, e *Event) []byte {
 	b = p.Append(annotations.End())
 	if others > 0 {
 		properties := codec.BeginApplicationProperties(b)
+		previous := ""
 		for _, h := range e.Headers {
-			if placeOf(h.Key) == isApplicationProperty {
-				properties.Text(strings.TrimPrefix(h.Key, "app:"), h.Value)
+			if placeOf(h.Key) != isApplicationProperty {
+				continue
 			}
+			// Some properties have two headers, with and without the prefix, and a map has each key once.
+			name, prefixed := strings.CutPrefix(h.Key, "app:")
+			if !prefixed || name != previous {
+				properties.Text(name, h.Value)
+			}
+			previous = name
 		}
 		b = properties.End()
 	}

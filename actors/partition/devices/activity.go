@@ -1,7 +1,7 @@
 package devices
 
 import (
-	"math"
+	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
@@ -12,57 +12,61 @@ const (
 	// activityStep is by how much telemetry moves a device's last activity at
 	// least: it costs a write of the document, which a message does not.
 	activityStep = windows.Minute
-	// maxActivity bounds the entities whose last activity is at hand.
+	// maxActivity bounds the entities whose summaries are cached.
 	maxActivity = 1 << 16
-	// absent stands for the last activity of an entity that is not there.
-	absent = windows.Tick(math.MaxInt64)
 )
 
-// activity remembers the last activities that documents hold, so that most
+// activity caches what telemetry needs of documents, by their keys, so that most
 // messages need not read one. What it holds is not observable.
-type activity map[string]windows.Tick
+type activity map[string]summary
 
-// noteActivity lets the last activity of a device or module follow its telemetry.
-func (d *Core) noteActivity(r *partition.Record) error {
-	module, generation := "", ""
-	for i := range r.Headers {
-		switch r.Headers[i].Key {
-		case device.HeaderModule:
-			module = partition.Text(r.Headers[i].Value)
-		case device.HeaderGeneration:
-			generation = partition.Text(r.Headers[i].Value)
-		}
+// summary is what telemetry needs of the document of a device or module.
+type summary struct {
+	exists, disabled bool
+	generation       string
+	last             windows.Tick // last activity
+}
+
+// summaryOf returns the summary of a document. It does not keep the key.
+func (d *Core) summaryOf(key string) (summary, error) {
+	if s, ok := d.active[key]; ok {
+		return s, nil
 	}
-	var last windows.Tick
-	var known bool
-	if module == "" {
-		last, known = d.active[string(r.Key)]
-	}
-	if known && (last == absent || r.Arrival-last < activityStep) {
-		return nil
-	}
-	key := device.Ref{Device: string(r.Key), Module: module}.Key()
-	if last, known = d.active[key]; known && (last == absent || r.Arrival-last < activityStep) {
-		return nil
-	}
-	doc, err := d.cache.get(key)
+	doc, err := d.cache.find(key)
 	if err != nil {
-		return err
+		return summary{}, err
+	}
+	var s summary
+	if doc != nil {
+		s = summary{
+			exists: true, disabled: doc.Identity.Status == device.Disabled,
+			generation: strings.Clone(doc.Identity.GenerationID), last: windows.TickOf(doc.Presence.LastActivity),
+		}
 	}
 	if len(d.active) >= maxActivity {
 		clear(d.active)
 	}
-	if doc == nil {
-		d.active[key] = absent
-		return nil
+	d.active[strings.Clone(key)] = s
+	return s, nil
+}
+
+// noteActivity lets the last activity of a device or module follow its telemetry, and
+// returns the sender's summary.
+func (d *Core) noteActivity(r *partition.Record, from *origin) (summary, error) {
+	key := from.Key()
+	s, err := d.summaryOf(key)
+	if err != nil || !s.exists || r.Arrival-s.last < activityStep || from.generation != "" && from.generation != s.generation {
+		return s, err
 	}
-	last = windows.TickOf(doc.Presence.LastActivity)
-	if r.Arrival-last >= activityStep && (generation == "" || generation == doc.Identity.GenerationID) {
-		n := *doc
-		n.Presence.LastActivity = r.Arrival.Time()
-		d.put(key, &n)
-		last = r.Arrival
+	key = strings.Clone(key)
+	doc, err := d.cache.get(key)
+	if err != nil {
+		return s, err
 	}
-	d.active[key] = last
-	return nil
+	n := *doc
+	n.Presence.LastActivity = r.Arrival.Time()
+	d.put(key, &n)
+	s.last = r.Arrival
+	d.active[key] = s
+	return s, nil
 }

@@ -252,7 +252,9 @@ func (m *message) appendHeaders(dst []byte, auth *authTexts, without []compiledE
 		switch {
 		case application && replaced(name, without):
 		case application && ownName(name) && m.named(name) == 1:
+			// Readers know such a property by either name: as it was sent, or with the prefix.
 			dst = append(partition.OpenHeader(dst, name, len(p.value)), p.value...)
+			dst = appendProperty(dst, name, p.value)
 		case p.code > 0:
 			dst = partition.AppendCoded(dst, p.code, p.value)
 		default:

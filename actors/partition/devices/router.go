@@ -122,11 +122,16 @@ func (r *router) report() partition.RoutingFigures {
 
 // telemetry routes what a device sent.
 func (d *Core) telemetry(r *partition.Record) error {
-	if err := d.noteActivity(r); err != nil {
+	from := originOf(r)
+	sender, err := d.noteActivity(r, &from)
+	if err != nil {
 		return err
 	}
 	if d.suppressed {
 		return nil // its copies were committed already, and nothing else comes of it
+	}
+	if admitted, err := d.admit(r, &from, sender); !admitted {
+		return err
 	}
 	rt := d.router
 	if rt.plan.fallback == 0 && len(rt.plan.bySource[0]) == 0 {

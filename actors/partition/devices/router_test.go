@@ -44,6 +44,13 @@ func (f *fleet) tell(id, bag, body string, headers ...string) []string {
 	return partitiontest.Lines(f.core.Effects())[from:]
 }
 
+// exists gives the core an identity with a chosen generation, without a record in the log.
+func (f *fleet) exists(id, module, generation string) {
+	var doc Device
+	doc.Identity = device.Identity{DeviceID: id, ModuleID: module, GenerationID: generation}
+	f.core.put(doc.Identity.Ref().Key(), &doc)
+}
+
 func topics(copies []string) string {
 	var names []string
 	for _, c := range copies {
@@ -88,6 +95,7 @@ func TestFallback(t *testing.T) {
 // body as it was sent.
 func TestHeadersOfACopy(t *testing.T) {
 	f := routedFleet(t, Routing{})
+	f.exists("d1", "m1", "g1")
 	got := f.tell("d1", "%24.ct=application%2Fjson&%24.ce=utf-8&%24.mid=m%201&%24.sub=thermostat&%24.cdid=other&a%20b=c%26d%3De%2F&plus=a+b", "{ \"x\" :1}",
 		device.HeaderAuth, "device;sas", device.HeaderGeneration, "g1", device.HeaderModel, "dtmi:x;1", device.HeaderModule, "m1")
 	want := `events "d1" iothub-connection-device-id=d1 iothub-connection-module-id=m1` +
@@ -264,6 +272,7 @@ func TestConditionsOnNamesWithHyphens(t *testing.T) {
 		"my-prop = 'x'": true, "MY-PROP='X' AND sensor-1 = 'y'": true, "is_defined(my-other)": false, "app.version = '2'": true,
 	} {
 		f := routedFleet(t, Routing{NoFallback: true, Routes: []Route{{Name: "r", Source: SourceTelemetry, Condition: condition, Endpoints: []string{"topic:r"}}}})
+		f.exists("d1", "m1", "g1")
 		if got := len(f.tell("d1", bag, "x", headers...)) == 1; got != want {
 			t.Errorf("%s: %v, want %v", condition, got, want)
 		}
@@ -316,14 +325,15 @@ func TestConditionsOnEventsOfModules(t *testing.T) {
 }
 
 // A device may give the time of creation as a property of its own, and it arrives
-// under that name unless the system property is there, too.
+// under that name unless the system property is there, too. The prefixed name is always there.
 func TestTheTimeOfCreationKeepsItsName(t *testing.T) {
 	f := routedFleet(t, Routing{})
 	for bag, want := range map[string]string{
-		"iothub-creation-time-utc=a":           " iothub-creation-time-utc=a ",
+		"iothub-creation-time-utc=a":           " iothub-creation-time-utc=a app:iothub-creation-time-utc=a ",
 		"$.ctime=b":                            " iothub-creation-time-utc=b ",
 		"$.ctime=b&iothub-creation-time-utc=a": " iothub-creation-time-utc=b app:iothub-creation-time-utc=a ",
-		"dt-subject=c":                         " dt-subject=c ",
+		"dt-subject=c":                         " dt-subject=c app:dt-subject=c ",
+		"iothub-interface-id=d":                " iothub-interface-id=d app:iothub-interface-id=d ",
 	} {
 		if got := f.tell("d1", bag, "x"); len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("%s: %q lacks %q", bag, got, want)
@@ -376,6 +386,7 @@ func TestSwitchOfRoutesIsJournaled(t *testing.T) {
 // The copy of a message costs no allocation while no route is defined.
 func TestFallbackDoesNotAllocate(t *testing.T) {
 	f := newFleet(t)
+	f.exists("device-1", "", "g")
 	r := partition.Record{Arrival: partitiontest.Base, Key: []byte("device-1"), Value: []byte(`{"temperature":21.5}`), Headers: []partition.Header{
 		{Key: device.HeaderKind, Value: []byte(device.KindTelemetry)}, {Key: device.HeaderAuth, Value: []byte("device;sas")}, {Key: device.HeaderGeneration, Value: []byte("g")},
 		{Key: device.HeaderBag, Value: []byte("%24.ct=application%2Fjson&%24.ce=utf-8&a=b")},
@@ -396,6 +407,7 @@ func TestFallbackDoesNotAllocate(t *testing.T) {
 
 func BenchmarkFallback(b *testing.B) {
 	f := newFleet(b)
+	f.exists("device-1", "", "g")
 	r := partition.Record{Arrival: partitiontest.Base, Key: []byte("device-1"), Value: []byte(`{"temperature":21.5,"humidity":40,"seq":123456}`), Headers: []partition.Header{
 		{Key: device.HeaderKind, Value: []byte(device.KindTelemetry)}, {Key: device.HeaderAuth, Value: []byte("device;sas")}, {Key: device.HeaderGeneration, Value: []byte("g")},
 		{Key: device.HeaderBag, Value: []byte("%24.ct=application%2Fjson&%24.ce=utf-8")},
@@ -434,6 +446,7 @@ func TestMessagesPageExample(t *testing.T) {
 		}
 	}
 	f := newFleet(t)
+	f.exists("d1", "", "638900000000000000")
 	got := f.tell("d1", bag[1], value, device.HeaderAuth, "device;sas", device.HeaderGeneration, "638900000000000000")
 	if len(got) != 1 || got[0] != want+" "+value {
 		t.Errorf("copy %q\nthe page has %q", got, want+" "+value)

@@ -23,6 +23,8 @@ const meanings = {
   row_error: 'An expression failed on the record. Mend the query, or use TRY_CAST.',
   row_too_large: 'The result doesn’t fit into a record. Select fewer columns.',
   control: 'A record of the device log that can’t be applied.',
+  device_disabled: 'The message arrived after its device was disabled, so it was not routed.',
+  device_deleted: 'The message arrived after its device or module was deleted, so it was not routed.',
   command: 'A message to a device was rejected, expired, or given up after too many deliveries.',
   webhook: 'The webhook refused the message. Look at its log with the message’s id.',
   unknown_device: 'A bridge brought a message of a device that the hub doesn’t know.', not_authorized: 'A bridge brought a message that its device may not send.',
