@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,22 +30,82 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 		t.Fatalf("no data of a release: %v", err)
 	}
 	for _, archive := range archives {
-		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tar.gz"), func(t *testing.T) {
+		release := strings.TrimSuffix(filepath.Base(archive), ".tar.gz")
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
 			data := filepath.Join(t.TempDir(), "data")
 			if err := unpackDir(archive, data); err != nil {
 				t.Fatal(err)
 			}
 			// Twice: what the first start has migrated is read by the second.
-			for _, start := range []string{"first", "second"} {
+			for _, first := range []bool{true, false} {
 				h := startKilledHubOf(t, os.Args[0], data)
-				checkReleased(t, h, start == "first")
+				checkReleased(t, h, release)
+				checkReleasedWindows(t, h)
+				checkReleasedLog(t, h, first)
+				if release != firstRelease {
+					checkReleasedFiles(t, h)
+					if !first {
+						checkReleasedReadings(t, h)
+					}
+				}
 				h.kill()
 			}
 		})
 	}
 }
 
-func checkReleased(t *testing.T, h *killedHub, first bool) {
+// firstRelease had no files, no MQTT sessions and no queries of two stages.
+const firstRelease = "a1f756f3"
+
+// TestWindowsOfAReleaseAreRebuiltFromItsLog loses the stores of the pipelines twice: before the
+// barrier, and when the open windows hold records from both sides of the barrier.
+func TestWindowsOfAReleaseAreRebuiltFromItsLog(t *testing.T) {
+	t.Parallel()
+	data := filepath.Join(t.TempDir(), "data")
+	if err := unpackDir(filepath.Join("testdata", "released", "f558cfa9.tar.gz"), data); err != nil {
+		t.Fatal(err)
+	}
+	startWithoutStores := func() *killedHub {
+		stores, err := filepath.Glob(filepath.Join(data, "cores", "gemello.p.*"))
+		if err != nil || len(stores) == 0 {
+			t.Fatalf("no stores of pipelines: %v", err)
+		}
+		for _, dir := range stores {
+			if err := os.RemoveAll(dir); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return startKilledHubOf(t, os.Args[0], data)
+	}
+	h := startWithoutStores()
+	releasedRows(t, h, "copied", float64(len(committedReadings)+len(unreadReadings)))
+	h.kill()
+	checkReleasedReadings(t, startWithoutStores())
+}
+
+// TestBackupsOfReleasesRestoreWhole restores the backup that each release made of its hub, and
+// looks for all that a backup holds.
+func TestBackupsOfReleasesRestoreWhole(t *testing.T) {
+	backups, err := filepath.Glob(filepath.Join("testdata", "released", "*.backup"))
+	if err != nil || len(backups) == 0 {
+		t.Fatalf("no backup of a release: %v", err)
+	}
+	for _, file := range backups {
+		release := strings.TrimSuffix(filepath.Base(file), ".backup")
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			data := filepath.Join(t.TempDir(), "data")
+			if code, _, stderr := (shell{}).run(t, "restore", file, "--data", data); code != exitDone {
+				t.Fatal(stderr)
+			}
+			checkReleased(t, startKilledHubOf(t, os.Args[0], data), release)
+		})
+	}
+}
+
+// checkReleased looks for what both a data directory and a backup hold.
+func checkReleased(t *testing.T, h *killedHub, release string) {
 	t.Helper()
 	must := func(args ...string) string {
 		t.Helper()
@@ -131,8 +192,17 @@ func checkReleased(t *testing.T, h *killedHub, first bool) {
 	if list := must("route", "list", "--json"); !strings.Contains(list, `"https://pager.invalid/…"`) || strings.Contains(list, "canary") {
 		t.Errorf("routes: %s", list)
 	}
-	checkReleasedWindows(t, h)
-	checkReleasedLog(t, h, first)
+	pipelines := []string{"counted", "metered"}
+	if release != firstRelease {
+		checkReleasedSession(t, h, key)
+		pipelines = slices.AppendSeq(pipelines, maps.Keys(releasedQueries))
+	}
+	list := must("pipeline", "list")
+	for _, name := range pipelines {
+		if !strings.Contains(list, name) {
+			t.Errorf("pipeline %s is missing: %s", name, list)
+		}
+	}
 }
 
 // checkReleasedWindows waits for the rows of the windows that were open.
@@ -270,6 +340,9 @@ func unpackDir(archive, dir string) error {
 			return err
 		}
 		if err := os.WriteFile(name, b, os.FileMode(h.Mode)); err != nil {
+			return err
+		}
+		if err := os.Chtimes(name, h.ModTime, h.ModTime); err != nil {
 			return err
 		}
 	}

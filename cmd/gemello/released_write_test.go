@@ -34,9 +34,9 @@ const (
 	releasedExpiry   = "87600h"
 )
 
-// TestWriteReleasedData makes the data directory that later versions must open:
-// that of a hub which a release ran and which was killed. It is run by hand when
-// there is a new release.
+// TestWriteReleasedData makes the data directory and the backup that later
+// versions must open: those of a hub which a release ran and which was killed. It is
+// run by hand when there is a new release.
 func TestWriteReleasedData(t *testing.T) {
 	exe, commit := os.Getenv(releaseEnv), os.Getenv(releaseCommitEnv)
 	if exe == "" || commit == "" {
@@ -99,13 +99,16 @@ webhooks:
 			t.Fatalf("the job is %s", job.Status)
 		}
 	}
+	writeReleasedFiles(t, h, key)
+	writeReleasedSession(t, h, key)
+	writeReleasedReadings(t, h, cli)
 	writeReleasedTopics(t, h)
 	cli("pipeline", "apply", "metered", "--key", "meter", "--query", "SELECT meter, COUNT(*) AS n INTO metered FROM meters GROUP BY meter, TumblingWindow(minute, 5)")
 	for deadline := time.Now().Add(testWithin); ; <-time.After(20 * time.Millisecond) {
 		var list struct {
 			Pipelines []struct {
-				State      string
-				Partitions []struct{ OpenWindows int }
+				Name, State string
+				Partitions  []struct{ OpenWindows int }
 			}
 		}
 		h.must("GET", "/pipelines", nil, &list)
@@ -115,7 +118,7 @@ webhooks:
 			for _, part := range p.Partitions {
 				open += part.OpenWindows
 			}
-			ready = ready && p.State == "running" && open > 0
+			ready = ready && p.State == "running" && (open > 0 || p.Name == "copied")
 		}
 		if ready {
 			break
@@ -124,7 +127,9 @@ webhooks:
 			t.Fatalf("pipelines: %+v", list)
 		}
 	}
+	cli("backup", filepath.Join("testdata", "released", commit+".backup"), "--with-key")
 	h.kill()
+	writeUnreadReadings(t, exe, h.data)
 	if err := os.Remove(filepath.Join(h.data, hub.RunFile)); err != nil {
 		t.Fatal(err)
 	}
@@ -216,7 +221,10 @@ func packDir(dir, file string) error {
 		if err != nil {
 			return err
 		}
-		if err := w.WriteHeader(&tar.Header{Name: filepath.ToSlash(rel), Mode: int64(info.Mode().Perm()), Size: info.Size()}); err != nil {
+		// The properties of a blob count only while its file has the same modification time,
+		// and only the format PAX keeps nanoseconds.
+		header := &tar.Header{Name: filepath.ToSlash(rel), Mode: int64(info.Mode().Perm()), Size: info.Size(), ModTime: info.ModTime(), Format: tar.FormatPAX}
+		if err := w.WriteHeader(header); err != nil {
 			return err
 		}
 		r, err := os.Open(name)
