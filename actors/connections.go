@@ -146,6 +146,9 @@ const maxAttachTries = 10
 // credential has been verified against the identity; the errors are Check's,
 // ErrNotFound, ErrModuleNotFound, device.ErrUnavailable or device.ErrBusy.
 func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
+	if _, aside := n.SteppedAside(); aside {
+		return errSteppedAside
+	}
 	c := &n.connections
 	c.mu.Lock()
 	k := &connection{ref: ref, session: a.Session, check: a.Check, record: a.Record}

@@ -40,7 +40,7 @@ func (o *owners) endGatherings() {
 	for p, g := range o.sessions {
 		all := true
 		for _, m := range o.members {
-			all = all && g.told[m.Process]
+			all = all && (g.told[m.Process] || o.table.HasSteppedAside(m.Process))
 		}
 		if all || o.node.now().Sub(g.since) > gatherWithin {
 			delete(o.sessions, p)

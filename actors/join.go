@@ -24,7 +24,7 @@ func (n *Node) join(o *host.GroupOptions) error {
 	ready := make(chan struct{}) // closed when messages can be handled
 	n.peers, err = n.options.Peers(PeerNeeds{
 		Hub:   id,
-		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats},
+		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats, Reports: true},
 		Known: func() []string { return n.settings.Advertised(n.now()) },
 		Handle: func(in *peers.Incoming) {
 			<-ready
@@ -40,6 +40,7 @@ func (n *Node) join(o *host.GroupOptions) error {
 	}
 	n.joined = func() { close(ready) }
 	n.owners = newOwners(n, n.peers)
+	n.owners.registerMetrics()
 	o.Owners, o.Heartbeat = n.owners, heartbeat
 	o.AwaitSettings = n.awaitSettings
 	return nil

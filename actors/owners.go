@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -29,6 +28,8 @@ const (
 //
 //   - Every process follows the checkpoints of all devices cores. So all agree on the owner
 //     of a partition as soon as its first checkpoint is committed.
+//   - Every process publishes among the checkpoints whom it reaches, and steps aside when it
+//     is on the losing side of a cut.
 //   - The rules are looked at every placementTick, and when an owner releases a partition.
 //     What they say is done on goroutines of its own: a core can take seconds to end.
 //
@@ -39,6 +40,9 @@ type owners struct {
 	start time.Time
 	work  *errgroup.Group
 	free  chan struct{} // holds one token when a partition was released
+
+	// What followCut last saw; only the goroutine that looks at the rules uses them.
+	wasAside, hadNoLog bool
 
 	mu       sync.Mutex // guards the following; nothing is called while it is held
 	table    *placement.Table
@@ -56,7 +60,7 @@ func newOwners(n *Node, p Peers) *owners {
 		node: n, peers: p, start: n.now(), free: make(chan struct{}, 1), reached: make([]int64, n.options.Partitions),
 		seen: map[string]time.Time{}, changed: make(chan struct{}), leaving: map[int32]bool{}, sessions: map[int32]*gathering{},
 	}
-	self := placement.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone}
+	self := placement.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Reports: true}
 	o.table = placement.NewTable(self, n.options.Partitions, n.options.Standbys, 0)
 	return o
 }
@@ -92,6 +96,7 @@ func (o *owners) run(ctx context.Context) error {
 			})
 		})
 	})
+	o.work.Go(func() error { return o.publishReports(ctx) })
 	if o.node.options.Standbys > 0 {
 		o.work.Go(func() error { return o.followJournal(ctx) })
 	}
@@ -100,6 +105,7 @@ func (o *owners) run(ctx context.Context) error {
 		defer tick.Stop()
 		for {
 			o.step()
+			o.followCut()
 			select {
 			case <-o.free:
 				continue
@@ -153,16 +159,16 @@ func (o *owners) newest(ctx context.Context) (from map[int32]int64, err error) {
 }
 
 func commitOf(c *eventlog.Checkpoint, offset int64) placement.Commit {
-	node := c.Node
-	if i := strings.LastIndexByte(node, '-'); i >= 0 {
-		node = node[:i]
-	}
-	return placement.Commit{Process: c.Node, Node: node, Offset: offset, Released: c.Released}
+	return placement.Commit{Process: c.Node, Node: placement.NodeOf(c.Node), Offset: offset, Released: c.Released}
 }
 
 // committed takes a checkpoint of any core.
 func (o *owners) committed(r *eventlog.Record) {
 	core, p := string(r.Key), r.Partition
+	if core == eventlog.ReportKey(o.node.options.Hub) {
+		o.reported(r)
+		return
+	}
 	c, err := eventlog.DecodeCheckpoint(r.Value)
 	if err != nil {
 		o.node.logger.Error("a checkpoint can't be read; who has its partition is not known", "core", core, "offset", r.Offset, "err", err)
@@ -197,7 +203,9 @@ func (o *owners) committed(r *eventlog.Record) {
 func (o *owners) setMembers(v peers.View) {
 	list := make([]placement.Member, len(v.Members))
 	for i, m := range v.Members {
-		list[i] = placement.Member{Process: m.Process, Node: m.Node, Zone: m.Zone, Weight: m.Weight, Leaving: m.Leaving, Full: m.Full}
+		list[i] = placement.Member{
+			Process: m.Process, Node: m.Node, Zone: m.Zone, Weight: m.Weight, Leaving: m.Leaving, Full: m.Full, Reports: m.Reports, NoLog: m.NoLog,
+		}
 	}
 	var gone bool
 	o.change(func() {

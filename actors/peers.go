@@ -19,6 +19,7 @@ import (
 // Peers are the other processes of the hub; *peers.Peers is one.
 type Peers interface {
 	View() peers.View
+	Linked() []string
 	Subscribe(func(peers.View)) (cancel func())
 	Update(func(*peers.Member)) error
 	Request(ctx context.Context, process string, m peers.Message) ([]byte, error)

@@ -195,7 +195,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters) (*api.Admin
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals,
-		Health: diskHealth{healthAdapter{n}, n.disk, n.node.HasOthers}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node}, Drain: n.Env.Drain.Begin,
+		Health: cutHealth{diskHealth{healthAdapter{n}, n.disk, n.node.HasOthers}, n.node.SteppedAside}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node}, Drain: n.Env.Drain.Begin,
 		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	})

@@ -6,8 +6,12 @@
 //   - A [Member] is a live process, as far as this one can tell.
 //   - The owner of a partition is the process that wrote its newest committed checkpoint.
 //     That is a fact of the log and the same for everybody.
-//   - The rank of nodes for a partition ([Rank]) says who should own it. It follows from
-//     the names of the nodes.
+//   - The home of a partition is the process that should own it ([Assign]), and its heirs
+//     keep its copies. Both follow from the owners and from the names and weights of the
+//     nodes ([Rank]).
+//   - A [Report] tells through the log whom a process reaches. When not all reach each
+//     other, one group goes on ([Winners]) and the other processes step aside.
+//   - A legacy process is of a build that publishes no reports.
 //   - A [Table] is what this process knows of all that. From it follow the steps that are
 //     due ([Table.Steps]).
 //

@@ -8,8 +8,8 @@ import (
 // Successor returns the process that takes a partition first if its owner dies, "" if
 // there is no other that may.
 func (t *Table) Successor(p int32) string {
-	list := slices.DeleteFunc(t.ranked(p), func(m Member) bool { return m.Process == t.parts[p].owner })
-	if t.inOrder(p, list, true); len(list) == 0 {
+	list := slices.DeleteFunc(t.inOrder(p, true), func(m Member) bool { return m.Process == t.parts[p].owner })
+	if len(list) == 0 {
 		return ""
 	}
 	return list[0].Process
@@ -31,7 +31,7 @@ func (t *Table) Moves(now time.Duration, warm func(p int32) bool) []Move {
 	for i := range t.parts {
 		p, at := int32(i), &t.parts[i]
 		owner := t.member(at.owner)
-		if at.taken || t.self.Weight <= 0 || t.self.Leaving || owner == nil || owner.Process == t.self.Process {
+		if at.taken || !t.mayTake() || owner == nil || owner.Process == t.self.Process || t.out(at.owner) {
 			continue
 		}
 		if list := t.candidates(p); len(list) == 0 || list[0].Process != t.self.Process {

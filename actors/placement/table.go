@@ -3,6 +3,7 @@ package placement
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -14,6 +15,16 @@ type Member struct {
 	Weight  int  // of its claims; 0: it takes no partition
 	Leaving bool // it hands over what it has, and ends
 	Full    bool // its disk is full: it takes what nobody else can
+	Reports bool // it publishes reports and follows [Assign]; a legacy process does neither
+	NoLog   bool // it says that the log does not answer
+}
+
+// NodeOf returns the name of a process's node.
+func NodeOf(process string) string {
+	if i := strings.LastIndexByte(process, '-'); i >= 0 {
+		return process[:i]
+	}
+	return process
 }
 
 // Commit is a committed checkpoint of the devices core of a partition.
@@ -26,19 +37,21 @@ type Commit struct {
 
 // Times that the rules go by.
 const (
-	// Silence is how long an owner that has left the members may go without a commit. One
-	// that is cut off from the others but not from the log keeps what it has. An owner
+	// Silence is how long an owner that has left the members may go without a commit. An owner
 	// answers nothing any more when its last commit began as long ago.
 	Silence = 2 * time.Second
-	// Standstill is how long an owner that is a member may.
+	// Standstill is how long an owner may that is a member, or whose reports still arrive.
 	Standstill = 10 * time.Second
 	// turn is how long each member leaves a partition to those before it in rank.
 	turn = 5 * time.Second
 	// steady is how long the members must have been the same before partitions move to
 	// where they belong.
 	steady = 30 * time.Second
-	// backOff is how long a process does not ask for what it lost by standing still.
-	backOff = 10 * time.Minute
+	// maxBackOff is the longest time for which a process does not ask for a partition that it
+	// lost by standing still. The first loss costs steady, and each further one twice as much as
+	// the one before, unless forgiveAfter lies between them.
+	maxBackOff   = 10 * time.Minute
+	forgiveAfter = 2 * maxBackOff
 	// askAgain is the time between two requests for one partition, and askSoon that after an
 	// owner that was busy with others.
 	askAgain = 5 * time.Second
@@ -75,7 +88,8 @@ const (
 // Nodes a, b and c are ranked in this order for partition 3, and a, which owns it, dies at
 // 10.0 s; its last commit was at 9.5 s. The others miss it at 11.2 s. The partition is free
 // at 11.5 s, and b takes it. Had b died as well, c would take it at 16.5 s. Had a only
-// been cut off from b and c, its commits would go on, and nothing would happen.
+// been cut off from b and c, its commits would go on, and b would wait until a steps aside
+// and releases the partition (see cut).
 //
 // Why not a lock or an election: its lease would have to be shorter than what a process
 // may stand still, or be checked by every write. The log checks every write already.
@@ -88,6 +102,10 @@ type Table struct {
 	leaving  map[string]time.Duration // since when members are, by process
 	works    time.Duration            // since when the log has answered without a gap
 	answered time.Duration            // when it last did
+	reports  map[string]*heard        // by process
+	echoes   time.Duration            // since when this process has read its own reports without a gap
+	cut      cut
+	arranged bool // home and heirs of the parts are up to date
 	parts    []part
 }
 
@@ -104,6 +122,9 @@ type part struct {
 	released    bool
 	last        time.Duration // when the newest commit was seen
 
+	home  string   // process that should own it; "": the first in rank
+	heirs []string // processes that keep its copies, the next owner first
+
 	taker string        // process that says it is about to have it, "" if none does
 	takes time.Duration // when it said so
 
@@ -111,13 +132,15 @@ type part struct {
 	copied    bool          // this process keeps a warm copy of it
 	notBefore time.Duration // this process doesn't ask for it sooner
 	asked     time.Duration // when it last did
+	lostAt    time.Duration // when this process last lost it by standing still
+	backOff   time.Duration // what that loss cost; 0: there was none
 }
 
 // NewTable returns a table of a hub whose only known member is this process. standbys is
 // how many warm copies each partition has.
 func NewTable(self Member, partitions int32, standbys int, now time.Duration) *Table {
 	t := &Table{self: self, standbys: standbys, members: []Member{self}, changed: now, works: now, answered: now,
-		left: map[string]departure{}, leaving: map[string]time.Duration{}, parts: make([]part, partitions)}
+		left: map[string]departure{}, leaving: map[string]time.Duration{}, reports: map[string]*heard{}, parts: make([]part, partitions)}
 	for i := range t.parts {
 		t.parts[i].last, t.parts[i].asked = now, now-askAgain
 	}
@@ -143,6 +166,9 @@ func (t *Table) SetMembers(list []Member, now time.Duration) {
 		if _, known := t.leaving[m.Process]; m.Leaving && !known {
 			t.leaving[m.Process] = now
 		}
+		if m.Reports && t.reports[m.Process] == nil {
+			t.reports[m.Process] = &heard{at: now}
+		}
 	}
 	t.members = slices.Clone(list)
 	if i := slices.IndexFunc(list, func(m Member) bool { return m.Process == t.self.Process }); i >= 0 {
@@ -156,8 +182,11 @@ func (t *Table) SetMembers(list []Member, now time.Duration) {
 		}
 	}
 	maps.DeleteFunc(t.leaving, func(process string, _ time.Duration) bool { return t.member(process) == nil })
-	t.changed = now
+	t.membersChanged(now)
 }
+
+// membersChanged notes that other processes may take partitions than before.
+func (t *Table) membersChanged(now time.Duration) { t.changed, t.arranged = now, false }
 
 func (t *Table) member(process string) *Member {
 	for i := range t.members {
@@ -176,11 +205,15 @@ func (t *Table) Committed(p int32, c Commit, now time.Duration) (moved, lost boo
 	if lost = moved && at.taken && c.Process != t.self.Process; lost {
 		at.taken = false
 		if at.owner == t.self.Process {
-			at.notBefore = now + backOff
+			if now-at.lostAt > forgiveAfter {
+				at.backOff = 0
+			}
+			at.backOff = min(max(steady, 2*at.backOff), maxBackOff)
+			at.lostAt, at.notBefore = now, now+at.backOff
 		}
 	}
 	if moved {
-		at.taker = ""
+		at.taker, t.arranged = "", false
 		at.owner, at.node, at.claim = c.Process, c.Node, c.Offset
 	}
 	at.released, at.last, at.newest = c.Released, now, c.Offset

@@ -151,7 +151,7 @@ func TestWhatWasLostByStandingStillIsNotAskedForSoon(t *testing.T) {
 	if p, claim := s.table.Owner(0); p != list[1].Process || claim != 2 || s.table.Taken(0) {
 		t.Errorf("owner %s since %d, taken %v", p, claim, s.table.Taken(0))
 	}
-	s.want(s.until(time.Hour, list[1].Process), "asks "+list[1].Process+" at 10m0s")
+	s.want(s.until(time.Hour, list[1].Process), "asks "+list[1].Process+" at 30s")
 }
 
 func TestWhoTakesNothing(t *testing.T) {

@@ -81,9 +81,9 @@ func (g *gossip) update(f func(*Member)) error {
 	g.mu.Unlock()
 	f(&m)
 	allowed := g.self
-	allowed.Weight, allowed.Leaving, allowed.Full = m.Weight, m.Leaving, m.Full
+	allowed.Weight, allowed.Leaving, allowed.Full, allowed.NoLog = m.Weight, m.Leaving, m.Full, m.NoLog
 	if m != allowed {
-		return errors.New("of a running process only Weight, Leaving and Full can change")
+		return errors.New("of a running process only Weight, Leaving, Full and NoLog can change")
 	}
 	if err := m.check(); err != nil {
 		return err
@@ -102,7 +102,8 @@ func (g *gossip) joinMissing(ctx context.Context) {
 	t := time.NewTicker(joinEvery)
 	defer t.Stop()
 	for round := 0; ; round++ {
-		g.joinRound(ctx, round%knownEvery == 0)
+		// Processes that start together learn each other's addresses only after a moment.
+		g.joinRound(ctx, round < knownEvery || round%knownEvery == 0)
 		select {
 		case <-t.C:
 		case <-ctx.Done():

@@ -21,6 +21,8 @@ type Member struct {
 	Formats int  // the highest generation of shared formats that it reads
 	Leaving bool // it hands its partitions over and ends
 	Full    bool // its disk is full
+	Reports bool // it publishes through the log whom it reaches
+	NoLog   bool // the log does not answer it
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -54,6 +56,8 @@ const metaVersion = 1
 const (
 	metaLeaving = 1 << iota
 	metaFull
+	metaReports
+	metaNoLog
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -63,6 +67,12 @@ func (m Member) meta(linksPort int) []byte {
 	}
 	if m.Full {
 		flags |= metaFull
+	}
+	if m.Reports {
+		flags |= metaReports
+	}
+	if m.NoLog {
+		flags |= metaNoLog
 	}
 	b := []byte{metaVersion, flags}
 	for _, n := range []int{linksPort, m.Weight, m.Formats} {
@@ -97,6 +107,8 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Formats: int(formats),
 		Leaving: flags&metaLeaving != 0,
 		Full:    flags&metaFull != 0,
+		Reports: flags&metaReports != 0,
+		NoLog:   flags&metaNoLog != 0,
 	}
 	return m, m.check()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -111,13 +112,30 @@ func (p *Peers) start() error {
 // View is the current one.
 func (p *Peers) View() View { return p.views.current() }
 
+// Linked returns the processes to which a link is up, sorted. Each of them is in the view, and
+// hears this process as well as being heard by it.
+func (p *Peers) Linked() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var up []string
+	for process, l := range p.links {
+		l.mu.Lock()
+		if l.session != nil {
+			up = append(up, process)
+		}
+		l.mu.Unlock()
+	}
+	slices.Sort(up)
+	return up
+}
+
 // Subscribe calls f with the current view before it returns and then with each new
 // one, in order, never two at a time; when several come at once, with the last. f must
 // not block, must not change the view's slice, and must not call Subscribe or cancel;
 // after cancel has returned it isn't called again.
 func (p *Peers) Subscribe(f func(View)) (cancel func()) { return p.views.subscribe(f) }
 
-// Update changes Weight, Leaving and Full of this process and tells the others.
+// Update changes Weight, Leaving, Full and NoLog of this process and tells the others.
 func (p *Peers) Update(f func(*Member)) error {
 	if err := p.gossip.update(f); err != nil {
 		return fmt.Errorf("cluster: %w", err)

@@ -15,6 +15,9 @@ func (r *clusterRun) watchOwners(ctx context.Context) error {
 		if len(rec.Value) == 0 {
 			return nil // a core that is no more
 		}
+		if string(rec.Key) == eventlog.ReportKey(r.hub) {
+			return nil
+		}
 		c, err := eventlog.DecodeCheckpoint(rec.Value)
 		if err != nil {
 			return err

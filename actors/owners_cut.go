@@ -1,0 +1,118 @@
+package actors
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/actors/placement"
+	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/device"
+)
+
+// errSteppedAside refuses a device's connection.
+var errSteppedAside = fmt.Errorf("this node is cut off from the rest of the hub; connect to another node: %w", device.ErrUnavailable)
+
+// Reach is what is known of the connections of a live process.
+type Reach = placement.Reach
+
+// Reach lists the members of the hub and the processes that are heard only through the log,
+// sorted by process. It asks nobody, and returns nil on a node that cannot have others.
+func (n *Node) Reach() []Reach {
+	o := n.owners
+	if o == nil {
+		return nil
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.table.Reach(o.since())
+}
+
+// Aside says since when and why a node has stepped aside.
+type Aside struct {
+	Since time.Time
+	Cause string
+	NoLog bool // it is cut off from the log, not from other nodes
+}
+
+// SteppedAside reports whether this node is on the losing side of a network cut. It then
+// releases its partitions, closes its devices' connections and refuses new ones.
+func (n *Node) SteppedAside() (Aside, bool) {
+	o := n.owners
+	if o == nil {
+		return Aside{}, false
+	}
+	o.mu.Lock()
+	why, aside := o.table.Aside()
+	o.mu.Unlock()
+	if !aside {
+		return Aside{}, false
+	}
+	cause := "this node is cut off from " + strings.Join(why.Unreached, ", ")
+	if why.NoLog {
+		cause = "this node is cut off from the log, which other nodes reach"
+	}
+	return Aside{Since: o.start.Add(why.Since), Cause: cause, NoLog: why.NoLog}, true
+}
+
+// followCut tells the members whether the log answers, and gives up partitions and devices
+// while this process has stepped aside. It looks each time, not only at the change: a
+// connection that was being made at that moment is closed by the next call.
+func (o *owners) followCut() {
+	n := o.node
+	if noLog := n.LogSilent(); noLog != o.hadNoLog {
+		if err := o.peers.Update(func(m *peers.Member) { m.NoLog = noLog }); err != nil {
+			n.logger.Warn("cannot tell the other nodes whether the log answers", "err", err)
+		}
+		o.hadNoLog = noLog
+	}
+	why, aside := n.SteppedAside()
+	switch {
+	case aside && !o.wasAside:
+		n.logger.Warn("stepping aside: releasing partitions and closing device connections", "cause", why.Cause)
+	case !aside && o.wasAside:
+		n.logger.Info("no longer cut off: serving devices again")
+	}
+	if o.wasAside = aside; !aside {
+		return
+	}
+	for p := range n.options.Partitions {
+		if o.Here(p) {
+			o.leave(p)
+		}
+	}
+	n.connections.closeAll()
+}
+
+// closeAll closes the sessions of all devices, which then connect to another node.
+func (c *connections) closeAll() {
+	var open []Session
+	c.mu.Lock()
+	for _, k := range c.of {
+		if k.known.attached && !k.known.closed {
+			k.known.closed = true
+			open = append(open, k.session)
+		}
+	}
+	c.mu.Unlock()
+	for _, s := range open {
+		s.Close(ClosedMoved)
+	}
+}
+
+func (o *owners) registerMetrics() {
+	r := o.node.options.Registerer
+	if r == nil {
+		return
+	}
+	r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "gemello_cluster_stepped_aside", Help: "1 while this node is on the losing side of a network cut and serves no devices.",
+	}, func() float64 {
+		if _, aside := o.node.SteppedAside(); aside {
+			return 1
+		}
+		return 0
+	}))
+}

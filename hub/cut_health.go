@@ -1,0 +1,33 @@
+package hub
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/api"
+)
+
+// cutHealth adds the component "network" while the node has stepped aside because of a cut. The
+// component is critical, so load balancers send clients to other nodes.
+type cutHealth struct {
+	api.Health
+	aside func() (actors.Aside, bool)
+}
+
+// Components implements api.Health.
+func (h cutHealth) Components() []api.Component {
+	list := h.Health.Components()
+	why, aside := h.aside()
+	if !aside {
+		return list
+	}
+	next := "let both ports of cluster.listen through between these nodes, in both directions"
+	if why.NoLog {
+		next = "see that the node reaches the brokers of log.kafka"
+	}
+	return slices.Insert(list, min(1, len(list)), api.Component{
+		Name: "network", State: api.Unavailable, Critical: true, Since: why.Since, Cause: why.Cause,
+		Impact: "this node has stepped aside: other nodes take its partitions and its devices",
+		Next:   next + "; the node then serves again by itself",
+	})
+}
