@@ -315,6 +315,9 @@ func (r *rig) state(n *running, kind, state string, want int) {
 }
 
 func TestCutConnectionsLoseAndDoubleNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	r := newRig(t)
 	rng := rand.New(rand.NewPCG(1, 1))
 	n := r.run(t.TempDir(), actors.Options{FlushRecords: 30})
@@ -336,6 +339,9 @@ func TestCutConnectionsLoseAndDoubleNothing(t *testing.T) {
 }
 
 func TestCrashedNodesLoseAndDoubleNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	for _, c := range []struct {
 		name  string
 		flush int64

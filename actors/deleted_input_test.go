@@ -17,6 +17,9 @@ import (
 // Groups of several partitions meet on a topic of the hub's, which somebody can delete on a Kafka of
 // their own.
 func TestPipelinesOfOnePartitionGoOnWithoutTheShuffleTopic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 2}); err != nil {
 		t.Fatal(err)
@@ -89,6 +92,9 @@ func TestPipelinesOfOnePartitionGoOnWithoutTheShuffleTopic(t *testing.T) {
 
 // A topic that was deleted and made again is another one with the same name.
 func TestATopicMadeAnewIsReadFromItsStart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

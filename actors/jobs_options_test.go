@@ -39,6 +39,9 @@ func (h *jobNode) started(id string) (at []time.Time) {
 // TestRateLimitsHowManyDevicesAJobBegins compares when devices were begun with
 // when they may be at the earliest; a slow machine begins them later.
 func TestRateLimitsHowManyDevicesAJobBegins(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	const devices, rate = 8, 5
 	h := newJobNode(t, devices)
 	defer h.stop()
@@ -176,6 +179,9 @@ func TestJobsAreForgottenAfterTheirHistory(t *testing.T) {
 // TestDeviceThatCannotBeCalledHasNoIntent: it is connected and has not
 // subscribed to methods.
 func TestDeviceThatCannotBeCalledHasNoIntent(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newJobNode(t, 4)
 	defer h.stop()
 	deaf := device.Ref{Device: "d000"}

@@ -147,6 +147,9 @@ func (h *harness) apply(name, query string) {
 }
 
 func TestWindowsOverTopicSurviveRestart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 5}); err != nil {
 		t.Fatal(err)

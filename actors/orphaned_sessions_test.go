@@ -16,6 +16,9 @@ import (
 // A process that dies can't say that its connections ended. Its devices have as
 // long to come back as they might have been silent.
 func TestDevicesThatStayAwayAfterACrashAreDisconnected(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	var ahead atomic.Int64
 	clocked := func(o *actors.Options) {

@@ -61,6 +61,9 @@ func TestPipelinesAreAppliedTogetherOrNotAtAll(t *testing.T) {
 // A node makes the topics that pipelines write to. One that was deleted must stay away, though:
 // the cores that had to write meanwhile have stopped, and the others would fill the new one.
 func TestADeletedTopicIsNotFilledByTheCoresThatNoticedNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 4}); err != nil {
 		t.Fatal(err)

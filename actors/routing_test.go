@@ -58,6 +58,9 @@ func (r *receiver) count() int {
 // A webhook whose topic was deleted says so, and goes on with the topic that the
 // node makes again, from its beginning.
 func TestAWebhookOutlivesItsTopic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	hook := &receiver{got: map[string]int{}}
 	n, err := actors.Start(t.Context(), actors.Options{
@@ -174,6 +177,9 @@ func TestMessagesReachTheEndpointsOfTheirRoutes(t *testing.T) {
 // As with the results of pipelines, a topic that was deleted is left so, and used again once it
 // is there.
 func TestADeletedTopicOfARouteIsUsedAgainOnceItIsThere(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

@@ -14,6 +14,9 @@ import (
 // One pipeline holds a whole script: several outputs, and groups whose records lie in all
 // partitions of the topic.
 func TestAScriptWithGroupsOverSeveralPartitions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 3}); err != nil {
 		t.Fatal(err)

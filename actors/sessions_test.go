@@ -72,6 +72,9 @@ func (m *mailman) restart(lost bool, meanwhile ...func()) {
 }
 
 func TestASessionIsThereForWhoComesBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	const (
 		now = iota // the connection is taken over
 		left

@@ -22,6 +22,9 @@ func jobOf(n *actors.Node, prefix string) string {
 
 // The node that runs two jobs goes. Another one goes on, and repeats nothing.
 func TestJobsGoOnAtAnotherNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	const devices = 40
 	s := newSeveral(t, "a", "b")
 	s.answering()

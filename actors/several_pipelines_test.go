@@ -16,6 +16,9 @@ import (
 
 // Any node tells of a pipeline what its cores in all processes say.
 func TestAnyNodeTellsOfPipelinesInAllProcesses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	s := newSeveral(t, "a", "b")
 	s.answering()
 	a := s.at(s.nodes["a"])

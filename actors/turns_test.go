@@ -102,6 +102,9 @@ func TestPipelinesReadNothingWhileMemoryIsShort(t *testing.T) {
 // One record closes the windows of more groups than a part of a transaction has
 // rows, in several cores that share one turn.
 func TestBurstsOfRowsCommitInTurn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	const groups = 75_000
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 2}); err != nil {

@@ -253,7 +253,11 @@ func (m *modelQueue) advance(now time.Time) {
 }
 
 func TestARandomRunEndsLikeAPlainModel(t *testing.T) {
-	for seed := range uint64(200) {
+	seeds := uint64(200)
+	if testing.Short() {
+		seeds = 20
+	}
+	for seed := range seeds {
 		r := rand.New(rand.NewPCG(seed, 5))
 		var q CommandQueue
 		m := &modelQueue{locks: map[string]int64{}, session: map[string]string{}, until: map[string]time.Time{},

@@ -36,6 +36,9 @@ func (n *testNode) shown() string {
 }
 
 func TestANodeOfSeveralAppliesItsConfigurationWhenItHasChanged(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	for _, alone := range []bool{false, true} {
 		cfg := testConfig(t.TempDir())
 		if !alone {

@@ -14,6 +14,9 @@ import (
 // connected, publish, are told of their twins, answer methods and get in anew.
 // How much of their time it takes is what gemello bench flood measures.
 func TestADeviceThatMisbehavesHurtsNobodyElse(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	node := newWireNode(t)
 	node.device("victim")
 	for _, tt := range []struct {

@@ -93,6 +93,9 @@ func (p *livePage) next(of string) (d pageData) {
 
 // A page that breaks off again and again sees each message once.
 func TestAPageResumesWithoutLossOrRepetition(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	n := newWireNode(t)
 	devices := []string{"d1", "d2", "d3", "d4"}
 	for _, id := range devices {
@@ -149,6 +152,9 @@ func rigPage(t *testing.T, r *topicsRig, follow string) *livePage {
 // One name fails and says why; the others go on. It goes on, too, with the topic that is made next
 // under its name.
 func TestATopicThatIsDeletedIsFollowedWhenItIsMadeAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	r := newTopicsRig(t)
 	r.topic("gone", 2)
 	r.topic("stays", 2)
@@ -177,6 +183,9 @@ func TestATopicThatIsDeletedIsFollowedWhenItIsMadeAgain(t *testing.T) {
 
 // A page that does not read for a while gets the newest records, and the number of the others.
 func TestASlowPageMissesRecordsAndNoCount(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	r := newTopicsRig(t)
 	r.topic("t", 1)
 	p := rigPage(t, r, `{"a":{"topic":"t"}}`)

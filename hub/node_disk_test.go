@@ -38,6 +38,9 @@ func awaitDisk(t *testing.T, n *testNode, want api.Condition) api.Component {
 }
 
 func TestANodeOutlivesFullDisks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	steer := filepath.Join(t.TempDir(), "free")
 	n := startTestNode(t, Options{Config: testConfig(t.TempDir()), FreeFile: steer})
 	if memory := n.component("memory"); memory.State != api.Available {
@@ -78,6 +81,9 @@ func TestANodeOutlivesFullDisks(t *testing.T) {
 }
 
 func TestTheOtherNodesKnowOfAFullDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	steer := filepath.Join(t.TempDir(), "free")
 	cfg := testConfig(t.TempDir())
 	cfg.Log.Kafka, cfg.Cluster.Listen = []string{sharedLog(t)}, "127.0.0.1:0"
@@ -156,6 +162,9 @@ func damageLog(t *testing.T, data, text string) {
 
 // What is damaged hides behind all that still works, until somebody reads it.
 func TestHealthTellsOfADamagedLog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	data := filepath.Join(t.TempDir(), "data")
 	client := func(n *testNode, o ...kgo.Opt) *kgo.Client {
 		c, err := kgo.NewClient(append(o, kgo.SeedBrokers(n.info.Kafka...), kgo.ProducerBatchCompression(kgo.NoCompression()))...)

@@ -114,6 +114,9 @@ func TestPipelinesWhoseInputWasDeletedStopUntilTheyAreAppliedAgain(t *testing.T)
 // A topic can get more partitions while it is read. What lies there counts, and what came before
 // is kept.
 func TestNewPartitionsOfASourceAreRead(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	s := newSourceTopic(t, 2)
 	n := s.start()
 	n.must("PUT", "/pipelines/sums", `{"query":"SELECT COUNT(*) AS n INTO sums FROM tele TIMESTAMP BY t GROUP BY TumblingWindow(second, 10)","late":"1h"}`)

@@ -13,6 +13,9 @@ import (
 
 // Who follows a topic sees all that comes, also in partitions that it gets meanwhile.
 func TestNewPartitionsAreFollowed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	s := newSourceTopic(t, 2)
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{s.addr}})
 	if err != nil {

@@ -104,6 +104,9 @@ func (p *pager) attempts() int {
 // while the receiver is out of order, over a restart too, and makes dead letters
 // of what it refuses.
 func TestAWebhookGetsWhatItsRouteTakes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	p := newPager(t)
 	c := testConfig(t.TempDir())
 	c.Routing.PrivateWebhooks = true

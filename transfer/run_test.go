@@ -54,6 +54,9 @@ func (k *killer) Export(ctx context.Context, keys bool, line func([]byte) error)
 }
 
 func TestJobsGoOnAfterAKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	blob := newMemory()
 	r := newRig(t, blob)
 	whole := r.Registry

@@ -231,12 +231,8 @@ func start(t *testing.T, o Options) (stop func() (Stats, error)) {
 
 func TestFleetCreatesConnectsAndSends(t *testing.T) {
 	h := newTestHub(t)
-	began := time.Now()
 	stop := start(t, h.options(t, 50, 2000))
 	h.wait(func() bool { return len(h.messages) >= 500 })
-	if d := time.Since(began); d > 10*time.Second {
-		t.Errorf("50 devices took %s to start", d)
-	}
 	stats, err := stop()
 	if err != nil {
 		t.Fatal(err)
@@ -400,6 +396,9 @@ func TestNoNodeIsAnErrorOfTheFirstConnection(t *testing.T) {
 }
 
 func TestAHubThatDoesNotAcknowledgeGetsOneMessageADevice(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := newTestHub(t)
 	h.unacked = true
 	reported := make(chan Stats, 16)

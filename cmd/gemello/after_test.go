@@ -34,6 +34,9 @@ type counted struct {
 // load, not over another path than the write's, and not after the owner of the
 // partition was killed.
 func TestReadThatNamesAWriteIsNeverOlder(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := startKilledHub(t)
 	var devices []*counted
 	for i := range 8 {

@@ -31,6 +31,9 @@ func (n *testNode) twin(t *testing.T, id string) (tw backedTwin) {
 }
 
 func TestABackupUnderLoadRestoresWhatWasAcknowledged(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	dir := t.TempDir()
 	from := startTestNode(t, filepath.Join(dir, "from"))
 	const devices = 6

@@ -242,6 +242,9 @@ func testKey(i int) string {
 // TestDevicesMoveThroughBlobsWhileTheNodeIsKilled: what is exported is what was imported, keys
 // included.
 func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	one := newBlobUser(startKilledHub(t))
 	var text bytes.Buffer
 	for i := range *blobDevices {

@@ -119,6 +119,9 @@ func (h *killedHub) tail(topic string, records int) []string {
 
 // 17: the search index and the truth drift apart and do not heal.
 func TestIndexAndTwinsDoNotDriftApart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := startKilledHub(t)
 	g := rand.New(rand.NewPCG(17, 1))
 	const devices = 12

@@ -44,6 +44,9 @@ func (s *screen) find(pattern string) string {
 }
 
 func TestADemoGoesOnWithoutANode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Setenv(programEnv, "1")
 	binary, err := os.Executable()
 	if err != nil {

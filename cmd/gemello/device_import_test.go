@@ -207,6 +207,9 @@ func BenchmarkImport(b *testing.B) {
 
 // Modules move with their device: identity, keys, twin and who manages them.
 func TestModulesMoveBetweenHubs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	from := startTestNode(t, filepath.Join(t.TempDir(), "from"))
 	const line = `{"id":"d%d","moduleId":"m%d","importMode":"create","managedBy":"fleet","authentication":{"type":"sas","symmetricKey":{"primaryKey":"` + movedKey + `","secondaryKey":"` + movedKey + `"}},` +
 		`"tags":{"n":%d},"properties":{"desired":{"rate":5},"reported":{"fw":"1"}}}` + "\n"

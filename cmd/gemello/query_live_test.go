@@ -121,6 +121,9 @@ func TestQueryLiveEndsAtOnceWhenItIsRefused(t *testing.T) {
 // A node in this process: events come as twins change, go on after a restart, and
 // an interrupt is the regular end.
 func TestQueryLiveFollowsANodeOverItsRestart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	data := filepath.Join(t.TempDir(), "data")
 	type ended struct {
 		code   int
@@ -190,6 +193,9 @@ func TestQueryLiveFollowsANodeOverItsRestart(t *testing.T) {
 // While writers change twins and the node is killed, what was told adds up to
 // what the query finds.
 func TestQueryLiveAddsUpToTheQueryOverKills(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := startKilledHub(t)
 	const devices = 10
 	for i := range devices {

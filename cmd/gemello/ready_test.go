@@ -20,6 +20,9 @@ var readyKills = flag.Int("ready-kills", 3, "how often the node is killed before
 // A node that says it is ready answers the first call of each sort, whatever it
 // was doing when it was killed.
 func TestReadyMeansThatCallsAreAnswered(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := startKilledHub(t)
 	const devices = 8 // they lie in both partitions
 	refs, keys := make([]device.Ref, devices), make([]credential.Key, devices)

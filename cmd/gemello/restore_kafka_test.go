@@ -48,6 +48,9 @@ func (n *testNode) etag(t *testing.T, id string) string {
 // A hub that moves to a Kafka takes all of its devices along, and gives out no etag, sequence
 // number or history of before for anything else.
 func TestAHubMovesToAKafka(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	kafka, log := startSharedLog(t)
 	dir := t.TempDir()
 	n := startTestNode(t, filepath.Join(dir, "alone"))

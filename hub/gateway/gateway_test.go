@@ -131,6 +131,9 @@ func TestLiveConnectionsAreCut(t *testing.T) {
 // get in, keep their connections and are answered, and what the node keeps of the
 // storm is gone with it.
 func TestAReconnectStormHurtsNobodyElse(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	r := newRig(t)
 	m := r.serveMQTT()
 	for _, id := range []string{"storm", "calm", "late"} {

@@ -12,8 +12,11 @@ import (
 // nodes with the options returned share.
 func buildAndStartLog(t *testing.T, ctx context.Context) (o *Options, address string) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	o = &Options{Dir: t.TempDir(), Binary: filepath.Join(t.TempDir(), "gemello")}
-	build := exec.CommandContext(ctx, "go", "build", "-o", o.Binary, "github.com/gemello/gemello/cmd/gemello")
+	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-o", o.Binary, "github.com/gemello/gemello/cmd/gemello")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

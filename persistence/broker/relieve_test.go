@@ -39,6 +39,9 @@ func TestClientsThatReadNothingDoNotStarveOthers(t *testing.T) {
 }
 
 func TestRequestsThatDoNotArriveDoNotStarveOthers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	s := start(t, Options{MaxRequestBytes: 4 << 20, MaxInflightBytes: 4 << 20, WriteTimeout: 8 * time.Second})
 	createTopic(t, s, "events", 1)
 	for range 8 {

@@ -134,6 +134,9 @@ func TestLastByKeyWaitsForWhatIsOpenBeforeTheEnd(t *testing.T) {
 
 // What the newest record was when a search began may be compacted away before it gets there.
 func TestLastByKeyFindsWhatIsWrittenAgainAndAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	if kafka != "" {
 		t.Skip("needs a log that compacts all the time")
 	}

@@ -190,6 +190,9 @@ func TestCommitThatIsGivenUpEndsTheTerm(t *testing.T) {
 }
 
 func TestCommitOfASlabLargerThanABatch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	everyLog(t, func(t *testing.T, u *underTest) {
 		out := u.topic(t, "out", eventlog.TopicSpec{Partitions: 3})
 		slab := make([]eventlog.Record, 30_000)
@@ -229,6 +232,9 @@ func (c mute) Write(p []byte) (int, error) {
 }
 
 func TestCommitIntoAMuteLogEndsWithItsContext(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	for name, slab := range map[string][]eventlog.Record{
 		"all buffered":       {record("out", 0, "a", "1")},
 		"more than has room": slices.Repeat([]eventlog.Record{record("out", 0, "a", strings.Repeat("x", 1000))}, 10),

@@ -36,6 +36,9 @@ func openWithin(t *testing.T, o Options) (*Store, error) {
 // TestAStoreIsOpenedOnADiskThatFillsMeanwhile lets the room end at every place of an
 // opening: it is refused or done, and nothing is lost.
 func TestAStoreIsOpenedOnADiskThatFillsMeanwhile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	q := disk.NewQuota(vfs.NewMem(), 1<<30)
 	o := Options{Dir: "core", FS: q, ReserveBytes: -1}
 	s, err := Open(o)
@@ -97,6 +100,9 @@ func TestAFullDiskIsSaidWithItsFigures(t *testing.T) {
 // flushed, compacted and used as scratch space; whoever owns it opens it anew when
 // told to.
 func TestStoresGoOnAfterManyFullDisks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	q := disk.NewQuota(vfs.NewMem(), 1<<30)
 	o := Options{Dir: "core", FS: q, ReserveBytes: -1, MemTableSize: 64 << 10}
 	want, offset := state{}, int64(0)

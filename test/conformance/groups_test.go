@@ -297,6 +297,9 @@ func TestGroupJoinOfOldClients(t *testing.T) {
 
 // session.timeout.ms: who is not heard of is out.
 func TestGroupSessionTimeout(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	m := alone(t, dial(t), joinOptions{session: 6 * time.Second})
 	eventually(t, "the end of the session", func() bool {

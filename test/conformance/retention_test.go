@@ -13,6 +13,9 @@ import (
 // retention.ms: what is older is deleted in the broker's own time, the log's
 // start moves, offsets go on.
 func TestRetentionByTime(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	w := dial(t)
 	tp := newTopic(t, w, 1, "retention.ms=1000")
@@ -26,6 +29,9 @@ func TestRetentionByTime(t *testing.T) {
 
 // retention.ms of -1: old times in records delete nothing.
 func TestRetentionWithoutBound(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	w := dial(t)
 	bounded := newTopic(t, w, 1, "retention.ms=60000")
@@ -42,6 +48,9 @@ func TestRetentionWithoutBound(t *testing.T) {
 
 // retention.bytes: the oldest goes when there is more.
 func TestRetentionBySize(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	w := dial(t)
 	tp := newTopic(t, w, 1, "retention.bytes=1000000", "segment.bytes=1048576")
@@ -60,6 +69,9 @@ func TestRetentionBySize(t *testing.T) {
 // Compaction: of each key the last record stays under its offset, tombstones
 // hide what was; the head that is younger than min.compaction.lag.ms stays.
 func TestCompaction(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	w := dial(t)
 	tp := newTopic(t, w, 1, "cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01", "segment.ms=500", "max.compaction.lag.ms=1000")
@@ -108,6 +120,9 @@ func TestCompaction(t *testing.T) {
 
 // min.compaction.lag.ms: nothing younger is compacted.
 func TestCompactionLag(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	w := dial(t)
 	opts := []string{"cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01", "segment.ms=500", "max.compaction.lag.ms=1000"}
@@ -134,6 +149,9 @@ func TestCompactionLag(t *testing.T) {
 // An open transaction is not compacted over; aborted records go, committed ones
 // count.
 func TestCompactionOfTransactions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	w := dial(t)
 	tp := newTopic(t, w, 1, "cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01", "segment.ms=500", "max.compaction.lag.ms=1000")

@@ -223,7 +223,7 @@ func TestRowsAreThoseOfTheModel(t *testing.T) {
 		{"graceKeyed", "TumblingWindow(second, 10) GRACE Duration(second, 12)", 15, 1, 20, 10, 10, 12, true, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			for seed := range uint64(20) {
+			for seed := range seedCount(20) {
 				r := rand.New(rand.NewPCG(seed, 3))
 				over, action := "", ""
 				if c.keyed {

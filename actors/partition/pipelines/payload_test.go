@@ -86,7 +86,7 @@ func TestCrashesLeaveTheRowsOfSeveralEvents(t *testing.T) {
 			{every: 15, commit: 5, flush: 20}, {every: 15, commit: 5, flush: 20, ending: lost}, {every: 1, ending: lost}, {every: 1, flush: 9},
 		} {
 			t.Run(fmt.Sprintf("%s/%+v", name, f), func(t *testing.T) {
-				for seed := range uint64(3) {
+				for seed := range seedCount(3) {
 					r := rand.New(rand.NewPCG(seed, 11))
 					steps := batched(r, stream(r, 120, [][]Definition{{def}}))
 					o := Options{Source: "s", SinglePartition: true, SplitFrom: int64(seed * 30)}

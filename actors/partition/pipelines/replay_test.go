@@ -235,10 +235,6 @@ func TestCrashesLeaveTheRowsAsTheyAre(t *testing.T) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	seeds := 10
-	if testing.Short() {
-		seeds = 3
-	}
 	for _, name := range names {
 		for _, f := range []struct {
 			name string
@@ -253,7 +249,7 @@ func TestCrashesLeaveTheRowsAsTheyAre(t *testing.T) {
 			{"eachRecordLost", faults{every: 1, ending: lost}},
 		} {
 			t.Run(name+"/"+f.name, func(t *testing.T) {
-				for seed := range uint64(seeds) {
+				for seed := range seedCount(10) {
 					r := rand.New(rand.NewPCG(seed, 7))
 					n := 250
 					if f.every == 1 {
@@ -297,10 +293,6 @@ func TestCrashesWithChangesOfPlans(t *testing.T) {
 		pick("tumbling", "keyed", "projection"), pick("tumbling", "grace", "hopping"),
 		pick("keyed", "graceKeyed", "arrival"), pick("sampling", "paired", "tumbling", "keyedOnly"),
 	}
-	seeds := 25
-	if testing.Short() {
-		seeds = 5
-	}
 	for _, f := range []struct {
 		name string
 		faults
@@ -313,7 +305,7 @@ func TestCrashesWithChangesOfPlans(t *testing.T) {
 		{"eachRecordLost", faults{every: 1, ending: lost}},
 	} {
 		t.Run(f.name, func(t *testing.T) {
-			for seed := range uint64(seeds) {
+			for seed := range seedCount(25) {
 				r := rand.New(rand.NewPCG(seed, 8))
 				n := 400
 				if f.every == 1 {

@@ -57,7 +57,7 @@ func TestSharingShowsInNothing(t *testing.T) {
 	defs := similar()
 	plans := [][]Definition{defs, defs[:20], defs[10:], {defs[3], defs[6], defs[8], defs[13], defs[len(defs)-1]}}
 	sharing, text := 0, ""
-	for seed := range uint64(40) {
+	for seed := range seedCount(40) {
 		r := rand.New(rand.NewPCG(seed, 18))
 		o := Options{Source: "s", SinglePartition: true, ProducerTime: seed%4 == 0}
 		if seed%5 == 0 {
@@ -123,7 +123,7 @@ func TestCrashesOfPipelinesThatShare(t *testing.T) {
 		{every: 15, commit: 5, flush: 20}, {every: 15, commit: 5, flush: 20, ending: lost}, {every: 15, commit: 5, flush: 20, ending: moved},
 		{every: 15, commit: 5, flush: 10, budget: 1}, {every: 1, flush: 9}, {every: 1, ending: lost},
 	} {
-		for seed := range uint64(5) {
+		for seed := range seedCount(5) {
 			r := rand.New(rand.NewPCG(seed, 19))
 			steps := stream(r, 200, plans)
 			o := Options{Source: "s", SinglePartition: true}

@@ -38,6 +38,9 @@ func values(t *testing.T, l *Log, tp TopicPartition) []string {
 // TestTheDiskMayBeFullAsOftenAsItLikes ends the room at another place each time: in
 // the write-ahead log, in a flush, in the table of contents, in an opening.
 func TestTheDiskMayBeFullAsOftenAsItLikes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	q := disk.NewQuota(vfs.NewMem(), gib)
 	l := open(t, newClock().options(q))
 	defer l.Close()
@@ -219,6 +222,9 @@ func TestALogThatIsCutOffSaysSoOnce(t *testing.T) {
 
 // What waits for an opening asks for the reason as soon as it hears of trouble.
 func TestAnOpeningThatWaitsForRoomSaysSoAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		var openings sync.WaitGroup
 		defer openings.Wait()

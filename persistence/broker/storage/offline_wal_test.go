@@ -35,6 +35,9 @@ func rewrite(t *testing.T, fs vfs.FS, path string, change func([]byte) []byte) {
 }
 
 func TestADamagedWriteAheadLogIsCutOffBeforeTheDamage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	for name, damage := range map[string]func([]byte) []byte{
 		"8 bytes": func(b []byte) []byte {
 			for i := range 8 {

@@ -219,6 +219,9 @@ func TestOffsetsByTimeOfEmptyAndUnstable(t *testing.T) {
 }
 
 func TestReadersNeverSeeAGapWhereRecordsAreDeleted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	l := openMem(t)
 	mustCreate(t, l, "a", 1)
 	tp := at("a", 0)

@@ -54,6 +54,9 @@ func TestLogKeepsItsPromisesThroughCrashes(t *testing.T) {
 // TestTortureFindsALogThatAnswersBeforeTheSync makes sure that a log that breaks
 // its promises does not pass.
 func TestTortureFindsALogThatAnswersBeforeTheSync(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	w := newWorld(t, *tortureSeed)
 	w.noSync = true
