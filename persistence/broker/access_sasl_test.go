@@ -142,10 +142,17 @@ func TestWrongGuessesWait(t *testing.T) {
 	if d := time.Since(begin); d < 700*time.Millisecond {
 		t.Errorf("three wrong guesses took %v", d)
 	}
-	begin = time.Now()
-	if resp := login256(t, dial(t, s), "ana", "first"); resp.ErrorCode != 0 || time.Since(begin) > 750*time.Millisecond {
-		t.Errorf("the right one took %v: %v", time.Since(begin), kerr.ErrorForCode(resp.ErrorCode))
+	// A fourth wrong guess would wait 800 ms. A busy machine can delay one login as long, but not all.
+	for range 20 {
+		begin = time.Now()
+		if resp := login256(t, dial(t, s), "ana", "first"); resp.ErrorCode != 0 {
+			t.Fatalf("the right password: %v", kerr.ErrorForCode(resp.ErrorCode))
+		}
+		if time.Since(begin) < 800*time.Millisecond {
+			return
+		}
 	}
+	t.Error("the right password waits as a wrong guess does")
 }
 
 // KIP-368.
