@@ -11,15 +11,11 @@ SYSTEMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
 LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 
-# Packages that start goroutines or are used from several run under the race
-# detector, which turns the invariants on as well; it needs cgo and a C compiler.
-# A library races with itself where a test runs several nodes in one process.
-CONCURRENT = ./actors ./api/... ./cluster/... ./ingest/... ./persistence/...
-CC_FOUND  := $(shell command -v $${CC:-cc} 2>/dev/null)
-RACE       = $(if $(CC_FOUND),GORACE=suppressions=$(CURDIR)/cluster/peers/testdata/race-suppressions CGO_ENABLED=1 $(GO) test -timeout $(LIMIT) -race,$(GO) test -timeout $(LIMIT) -tags $(TAGS))
+# Go's own installer puts it here, and leaves PATH to the user.
+export PATH := $(PATH):/usr/local/go/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-go test-sdk test-pages test-console test-clients test-release verify torture fuzz bench console-bench kafka lint check cross package clean
+.PHONY: help build run test test-all test-go test-sdk test-console test-clients test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format check cross package clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -30,28 +26,22 @@ build: ## bin/gemello, static
 run: build ## build, then a demonstration node on loopback
 	bin/gemello serve --demo
 
-test: test-go test-sdk test-pages ## units, properties, crashes, layout rules, SDKs, what the console's screens share
+# The flags are those of build, so that the two share compiled packages. lint runs vet.
+test: ## the quick suite, which needs only Go: every package, without the slow tests
+	CGO_ENABLED=0 $(GO) test -short -trimpath -vet=off -tags $(TAGS) -timeout $(LIMIT) ./...
 
-# Two calls, so that each package runs once: those above under the race
-# detector, the others with the invariants on. The first does not hide what the
-# second finds.
-test-go:
-	@status=0; \
-	rest=$$($(GO) list ./... | grep -vxF "$$($(GO) list $(CONCURRENT))"); \
-	echo "$(GO) test -tags $(TAGS): packages without goroutines"; \
-	$(GO) test -timeout $(LIMIT) -tags $(TAGS) $$rest || status=1; \
-	echo "$(RACE): $(CONCURRENT)"; \
-	$(RACE) $(CONCURRENT) || status=1; \
-	exit $$status
+# One part at a time, also with -j, because they need the same ports and the same cores. A part
+# that fails does not hide what the next one finds.
+test-all: ## all tests: test-go, test-sdk and test-console; with STRICT=1 a missing tool or an unlisted skip fails
+	@failed=; for part in test-go test-sdk test-console; do \
+	  $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; \
+	done; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
 
-test-sdk: build ## unmodified Azure SDKs against bin/gemello (needs node and npm)
-	@if [ ! -x test/sdk/run.sh ]; then echo "test/sdk/run.sh is absent: no SDK tests"; \
-	elif ! command -v npm >/dev/null; then echo "npm is not installed: SDK tests skipped"; \
-	else test/sdk/run.sh; fi
+test-go: ## all Go tests, under the race detector where there are goroutines; PACKAGES=./hub for some
+	test/go.sh -timeout $(LIMIT) $(PACKAGES)
 
-# What all screens share. Screens of their own take as long again: test-console has them, too.
-test-pages: build
-	cd test/console && ./run.sh answers.test.js embedded.test.js accessible.test.js base/*.test.js frame/*.test.js
+test-sdk: build ## Azure's unmodified SDKs against bin/gemello (needs node and npm; Python and Maven for theirs)
+	test/sdk/run.sh
 
 test-console: build ## the console's pages in headless Chromium against a node (needs node, npm and chromium)
 	test/console/run.sh
@@ -90,12 +80,20 @@ kafka: ## log tests against a real Kafka: GEMELLO_KAFKA=host:port
 	@test -n "$(GEMELLO_KAFKA)" || { echo "set GEMELLO_KAFKA=host:port"; exit 2; }
 	GEMELLO_KAFKA=$(GEMELLO_KAFKA) $(GO) test -count=1 -tags $(TAGS) ./persistence/eventlog/... ./actors/... ./test/conformance
 
-lint: ## formatting, vet, layout rules, golangci-lint (the first run builds it)
-	@out=$$(gofmt -l $$(git ls-files '*.go')); test -z "$$out" || { echo "gofmt:"; echo "$$out"; exit 1; }
+lint: lint-go lint-js ## all linters
+
+lint-go: ## gofmt, go mod tidy, layout rules, golangci-lint with vet (the first run builds it)
+	@out=$$(gofmt -l $$($(GO) list -f '{{.Dir}}/*.go' ./...)); test -z "$$out" || { echo "gofmt:"; echo "$$out"; exit 1; }
 	$(GO) mod tidy -diff
-	$(GO) vet -tags $(TAGS) ./...
-	$(GO) test ./internal/lint
-	$(GO) tool -modfile=.ci/lint/go.mod golangci-lint run
+	CGO_ENABLED=0 $(GO) test -trimpath -vet=off ./internal/lint
+	CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath" $(GO) tool -modfile=.ci/lint/go.mod golangci-lint run
+
+lint-js: ## tsc on the console's source; ESLint and Prettier on the files that .prettierignore does not list
+	.ci/lint/javascript.sh
+
+format: ## rewrite Go and JavaScript files as the linters want them
+	gofmt -w $$($(GO) list -f '{{.Dir}}/*.go' ./...)
+	.ci/lint/javascript.sh --write
 
 cross: ## compile for each supported system without cgo
 	@for p in $(SYSTEMS); do \
@@ -105,7 +103,7 @@ cross: ## compile for each supported system without cgo
 package: ## archives, .deb, .rpm, checksums and module lists in bin/packages; SYSTEMS=linux/amd64 for one alone
 	$(GO) run ./packaging -version '$(VERSION)' -ldflags '$(LDFLAGS)' $(SYSTEMS)
 
-check: lint test test-release cross ## what a change must pass; fails when it leaves the tree dirty
+check: lint test-all cross ## what a change must pass; fails when it leaves the tree dirty
 	@test -z "$$(git status --porcelain)" || { git status --short; exit 1; }
 
 clean: ## remove what make builds

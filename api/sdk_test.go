@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
 	"math/big"
 	"net"
 	"net/http"
@@ -25,6 +26,9 @@ import (
 func sdkHub(t *testing.T, host string) (connectionString, caFile string) {
 	t.Helper()
 	l, err := net.Listen("tcp", host+":443")
+	if errors.Is(err, os.ErrPermission) {
+		t.Skip("the SDKs insist on port 443, on which this user may not listen")
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,11 +77,11 @@ func TestNodeRegistry(t *testing.T) {
 }
 
 // TestPythonRegistry does the same with the SDK for Python, in the interpreter
-// that GEMELLO_PYTHON_SDK names.
+// that GEMELLO_PYTHON_HUB names.
 func TestPythonRegistry(t *testing.T) {
-	python := os.Getenv("GEMELLO_PYTHON_SDK")
+	python := os.Getenv("GEMELLO_PYTHON_HUB")
 	if python == "" {
-		t.Skip("GEMELLO_PYTHON_SDK is not set to a python with azure-iot-hub")
+		t.Skip("GEMELLO_PYTHON_HUB is not set to a python with azure-iot-hub")
 	}
 	cs, ca := sdkHub(t, "127.0.0.21")
 	runSDK(t, []string{"REQUESTS_CA_BUNDLE=" + ca}, python, "testdata/registry.py", cs)

@@ -6,6 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 source=$PWD packages=$PWD/bin/packages
+. test/lib.sh
 dir=$(mktemp -d)
 node=
 finish() {
@@ -76,7 +77,7 @@ in_root() {
 
 deb() {
 	for program in dpkg systemd-sysusers; do
-		command -v "$program" >/dev/null || { echo "$program is not installed: the .deb is not tried"; return; }
+		command -v "$program" >/dev/null || { left_out "The check of the .deb" "$program is not installed"; return; }
 	done
 	local debs=("$packages"/*_"$(dpkg --print-architecture)".deb) root=$dir/root
 	[ -f "${debs[0]}" ] || fail "no .deb in bin/packages: run make package"
@@ -107,7 +108,7 @@ deb() {
 go_install() {
 	export GIT_CONFIG_GLOBAL=$dir/gitconfig
 	git config --global safe.directory '*' # a checkout may belong to another user
-	git rev-parse HEAD >"$dir/commit" || { echo "not a git repository: go install is not tried"; return; }
+	git rev-parse HEAD >"$dir/commit" || { left_out "The check of go install" "this is not a git repository"; return; }
 	git init --quiet --bare --initial-branch main "$dir/remote"
 	git -C "$dir/remote" fetch --quiet --no-tags --depth 1 "file://$source" HEAD:refs/heads/main
 	git config --global "url.file://$dir/remote.insteadOf" https://github.com/gemello/gemello

@@ -1,6 +1,5 @@
 #!/bin/sh
-# Runs the console's tests: its types by tsc, then its pages in headless Chromium against a
-# demonstration node of their own.
+# Runs the console's tests in headless Chromium against a demonstration node of their own.
 #
 #   test/console/run.sh [FILE.test.js ...]     all files when none is named
 #   test/console/run.sh --bench [PART ...]     bench.js in their place, on two cores
@@ -9,41 +8,27 @@
 # HOST      address of the node, an own one of 127.0.0.0/8 where the system has all
 # CHROMIUM  the browser; without it chromium or google-chrome on PATH
 # LIMIT     seconds for each file (600)
+# STRICT    1 makes a missing tool or a skipped test a failure
 set -eu
 cd "$(dirname "$0")"
 root=$(cd ../.. && pwd)
+. "$root/test/lib.sh"
 
-for tool in node npm; do
-	command -v $tool >/dev/null || { echo "console tests skipped: $tool is not installed"; exit 0; }
-done
-node -e 'process.exit(+process.versions.node.split(".")[0] >= 20 ? 0 : 1)' || {
-	echo "console tests skipped: they need Node 20 or later, this is $(node --version)"
-	exit 0
-}
+have_node 20 || { left_out "Console tests" "they need npm and Node 20 or later"; exit 0; }
 for browser in ${CHROMIUM:-chromium chromium-browser google-chrome}; do
 	CHROMIUM=$(command -v "$browser") && break
 done
-[ -n "${CHROMIUM:-}" ] || { echo "console tests skipped: chromium is not installed"; exit 0; }
+[ -n "${CHROMIUM:-}" ] || { left_out "Console tests" "chromium is not installed"; exit 0; }
 export CHROMIUM
 
-if [ -z "${GEMELLO:-}" ]; then
-	GEMELLO=$root/bin/gemello
-	[ -x "$GEMELLO" ] || (cd "$root" && CGO_ENABLED=0 go build -trimpath -o bin/gemello ./cmd/gemello)
-fi
-export GEMELLO
-
-# As it stands in package-lock.json, once for each version of it.
-if ! cmp -s package-lock.json node_modules/.gemello-lock; then
-	npm ci --no-audit --no-fund --loglevel=error
-	cp package-lock.json node_modules/.gemello-lock
-fi
+find_gemello
+npm_install
 if [ "${1:-}" = --bench ]; then
 	shift
 	cores=''
 	taskset -c 0,1 true 2>/dev/null && cores='taskset -c 0,1'
 	exec $cores node bench.js "$@"
 fi
-node_modules/.bin/tsc -p .
 
 case $(uname) in
 Linux) host=${HOST:-127.44.0.1} ;;
@@ -80,15 +65,8 @@ done
 
 [ $# -gt 0 ] || set -- $(find . -name node_modules -prune -o -name '*.test.js' -print | sort)
 export CONSOLE_DATA="$dir/data"
-bound=''
-command -v timeout >/dev/null && bound="timeout -k 5 ${LIMIT:-600}"
 status=0
-run() {
-	echo "# $1"
-	$bound node --test --test-reporter=spec "$1"
-}
-# A busy machine may starve a browser for longer than a test waits: what fails gets a second try.
 for file; do
-	run "$file" || run "$file" || { status=1; echo "$file failed twice" >&2; }
+	node_test "${LIMIT:-600}" "$file" || status=1
 done
 exit $status

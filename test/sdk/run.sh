@@ -8,10 +8,11 @@
 # HOST     address of the node for services, an own one of 127.0.0.0/8 where the system
 #          has all; elsewhere it is the only node. A hub with low rates gets the address
 #          after it, and the node for devices the third one after it
-# GEMELLO_PYTHON_SDK  a Python that has azure-iot-device, and azure-eventhub to read events with it;
-#          without it one is made in node_modules, for devices alone
-# GEMELLO_JAVA_SDK    1 adds Java's SDKs, which Maven fetches
-# GEMELLO_PYTHON_HUB  1 adds Python's service SDK, azure-iot-hub, which pip fetches
+# GEMELLO_PYTHON_SDK  a Python that has azure-iot-device and azure-eventhub; without it
+#          the one that install.sh makes
+# GEMELLO_JAVA_SDK    0 leaves out the SDKs for Java
+# GEMELLO_PYTHON_HUB  0 leaves out the service SDK for Python, azure-iot-hub
+# STRICT   1 makes a missing tool or a skipped test a failure
 # KILLS    how often restarts.test.js kills its hub (4)
 # MESSAGES how many processors.test.js has read (3000); 100000 kill ten processors, and the node three times
 # LIMIT    seconds for each file (900)
@@ -22,6 +23,7 @@
 set -eu
 cd "$(dirname "$0")"
 root=$(cd ../.. && pwd)
+. "$root/test/lib.sh"
 
 case $(uname) in
 Linux)
@@ -34,15 +36,8 @@ Linux)
 	tight='' devices=''
 	;;
 esac
-limit=${LIMIT:-900}
 
-for tool in node npm; do
-	command -v $tool >/dev/null || { echo "SDK tests skipped: $tool is not installed"; exit 0; }
-done
-node -e 'process.exit(+process.versions.node.split(".")[0] >= 18 ? 0 : 1)' || {
-	echo "SDK tests skipped: they need Node 18 or later, this is $(node --version)"
-	exit 0
-}
+have_node 18 || { left_out "SDK tests" "they need npm and Node 18 or later"; exit 0; }
 
 # The SDKs can't be told other ports than these. A user who may not open them gets a
 # network of his own, with nothing in it but its loopback, where the system allows that.
@@ -57,7 +52,7 @@ for port in 443 5671 8883; do
 	'') ;;
 	EACCES)
 		! enclose true 2>/dev/null || { enclosed=1; break; }
-		echo "SDK tests skipped: the SDKs insist on ports 443, 5671 and 8883, and this user may not listen on $port nor have a network of his own (unshare --net); run them as root, or allow it: sysctl net.ipv4.ip_unprivileged_port_start=443"
+		left_out "SDK tests" "the SDKs insist on ports 443, 5671 and 8883, and this user may not listen on $port nor have a network of his own (unshare --net); run them as root, or allow it: sysctl net.ipv4.ip_unprivileged_port_start=443"
 		exit 0
 		;;
 	*)
@@ -67,56 +62,20 @@ for port in 443 5671 8883; do
 	esac
 done
 
-if [ -z "${GEMELLO:-}" ]; then
-	GEMELLO=$root/bin/gemello
-	[ -x "$GEMELLO" ] || (cd "$root" && CGO_ENABLED=0 go build -trimpath -o bin/gemello ./cmd/gemello)
-fi
-
-# As it stands in package-lock.json, once for each version of it.
-if ! cmp -s package-lock.json node_modules/.gemello-lock; then
-	npm ci --no-audit --no-fund --loglevel=error
-	cp package-lock.json node_modules/.gemello-lock
-fi
-
-# Python's SDK likewise, where Python and the package can be had.
-if [ -z "${GEMELLO_PYTHON_SDK:-}" ] && command -v python3 >/dev/null; then
-	if ! cmp -s requirements.txt node_modules/.gemello-requirements; then
-		rm -rf node_modules/.python
-		if python3 -m venv node_modules/.python && node_modules/.python/bin/pip install -q --disable-pip-version-check -r requirements.txt; then
-			cp requirements.txt node_modules/.gemello-requirements
-			# What az reads events with: not every Python has a wheel of it.
-			node_modules/.python/bin/pip install -q --disable-pip-version-check --only-binary uamqp uamqp==1.6.11 2>/dev/null || true
-		else
-			echo "Python's SDK could not be installed"
-			rm -rf node_modules/.python
-		fi
-	fi
-	[ ! -x node_modules/.python/bin/python ] || GEMELLO_PYTHON_SDK=$PWD/node_modules/.python/bin/python
-fi
-
-if [ "${GEMELLO_PYTHON_HUB:-}" = 1 ]; then # apart, as not every system can have its parts in C
-	[ -x node_modules/.python-hub/bin/python ] || python3 -m venv node_modules/.python-hub
-	node_modules/.python-hub/bin/pip install -q --disable-pip-version-check azure-iot-hub==2.7.0 six==1.17.0
-	GEMELLO_PYTHON_HUB=$PWD/node_modules/.python-hub/bin/python
-fi
-
-if [ "${GEMELLO_JAVA_SDK:-}" = 1 ]; then
-	if command -v mvn >/dev/null; then
-		for project in java events; do # apart, as they need other versions of the same libraries
-			(cd $project && mvn -q -B package dependency:copy-dependencies)
-		done
-		GEMELLO_JAVA_SDK="$PWD/node_modules/.java/classes:$PWD/node_modules/.java/dependency/*"
-	else
-		echo "Java's SDK is left out: Maven is not installed"
-		GEMELLO_JAVA_SDK=''
-	fi
-fi
-
-if [ -n "$enclosed" ]; then # all that comes from elsewhere is here now
-	export GEMELLO GEMELLO_PYTHON_SDK="${GEMELLO_PYTHON_SDK:-}" GEMELLO_JAVA_SDK="${GEMELLO_JAVA_SDK:-}"
+find_gemello
+[ -n "${SDKS_INSTALLED:-}" ] || ./install.sh
+if [ -n "$enclosed" ]; then # everything that needs the network is done
+	export SDKS_INSTALLED=1
 	enclose "$PWD/run.sh" "$@"
 	exit
 fi
+
+# The tests find each SDK by a variable, and skip it if the variable is empty.
+installed=$PWD/node_modules
+python_sdk=${GEMELLO_PYTHON_SDK:-} python_hub='' java_sdk=''
+[ -n "$python_sdk" ] || [ ! -x "$installed/.python/bin/python" ] || python_sdk=$installed/.python/bin/python
+[ "${GEMELLO_PYTHON_HUB:-}" = 0 ] || [ ! -x "$installed/.python-hub/bin/python" ] || python_hub=$installed/.python-hub/bin/python
+[ "${GEMELLO_JAVA_SDK:-}" = 0 ] || [ ! -f "$installed/.java-sources" ] || java_sdk="$installed/.java/classes:$installed/.java/dependency/*"
 
 dir=$(mktemp -d)
 data=$dir/main
@@ -209,13 +168,11 @@ if [ -n "$tight" ]; then
 	cat "$dir/tight/pki/ca.pem" >>"$dir/trust.pem"
 fi
 
-export GEMELLO GEMELLO_PYTHON_SDK="${GEMELLO_PYTHON_SDK:-}" GEMELLO_JAVA_SDK="${GEMELLO_JAVA_SDK:-}" GEMELLO_DATA="$data" GEMELLO_DEVICES="${devices:+$dir/devices}" GEMELLO_TIGHT="${tight:+$dir/tight}" GEMELLO_DEVICE_CA="$dir/ca" NODE_EXTRA_CA_CERTS="$dir/trust.pem"
+export GEMELLO_PYTHON_SDK="$python_sdk" GEMELLO_PYTHON_HUB="$python_hub" GEMELLO_JAVA_SDK="$java_sdk"
+export GEMELLO_DATA="$data" GEMELLO_DEVICES="${devices:+$dir/devices}" GEMELLO_TIGHT="${tight:+$dir/tight}" GEMELLO_DEVICE_CA="$dir/ca" NODE_EXTRA_CA_CERTS="$dir/trust.pem"
 [ $# -gt 0 ] || set -- *.test.js
-bound=''
-command -v timeout >/dev/null && bound="timeout -k 5 $limit"
 status=0
 for file; do
-	echo "# $file"
-	$bound node --test --test-force-exit --test-reporter=spec ${ONLY:+--test-name-pattern="$ONLY"} "$file" || { status=1; echo "$file failed ($?)" >&2; }
+	node_test "${LIMIT:-900}" "$file" --test-force-exit ${ONLY:+--test-name-pattern="$ONLY"} || status=1
 done
 exit $status

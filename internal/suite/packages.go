@@ -1,0 +1,101 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"slices"
+)
+
+// goPackage is the part of the output of go list that is used here.
+type goPackage struct {
+	ImportPath, Dir                    string
+	GoFiles, TestGoFiles, XTestGoFiles []string
+	Imports, TestImports, XTestImports []string
+}
+
+// listPackages returns the packages that match the patterns.
+func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
+	list := exec.Command("go", append([]string{"list", "-tags", "invariants", "-json"}, patterns...)...)
+	list.Stderr = stderr
+	out, err := list.Output()
+	if err != nil {
+		return nil, fmt.Errorf("go list: %w", err)
+	}
+	var packages []goPackage
+	for dec := json.NewDecoder(bytes.NewReader(out)); dec.More(); {
+		var p goPackage
+		if err := dec.Decode(&p); err != nil {
+			return nil, fmt.Errorf("read the output of go list: %w", err)
+		}
+		packages = append(packages, p)
+	}
+	return packages, nil
+}
+
+// concurrentImports are the packages whose use shows that code is called from several
+// goroutines, even if the code starts none.
+var concurrentImports = []string{"sync", "sync/atomic", "context", "net/http"}
+
+// withGoroutines returns the import paths of the packages that have goroutines: a package
+// or its tests start one, import one of concurrentImports, or import a package of the list
+// whose code starts one.
+func withGoroutines(packages []goPackage) (map[string]bool, error) {
+	starts := map[string]bool{} // by its own code or through an import, tests aside
+	for _, p := range packages {
+		var err error
+		if starts[p.ImportPath], err = startsGoroutine(p.Dir, p.GoFiles); err != nil {
+			return nil, err
+		}
+	}
+	for changed := true; changed; {
+		changed = false
+		for _, p := range packages {
+			if !starts[p.ImportPath] && slices.ContainsFunc(p.Imports, func(i string) bool { return starts[i] }) {
+				starts[p.ImportPath], changed = true, true
+			}
+		}
+	}
+	concurrent := map[string]bool{}
+	for _, p := range packages {
+		inTests, err := startsGoroutine(p.Dir, slices.Concat(p.TestGoFiles, p.XTestGoFiles))
+		if err != nil {
+			return nil, err
+		}
+		imported := slices.ContainsFunc(slices.Concat(p.Imports, p.TestImports, p.XTestImports), func(i string) bool {
+			return starts[i] || slices.Contains(concurrentImports, i)
+		})
+		if starts[p.ImportPath] || inTests || imported {
+			concurrent[p.ImportPath] = true
+		}
+	}
+	return concurrent, nil
+}
+
+// startsGoroutine reports whether one of the files has a go statement, or calls a function
+// named Go (sync.WaitGroup, errgroup.Group) or AfterFunc (time, context).
+func startsGoroutine(dir string, files []string) (bool, error) {
+	for _, name := range files {
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			return false, err
+		}
+		for node := range ast.Preorder(file) {
+			switch node := node.(type) {
+			case *ast.GoStmt:
+				return true, nil
+			case *ast.CallExpr:
+				if f, ok := node.Fun.(*ast.SelectorExpr); ok && (f.Sel.Name == "Go" || f.Sel.Name == "AfterFunc") {
+					return true, nil
+				}
+			}
+		}
+	}
+	return false, nil
+}

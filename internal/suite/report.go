@@ -1,0 +1,100 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// event is a line of go test -json; see go doc test2json.
+type event struct {
+	Action, Package, Test, Output string
+}
+
+// skip is a test that was skipped.
+type skip struct {
+	pkg, test string
+	reason    string // the last line that the test logged
+}
+
+// report turns the events of go test -json into the ordinary output of go test: a result
+// line for each package, preceded by the output of the tests that failed.
+type report struct {
+	out            io.Writer
+	passed, failed int
+	skips          []skip
+
+	// pending holds, for each package that is running, the output of the package itself and
+	// of its tests that have neither passed nor been skipped. A test that panics or times
+	// out never ends, so output is kept until it is known not to matter.
+	pending map[string][]event
+}
+
+// read reports the events of one go test command.
+func (r *report) read(events io.Reader) error {
+	r.pending = map[string][]event{}
+	for lines := bufio.NewReader(events); ; {
+		line, err := lines.ReadBytes('\n')
+		if e := (event{}); json.Unmarshal(line, &e) == nil {
+			r.add(e)
+		} else {
+			fmt.Fprintf(r.out, "%s", line)
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("read the output of go test: %w", err)
+		}
+	}
+}
+
+func (r *report) add(e event) {
+	switch e.Action {
+	case "build-output":
+		fmt.Fprint(r.out, e.Output)
+	case "output":
+		if !strings.HasPrefix(e.Output, "=== ") { // RUN, PAUSE, CONT and NAME
+			r.pending[e.Package] = append(r.pending[e.Package], e)
+		}
+	case "pass", "fail", "skip":
+		if e.Test == "" {
+			r.endPackage(e)
+		} else {
+			r.endTest(e)
+		}
+	}
+}
+
+func (r *report) endTest(e event) {
+	switch e.Action {
+	case "fail":
+		r.failed++
+		return
+	case "pass":
+		r.passed++
+	case "skip":
+		s := skip{pkg: e.Package, test: e.Test}
+		for _, line := range r.pending[e.Package] {
+			if text := strings.TrimSpace(line.Output); line.Test == e.Test && !strings.HasPrefix(text, "--- SKIP") {
+				s.reason = text
+			}
+		}
+		r.skips = append(r.skips, s)
+	}
+	r.pending[e.Package] = slices.DeleteFunc(r.pending[e.Package], func(line event) bool { return line.Test == e.Test })
+}
+
+func (r *report) endPackage(e event) {
+	lines := r.pending[e.Package]
+	delete(r.pending, e.Package)
+	if e.Action != "fail" && len(lines) > 0 {
+		lines = lines[len(lines)-1:] // the result line
+	}
+	for _, line := range lines {
+		fmt.Fprint(r.out, line.Output)
+	}
+}
