@@ -10,7 +10,7 @@ import (
 // Semantics 2.5: with a timeline a key each group's rows are those of the definition,
 // in order of its own time, whatever the skew between keys.
 func TestTimelinePerKeyRowsEqualBruteForce(t *testing.T) {
-	for seed := range uint64(120) {
+	for seed := range seedCount(120) {
 		rn := randomLateRun(rand.New(rand.NewPCG(seed, 21)), true, false)
 		rows, taken := rn.play(t, how{})
 		rn.verify(t, seed, rows, taken)
@@ -25,7 +25,7 @@ func TestTimelinePerKeyRowsEqualBruteForce(t *testing.T) {
 }
 
 func TestTimelinePerKeyDoesNotDependOnMemorySavesOrRestarts(t *testing.T) {
-	for seed := range uint64(120) {
+	for seed := range seedCount(120) {
 		rn := randomLateRun(rand.New(rand.NewPCG(seed, 22)), true, false)
 		want, _ := rn.play(t, how{})
 		for name, h := range map[string]how{

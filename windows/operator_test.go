@@ -129,7 +129,7 @@ func (rn *run) events() []modelEvent {
 // Semantics 18 (ii), (vii): rows are those of the definition, once each, in the order of
 // semantics 5.2.
 func TestRowsEqualBruteForce(t *testing.T) {
-	for seed := range uint64(200) {
+	for seed := range seedCount(200) {
 		rn := randomRun(rand.New(rand.NewPCG(seed, 0)))
 		got := rn.play(t, how{})
 		want := modelRows(rn.window, rn.events())
@@ -161,7 +161,7 @@ func TestRowsDoNotDependOnMemorySavesOrRestarts(t *testing.T) {
 		"little memory":          {restarts: 40, saves: 10, budget: 9000, scratch: true},
 		"some memory":            {restarts: 80, saves: 10, budget: 20000, scratch: true},
 	}
-	for seed := range uint64(60) {
+	for seed := range seedCount(60) {
 		rn := randomRun(rand.New(rand.NewPCG(seed, 7)))
 		for i := range rn.steps { // sums whose order shows
 			if s := &rn.steps[i]; s.v.Kind() == Float {
@@ -195,7 +195,7 @@ func firstDifference(got, want []string) string {
 // Semantics 18 (i): a permutation of arrivals within R changes nothing. Values are
 // dyadic, so that sums do not depend on the order inside a slice.
 func TestArrivalOrderWithinToleranceDoesNotShow(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range seedCount(100) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		w := randomWindow(r)
 		const tolerance = 20

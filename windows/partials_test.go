@@ -118,7 +118,7 @@ func (q *twoStages) watermark() Tick {
 // Two stages give the rows of one operator, when it gives them, whatever the window, the
 // values, the order of the partials and what is in memory.
 func TestTwoStagesEqualOne(t *testing.T) {
-	for seed := range uint64(120) {
+	for seed := range seedCount(120) {
 		r := rand.New(rand.NewPCG(seed, 18))
 		opt := Options{Window: randomWindow(r), Aggregates: allAggregates(), Prefix: []byte("op/")}
 		if seed%3 == 0 {
@@ -203,7 +203,7 @@ func firstOtherRow(got, want []modelRow) string {
 // From one partition, slice by slice, the rows are the same to the last bit: nothing is
 // lost on the way.
 func TestPartialsKeepEveryBit(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range seedCount(60) {
 		r := rand.New(rand.NewPCG(seed, 4))
 		opt := Options{Window: Window{Size: 30, Hop: Tick([]int{30, 10, 50}[seed%3])}, Aggregates: allAggregates()}
 		if seed%2 == 0 {
@@ -278,7 +278,7 @@ func TestLateRecordsReviseThroughTwoStages(t *testing.T) {
 		return kept
 	}
 	revised := 0
-	for seed := range uint64(60) {
+	for seed := range seedCount(60) {
 		r := rand.New(rand.NewPCG(seed, 5))
 		opt := Options{Window: randomWindow(r), Aggregates: allAggregates(), AcceptLate: true, Grace: Tick(r.IntN(30))}
 		if seed%2 == 0 {

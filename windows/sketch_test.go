@@ -11,6 +11,9 @@ import (
 // Sketches are exact for few values and near for many, and the same however the records were
 // split, merged and saved.
 func TestSketches(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	aggs := []Aggregate{{Kind: ApproxDistinct}, {Kind: ApproxPercentile, Share: 0.5}, {Kind: ApproxPercentile, Share: 0.99}, {Kind: CountDistinct}, {Kind: PercentileDisc, Share: 0.5}}
 	for _, different := range []int{10, 200, 1000, 5000, 60_000} {
 		r := rand.New(rand.NewPCG(uint64(different), 2))

@@ -27,6 +27,9 @@ func overlapping(t *testing.T, size Tick, hops, keys int, b *Budget) *Operator {
 // Semantics 8.3: a budget that has room for the merged rows of each slice, which are as
 // many as there are keys, is enough for stacks.
 func TestStacksAreBuiltWhenTheirRowsFit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	o := overlapping(t, 300*Second, 400, 50, NewBudget(16<<20))
 	if !o.stacks.valid {
 		t.Errorf("300 slices of 50 keys are merged one by one under a budget of 16 MiB; state is %d bytes", o.StateBytes())

@@ -81,6 +81,9 @@ func batched(r *rand.Rand, steps []step) []step {
 // The rows of records with several events are the same wherever a run crashes,
 // also between the first release and this one.
 func TestCrashesLeaveTheRowsOfSeveralEvents(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	for name, def := range shapes() {
 		for _, f := range []faults{
 			{every: 15, commit: 5, flush: 20}, {every: 15, commit: 5, flush: 20, ending: lost}, {every: 1, ending: lost}, {every: 1, flush: 9},

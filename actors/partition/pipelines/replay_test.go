@@ -229,6 +229,9 @@ func noRowTwice(t *testing.T, rows []string) {
 // and does again what was not committed, commits the same bytes as one that
 // never crashed (semantics 18 v, iv, vii).
 func TestCrashesLeaveTheRowsAsTheyAre(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	list := shapes()
 	names := make([]string, 0, len(list))
 	for name := range list {
