@@ -1,6 +1,9 @@
 package device
 
-import "fmt"
+import (
+	"fmt"
+	"unicode/utf8"
+)
 
 // MaxIDLength is the longest device or module id in bytes (azure-iot-wire 1.1).
 const MaxIDLength = 128
@@ -13,14 +16,26 @@ func ValidID(id string) error {
 		return fmt.Errorf("%w: the id is empty", ErrArgument)
 	}
 	if len(id) > MaxIDLength {
-		return fmt.Errorf("%w: the id has %d characters, %d are allowed", ErrArgument, len(id), MaxIDLength)
+		if n := utf8.RuneCountInString(id); n > MaxIDLength {
+			return fmt.Errorf("%w: the id has %d characters, %d are allowed", ErrArgument, n, MaxIDLength)
+		}
 	}
 	for i := 0; i < len(id); i++ {
 		if !idByte(id[i]) {
-			return fmt.Errorf("%w: the id has the character %q at %d; letters, digits and - : . + %% _ # * ? ! ( ) , = @ ; $ ' are allowed", ErrArgument, id[i], i)
+			return fmt.Errorf("%w: the id has %s at %d; letters, digits and - : . + %% _ # * ? ! ( ) , = @ ; $ ' are allowed", ErrArgument, firstCharacter(id[i:]), i)
 		}
 	}
 	return nil
+}
+
+// firstCharacter names the first character of s as it was typed, or its first byte if s does not
+// begin with valid UTF-8.
+func firstCharacter(s string) string {
+	r, size := utf8.DecodeRuneInString(s)
+	if r == utf8.RuneError && size == 1 {
+		return fmt.Sprintf("the byte 0x%02x, which is not UTF-8,", s[0])
+	}
+	return fmt.Sprintf("the character %q", r)
 }
 
 func idByte(c byte) bool {

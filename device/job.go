@@ -156,7 +156,7 @@ func ParseJob(id string, body []byte) (Job, error) {
 
 func isObject(b json.RawMessage) bool { b = bytes.TrimSpace(b); return len(b) > 0 && b[0] == '{' }
 
-func clipText(s string) string { return s[:min(len(s), 64)] }
+func clipText(s string) string { return fmt.Sprintf("%.64s", s) }
 
 func compactJSON(b []byte) json.RawMessage {
 	var out bytes.Buffer

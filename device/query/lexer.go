@@ -1,6 +1,7 @@
 package query
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -63,8 +64,8 @@ func (t *token) String() string {
 }
 
 func clip(s string) string {
-	if len(s) > 40 {
-		return s[:40] + "…"
+	if short := fmt.Sprintf("%.40s", s); len(short) < len(s) { // whole characters
+		return short + "…"
 	}
 	return s
 }

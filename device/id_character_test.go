@@ -1,0 +1,21 @@
+package device
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAnInvalidIDNamesTheCharacterAsItWasTyped(t *testing.T) {
+	for id, want := range map[string]string{
+		"café":                   "the character 'é' at 3",
+		"温度":                     "the character '温' at 0",
+		"a b":                    "the character ' ' at 1",
+		"caf\xe9":                "the byte 0xe9, which is not UTF-8, at 3",
+		strings.Repeat("é", 100): "the character 'é' at 0",
+		strings.Repeat("é", 130): "130 characters",
+	} {
+		if err := ValidID(id); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", id, err, want)
+		}
+	}
+}
