@@ -80,7 +80,7 @@ func (a *Admin) tryPipeline(ctx context.Context, c *call) error {
 	}
 	for i := range t.Outputs {
 		if o := &t.Outputs[i]; len(o.Rows) > limit {
-			o.Rows, o.More = o.Rows[:limit], len(o.Rows)-limit
+			o.Rows, o.More = o.Rows[:limit], o.More+len(o.Rows)-limit
 		}
 	}
 	for _, list := range []*[]Refusal{&t.Refused, &t.Late} {

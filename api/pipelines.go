@@ -17,7 +17,8 @@ type Pipelines interface {
 	Time(ctx context.Context, name string) (PipelineTime, error)
 	// Apply creates or changes pipelines, all or none. It wraps ErrSQL when a query is
 	// invalid, and pipeline.ErrDefinition when the query and the settings contradict each
-	// other; the text of the error names the place.
+	// other; the text of the error names the place. It returns when the pipelines read what
+	// is sent next.
 	Apply(ctx context.Context, defs []pipeline.Definition, a device.Audit) ([]Pipeline, error)
 	Delete(ctx context.Context, name string, a device.Audit) error
 	// Check says what Apply would do. It changes nothing.
@@ -45,6 +46,17 @@ type Pipeline struct {
 	// Remarks say what is probably not meant although it runs, with counts.
 	Remarks    []string            `json:"remarks,omitempty"`
 	Partitions []PipelinePartition `json:"partitions,omitempty"`
+	// Skipped is the sum over the partitions.
+	Skipped int64 `json:"skipped,omitempty"`
+	// Starts is only in the answer of Apply.
+	Starts []PipelineStart `json:"starts,omitempty"`
+}
+
+// PipelineStart says where a pipeline that was just applied begins to read one of its sources.
+type PipelineStart struct {
+	Source string `json:"source"` // topic
+	At     string `json:"at"`     // present, oldest, position, continue or unknown
+	Text   string `json:"text"`   // the same for people
 }
 
 // Trial is what a pipeline would have made of records.
@@ -87,6 +99,8 @@ type PipelinePartition struct {
 	Late        int64     `json:"late"`
 	DeadLetters int64     `json:"deadLetters"`
 	KeyMismatch int64     `json:"keyMismatch"` // records with another key than their group's
+	StartOffset int64     `json:"startOffset"` // first offset that the pipeline reads
+	Skipped     int64     `json:"skipped"`     // records that it did not read because it was suspended
 }
 
 // Explanation is an answer for people, with the same facts for programs.

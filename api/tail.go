@@ -25,7 +25,6 @@ const (
 	// tailWrite is how long a client may take to accept what is sent.
 	tailWrite  = 30 * time.Second
 	tailBuffer = 32 << 10
-	maxTopic   = 249
 	// maxLast is how many of the newest records a request may begin with: they are held
 	// in memory to be put in order.
 	maxLast = 10_000

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/topicname"
 )
 
 // topicQuery says which records of a topic a client wants: in the parameters of a request, or
@@ -71,9 +72,10 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 // request checks the query and compiles its condition.
 func (t *topicQuery) request(topics Topics) (r TailRequest, err error) {
 	r = TailRequest{Topic: t.Topic, Partition: -1, FromStart: t.start, Since: t.Since, Last: t.Last, Limit: t.limit, Follow: t.follow}
+	if err := topicname.Check(t.Topic); err != nil {
+		return r, fmt.Errorf("%w: topic %.40q: %w; a topic's name has %s", device.ErrArgument, t.Topic, err, topicname.Allowed)
+	}
 	switch {
-	case t.Topic == "" || len(t.Topic) > maxTopic:
-		return r, fmt.Errorf("%w: topic %.40q", device.ErrArgument, t.Topic)
 	case t.Last < 0 || t.Last > maxLast:
 		return r, fmt.Errorf("%w: last %d, allowed are 1 to %d; use since for more", device.ErrArgument, t.Last, maxLast)
 	case t.Rate < 0:

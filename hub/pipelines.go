@@ -40,7 +40,7 @@ func (p pipelinesAdapter) List(ctx context.Context) ([]api.Pipeline, error) {
 }
 
 func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition, a device.Audit) ([]api.Pipeline, error) {
-	err := p.node.ApplyPipelines(ctx, a, defs...)
+	applied, err := p.node.ApplyAndAwait(ctx, a, defs...)
 	var bad *sql.Error
 	if errors.As(err, &bad) {
 		return nil, fmt.Errorf("%w: %w", api.ErrSQL, err)
@@ -48,29 +48,17 @@ func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition,
 	if err != nil {
 		return nil, err
 	}
-	names := make([]string, len(defs))
-	for i := range defs {
-		names[i] = defs[i].Name
-	}
-	all, err := p.node.Pipelines(ctx, names...)
-	if err != nil {
-		return nil, err
-	}
-	by := make(map[string]*streams.Status, len(all))
-	for i := range all {
-		by[all[i].Definition.Name] = &all[i]
-	}
-	out := make([]api.Pipeline, 0, len(defs))
+	out := make([]api.Pipeline, 0, len(applied))
 	look, cancel := context.WithTimeout(ctx, remarksWithin)
 	defer cancel()
-	for i := range defs {
-		s := by[defs[i].Name]
-		if s == nil {
-			continue // deleted meanwhile
+	for i := range applied {
+		s := &applied[i]
+		one := apiPipeline(&s.Status)
+		if len(s.RecordRemarks()) == 0 {
+			one.Remarks = append(one.Remarks, p.node.Remarks(look, s.Definition)...)
 		}
-		one := apiPipeline(s)
-		if len(one.Remarks) == 0 {
-			one.Remarks = p.node.Remarks(look, defs[i])
+		for _, start := range s.Starts {
+			one.Starts = append(one.Starts, api.PipelineStart{Source: start.Source, At: start.Kind, Text: start.Text})
 		}
 		out = append(out, one)
 	}
@@ -93,7 +81,7 @@ func (p pipelinesAdapter) Try(ctx context.Context, d pipeline.Definition, since 
 	}
 	t := api.Trial{Outputs: []api.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late)}
 	for _, topic := range slices.Sorted(maps.Keys(r.Outputs)) {
-		o := api.TrialOutput{Topic: topic, Rows: make([]api.TrialRow, 0, len(r.Outputs[topic]))}
+		o := api.TrialOutput{Topic: topic, Rows: make([]api.TrialRow, 0, len(r.Outputs[topic])), More: r.More[topic]}
 		for _, row := range r.Outputs[topic] {
 			o.Rows = append(o.Rows, api.TrialRow{Key: string(row.Key), Value: row.Value})
 		}
@@ -134,7 +122,7 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 	if st.Cause != "" {
 		fmt.Fprintf(&b, ": %s", st.Cause)
 	}
-	for _, r := range st.Remarks() {
+	for _, r := range st.Remarks()[len(st.Warnings):] { // the plans above have the warnings
 		fmt.Fprintf(&b, "\nremark: %s", r)
 	}
 	d := &st.Definition
@@ -180,7 +168,9 @@ func apiPipeline(s *streams.Status) api.Pipeline {
 			Source: pt.Source, Partition: pt.Partition, Offset: pt.Position, Lag: pt.Lag,
 			Watermark: instant(pt.Figures.Watermark), OpenWindows: int64(pt.Figures.OpenWindows), Keys: int64(pt.Figures.OpenKeys),
 			Late: pt.Figures.Late, DeadLetters: pt.Figures.DeadLetters, KeyMismatch: pt.Figures.KeyMismatch,
+			StartOffset: pt.Start, Skipped: pt.Skipped.Total,
 		}
+		p.Skipped += one.Skipped
 		p.Partitions = append(p.Partitions, one)
 	}
 	return p

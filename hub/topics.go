@@ -30,7 +30,7 @@ func (t topicsAdapter) Find(ctx context.Context, topic string) error {
 
 // offsets are those of a topic that may be read.
 func (t topicsAdapter) offsets(ctx context.Context, topic string) (map[int32]eventlog.Range, error) {
-	if slices.Contains(t.closed(), topic) {
+	if eventlog.ClosedTopic(t.hub, topic) {
 		return nil, fmt.Errorf("%w: topic %q holds internal state", device.ErrNoObject, topic)
 	}
 	offsets, err := t.log.Offsets(ctx, topic)

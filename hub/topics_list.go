@@ -2,7 +2,6 @@ package hub
 
 import (
 	"context"
-	"slices"
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -14,11 +13,10 @@ func (t topicsAdapter) List(ctx context.Context) ([]api.Topic, error) {
 		return nil, err
 	}
 	source := eventlog.HubTopic(t.hub, eventlog.TopicDeviceLog)
-	closed := t.closed()
 	list := make([]api.Topic, 0, len(all))
 	for i := range all {
 		e := &all[i]
-		if slices.Contains(closed, e.Topic) {
+		if eventlog.ClosedTopic(t.hub, e.Topic) {
 			continue
 		}
 		one := api.Topic{Topic: e.Topic, Partitions: e.Partitions, Records: e.Records, Newest: e.Newest.UTC(), Writers: []string{}}
@@ -34,11 +32,4 @@ func (t topicsAdapter) List(ctx context.Context) ([]api.Topic, error) {
 		list = append(list, one)
 	}
 	return list, nil
-}
-
-// closed are the topics that hold internal state. The device log is open: it is the audit
-// trail.
-func (t topicsAdapter) closed() []string {
-	source := eventlog.HubTopic(t.hub, eventlog.TopicDeviceLog)
-	return slices.DeleteFunc(EmbeddedAccess(t.hub).Private, func(name string) bool { return name == source })
 }

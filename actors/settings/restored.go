@@ -20,7 +20,9 @@ const (
 // ErrRestoring: the log holds a part of a backup.
 var ErrRestoring = errors.New("the log holds a part of a backup")
 
-func ofTheLog(key string) bool { return isPassing(key) || key == Restoring || key == FirstOffset }
+func ofTheLog(key string) bool {
+	return isPassing(key) || isPipelineStart(key) || key == Restoring || key == FirstOffset
+}
 
 // FirstOffset returns the offset of the first record of the device log.
 func (s *Settings) FirstOffset() (first int64, err error) {

@@ -3,6 +3,7 @@ package streams
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
@@ -29,11 +30,17 @@ type (
 	getReport struct {
 		Source    string
 		Partition int32
+		Brief     bool // only the state and Follows are wanted
 	}
 	report struct {
 		coreState
 		Pipelines []partition.PipelineFigures // of a core that runs
 		Refused   map[string]string           // why result topics refuse its rows
+		Starts    map[string]int64            // first offsets by pipeline
+		Skipped   map[string]Skipped          // by pipeline
+		// Follows is the version of the settings that the core is known to run by, 0 if none is
+		// known. It is nil in the answer of a release that does not report it.
+		Follows *uint64
 	}
 	// getTime asks where a pipeline stands in time in a partition.
 	getTime struct {
@@ -76,11 +83,15 @@ func (*getTime) toRunner()   {}
 func (rn *Runner) Answer(ctx context.Context, m Message) (any, error) {
 	switch m := m.(type) {
 	case *getReport:
-		r := &report{}
+		r := &report{Follows: new(uint64)}
 		s := rn.ask(ctx, m.Source, m.Partition, &r.coreState, func(c *pipelinesCore) {
+			if m.Brief {
+				*r.Follows = rn.follows(c, m.Partition)
+				return
+			}
 			var f partition.Figures
 			c.Report(&f)
-			r.Pipelines = f.Pipelines
+			r.Pipelines, r.Starts, r.Skipped = f.Pipelines, c.Starts(), maps.Clone(c.skipped.byName)
 		})
 		if s != nil {
 			r.Refused = s.refusals(m.Partition)

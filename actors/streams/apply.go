@@ -36,6 +36,45 @@ func (rn *Runner) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pi
 	return rn.KeepPipelines(ctx, a, defs...)
 }
 
+// Applied is a pipeline that was just applied.
+type Applied struct {
+	Status
+	Starts []Start // one for each source
+}
+
+// ApplyAndAwait is ApplyPipelines for a client that goes on to send messages: it returns when all
+// cores have switched to the pipelines, or says in Starts that they have not. The result leaves
+// out pipelines that were deleted meanwhile.
+func (rn *Runner) ApplyAndAwait(ctx context.Context, a device.Audit, defs ...pipelines.Definition) ([]Applied, error) {
+	stored, _, err := rn.Settings.Pipelines()
+	if err != nil {
+		return nil, err
+	}
+	before := make(map[string]*pipelines.Definition, len(stored))
+	for i := range stored {
+		before[stored[i].Name] = &stored[i]
+	}
+	if err := rn.ApplyPipelines(ctx, a, defs...); err != nil {
+		return nil, err
+	}
+	defs = slices.Clone(defs)
+	var version uint64
+	for i := range defs {
+		defs[i] = defs[i].EnsureDefaults()
+		version = max(version, rn.Settings.Written(settings.Pipeline+defs[i].Name))
+	}
+	unconfirmed := rn.awaitSwitch(ctx, defs, version)
+	var list []Applied
+	seen := reports{}
+	for _, d := range defs {
+		if rn.Settings.Get(settings.Pipeline+d.Name) != nil {
+			s := rn.pipelineStatus(ctx, d, seen)
+			list = append(list, Applied{s, rn.starts(ctx, &s, before[d.Name], unconfirmed)})
+		}
+	}
+	return list, nil
+}
+
 // firstRefusal returns why pipelines can't be applied. One whose source is not there yet can.
 func firstRefusal(list []prepared) error {
 	for i := range list {
@@ -50,15 +89,24 @@ func firstRefusal(list []prepared) error {
 // is listed with the cause.
 func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pipelines.Definition) error {
 	entries := make([]settings.Entry, len(defs))
+	overDevices := make([]bool, len(defs))
 	for i, d := range defs {
 		d = d.EnsureDefaults()
 		v, err := json.Marshal(&d)
 		if err != nil {
 			return err
 		}
-		entries[i] = settings.Entry{Key: settings.Pipeline + d.Name, Value: v}
+		entries[i], overDevices[i] = settings.Entry{Key: settings.Pipeline + d.Name, Value: v}, rn.reads(&d, rn.topics.DeviceLog)
+	}
+	var ends []int64
+	if slices.Contains(overDevices, true) {
+		var err error
+		if ends, err = rn.deviceLogEnds(ctx); err != nil {
+			return err
+		}
 	}
 	return rn.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		var starts []settings.Entry // they come first: a node that sees a pipeline must see its start
 		for i := range entries {
 			e := &entries[i]
 			old, found := values[e.Key]
@@ -68,9 +116,24 @@ func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pip
 			} else if !bytes.Equal(old, e.Value) {
 				e.Audit = pipelineAudit("change", defs[i].Name, a)
 			}
+			if overDevices[i] && e.Audit != nil && !rn.storedOverDevices(old) {
+				start, err := settings.PipelineStartEntry(defs[i].Name, ends)
+				if err != nil {
+					return nil, err
+				}
+				starts = append(starts, start)
+			}
 		}
-		return entries, nil
+		return append(starts, entries...), nil
 	})
+}
+
+// storedOverDevices reports whether a stored definition, which may be nil, reads the devices. A
+// change of such a pipeline continues at its position, so that no message falls between the old
+// query and the new one.
+func (rn *Runner) storedOverDevices(value []byte) bool {
+	var d pipelines.Definition
+	return json.Unmarshal(value, &d) == nil && rn.reads(&d, rn.topics.DeviceLog)
 }
 
 func pipelineAudit(action, name string, a device.Audit) *device.SettingChange {
@@ -84,7 +147,11 @@ func (rn *Runner) DeletePipeline(ctx context.Context, name string, a device.Audi
 		if values[settings.Pipeline+name] == nil {
 			return nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
 		}
-		return []settings.Entry{{Key: settings.Pipeline + name, Audit: pipelineAudit("delete", name, a)}}, nil
+		entries := []settings.Entry{{Key: settings.Pipeline + name, Audit: pipelineAudit("delete", name, a)}}
+		if values[settings.PipelineStart+name] != nil {
+			entries = append(entries, settings.Entry{Key: settings.PipelineStart + name})
+		}
+		return entries, nil
 	})
 	if err != nil {
 		return err

@@ -29,6 +29,9 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	}
 	list := make([]prepared, 1)
 	rn.findTopics(ctx, []pipelines.Definition{d}, list, []int{0}, true)
+	if err := ctx.Err(); err != nil {
+		return Checked{}, err
+	}
 	var c Checked
 	if c.Err = list[0].err; errors.Is(c.Err, errNoSource) {
 		c.Err = nil // a remark says so
@@ -44,12 +47,10 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if c.Err != nil {
 		return c, nil
 	}
-	if queries, err := pipelines.Compile(&d, true); err == nil {
-		for _, q := range queries {
-			c.Remarks = append(c.Remarks, q.Warnings...)
-		}
+	c.Remarks = slices.Concat(list[0].warnings, rn.Remarks(ctx, d))
+	if err := ctx.Err(); err != nil {
+		return Checked{}, err
 	}
-	c.Remarks = append(c.Remarks, rn.Remarks(ctx, d)...)
 	if i := slices.IndexFunc(defs, func(o pipelines.Definition) bool { return o.Name == d.Name }); i >= 0 {
 		sources, _, err := rn.sourcesOf(&defs[i])
 		single := !slices.ContainsFunc(sources, func(s *source) bool { return len(s.hosts) > 1 })

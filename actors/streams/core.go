@@ -22,6 +22,9 @@ type pipelinesCore struct {
 	delay  func()            // called before each record; nil: none
 	clocks []pipelines.Clock // scratch of Checkpoint
 
+	switched switched
+	skipped  skipTally
+
 	now   func() time.Time
 	began time.Time     // when the records at hand were begun; zero: there are none
 	busy  time.Duration // spent on records since the metrics were updated
@@ -46,6 +49,9 @@ func (c *pipelinesCore) Apply(r *partition.Record) error {
 	}
 	if c.delay != nil {
 		c.delay()
+	}
+	if len(c.skipped.suspended) > 0 {
+		c.countSkipped(r)
 	}
 	return c.Core.Apply(r)
 }
@@ -77,10 +83,12 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason,
 		})
 	}
+	c.skipped.store(cp)
 }
 
-// Check implements host.Core.
+// Check implements host.Core. The host calls it whenever a replay has reached a checkpoint.
 func (c *pipelinesCore) Check(cp *eventlog.Checkpoint) error {
+	c.skipped.load(cp)
 	return c.Core.Check(pipelineClocks(cp))
 }
 
@@ -88,12 +96,13 @@ func pipelineClocks(cp *eventlog.Checkpoint) []pipelines.Clock {
 	list := make([]pipelines.Clock, len(cp.Pipelines))
 	for i := range cp.Pipelines {
 		p := &cp.Pipelines[i]
+		_, reason := splitReason(p.Reason)
 		list[i] = pipelines.Clock{
 			ID: p.ID, From: p.From,
 			Clocks:      clocksOf(p.Arrival, p.MaxTs, p.Watermark, p.Guard),
 			Rewind:      p.Rewind,
 			RewindAt:    clocksOf(p.RewindA, p.RewindM, p.RewindW, p.RewindGuard),
-			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason,
+			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: reason,
 		}
 	}
 	return list
@@ -136,7 +145,17 @@ func (rn *Runner) pipelinesHost(s *source, p, partitions int32) host.Options {
 
 // Restore implements host.Hooks.
 func (h *pipelinesHooks) Restore(ctx context.Context, r host.Restoring) (host.Core, int64, error) {
-	return h.runner.restorePipelines(ctx, h.source, h.partition, h.partitions, r)
+	plans := h.source.plan.Load() // a later plan has no earlier start
+	c, from, err := h.runner.restorePipelines(ctx, h.source, h.partition, h.partitions, r)
+	if err != nil || r.Copying || len(c.(*pipelinesCore).Starts()) > 0 {
+		return c, from, err
+	}
+	// A core without pipelines need not read what lies before the start of those that it gets.
+	if first := h.runner.firstWanted(h.source, h.partition, plans.pipelines); r.Checkpoint == nil || first > r.Checkpoint.Offset {
+		from = max(from, first)
+		c.Skip(from)
+	}
+	return c, from, nil
 }
 
 // Reapplied implements host.Hooks.
@@ -154,8 +173,18 @@ func (h *pipelinesHooks) Differs(c host.Core) bool {
 
 // Change switches the core to the pipelines of the settings.
 func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
-	plans := h.source.plan.Load()
-	return c.(*pipelinesCore).Switch(plans.pipelines, plans.version, h.runner.refusedBy(h.source, h.partition))
+	core, plans := c.(*pipelinesCore), h.source.plan.Load()
+	refused := h.runner.refusedBy(h.source, h.partition)
+	changed, err := core.Switch(plans.pipelines, plans.version, refused)
+	if err != nil {
+		return false, err
+	}
+	core.switched = switched{plans.pipelines, refused}
+	if changed {
+		core.Postpone(func(name string) int64 { return h.runner.startOffset(h.source, h.partition, name) })
+		core.settleSkipped()
+	}
+	return changed, nil
 }
 
 // Began implements host.Hooks.
@@ -183,6 +212,7 @@ func (h *pipelinesHooks) Look(c host.Core, _ bool) {
 	core := c.(*pipelinesCore)
 	core.Report(&f)
 	h.runner.metrics.observe(h.source.topic, h.partition, f.Pipelines, core.busy)
+	h.runner.metrics.observeSkipped(h.source.topic, h.partition, core.skipped.byName)
 	core.busy = 0
 }
 

@@ -21,6 +21,7 @@ type metrics struct {
 	keys      *prometheus.GaugeVec
 	state     *prometheus.GaugeVec
 	suspended *prometheus.GaugeVec
+	skipped   *prometheus.GaugeVec
 	cpu       *prometheus.CounterVec
 
 	now func() time.Time
@@ -36,10 +37,12 @@ type series struct{ pipeline, partition string }
 // seriesMetrics are the metrics with these labels, which are found once: a thousand pipelines
 // have nine in each partition.
 type seriesMetrics struct {
-	last map[string]partition.PipelineFigures // by source
+	last      map[string]partition.PipelineFigures // by source
+	skippedIn map[string]int64                     // by source; nil until a record is skipped
 
 	rows, cpu                       prometheus.Counter
 	windows, keys, state, suspended prometheus.Gauge
+	skipped                         prometheus.Gauge
 	delay                           prometheus.Gauge // nil before there is a watermark
 }
 
@@ -56,6 +59,7 @@ func (m *metrics) metricsOf(s series) *seriesMetrics {
 		rows: m.rows.WithLabelValues(s.pipeline, s.partition), cpu: m.cpu.WithLabelValues(s.pipeline, s.partition),
 		windows: m.windows.WithLabelValues(s.pipeline, s.partition), keys: m.keys.WithLabelValues(s.pipeline, s.partition),
 		state: m.state.WithLabelValues(s.pipeline, s.partition), suspended: m.suspended.WithLabelValues(s.pipeline, s.partition),
+		skipped: m.skipped.WithLabelValues(s.pipeline, s.partition),
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -76,12 +80,13 @@ func newMetrics(r prometheus.Registerer, now func() time.Time) *metrics {
 		keys:      prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_keys", Help: "Group keys with live state."}, pipe),
 		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_bytes", Help: "Bytes of window state in memory and spilled."}, pipe),
 		suspended: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_suspended", Help: "1 while a pipeline is suspended by its sink."}, pipe),
+		skipped:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_skipped_records", Help: "Records that a pipeline has skipped while it was suspended, since it was created."}, pipe),
 		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Time that a pipeline takes, estimated: that of the core, shared out by the records that pipelines look at and the rows that they make."}, pipe),
 		now:       now,
 		of:        map[series]*seriesMetrics{},
 	}
 	if r != nil {
-		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.cpu)
+		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.cpu)
 	}
 	return m
 }
@@ -135,6 +140,24 @@ func (m *metrics) observe(source string, p int32, list []partition.PipelineFigur
 	}
 }
 
+// observeSkipped publishes how many records the pipelines of a core have skipped.
+func (m *metrics) observeSkipped(source string, p int32, skipped map[string]Skipped) {
+	for name, s := range skipped {
+		x := m.metricsOf(series{name, strconv.Itoa(int(p))})
+		m.mu.Lock()
+		if x.skippedIn == nil {
+			x.skippedIn = map[string]int64{}
+		}
+		x.skippedIn[source] = s.Total
+		var sum int64
+		for _, n := range x.skippedIn {
+			sum += n
+		}
+		m.mu.Unlock()
+		x.skipped.Set(float64(sum))
+	}
+}
+
 // count adds what counters have grown by.
 func (m *metrics) count(s series, now, old *partition.PipelineFigures) {
 	for _, c := range [...]struct {
@@ -162,7 +185,7 @@ func (m *metrics) forget(pipeline string) {
 	labels := prometheus.Labels{"pipeline": pipeline}
 	for _, v := range []interface {
 		DeletePartialMatch(prometheus.Labels) int
-	}{m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.cpu} {
+	}{m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.cpu} {
 		v.DeletePartialMatch(labels)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,10 @@ const (
 func (rn *Runner) Remarks(ctx context.Context, d pipelines.Definition) []string {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
+	if ctx.Err() != nil {
+		return nil
+	}
+	d = d.EnsureDefaults()
 	if missing := rn.missingSource(ctx, &d); missing != "" {
 		return []string{missing}
 	}
@@ -55,13 +60,13 @@ func (rn *Runner) Remarks(ctx context.Context, d pipelines.Definition) []string 
 	if check.Strays() == 0 {
 		return nil
 	}
-	return []string{strayText(fmt.Sprintf("%d of the newest %d records", check.Strays(), seen), topic, d.EnsureDefaults().Key)}
+	return []string{strayText(fmt.Sprintf("%d of the newest %d records", check.Strays(), seen), topic, d.Key)}
 }
 
 // missingSource returns a warning when the source topic does not exist, with the name that
 // was probably meant, else "".
 func (rn *Runner) missingSource(ctx context.Context, d *pipelines.Definition) string {
-	queries, err := pipelines.Compile(d, true)
+	queries, err := rn.compile(d, true)
 	if err != nil {
 		return ""
 	}
@@ -91,9 +96,19 @@ func strayText(records, topic, key string) string {
 		"set the pipeline's key to none, or produce them with %s as the key", records, topic, key, key)
 }
 
-// Remarks returns warnings about the records that the pipeline has read, each with a count
+// Remarks returns what a user should know about a pipeline beside its state: the compiler's
+// warnings, what the pipeline has skipped, and its RecordRemarks.
+func (s *Status) Remarks() []string {
+	list := slices.Clone(s.Warnings)
+	if text := s.skippedText(); text != "" {
+		list = append(list, text)
+	}
+	return append(list, s.RecordRemarks()...)
+}
+
+// RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
-func (s *Status) Remarks() (list []string) {
+func (s *Status) RecordRemarks() (list []string) {
 	var strays, untimed, others int64
 	reason := ""
 	for i := range s.Partitions {

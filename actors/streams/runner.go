@@ -3,8 +3,8 @@ package streams
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -51,6 +51,9 @@ type Runner struct {
 	trying   chan struct{}   // holds a token while a trial runs: one at a time
 	watched  chan struct{}   // the same of trials that somebody watches
 
+	reconciled atomic.Uint64                 // version of the settings that the sources have been given
+	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
+
 	mu          sync.Mutex         // guards the following; nothing blocks while it is held
 	sources     map[string]*source // running pipelines by input topic
 	setupErrors map[string]string  // why pipelines can't run, by name
@@ -75,10 +78,6 @@ func (rn *Runner) Close() {
 
 var errNoSource = errors.New("no source topic")
 
-// ErrOwnTopic: only the hub may write the result topic. It would take the rows for records
-// of its own; those in the device log would come back as messages, for ever.
-var ErrOwnTopic = fmt.Errorf("only the hub writes this topic, name one of your own: %w", pipelines.ErrDefinition)
-
 // Reconcile starts, changes and stops sources. A pipeline that can't run has its cause in
 // setupErrors and does not affect the others.
 func (rn *Runner) Reconcile(ctx context.Context) error {
@@ -92,7 +91,9 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	rn.compiled.retain(defs)
 	there := map[string]bool{}   // topics of results
 	widths := map[string]int32{} // of sources
-	for i, p := range rn.prepare(ctx, defs, false) {
+	list := rn.prepare(ctx, defs, false)
+	rn.logWarnings(defs, list)
+	for i, p := range list {
 		d, topics := defs[i], p.sources
 		for _, topic := range p.results {
 			there[topic] = true
@@ -139,5 +140,6 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 			}
 		}
 	}
+	rn.reconciled.Store(version)
 	return nil
 }

@@ -3,6 +3,7 @@ package streams
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -21,6 +22,7 @@ type Status struct {
 	Into       []string // and writes
 	State      string   // "running", "starting", "suspended", "waiting"
 	Cause      string
+	Warnings   []string // of the compiler
 	Partitions []Partition
 }
 
@@ -29,8 +31,11 @@ type Status struct {
 type Partition struct {
 	Source    string
 	Partition int32
+	Merges    bool  // the source is the shuffle topic
+	Start     int64 // first offset that belongs to the pipeline
 	Position  int64
-	Lag       int64
+	Lag       int64 // includes what was skipped in a suspension that still lasts
+	Skipped   Skipped
 	Figures   partition.PipelineFigures
 }
 
@@ -44,6 +49,9 @@ func (rn *Runner) Pipelines(ctx context.Context, names ...string) ([]Status, err
 	seen := reports{}
 	for _, d := range defs {
 		if len(names) == 0 || slices.Contains(names, d.Name) {
+			if err := ctx.Err(); errors.Is(err, context.Canceled) {
+				return nil, err
+			}
 			list = append(list, rn.pipelineStatus(ctx, d, seen))
 		}
 	}
@@ -84,7 +92,7 @@ func (r reports) of(ctx context.Context, rn *Runner, s *source) []*report {
 	for p := range all {
 		g.Go(func() error {
 			var err error
-			if all[p], err = askOwner[*report](ctx, rn, int32(p), &getReport{s.topic, int32(p)}); err != nil {
+			if all[p], err = askOwner[*report](ctx, rn, int32(p), &getReport{Source: s.topic, Partition: int32(p)}); err != nil {
 				all[p] = &report{coreState: coreState{State: "running", Failed: err.Error()}}
 			}
 			return nil
@@ -102,6 +110,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		s.State, s.Cause = "waiting", err.Error()
 		return s
 	}
+	s.Warnings = t.warnings
 	for _, q := range t.queries {
 		if !slices.Contains(s.Sources, q.source) {
 			s.Sources = append(s.Sources, q.source)
@@ -125,7 +134,11 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 	for _, src := range sources {
 		cores += len(src.hosts)
 		for i, r := range seen.of(ctx, rn, src) {
-			p := Partition{Source: src.topic, Partition: int32(i), Position: r.Position, Lag: r.Lag}
+			skipped := r.Skipped[d.Name]
+			p := Partition{
+				Source: src.topic, Partition: int32(i), Merges: src.topic == rn.topics.Shuffle,
+				Start: r.Starts[d.Name], Position: r.Position, Lag: r.Lag + skipped.Current, Skipped: skipped,
+			}
 			p.Figures.Watermark, p.Figures.Arrival = windows.Unset, windows.Unset
 			switch f := slices.IndexFunc(r.Pipelines, func(f partition.PipelineFigures) bool { return f.Name == d.Name }); {
 			case r.Failed != "":
@@ -146,8 +159,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 			s.Partitions = append(s.Partitions, p)
 		}
 	}
-	// A record that comes before its partition has begun is not counted: who
-	// waits for a new pipeline waits for all of them.
+	// Whoever waits for a new pipeline waits for all of its partitions.
 	if cores > 0 && running == cores {
 		s.State = "running"
 	}

@@ -18,6 +18,9 @@ import (
 type pipelineTopics struct {
 	queries []queryTopics
 	several error
+	// refused says why a hub can't run the queries although they compile: see refuseTopics.
+	refused  error
+	warnings []string // of the compiler
 
 	plans [2][]*sql.Query // for a source with one partition, and with several
 }
@@ -56,6 +59,7 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 	}
 	several, err := pipelines.Compile(d, false)
 	t = pipelineTopics{several: err, plans: [2][]*sql.Query{queries, several}}
+	t.refused, t.warnings = rn.refuseTopics(d, queries), pipelines.Warnings(queries)
 	for i, q := range queries {
 		of := queryTopics{source: q.Source, into: q.Into, twoStages: err == nil && several[i].Shuffles(), united: q.Shuffles()}
 		if q.FromDevices {
@@ -138,13 +142,16 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 	var names []string
 	for _, i := range open {
 		p := &list[i]
+		if p.err = ctx.Err(); p.err != nil {
+			continue // nobody waits for the compiler any more
+		}
 		if p.pipelineTopics, p.err = rn.topicsOf(&defs[i]); p.err != nil {
 			continue
 		}
+		if p.err = p.refused; p.err != nil {
+			continue
+		}
 		for _, q := range p.queries {
-			if eventlog.OwnTopic(rn.Hub, q.into) {
-				p.err = fmt.Errorf("pipeline %q: INTO %s: %w", defs[i].Name, q.into, ErrOwnTopic)
-			}
 			names = append(names, q.source, q.into, rn.Shuffle.Name)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -15,27 +16,79 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Bounds of what one trial reads: it is held in memory.
+// Bounds of one trial, which is held in memory.
 const (
-	maxTried      = 200_000
-	maxTriedBytes = 64 << 20
+	maxTried      = 200_000  // records
+	maxTriedBytes = 64 << 20 // of those, with keys and headers
+	maxTriedState = 64 << 20 // bytes of open windows
+	maxTriedStep  = 16 << 20 // bytes of the rows of one record, or of one tick of the clock
+	tryTimeout    = 20 * time.Second
+
+	// What Try keeps of the result; it only counts the other rows.
+	maxKeptRows     = 10_000 // of each output
+	maxKeptBytes    = 16 << 20
+	maxKeptRefusals = 100 // of each kind
 )
 
 // ErrTooMuch: a trial would read more than fits.
 var ErrTooMuch = fmt.Errorf("%w: too many records", device.ErrArgument)
 
+// errTrialTimeout is the cause of the end of a trial's context after tryTimeout.
+var errTrialTimeout = fmt.Errorf("%w: the trial did not end within %s; begin later, or use a longer hop", device.ErrArgument, tryTimeout)
+
+// Tried is the result of Try.
+type Tried struct {
+	Outputs       map[string][]trial.Row // the first rows of each output
+	More          map[string]int         // how many rows of an output follow those
+	Refused, Late []trial.Refusal        // the first of each kind
+
+	bytes int // of the rows in Outputs
+}
+
+// keep adds what a trial has written, as far as the bounds allow.
+func (t *Tried) keep(p *trial.Progress) error {
+	for topic, rows := range p.Result.Outputs {
+		kept := t.Outputs[topic]
+		for _, r := range rows {
+			size := len(r.Key) + len(r.Value)
+			if t.More[topic] > 0 || len(kept) == maxKeptRows || t.bytes+size > maxKeptBytes {
+				t.More[topic]++
+				continue
+			}
+			r.Key, r.Value = slices.Clone(r.Key), slices.Clone(r.Value) // or one row would hold on to all rows of its step
+			kept, t.bytes = append(kept, r), t.bytes+size
+		}
+		t.Outputs[topic] = kept
+	}
+	t.Refused = append(t.Refused, p.Result.Refused[:min(len(p.Result.Refused), maxKeptRefusals-len(t.Refused))]...)
+	t.Late = append(t.Late, p.Result.Late[:min(len(p.Result.Late), maxKeptRefusals-len(t.Late))]...)
+	return nil
+}
+
 // Try runs a definition over the records of its sources since a time and returns its rows. It
-// writes nothing, and no pipeline knows of it. Windows that are open now give no rows.
-func (rn *Runner) Try(ctx context.Context, d pipelines.Definition, since time.Time) (*trial.Result, error) {
+// writes nothing, and no pipeline knows of it. Windows that are open now give no rows. A trial
+// beyond the bounds is an error that wraps device.ErrArgument.
+func (rn *Runner) Try(ctx context.Context, d pipelines.Definition, since time.Time) (*Tried, error) {
 	select {
 	case rn.trying <- struct{}{}:
 		defer func() { <-rn.trying }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	d = d.EnsureDefaults()
-	o := trial.Options{Definition: d, Inputs: map[string][]trial.Record{}, Partitions: 1, Until: windows.TickOf(rn.Group.Now())}
-	sources, _, err := trial.Ends(&d, 2)
+	ctx, cancel := context.WithTimeoutCause(ctx, tryTimeout, errTrialTimeout)
+	defer cancel()
+	t, err := rn.try(ctx, d, since)
+	switch {
+	case err != nil && errors.Is(context.Cause(ctx), errTrialTimeout):
+		return nil, errTrialTimeout
+	case errors.Is(err, trial.ErrMemory):
+		return nil, fmt.Errorf("%w: %w", device.ErrArgument, err)
+	}
+	return t, err
+}
+
+func (rn *Runner) try(ctx context.Context, d pipelines.Definition, since time.Time) (*Tried, error) {
+	o, sources, err := rn.trialOf(d)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +100,26 @@ func (rn *Runner) Try(ctx context.Context, d pipelines.Definition, since time.Ti
 		}
 		o.Inputs[s.Name], o.Partitions = records, max(o.Partitions, partitions)
 	}
-	return trial.Run(o)
+	t := &Tried{Outputs: map[string][]trial.Row{}, More: map[string]int{}}
+	o.Watch = t.keep
+	if _, err := trial.RunContext(ctx, o); err != nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+// trialOf returns the options of a trial up to the present, without records yet, and the sources
+// that it reads. It refuses sources that must not be read.
+func (rn *Runner) trialOf(d pipelines.Definition) (trial.Options, []trial.Source, error) {
+	d = d.EnsureDefaults()
+	queries, err := pipelines.Compile(&d, false)
+	if err == nil {
+		err = pipelines.RefuseTopics(&d, queries, rn.unreadable)
+	}
+	return trial.Options{
+		Definition: d, Inputs: map[string][]trial.Record{}, Partitions: 1, Until: windows.TickOf(rn.Group.Now()),
+		MaxRows: math.MaxInt, MaxBytes: maxTriedStep, MaxState: maxTriedState,
+	}, trial.SourcesOf(queries), err
 }
 
 // allowance says how much of a topic is read.
@@ -96,7 +168,11 @@ func (rn *Runner) recordsSince(ctx context.Context, s trial.Source, since time.T
 	for p := range info.Partitions {
 		left.begin(windows.TickOf(since), info.Partitions-p)
 		err := rn.log.ReadRange(ctx, topic, p, max(from[p], ends[p].Start), ends[p].Stable, func(r *eventlog.Record) error {
-			if err := left.take(windows.TickOf(r.Timestamp), len(r.Key)+len(r.Value)); err != nil {
+			size := len(r.Key) + len(r.Value)
+			for _, h := range r.Headers {
+				size += len(h.Key) + len(h.Value)
+			}
+			if err := left.take(windows.TickOf(r.Timestamp), size); err != nil {
 				return err
 			}
 			one := trial.Record{Arrival: windows.TickOf(r.Timestamp), Partition: p, Key: slices.Clone(r.Key), Payload: slices.Clone(r.Value)}

@@ -17,8 +17,7 @@ import (
 const (
 	maxWatched    = 2 // at a time
 	tryReading    = 8 * time.Second
-	tryRunning    = 20 * time.Second // with reading
-	maxTriedWrite = 64 << 20         // bytes of rows
+	maxTriedWrite = 64 << 20 // bytes of rows
 )
 
 // Reasons for which a trial ended early.
@@ -45,20 +44,19 @@ func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since 
 	default:
 		return end, fmt.Errorf("%d trials run already, try again when one has ended: %w", maxWatched, device.ErrBusy)
 	}
-	d = d.EnsureDefaults()
-	began := rn.Group.Now()
-	sources, _, err := trial.Ends(&d, 2)
+	running, stop := context.WithTimeoutCause(ctx, tryTimeout, errTrialTimeout)
+	defer stop()
+	o, sources, err := rn.trialOf(d)
 	if err != nil {
 		return end, err
 	}
-	o := trial.Options{Definition: d, Inputs: map[string][]trial.Record{}, Partitions: 1, Until: windows.TickOf(began), MaxRows: 1 << 40}
 	reading, cancel := context.WithTimeout(ctx, tryReading)
 	defer cancel()
 	for i, s := range sources {
 		share := prefix{ctx: reading, left: budget{maxTried / len(sources), maxTriedBytes / len(sources)}, until: o.Until}
-		records, partitions, err := rn.recordsSince(ctx, s, since, &share)
+		records, partitions, err := rn.recordsSince(running, s, since, &share)
 		if err != nil {
-			return end, err
+			return end.after(running, err)
 		}
 		if share.cut != "" {
 			end.Cut, o.Until = share.cut, share.until
@@ -80,25 +78,30 @@ func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since 
 		if err := tell(p); err != nil {
 			return err
 		}
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case written > maxTriedWrite:
-			end.Cut = cutMemory
-		case rn.Group.Now().Sub(began) > tryRunning:
-			end.Cut = cutTime
-		default:
-			return nil
+		if written > maxTriedWrite {
+			return trial.ErrMemory
 		}
-		return errCut
+		return nil
 	}
-	if _, err := trial.Run(o); err != nil && !errors.Is(err, errCut) {
-		return end, err
-	}
-	return end, nil
+	_, err = trial.RunContext(running, o)
+	return end.after(running, err)
 }
 
-// errCut ends the reading of a partition, or a trial, at its bounds.
+// after returns the end of a trial that has returned err. A bound that was reached is a cut, not
+// an error.
+func (e TrialEnd) after(running context.Context, err error) (TrialEnd, error) {
+	switch {
+	case errors.Is(err, trial.ErrMemory):
+		e.Cut = cutMemory
+	case err != nil && errors.Is(context.Cause(running), errTrialTimeout):
+		e.Cut = cutTime
+	default:
+		return e, err
+	}
+	return e, nil
+}
+
+// errCut ends the reading of a partition at its bounds.
 var errCut = errors.New("enough")
 
 // prefix reads a topic as far as it may, and notes up to which arrival that is whole. Each

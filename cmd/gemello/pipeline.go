@@ -61,6 +61,9 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 				if err := json.Unmarshal(out, &p); err != nil {
 					return fmt.Errorf("read pipeline: %w", err)
 				}
+				for _, start := range p.Starts {
+					fmt.Fprintf(a.stderr, "%s: %s\n", pipelines[i].Name, config.OneLine(start.Text))
+				}
 				for _, into := range p.Into {
 					fmt.Fprintf(a.stderr, "%s: its rows go to topic %s; see them: gemello tail %s\n", pipelines[i].Name, printable.Text(into), shellQuote(into))
 				}

@@ -19,6 +19,7 @@ type checkedScript struct {
 	File     string          `json:"file"`
 	Runs     bool            `json:"runs"`
 	Findings []cases.Finding `json:"findings"`
+	Warnings []string        `json:"warnings"` // about what runs but is probably not meant
 }
 
 func newPipelineCheckCmd(a *app) *cobra.Command {
@@ -26,7 +27,8 @@ func newPipelineCheckCmd(a *app) *cobra.Command {
 		Use:   "check FILE...",
 		Short: "Say of queries whether they run, and what hinders those that don't",
 		Long: "Say of each file with a query whether a hub runs it, with line and column of everything\n" +
-			"that hinders it. No node is needed. - is standard input. The exit code is 0 when all run,\n" +
+			"that hinders it, and warn about what runs but is probably not meant.\n" +
+			"No node is needed. - is standard input. The exit code is 0 when all run,\n" +
 			"1 when one does not, and 2 when a file can't be read.",
 		Args: cobra.MinimumNArgs(1),
 	}
@@ -69,8 +71,9 @@ func newPipelineCheckCmd(a *app) *cobra.Command {
 func checkScript(name, text string) checkedScript {
 	d := pipeline.Default()
 	d.Name, d.Query = "check", text
-	_, err := pipelines.Compile(&d, false)
+	queries, err := pipelines.Compile(&d, false)
 	s := checkedScript{File: name, Runs: err == nil, Findings: cases.Findings(err)}
+	s.Warnings = append([]string{}, pipelines.Warnings(queries)...)
 	if s.Findings == nil {
 		s.Findings = []cases.Finding{} // in JSON a list
 	}
@@ -93,6 +96,11 @@ func (a *app) printChecked(checked []checkedScript, asJSON bool) error {
 				at = fmt.Sprintf("%s:%d:%d", s.File, f.Line, f.Column)
 			}
 			if _, err := fmt.Fprintf(a.stdout, "%s: %s\n", printable.Text(at), printable.Text(f.Message)); err != nil {
+				return err
+			}
+		}
+		for _, w := range s.Warnings {
+			if _, err := fmt.Fprintf(a.stdout, "%s: warning: %s\n", printable.Text(s.File), printable.Text(w)); err != nil {
 				return err
 			}
 		}

@@ -436,8 +436,12 @@ export interface Pipeline {
   into?: string[];
   state: 'starting' | 'running' | 'waiting' | 'suspended';
   cause?: string;
-  /** what is probably not meant */
+  /** warnings about the query and its records, and what was skipped */
   remarks?: string[];
+  /** records that were not read because the pipeline was suspended; the sum over the partitions */
+  skipped?: number;
+  /** only in the answer of PUT: where the pipeline begins to read each source */
+  starts?: { source: string; at: 'present' | 'oldest' | 'position' | 'continue' | 'unknown'; text: string }[];
   partitions?: {
     /** topic */
     source?: string;
@@ -452,6 +456,9 @@ export interface Pipeline {
     late: number;
     deadLetters: number;
     keyMismatch: number;
+    /** first offset that the pipeline reads */
+    startOffset?: number;
+    skipped?: number;
   }[];
 }
 export interface Explanation { text: string; detail?: unknown }

@@ -30,7 +30,11 @@ func PipelineError(e *pipeline.Error) *Error {
 // topics.
 func (c *Config) validateQueries() error {
 	for i := range c.Pipelines {
-		if _, err := pipelines.Compile(&c.Pipelines[i], true); err != nil {
+		queries, err := pipelines.Compile(&c.Pipelines[i], true)
+		if err == nil {
+			err = pipelines.CheckTopicNames(&c.Pipelines[i], queries)
+		}
+		if err != nil {
 			key := "pipelines[" + strconv.Itoa(i) + "].query"
 			origin := c.Origin[key]
 			if origin != "" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/topicname"
 )
 
 // Routing says where the messages of a hub go (azure-iot-wire 9.1). It is what
@@ -228,10 +229,10 @@ func (r *Routing) validEndpoint(name, ownTopics string) error {
 		return nil
 	}
 	if topic, ok := strings.CutPrefix(name, topicEndpoint); ok {
-		switch {
-		case topic == "" || len(topic) > 249 || strings.ContainsFunc(topic, notInName) || topic == "." || topic == "..":
-			return fmt.Errorf("%w: endpoint %.70q names no topic", ErrRouting, name)
-		case strings.HasPrefix(topic, ownTopics):
+		if err := topicname.Check(topic); err != nil {
+			return fmt.Errorf("%w: endpoint %.70q names no topic: %w; a topic's name has %s", ErrRouting, name, err, topicname.Allowed)
+		}
+		if strings.HasPrefix(topic, ownTopics) {
 			return fmt.Errorf("%w: endpoint %.70q is a topic of the hub's own; choose another name, or the endpoint %s", ErrRouting, name, EndpointEvents)
 		}
 		return nil

@@ -38,6 +38,8 @@ type link struct {
 	key  []byte
 	args []windows.Value
 	row  []windows.Value // for the next link
+
+	interrupt func() error // see Core.Interrupt; usually nil
 }
 
 // linkKinds are the kinds of keys that the store has windows of links under, by their place.
@@ -183,6 +185,11 @@ func (l *link) project(res *windows.Result) error {
 
 // emit gets the rows of the link's own windows.
 func (l *link) emit(res *windows.Result) (err error) {
+	if l.interrupt != nil {
+		if err := l.interrupt(); err != nil {
+			return err
+		}
+	}
 	before := l.pipeline.given()
 	switch {
 	case l.next != nil:

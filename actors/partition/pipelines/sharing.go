@@ -3,6 +3,7 @@ package pipelines
 import (
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
@@ -70,6 +71,9 @@ func (c *Core) share(offset int64) error {
 		if n > 1 {
 			s.retryIn = s.retry
 		}
+	}
+	if slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.from > offset }) {
+		s.retryIn = s.retry // a postponed pipeline can share once it has begun
 	}
 	words := (len(c.pipes) + 63) / 64
 	s.at, s.visits, s.accepted, s.alone = make(visits, words), make(visits, words), make(visits, words), nil

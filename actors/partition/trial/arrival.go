@@ -2,6 +2,7 @@ package trial
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -13,7 +14,7 @@ import (
 // arrive gives an arrival to the records that have none: their event time, but never
 // before the record above. A log takes records in one order, so one that is out of order
 // has come late. In order, the records are sorted by their event times before.
-func (s *source) arrive(inOrder bool) {
+func (s *source) arrive(ctx context.Context, inOrder bool) {
 	var timed *sql.Query
 	for _, q := range s.queries {
 		if first := q.First(); timed == nil && first.Timestamp != nil {
@@ -25,10 +26,13 @@ func (s *source) arrive(inOrder bool) {
 		scanner = sql.NewScanner(timed)
 	}
 	if inOrder && timed != nil {
-		s.sort(scanner, timed)
+		s.sort(ctx, scanner, timed)
 	}
 	last, env := windows.Unset, &sql.Envelope{}
 	for i := range s.records {
+		if ctx.Err() != nil {
+			return // the first record that is applied reports it
+		}
 		r := &s.records[i]
 		if r.Arrival == windows.Unset {
 			r.Arrival = last
@@ -47,10 +51,13 @@ func (s *source) arrive(inOrder bool) {
 
 // sort puts records in the order of their event times. Those without one keep their place
 // behind the record above.
-func (s *source) sort(scanner *sql.Scanner, timed *sql.Query) {
+func (s *source) sort(ctx context.Context, scanner *sql.Scanner, timed *sql.Query) {
 	times, order := make([]windows.Tick, len(s.records)), make([]int, len(s.records))
 	last, env := windows.MinTick, &sql.Envelope{}
 	for i := range s.records {
+		if ctx.Err() != nil {
+			return
+		}
 		order[i] = i
 		if e, ok := eventTime(scanner, timed, &s.records[i], env); ok {
 			last = e

@@ -35,14 +35,21 @@ type Source struct {
 func Ends(d *pipelines.Definition, partitions int32) (sources []Source, outputs []string, err error) {
 	queries, err := pipelines.Compile(d, partitions <= 1)
 	for _, q := range queries {
-		if s := (Source{q.Source, q.FromDevices}); !slices.Contains(sources, s) {
-			sources = append(sources, s)
-		}
 		if !slices.Contains(outputs, q.Into) {
 			outputs = append(outputs, q.Into)
 		}
 	}
-	return sources, outputs, err
+	return SourcesOf(queries), outputs, err
+}
+
+// SourcesOf returns what queries read, each source once.
+func SourcesOf(queries []*sql.Query) (sources []Source) {
+	for _, q := range queries {
+		if s := (Source{q.Source, q.FromDevices}); !slices.Contains(sources, s) {
+			sources = append(sources, s)
+		}
+	}
+	return sources
 }
 
 // assemble makes the cores of a definition as a node does: one for each partition of each
@@ -58,6 +65,7 @@ func assemble(d *pipelines.Definition, partitions int32) (sources []*source, mer
 			o.Partitions = 1 // of the shuffle topic
 		}
 		o.DeadLetter, o.Late = deadLetterTopic, lateTopic
+		o.Compile = func(*pipelines.Definition, bool) ([]*sql.Query, error) { return queries, nil }
 		c := pipelines.New(o, 0)
 		_, err := c.Switch([]pipelines.Definition{*d}, 1, nil)
 		return c, err

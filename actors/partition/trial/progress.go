@@ -39,7 +39,7 @@ func (r *run) told(last bool) error {
 	for topic := range res.Outputs {
 		res.Outputs[topic] = nil
 	}
-	res.Refused, res.Late = nil, nil
+	res.Refused, res.Late, r.held = nil, nil, 0
 	return nil
 }
 

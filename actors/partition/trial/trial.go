@@ -1,6 +1,8 @@
 package trial
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +22,12 @@ const (
 
 // DefaultMaxRows bounds the rows of a trial that does not say otherwise.
 const DefaultMaxRows = 1_000_000
+
+// ErrMemory is wrapped by the error of a trial whose rows or windows exceed Options.MaxBytes.
+var ErrMemory = errors.New("the trial needs too much memory")
+
+// DefaultMaxBytes bounds the rows, and separately the windows, of a trial that does not say otherwise.
+const DefaultMaxBytes = 1 << 30
 
 // ErrOptions is wrapped by the errors of options that don't fit the definition.
 var ErrOptions = errors.New("the trial can't run")
@@ -41,6 +49,11 @@ type Options struct {
 	// MaxRows is how many rows there may be, of all outputs and of what is put aside;
 	// 0: DefaultMaxRows.
 	MaxRows int
+	// MaxBytes bounds the bytes of the rows that are held at one time, which with Watch are those
+	// of one record or one tick of the clock. 0: DefaultMaxBytes.
+	MaxBytes int
+	// MaxState bounds the bytes of open windows; 0: DefaultMaxBytes.
+	MaxState int64
 	// Watch is told of what is written as it comes, which the result then lacks. An error of
 	// it ends the trial.
 	Watch func(*Progress) error
@@ -59,7 +72,11 @@ type Record struct {
 
 // Run applies the records of all sources in the order of their arrival, then lets the
 // clock run until all windows have closed.
-func Run(o Options) (*Result, error) {
+func Run(o Options) (*Result, error) { return RunContext(context.Background(), o) }
+
+// RunContext is Run, but ends with the error of ctx as soon as ctx ends.
+func RunContext(ctx context.Context, o Options) (*Result, error) {
+	o.MaxBytes, o.MaxState = cmp.Or(o.MaxBytes, DefaultMaxBytes), cmp.Or(o.MaxState, DefaultMaxBytes)
 	o.Partitions = max(o.Partitions, 1)
 	if o.MaxRows == 0 {
 		o.MaxRows = DefaultMaxRows
@@ -69,12 +86,13 @@ func Run(o Options) (*Result, error) {
 		return nil, err
 	}
 	r := &run{
-		o: &o, sources: sources, merging: merging, spare: &partition.Effects{}, last: windows.MinTick,
+		ctx: ctx, o: &o, sources: sources, merging: merging, spare: &partition.Effects{}, last: windows.MinTick,
 		result: &Result{Outputs: map[string][]Row{}, sources: sources, queries: queries, definition: o.Definition.EnsureDefaults()},
 	}
 	for _, q := range queries {
 		r.result.Outputs[q.Into] = nil
 	}
+	r.eachCore(func(c *pipelines.Core) { c.Interrupt(func() error { return r.within(c.Effects()) }) })
 	if err := r.take(o.Inputs); err != nil {
 		return nil, err
 	}
@@ -98,11 +116,14 @@ func Run(o Options) (*Result, error) {
 
 // run is a trial under way.
 type run struct {
+	ctx     context.Context
 	o       *Options
 	sources []*source
 	merging *pipelines.Core // of groups over several partitions, nil: there are none
 	result  *Result
 	rows    int
+	held    int                // bytes of the rows in result
+	fed     int                // bytes applied since the windows were measured
 	applied int                // records
 	spare   *partition.Effects // for the core that is asked next
 	last    windows.Tick       // the newest arrival
@@ -126,7 +147,7 @@ func (r *run) take(inputs map[string][]Record) error {
 				return fmt.Errorf("record %d of %s is of partition %d, and there are %d: %w", i+1, s.name, p, r.o.Partitions, ErrOptions)
 			}
 		}
-		s.arrive(r.o.InOrder)
+		s.arrive(r.ctx, r.o.InOrder)
 	}
 	for name := range inputs {
 		if !used[name] {
@@ -176,7 +197,10 @@ func (r *run) apply(s *source) error {
 	if err := core.Apply(&r.record); err != nil {
 		return fmt.Errorf("record %d of %s: %w", s.next, s.name, err)
 	}
-	return r.collect(core)
+	if err := r.collect(core); err != nil {
+		return err
+	}
+	return r.measure(len(rec.Payload))
 }
 
 // finish runs the clock until all windows have closed. Its steps grow, so that windows of
@@ -217,6 +241,11 @@ func (r *run) tick(clock windows.Tick) (open uint64, err error) {
 			if err := r.collect(core); err != nil {
 				return 0, err
 			}
+			if r.held > r.o.MaxBytes/4 { // make room for the rows of the next core
+				if err := r.told(false); err != nil {
+					return 0, err
+				}
+			}
 			open += openWindows(core)
 		}
 	}
@@ -236,6 +265,9 @@ func openWindows(core *pipelines.Core) (open uint64) {
 
 // collect takes over what a core has written.
 func (r *run) collect(core *pipelines.Core) error {
+	if err := r.within(core.Effects()); err != nil {
+		return err
+	}
 	if core.Effects().Empty() && !core.Sends() {
 		return nil
 	}
@@ -244,9 +276,7 @@ func (r *run) collect(core *pipelines.Core) error {
 		r.spare = e
 		return nil
 	}
-	if r.rows += e.Len(); r.rows > r.o.MaxRows {
-		return fmt.Errorf("more than %d rows; use fewer records or a longer hop: %w", r.o.MaxRows, ErrOptions)
-	}
+	r.rows, r.held = r.rows+e.Len(), r.held+size(e)
 	err := r.result.add(e)
 	if err == nil && r.merging != nil {
 		err = r.merge(e)
@@ -265,6 +295,7 @@ func (r *run) merge(e *partition.Effects) error {
 			}
 		}
 	}
+	r.fed += e.Bytes()
 	r.spare = &partition.Effects{}
 	return r.collect(r.merging)
 }

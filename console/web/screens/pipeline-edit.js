@@ -77,9 +77,10 @@ export function editing(o) {
     state.error = null;
     changed();
     try {
+      /** @type {Pipeline} */
       const p = await call('PUT', path`pipelines/${name}`, { body: state.body });
       forget();
-      said.set(`${name} is applied`);
+      said.set([`${name} is applied`, ...(p.starts ?? []).map((s) => `It ${s.text}`)].join('. '));
       o.done(p);
     } catch (e) {
       if (e instanceof Failure && e.line) text.mark([{ line: e.line, column: e.column, message: sentence(e.message), expected: e.expected }]);

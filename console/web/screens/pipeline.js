@@ -76,10 +76,10 @@ export async function open(page, place, signal) {
     return [
       p.state === 'suspended' && h('div', { class: 'problem', role: 'alert', key: 'suspended' },
         h('p', {}, h('b', {}, 'Suspended'), `: ${cause}.`),
-        h('p', {}, 'Its rows were refused, so its windows have ended; other pipelines go on. See that ', list((p.into ?? []).map((t) => h('a', { href: href('topics', t) }, t))), ' is there and takes rows. Once applied, the pipeline begins with the records that come then.'),
+        h('p', {}, 'Its rows were refused, so its windows have ended; other pipelines go on. See that ', list((p.into ?? []).map((t) => h('a', { href: href('topics', t) }, t))), ' is there and takes rows. Records that arrive meanwhile are skipped. Once applied, the pipeline begins with the records that come then.'),
         h('button', { type: 'button', click: again }, 'Apply again'), state.failed && h('p', { class: 'bad' }, state.failed)),
       p.state === 'waiting' && h('div', { class: 'problem yet', role: 'status', key: 'waiting' }, h('p', {}, h('b', {}, 'Waiting'), `: ${cause}. It begins by itself.`)),
-      p.state === 'starting' && h('div', { class: 'problem yet', role: 'status', key: 'starting' }, h('p', {}, h('b', {}, 'Starting'), p.cause ? `: ${p.cause}.` : ': not all partitions run it yet. Records from before that are not counted.')),
+      p.state === 'starting' && h('div', { class: 'problem yet', role: 'status', key: 'starting' }, h('p', {}, h('b', {}, 'Starting'), p.cause ? `: ${p.cause}.` : ': not all partitions run it yet.')),
       (p.remarks ?? []).map((text) => h('div', { class: 'problem yet', key: text }, h('p', {}, text))),
     ];
   }
@@ -96,6 +96,8 @@ export async function open(page, place, signal) {
       m && m.adjusted > 0 && figure(step ? 'late, moved into the next open window' : 'late, moved', [count(m.adjusted), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late'),
       m && m.dropped > 0 && figure('late, not counted', [count(m.dropped), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late'),
       m && !m.adjusted && !m.dropped && figure('late', '0'),
+      p.state === 'suspended' && figure('lag', [count((p.partitions ?? []).reduce((n, q) => n + q.lag, 0)), h('small', {}, ' records')], 'bad'),
+      Boolean(p.skipped) && figure('skipped while suspended', count(p.skipped ?? 0), 'bad'),
       figure('could not be read', count(unread), unread ? 'bad' : ''));
   }
 

@@ -106,11 +106,12 @@ async function mocked(routes, place, o) {
 
 test('a suspended pipeline says why and what to do, and is applied again', async () => {
   let given = /** @type {any} */ (null);
-  const p = pipeline({ state: 'suspended', cause: `topic o takes no rows: ${hostile}`, remarks: ['3 records had no key'] });
+  const p = pipeline({ state: 'suspended', cause: `topic o takes no rows: ${hostile}`, remarks: ['3 records had no key'], skipped: 51 });
   const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p), 'PUT pipelines/p': (/** @type {any} */ body, /** @type {any} */ a) => { given = body; a.json({ ...p, state: 'running', cause: undefined }); } }, '#/pipelines/p');
   const alert = page.getByRole('alert').first();
   match(await alert.textContent() ?? '', /^Suspended: topic o takes no rows: <img src=x onerror=alert\(1\)>‹U\+202E›__proto__\..*Once applied, the pipeline begins/);
   ok(await page.getByText('3 records had no key').isVisible());
+  match(await page.locator('dl.figures').textContent() ?? '', /lag0 records.*skipped while suspended51/);
   await accessible(page);
   await alert.getByRole('button', { name: 'Apply again' }).click();
   await page.waitForFunction(() => document.querySelector('main .title')?.textContent?.includes('running'));

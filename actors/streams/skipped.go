@@ -1,0 +1,131 @@
+package streams
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// Skipped counts the records of one partition that a pipeline did not read because it was suspended.
+type Skipped struct {
+	Total   int64 // since the pipeline was created
+	Current int64 // of those, in the suspension that still lasts
+}
+
+// skipTally counts the skipped records of the pipelines of one core.
+//
+// Each checkpoint has the counts as of its offset, and recovery ends with loading them. So a
+// record is counted once, whatever is replayed and whichever node takes the core.
+//
+// The counts are a prefix of the reason of a pipeline's first entry in the checkpoint. A field of
+// their own would need a new version of the checkpoint, which the older nodes of a cluster can't
+// read; they carry the reason along without looking at it.
+type skipTally struct {
+	suspended map[string]bool
+	byName    map[string]Skipped
+}
+
+const skippedPrefix = "skipped %d %d;"
+
+// splitReason separates the counts from the reason of a checkpoint's entry.
+func splitReason(reason string) (Skipped, string) {
+	var s Skipped
+	prefix, rest, found := strings.Cut(reason, ";")
+	if !found || !strings.HasPrefix(prefix, "skipped ") {
+		return s, reason
+	}
+	if _, err := fmt.Sscanf(prefix+";", skippedPrefix, &s.Total, &s.Current); err != nil {
+		return Skipped{}, reason
+	}
+	return s, rest
+}
+
+func pipelineName(id string) string {
+	name, _, _ := strings.Cut(id, "@")
+	return name
+}
+
+// load takes the counts and the suspended pipelines from a checkpoint.
+func (t *skipTally) load(cp *eventlog.Checkpoint) {
+	*t = skipTally{suspended: map[string]bool{}, byName: map[string]Skipped{}}
+	for i := range cp.Pipelines {
+		p := &cp.Pipelines[i]
+		if p.Suspended {
+			t.suspended[pipelineName(p.ID)] = true
+		}
+		if s, _ := splitReason(p.Reason); s.Total > 0 {
+			t.byName[pipelineName(p.ID)] = s
+		}
+	}
+}
+
+// store puts the counts into a checkpoint, whose entries are sorted by name.
+func (t *skipTally) store(cp *eventlog.Checkpoint) {
+	if len(t.byName) == 0 {
+		return
+	}
+	last := ""
+	for i := range cp.Pipelines {
+		p := &cp.Pipelines[i]
+		name := pipelineName(p.ID)
+		if s, ok := t.byName[name]; ok && name != last {
+			p.Reason = fmt.Sprintf(skippedPrefix, s.Total, s.Current) + p.Reason
+		}
+		last = name
+	}
+}
+
+// countSkipped counts a record for each suspended pipeline that would have read it.
+func (c *pipelinesCore) countSkipped(r *partition.Record) {
+	t := &c.skipped
+	c.Skippers(r, func(name string) {
+		if t.byName == nil {
+			t.byName = map[string]Skipped{}
+		}
+		s := t.byName[name]
+		t.byName[name] = Skipped{s.Total + 1, s.Current + 1}
+	})
+}
+
+// settleSkipped follows a switch: it forgets deleted pipelines, and ends the suspension of those
+// that run again.
+func (c *pipelinesCore) settleSkipped() {
+	t := &c.skipped
+	t.suspended = c.Suspended()
+	if len(t.byName) == 0 {
+		return
+	}
+	present := c.Starts()
+	for name, s := range t.byName {
+		if _, ok := present[name]; !ok {
+			delete(t.byName, name)
+		} else if !t.suspended[name] {
+			t.byName[name] = Skipped{Total: s.Total}
+		}
+	}
+}
+
+// skippedText is the remark about skipped input, or "" if nothing was skipped.
+func (s *Status) skippedText() string {
+	var records, partials int64
+	for i := range s.Partitions {
+		if p := &s.Partitions[i]; p.Merges {
+			partials += p.Skipped.Total
+		} else {
+			records += p.Skipped.Total
+		}
+	}
+	var parts []string
+	if records > 0 {
+		parts = append(parts, plural(records, "record"))
+	}
+	if partials > 0 {
+		parts = append(parts, plural(partials, "partial result")+" (each with the records of one group, partition and time slice)")
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return "skipped " + strings.Join(parts, " and ") + " while it was suspended: skipped input gives no rows and is not read again"
+}

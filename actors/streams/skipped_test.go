@@ -1,0 +1,57 @@
+package streams
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus/testutil"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// The texts are those of docs/format/checkpoint.md.
+func TestSkippedRecordsAreStoredInTheReasonOfACheckpoint(t *testing.T) {
+	tally := skipTally{byName: map[string]Skipped{"a": {51, 9}, "c": {3, 0}}}
+	cp := &eventlog.Checkpoint{Pipelines: []eventlog.PipelineClock{
+		{ID: "a@01", Suspended: true, Reason: "gone; apply again"}, {ID: "a@02", Suspended: true, Reason: "gone; apply again"},
+		{ID: "b@03", Suspended: true, Reason: "skipped by the log; why"}, {ID: "c@04"},
+	}}
+	tally.store(cp)
+	clocks := pipelineClocks(cp)
+	for i, want := range [][2]string{
+		{"skipped 51 9;gone; apply again", "gone; apply again"}, {"gone; apply again", "gone; apply again"},
+		{"skipped by the log; why", "skipped by the log; why"}, {"skipped 3 0;", ""},
+	} {
+		if got := [2]string{cp.Pipelines[i].Reason, clocks[i].Reason}; got != want {
+			t.Errorf("entry %d is stored and read as %q, want %q", i, got, want)
+		}
+	}
+	var loaded skipTally
+	if loaded.load(cp); !maps.Equal(loaded.byName, tally.byName) || !maps.Equal(loaded.suspended, map[string]bool{"a": true, "b": true}) {
+		t.Errorf("loaded %+v", loaded)
+	}
+}
+
+func TestTheMetricOfSkippedRecordsAddsUpTheSources(t *testing.T) {
+	m := newMetrics(nil, nil)
+	m.observeSkipped("one", 0, map[string]Skipped{"p": {Total: 2}})
+	m.observeSkipped("two", 0, map[string]Skipped{"p": {Total: 3}})
+	m.observeSkipped("one", 0, map[string]Skipped{"p": {Total: 4}})
+	if got := testutil.ToFloat64(m.skipped.WithLabelValues("p", "0")); got != 7 {
+		t.Errorf("%v skipped records, want 7", got)
+	}
+}
+
+func FuzzSplitReason(f *testing.F) {
+	for _, reason := range []string{"", "skipped 1 2;x", "skipped ;", "skipped 1 2 3;"} {
+		f.Add(reason)
+	}
+	f.Fuzz(func(t *testing.T, reason string) {
+		cp := &eventlog.Checkpoint{Pipelines: []eventlog.PipelineClock{{ID: "p@01", Reason: reason}}}
+		(&skipTally{byName: map[string]Skipped{"p": {2, 1}}}).store(cp)
+		if s, rest := splitReason(cp.Pipelines[0].Reason); s != (Skipped{2, 1}) || rest != reason {
+			t.Errorf("%q is read back as %v, %q", reason, s, rest)
+		}
+		splitReason(reason)
+	})
+}

@@ -1,0 +1,56 @@
+package streams
+
+import (
+	"errors"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// ErrOwnTopic is wrapped by the error of a pipeline that writes a topic of the hub, or reads one
+// that is not meant for pipelines. Rows in the device log would come back as messages for ever,
+// and a copy of the hub's state would be open to every Kafka client.
+var ErrOwnTopic = errors.New("the topic is the hub's own")
+
+// ownTopicError adds ErrOwnTopic and pipelines.ErrDefinition to an error without changing its text.
+type ownTopicError struct{ error }
+
+func (e ownTopicError) Unwrap() error { return e.error }
+
+func (ownTopicError) Is(target error) bool {
+	return target == ErrOwnTopic || target == pipelines.ErrDefinition
+}
+
+// refuseTopics returns why a pipeline can't run with the topics that its queries name, or nil.
+// The error wraps an sql.Error for each place in the script.
+func (rn *Runner) refuseTopics(d *pipelines.Definition, queries []*sql.Query) error {
+	if err := pipelines.CheckTopicNames(d, queries); err != nil {
+		return err
+	}
+	err := pipelines.RefuseTopics(d, queries, func(topic string, output bool) (cause, expected string) {
+		switch {
+		case output && eventlog.OwnTopic(rn.Hub, topic):
+			return "is not allowed: only the hub writes this topic", "a topic of your own"
+		case !output && topic == rn.topics.DeviceLog:
+			return "is the device log", "FROM " + sql.DevicesSource + ", which reads its messages"
+		}
+		return rn.unreadable(topic, output)
+	})
+	if err != nil {
+		return ownTopicError{err}
+	}
+	return nil
+}
+
+// unreadable is the pipelines.TopicRule of trials, which write nothing: it refuses the inputs
+// that gemello tail refuses.
+func (rn *Runner) unreadable(topic string, output bool) (cause, expected string) {
+	switch {
+	case output:
+		return "", ""
+	case eventlog.ClosedTopic(rn.Hub, topic):
+		return "holds internal state of the hub and can't be read", sql.DevicesSource + " or a topic that gemello topic list shows"
+	}
+	return pipelines.InvalidTopicName(topic, false)
+}
