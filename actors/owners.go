@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors/placement"
 	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -97,6 +98,13 @@ func (o *owners) run(ctx context.Context) error {
 		})
 	})
 	o.work.Go(func() error { return o.publishReports(ctx) })
+	// A log that is away can hold a probe up for many seconds, and the rules must not wait for it.
+	o.work.Go(func() error {
+		for pause.For(ctx, placementTick) {
+			o.probe(ctx)
+		}
+		return nil
+	})
 	if o.node.options.Standbys > 0 {
 		o.work.Go(func() error { return o.followJournal(ctx) })
 	}
@@ -113,7 +121,6 @@ func (o *owners) run(ctx context.Context) error {
 			case <-ctx.Done():
 				return nil
 			}
-			o.probe(ctx)
 			o.endGatherings()
 			if err := o.checkName(); err != nil {
 				return err
