@@ -33,7 +33,7 @@ const (
 
 // parseFault checks a name; empty is no fault.
 func parseFault(name string) (fault, error) {
-	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultStandby, faultShuffle}
+	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle}
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -49,6 +49,8 @@ func (f fault) plant(o *hub.Options) {
 		o.NewTerm = f.newTerm
 	case faultRoute:
 		o.Peers = func(p actors.Peers) actors.Peers { return repeating{p} }
+	case faultCut:
+		o.Peers = func(p actors.Peers) actors.Peers { return &neverCut{Peers: p} }
 	}
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 
 	"github.com/gemello/gemello/actors"
@@ -13,8 +14,20 @@ import (
 // The faults of nodes that have a hub together.
 const (
 	faultRoute   fault = "route"   // what one node asks of another arrives twice
+	faultCut     fault = "cut"     // nodes report that they reach all they ever reached, so none steps aside
 	faultStandby fault = "standby" // who takes over a core loses the first results, as if its copy had been ahead of the owner's commits
 )
+
+// neverCut is the way to the other nodes that admits no broken link.
+type neverCut struct {
+	actors.Peers
+	ever []string // only the goroutine that publishes reports uses it
+}
+
+func (n *neverCut) Linked() []string {
+	n.ever = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.ever, n.Peers.Linked()))))
+	return n.ever
+}
 
 // repeating is the way to the other nodes that repeats each request.
 type repeating struct{ actors.Peers }

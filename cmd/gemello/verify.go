@@ -26,6 +26,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"publish, then compare what was acknowledged with the log and every committed row with a model.\n" +
 			"With --twins devices and a service patch twins; each must be what answers and reads allow.\n" +
 			"With --nodes several nodes run one hub, and lose each other, the log, their clocks or disks.\n" +
+			"From 20 seconds into a network cut, every device must connect and be called through a ready node.\n" +
 			"The last line is the verdict; exit code 1 says that it failed.\n\n" +
 			"With --break a fault is planted on purpose: then the verdict must fail.",
 		Args: cobra.NoArgs,
@@ -41,7 +42,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 	fs.Uint64Var(&o.Seed, "seed", 1, "of incidents, times and values")
 	fs.StringSliceVar(&o.Kafka, "kafka", nil, "seed brokers host:port; empty: a gemello log of its own, which is not killed")
 	fs.BoolVar(&o.OneProcess, "one-process", false, "node and log in one process, killed together")
-	fs.StringVar(&o.Fault, "break", "", "plant a fault: ack, fence, commit or shuffle; with --twins: ack or notice; with --nodes: ack, notice, fence, route, standby or shuffle")
+	fs.StringVar(&o.Fault, "break", "", "plant a fault: ack, fence, commit or shuffle; with --twins: ack or notice; with --nodes: ack, notice, fence, route, cut, standby or shuffle")
 	fs.BoolVar(&twins, "twins", false, "let devices and a service patch twins instead, and kill the node meanwhile")
 	fs.IntVar(&patches, "patches", 1000, "with --twins: patches from both sides")
 	fs.BoolVar(&o.Compact, "compact", false, "compact the log's checkpoints each second")
@@ -66,7 +67,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 			faults, allowed = []fault{"", faultAck, faultNotice}, "ack or notice"
 		}
 		if cmd.Flags().Changed("nodes") {
-			faults, allowed = []fault{"", faultAck, faultNotice, faultFence, faultRoute, faultStandby, faultShuffle}, "ack, notice, fence, route, standby or shuffle"
+			faults, allowed = []fault{"", faultAck, faultNotice, faultFence, faultRoute, faultCut, faultStandby, faultShuffle}, "ack, notice, fence, route, cut, standby or shuffle"
 		}
 		if !slices.Contains(faults, fault(o.Fault)) {
 			return &config.Error{Key: "--break", Value: o.Fault, Allowed: allowed}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -17,12 +18,14 @@ type clusterFlags struct {
 	nodes, rate int
 	only        []string
 	with        string
+	cutLasts    time.Duration
 }
 
 func (f *clusterFlags) add(fs *pflag.FlagSet) {
 	fs.IntVar(&f.nodes, "nodes", 0, "nodes of one hub, each a process; 0: one node that others take over from")
 	fs.StringSliceVar(&f.only, "only", nil, "with --nodes: incidents that happen, of "+strings.Join(sim.ClusterIncidents(), ", ")+"; empty: all")
 	fs.StringVar(&f.with, "with", "", "with --nodes: gemello of an earlier version, to which nodes change and back")
+	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes: how long the network stays cut; that devices are served is checked from 20s on")
 	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes: messages a second, of all devices; from %d on with fewer queries", sim.LoadRate))
 }
 
@@ -30,7 +33,7 @@ func (f *clusterFlags) add(fs *pflag.FlagSet) {
 func (f *clusterFlags) check(cmd *cobra.Command) error {
 	changed := cmd.Flags().Changed
 	if !changed("nodes") {
-		for _, mine := range []string{"only", "with", "rate"} {
+		for _, mine := range []string{"only", "with", "rate", "cut-lasts"} {
 			if changed(mine) {
 				return config.Usagef("--%s: only with --nodes", mine)
 			}
@@ -47,7 +50,7 @@ func (f *clusterFlags) check(cmd *cobra.Command) error {
 
 // run goes through rounds with several nodes.
 func (f *clusterFlags) run(ctx context.Context, o sim.Options) (verdict, error) {
-	c := sim.ClusterOptions{Options: o, Nodes: f.nodes, Rate: f.rate, With: f.with}
+	c := sim.ClusterOptions{Options: o, Nodes: f.nodes, Rate: f.rate, With: f.with, CutLasts: f.cutLasts}
 	for _, kind := range f.only {
 		c.Only = append(c.Only, sim.Incident(kind))
 	}

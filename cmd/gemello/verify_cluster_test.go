@@ -34,6 +34,26 @@ func TestVerifyPassesAClusterAndFindsAPlantedFault(t *testing.T) {
 	}
 }
 
+func TestVerifyPassesACutAndFindsNodesThatDoNotStepAside(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Setenv(programEnv, "1")
+	for _, c := range []struct {
+		fault string
+		code  int
+		words string
+	}{
+		{"", exitDone, "times a device connected and was called during a cut"},
+		{"cut", exitFailed, "which is ready"},
+	} {
+		code, stdout, stderr := shell{}.run(t, "verify", "--nodes", "3", "--rounds", "1", "--only", "cut", "--cut-lasts", "26s", "--break", c.fault, "--data", t.TempDir())
+		if code != c.code || !strings.Contains(stdout, c.words) {
+			t.Errorf("--break %q: exit code %d, want %d and %q: %s%s", c.fault, code, c.code, c.words, stdout, stderr)
+		}
+	}
+}
+
 func TestVerifyOfAClusterNamesWhatIsWrong(t *testing.T) {
 	for _, c := range []struct {
 		args  []string
@@ -41,6 +61,7 @@ func TestVerifyOfAClusterNamesWhatIsWrong(t *testing.T) {
 	}{
 		{[]string{"--only", "kill"}, []string{"--only", "--nodes"}},
 		{[]string{"--nodes", "3", "--twins"}, []string{"--twins", "--nodes"}},
+		{[]string{"--nodes", "3", "--cut-lasts", "-1s"}, []string{"-1s", "positive"}},
 		{[]string{"--nodes", "0"}, []string{"0 nodes", "1 to 12"}},
 		{[]string{"--nodes", "3", "--only", "kill,flood"}, []string{`"flood"`, "freeze"}},
 		{[]string{"--nodes", "3", "--only", "mix"}, []string{"another binary"}},

@@ -21,22 +21,23 @@ import (
 // clusterRun is one RunCluster under way.
 type clusterRun struct {
 	run
-	o         ClusterOptions
-	seeds     []string
-	ownLog    *process // nil with a Kafka
-	nodes     []*node  // those that there should be, by position
-	made      int      // nodes that ever were
-	front     *front
-	units     []*unit
-	methods   methods
-	commands  commands
-	owners    *owners
-	silences  *silences
-	acks      acknowledgements
-	failures  failures
-	history   history
-	verdict   ClusterVerdict
-	processes []string // names of their logs
+	o          ClusterOptions
+	seeds      []string
+	ownLog     *process // nil with a Kafka
+	nodes      []*node  // those that there should be, by position
+	made       int      // nodes that ever were
+	front      *front
+	units      []*unit
+	methods    methods
+	commands   commands
+	owners     *owners
+	silences   *silences
+	acks       acknowledgements
+	failures   failures
+	history    history
+	verdict    ClusterVerdict
+	processes  []string // names of their logs
+	sharedOnce bool     // a cut has waited until every node owns a partition
 }
 
 // historyShown is how many lines of the history a failed verdict shows.
@@ -85,7 +86,7 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 	working, rest := context.WithCancel(watching)
 	defer rest()
 	r.beginWork(working, &watchers)
-	for i, p := range plans(o.Rounds, o.Nodes, o.Only, o.With != "", r.rng) {
+	for i, p := range plans(o.Rounds, o.Nodes, o.Only, o.With != "", o.CutLasts, r.rng) {
 		if err := r.round(ctx, i, p); err != nil {
 			return &r.verdict, fmt.Errorf("round %d (%s): %w", i+1, p, err)
 		}

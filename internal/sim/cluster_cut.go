@@ -16,7 +16,9 @@ func (p plan) lines(gossip []string) []string {
 			n, _ := strconv.Atoi(port) // it was listened on
 			cut[node] = append(cut[node], way+" "+net.JoinHostPort(host, strconv.Itoa(n+1)))
 		}
-		cut[node] = append(cut[node], way+" "+peer)
+		if p.cut != cutPort {
+			cut[node] = append(cut[node], way+" "+peer)
+		}
 	}
 	// silent has nothing arrive at one node that another sends. Both have to know: each
 	// acts on the connections that it has made.
@@ -26,15 +28,17 @@ func (p plan) lines(gossip []string) []string {
 	}
 	one := p.nodes[0]
 	switch p.cut {
-	case cutLink:
+	case cutLink, cutPort:
 		silent(one, p.nodes[1])
 		silent(p.nodes[1], one)
 	case cutLinkOnce:
 		silent(one, p.nodes[1])
-	case cutOff:
+	case cutOff, cutMute, cutDeaf:
 		for other := range gossip {
-			if other != one {
+			if other != one && p.cut != cutDeaf {
 				silent(one, other)
+			}
+			if other != one && p.cut != cutMute {
 				silent(other, one)
 			}
 		}

@@ -41,6 +41,11 @@ func (r *clusterRun) newNode() (*node, error) {
 	}
 	n := newNodeAt(&r.o.Options, name, address, args...)
 	n.slot, n.gossip, n.flush = slot, gossip, r.flushRecords()
+	if slices.Equal(r.o.Only, []Incident{Cut}) {
+		// These rounds judge how soon devices are served. On a busy machine, a node that flushes
+		// every few records holds its partitions up for seconds, with or without a cut.
+		n.flush = max(n.flush, 200)
+	}
 	if r.o.Rate >= LoadRate {
 		n.flush = 0 // as nodes do by themselves: flushing all the time would be most of their work
 	}

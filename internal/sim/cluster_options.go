@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 )
 
 // ClusterOptions say what a run with several nodes does. Of Options count Binary, Dir,
@@ -18,6 +19,8 @@ type ClusterOptions struct {
 	// With is another binary, of an earlier version: rounds of Mix have all nodes change
 	// between the two. Empty: there are none.
 	With string
+	// CutLasts is how long the network stays cut; 0: DefaultCut.
+	CutLasts time.Duration
 }
 
 const (
@@ -57,6 +60,12 @@ func (o ClusterOptions) ensureDefaults() (ClusterOptions, error) {
 	if o.Rate == 0 {
 		o.Rate = defaultRate
 	}
+	if o.CutLasts == 0 {
+		o.CutLasts = DefaultCut
+	}
+	if o.Fault == string(Cut) && len(o.Only) == 0 {
+		o.Only = []Incident{Cut}
+	}
 	if o.Fault != "" && len(o.Only) == 0 {
 		o.Only = []Incident{Kill, Freeze} // what a node breaks shows when partitions change hands in a hurry
 	}
@@ -65,6 +74,8 @@ func (o ClusterOptions) ensureDefaults() (ClusterOptions, error) {
 		return o, fmt.Errorf("%w: %d nodes, 1 to %d are possible", ErrOptions, o.Nodes, maxNodes)
 	case o.Rate < 0:
 		return o, fmt.Errorf("%w: a rate of %d messages a second", ErrOptions, o.Rate)
+	case o.CutLasts < 0:
+		return o, fmt.Errorf("%w: a cut cannot last %s; give a positive duration", ErrOptions, o.CutLasts)
 	case o.Devices < hubPartitions:
 		return o, fmt.Errorf("%w: %d devices, at least %d are needed: one for each partition", ErrOptions, o.Devices, hubPartitions)
 	}

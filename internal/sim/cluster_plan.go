@@ -54,29 +54,40 @@ func (p plan) String() string {
 type cutKind string
 
 const (
-	cutLink     cutKind = "a link"          // two nodes, in both directions
-	cutLinkOnce cutKind = "a link one way"  // what one node sends does not reach the other
-	cutOff      cutKind = "a node off"      // one node from all others
-	cutLog      cutKind = "the log"         // one node from the log
-	cutLogOnce  cutKind = "the log one way" // one node does not hear the log, which hears it
+	cutLink     cutKind = "a link"             // two nodes, in both directions
+	cutLinkOnce cutKind = "a link one way"     // what one node sends does not reach the other
+	cutOff      cutKind = "a node off"         // one node from all others
+	cutMute     cutKind = "a node's sending"   // what one node sends reaches no other
+	cutDeaf     cutKind = "a node's receiving" // nothing that the others send reaches one node
+	cutPort     cutKind = "a link's messages"  // two nodes gossip, but their second ports are closed
+	cutLog      cutKind = "the log"            // one node from the log
+	cutLogOnce  cutKind = "the log one way"    // one node does not hear the log, which hears it
 )
 
-var cutKinds = []cutKind{cutLink, cutLog, cutLinkOnce, cutOff, cutLogOnce}
+var cutKinds = []cutKind{cutOff, cutLink, cutLinkOnce, cutLog, cutMute, cutDeaf, cutPort, cutLogOnce}
+
+// ofLink reports whether only the link between two nodes is cut.
+func (k cutKind) ofLink() bool { return k == cutLink || k == cutLinkOnce || k == cutPort }
+
+// ofLog reports whether a node is cut off from the log, not from other nodes.
+func (k cutKind) ofLog() bool { return k == cutLog || k == cutLogOnce }
 
 const (
-	// longCut is longer than any time-out of nodes that look for each other. The first
-	// link of a run is cut for so long.
-	longCut    = time.Minute
-	longestCut = 15 * time.Second
-	freezeMax  = 20 * time.Second
+	// DefaultCut is how long a cut lasts: longer than any time-out of nodes that look for
+	// each other. Among other incidents every second cut is short instead, and ends while the
+	// nodes are still adapting to it.
+	DefaultCut  = 40 * time.Second
+	shortCutMax = 15 * time.Second
+	freezeMax   = 20 * time.Second
 )
 
 // plans deals the incidents of a run. only is empty for all that the run can do; mixed says
-// that there are two binaries.
-func plans(rounds, nodes int, only []Incident, mixed bool, rng *rand.Rand) []plan {
+// that there are two binaries. longCut is how long the cuts last that are not short.
+func plans(rounds, nodes int, only []Incident, mixed bool, longCut time.Duration, rng *rand.Rand) []plan {
 	deck := slices.DeleteFunc(slices.Clone(clusterDeck), func(i Incident) bool {
 		return len(only) > 0 && !slices.Contains(only, i) || i == Mix && !mixed || nodes == 1 && i == Join
 	})
+	onlyCuts := !slices.ContainsFunc(deck, func(i Incident) bool { return i != Cut })
 	var all []plan
 	cuts, losses := 0, 0
 	for len(all) < rounds {
@@ -101,8 +112,9 @@ func plans(rounds, nodes int, only []Incident, mixed bool, rng *rand.Rand) []pla
 				} else {
 					p.nodes = rng.Perm(nodes)[:2]
 				}
-				p.lasts = 2*time.Second + time.Duration(part*float64(longestCut-2*time.Second))
-				if cuts == 0 && p.cut == cutLink {
+				p.lasts = 2*time.Second + time.Duration(part*float64(shortCutMax-2*time.Second))
+				// Each kind of cut is long in one pass through the kinds, and short in the next.
+				if nodes > 1 && (onlyCuts || (cuts+cuts/len(cutKinds))%2 == 0) {
 					p.lasts = longCut
 				}
 				cuts++

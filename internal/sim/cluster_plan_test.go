@@ -10,7 +10,7 @@ import (
 )
 
 func dealt(rounds, nodes int, only []Incident, mixed bool, seed uint64) []plan {
-	return plans(rounds, nodes, only, mixed, rand.New(rand.NewPCG(seed, 1)))
+	return plans(rounds, nodes, only, mixed, DefaultCut, rand.New(rand.NewPCG(seed, 1)))
 }
 
 func TestASeedGivesTheSameRounds(t *testing.T) {
@@ -42,7 +42,7 @@ func TestRoundsBringAllIncidentsThatThereCanBe(t *testing.T) {
 				if len(p.nodes) == 0 || slices.Max(p.nodes) >= c.nodes {
 					t.Errorf("%s happens to nodes %v of %d", p, p.nodes, c.nodes)
 				}
-				if p.lasts > longCut || p.kind == Freeze && (p.lasts < time.Second || p.lasts > freezeMax) {
+				if p.lasts > DefaultCut || p.kind == Freeze && (p.lasts < time.Second || p.lasts > freezeMax) {
 					t.Errorf("%s lasts %s", p, p.lasts)
 				}
 			}
@@ -55,15 +55,25 @@ func TestRoundsBringAllIncidentsThatThereCanBe(t *testing.T) {
 	}
 }
 
-func TestTheFirstLinkIsCutForLong(t *testing.T) {
-	all := dealt(10, 3, []Incident{Cut}, false, 3)
-	if all[0].cut != cutLink || all[0].lasts != longCut {
-		t.Errorf("%s lasts %s", all[0], all[0].lasts)
-	}
-	for _, p := range all[1:] {
-		if p.lasts > longestCut {
-			t.Errorf("%s lasts %s", p, p.lasts)
+func TestEveryKindOfCutIsLongAndAmongOtherIncidentsAlsoShort(t *testing.T) {
+	for _, only := range [][]Incident{{Cut}, nil} {
+		long, short := map[cutKind]bool{}, map[cutKind]bool{}
+		for _, p := range dealt(100, 3, only, false, 3) {
+			long[p.cut] = long[p.cut] || p.lasts == DefaultCut
+			short[p.cut] = short[p.cut] || p.lasts <= shortCutMax
 		}
+		for _, kind := range cutKinds {
+			if !long[kind] || short[kind] != (only == nil) {
+				t.Errorf("only %v: %s is cut for long: %v, briefly: %v", only, kind, long[kind], short[kind])
+			}
+		}
+	}
+}
+
+func TestACutOfMessagesLeavesTheGossip(t *testing.T) {
+	got := plan{kind: Cut, cut: cutPort, nodes: []int{0, 1}}.lines([]string{"127.0.0.1:7946", "127.0.0.2:7946"})
+	if want := []string{"to 127.0.0.2:7947\nfrom 127.0.0.2:7947", "from 127.0.0.1:7947\nto 127.0.0.1:7947"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
 	}
 }
 
@@ -79,6 +89,8 @@ func TestCutsNameBothEndsOfALink(t *testing.T) {
 			"to 127.0.0.2:7946, from 127.0.0.2:7946, to 127.0.0.3:7946, from 127.0.0.3:7946",
 			"from 127.0.0.1:7946, to 127.0.0.1:7946", "from 127.0.0.1:7946, to 127.0.0.1:7946",
 		}},
+		{cutMute, []string{"to 127.0.0.2:7946, to 127.0.0.3:7946", "from 127.0.0.1:7946", "from 127.0.0.1:7946"}},
+		{cutDeaf, []string{"from 127.0.0.2:7946, from 127.0.0.3:7946", "to 127.0.0.1:7946", "to 127.0.0.1:7946"}},
 		{cutLog, []string{"to log, from log", "", ""}},
 		{cutLogOnce, []string{"from log", "", ""}},
 	} {

@@ -3,7 +3,6 @@ package sim
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -14,11 +13,7 @@ import (
 )
 
 // A slow log answers for a moment, and then for a longer one not.
-const (
-	slowOpen, slowShut = 150 * time.Millisecond, 350 * time.Millisecond
-	// healWithin is how soon after a cut nodes have found each other again.
-	healWithin = 5 * time.Second
-)
+const slowOpen, slowShut = 150 * time.Millisecond, 350 * time.Millisecond
 
 // suffer makes the incident happen. When it returns, all nodes are there.
 func (r *clusterRun) suffer(ctx context.Context, p plan) error {
@@ -90,95 +85,6 @@ func (r *clusterRun) steerFor(ctx context.Context, n *node, what, text, later st
 	pause.For(ctx, lasts)
 	r.history.add(n.name, "%s is right again", what)
 	return n.steer(what, later)
-}
-
-// cut cuts links for a while. While two nodes that don't hear each other both hear the log
-// and the others, no partition may move.
-func (r *clusterRun) cut(ctx context.Context, p plan) error {
-	if p.lasts == longCut {
-		r.steady(ctx)
-	}
-	gossip := make([]string, len(r.nodes))
-	for i, n := range r.nodes {
-		gossip[i] = n.gossip
-	}
-	start := time.Now()
-	for i, lines := range p.lines(gossip) {
-		if lines != "" {
-			r.history.add(r.nodes[i].name, "cut for %s: %s", shown(p.lasts), oneLine(lines))
-		}
-		if err := r.nodes[i].steer("cuts", lines); err != nil {
-			return err
-		}
-	}
-	pause.For(ctx, p.lasts)
-	r.history.add("verify", "the cut ends")
-	for _, n := range r.nodes {
-		if err := n.steer("cuts", ""); err != nil {
-			return err
-		}
-	}
-	if p.lasts != longCut {
-		return nil
-	}
-	if apart := r.together(ctx); apart != "" {
-		r.verdict.find(&r.verdict.Wrong, "%s after a cut %s", healWithin, apart)
-	}
-	if n := r.owners.changed(start); n > 0 {
-		r.verdict.find(&r.verdict.Wrong, "%d cores changed their owner while only two nodes did not hear each other, from %s on", n, clock(start))
-	}
-	return nil
-}
-
-// together waits until each node sees all others and has a link to them, and says which one
-// does not in time.
-func (r *clusterRun) together(ctx context.Context) (apart string) {
-	ctx, cancel := context.WithTimeout(ctx, healWithin)
-	defer cancel()
-	for start := time.Now(); ; {
-		apart = ""
-		for _, n := range r.nodes {
-			var seen struct {
-				Members []struct{ Links int }
-			}
-			err := n.once(ctx, http.MethodGet, "/cluster", nil, &seen)
-			linked := 0
-			for _, m := range seen.Members {
-				if m.Links == len(r.nodes)-1 {
-					linked++
-				}
-			}
-			if err != nil || linked < len(r.nodes) {
-				apart = fmt.Sprintf("%s sees %d nodes, %d of them with links to all others", n.name, len(seen.Members), linked)
-			}
-		}
-		if apart == "" {
-			r.history.add("verify", "the nodes are together again after %s", shown(time.Since(start)))
-			return ""
-		}
-		if !pause.For(ctx, 10*lookEvery) {
-			return apart
-		}
-	}
-}
-
-const (
-	// Partitions move to where they belong half a minute after the last node has come, two
-	// at a time.
-	steadyFor    = 35 * time.Second
-	steadyWithin = 3 * time.Minute
-)
-
-// steady waits until no partition moves any more.
-func (r *clusterRun) steady(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, steadyWithin)
-	defer cancel()
-	r.history.add("verify", "waits until no partition moves")
-	for start := time.Now(); time.Since(start) < steadyFor || r.owners.changed(time.Now().Add(-steadyFor)) > 0; {
-		if !pause.For(ctx, lookEvery) {
-			return
-		}
-	}
 }
 
 // slow keeps the log from answering most of the time.

@@ -12,17 +12,18 @@ type ClusterVerdict struct {
 	Verdict
 	Outdated int // answers and commits of owners after others had taken over
 
-	Nodes           int
-	Incidents       map[Incident]int
-	Methods, Run    int // called, and answered
-	Commands, Again int // sent, and deliveries after the first
-	Notifications   int // of desired properties
-	Missed          int // changes that a session was not told of between two that it was
-	TakeOvers       []time.Duration
-	Silence         []time.Duration // the longest time without a committed row, by partition
-	Acknowledged99  time.Duration   // of 100 messages 99 were acknowledged within this
-	Reconnects      int             // the most of a device in a round with one drained node
-	History         []string        // the last lines, when something was found
+	Nodes            int
+	Incidents        map[Incident]int
+	Methods, Run     int // called, and answered
+	Commands, Again  int // sent, and deliveries after the first
+	Notifications    int // of desired properties
+	Missed           int // changes that a session was not told of between two that it was
+	TakeOvers        []time.Duration
+	Silence          []time.Duration // the longest time without a committed row, by partition
+	Acknowledged99   time.Duration   // of 100 messages 99 were acknowledged within this
+	Reconnects       int             // the most of a device in a round with one drained node
+	Served, Repeated int             // devices that connected and were called during cuts, and second attempts at that
+	History          []string        // the last lines, when something was found
 }
 
 // Passed reports whether nothing was found.
@@ -39,10 +40,14 @@ func (v *ClusterVerdict) String() string {
 			met = append(met, fmt.Sprintf("%d %s", n, i))
 		}
 	}
+	cuts := ""
+	if v.Served+v.Repeated > 0 {
+		cuts = fmt.Sprintf("%d times a device connected and was called during a cut, %d second attempts; ", v.Served, v.Repeated)
+	}
 	return fmt.Sprintf("%s: %d rounds with %d nodes in %s (%s); %d messages acknowledged, %d sent again, acknowledged within %s (p99), %d patches applied, %d of %d methods answered, %d commands, %d rows; "+
-		"take-over p50 %s, p99 %s, greatest %s; silence at most %s; %d reconnects for a drained node at most; %d lost, %d doubled, %d wrong, %d outdated",
+		"take-over p50 %s, p99 %s, greatest %s; silence at most %s; %d reconnects for a drained node at most; %s%d lost, %d doubled, %d wrong, %d outdated",
 		word, v.Rounds, v.Nodes, v.Elapsed.Round(time.Second), strings.Join(met, ", "), v.Acknowledged, v.Resent, shown(v.Acknowledged99), v.Patches, v.Run, v.Methods, v.Commands, v.Rows,
-		shown(quantile(v.TakeOvers, 0.5)), shown(quantile(v.TakeOvers, 0.99)), shown(quantile(v.TakeOvers, 1)), shown(quantile(v.Silence, 1)), v.Reconnects,
+		shown(quantile(v.TakeOvers, 0.5)), shown(quantile(v.TakeOvers, 0.99)), shown(quantile(v.TakeOvers, 1)), shown(quantile(v.Silence, 1)), v.Reconnects, cuts,
 		v.Lost, v.Doubled, v.Wrong, v.Outdated)
 }
 

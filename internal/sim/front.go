@@ -93,16 +93,23 @@ func (f *front) ask(ctx context.Context, d *door) bool {
 	return resp.StatusCode == http.StatusOK
 }
 
-// pick returns a node that is ready, or any when none is; nil: there are none.
-func (f *front) pick() *door {
+// ready returns the nodes that are ready.
+func (f *front) ready() (ready []*door) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	var ready []*door
 	for _, d := range f.doors {
 		if d.ready {
 			ready = append(ready, d)
 		}
 	}
+	return ready
+}
+
+// pick returns a node that is ready, or any when none is; nil: there are none.
+func (f *front) pick() *door {
+	ready := f.ready()
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if len(ready) == 0 {
 		ready = f.doors
 	}

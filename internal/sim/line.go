@@ -40,14 +40,7 @@ func (l *line) connected(ctx context.Context) (*session, error) {
 		}
 		err := errNowhere
 		if at := l.at(); at != nil {
-			h := hearing{}
-			if l.hears != nil {
-				h = l.hears(int(l.sessions.Load()) + 1)
-			}
-			var s *session
-			if s, err = dial(ctx, at, l.id, l.key, h); err == nil {
-				l.current.Store(s)
-				l.sessions.Add(1)
+			if err = l.dialLocked(ctx, at); err == nil {
 				continue
 			}
 		}
@@ -59,6 +52,29 @@ func (l *line) connected(ctx context.Context) (*session, error) {
 			return nil, fmt.Errorf("connect: %w", errors.Join(err, ctx.Err()))
 		}
 	}
+}
+
+// reconnect ends the session and makes one attempt to connect to an endpoint.
+func (l *line) reconnect(ctx context.Context, at *endpoint) error {
+	l.connecting.Lock()
+	defer l.connecting.Unlock()
+	l.leave()
+	return l.dialLocked(ctx, at)
+}
+
+// dialLocked makes one attempt to begin a session. connecting must be held.
+func (l *line) dialLocked(ctx context.Context, at *endpoint) error {
+	h := hearing{}
+	if l.hears != nil {
+		h = l.hears(int(l.sessions.Load()) + 1)
+	}
+	s, err := dial(ctx, at, l.id, l.key, h)
+	if err != nil {
+		return err
+	}
+	l.current.Store(s)
+	l.sessions.Add(1)
+	return nil
 }
 
 var errNowhere = errors.New("no node is known")

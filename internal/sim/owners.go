@@ -31,6 +31,7 @@ type tenure struct {
 type ownerChange struct {
 	at         time.Time
 	core, node string
+	fenced     bool // the owner before had not released it
 }
 
 func newOwners() *owners { return &owners{names: map[string]string{}, cores: map[string]tenure{}} }
@@ -69,7 +70,7 @@ func (o *owners) committed(c *eventlog.Checkpoint, now time.Time) (change *owner
 	if before.process == c.Node {
 		return nil
 	}
-	o.changes = append(o.changes, ownerChange{now, c.Core, o.nodeLocked(c.Node)})
+	o.changes = append(o.changes, ownerChange{now, c.Core, o.nodeLocked(c.Node), known && !before.released})
 	return &o.changes[len(o.changes)-1]
 }
 
@@ -85,16 +86,16 @@ func (o *owners) has(node string) (cores []string) {
 	return cores
 }
 
-// changed counts the cores that another process took since a time.
-func (o *owners) changed(since time.Time) (n int) {
+// fenced returns the cores that were taken since a time from owners that had not released them.
+func (o *owners) fenced(since time.Time) (list []ownerChange) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, c := range o.changes {
-		if c.at.After(since) {
-			n++
+		if c.fenced && c.at.After(since) {
+			list = append(list, c)
 		}
 	}
-	return n
+	return list
 }
 
 func (v *ClusterVerdict) judgeOwners(o *owners) {

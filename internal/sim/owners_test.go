@@ -40,7 +40,8 @@ func TestOwnersGoOnWhereTheLastOneStopped(t *testing.T) {
 			if !slices.Equal(o.has(c.owner), []string{"hub.d.1"}) {
 				t.Errorf("%s has %v", c.owner, o.has(c.owner))
 			}
-			if got := o.changed(zero.Add(-1)); got != c.changes {
+			// The first owner of a core fences nobody.
+			if got := 1 + len(o.fenced(zero.Add(-1))); got != c.changes {
 				t.Errorf("%d changes, want %d", got, c.changes)
 			}
 		})

@@ -41,7 +41,7 @@ func (r *clusterRun) work(ctx context.Context, rng *rand.Rand) {
 		case 4:
 			r.readOwnTwin(ctx, u)
 		case 5:
-			r.callMethod(ctx, u, d, rng)
+			r.failures.add("method", r.callMethod(ctx, u, d, rng.IntN(3)))
 		case 6:
 			r.sendCommand(ctx, u, d)
 		}
@@ -114,7 +114,7 @@ func (u *unit) read(node string, began time.Time, got sections) {
 }
 
 // callMethod calls a method once: one that gets no answer may have run.
-func (r *clusterRun) callMethod(ctx context.Context, u *unit, d *door, rng *rand.Rand) {
+func (r *clusterRun) callMethod(ctx context.Context, u *unit, d *door, connectSeconds int) error {
 	ctx, cancel := context.WithTimeout(ctx, methodWithin)
 	defer cancel()
 	c := r.methods.call(u.id, d.node.name, time.Now())
@@ -124,10 +124,10 @@ func (r *clusterRun) callMethod(ctx context.Context, u *unit, d *door, rng *rand
 	}
 	err := d.node.once(ctx, http.MethodPost, "/twins/"+u.id+"/methods", map[string]any{
 		"methodName": "work", "payload": json.RawMessage(fmt.Sprintf(`{"call":%d}`, c.number)),
-		"responseTimeoutInSeconds": methodSeconds, "connectTimeoutInSeconds": rng.IntN(3),
+		"responseTimeoutInSeconds": methodSeconds, "connectTimeoutInSeconds": connectSeconds,
 	}, &answer)
 	r.methods.ended(c, answer.Payload.Said, err == nil, refused(err))
-	r.failures.add("method", err)
+	return err
 }
 
 // refused reports whether an error says that a device was not called.
