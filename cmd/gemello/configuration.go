@@ -160,7 +160,7 @@ func newConfigurationPutCmd(a *app, name, short string) *cobra.Command {
 			if f.json {
 				return f.printRaw(made)
 			}
-			_, err := fmt.Fprintf(a.stdout, "%sd %s; what it reaches: gemello configuration show %s\n", name, args[0], shellQuote(args[0]))
+			_, err := fmt.Fprintf(a.stdout, "%sd %s; what it reaches: gemello configuration show %s\n", name, args[0], shellOperand(args[0]))
 			return err
 		})
 	}

@@ -281,25 +281,3 @@ func (f *adminFlags) printModules(ctx context.Context, c *adminClient, device st
 }
 
 func createOnly() http.Header { return http.Header{"If-None-Match": {"*"}} }
-
-// shellQuote makes a text one word of a POSIX shell.
-func shellQuote(s string) string {
-	plain := s != ""
-	for _, r := range s {
-		if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' || r == '.' || r == '/' || r == ':' || r == ',') {
-			plain = false
-		}
-	}
-	if plain {
-		return s
-	}
-	quoted := []byte{'\''}
-	for i := range len(s) {
-		if s[i] == '\'' {
-			quoted = append(quoted, `'\''`...)
-		} else {
-			quoted = append(quoted, s[i])
-		}
-	}
-	return string(append(quoted, '\''))
-}

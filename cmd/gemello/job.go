@@ -104,7 +104,7 @@ func (f *adminFlags) createJob(cmd *cobra.Command, id string, doc map[string]any
 		if f.json {
 			return f.printRaw(made)
 		}
-		_, err := fmt.Fprintf(f.app.stdout, "created job %s; how it goes: gemello job show %s\n", id, shellQuote(id))
+		_, err := fmt.Fprintf(f.app.stdout, "created job %s; how it goes: gemello job show %s\n", id, shellOperand(id))
 		return err
 	})
 }

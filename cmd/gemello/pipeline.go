@@ -65,7 +65,7 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 					fmt.Fprintf(a.stderr, "%s: %s\n", pipelines[i].Name, config.OneLine(start.Text))
 				}
 				for _, into := range p.Into {
-					fmt.Fprintf(a.stderr, "%s: its rows go to topic %s; see them: gemello tail %s\n", pipelines[i].Name, printable.Text(into), shellQuote(into))
+					fmt.Fprintf(a.stderr, "%s: its rows go to topic %s; see them: gemello tail %s\n", pipelines[i].Name, printable.Text(into), shellOperand(into))
 				}
 				for _, r := range p.Remarks {
 					fmt.Fprintf(a.stderr, "%s: %s\n", pipelines[i].Name, config.OneLine(r))

@@ -103,7 +103,7 @@ func (f *adminFlags) putPolicy(cmd *cobra.Command, name string, header http.Head
 		if f.json {
 			return f.printRaw(raw)
 		}
-		_, err := fmt.Fprintf(f.app.stdout, "%s %s; its connection string: gemello policy show-connection-string %s\n", done, name, shellQuote(name))
+		_, err := fmt.Fprintf(f.app.stdout, "%s %s; its connection string: gemello policy show-connection-string %s\n", done, name, shellOperand(name))
 		return err
 	})
 }
@@ -138,7 +138,7 @@ func newPolicyRotateCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printRaw(raw)
 			}
-			_, err := fmt.Fprintf(a.stdout, "%s has a new %s key; its connection string: gemello policy show-connection-string %s --key %s\n", args[0], *slot, shellQuote(args[0]), *slot)
+			_, err := fmt.Fprintf(a.stdout, "%s has a new %s key; its connection string: gemello policy show-connection-string --key %s %s\n", args[0], *slot, *slot, shellOperand(args[0]))
 			return err
 		})
 	}

@@ -37,17 +37,38 @@ export async function copy(text, what = 'Copied') {
   said.set(what);
 }
 
-/** The gemello command that does the same as the action beside it. Words that need it are quoted for a shell.
- * @param {...(string | number)} words without “gemello” */
+/** @typedef {string | number | { operand: string }} Word of a command; see operand */
+
+/** Marks a word of a command as a positional argument. Every id or name that a user or a device chose must be marked,
+ * or follow a flag: an id such as `--admin=…` would otherwise be read as a flag. @param {string} text @returns {Word} */
+export const operand = (text) => ({ operand: text });
+
+/** The text of a gemello command, quoted for a shell. If an operand begins with a hyphen, all operands go last, after `--`.
+ * @param {Word[]} words without “gemello” */
+export function commandLine(words) {
+  const operands = words.flatMap((w) => (typeof w === 'object' ? [w.operand] : []));
+  const all = operands.some((text) => text.startsWith('-'))
+    ? [...words.flatMap((w) => (typeof w === 'object' ? [] : [w])), '--', ...operands]
+    : words.map((w) => (typeof w === 'object' ? w.operand : w));
+  return ['gemello', ...all].map(quote).join(' ');
+}
+
+/** The gemello command that does the same as the action beside it. @param {...Word} words without “gemello” */
 export const command = (...words) => {
-  const text = ['gemello', ...words].map(quote).join(' ');
+  const text = commandLine(words);
   return h('div', { class: 'command' }, h('code', { title: text }, text), h('button', { type: 'button', 'aria-label': `Copy command ${text.slice(0, 60)}`, click: () => copy(text, 'Command copied') }, 'Copy'));
 };
 
-/** @param {string | number} word */
+/** Makes a text one word of a shell. Control characters and invisible ones are spelled out, as in $'\x15': a terminal
+ * would obey them when the command is pasted, and the clipboard must hold what the page shows. @param {string | number} word */
 export function quote(word) {
   const text = String(word);
   if (/^[\w@%+=:,./-]+$/.test(text)) return text;
+  const unsafe = (/** @type {string} */ part) => /[\t\n]/.test(part) || visible(part, Infinity) !== part;
+  if (unsafe(text)) {
+    const bytes = (/** @type {string} */ c) => [...new TextEncoder().encode(c)].map((b) => `\\x${b.toString(16).padStart(2, '0')}`).join('');
+    return `$'${[...text].map((c) => (unsafe(c) || "'\\!".includes(c) ? bytes(c) : c)).join('')}'`;
+  }
   return text.includes("'") && !/["$`\\!]/.test(text) ? `"${text}"` : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
@@ -60,14 +81,14 @@ export const problem = (error, retry) => {
     retry && h('button', { type: 'button', click: retry }, 'Try again'));
 };
 
-/** An empty place: what would be here, why it isn't, and the command that brings it. @param {string} words @param {...(string | number)} brings */
+/** An empty place: what would be here, why it isn't, and the command that brings it. @param {string} words @param {...Word} brings */
 export const empty = (words, ...brings) => h('div', { class: 'empty' }, h('p', {}, words), brings.length > 0 && command(...brings));
 
 /** Says what takes long, after 300 ms. @param {string} words as “Reading the twin” */
 export const waiting = (words) => h('p', { class: 'waiting', role: 'status' }, `${words} …`);
 
 /** Asks before something that can't be undone; with `type`, that text has to be typed. Resolves to whether to do it.
- * @param {{ title: string, words?: import('./nodes.js').Child, type?: string | number, action: string, command?: (string | number)[] }} o @returns {Promise<boolean>} */
+ * @param {{ title: string, words?: import('./nodes.js').Child, type?: string | number, action: string, command?: Word[] }} o @returns {Promise<boolean>} */
 export const confirm = (o) => new Promise((resolve) => keep(() => {
   const wanted = o.type === undefined ? '' : visible(o.type, 100); // as it is shown
   const act = h('button', { class: 'go', type: 'submit', disabled: wanted !== '' }, o.action);

@@ -3,7 +3,7 @@
 import { call, get, now } from '../base/api.js';
 import { duration, iso, json, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, problem, time } from '../base/parts.js';
+import { command, confirm, operand, problem, time } from '../base/parts.js';
 import { pause } from '../base/state.js';
 
 /** @typedef {{ sequence: number, id: string, body: string, at: number, state: string, words: string }} Sent */
@@ -116,7 +116,7 @@ export function calls(ctx, typed, tell) {
   }
 
   async function purge() {
-    const words = ['command', 'purge', ctx.id, ...of()];
+    const words = ['command', 'purge', operand(ctx.id), ...of()];
     if (!await confirm({ title: `End ${queue.length} waiting ${queue.length === 1 ? 'command' : 'commands'}?`, words: 'The device never gets them.', type: ctx.id, action: 'End them', command: words })) return;
     try {
       await call('DELETE', ctx.path('devices', 'commands'), { signal: ctx.signal });
@@ -141,7 +141,7 @@ export function calls(ctx, typed, tell) {
         h('button', { class: 'go', type: 'submit', disabled: method.busy || ctx.gone !== null }, method.busy ? 'Waiting for the device …' : 'Call')),
       method.error ? problem(method.error) : null,
       method.answer && h('div', { class: 'answer', role: 'status' }, h('output', {}, h('b', { class: method.answer.status >= 400 ? 'bad' : '' }, method.answer.status), ' ', json(method.answer.payload)), h('small', {}, `after ${duration(method.answer.after)}`)),
-      command('method', 'invoke', ctx.id, method.name || 'NAME', ...of(), ...(method.payload.trim() ? ['--payload', method.payload.trim()] : []))),
+      command('method', 'invoke', operand(ctx.id), operand(method.name || 'NAME'), ...of(), ...(method.payload.trim() ? ['--payload', method.payload.trim()] : []))),
     commands: () => h('section', { class: 'sheet commands', key: 'commands' }, h('h2', {}, 'Send a command ', h('small', {}, 'it waits for the device')),
       h('form', { class: 'call', submit: send },
         h('label', {}, 'body', h('textarea', input(message, 'body', { rows: 2, required: true }))),
@@ -149,6 +149,6 @@ export function calls(ctx, typed, tell) {
       message.error ? problem(message.error) : null,
       sent.length > 0 && h('ul', { class: 'life' }, sent.map((one) => h('li', { key: one.id }, time(one.at, { day: false }), h('span', {}, h('span', { class: 'm' }, one.body.slice(0, 200)), h('small', { class: one.words.startsWith('rejected') || one.state === 'gone' ? 'bad' : one.state === 'taken' ? '' : 'late' }, one.words))))),
       queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${queue.length} ${queue.length === 1 ? 'waits' : 'wait'}, the oldest since `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'End all'))),
-      command('command', 'send', ctx.id, ...of(), '--body', message.body || 'BODY', '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
+      command('command', 'send', operand(ctx.id), ...of(), '--body', message.body || 'BODY', '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
   };
 }

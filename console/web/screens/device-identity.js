@@ -4,7 +4,7 @@ import { go, href } from '../base/address.js';
 import { Failure, call, get } from '../base/api.js';
 import { count } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, problem, said, time, twin } from '../base/parts.js';
+import { command, confirm, operand, problem, said, time, twin } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { literal } from './devices-fields.js';
 import { connecting } from './device-code.js';
@@ -63,7 +63,7 @@ export function identity(ctx) {
   }
 
   async function remove() {
-    const words = ['device', 'delete', ctx.id, ...(ctx.module ? ['--module', ctx.module] : [])];
+    const words = ['device', 'delete', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])];
     if (!await confirm({ title: `Delete ${ctx.module || ctx.id}?`, words: ctx.module ? 'The module goes with its twin and keys.' : 'The device goes with its twin, its keys, its modules and the commands that wait for it. What it has sent stays.', type: ctx.module || ctx.id, action: 'Delete', command: words })) return;
     try {
       await call('DELETE', ctx.path('devices'), { signal: ctx.signal });
@@ -132,7 +132,7 @@ export function identity(ctx) {
         fact('commands', t?.cloudToDeviceMessageCount ? `${count(t.cloudToDeviceMessageCount)} wait for the device` : 'none wait'),
         fact('part of', ctx.module ? h('a', { href: href('devices', ctx.id) }, ctx.id) : t?.deviceScope && t.capabilities?.iotEdge !== true && h('span', { class: 'm' }, t.deviceScope)),
         ctx.module ? null : fact('modules', modules.length ? h('ul', {}, modules.map((m) => h('li', { key: m.moduleId }, twin({ online: m.connectionState === 'Connected', size: 12 }), ' ', h('a', { class: 'm', href: href('devices', [ctx.id, 'modules', m.moduleId]) }, m.moduleId)))) : 'none')),
-      command('device', 'show', ctx.id, ...(ctx.module ? ['--module', ctx.module] : [])));
+      command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])));
     },
     refusals: () => (refusals.length || unknown ? h('section', { class: 'sheet' }, h('h2', {}, 'Not let in'),
       unknown ? problem(unknown, refused) : h('ul', { class: 'life' }, refusals.slice(0, 8).map((r) => h('li', { key: `${r.time} ${r.address} ${r.reason}` }, time(r.time), h('span', {}, h('span', { class: 'bad' }, r.reason), h('small', {}, `${r.listener} from ${r.address}${(r.count ?? 1) > 1 ? `, ${count(r.count)} times` : ''}`)))))) : null),

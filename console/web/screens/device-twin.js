@@ -4,7 +4,7 @@
 import { Failure, call } from '../base/api.js';
 import { json } from '../base/format.js';
 import { h, s } from '../base/nodes.js';
-import { command, problem, said, time } from '../base/parts.js';
+import { command, operand, problem, said, time } from '../base/parts.js';
 import { conflicts, edit, nameOf, patchOf, short, textOf, valueOf } from './device-edits.js';
 import { MOST, leaves, parse, read, reported, same, write } from './devices-fields.js';
 
@@ -120,7 +120,7 @@ export function table(ctx, past) {
         h('button', { type: 'button', click: discard }, 'Discard ', h('kbd', {}, 'esc')), h('button', { type: 'button', class: 'go', disabled: busy || against.length > 0 || ctx.gone !== null, click: send }, 'Send to device')),
       h('pre', { 'aria-label': 'The patch' }, json(patch, { indent: n > 1 ? 2 : 0 })),
       h('p', {}, h('small', {}, 'Sent only if the twin is still at version ', h('span', { class: 'm' }, ctx.twin?.version), ', etag ', h('span', { class: 'm' }, etag), '.')),
-      command('twin', 'patch', ctx.id, ...(ctx.module ? ['--module', ctx.module] : []), JSON.stringify(patch), '--if-match', etag));
+      command('twin', 'patch', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : []), operand(JSON.stringify(patch)), '--if-match', etag));
   }
 
   async function send() {
@@ -160,6 +160,6 @@ export function table(ctx, past) {
           h('button', { type: 'button', 'aria-pressed': asJSON, click: () => { asJSON = true; ctx.redraw(); } }, 'JSON'))),
       asJSON ? h('pre', {}, json(ctx.past?.twin ?? ctx.twin, { indent: 2, longest: 100_000 })) : body(), adding && !asJSON && !ctx.past && adder(),
       edits.size > 0 && !ctx.past && save(), past.draw(),
-      (!edits.size || ctx.past) && command('twin', ctx.past || asJSON || ctx.module ? 'get' : 'log', ctx.id, ...(ctx.module ? ['--module', ctx.module] : []), ...(ctx.past ? ['--at', ctx.past.at] : []))),
+      (!edits.size || ctx.past) && command('twin', ctx.past || asJSON || ctx.module ? 'get' : 'log', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : []), ...(ctx.past ? ['--at', ctx.past.at] : []))),
   };
 }

@@ -3,7 +3,7 @@
 import { go } from '../base/address.js';
 import { call, path } from '../base/api.js';
 import { draw, h, keep } from '../base/nodes.js';
-import { command, problem } from '../base/parts.js';
+import { command, operand, problem } from '../base/parts.js';
 import { onceAFrame } from '../base/state.js';
 import { connecting } from './device-code.js';
 
@@ -27,7 +27,7 @@ export function create(id, page) {
       state.by === 'certificate' && h('label', { key: 'thumbprint' }, 'Thumbprint of the certificate, SHA-1 or SHA-256', h('input', { required: true, autocomplete: 'off', spellcheck: 'false', value: state.thumbprint, input: (e) => { state.thumbprint = e.currentTarget.value.trim(); redraw(); } })),
       state.error ? problem(state.error) : null,
       h('div', { class: 'end' }, h('button', { type: 'button', click: () => box.close() }, 'Cancel'), h('button', { class: 'go', type: 'submit', disabled: state.busy }, 'Create'))),
-    command('device', 'create', state.id || 'ID', ...(state.by === 'certificate' ? ['--thumbprint', state.thumbprint || 'THUMBPRINT'] : [])),
+    command('device', 'create', operand(state.id || 'ID'), ...(state.by === 'certificate' ? ['--thumbprint', state.thumbprint || 'THUMBPRINT'] : [])),
   ]));
   const redraw = onceAFrame(signal, paint);
 

@@ -4,7 +4,7 @@ import { go, href } from '../base/address.js';
 import { Failure } from '../base/api.js';
 import { count, json } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command, empty, problem, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
 import { followRows } from './devices-answer.js';
 import { ask } from './jobs-make.js';
@@ -96,7 +96,7 @@ export function selection(query, signal, redraw, wrong) {
           h('span', { class: 'end' }, read && !live && h('button', { type: 'button', click: () => this.read() }, 'Ask again'))),
         error ? problem(error, () => this.read()) : !read ? waiting('Asking') : !found.size && empty('No device meets the condition of this query.'),
         h('div', { class: found.size ? '' : 'unseen' }, table.node),
-        command('query', query, ...(live ? ['--live'] : [])));
+        command('query', operand(query), ...(live ? ['--live'] : [])));
     },
   };
 }

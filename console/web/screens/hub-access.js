@@ -2,7 +2,7 @@
 
 import { call, get, path } from '../base/api.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, copy, problem, said, waiting } from '../base/parts.js';
+import { command, confirm, copy, operand, problem, said, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { ipFilter } from './hub-ipfilter.js';
 
@@ -50,7 +50,7 @@ export function access(page, _place, signal) {
         h('button', { type: 'button', 'aria-label': `${shown?.slot === slot ? 'Hide' : 'Show'} the ${slot} connection string`, click: () => (shown?.slot === slot ? hide() : key(p, slot, true)) }, shown?.slot === slot ? 'Hide' : 'Show'),
         h('button', { type: 'button', 'aria-label': `New key, ${slot}`, click: () => regenerate(p, slot) }, 'New key'))),
       h('div', { class: 'slot' }, h('small', {}, 'These are connection strings for services and tools.'), h('button', { type: 'button', click: () => remove(p) }, 'Delete policy')),
-      command('policy', 'show-connection-string', p.name, ...(shown?.slot === 'secondary' ? ['--key', 'secondary'] : [])));
+      command('policy', 'show-connection-string', operand(p.name), ...(shown?.slot === 'secondary' ? ['--key', 'secondary'] : [])));
   }
   const hide = () => { state.shown = null; redraw(); };
 
@@ -61,7 +61,7 @@ export function access(page, _place, signal) {
       type: 'checkbox', checked: draft.permissions.includes(name), change: (e) => { draft.permissions = permissions.map(([p]) => p).filter((p) => (p === name ? e.currentTarget.checked : draft.permissions.includes(p))); redraw(); },
     }), h('span', { class: 'm' }, ` ${name} `), h('small', {}, `${words} devices`)))),
     h('div', { class: 'end' }, h('button', { class: 'go', type: 'submit', disabled: !draft.name || !draft.permissions.length }, 'Create'))),
-  command('policy', 'create', draft.name || 'NAME', '--permissions', draft.permissions.join(',') || 'LIST')];
+  command('policy', 'create', operand(draft.name || 'NAME'), '--permissions', draft.permissions.join(',') || 'LIST')];
 
   /** @param {() => Promise<void>} f */
   async function act(f) {
@@ -86,7 +86,7 @@ export function access(page, _place, signal) {
   /** @param {Policy} p @param {string} slot */
   async function regenerate(p, slot) {
     const words = `The old ${slot} key is worth nothing from then on. Who uses it is cut off.`;
-    if (!await confirm({ title: `New ${slot} key for ${p.name}`, words, type: p.name, action: 'Make a new key', command: ['policy', 'rotate', p.name, '--key', slot] })) return;
+    if (!await confirm({ title: `New ${slot} key for ${p.name}`, words, type: p.name, action: 'Make a new key', command: ['policy', 'rotate', operand(p.name), '--key', slot] })) return;
     await act(async () => {
       await call('POST', path`policies/${p.name}/regenerate`, { body: { key: slot } });
       state.shown = null;
@@ -96,7 +96,7 @@ export function access(page, _place, signal) {
 
   /** @param {Policy} p */
   async function remove(p) {
-    if (!await confirm({ title: `Delete policy ${p.name}`, words: 'Who uses its keys is cut off.', type: p.name, action: 'Delete', command: ['policy', 'delete', p.name] })) return;
+    if (!await confirm({ title: `Delete policy ${p.name}`, words: 'Who uses its keys is cut off.', type: p.name, action: 'Delete', command: ['policy', 'delete', operand(p.name)] })) return;
     await act(async () => {
       await call('DELETE', path`policies/${p.name}`);
       said.set(`Deleted ${p.name}`);

@@ -2,7 +2,7 @@
 
 import { Failure, call, get } from '../base/api.js';
 import { h, keep } from '../base/nodes.js';
-import { command, confirm, problem, said, waiting } from '../base/parts.js';
+import { command, confirm, operand, problem, said, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 
 /** @typedef {import('../api').IPFilter} IPFilter */
@@ -27,7 +27,7 @@ export function ipFilter(signal) {
           h('p', {}, h('small', {}, filter.rules.length + filter.configured.length ? 'Who is in no rule is accepted.' : 'Without a rule every address may reach the hub.')),
           h('div', { class: 'end' }, changed && h('button', { type: 'button', click: () => { state.text = filter.rules.join('\n'); state.error = null; redraw(); } }, 'Discard'),
             h('button', { class: 'go', type: 'submit', disabled: !changed }, 'Set rules')))],
-      command('ipfilter', ...(changed ? ['set', ...rules()] : ['list'])),
+      command('ipfilter', ...(changed ? ['set', ...rules().map(operand)] : ['list'])),
     ];
   });
 
@@ -53,7 +53,7 @@ export function ipFilter(signal) {
       state.error = e;
       redraw();
       if (force || !(e instanceof Failure) || e.status !== 409) return;
-      const sure = await confirm({ title: 'These rules shut you out', words: e.message, type: 'shut me out', action: 'Set them all the same', command: ['ipfilter', 'set', ...body.rules, '--force'] });
+      const sure = await confirm({ title: 'These rules shut you out', words: e.message, type: 'shut me out', action: 'Set them all the same', command: ['ipfilter', 'set', ...body.rules.map(operand), '--force'] });
       if (sure) await apply(true);
       return;
     }

@@ -3,7 +3,7 @@
 import { call, path } from '../base/api.js';
 import { editor } from '../base/editor.js';
 import { h, keep } from '../base/nodes.js';
-import { command, confirm, problem, said } from '../base/parts.js';
+import { command, confirm, operand, problem, said } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
 
 /** @typedef {import('../api').Route} Route */
@@ -41,7 +41,7 @@ export function routeForm({ signal, tests, done }) {
           h('label', { class: 'check' }, h('input', { type: 'checkbox', checked: form.enabled, change: (e) => { form.enabled = e.currentTarget.checked; redraw(); } }), ' in use'),
           state.there && h('button', { type: 'button', click: remove }, 'Delete'), h('button', { type: 'button', click: () => done(null) }, 'Close'), h('button', { class: 'go', type: 'submit' }, 'Apply'))),
       state.error && !state.error.line ? problem(state.error) : null,
-      command('route', 'apply', r.name || 'NAME', ...r.endpoints.flatMap((e) => ['--endpoint', e]), ...(r.condition ? ['--condition', r.condition] : []), ...(r.source === sources[0] ? [] : ['--source', r.source ?? '']), ...(r.enabled ? [] : ['--disabled'])),
+      command('route', 'apply', operand(r.name || 'NAME'), ...r.endpoints.flatMap((e) => ['--endpoint', e]), ...(r.condition ? ['--condition', r.condition] : []), ...(r.source === sources[0] ? [] : ['--source', r.source ?? '']), ...(r.enabled ? [] : ['--disabled'])),
     ];
   });
 
@@ -79,7 +79,7 @@ export function routeForm({ signal, tests, done }) {
   const apply = () => { if (node.querySelector('form')?.reportValidity()) act(() => call('PATCH', 'routing', { body: { routes: [route()] } }), `Applied ${form.name}`); };
   async function remove() {
     const { name } = form;
-    if (await confirm({ title: `Delete route ${name}`, words: 'Topics that it wrote to stay.', type: name, action: 'Delete', command: ['route', 'delete', name] })) act(() => call('DELETE', path`routing/routes/${name}`), `Deleted ${name}`);
+    if (await confirm({ title: `Delete route ${name}`, words: 'Topics that it wrote to stay.', type: name, action: 'Delete', command: ['route', 'delete', operand(name)] })) act(() => call('DELETE', path`routing/routes/${name}`), `Deleted ${name}`);
   }
 
   return {

@@ -5,7 +5,7 @@ import { call, get, now, path } from '../base/api.js';
 import { count, counted, duration, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, empty, problem, said, waiting } from '../base/parts.js';
+import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 import { routeForm } from './hub-route-form.js';
@@ -122,7 +122,7 @@ export function routes(page, place, signal) {
   /** @param {'enrichment' | 'webhook'} kind @param {string} name */
   async function remove(kind, name) {
     const words = kind === 'webhook' ? 'Nothing more is sent to it, nor what waits.' : '';
-    if (await confirm({ title: `Delete ${kind} ${name}`, words, type: name, action: 'Delete', command: ['route', 'delete', name, `--${kind}`] })) {
+    if (await confirm({ title: `Delete ${kind} ${name}`, words, type: name, action: 'Delete', command: ['route', 'delete', operand(name), `--${kind}`] })) {
       change(() => call('DELETE', kind === 'webhook' ? path`routing/webhooks/${name}` : path`routing/enrichments/${name}`), `Deleted ${name}`);
     }
   }

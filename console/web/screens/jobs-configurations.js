@@ -4,7 +4,7 @@ import { amend } from '../base/address.js';
 import { call, get, path } from '../base/api.js';
 import { count, json } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
-import { command, confirm, empty, problem, said, time, waiting } from '../base/parts.js';
+import { command, confirm, empty, operand, problem, said, time, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 
@@ -52,7 +52,7 @@ export function configurations(place, signal) {
           h('dt', {}, 'changed'), h('dd', {}, time(one.lastUpdatedTimeUtc)),
           Object.entries(one.metrics.queries).map(([name, query]) => [h('dt', { title: query }, name), h('dd', { class: 'm' }, count(one.metrics.results[name]))])),
         h('pre', {}, json(one.content, { indent: 2 }))],
-      command('configuration', 'show', chosen));
+      command('configuration', 'show', operand(chosen)));
   }
 
   /** @param {string} id */
@@ -72,7 +72,7 @@ export function configurations(place, signal) {
 
   async function remove() {
     const id = state.chosen, one = state.one;
-    if (!one || !await confirm({ title: `Delete configuration ${id}`, words: `What it has set goes from ${count(counts(one)[0])} twins.`, type: id, action: 'Delete', command: ['configuration', 'delete', id] })) return;
+    if (!one || !await confirm({ title: `Delete configuration ${id}`, words: `What it has set goes from ${count(counts(one)[0])} twins.`, type: id, action: 'Delete', command: ['configuration', 'delete', operand(id)] })) return;
     try {
       await call('DELETE', path`configurations/${id}`, { headers: { 'if-match': `"${one.etag}"` } });
       said.set(`Deleted ${id}`);

@@ -2,6 +2,7 @@
 
 import { request } from '../base/api.js';
 import { json } from '../base/format.js';
+import { operand } from '../base/parts.js';
 
 /** @typedef {import('../api').JobInput} JobInput */
 
@@ -20,11 +21,11 @@ export async function ask(query, { size = 1000, after = '', signal } = {}) {
   return { rows: await answer.json(), next: answer.headers.get('x-ms-continuation') ?? '' };
 }
 
-/** The command that makes a job. @param {string} id @param {JobInput} job @returns {(string | number)[]} */
+/** The command that makes a job. @param {string} id @param {JobInput} job @returns {import('../base/parts.js').Word[]} */
 export function commandOf(id, job) {
   const { tags, properties } = job.updateTwin ?? {}, method = job.cloudToDeviceMethod;
   const text = (/** @type {unknown} */ v) => json(v, { longest: 2000 });
-  return ['job', ...(method ? ['create-method', id, method.methodName || 'NAME'] : ['create-twin', id]),
+  return ['job', ...(method ? ['create-method', operand(id), operand(method.methodName || 'NAME')] : ['create-twin', operand(id)]),
     ...(properties?.desired ? ['--desired', text(properties.desired)] : []), ...(tags ? ['--tags', text(tags)] : []),
     ...(method?.payload != null ? ['--payload', text(method.payload)] : []),
     ...(method?.responseTimeoutInSeconds && method.responseTimeoutInSeconds !== 30 ? ['--timeout', `${method.responseTimeoutInSeconds}s`] : []),

@@ -4,7 +4,7 @@ import { go, href } from '../base/address.js';
 import { call, get, path } from '../base/api.js';
 import { count, counted, duration, json, ms, quoted } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, problem, said, time, waiting } from '../base/parts.js';
+import { command, confirm, operand, problem, said, time, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 import { bar, ended, haltRule, inWords, shares } from './jobs-bar.js';
@@ -35,7 +35,7 @@ export function openJob(page, place, signal) {
                 h('dt', {}, h('i', { class: `mark-of ${s.state}` }), s.words), h('dd', { class: s.state === 'failed' && s.devices ? 'bad' : '' }, count(s.devices))))),
               job.deviceJobStatistics.deviceCount > 0 ? bar(job, { scale: true }) : h('p', {}, ended(job) ? 'No device matched its condition.' : 'Its devices are picked when it begins.'),
               job.cloudToDeviceMethod && job.status === 'running' && job.deviceJobStatistics.pendingCount > 0 && h('p', {}, 'Devices that aren’t connected are called as soon as they come, until ', time(endOf(job)), '.')),
-            command('job', 'show', id)),
+            command('job', 'show', operand(id))),
           why.node),
         h('div', { class: 'stack' }, rule(job), facts(job))),
     ];
@@ -63,7 +63,7 @@ export function openJob(page, place, signal) {
     if (!state.job) return;
     const left = shares(state.job).find((s) => s.state === 'scheduled')?.devices;
     const words = `${left ? `${count(left)} devices that it has not begun with stay as they are.` : 'It begins with no further device.'} What is done stays done.`;
-    if (!await confirm({ title: `Cancel job ${id}`, words, type: id, action: 'Cancel the job', command: ['job', 'cancel', id] })) return;
+    if (!await confirm({ title: `Cancel job ${id}`, words, type: id, action: 'Cancel the job', command: ['job', 'cancel', operand(id)] })) return;
     try {
       state.job = await call('POST', path`jobs/${id}/cancel`);
       state.refused = null;

@@ -4,7 +4,7 @@
 import { href } from '../base/address.js';
 import { count, json, quoted } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
-import { command, problem, waiting } from '../base/parts.js';
+import { command, operand, problem, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { ended } from './jobs-bar.js';
 import { ask } from './jobs-make.js';
@@ -37,7 +37,7 @@ export function outcomes(id, signal) {
       groups?.length ? groups.map(group) : error ? null : failed && !groups ? waiting('Reading the reasons')
         : h('p', { class: 'empty' }, job && ended(job) ? 'No device failed.' : 'No device has failed yet. Reasons appear here with their devices.'),
       state.cut && h('p', { class: 'empty' }, `These are the reasons of the first ${count(MOST)} devices.`),
-      command('job', 'rows', id, '--status', 'failed'),
+      command('job', 'rows', operand(id), '--status', 'failed'),
     ];
   });
 

@@ -6,7 +6,7 @@ import { amend, href } from '../base/address.js';
 import { clock, ms, quoted, sqlQuoted } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h, keep } from '../base/nodes.js';
-import { command, copy, problem } from '../base/parts.js';
+import { command, copy, operand, problem } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { languages, saveCA } from './overview-code.js';
@@ -145,7 +145,7 @@ export function connect(place, signal) {
           there && h('div', { class: 'problem yet', role: 'alert' }, h('p', {}, `There is a device ${typed} already.`), h('button', { type: 'button', click: () => begin(true) }, 'Go on with it')),
           error ? problem(error) : null,
           id ? steps() : h('p', { class: 'then' }, h('small', {}, 'Then it says here how far the device got, from connected to counted in a window, or why the hub refuses it.')),
-          command('device', 'create', id || typed || 'ID')),
+          command('device', 'create', operand(id || typed || 'ID'))),
         id ? h('div', { class: 'program' },
           h('div', { class: 'bar', role: 'group', 'aria-label': 'Language' }, Object.entries(languages).map(([name, { title }]) => h('button', { key: name, type: 'button', 'aria-pressed': name === language, click: () => speak(name) }, title)),
             h('span', { class: 'end' },

@@ -5,7 +5,7 @@ import { amend, go, href } from '../base/address.js';
 import { clock, count, counted, iso, json, ms, span } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h, keep } from '../base/nodes.js';
-import { command, empty, problem, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { picture } from './pipeline-picture.js';
@@ -116,7 +116,7 @@ export function lastWindow(place, signal) {
         h('tbody', { class: 'm' }, list.map((r) => h('tr', { key: `${r.partition}:${r.offset}` }, names.length ? names.map((n) => cell(/** @type {any} */ (r.value)?.[n])) : h('td', {}, json(r.value, { longest: 200 })))))))
         : h('p', { class: 'more' }, 'They appear when the next window closes.'),
       all > list.length && h('p', { class: 'more' }, h('a', { href: to }, `${count(all - list.length)} more`)),
-      into[0] && command('tail', into[0]),
+      into[0] && command('tail', operand(into[0])),
     ];
   }
   /** @param {unknown} v */

@@ -5,7 +5,7 @@ import { Failure, call, path } from '../base/api.js';
 import { count, span } from '../base/format.js';
 import { editor } from '../base/editor.js';
 import { h } from '../base/nodes.js';
-import { command, problem, said } from '../base/parts.js';
+import { command, operand, problem, said } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { fields } from './pipeline-fields.js';
 import { sentence } from './pipeline-outcome.js';
@@ -133,7 +133,7 @@ export function editing(o) {
           p && h('button', { type: 'button', class: 'bad', click: o.remove }, 'Delete …'),
           h('button', { type: 'button', click: discard }, p ? 'Discard' : 'Cancel'),
           h('button', { type: 'button', class: 'go', disabled: wrong > 0 || state.saving || Boolean(other) || !changes, click: apply }, state.saving ? 'Applying …' : 'Apply'))),
-        command('pipeline', 'apply', name, '-f', 'query.sql', ...flags())),
+        command('pipeline', 'apply', operand(name), '-f', 'query.sql', ...flags())),
       tried.open && tried.parts(),
     ];
   }

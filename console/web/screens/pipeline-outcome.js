@@ -5,7 +5,7 @@ import { lines, path } from '../base/api.js';
 import { count, iso, json } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
-import { command, time } from '../base/parts.js';
+import { command, operand, time } from '../base/parts.js';
 import { endColumn } from './pipeline-query.js';
 
 /** @typedef {import('../api').LogRecord} LogRecord */
@@ -61,7 +61,7 @@ export function outcome({ signal, changed, news }) {
       h('div', { class: 'bar' }, h('h2', {}, 'Rows'), h('small', {}, isFinite(wanted) && state.ofWindow ? ['of the window to ', time(end, { day: false })] : 'the newest'),
         h('span', { class: 'end' }, into.map((t) => (into.length > 1 ? h('button', { type: 'button', 'aria-pressed': t === state.topic, click: () => output(t) }, t) : h('a', { href: href('topics', t) }, t))))),
       state.failed ? h('p', { class: 'empty' }, state.failed) : list.length ? h('div', { class: 'scroll' }, table(list)) : h('p', { class: 'empty' }, shown?.step ? 'Rows appear here when a window closes.' : 'Rows appear here as soon as a record gives one.'),
-      command('tail', state.topic || 'TOPIC'));
+      command('tail', operand(state.topic || 'TOPIC')));
   }
 
   return { rows };

@@ -4,6 +4,7 @@
 import { clock, count, counted, duration, iso, ms, span } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { href } from '../base/address.js';
+import { operand } from '../base/parts.js';
 
 /** @typedef {{ partition: number, closed: boolean, watermark?: string, newestEvent?: string, arrival?: string, late: string, outOfOrder: string, lag: number, suspended?: string, text: string,
  *   row?: { topic: string, partition: number, offset: number, records?: number } }} Detail what `why` answers beside its text */
@@ -57,4 +58,4 @@ export function why(o) {
 const fact = (name, value, tone) => [h('dt', {}, name), h('dd', { class: tone ? `m ${tone}` : 'm' }, value)];
 
 /** The command that asks the same. @param {string} name @param {string} key @param {number} end */
-export const asks = (name, key, end) => ['pipeline', 'why', name, ...(key ? ['--key', key] : []), '--end', iso(end) || 'TIME'];
+export const asks = (name, key, end) => ['pipeline', 'why', operand(name), ...(key ? ['--key', key] : []), '--end', iso(end) || 'TIME'];

@@ -6,7 +6,7 @@ import { count, duration, iso, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, empty, problem, said, waiting } from '../base/parts.js';
+import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { fallen } from './pipeline-aside.js';
@@ -110,7 +110,7 @@ export async function open(page, place, signal) {
           several && h('select', { 'aria-label': 'Step', value: String(state.step), change: (e) => choose(NaN, Number(e.currentTarget.value)) }, m?.steps.map((s, i) => h('option', { value: String(i) }, s.name || `step ${i + 1}`))),
           h('button', { type: 'button', 'aria-pressed': state.paused, click: pause }, 'Pause ', h('kbd', { 'aria-hidden': 'true' }, 'space')))),
       m || state.failed === '' ? time.node : problem(new Error(state.failed)),
-      command(...(step ? asks(name, state.key, isFinite(state.chosen) ? state.chosen : time.chosen) : ['pipeline', 'explain', name])));
+      command(...(step ? asks(name, state.key, isFinite(state.chosen) ? state.chosen : time.chosen) : ['pipeline', 'explain', operand(name)])));
   }
 
   /** @param {Pipeline} p */
@@ -181,7 +181,7 @@ export async function open(page, place, signal) {
   }
 
   async function remove() {
-    if (!await confirm({ title: `Delete the pipeline ${name}?`, words: 'It stops, and its open windows are dropped. The rows that it gave stay in their topics.', type: name, action: 'Delete', command: ['pipeline', 'delete', name] })) return;
+    if (!await confirm({ title: `Delete the pipeline ${name}?`, words: 'It stops, and its open windows are dropped. The rows that it gave stay in their topics.', type: name, action: 'Delete', command: ['pipeline', 'delete', operand(name)] })) return;
     try {
       await call('DELETE', own);
       said.set(`${name} is deleted`);
@@ -192,7 +192,7 @@ export async function open(page, place, signal) {
     }
   }
 
-  const missing = () => h('section', { class: 'sheet' }, empty(`There is no pipeline “${name}”. It may have been deleted.`, 'pipeline', 'apply', name, '-f', 'query.sql'),
+  const missing = () => h('section', { class: 'sheet' }, empty(`There is no pipeline “${name}”. It may have been deleted.`, 'pipeline', 'apply', operand(name), '-f', 'query.sql'),
     h('div', { class: 'body' }, h('button', { type: 'button', click: () => edit() }, 'Write its query')));
 
   /** @param {Pipeline} p */

@@ -3,7 +3,7 @@
 import { href } from '../base/address.js';
 import { count, sqlQuoted } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command } from '../base/parts.js';
+import { command, operand } from '../base/parts.js';
 import { hub } from '../frame/hub.js';
 import { followTopic } from './telemetry-source.js';
 
@@ -29,5 +29,5 @@ export function aside(signal, changed) {
         h('td', {}, h('a', { href: href('topics', topic, { where: `reason = ${sqlQuoted(reason)}` }) }, reason)), h('td', { class: tone }, what),
         h('td', { class: 'n m' }, count(reasons.filter((r) => r === reason).length))))))),
     topics.some(([, , , r]) => r.length === COUNTED) && h('p', { class: 'more' }, h('small', {}, `Of the newest ${COUNTED} of each topic.`)),
-    command('tail', topics[0][0], '--last', 20));
+    command('tail', operand(topics[0][0]), '--last', 20));
 }

@@ -3,7 +3,7 @@
 import { href } from '../base/address.js';
 import { count, json } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
-import { command, copy, problem, said, time, waiting } from '../base/parts.js';
+import { command, copy, operand, problem, said, time, waiting } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
 import { propertiesOf, wayOf } from './telemetry-way.js';
 import { read } from './telemetry-tail.js';
@@ -30,7 +30,7 @@ export function opened(signal) {
       h('section', { class: 'sheet', 'aria-label': 'Record' },
         h('h2', { class: 'm' }, device ? h('a', { href: href('devices', device) }, device) : r.key ?? 'without a key', h('small', {}, `partition ${r.partition}, offset ${count(r.offset)}`)),
         payload(r), headers(r),
-        command('tail', topic, '--after', `${r.partition}:${r.offset - 1}`, '--limit', 1)),
+        command('tail', operand(topic), '--after', `${r.partition}:${r.offset - 1}`, '--limit', 1)),
       h('section', { class: 'sheet', 'aria-label': 'Where it went' }, h('h2', {}, 'Where it went'),
         way ? h('ul', { class: 'went' }, way.map((s) => h('li', { class: s.state }, h('span', {}, s.words)))) : waiting('Asking routes and pipelines')),
     ];

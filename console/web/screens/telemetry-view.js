@@ -10,7 +10,7 @@ import { clock, count, duration, iso, ms, when } from '../base/format.js';
 import { editor } from '../base/editor.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
-import { command, empty, problem, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, waiting } from '../base/parts.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { aside } from './telemetry-aside.js';
@@ -162,7 +162,7 @@ export function records(page, place, signal, o) {
         h('section', { class: 'sheet', 'aria-label': 'Records' }, heading(), state.shown.length > 0 && spread.node, trouble(), list(),
           !live() && s.ready && h('p', { class: 'turn' }, h('button', { type: 'button', click: () => step(-1) }, 'Earlier ', h('kbd', {}, '[')), ' ',
             h('button', { type: 'button', click: () => step(1) }, s.more ? 'Later ' : 'To now ', h('kbd', {}, ']')), s.cut && h('small', {}, ' Few records meet the condition: reading ended after 10 s.')),
-          command('tail', o.topic, ...(state.where ? ['--where', state.where] : []), ...(state.key === undefined ? [] : ['--key', state.key]), ...(live() ? ['--last', state.last] : ['--since', iso(state.at)]))),
+          command('tail', operand(o.topic), ...(state.where ? ['--where', state.where] : []), ...(state.key === undefined ? [] : ['--key', state.key]), ...(live() ? ['--last', state.last] : ['--since', iso(state.at)]))),
         h('div', { class: 'stack side' }, field.state.field !== '' && numbers(), one.node, put?.())),
     ];
   });
