@@ -22,6 +22,7 @@ type ClusterStatus struct {
 type MemberStatus struct {
 	peers.Member
 	Self        bool
+	Aside       bool    // it has stepped aside because of a network cut
 	Silent      string  // how it failed to answer; "": it did
 	Owns        []int32 // partitions
 	Copies      []int32
@@ -55,8 +56,9 @@ type (
 )
 
 // ClusterStatus asks all processes of the hub, each once. One that does not answer in time
-// is shown as such.
-func (n *Node) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
+// is shown as such. If the log does not answer, the take-overs that would start from it are
+// left out.
+func (n *Node) ClusterStatus(ctx context.Context) *ClusterStatus {
 	v := n.clusterView()
 	ctx, cancel := context.WithTimeout(ctx, clusterWithin)
 	defer cancel()
@@ -65,11 +67,8 @@ func (n *Node) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
 		m := &v.members[i]
 		all.Go(func() { m.holdings, m.err = n.holdingsOf(ctx, m.Process, v.next[m.Process]) })
 	}
+	state := n.stateRecords(ctx)
 	all.Wait()
-	state, err := n.stateRecords(ctx)
-	if err != nil {
-		return nil, err
-	}
 	s := &ClusterStatus{}
 	for p := range v.owners {
 		s.Partitions = append(s.Partitions, v.partition(int32(p), state))
@@ -77,7 +76,7 @@ func (n *Node) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
 	for i := range v.members {
 		s.Members = append(s.Members, v.members[i].status(n.life, s.Partitions))
 	}
-	return s, nil
+	return s
 }
 
 // Members returns the processes of the hub, as far as this one knows without asking.
@@ -86,7 +85,7 @@ func (n *Node) Members() []MemberStatus {
 	list := make([]MemberStatus, len(v.members))
 	for i := range v.members {
 		m := &list[i]
-		m.Member = v.members[i].Member
+		m.Member, m.Aside = v.members[i].Member, v.members[i].aside
 		m.Self = m.Process == n.life
 		for p, owner := range v.owners {
 			if owner == m.Process {
@@ -99,14 +98,16 @@ func (n *Node) Members() []MemberStatus {
 
 // clusterView is what this process knows by itself, and what the others answer.
 type clusterView struct {
-	members []memberView
-	owners  []string           // by partition; "": none
-	heirs   []string           // who takes over, by partition; "": nobody else
-	next    map[string][]int32 // partitions of which a process is the heir
+	members  []memberView
+	owners   []string           // by partition; "": none
+	troubles map[int32]string   // of partitions, as in PartitionOutlook
+	heirs    []string           // who takes over, by partition; "": nobody else
+	next     map[string][]int32 // partitions of which a process is the heir
 }
 
 type memberView struct {
 	peers.Member
+	aside     bool
 	*holdings // nil: err says why
 	err       error
 }
@@ -120,8 +121,17 @@ func (n *Node) clusterView() *clusterView {
 		}
 		return v
 	}
+	outlook := n.Outlook()
 	for _, m := range n.peers.View().Members {
-		v.members = append(v.members, memberView{Member: m})
+		view := memberView{Member: m}
+		if i := slices.IndexFunc(outlook.Live, func(r Reach) bool { return r.Process == m.Process }); i >= 0 {
+			view.NoLog, view.aside = outlook.Live[i].NoLog, outlook.Live[i].Aside
+		}
+		v.members = append(v.members, view)
+	}
+	v.troubles = map[int32]string{}
+	for p, o := range outlook.Partitions {
+		v.troubles[int32(p)] = o.Trouble
 	}
 	o := n.owners
 	o.mu.Lock()
@@ -173,17 +183,20 @@ func (n *Node) holdings(ctx context.Context, next []int32) *holdings {
 }
 
 // stateRecords returns how many records of state a partition has in the log, from which a
-// core of devices is rebuilt without a store.
-func (n *Node) stateRecords(ctx context.Context) (func(p int32) int64, error) {
+// core of devices is rebuilt without a store. It returns nil if the log does not answer.
+func (n *Node) stateRecords(ctx context.Context) func(p int32) int64 {
+	if n.LogSilent() {
+		return nil
+	}
 	ranges, err := n.log.Offsets(ctx, n.topics.State)
 	if err != nil {
-		return nil, err
+		return nil
 	}
-	return func(p int32) int64 { return ranges[p].High - ranges[p].Start }, nil
+	return func(p int32) int64 { return ranges[p].High - ranges[p].Start }
 }
 
 func (m *memberView) status(self string, partitions []PartitionStatus) MemberStatus {
-	s := MemberStatus{Member: m.Member, Self: m.Process == self}
+	s := MemberStatus{Member: m.Member, Self: m.Process == self, Aside: m.aside}
 	for i := range partitions {
 		p := &partitions[i]
 		if p.Owner == m.Process {
@@ -217,6 +230,12 @@ func (l *links) set(process string, up bool) {
 	}
 	l.up[process] = up
 	maps.DeleteFunc(l.up, func(_ string, up bool) bool { return !up })
+}
+
+func (l *links) has(process string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.up[process]
 }
 
 func (l *links) count() int {

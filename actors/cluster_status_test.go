@@ -15,10 +15,7 @@ func TestEachNodeShowsTheWholeCluster(t *testing.T) {
 	for name, n := range s.nodes {
 		var c *actors.ClusterStatus
 		hubtest.Eventually(t, "an answer of both nodes about all partitions", func() bool {
-			var err error
-			if c, err = n.ClusterStatus(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			c = n.ClusterStatus(t.Context())
 			for _, m := range c.Members {
 				if m.Silent != "" || m.Reaches != 1 || m.Self != (m.Node == name) {
 					return false
@@ -66,10 +63,7 @@ func TestAStoreOfAnEarlierProcessCounts(t *testing.T) {
 func awaitPartitions(t *testing.T, n *actors.Node, ok func(actors.PartitionStatus) bool) {
 	t.Helper()
 	hubtest.Eventually(t, "all partitions", func() bool {
-		c, err := n.ClusterStatus(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := n.ClusterStatus(t.Context())
 		return !slices.ContainsFunc(c.Partitions, func(p actors.PartitionStatus) bool { return !ok(p) })
 	})
 }
@@ -81,8 +75,8 @@ func TestANodeAloneIsTheOnlyMember(t *testing.T) {
 	awaitPartitions(t, h.node, func(p actors.PartitionStatus) bool {
 		return p.State == "running" && p.TakeOver.Process == p.Owner && p.TakeOver.Seconds < 60
 	})
-	c, err := h.node.ClusterStatus(t.Context())
-	if err != nil || len(c.Members) != 1 || !c.Members[0].Self || len(c.Members[0].Owns) != len(c.Partitions) {
-		t.Errorf("%+v, %v", c, err)
+	c := h.node.ClusterStatus(t.Context())
+	if len(c.Members) != 1 || !c.Members[0].Self || len(c.Members[0].Owns) != len(c.Partitions) {
+		t.Errorf("%+v", c)
 	}
 }

@@ -12,14 +12,14 @@ type PartitionStatus struct {
 	Partition int32
 	Owner     string // process; "": none
 	// State is "running", or what keeps the partition from that: that of one of its cores,
-	// "moving" without an owner, "abandoned" when that has left the members, or "unknown"
-	// when it does not answer.
+	// "moving" without an owner, a trouble such as PartitionUnreachable, or "unknown" when the
+	// owner does not answer.
 	State        string
 	DevicesLag   int64 // records that the core of devices has yet to apply
 	PipelinesLag int64 // the same of all cores of pipelines
 	Copies       []CopyStatus
 	Move         *MoveStatus // nil: it is where it belongs
-	TakeOver     *TakeOver   // nil: the owner does not answer
+	TakeOver     *TakeOver   // nil: not known
 }
 
 // CopyStatus is a process that keeps a copy of a partition.
@@ -72,7 +72,7 @@ func (v *clusterView) partition(p int32, stateRecords func(int32) int64) Partiti
 	s := PartitionStatus{Partition: p, Owner: v.owners[p], State: "moving"}
 	for i := range v.members {
 		m := &v.members[i]
-		if m.holdings == nil {
+		if m.holdings == nil || m.NoLog || m.aside { // the copies of such a node take nothing over
 			continue
 		}
 		copied, warm := false, true
@@ -95,9 +95,12 @@ func (v *clusterView) partition(p int32, stateRecords func(int32) int64) Partiti
 		return s
 	}
 	owner := v.member(s.Owner)
-	switch {
+	switch trouble := v.troubles[p]; {
+	case trouble != "" && trouble != PartitionNoOwner:
+		s.State = trouble
+		return s
 	case owner == nil:
-		s.State = "abandoned"
+		s.State = PartitionAbandoned
 		return s
 	case owner.holdings == nil:
 		s.State = "unknown"
@@ -151,6 +154,9 @@ func (v *clusterView) takeOver(p int32, owner *memberView, stateRecords func(int
 			t.Records += c.Committed - has.Saved
 		default:
 			t.From = FromLog
+			if stateRecords == nil {
+				return nil
+			}
 			if c.Kind == host.KindDevices {
 				t.Records += stateRecords(p)
 			} else if c.Rewind >= 0 {

@@ -50,6 +50,7 @@ type AdminOptions struct {
 	Health         Health
 	Status         NodeStatus
 	Cluster        Cluster
+	Roster         Roster
 	// Drain has the node hand over what it does, and end. It returns at once.
 	Drain   func()
 	Metrics http.Handler // of /metrics

@@ -84,6 +84,7 @@ func (a *Admin) allRoutes() []adminRoute {
 		{"openapi.json", false, methods{"GET": {"openapi", a.openAPI}}},
 		{"status", a.o.Status == nil, methods{"GET": {"status", a.status}}},
 		{"cluster", a.o.Cluster == nil, methods{"GET": {"cluster", a.cluster}}},
+		{"cluster/nodes/{node}", a.o.Roster == nil, methods{"DELETE": {"forget_node", a.forgetNode}}},
 		{"node/drain", a.o.Drain == nil, methods{"POST": {"drain_node", a.drainNode}}},
 		{"connection-string", noHub, methods{"GET": {"connection_string", a.connectionString}}},
 		{"export", noMoves, methods{"GET": {"export_devices", a.exportDevices}}},

@@ -3,6 +3,9 @@ package api
 import (
 	"context"
 	"net/http"
+	"time"
+
+	"github.com/gemello/gemello/device"
 )
 
 // Cluster shows the nodes of the hub. One that has the hub for itself is its only member.
@@ -10,11 +13,33 @@ type Cluster interface {
 	Cluster(ctx context.Context) (ClusterStatus, error)
 }
 
+// Roster keeps the list of nodes that should be running.
+type Roster interface {
+	// ForgetNode removes a node that is gone. The error wraps ErrConflict if the node is running.
+	ForgetNode(ctx context.Context, node string, a device.Audit) error
+}
+
 // ClusterStatus is what the nodes of a hub do, as the one that was asked sees it.
 type ClusterStatus struct {
 	Members    []ClusterMember    `json:"members"`
 	Partitions []ClusterPartition `json:"partitions"`
+	Absent     []AbsentNode       `json:"absent,omitempty"`
 }
+
+// AbsentNode is a node that should be among the members and is not.
+type AbsentNode struct {
+	Node    string    `json:"node"`
+	Process string    `json:"process"` // its newest
+	Address string    `json:"address,omitempty"`
+	State   string    `json:"state"` // NodeGone or NodeCutOff
+	Since   time.Time `json:"since"` // when the node that was asked noticed it
+}
+
+// The states of an absent node.
+const (
+	NodeGone   = "gone"    // it did not stop cleanly, and is heard neither directly nor through the log
+	NodeCutOff = "cut off" // it is heard through the log only
+)
 
 // ClusterMember is a running process of a node.
 type ClusterMember struct {
@@ -26,6 +51,8 @@ type ClusterMember struct {
 	Asked   bool   `json:"asked,omitempty"` // it gave this answer
 	Leaving bool   `json:"leaving,omitempty"`
 	Full    bool   `json:"diskFull,omitempty"`
+	NoLog   bool   `json:"noLog,omitempty"`        // it has lost the log
+	Aside   bool   `json:"steppedAside,omitempty"` // it serves nothing because of a network cut
 	// NoAnswer says how the process failed to tell of itself; the numbers are zero then.
 	NoAnswer    string  `json:"noAnswer,omitempty"`
 	Partitions  []int32 `json:"partitions"`
@@ -80,4 +107,11 @@ func (a *Admin) cluster(ctx context.Context, c *call) error {
 		return err
 	}
 	return c.reply(http.StatusOK, marshal(s))
+}
+
+func (a *Admin) forgetNode(ctx context.Context, c *call) error {
+	if err := a.o.Roster.ForgetNode(ctx, c.path[4], c.audit); err != nil {
+		return err
+	}
+	return c.empty(http.StatusNoContent)
 }

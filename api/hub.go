@@ -90,6 +90,9 @@ type Status struct {
 	Topics    []TopicStatus     `json:"topics,omitempty"`
 	Members   []MemberStatus    `json:"members,omitempty"`
 	Cores     []CoreStatus      `json:"cores,omitempty"`
+	Absent    []AbsentNode      `json:"absent,omitempty"`
+	// Unknown says why a member is missing, by the member's name: "devices" or "topics".
+	Unknown map[string]string `json:"unknown,omitempty"`
 }
 
 // DeviceCounts says how many devices a hub has.

@@ -75,7 +75,7 @@ func (a *Admin) followStatus(ctx context.Context, c *call, f *liveFeed) error {
 	return every(ctx, statusEvery, func() error {
 		changed := map[string]json.RawMessage{}
 		for _, member := range []string{"status", "health", "statistics", "pipelines"} {
-			answer, err := a.statusMember(ctx, c, member)
+			answer, err := a.statusMemberSoon(ctx, c, member, last["health"])
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
@@ -91,6 +91,19 @@ func (a *Admin) followStatus(ctx context.Context, c *call, f *liveFeed) error {
 		}
 		return f.put(ctx, marshal(changed), "")
 	})
+}
+
+// statusMemberSoon is statusMember, except that on a node whose last health report was bad it
+// gives up early on the members that ask all partitions. They would hold back that report for
+// as long as a partition is out of reach.
+func (a *Admin) statusMemberSoon(ctx context.Context, c *call, member string, health []byte) ([]byte, error) {
+	var report healthReport
+	if member == "status" || member == "health" || json.Unmarshal(health, &report) != nil || report.Status == Available {
+		return a.statusMember(ctx, c, member)
+	}
+	ctx, cancel := context.WithTimeout(ctx, troubledTimeout)
+	defer cancel()
+	return a.statusMember(ctx, c, member)
 }
 
 func (a *Admin) statusMember(ctx context.Context, c *call, member string) ([]byte, error) {

@@ -2,34 +2,59 @@ package hub
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"math"
 	"time"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
 )
 
 // clusterAdapter shows the nodes of the hub in the form of the admin API.
-type clusterAdapter struct{ node *actors.Node }
+type clusterAdapter struct {
+	node  *actors.Node
+	watch *clusterWatch
+}
 
-var _ api.Cluster = clusterAdapter{}
+var (
+	_ api.Cluster = clusterAdapter{}
+	_ api.Roster  = clusterAdapter{}
+)
+
+func (a clusterAdapter) ForgetNode(ctx context.Context, node string, audit device.Audit) error {
+	if a.watch.report().noLog() {
+		return fmt.Errorf("%w: %w; try again when it does, or ask another node", device.ErrUnavailable, errNoLog)
+	}
+	err := a.node.ForgetNode(ctx, node, audit)
+	if errors.Is(err, actors.ErrNodeRuns) {
+		return fmt.Errorf("%w: %w", api.ErrConflict, err)
+	}
+	if err == nil {
+		a.watch.forget(node)
+	}
+	return err
+}
 
 func (a clusterAdapter) Cluster(ctx context.Context) (api.ClusterStatus, error) {
-	s, err := a.node.ClusterStatus(ctx)
-	if err != nil {
-		return api.ClusterStatus{}, err
-	}
-	var out api.ClusterStatus
+	s, report := a.node.ClusterStatus(ctx), a.watch.report()
+	out := api.ClusterStatus{Absent: report.absent()}
 	for i := range s.Members {
 		m := &s.Members[i]
 		out.Members = append(out.Members, api.ClusterMember{
 			Node: m.Node, Process: m.Process, Address: m.Gossip, Zone: m.Zone, Weight: m.Weight,
 			Asked: m.Self, Leaving: m.Leaving, Full: m.Full, NoAnswer: m.Silent,
+			NoLog: m.NoLog || m.Self && report.noLog(), Aside: m.Aside,
 			Partitions: listOf(m.Owns), Copies: listOf(m.Copies), Links: m.Reaches, Connections: m.Connections,
 		})
 	}
 	for i := range s.Partitions {
-		out.Partitions = append(out.Partitions, apiPartition(&s.Partitions[i]))
+		p := apiPartition(&s.Partitions[i])
+		if p.Owner == "" && report.partitions[p.Partition].Trouble == actors.PartitionNoOwner {
+			p.State = actors.PartitionNoOwner // for too long to be a move
+		}
+		out.Partitions = append(out.Partitions, p)
 	}
 	return out, nil
 }
@@ -73,7 +98,7 @@ func statusMembers(node *actors.Node) []api.MemberStatus {
 	list := make([]api.MemberStatus, len(all))
 	for i := range all {
 		m := &all[i]
-		list[i] = api.MemberStatus{Node: m.Node, Address: m.Gossip, State: "up", Partitions: listOf(m.Owns)}
+		list[i] = api.MemberStatus{Node: m.Node, Address: m.Gossip, State: memberState(m.NoLog, m.Aside), Partitions: listOf(m.Owns)}
 		if m.Leaving {
 			list[i].State = "leaving"
 		}

@@ -43,6 +43,7 @@ type nodeServers struct {
 	memory   *MemoryGuard
 	cas      *gateway.DeviceCAs
 	started  time.Time
+	watch    *clusterWatch
 	refusals *refusedSignIns
 	figures  *figures.Recorder
 	files    *files.Files
@@ -102,6 +103,8 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	}
 	defer n.files.Close()
 	n.blobJobs = n.newBlobJobs()
+	n.watch = newClusterWatch(n.Env.Logger)
+	n.watch.register(n.registry)
 	n.figures = n.newFigures()
 	service, err := n.service(limiter, filters)
 	if err != nil {
@@ -116,6 +119,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	g.Add(func() error { return n.node.Wait(ctx) }, func(error) {})
 	g.Add(func() error { n.policies.Follow(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { filters.follow(ctx, access.RecheckAddresses); return nil }, func(error) { cancel() })
+	g.Add(func() error { n.watchCluster(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.figures.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.files.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { return n.blobJobs.Run(ctx) }, func(error) { cancel() })
@@ -169,7 +173,11 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		stopGate(gate)
 		return err
 	}
-	return g.Run()
+	if err := g.Run(); err != nil {
+		return err
+	}
+	n.resign(ctx)
+	return nil
 }
 
 // service is the interface that the SDKs of services know.
@@ -195,7 +203,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters) (*api.Admin
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals,
-		Health: cutHealth{diskHealth{healthAdapter{n}, n.disk, n.node.HasOthers}, n.node.SteppedAside}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node}, Drain: n.Env.Drain.Begin,
+		Health: cutHealth{diskHealth{healthAdapter{n}, n.disk, n.node.HasOthers}, n.node.SteppedAside}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
 		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	})

@@ -1,10 +1,15 @@
 package hub
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net"
+	"sync"
 	"time"
 
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -26,38 +31,10 @@ func (h healthAdapter) Components() []api.Component {
 			Impact: "devices get no acknowledgement", Next: "see that the log can write: disk space, broker, rights",
 		})
 	}
-	if h.n.node.LogSilent() {
-		list = append(list, api.Component{
-			Name: "log", State: api.Unavailable, Critical: true, Cause: "the log does not answer",
-			Impact: "this node acknowledges nothing, and others take its partitions", Next: "see that the node reaches the brokers of log.kafka",
-		})
-	}
+	report := h.n.watch.report()
+	list = append(list, report.components()...)
 	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.component(h.n.started))
-	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
-	defer cancel()
-	answering := h.n.node.Answering(ctx)
-	// Among several nodes partitions move, and each node has calls wait for any of them.
-	others := h.n.node.HasOthers()
-	for _, s := range h.n.node.Statuses() {
-		if s.State == "running" && s.Kind == "devices" && !answering[s.Partition] {
-			s.State = "catching up"
-		}
-		c := api.Component{Name: s.Kind + " " + s.Core, Since: s.Since, State: api.Available, Critical: s.Kind == "devices" && !others}
-		switch s.State {
-		case "running":
-		case "starting", "recovering", "catching up":
-			c.State, c.Cause = api.Degraded, s.State
-			c.Impact = fmt.Sprintf("partition %d answers no requests yet", s.Partition)
-		default:
-			c.State, c.Cause = api.Unavailable, s.State
-			if s.Cause != "" {
-				c.Cause = s.State + ": " + s.Cause
-			}
-			c.Impact = fmt.Sprintf("partition %d of %s is not processed", s.Partition, s.Source)
-			c.Next = "it is tried again by itself; correct the cause"
-		}
-		list = append(list, c)
-	}
+	list = append(list, h.cores(report)...)
 	for _, m := range h.n.Env.Listeners.Missing {
 		list = append(list, api.Component{
 			Name: m.Name, State: api.Degraded, Cause: m.Err.Error(),
@@ -69,16 +46,62 @@ func (h healthAdapter) Components() []api.Component {
 	return append(list, certificateComponents(h.n.cas.Concerns(h.n.Env.Clock.Now()))...)
 }
 
+// cores returns a component for each core that this node runs.
+func (h healthAdapter) cores(report *clusterReport) []api.Component {
+	var answering []bool
+	if !report.noLog() { // without the log no core answers, and asking would only take time
+		ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+		defer cancel()
+		answering = h.n.node.Answering(ctx)
+	}
+	others := h.n.node.HasOthers()
+	var list []api.Component
+	for _, s := range h.n.node.Statuses() {
+		switch {
+		case report.noLog():
+			s.State, s.Cause = "waiting", noLogCause
+		case s.State == "running" && s.Kind == host.KindDevices && !answering[s.Partition]:
+			s.State = "catching up"
+		}
+		list = append(list, coreComponent(&s, others, report.hadOthers))
+	}
+	return list
+}
+
+// coreComponent shows a core. others says that the hub has other nodes that stay, hadOthers that
+// it has had any since this node started.
+//
+// Among several nodes partitions move, and calls wait for them, so no core makes a node not
+// ready. The last node, too, stays ready while it recovers the partitions of those that have
+// left or died: load balancers have no other. Only a broken core counts against it.
+func coreComponent(s *host.Status, others, hadOthers bool) api.Component {
+	c := api.Component{Name: s.Kind + " " + s.Core, Since: s.Since, State: api.Available, Critical: s.Kind == host.KindDevices && !others}
+	switch s.State {
+	case "running":
+	case "starting", "recovering", "catching up":
+		c.State, c.Cause, c.Critical = api.Degraded, s.State, c.Critical && !hadOthers
+		c.Impact = fmt.Sprintf("partition %d answers no requests yet", s.Partition)
+	default:
+		c.State, c.Cause = api.Unavailable, s.State
+		if s.Cause != "" {
+			c.Cause = s.State + ": " + s.Cause
+		}
+		c.Impact = fmt.Sprintf("partition %d of %s is not processed", s.Partition, s.Source)
+		c.Next = "it is tried again by itself; correct the cause"
+	}
+	return c
+}
+
 // statusAdapter shows the node.
 type statusAdapter struct{ n *nodeServers }
 
 var _ api.NodeStatus = statusAdapter{}
 
 func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
-	n := a.n
+	n, report := a.n, a.n.watch.report()
 	s := api.Status{
 		Version: n.Env.Version, Node: n.Env.Node, Hub: n.cfg.Hub, Started: n.started.UTC(), Hostnames: n.cfg.Hostnames,
-		Listeners: map[string]string{}, Members: statusMembers(n.node),
+		Listeners: map[string]string{}, Members: statusMembers(n.node), Absent: report.absent(),
 	}
 	for _, l := range n.Env.Listeners.All {
 		if addrs := l.Addrs(); len(addrs) > 0 {
@@ -91,23 +114,70 @@ func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
 			Owner: n.Env.Node, State: h.State, Cause: h.Cause,
 		})
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	// The two are asked side by side, so that neither is blamed for the time that the other took.
+	ctx, cancel := context.WithTimeout(ctx, statusWithin)
 	defer cancel()
-	// Not known while a partition recovers.
-	if d, err := n.node.Statistics(ctx); err == nil {
-		s.Devices = &api.DeviceCounts{Total: d.Total, Disabled: d.Disabled, Connected: d.Connected}
-	}
-	for _, t := range []string{eventlog.TopicDeviceLog, eventlog.TopicEvents, eventlog.TopicDeadLetter, eventlog.TopicLate} {
-		name := eventlog.HubTopic(n.cfg.Hub, t)
-		offsets, err := n.log.Offsets(ctx, name)
+	var devicesErr, topicsErr error
+	var both sync.WaitGroup
+	both.Go(func() { s.Devices, devicesErr = a.devices(ctx, report) })
+	s.Topics, topicsErr = a.topics(ctx, report)
+	both.Wait()
+	s.Unknown = map[string]string{}
+	for member, err := range map[string]error{"devices": devicesErr, "topics": topicsErr} {
 		if err != nil {
-			return s, err
+			s.Unknown[member] = err.Error()
+		}
+	}
+	return s, nil
+}
+
+// statusWithin bounds the wait for the log and the partitions when neither is known to be broken.
+const statusWithin = 5 * time.Second
+
+var errNoLog = errors.New(noLogCause)
+
+// devices counts the devices of all partitions, or says why it cannot.
+func (a statusAdapter) devices(ctx context.Context, report *clusterReport) (*api.DeviceCounts, error) {
+	why := func(r *clusterReport) error {
+		switch {
+		case r.noLog():
+			return errNoLog
+		case len(r.partitions) > 0:
+			return errors.New(r.partitionsCause())
+		}
+		return nil
+	}
+	if err := why(report); err != nil {
+		return nil, err
+	}
+	d, err := a.n.node.Statistics(ctx)
+	if err != nil {
+		// The watch may have found the cause meanwhile.
+		return nil, cmp.Or(why(a.n.watch.report()), errors.New("a partition is recovering or moving, and did not answer"))
+	}
+	return &api.DeviceCounts{Total: d.Total, Disabled: d.Disabled, Connected: d.Connected}, nil
+}
+
+// topics returns the sizes of the hub's topics, or says why it cannot.
+func (a statusAdapter) topics(ctx context.Context, report *clusterReport) ([]api.TopicStatus, error) {
+	if report.noLog() {
+		return nil, errNoLog
+	}
+	var list []api.TopicStatus
+	for _, t := range []string{eventlog.TopicDeviceLog, eventlog.TopicEvents, eventlog.TopicDeadLetter, eventlog.TopicLate} {
+		name := eventlog.HubTopic(a.n.cfg.Hub, t)
+		offsets, err := a.n.log.Offsets(ctx, name)
+		if err != nil && (ctx.Err() != nil || errors.As(err, new(net.Error))) {
+			return nil, fmt.Errorf("%w: %w", errNoLog, err)
+		}
+		if err != nil {
+			return nil, err
 		}
 		ts := api.TopicStatus{Topic: name, Partitions: int32(len(offsets))}
 		for _, o := range offsets {
 			ts.Records += o.High - o.Start
 		}
-		s.Topics = append(s.Topics, ts)
+		list = append(list, ts)
 	}
-	return s, nil
+	return list, nil
 }

@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gemello/gemello/device"
 )
 
 // Member is followed by the name of a process that others may reach. Such entries tell a
-// process that starts whom to join. They come and go with processes, so they are no part of
-// the settings' version, wake nobody who follows the settings, and have no audit records.
+// process that starts whom to join, and tell all processes which nodes should be running. They
+// come and go with processes, so they are no part of the settings' version and wake nobody who
+// follows the settings.
 const Member = "member/"
 
 // AdvertisedFor is how long an address stands; whoever is there renews it well before.
@@ -23,39 +26,82 @@ func isMember(key string) bool { return strings.HasPrefix(key, Member) }
 // and how far jobs on blobs are.
 func isPassing(key string) bool { return isMember(key) || key == BlobJobs }
 
+// maxExpired bounds the expired entries that are kept as the trace of dead nodes. Nodes that lose
+// their data directory get a new name with each start, and would otherwise pile up.
+const maxExpired = 100
+
 type member struct {
 	Address string    `json:"address"`
 	Until   time.Time `json:"until"`
+	// Node is set by processes that withdraw their entry when they stop cleanly. If such an
+	// entry has no live process, the node has died.
+	Node string `json:"node,omitempty"`
 }
 
 func (m *member) stands(now time.Time) bool { return m.Address != "" && now.Before(m.Until) }
 
-// Advertise writes down for AdvertisedFor where a process can be reached; an empty address
-// withdraws it. It removes what has expired, and what an earlier process has left at the same
-// address.
+// Process is a run of a node, with the address at which other nodes reach it.
+type Process struct{ Name, Node, Address string }
+
+// NodeOf returns the node's name that the name of a process begins with.
+func NodeOf(process string) string { return process[:max(0, strings.LastIndexByte(process, '-'))] }
+
+// Advertise publishes the address of a process for AdvertisedFor, and lists its node as
+// expected. It replaces earlier processes of the node and those at the same address, and
+// removes expired entries unless they are the trace of a dead node.
 func (s *Settings) Advertise(ctx context.Context, process, address string, now time.Time) error {
+	p := Process{Name: process, Node: NodeOf(process), Address: address}
 	return s.Transact(ctx, func(values map[string][]byte) ([]Entry, error) {
 		var entries []Entry
-		for key, m := range membersOf(values) {
-			if key == Member+process && address != "" {
-				continue
-			}
-			if key == Member+process || m.Address == address || !m.stands(now) {
+		var traces []string
+		members := membersOf(values)
+		for key, m := range members {
+			switch {
+			case key == Member+p.Name:
+			case m.Address == p.Address, m.Node != "" && m.Node == p.Node, m.Node == "" && !m.stands(now):
 				entries = append(entries, Entry{Key: key})
+			case !m.stands(now):
+				traces = append(traces, key)
 			}
 		}
-		if address == "" {
-			return entries, nil
+		slices.SortFunc(traces, func(a, b string) int { return members[b].Until.Compare(members[a].Until) })
+		for _, key := range traces[min(len(traces), maxExpired):] {
+			entries = append(entries, Entry{Key: key})
 		}
-		v, err := json.Marshal(member{address, now.Add(AdvertisedFor).UTC()})
-		return append(entries, Entry{Key: Member + process, Value: v}), err
+		v, err := json.Marshal(member{p.Address, now.Add(AdvertisedFor).UTC(), p.Node})
+		return append(entries, Entry{Key: Member + p.Name, Value: v}), err
 	})
+}
+
+// Withdraw removes the entry of a process, so that its node is not expected any more. audit
+// may be nil.
+func (s *Settings) Withdraw(ctx context.Context, process string, audit *device.SettingChange) error {
+	return s.Put(ctx, Entry{Key: Member + process, Audit: audit})
+}
+
+// Expected returns the newest process of each node that has started and has neither stopped
+// cleanly nor been forgotten, sorted by node.
+func (s *Settings) Expected() []Process {
+	var list []Process
+	for key, m := range s.members() {
+		if m.Node != "" {
+			list = append(list, Process{strings.TrimPrefix(key, Member), m.Node, m.Address})
+		}
+	}
+	slices.SortFunc(list, func(a, b Process) int { return strings.Compare(a.Node, b.Node) })
+	return list
+}
+
+func (s *Settings) members() map[string]member {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return membersOf(s.values)
 }
 
 // Advertised returns the addresses that stand, in order.
 func (s *Settings) Advertised(now time.Time) []string {
 	addresses := map[string]struct{}{}
-	for _, m := range membersOf(s.all()) {
+	for _, m := range s.members() {
 		if m.stands(now) {
 			addresses[m.Address] = struct{}{}
 		}

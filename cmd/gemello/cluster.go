@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/printable"
 )
 
 func newClusterCmd(a *app) *cobra.Command {
@@ -44,10 +46,15 @@ func printCluster(out io.Writer, s *api.ClusterStatus) error {
 		nodes[m.Process] = m.Node
 		w.printf("%s\t%s\t%s\t%s\t%d\t%d\t", m.Node, strings.TrimPrefix(m.Process, m.Node+"-"), dash(m.Address), dash(m.Zone), m.Weight, len(m.Partitions))
 		if m.NoAnswer != "" {
-			w.printf("?\t?\t?\t%s\n", m.NoAnswer)
+			w.printf("?\t?\t?\t%s\n", memberState(m))
 			continue
 		}
-		w.printf("%d\t%d of %d\t%d\t%s\n", len(m.Copies), m.Links, len(s.Members)-1, m.Connections, memberState(m))
+		w.printf("%d\t%d of %d\t%d\t%s\n", len(m.Copies), m.Links, len(s.Members)+len(s.Absent)-1, m.Connections, memberState(m))
+	}
+	for _, n := range s.Absent {
+		nodes[n.Process] = n.Node
+		w.printf("%s\t%s\t%s\t-\t-\t%d\t-\t-\t-\t%s since %s\n", n.Node, strings.TrimPrefix(n.Process, n.Node+"-"), dash(n.Address),
+			ownedBy(s, n.Process), n.State, n.Since.UTC().Format(time.RFC3339))
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -76,14 +83,47 @@ func printCluster(out io.Writer, s *api.ClusterStatus) error {
 			w.printf("?\t?\t?\t?\t%s\n", moveText(p.Move, nodes))
 		}
 	}
-	return w.Flush()
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	_, err := io.WriteString(out, clusterNotes(s))
+	return err
+}
+
+func ownedBy(s *api.ClusterStatus, process string) (partitions int) {
+	for i := range s.Partitions {
+		if s.Partitions[i].Owner == process {
+			partitions++
+		}
+	}
+	return partitions
+}
+
+// clusterNotes says what the reader of the tables has to know or do.
+func clusterNotes(s *api.ClusterStatus) string {
+	if slices.ContainsFunc(s.Members, func(m api.ClusterMember) bool { return m.Asked && m.NoLog }) {
+		return "\nThe log does not answer the node that was asked. Owners are shown as that node last saw them.\n"
+	}
+	notes := ""
+	for _, n := range s.Absent {
+		if n.State == api.NodeGone {
+			notes += fmt.Sprintf("\n%s is gone. Start it again, or if it is gone for good, run: gemello node forget %s\n", printable.Text(n.Node), shellQuote(n.Node))
+		}
+	}
+	return notes
 }
 
 func memberState(m *api.ClusterMember) string {
-	state := "up"
-	if m.Leaving {
-		state = "leaving"
+	var states []string
+	for _, s := range []struct {
+		holds bool
+		text  string
+	}{{m.NoAnswer != "", m.NoAnswer}, {m.NoLog, "no log"}, {m.Aside, "stepped aside"}, {m.Leaving, "leaving"}} {
+		if s.holds {
+			states = append(states, s.text)
+		}
 	}
+	state := cmp.Or(strings.Join(states, ", "), "up")
 	if m.Full {
 		state += ", disk full"
 	}

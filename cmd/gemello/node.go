@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"os/signal"
 	"syscall"
@@ -16,7 +17,32 @@ import (
 )
 
 func newNodeCmd(a *app) *cobra.Command {
-	return commandGroup("node", "Take a node out of service", newNodeDrainCmd(a))
+	return commandGroup("node", "Take a node out of service", newNodeDrainCmd(a), newNodeForgetCmd(a))
+}
+
+func newNodeForgetCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "forget NAME", Short: "Stop reporting a node that is gone for good",
+		Long: "Stop reporting a node that is gone for good. A node that ends without being drained or stopped cleanly is " +
+			"shown as gone by gemello cluster, and the hub counts as degraded, until the node starts again or is forgotten. " +
+			"Run this against any running node. A forgotten node joins the hub again when it is started.",
+		Example: "  gemello node forget node-k3x7q",
+		Args:    cobra.ExactArgs(1),
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			if err := c.call(ctx, http.MethodDelete, "/cluster/nodes/"+url.PathEscape(args[0]), nil, nil, nil, nil); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(map[string]string{"forgotten": args[0]})
+			}
+			_, err := fmt.Fprintf(a.stdout, "forgot node %s\n", args[0])
+			return err
+		})
+	}
+	return cmd
 }
 
 const (

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -25,28 +27,55 @@ func newStatusCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			var s nodeSummary
-			if err := c.call(ctx, http.MethodGet, "/status", nil, nil, nil, &s.Status); err != nil {
+			s, err := c.summary(ctx)
+			if err != nil {
 				return err
-			}
-			var list struct{ Pipelines []api.Pipeline }
-			if err := c.call(ctx, http.MethodGet, "/pipelines", nil, nil, nil, &list); err != nil {
-				return err
-			}
-			s.Pipelines = list.Pipelines
-			if err := c.health(ctx, &s.Health); err != nil {
-				return err
-			}
-			if c.run != nil {
-				s.Kafka = c.run.Kafka
 			}
 			if f.json {
-				return f.printJSON(&s)
+				err = f.printJSON(s)
+			} else {
+				err = s.print(a.stdout, time.Now())
 			}
-			return s.print(a.stdout, time.Now())
+			if cause := s.Unknown["topics"]; err == nil && cause != "" {
+				return fmt.Errorf("the status is incomplete: %s", cause)
+			}
+			return err
 		})
 	}
 	return cmd
+}
+
+// pipelinesWithin bounds the wait for the states of pipelines when some partition is known not to
+// answer: the states come from all partitions.
+const pipelinesWithin = 500 * time.Millisecond
+
+// summary collects what the node knows. What it does not know is named in Unknown.
+func (c *adminClient) summary(ctx context.Context) (*nodeSummary, error) {
+	s := &nodeSummary{}
+	if err := c.call(ctx, http.MethodGet, "/status", nil, nil, nil, &s.Status); err != nil {
+		return nil, err
+	}
+	if err := c.health(ctx, &s.Health); err != nil {
+		return nil, err
+	}
+	if c.run != nil {
+		s.Kafka = c.run.Kafka
+	}
+	cause := cmp.Or(s.Unknown["topics"], s.Unknown["devices"])
+	if cause != "" {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, pipelinesWithin)
+		defer cancel()
+	}
+	var list struct{ Pipelines []api.Pipeline }
+	if err := c.call(ctx, http.MethodGet, "/pipelines", nil, nil, nil, &list); err != nil {
+		if cause == "" {
+			return nil, err
+		}
+		s.Unknown["pipelines"] = cause
+	}
+	s.Pipelines = list.Pipelines
+	return s, nil
 }
 
 // nodeSummary is what the admin interface says of a node in three answers.
@@ -93,33 +122,75 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	if len(s.Kafka) > 0 {
 		fmt.Fprintf(&b, "  %-9s %s\n", "kafka", strings.Join(s.Kafka, ", "))
 	}
-	if len(s.Members) > 1 {
-		fmt.Fprintf(&b, "nodes: %d, see gemello cluster\n", len(s.Members))
-	}
+	s.printNodes(&b)
 	if d := s.Devices; d != nil {
 		fmt.Fprintf(&b, "devices: %d, %d connected, %d disabled\n", d.Total, d.Connected, d.Disabled)
+	} else if cause := s.Unknown["devices"]; cause != "" {
+		fmt.Fprintf(&b, "devices: unknown: %s\n", config.OneLine(cause))
+	}
+	s.printPipelines(&b)
+	s.printProblems(&b)
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func (s *nodeSummary) printNodes(b *strings.Builder) {
+	running := max(len(s.Members), 1) // a node without other members lists none
+	if running+len(s.Absent) < 2 {
+		return
+	}
+	counts := map[string]int{}
+	for _, m := range s.Members {
+		counts[m.State]++
+	}
+	for _, n := range s.Absent {
+		counts[n.State]++
+	}
+	delete(counts, "up")
+	fmt.Fprintf(b, "nodes: %d", running+len(s.Absent))
+	for _, state := range slices.Sorted(maps.Keys(counts)) {
+		fmt.Fprintf(b, ", %d %s", counts[state], strings.Replace(state, "no log", "without the log", 1))
+	}
+	b.WriteString(", see gemello cluster\n")
+}
+
+func (s *nodeSummary) printPipelines(b *strings.Builder) {
+	if cause := s.Unknown["pipelines"]; cause != "" {
+		fmt.Fprintf(b, "pipelines: unknown: %s\n", config.OneLine(cause))
+		return
 	}
 	counts := map[string]int{}
 	for i := range s.Pipelines {
 		counts[s.Pipelines[i].State]++
 	}
-	fmt.Fprintf(&b, "pipelines: %d", len(s.Pipelines))
+	fmt.Fprintf(b, "pipelines: %d", len(s.Pipelines))
 	for _, state := range []string{"running", "starting", "waiting", "suspended"} {
 		if counts[state] > 0 {
-			fmt.Fprintf(&b, ", %d %s", counts[state], state)
+			fmt.Fprintf(b, ", %d %s", counts[state], state)
 		}
 	}
 	b.WriteByte('\n')
 	for i := range s.Pipelines {
 		if p := &s.Pipelines[i]; p.Cause != "" {
-			fmt.Fprintf(&b, "  %s is %s: %s\n", p.Name, p.State, config.OneLine(p.Cause))
+			fmt.Fprintf(b, "  %s is %s: %s\n", p.Name, p.State, config.OneLine(p.Cause))
 		}
 	}
+}
+
+// printProblems prints the components that are not available. Without the log every core waits
+// for it, and a line for each would bury the cause.
+func (s *nodeSummary) printProblems(b *strings.Builder) {
+	noLog := slices.ContainsFunc(s.Health.Components, func(c api.Component) bool { return c.Name == "log" && c.State == api.Unavailable })
 	for _, c := range s.Health.Components {
-		if c.State == api.Available {
+		core := strings.HasPrefix(c.Name, "devices ") || strings.HasPrefix(c.Name, "pipelines ")
+		if c.State == api.Available || core && noLog {
 			continue
 		}
-		fmt.Fprintf(&b, "%s is %s", c.Name, c.State)
+		verb := "is"
+		if c.Name == "partitions" {
+			verb = "are"
+		}
+		fmt.Fprintf(b, "%s %s %s", c.Name, verb, c.State)
 		for _, part := range []struct{ before, text string }{{": ", c.Cause}, {"; ", c.Impact}, {"; ", c.Next}} {
 			if part.text != "" {
 				b.WriteString(part.before + config.OneLine(part.text))
@@ -127,6 +198,4 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 		}
 		b.WriteByte('\n')
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }

@@ -297,6 +297,9 @@ export interface Health {
 export type State = 'available' | 'degraded' | 'unavailable' | 'unknown';
 
 export interface Status {
+  absent?: AbsentNode[];
+  /** why devices or topics is missing */
+  unknown?: { [member: string]: string };
   version: string;
   node: string;
   hub: string;
@@ -321,7 +324,19 @@ export interface Status {
   }[];
 }
 
+/** A node that should be among the members and is not. */
+export interface AbsentNode {
+  node: string;
+  /** its newest run */
+  process: string;
+  address?: string;
+  state: 'gone' | 'cut off';
+  /** when the node that was asked noticed it */
+  since: string;
+}
+
 export interface Cluster {
+  absent?: AbsentNode[];
   members: {
     node: string;
     /** this run of the node */
@@ -334,6 +349,10 @@ export interface Cluster {
     asked?: boolean;
     leaving?: boolean;
     diskFull?: boolean;
+    /** it has lost the log */
+    noLog?: boolean;
+    /** it serves nothing because of a network cut */
+    steppedAside?: boolean;
     /** how it failed to tell of itself; copies, links and connections are not known then */
     noAnswer?: string;
     /** that it owns */

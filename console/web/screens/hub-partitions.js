@@ -3,7 +3,7 @@
 import { get } from '../base/api.js';
 import { count, counted, duration } from '../base/format.js';
 import { h, s } from '../base/nodes.js';
-import { command, problem, waiting } from '../base/parts.js';
+import { command, operand, problem, time, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
@@ -12,6 +12,7 @@ import { seconds } from './telemetry-time.js';
 
 /** @typedef {import('../api').Cluster} Cluster */
 /** @typedef {Cluster['members'][0]} Member */
+/** @typedef {import('../api').AbsentNode} AbsentNode */
 /** @typedef {Cluster['partitions'][0]} Partition */
 
 /** Records behind from which on a partition shows as late: a moment's work. */
@@ -20,7 +21,7 @@ const BEHIND = 1000;
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} _place @param {AbortSignal} signal */
 export function partitions(page, _place, signal) {
   const state = { cluster: /** @type {Cluster | null} */ (null), error: /** @type {unknown} */ (null) };
-  const nameOf = (/** @type {string | undefined} */ process) => state.cluster?.members.find((m) => m.process === process)?.node ?? process ?? '';
+  const nameOf = (/** @type {string | undefined} */ process) => [...state.cluster?.members ?? [], ...state.cluster?.absent ?? []].find((m) => m.process === process)?.node ?? process ?? '';
   const late = (/** @type {number} */ lag) => h('span', { class: lag > BEHIND ? 'late' : '' }, count(lag));
   const table = rows({
     label: 'Partitions', signal, key: (/** @type {Partition} */ p) => p.partition,
@@ -45,17 +46,21 @@ export function partitions(page, _place, signal) {
   };
 
   const redraw = view(page, signal, () => {
-    const { cluster, error } = state;
+    const { cluster, error } = state, absent = cluster?.absent ?? [];
     return [
       error ? problem(error) : null,
       !cluster ? !error && waiting('Asking all nodes') : [
         h('section', { class: 'sheet', key: 'nodes', 'aria-label': 'Nodes' },
-          h('h2', {}, cluster.members.length === 1 ? 'One node has the hub for itself' : `${cluster.members.length} nodes`,
+          h('h2', {}, cluster.members.length + absent.length === 1 ? 'One node has the hub for itself' : `${cluster.members.length + absent.length} nodes`,
             h('small', {}, 'full squares: partitions that it owns', cluster.members.length > 1 && '; hollow ones: copies')),
           h('div', { class: 'scroll' }, h('table', {},
             h('thead', {}, h('tr', {}, h('th', {}, 'node'), h('th', {}, `partitions 0 to ${cluster.partitions.length - 1}`), h('th', { class: 'n' }, 'behind'), h('th', { class: 'n' }, 'connections'), h('th', {}, 'state'))),
-            h('tbody', {}, cluster.members.map((m) => node(m, cluster))))),
+            h('tbody', {}, cluster.members.map((m) => node(m, cluster)), absent.map(absentNode)))),
+          cluster.members.some((m) => m.asked && m.noLog) && h('p', { class: 'body bad' }, 'The log does not answer this node. Owners are shown as this node last saw them.'),
           command('cluster')),
+        absent.filter((n) => n.state === 'gone').map((n) => h('section', { class: 'sheet', key: `gone ${n.node}` }, h('h2', { class: 'bad' }, `${n.node} is gone`),
+          h('p', { class: 'body' }, 'The node ended without being drained. Start it again, or forget it if it is gone for good.'),
+          command('node', 'forget', operand(n.node)))),
         h('section', { class: 'sheet records three-stay', key: 'partitions' }, h('h2', {}, 'Partitions', h('small', {}, 'records in the log that are not applied yet')), table.node),
         suspended(),
       ],
@@ -65,11 +70,18 @@ export function partitions(page, _place, signal) {
   /** @param {Member} m @param {Cluster} c */
   function node(m, c) {
     const lag = c.partitions.filter((p) => p.owner === m.process).reduce((n, p) => n + p.lag.devices + p.lag.pipelines, 0);
-    const words = [m.noAnswer, m.leaving && 'leaving', m.diskFull && 'disk full', m.weight === 0 && 'takes no partitions'].filter(Boolean).join(', ');
+    const words = [m.noAnswer, m.noLog && 'no log', m.steppedAside && 'stepped aside', m.leaving && 'leaving', m.diskFull && 'disk full', m.weight === 0 && 'takes no partitions'].filter(Boolean).join(', ');
     return h('tr', { key: m.process }, h('td', { class: 'm' }, m.node, m.asked && h('small', { class: 'note' }, 'this node'), m.address && h('div', {}, h('small', {}, m.address, m.zone && `, zone ${m.zone}`))),
       h('td', { class: 'strips' }, strip(m, c.partitions.length), h('div', { class: words ? 'narrow late' : 'narrow' }, `${count(lag)} behind, ${words || `${counted(m.connections, 'connection')}`}`)),
       h('td', { class: 'n m' }, late(lag)), h('td', { class: 'n m' }, m.noAnswer ? '–' : count(m.connections)),
-      h('td', { class: m.noAnswer || m.diskFull ? 'bad' : words ? 'late' : '' }, words || 'up'));
+      h('td', { class: m.noAnswer || m.noLog || m.steppedAside || m.diskFull ? 'bad' : words ? 'late' : '' }, words || 'up'));
+  }
+
+  /** @param {AbsentNode} n */
+  function absentNode(n) {
+    const since = () => [`${n.state} since `, time(n.since)];
+    return h('tr', { key: n.process }, h('td', { class: 'm' }, n.node, n.address && h('div', {}, h('small', {}, n.address))),
+      h('td', { class: 'strips' }, h('div', { class: 'narrow bad' }, since())), h('td', { class: 'n m' }, '–'), h('td', { class: 'n m' }, '–'), h('td', { class: 'bad' }, since()));
   }
 
   /** Pipelines that stand still at a partition, with why. */

@@ -1,0 +1,126 @@
+package hub
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/api"
+)
+
+// noLogCause is given wherever something is missing because of the log.
+const noLogCause = "the log does not answer"
+
+func (r *clusterReport) noLog() bool { return !r.noLogSince.IsZero() }
+
+// absent returns the nodes that are not members.
+func (r *clusterReport) absent() []api.AbsentNode {
+	return slices.DeleteFunc(slices.Clone(r.nodes), func(n api.AbsentNode) bool { return n.State != api.NodeGone && n.State != api.NodeCutOff })
+}
+
+// components returns what is wrong with the log, other nodes and their partitions. Only the
+// log is critical: a node that is well must get traffic all the more while others are not.
+func (r *clusterReport) components() []api.Component {
+	var list []api.Component
+	if r.noLog() {
+		list = append(list, api.Component{
+			Name: "log", State: api.Unavailable, Critical: true, Since: r.noLogSince, Cause: noLogCause,
+			Impact: "this node acknowledges nothing, and nodes that reach the log take its partitions",
+			Next:   "see that the brokers of log.kafka run and that this node reaches them",
+		})
+	}
+	for i := range r.nodes {
+		list = append(list, r.nodeComponent(&r.nodes[i]))
+	}
+	if len(r.partitions) == 0 {
+		return list
+	}
+	c := api.Component{
+		Name: "partitions", State: api.Unavailable, Cause: r.partitionsCause(),
+		Impact: "through this node, the devices of these partitions cannot connect, and their twins and methods fail",
+		Next:   "see which nodes run and reach each other: gemello cluster",
+	}
+	for _, p := range r.partitions {
+		if c.Since.IsZero() || p.since.Before(c.Since) {
+			c.Since = p.since
+		}
+	}
+	return append(list, c)
+}
+
+func (r *clusterReport) nodeComponent(n *api.AbsentNode) api.Component {
+	c := api.Component{Name: "node " + n.Node, State: api.Unavailable, Since: n.Since, Impact: "the other nodes do its work"}
+	const openPorts = "let both ports of cluster.listen through between the nodes, in both directions"
+	switch {
+	case n.State == api.NodeGone && r.noLog():
+		c.State, c.Cause, c.Impact = api.Unknown, "gone, or cut off from this node: without the log this node cannot tell", ""
+	case n.State == api.NodeGone:
+		c.Cause, c.Next = "gone without having been drained", forgetAdvice(n.Node)
+	case n.State == api.NodeCutOff:
+		c.Cause, c.Impact, c.Next = "it is running, but cut off from this node", "one side of the cut steps aside", openPorts
+	case n.State == nodeAside:
+		c.Cause, c.Next = "it has stepped aside because of a network cut", openPorts
+	case r.noLog():
+		c.Cause, c.Impact = "it has lost the log, too", "it acknowledges nothing"
+	default:
+		c.Cause, c.Next = "it has lost the log", "see that it reaches the brokers of log.kafka"
+	}
+	return c
+}
+
+// partitionsCause names the unavailable partitions, grouped by what is wrong with them.
+func (r *clusterReport) partitionsCause() string {
+	groups := map[actors.PartitionOutlook][]int32{}
+	var order []actors.PartitionOutlook
+	for _, number := range slices.Sorted(maps.Keys(r.partitions)) {
+		p := r.partitions[number].PartitionOutlook
+		if groups[p] == nil {
+			order = append(order, p)
+		}
+		groups[p] = append(groups[p], number)
+	}
+	texts := make([]string, len(order))
+	for i, p := range order {
+		texts[i] = troubleText(p, groups[p])
+	}
+	return strings.Join(texts, "; ")
+}
+
+// troubleText says what is wrong with partitions that have the same owner and trouble.
+func troubleText(p actors.PartitionOutlook, numbers []int32) string {
+	which := "partition " + numbersText(numbers)
+	if len(numbers) > 1 {
+		which = "partitions " + numbersText(numbers)
+	}
+	node := settings.NodeOf(p.Owner)
+	switch p.Trouble {
+	case actors.PartitionNoOwner:
+		return "no owner for " + which
+	case actors.PartitionAbandoned:
+		return fmt.Sprintf("no owner for %s since node %s died", which, node)
+	case actors.PartitionUnreachable:
+		return fmt.Sprintf("node %s, the owner of %s, is unreachable", node, which)
+	case actors.PartitionNoLog:
+		return fmt.Sprintf("node %s, the owner of %s, has lost the log", node, which)
+	}
+	return fmt.Sprintf("node %s, the owner of %s, commits nothing", node, which)
+}
+
+// maxNumbers bounds the partitions that a text names.
+const maxNumbers = 32
+
+func numbersText(numbers []int32) string {
+	var texts []string
+	for _, n := range numbers[:min(len(numbers), maxNumbers)] {
+		texts = append(texts, strconv.Itoa(int(n)))
+	}
+	text := strings.Join(texts, ", ")
+	if more := len(numbers) - maxNumbers; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}

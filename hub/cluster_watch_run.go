@@ -1,0 +1,85 @@
+package hub
+
+import (
+	"context"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+const (
+	// watchEvery is how often the clusterWatch gets the node's outlook.
+	watchEvery = 250 * time.Millisecond
+	// A node that has a Kafka for itself asks it every probeEvery, and waits for probeWithin.
+	probeEvery  = time.Second
+	probeWithin = 5 * time.Second
+	// resignWithin bounds how long a stop waits for the log to record that it is a clean one.
+	resignWithin = 4 * time.Second
+)
+
+// watchCluster feeds the clusterWatch until ctx ends.
+func (n *nodeServers) watchCluster(ctx context.Context) {
+	// Only a member of a cluster follows the log all the time. The embedded log needs no probe: it
+	// is part of this process, and the disk component reports what is wrong with it.
+	probe, every := len(n.cfg.Log.Kafka) > 0 && n.cfg.Cluster.Listen == "", watchEvery
+	if probe {
+		every = probeEvery
+	}
+	for {
+		o := n.node.Outlook()
+		if probe {
+			o.LogSilent = !n.logAnswers(ctx)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		n.watch.observe(&o, n.Env.Clock.Now())
+		pause.For(ctx, every)
+	}
+}
+
+// logAnswers reports whether any attempt within probeWithin gets an answer from the log.
+func (n *nodeServers) logAnswers(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeWithin)
+	defer cancel()
+	for {
+		if _, err := n.log.Stable(ctx, eventlog.NamesOf(n.cfg.Hub).Checkpoints); err == nil {
+			return true
+		}
+		if !pause.For(ctx, watchEvery) {
+			return false
+		}
+	}
+}
+
+// resign tells the other nodes that this one stops cleanly.
+func (n *nodeServers) resign(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), resignWithin)
+	defer cancel()
+	if err := n.node.Resign(ctx); err != nil {
+		n.Env.Logger.Warn("cannot record that this node stops cleanly; other nodes will report it as gone", "err", err, "next", forgetAdvice(n.Env.Node))
+	}
+}
+
+// register adds the watch's metrics.
+func (w *clusterWatch) register(r prometheus.Registerer) {
+	r.MustRegister(
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "gemello_cluster_nodes_gone", Help: "Nodes that died and were neither started again nor forgotten.",
+		}, func() (gone float64) {
+			for _, n := range w.report().nodes {
+				if n.State == api.NodeGone {
+					gone++
+				}
+			}
+			return gone
+		}),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "gemello_cluster_partitions_unavailable", Help: "Partitions that have no owner, or whose owner does not serve this node.",
+		}, func() float64 { return float64(len(w.report().partitions)) }),
+	)
+}
