@@ -32,10 +32,12 @@ type Check func(is *Properties) error
 // Put makes or replaces a blob. Of the properties it takes headers and metadata, and it returns
 // all. Check may be nil.
 func (s *Store) Put(ctx context.Context, ref Ref, content *Part, p Properties, check Check) (Properties, error) {
-	return s.put(ctx, ref, content, p, nil, check)
+	return s.put(ctx, ref, content, p, nil, 0, check)
 }
 
-func (s *Store) put(ctx context.Context, ref Ref, content *Part, p Properties, blocks []Block, check Check) (Properties, error) {
+// put is Put for a blob that may consist of blocks. Freed is the cost of the waiting blocks that
+// the caller removes afterwards.
+func (s *Store) put(ctx context.Context, ref Ref, content *Part, p Properties, blocks []Block, freed int64, check Check) (Properties, error) {
 	at, err := ref.path()
 	if err != nil {
 		return p, err
@@ -60,15 +62,17 @@ func (s *Store) put(ctx context.Context, ref Ref, content *Part, p Properties, b
 	if err != nil {
 		return p, err
 	}
-	if err := s.rename(content.name, at); err != nil {
-		_ = s.root.Remove(props)
+	defer props.Discard()
+	more := s.growth(content, at) + s.growth(props, blobsDir+at) - freed
+	if err := s.reserve(ref, more); err != nil {
 		return p, err
 	}
-	content.used()
-	if is != nil {
-		s.count(ref, -is.Size)
+	defer s.release(ref, more)
+	if err := s.place(content, at); err != nil {
+		return p, err
 	}
-	return p, s.rename(props, blobsDir+at)
+	props.used() // if the last step fails, the sweep finishes it
+	return p, s.place(props, blobsDir+at)
 }
 
 // check reads what there is and asks whether it may be changed. The caller has the lock.
@@ -83,7 +87,7 @@ func (s *Store) check(ref Ref, at string, check Check) (*Properties, error) {
 	if err != nil {
 		// Another blob's file, where upper and lower case are the same, is not to be replaced.
 		if info, err := s.root.Lstat(at); err == nil {
-			if info.IsDir() && s.root.Remove(at) != nil {
+			if info.IsDir() && s.unlink(at) != nil {
 				return nil, fmt.Errorf("%w: %s has others below it", ErrFolder, ref)
 			}
 			if !info.IsDir() {
@@ -111,16 +115,16 @@ func (s *Store) stamp(p, is *Properties) {
 	}
 }
 
-// writeRecord returns the name of a synced file of properties.
-func (s *Store) writeRecord(r *record, blocks []Block) (string, error) {
+// writeRecord returns a synced file of properties, for which no quota is reserved yet.
+func (s *Store) writeRecord(r *record, blocks []Block) (*Part, error) {
 	b, err := r.encode(blocks)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	name := newPart(".json")
-	f, err := s.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	p := &Part{Size: int64(len(b)), store: s, name: newPart(".json")}
+	f, err := s.root.OpenFile(p.name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	_, err = f.Write(b)
 	if err == nil {
@@ -130,22 +134,32 @@ func (s *Store) writeRecord(r *record, blocks []Block) (string, error) {
 		err = e
 	}
 	if err != nil {
-		_ = s.root.Remove(name)
-		return "", err
+		p.Discard()
+		return nil, err
 	}
-	return name, nil
+	return p, nil
 }
 
-// rename gives a file its name for good. Its directory may go while it is made, when the last
-// other file in it is deleted.
-func (s *Store) rename(from, to string) error {
+// growth returns how much quota place will take beyond what the part has reserved. It is negative
+// if the part replaces something larger.
+func (s *Store) growth(p *Part, to string) int64 {
+	return cost(p.Size) - p.reserved - s.costAt(to) + s.newDirs(to)
+}
+
+// place gives a part its name for good, and counts it instead of the file that it replaces. The
+// caller holds the lock of that name. The directory may go while it is made, when the last other
+// file in it is deleted.
+func (s *Store) place(p *Part, to string) error {
 	const attempts = 10
+	replaced := s.costAt(to)
 	var err error
 	for range attempts {
 		if err = s.mkdirs(path.Dir(to)); err != nil {
 			return err
 		}
-		if err = s.root.Rename(from, to); err == nil {
+		if err = s.root.Rename(p.name, to); err == nil {
+			s.count(to, cost(p.Size)-replaced)
+			p.used()
 			return s.syncDir(path.Dir(to))
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
@@ -176,7 +190,7 @@ func (s *Store) Open(ctx context.Context, ref Ref) (*os.File, Properties, error)
 		return nil, Properties{}, err
 	}
 	defer unlock()
-	p, _, err := s.read(ref, at, false)
+	p, _, err := s.readVisible(ref, at, false)
 	if err != nil {
 		return nil, Properties{}, s.missing(ref, err)
 	}
@@ -209,7 +223,7 @@ func (s *Store) Change(ctx context.Context, ref Ref, do func(*Properties) error)
 		return Properties{}, err
 	}
 	defer unlock()
-	is, blocks, err := s.read(ref, at, true)
+	is, blocks, err := s.readVisible(ref, at, true)
 	if err != nil {
 		return Properties{}, s.missing(ref, err)
 	}
@@ -223,11 +237,17 @@ func (s *Store) Change(ctx context.Context, ref Ref, do func(*Properties) error)
 	}
 	s.stamp(&p, is)
 	r := &record{Container: ref.Container, Blob: ref.Blob, Stamp: info.ModTime().UnixNano(), Properties: p}
-	name, err := s.writeRecord(r, blocks)
+	props, err := s.writeRecord(r, blocks)
 	if err != nil {
 		return p, err
 	}
-	return p, s.rename(name, blobsDir+at)
+	defer props.Discard()
+	more := s.growth(props, blobsDir+at)
+	if err := s.reserve(ref, more); err != nil {
+		return p, err
+	}
+	defer s.release(ref, more)
+	return p, s.place(props, blobsDir+at)
 }
 
 // Delete removes a blob; blocks that wait for the next one of its name stay. Check may be nil.
@@ -257,17 +277,16 @@ func (s *Store) Delete(ctx context.Context, ref Ref, check Check) error {
 	if err := s.remove(at, ref.Container); err != nil {
 		return s.missing(ref, err)
 	}
-	s.count(ref, -is.Size)
 	return nil
 }
 
 // remove deletes a file and the directories above it that are empty then, up to top.
 func (s *Store) remove(name, top string) error {
-	if err := s.root.Remove(name); err != nil {
+	if err := s.unlink(name); err != nil {
 		return err
 	}
 	dir := path.Dir(name)
-	for dir != top && s.root.Remove(dir) == nil {
+	for dir != top && s.unlink(dir) == nil {
 		dir = path.Dir(dir)
 	}
 	return s.syncDir(dir)

@@ -13,7 +13,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 )
 
 // Limits of Azure's that clients may rely on.
@@ -74,15 +73,54 @@ func (s *Store) PutBlock(ctx context.Context, ref Ref, id string, content *Part)
 	if err := s.checkBlockID(dir, name); err != nil {
 		return err
 	}
-	var replaced int64
-	if old, err := s.root.Lstat(dir + "/" + name); err == nil {
-		replaced = old.Size()
-	}
-	if err := s.rename(content.name, dir+"/"+name); err != nil {
+	// Two blocks with one id must take turns, or both would subtract the one that they replace.
+	to := dir + "/" + name
+	unlockBlock, err := s.lock(ctx, lockBlob, to, true)
+	if err != nil {
 		return err
 	}
-	content.used()
-	s.count(ref, -replaced)
+	defer unlockBlock()
+	more := s.growth(content, to)
+	if err := s.reserve(ref, more); err != nil {
+		return err
+	}
+	defer s.release(ref, more)
+	if s.costAt(to) == 0 {
+		if err := s.addWaiting(ctx, dir); err != nil {
+			return err
+		}
+	}
+	return s.place(content, to)
+}
+
+// maxCounted bounds the cache of how many blocks wait for each blob.
+const maxCounted = 10_000
+
+// addWaiting counts one more block in dir, or refuses it. The directory is read only when its
+// number is not cached, and before a refusal: another process may have committed the blocks.
+func (s *Store) addWaiting(ctx context.Context, dir string) error {
+	u := s.usage
+	u.mu.Lock()
+	if n, ok := u.waiting[dir]; ok && n < s.maxWaiting {
+		u.waiting[dir]++
+		u.mu.Unlock()
+		return nil
+	}
+	u.mu.Unlock()
+	n := 0
+	err := eachName(ctx, s.root, dir, func(string) error { n++; return nil })
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if n >= s.maxWaiting {
+		return fmt.Errorf("%w: %d uncommitted blocks wait for this blob; commit them, or send larger blocks", ErrTooManyBlocks, n)
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.waiting == nil || len(u.waiting) >= maxCounted {
+		u.waiting = make(map[string]int)
+	}
+	u.waiting[dir] = n + 1
 	return nil
 }
 
@@ -118,12 +156,12 @@ func (s *Store) Blocks(ctx context.Context, ref Ref) (p *Properties, committed, 
 		return nil, nil, nil, err
 	}
 	defer unlock()
-	p, committed, err = s.read(ref, at, true)
+	p, committed, err = s.readVisible(ref, at, true)
 	if err != nil && errors.Is(s.missing(ref, err), err) {
 		return nil, nil, nil, err
 	}
 	missing := err
-	if waiting, err = s.waitingBlocks(ref.waiting(at)); err != nil {
+	if waiting, _, err = s.waitingBlocks(ctx, ref.waiting(at)); err != nil {
 		return nil, nil, nil, err
 	}
 	if missing != nil && len(waiting) == 0 {
@@ -132,23 +170,21 @@ func (s *Store) Blocks(ctx context.Context, ref Ref) (p *Properties, committed, 
 	return p, committed, waiting, nil
 }
 
-func (s *Store) waitingBlocks(dir string) ([]Block, error) {
-	entries, err := fs.ReadDir(s.root.FS(), dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	blocks := make([]Block, 0, len(entries))
-	for _, e := range entries {
-		id, ok := blockID(e.Name())
-		info, err := e.Info()
-		if ok && err == nil {
+// waitingBlocks returns the blocks in dir that this view sees, by id, and the cost of the directory
+// with all that is in it.
+func (s *Store) waitingBlocks(ctx context.Context, dir string) (blocks []Block, dirCost int64, err error) {
+	err = eachEntry(ctx, s.root, dir, func(info fs.FileInfo) error {
+		dirCost += cost(info.Size())
+		if id, ok := blockID(info.Name()); ok && !s.hides(info) {
 			blocks = append(blocks, Block{ID: id, Size: info.Size()})
 		}
+		return nil
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, 0, nil
 	}
-	return blocks, nil
+	slices.SortFunc(blocks, func(a, b Block) int { return strings.Compare(a.ID, b.ID) })
+	return blocks, dirCost + unit, err
 }
 
 // From says where a block of a list is looked for.
@@ -169,16 +205,21 @@ type Listed struct {
 
 // piece is a run of bytes in a file: a block that waits, or one of the blob as it is.
 type piece struct {
-	file string // "": the blob
+	file string // in the directory of waiting blocks; "": the blob
 	at   int64
 	Block
 }
 
 // Commit makes a blob of blocks, in the order of the list, and forgets those that wait. The
-// blocks stay until the blob is there, so a crash loses none; for a while both take room.
+// blocks stay until the blob is there, so a crash loses none; for a while both take room on the
+// disk. A list may name a block many times, so the quotas need room for what the new blob has
+// beyond the waiting blocks and the blob that it replaces.
 func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties, check Check) (Properties, error) {
 	at, err := ref.path()
 	if err != nil {
+		return p, err
+	}
+	if err := ref.CheckNew(); err != nil {
 		return p, err
 	}
 	if len(list) > MaxBlocks {
@@ -194,13 +235,11 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 	if err != nil {
 		return p, err
 	}
-	// A client that waits no longer sends its list again, and shall find the work done.
-	ctx = context.WithoutCancel(ctx)
-	waiting, err := s.waitingBlocks(dir)
+	waiting, freed, err := s.waitingBlocks(ctx, dir)
 	if err != nil {
 		return p, err
 	}
-	pieces, reused, err := resolve(list, dir, old, waiting)
+	pieces, reused, err := resolve(list, old, waiting)
 	if err != nil {
 		return p, err
 	}
@@ -216,7 +255,13 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 			return nil
 		})
 	}
-	content, err := s.assemble(ctx, ref, at, pieces)
+	if usesEachOnce(pieces) {
+		// An SDK that times out on a large file sends its list again, and has to find the work
+		// done, or it would never succeed. This work is bounded by what the client has uploaded.
+		// Any other list can ask for gigabytes with a few bytes, and ends with its client.
+		ctx = context.WithoutCancel(ctx)
+	}
+	content, err := s.assemble(ctx, ref, at, pieces, freed+s.costAt(at))
 	if err != nil {
 		return p, err
 	}
@@ -225,7 +270,7 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 	for i := range pieces {
 		blocks[i] = pieces[i].Block
 	}
-	p, err = s.put(ctx, ref, content, p, blocks, func(is *Properties) error {
+	p, err = s.put(ctx, ref, content, p, blocks, freed, func(is *Properties) error {
 		if reused && (is == nil || is.ETag != was.ETag) {
 			return fmt.Errorf("%w: the blob was changed by another while its blocks were put together", ErrBlockMissing)
 		}
@@ -237,7 +282,19 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 	if err != nil {
 		return p, err
 	}
-	return p, s.forget(ref, dir, waiting)
+	return p, s.forget(dir, freed)
+}
+
+// usesEachOnce reports whether all pieces are waiting blocks, and none is named twice.
+func usesEachOnce(pieces []piece) bool {
+	seen := make(map[string]bool, len(pieces))
+	for _, b := range pieces {
+		if b.file == "" || seen[b.file] {
+			return false
+		}
+		seen[b.file] = true
+	}
+	return true
 }
 
 // lookBefore spares the work when the change would be refused anyway.
@@ -250,7 +307,7 @@ func (s *Store) lookBefore(ctx context.Context, ref Ref, at string, check Check)
 	if _, err := s.check(ref, at, check); err != nil {
 		return nil, nil, err
 	}
-	is, blocks, err := s.read(ref, at, true)
+	is, blocks, err := s.readVisible(ref, at, true)
 	if errors.Is(err, fs.ErrNotExist) || isNotDir(err) {
 		return nil, nil, nil
 	}
@@ -258,23 +315,26 @@ func (s *Store) lookBefore(ctx context.Context, ref Ref, at string, check Check)
 }
 
 // resolve finds the blocks of a list; reused tells that some are of the blob as it is.
-func resolve(list []Listed, dir string, old, waiting []Block) (pieces []piece, reused bool, err error) {
+func resolve(list []Listed, old, waiting []Block) (pieces []piece, reused bool, err error) {
 	committed := make(map[string]piece, len(old))
 	var at int64
 	for _, b := range old {
 		committed[b.ID] = piece{at: at, Block: b}
 		at += b.Size
 	}
-	fresh := make(map[string]piece, len(waiting))
+	fresh := make(map[string]int64, len(waiting))
 	for _, b := range waiting {
-		file, err := blockFile(b.ID)
-		if err != nil {
-			return nil, false, err
-		}
-		fresh[b.ID] = piece{file: dir + "/" + file, Block: b}
+		fresh[b.ID] = b.Size
 	}
+	pieces = make([]piece, 0, len(list))
 	for _, l := range list {
-		b, ok := fresh[l.ID]
+		size, ok := fresh[l.ID]
+		b := piece{Block: Block{ID: l.ID, Size: size}}
+		if ok {
+			if b.file, err = blockFile(l.ID); err != nil {
+				return nil, false, err
+			}
+		}
 		if l.From == Committed || l.From == Latest && !ok {
 			b, ok = committed[l.ID]
 			reused = reused || ok
@@ -288,58 +348,69 @@ func resolve(list []Listed, dir string, old, waiting []Block) (pieces []piece, r
 }
 
 // assemble writes the blocks one behind the other. The kernel copies where it can.
-func (s *Store) assemble(ctx context.Context, ref Ref, at string, pieces []piece) (*Part, error) {
+func (s *Store) assemble(ctx context.Context, ref Ref, at string, pieces []piece, freed int64) (*Part, error) {
 	var size int64
 	for _, b := range pieces {
 		size += b.Size
 	}
-	return s.write(ctx, ref, size, true, func(f *os.File) error {
-		for _, b := range pieces {
-			if err := ctx.Err(); err != nil {
-				return err
+	dir := ref.waiting(at)
+	return s.write(ctx, ref, size, freed, func(f *os.File) error {
+		for len(pieces) > 0 {
+			run := 1 // pieces from one file, which is opened once
+			for run < len(pieces) && pieces[run].file == pieces[0].file {
+				run++
 			}
-			if err := s.copyPiece(f, at, b); err != nil {
-				return fmt.Errorf("block %.100q: %w", b.ID, err)
+			name := at
+			if pieces[0].file != "" {
+				name = dir + "/" + pieces[0].file
 			}
+			if err := s.copyPieces(ctx, f, name, pieces[:run]); err != nil {
+				return fmt.Errorf("block %.100q: %w", pieces[0].ID, err)
+			}
+			pieces = pieces[run:]
 		}
 		return nil
 	})
 }
 
-func (s *Store) copyPiece(to *os.File, blob string, b piece) error {
-	name := b.file
-	if name == "" {
-		name = blob
-	}
+func (s *Store) copyPieces(ctx context.Context, to *os.File, name string, pieces []piece) error {
 	from, err := s.root.Open(name)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
-	if _, err := from.Seek(b.at, io.SeekStart); err != nil {
-		return err
+	for _, b := range pieces {
+		if _, err := from.Seek(b.at, io.SeekStart); err != nil {
+			return err
+		}
+		for left := b.Size; left > 0; left -= chunk {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			if _, err := io.CopyN(to, from, min(left, chunk)); errors.Is(err, io.EOF) {
+				return io.ErrUnexpectedEOF
+			} else if err != nil {
+				return err
+			}
+		}
 	}
-	n, err := io.Copy(to, io.LimitReader(from, b.Size))
-	if err == nil && n != b.Size {
-		err = io.ErrUnexpectedEOF
-	}
-	return err
+	return ctx.Err()
 }
 
-// forget removes the blocks that wait for a blob. The caller has their lock.
-func (s *Store) forget(ref Ref, dir string, waiting []Block) error {
-	if len(waiting) == 0 {
+// forget removes a directory of waiting blocks, whose cost waitingBlocks has returned. The caller
+// has their lock.
+func (s *Store) forget(dir string, dirCost int64) error {
+	if dirCost == 0 {
 		return nil
-	}
-	var n int64
-	for _, b := range waiting {
-		n += b.Size
 	}
 	if err := s.root.RemoveAll(dir); err != nil {
 		return err
 	}
-	_ = s.root.Remove(path.Dir(dir)) // the folder, if no other blob of it has any
-	s.count(ref, -n)
+	s.count(dir, -dirCost)
+	_ = s.unlink(path.Dir(dir)) // the folder, if no other blob of it has any
+	s.usage.mu.Lock()
+	defer s.usage.mu.Unlock()
+	delete(s.usage.waiting, dir)
 	return nil
 }
 
@@ -358,20 +429,9 @@ func (s *Store) Forget(ctx context.Context, ref Ref) error {
 		return err
 	}
 	defer unlock()
-	waiting, err := s.waitingBlocks(dir)
+	_, dirCost, err := s.waitingBlocks(ctx, dir)
 	if err != nil {
 		return err
 	}
-	return s.forget(ref, dir, waiting)
-}
-
-// newest returns when the last of a blob's blocks came.
-func newest(entries []fs.DirEntry) time.Time {
-	var at time.Time
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && info.ModTime().After(at) {
-			at = info.ModTime()
-		}
-	}
-	return at
+	return s.forget(dir, dirCost)
 }

@@ -59,7 +59,7 @@ func TestBlocksBecomeABlobInTheOrderOfTheList(t *testing.T) {
 	if got, want := show(t, s, "d/f"), id(2)+"=2 "+id(1)+"=1 "+id(3)+"=3 "+id(1)+"=1 |"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if s.Used() != 7 {
+	if s.Used() != 4*unit {
 		t.Errorf("%d bytes are counted", s.Used())
 	}
 }
@@ -85,7 +85,7 @@ func TestAListThatIsSentAgainChangesNoContent(t *testing.T) {
 	putBlock(t, s, "f", 1, "one")
 	first := commit(t, s, "f", list(Latest, 1))
 	again := commit(t, s, "f", list(Latest, 1))
-	if read(t, s, "f") != "one" || first.ETag == again.ETag || s.Used() != 3 {
+	if read(t, s, "f") != "one" || first.ETag == again.ETag || s.Used() != 2*unit {
 		t.Errorf("%q, %d bytes, tags %s and %s", read(t, s, "f"), s.Used(), first.ETag, again.ETag)
 	}
 	if got, want := show(t, s, "f"), id(1)+"=3 |"; got != want {

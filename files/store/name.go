@@ -20,6 +20,8 @@ const (
 	maxName = 1024 // characters, as in Azure
 	// maxSegment is what file systems take between two slashes, less what backup tools add.
 	maxSegment = 240
+	// maxFolders is how deep a new blob may lie. Each folder is two directories to make and sync.
+	maxFolders = 32
 )
 
 // CheckContainer accepts 3 to 63 lower-case letters, digits and single hyphens, beginning and
@@ -40,6 +42,15 @@ func CheckContainer(name string) error {
 func (r Ref) Check() error {
 	_, err := r.path()
 	return err
+}
+
+// CheckNew is Check for a blob that is about to be written. Blobs that lie deeper than that allows
+// can still be read and deleted.
+func (r Ref) CheckNew() error {
+	if n := strings.Count(r.Blob, "/"); n > maxFolders {
+		return fmt.Errorf("%w: %.60q… has %d slashes, at most %d are allowed; use fewer folders", ErrName, r.Blob, n, maxFolders)
+	}
+	return r.Check()
 }
 
 // path returns where a blob lies below its container.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -17,37 +18,38 @@ import (
 type Part struct {
 	Size int64
 
-	store *Store
-	ref   Ref // that it counts for
-	name  string
-	once  sync.Once
+	store    *Store
+	ref      Ref   // whose quota it counts in
+	reserved int64 // of that quota, until it is used or discarded
+	name     string
+	once     sync.Once
 }
 
 // Discard deletes the part unless it was used.
 func (p *Part) Discard() {
 	p.once.Do(func() {
-		p.store.count(p.ref, -p.Size)
+		p.store.release(p.ref, p.reserved)
 		if err := p.store.root.Remove(p.name); err != nil {
 			p.store.log.Warn("remove an unused part; the daily sweep does it again", "err", err)
 		}
 	})
 }
 
-// used says that the part's file has another name.
-func (p *Part) used() { p.once.Do(func() {}) }
+// used says that the part's file has another name, or is left to the sweep.
+func (p *Part) used() { p.once.Do(func() { p.store.release(p.ref, p.reserved) }) }
 
 // newPart names a file for what is being written.
 func newPart(suffix string) string { return partsDir + rand.Text() + suffix }
 
 // Write puts exactly size bytes of r on the disk, for a blob or a block of it.
 func (s *Store) Write(ctx context.Context, ref Ref, r io.Reader, size int64) (*Part, error) {
-	if _, err := ref.path(); err != nil {
+	if err := ref.CheckNew(); err != nil {
 		return nil, err
 	}
 	if _, err := s.Container(ref.Container); err != nil {
 		return nil, err
 	}
-	return s.write(ctx, ref, size, false, func(f *os.File) error {
+	return s.write(ctx, ref, size, 0, func(f *os.File) error {
 		n, err := io.Copy(f, io.LimitReader(r, size))
 		if err == nil && n < size {
 			err = fmt.Errorf("%w: %d of %d bytes came", io.ErrUnexpectedEOF, n, size)
@@ -55,6 +57,9 @@ func (s *Store) Write(ctx context.Context, ref Ref, r io.Reader, size int64) (*P
 		return err
 	})
 }
+
+// maxSize bounds a blob when Options.MaxFile does not, so that sums of sizes can't overflow.
+const maxSize = 1 << 50
 
 // chunk is how much room is asked for at a time where nobody knows how much will come.
 const chunk = 4 << 20
@@ -84,13 +89,14 @@ func (s *Store) grow(ctx context.Context, p *Part, f *os.File, r io.Reader) erro
 		if s.o.MaxFile > 0 && p.Size >= s.o.MaxFile {
 			return fmt.Errorf("%w: one may have %s", ErrTooLarge, disk.Size(s.o.MaxFile))
 		}
-		if err := s.admit(p.ref, chunk, false); err != nil {
+		if err := s.admit(p.ref, chunk, chunk); err != nil {
 			return err
 		}
 		n, err := io.CopyN(f, r, chunk)
 		s.written(chunk)
-		s.count(p.ref, n-chunk)
 		p.Size += n
+		s.release(p.ref, p.reserved+chunk-cost(p.Size))
+		p.reserved = cost(p.Size)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -100,18 +106,38 @@ func (s *Store) grow(ctx context.Context, p *Part, f *os.File, r io.Reader) erro
 	}
 }
 
-func (s *Store) write(ctx context.Context, ref Ref, size int64, isCopy bool, fill func(*os.File) error) (_ *Part, err error) {
-	if err := s.admit(ref, size, isCopy); err != nil {
+// admit reserves quota for a blob and announces size bytes to the disk, or does neither.
+func (s *Store) admit(ref Ref, size, quota int64) error {
+	if err := s.reserve(ref, quota); err != nil {
+		return err
+	}
+	err := s.announce(size)
+	if err != nil {
+		s.release(ref, quota)
+	}
+	return err
+}
+
+// write makes a synced part of size bytes. Freed is the cost of what the part is going to replace,
+// for which it needs room on the disk but no quota.
+func (s *Store) write(ctx context.Context, ref Ref, size, freed int64, fill func(*os.File) error) (_ *Part, err error) {
+	if most := cmp.Or(s.o.MaxFile, maxSize); size > most {
+		return nil, fmt.Errorf("%w: %s, and one may have %s", ErrTooLarge, disk.Size(size), disk.Size(most))
+	}
+	p := &Part{Size: size, store: s, ref: ref, reserved: max(0, cost(size)-freed), name: newPart("")}
+	if err := s.admit(ref, size, p.reserved); err != nil {
 		return nil, err
 	}
 	defer s.written(size)
-	p := &Part{Size: size, store: s, ref: ref, name: newPart("")}
 	f, err := s.root.OpenFile(p.name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		s.count(ref, -size)
+		s.release(ref, p.reserved)
 		return nil, err
 	}
 	err = fill(f)
+	if err == nil {
+		err = s.keepVisible(f, p.name)
+	}
 	if err == nil {
 		err = f.Sync()
 	}

@@ -41,7 +41,8 @@ var (
 // Options configure a Store. Only Dir is required.
 type Options struct {
 	Dir string // made when it is not there
-	// MaxFile bounds a blob, MaxTotal all of them with what waits, in bytes; 0: nothing does.
+	// MaxFile bounds the bytes of a blob, and MaxTotal what all blobs, their properties, folders
+	// and waiting blocks take on the disk (usage.go); 0: nothing does.
 	MaxFile, MaxTotal int64
 	// MaxFolder bounds what a folder of the container Folders may take: uploads/dev1 is what
 	// a device has. 0: nothing does.
@@ -60,7 +61,10 @@ type Store struct {
 	o     Options
 	root  *os.Root
 	log   *slog.Logger
-	usage usage
+	usage *usage
+	since time.Time // see Since
+	// maxWaiting is the constant of that name, which tests lower.
+	maxWaiting int
 }
 
 // Open makes or opens a directory. Close it when no call is under way any more.
@@ -81,8 +85,7 @@ func Open(o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{o: o, root: root, log: o.Logger}
-	s.usage.folders = make(map[string]int64)
+	s := &Store{o: o, root: root, log: o.Logger, usage: &usage{}, maxWaiting: maxWaiting}
 	for _, d := range []string{blobsDir, blocksDir, partsDir, locksDir} {
 		if err := s.mkdirs(strings.TrimSuffix(d, "/")); err != nil {
 			root.Close()
@@ -166,6 +169,7 @@ func (s *Store) mkdirs(dir string) error {
 	err := s.root.Mkdir(dir, 0o700)
 	switch {
 	case err == nil:
+		s.count(dir, unit)
 		return s.syncDir(path.Dir(dir))
 	case errors.Is(err, fs.ErrExist):
 		if info, err := s.root.Lstat(dir); err == nil && !info.IsDir() {
@@ -179,6 +183,16 @@ func (s *Store) mkdirs(dir string) error {
 		return err
 	}
 	return s.mkdirs(dir)
+}
+
+// unlink removes a file or an empty directory, and takes its cost off the quotas.
+func (s *Store) unlink(name string) error {
+	n := max(unit, s.costAt(name))
+	if err := s.root.Remove(name); err != nil {
+		return err
+	}
+	s.count(name, -n)
+	return nil
 }
 
 // notFolder names the error of a path that leads through a file.

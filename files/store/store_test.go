@@ -163,14 +163,17 @@ func TestANameIsAFileOrAFolder(t *testing.T) {
 }
 
 func TestBoundsAreKept(t *testing.T) {
-	free := int64(1000)
+	const k = unit
+	free := int64(1000 * k)
 	s := open(t, func(o *Options) {
-		o.MaxFile, o.MaxTotal, o.MaxFolder, o.Folders = 100, 250, 150, "uploads"
-		o.KeepFree, o.Free = 500, func() (int64, bool) { return free, true }
+		o.MaxFile, o.MaxTotal, o.MaxFolder, o.Folders = 100*k, 257*k, 154*k, "uploads"
+		o.KeepFree, o.Free = 500*k, func() (int64, bool) { return free, true }
 	})
+	// A blob's properties take one unit more, and a folder two.
 	try := func(blob string, n int) error {
-		p, err := s.Write(t.Context(), ref(blob), strings.NewReader(strings.Repeat("x", n)), int64(n))
+		p, err := s.Write(t.Context(), ref(blob), strings.NewReader(strings.Repeat("x", n*k)), int64(n*k))
 		if err == nil {
+			defer p.Discard()
 			_, err = s.Put(t.Context(), ref(blob), p, Properties{}, nil)
 		}
 		return err
@@ -184,13 +187,13 @@ func TestBoundsAreKept(t *testing.T) {
 		{"d2/a", 100, nil}, {"d3/a", 1, ErrQuota},
 	} {
 		if err := try(c.blob, c.n); !errors.Is(err, c.want) {
-			t.Errorf("%d bytes for %s: %v, want %v", c.n, c.blob, err, c.want)
+			t.Errorf("%d units for %s: %v, want %v", c.n, c.blob, err, c.want)
 		}
 	}
 	if err := s.Delete(t.Context(), ref("d2/a"), nil); err != nil {
 		t.Fatal(err)
 	}
-	free = 510
+	free = 510 * k
 	if err := try("d2/a", 11); !errors.Is(err, disk.ErrFull) {
 		t.Errorf("no room: %v", err)
 	}
@@ -198,7 +201,7 @@ func TestBoundsAreKept(t *testing.T) {
 		t.Error(err)
 	}
 	used := s.Used()
-	if err := s.Count(t.Context()); err != nil || s.Used() != used || used != 160 {
+	if err := s.Count(t.Context()); err != nil || s.Used() != used || used != 167*k {
 		t.Errorf("counted %d, then %d: %v", used, s.Used(), err)
 	}
 }
@@ -245,7 +248,7 @@ func TestAContentOfUnknownSizeIsBounded(t *testing.T) {
 	s := open(t, func(o *Options) { o.MaxFile = 2 * chunk })
 	for size, want := range map[int]error{0: nil, 10: nil, chunk: nil, 2*chunk + 1: ErrTooLarge} {
 		p, err := s.WriteAll(t.Context(), ref("a"), strings.NewReader(strings.Repeat("x", size)))
-		if !errors.Is(err, want) || err == nil && (p.Size != int64(size) || s.Used() != p.Size) {
+		if !errors.Is(err, want) || err == nil && (p.Size != int64(size) || s.Used() != cost(p.Size)) {
 			t.Errorf("%d bytes: %v, %d are counted", size, err, s.Used())
 		}
 		if err == nil {

@@ -16,14 +16,27 @@ const (
 	// keepParts is how long a part may stay as it is. One that is being written changes.
 	keepParts = time.Hour
 	sweepTime = 24 * time.Hour
+	// countTime is the shortest pause between counts. The pause is also at least countShare times
+	// as long as the last count took.
+	countTime  = time.Minute
+	countShare = 200
 )
 
-// Run sweeps and counts at once and each day, until ctx ends; and once when parts that a crash
-// has left are old enough to go.
+// Run counts and sweeps until ctx ends. It sweeps at once, again when parts that a crash has left
+// are old enough to go, and then each day. It counts as often as is cheap, because only a count
+// finds what other processes and people have written or deleted.
 func (s *Store) Run(ctx context.Context) {
-	for wait := keepParts + time.Minute; ; wait = sweepTime {
-		if err := errors.Join(s.Sweep(ctx), s.Count(ctx)); err != nil && ctx.Err() == nil {
-			s.log.Warn("clean up the files' directory; it is tried again in a day", "err", err)
+	var sweepAt time.Time
+	for sweepWait := keepParts + time.Minute; ; {
+		start := time.Now()
+		err := s.Count(ctx)
+		wait := min(max(countTime, countShare*time.Since(start)), sweepTime)
+		if !start.Before(sweepAt) {
+			err = errors.Join(err, s.Sweep(ctx))
+			sweepAt, sweepWait = start.Add(sweepWait), sweepTime
+		}
+		if err != nil && ctx.Err() == nil {
+			s.log.Warn("count and clean up the files' directory; it is tried again later", "err", err)
 		}
 		if !pause.For(ctx, wait) {
 			return
@@ -98,7 +111,10 @@ func (s *Store) finish(ctx context.Context, name string) error {
 	if err != nil || info.ModTime().UnixNano() != r.Stamp || info.Size() != r.Size {
 		return s.drop(name)
 	}
-	return s.rename(name, blobsDir+at)
+	if info, err = f.Stat(); err != nil {
+		return err
+	}
+	return s.place(&Part{Size: info.Size(), store: s, name: name}, blobsDir+at)
 }
 
 func (s *Store) drop(name string) error {
@@ -121,11 +137,18 @@ func (s *Store) sweepBlocks(ctx context.Context) error {
 			return err
 		}
 		defer unlock()
-		entries, err := fs.ReadDir(s.root.FS(), dir)
-		if err != nil || s.o.Now().Sub(newest(entries)) < keepBlocks {
+		dirCost := int64(unit)
+		err = eachEntry(ctx, s.root, dir, func(info fs.FileInfo) error {
+			if s.o.Now().Sub(info.ModTime()) < keepBlocks {
+				return fs.SkipDir
+			}
+			dirCost += cost(info.Size())
+			return nil
+		})
+		if err != nil {
 			return fs.SkipDir
 		}
-		if err := s.root.RemoveAll(dir); err != nil {
+		if err := s.forget(dir, dirCost); err != nil {
 			return err
 		}
 		return fs.SkipDir

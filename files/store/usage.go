@@ -5,21 +5,61 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"strings"
 	"sync"
 
 	"github.com/gemello/gemello/persistence/disk"
 )
 
-// usage counts bytes on the disk: blobs, blocks that wait, and what is being written.
+// unit is the allocation unit of common file systems.
+const unit = 4 << 10
+
+// cost is what a file of this size counts in the quotas: whole units, and at least one, because
+// an empty file still takes an inode and a directory entry. A directory costs one unit.
+func cost(size int64) int64 { return max(unit, (size+unit-1)/unit*unit) }
+
+// usage is what the quotas are compared with.
+//
+// Every file and directory below a container has a cost, and so have those in the container's
+// trees of properties and of waiting blocks. A change takes three steps:
+//
+//  1. reserve what the change will add, which fails if a quota has no room for it;
+//  2. change the disk, through place, mkdirs and unlink, which count what they really did;
+//  3. release the reservation.
+//
+// Reservations are kept apart from what is stored, so that Count can replace the one with what it
+// finds on the disk without losing the other.
 type usage struct {
-	mu      sync.Mutex // guards the following
-	total   int64
-	folders map[string]int64 // of Options.Folders, those that have any
-	coming  int64            // announced by those who write, and perhaps not on the disk yet
+	mu       sync.Mutex // guards the following
+	stored   tally
+	reserved tally
+	coming   int64          // bytes that writers have announced and that may not be on the disk yet
+	waiting  map[string]int // number of waiting blocks by directory; a cache
 }
 
-// folder returns which folder's bound a blob counts for; "" for none.
+// tally is a sum of costs, in all and for each folder of Options.Folders that has any.
+type tally struct {
+	total   int64
+	folders map[string]int64
+}
+
+func (t *tally) add(folder string, n int64) {
+	t.total = max(0, t.total+n)
+	if folder == "" {
+		return
+	}
+	if n += t.folders[folder]; n <= 0 {
+		delete(t.folders, folder)
+		return
+	}
+	if t.folders == nil {
+		t.folders = make(map[string]int64)
+	}
+	t.folders[folder] = n
+}
+
+// folder returns the folder whose quota a blob counts in; "" for none.
 func (s *Store) folder(ref Ref) string {
 	if s.o.Folders == "" || ref.Container != s.o.Folders {
 		return ""
@@ -28,26 +68,83 @@ func (s *Store) folder(ref Ref) string {
 	return f
 }
 
-// admit counts n bytes that are going to be written for a blob, if there is room for them.
-// Copies of what is counted already need the disk alone.
-func (s *Store) admit(ref Ref, n int64, isCopy bool) error {
-	folder := s.folder(ref)
-	free, known := s.o.Free()
-	u := &s.usage
+// folderAt is folder for a path in the store's directory. It returns false for a path that has no
+// cost: a container itself, or one of the store's own directories.
+func (s *Store) folderAt(name string) (folder string, counted bool) {
+	if rest, ok := strings.CutPrefix(name, blobsDir); ok {
+		name = rest
+	} else if rest, ok := strings.CutPrefix(name, blocksDir); ok {
+		name = rest
+	}
+	container, rest, ok := strings.Cut(name, "/")
+	if !ok || container == ownDir {
+		return "", false
+	}
+	if container == s.o.Folders {
+		first, _, _ := strings.Cut(rest, "/")
+		folder, _ = segment(first)
+	}
+	return folder, true
+}
+
+// costAt returns the cost of the file at a path; 0 if there is none.
+func (s *Store) costAt(name string) int64 {
+	info, err := s.root.Lstat(name)
+	if err != nil || info.IsDir() {
+		return 0
+	}
+	return cost(info.Size())
+}
+
+// newDirs returns the cost of the directories that a file at this path would add.
+func (s *Store) newDirs(name string) (n int64) {
+	for dir := path.Dir(name); ; dir = path.Dir(dir) {
+		if _, counted := s.folderAt(dir); !counted {
+			return n
+		}
+		if _, err := s.root.Lstat(dir); err == nil {
+			return n
+		}
+		n += unit
+	}
+}
+
+// reserve sets n bytes of the quotas aside for a blob, until release. A change that adds nothing
+// is allowed even when a quota is exceeded, so n <= 0 always succeeds.
+func (s *Store) reserve(ref Ref, n int64) error {
+	if n <= 0 {
+		return nil
+	}
+	folder, u := s.folder(ref), s.usage
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	switch {
-	case s.o.MaxFile > 0 && n > s.o.MaxFile:
-		return fmt.Errorf("%w: %s, and one may have %s", ErrTooLarge, disk.Size(n), disk.Size(s.o.MaxFile))
-	case !isCopy && s.o.MaxTotal > 0 && u.total+n > s.o.MaxTotal:
-		return fmt.Errorf("%w: %s in all", ErrQuota, disk.Size(s.o.MaxTotal))
-	case !isCopy && folder != "" && s.o.MaxFolder > 0 && u.folders[folder]+n > s.o.MaxFolder:
-		return fmt.Errorf("%w: %s for %.128q", ErrQuota, disk.Size(s.o.MaxFolder), folder)
-	case known && free-u.coming-n < s.o.KeepFree:
+	case s.o.MaxTotal > 0 && n > s.o.MaxTotal-u.stored.total-u.reserved.total:
+		return fmt.Errorf("%w: %s in all, and this needs %s more; delete files", ErrQuota, disk.Size(s.o.MaxTotal), disk.Size(n))
+	case folder != "" && s.o.MaxFolder > 0 && n > s.o.MaxFolder-u.stored.folders[folder]-u.reserved.folders[folder]:
+		return fmt.Errorf("%w: %s for %.128q, and this needs %s more; delete files", ErrQuota, disk.Size(s.o.MaxFolder), folder, disk.Size(n))
+	}
+	u.reserved.add(folder, n)
+	return nil
+}
+
+// release undoes a reserve of the same n.
+func (s *Store) release(ref Ref, n int64) {
+	s.usage.mu.Lock()
+	defer s.usage.mu.Unlock()
+	s.usage.reserved.add(s.folder(ref), -max(0, n))
+}
+
+// announce checks that the disk has room for n more bytes. Call written afterwards.
+func (s *Store) announce(n int64) error {
+	free, known := s.o.Free()
+	u := s.usage
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if known && free-u.coming-n < s.o.KeepFree {
 		return &disk.FullError{Dir: s.o.Dir, Free: free, Need: s.o.KeepFree + u.coming + n, For: "files"}
 	}
 	u.coming += n
-	u.addLocked(folder, n)
 	return nil
 }
 
@@ -58,69 +155,59 @@ func (s *Store) written(n int64) {
 	s.usage.coming -= n
 }
 
-// count adds bytes that appeared, or takes away those that went.
-func (s *Store) count(ref Ref, n int64) {
-	s.usage.mu.Lock()
-	defer s.usage.mu.Unlock()
-	s.usage.addLocked(s.folder(ref), n)
-}
-
-func (u *usage) addLocked(folder string, n int64) {
-	u.total = max(0, u.total+n)
-	if folder == "" {
+// count adds the cost of what appeared at a path, or subtracts the cost of what was removed.
+func (s *Store) count(name string, n int64) {
+	folder, counted := s.folderAt(name)
+	if !counted {
 		return
 	}
-	if n += u.folders[folder]; n > 0 {
-		u.folders[folder] = n
-	} else {
-		delete(u.folders, folder)
-	}
+	s.usage.mu.Lock()
+	defer s.usage.mu.Unlock()
+	s.usage.stored.add(folder, n)
 }
 
-// Used returns how many bytes the store has on the disk.
+// Used returns how many bytes the store takes on the disk, including what is being written.
 func (s *Store) Used() int64 {
 	s.usage.mu.Lock()
 	defer s.usage.mu.Unlock()
-	return s.usage.total
+	return s.usage.stored.total + s.usage.reserved.total
 }
 
-// Count looks at the whole directory. Between two counts only the changes of this process are
-// known. What others write while it looks may be missed, or counted twice, until the next.
+// Count measures the whole directory. Between two counts only the changes of this process are
+// known. What is written during a count may be missed until the next one.
 func (s *Store) Count(ctx context.Context) error {
-	fresh := usage{folders: make(map[string]int64)}
-	s.usage.mu.Lock()
-	fresh.total = s.usage.coming
-	s.usage.mu.Unlock()
-	err := fs.WalkDir(s.root.FS(), ".", func(name string, e fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if e.IsDir() {
-			if name+"/" == blobsDir || name+"/" == locksDir || name+"/" == partsDir {
-				return fs.SkipDir
-			}
-			return ctx.Err()
-		}
-		info, err := e.Info()
-		if err != nil {
-			return nil //nolint:nilerr // it went meanwhile
-		}
-		at := strings.SplitN(strings.TrimPrefix(name, blocksDir), "/", 3)
-		folder := ""
-		if len(at) > 1 && at[0] == s.o.Folders {
-			folder, _ = segment(at[1])
-		}
-		fresh.addLocked(folder, info.Size())
-		return nil
-	})
+	containers, err := s.Containers()
 	if err != nil {
 		return fmt.Errorf("count files: %w", err)
 	}
+	var fresh tally
+	for _, c := range containers {
+		for _, dir := range []string{c.Name, blobsDir + c.Name, blocksDir + c.Name} {
+			if err := s.measure(ctx, dir, &fresh); err != nil {
+				return fmt.Errorf("count files: %w", err)
+			}
+		}
+	}
 	s.usage.mu.Lock()
 	defer s.usage.mu.Unlock()
-	s.usage.total, s.usage.folders = fresh.total, fresh.folders
+	s.usage.stored, s.usage.waiting = fresh, nil
 	return nil
+}
+
+// measure adds the cost of everything below dir to t.
+func (s *Store) measure(ctx context.Context, dir string, t *tally) error {
+	err := eachEntry(ctx, s.root, dir, func(info fs.FileInfo) error {
+		name := dir + "/" + info.Name()
+		folder, _ := s.folderAt(name)
+		if !info.IsDir() {
+			t.add(folder, cost(info.Size()))
+			return nil
+		}
+		t.add(folder, unit)
+		return s.measure(ctx, name, t)
+	})
+	if errors.Is(err, fs.ErrNotExist) || isNotDir(err) {
+		return nil // it was deleted meanwhile
+	}
+	return err
 }
