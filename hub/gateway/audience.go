@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/gemello/gemello/device"
@@ -13,27 +14,35 @@ import (
 //
 // Azure's page on tokens, and Microsoft's samples for Python, used to write all of the
 // audience in lower case, and programs made of them go on to do so for a device that has
-// capitals in its id. The device's own key leaves no doubt then. The key of a policy does
-// where there is another device of that very name, whose token it is.
+// capitals in its id. The SDK for .NET encodes an id twice, so a%2Bb may stand for a+b. The
+// device's own key leaves no doubt then. The key of a policy does where there is another
+// device of that very name, whose token it is.
 func (g *Hub) covers(ctx context.Context, t credential.Token, ref device.Ref) error {
-	refused := t.Covers(g.hosts, audience(ref)...)
-	lower := device.Ref{Device: strings.ToLower(ref.Device), Module: strings.ToLower(ref.Module)}
-	if refused == nil || lower == ref || t.Covers(g.hosts, audience(lower)...) != nil {
-		return refused
+	spelled := ref
+	if refused := t.Covers(g.hosts, audience(ref)...); refused != nil {
+		spelled = device.Ref{Device: strings.ToLower(ref.Device), Module: strings.ToLower(ref.Module)}
+		if spelled == ref || t.Covers(g.hosts, audience(spelled)...) != nil {
+			return refused
+		}
 	}
 	if t.Policy == "" {
 		return nil
 	}
 	var others []device.Ref
-	if lower.Device != ref.Device {
-		others = append(others, device.Ref{Device: lower.Device})
-	}
-	if lower.Module != ref.Module {
-		others = append(others, device.Ref{Device: ref.Device, Module: lower.Module})
+	for _, named := range []device.Ref{spelled, t.Named()} {
+		if named.Device != ref.Device {
+			others = append(others, device.Ref{Device: named.Device})
+		}
+		if named.Module != ref.Module && named.Module != "" {
+			others = append(others, device.Ref{Device: ref.Device, Module: named.Module})
+		}
 	}
 	for _, other := range others {
+		if other.Valid() != nil {
+			continue
+		}
 		if _, err := g.node.SealedIdentity(ctx, other); !errors.Is(err, device.ErrNotFound) && !errors.Is(err, device.ErrModuleNotFound) {
-			return refused
+			return fmt.Errorf("%w than %s: it may be the token of %s", credential.ErrAudience, strings.Join(audience(ref), "/"), other)
 		}
 	}
 	return nil
