@@ -160,10 +160,14 @@ func (a *Admin) filesConnectionString(c *call) error {
 	if a.o.Files == nil {
 		return ErrNotYet
 	}
+	text, err := a.o.Files.FilesConnectionString(c.r.URL.Query().Get("hostname"))
+	if err != nil {
+		return err
+	}
 	a.log.Info("connection string shown", "name", "files", "address", c.r.RemoteAddr, "request", c.requestID)
 	return c.reply(http.StatusOK, marshal(struct {
 		ConnectionString string `json:"connectionString"`
-	}{a.o.Files.FilesConnectionString(c.r.URL.Query().Get("hostname"))}))
+	}{text}))
 }
 
 // connectionString answers with the connection string of a policy, device or

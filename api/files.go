@@ -21,9 +21,12 @@ type Files interface {
 	ReadFile(ctx context.Context, name string) (io.ReadCloser, error)
 	DeleteFile(ctx context.Context, name string) error
 	// FileURL is an address that anybody may read the file at until then, or write it.
-	FileURL(name string, write bool, expires time.Time) string
+	FileURL(name string, write bool, expires time.Time) (string, error)
 	// FilesConnectionString is for Azure's storage tools; the host "" is the hub's first name.
-	FilesConnectionString(host string) string
+	FilesConnectionString(host string) (string, error)
+	// RotateFilesKey replaces the key of the hub's storage account on all nodes. The error wraps
+	// ErrConflict if the account is an external one.
+	RotateFilesKey(ctx context.Context, a device.Audit) error
 }
 
 // File is a file of a device.
@@ -48,6 +51,7 @@ func (a *Admin) fileRoutes() []adminRoute {
 		{"files", missing, methods{"GET": {"list_files", a.listFiles}}},
 		{"files/{file}", missing, methods{"GET": {"get_file", a.getFile}, "DELETE": {"delete_file", a.deleteFile}}},
 		{"files/{file}/url", missing, methods{"GET": {"file_url", a.fileURL}}},
+		{"files-key/regenerate", missing, methods{"POST": {"rotate_files_key", a.rotateFilesKey}}},
 	}
 }
 
@@ -115,10 +119,22 @@ func (a *Admin) fileURL(_ context.Context, c *call) error {
 		}
 	}
 	until := a.now().Add(expires)
+	address, err := a.o.Files.FileURL(c.path[3], q.Get("write") == "true", until)
+	if err != nil {
+		return err
+	}
 	return c.reply(http.StatusOK, marshal(struct {
 		URL     string    `json:"url"`
 		Expires time.Time `json:"expires"`
-	}{a.o.Files.FileURL(c.path[3], q.Get("write") == "true", until), until.UTC().Truncate(time.Second)}))
+	}{address, until.UTC().Truncate(time.Second)}))
+}
+
+func (a *Admin) rotateFilesKey(ctx context.Context, c *call) error {
+	if err := a.o.Files.RotateFilesKey(ctx, c.audit); err != nil {
+		return err
+	}
+	a.log.Info("key of the storage account rotated", "address", c.r.RemoteAddr, "request", c.requestID)
+	return c.empty(http.StatusNoContent)
 }
 
 // isFileNotice reports whether the path is below the notices of files.

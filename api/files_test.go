@@ -36,11 +36,13 @@ func (f fakeFiles) ReadFile(_ context.Context, name string) (io.ReadCloser, erro
 
 func (f fakeFiles) DeleteFile(_ context.Context, name string) error { delete(f, name); return nil }
 
-func (f fakeFiles) FileURL(name string, write bool, expires time.Time) string {
-	return fmt.Sprintf("https://hub/%s?write=%v&for=%s", name, write, expires.Sub(testTime))
+func (f fakeFiles) FileURL(name string, write bool, expires time.Time) (string, error) {
+	return fmt.Sprintf("https://hub/%s?write=%v&for=%s", name, write, expires.Sub(testTime)), nil
 }
 
-func (f fakeFiles) FilesConnectionString(host string) string { return "for " + host }
+func (f fakeFiles) FilesConnectionString(host string) (string, error) { return "for " + host, nil }
+
+func (f fakeFiles) RotateFilesKey(context.Context, device.Audit) error { return nil }
 
 func TestFilesOfDevicesOverTheAdminAPI(t *testing.T) {
 	files := fakeFiles{"d1/x/y.jpg": "picture", "d2/z": ""}
@@ -58,6 +60,7 @@ func TestFilesOfDevicesOverTheAdminAPI(t *testing.T) {
 		{"GET", "files/d1%2Fx%2Fy.jpg/url", 200, `write=false\u0026for=1h0m0s`},
 		{"GET", "files/d1%2Fx%2Fy.jpg/url?seconds=0", 400, ""},
 		{"DELETE", "files/d2%2Fz", 204, ""},
+		{"POST", "files-key/regenerate", 204, ""},
 		{"GET", "connection-string?files=true&hostname=h", 200, "for h"},
 	} {
 		w := b.call(c.method, "/api/v1/"+c.path, "")

@@ -21,9 +21,6 @@ type Info struct {
 
 func (f *Files) ref(name string) store.Ref { return store.Ref{Container: f.o.Container, Blob: name} }
 
-// CheckName says whether a file may have a name.
-func (f *Files) CheckName(name string) error { return f.ref(name).Check() }
-
 // missing has every missing file be one for fs.ErrNotExist.
 func missing(err error) error {
 	if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrNoContainer) {

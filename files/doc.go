@@ -2,7 +2,7 @@
 // blob service elsewhere.
 //
 // The way of a file: a device asks the hub where to put one, and gets an address that is signed
-// for this file and an hour ([Files.Grant]). It sends the file there in Azure's blob protocol,
+// for this file and an hour ([Files.GrantUpload]). It sends the file in Azure's blob protocol,
 // in blocks if it is large. Package rest answers on the HTTPS port, package sas verifies the
 // signature, and package store puts the blocks on the disk and makes them a file when their list
 // comes. Then the device tells the hub, which looks at the file ([Files.Stat]) and queues a
@@ -11,5 +11,6 @@
 //
 // [Containers] are for jobs that read and write blobs by the address of their container.
 //
-// Nothing here knows devices: a file's name begins with the id of the one that sent it.
+// Nothing here knows devices: a file's name begins with the id of the one that sent it, and the
+// hub says whether that device's address is still valid ([Options.CheckBinding]).
 package files

@@ -28,9 +28,14 @@ type Options struct {
 	Container string // of what devices upload; made in an own endpoint
 	Store     store.Options
 	// Hub is the hub's name, of which that of the own account is made, and HubKey the key of
-	// which its key is.
+	// which its first key is.
 	Hub    string
 	HubKey []byte
+	// Secret returns the own account's key, or nil while it has its first one. It is called for
+	// every use of the key. A nil Secret means that the key is never rotated.
+	Secret func() ([]byte, error)
+	// CheckBinding checks the URLs of [Files.GrantUpload] in the own endpoint.
+	CheckBinding rest.CheckBinding
 	// Account is the address of an account elsewhere, such as https://NAME.blob.core.windows.net;
 	// "" for the own endpoint. AccountKey is its key in base64.
 	Account, AccountKey string
@@ -45,7 +50,7 @@ type Options struct {
 // Files are the files of a hub.
 type Files struct {
 	o       Options
-	key     sas.Key
+	key     sas.Key // the first one; see currentKey
 	client  *http.Client
 	own     *store.Store
 	handler *rest.Handler      // nil: the files are elsewhere
@@ -81,8 +86,24 @@ func Open(o Options) (*Files, error) {
 		f.own.Close()
 		return nil, err
 	}
-	f.handler = rest.New(rest.Options{Store: f.own, Key: f.key, Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now})
+	f.handler = rest.New(rest.Options{Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now})
 	return f, nil
+}
+
+// currentKey returns the key that signs and verifies now. After an error it never falls back on the
+// first key, which may have been exposed.
+func (f *Files) currentKey() (sas.Key, error) {
+	if f.remote != nil || f.o.Secret == nil {
+		return f.key, nil
+	}
+	secret, err := f.o.Secret()
+	if err != nil {
+		return sas.Key{}, fmt.Errorf("read the key of the storage account: %w", err)
+	}
+	if secret == nil {
+		return f.key, nil
+	}
+	return sas.NewKey(f.key.Account, secret)
 }
 
 // accountName makes one of a hub's name that every tool takes: 3 to 24 lower-case letters and
@@ -160,38 +181,19 @@ func (f *Files) Handles(r *http.Request) bool { return f != nil && f.handler != 
 // ServeHTTP answers a request that Handles knows.
 func (f *Files) ServeHTTP(w http.ResponseWriter, r *http.Request) { f.handler.ServeHTTP(w, r) }
 
-// Grant is where a client may do something with a file. Its address is
-// https://Host/Container/Blob and Query.
-type Grant struct{ Host, Container, Blob, Query string }
-
-// URL puts the parts together.
-func (g Grant) URL() string { return g.URI() + g.Query }
-
-// URI is the address without the signature.
-func (g Grant) URI() string {
-	return "https://" + g.Host + "/" + g.Container + "/" + (&url.URL{Path: g.Blob}).EscapedPath()
-}
-
-// Grant signs for a file. Host is this hub's as the client knows it, with a port unless that is
-// 443. Permissions are Azure's letters.
-func (f *Files) Grant(host, blob, permissions string, expires time.Time) Grant {
-	if f.remote != nil {
-		u := *f.remote.URL
-		host = u.Host + strings.TrimSuffix(u.Path, "/"+f.o.Container)
+// ConnectionString is what storage tools take. Host is as for Locate.
+func (f *Files) ConnectionString(host string) (string, error) {
+	key, err := f.currentKey()
+	if err != nil {
+		return "", err
 	}
-	g := sas.Grant{Container: f.o.Container, Blob: blob, Permissions: permissions, Expires: expires}
-	return Grant{host, f.o.Container, blob, f.key.Query(g)}
-}
-
-// ConnectionString is what storage tools take. Host is as for Grant.
-func (f *Files) ConnectionString(host string) string {
 	endpoint := "https://" + host + "/"
 	if f.remote != nil {
 		endpoint = strings.TrimSuffix(f.remote.URL.String(), f.o.Container)
 	} else if name := hostOnly(host); name == "localhost" || net.ParseIP(name) != nil {
 		endpoint += f.key.Account // where SDKs look for the account's name then
 	}
-	return "DefaultEndpointsProtocol=https;AccountName=" + f.key.Account + ";AccountKey=" + f.key.Secret() + ";BlobEndpoint=" + endpoint
+	return "DefaultEndpointsProtocol=https;AccountName=" + f.key.Account + ";AccountKey=" + key.Secret() + ";BlobEndpoint=" + endpoint, nil
 }
 
 func hostOnly(host string) string {

@@ -30,9 +30,9 @@ func open(t *testing.T, change func(*Options)) *Files {
 
 func TestADeviceUploadsWhereItIsTold(t *testing.T) {
 	f := open(t, nil)
-	g := f.Grant("hub.example.org:8443", "dev1/a b.txt", "rw", time.Now().Add(time.Hour))
-	if !strings.HasPrefix(g.URL(), "https://hub.example.org:8443/uploads/dev1/a%20b.txt?") || g.Query[0] != '?' {
-		t.Fatal(g.URL())
+	g, err := f.Grant("hub.example.org:8443", "dev1/a b.txt", "rw", time.Now().Add(time.Hour))
+	if err != nil || !strings.HasPrefix(g.URL(), "https://hub.example.org:8443/uploads/dev1/a%20b.txt?") || g.Query[0] != '?' {
+		t.Fatal(g.URL(), err)
 	}
 	r := httptest.NewRequest("PUT", g.URL(), strings.NewReader("hello"))
 	r.Header.Set("x-ms-blob-type", "BlockBlob")
@@ -61,15 +61,16 @@ func TestADeviceUploadsWhereItIsTold(t *testing.T) {
 func TestAnAccountElsewhereIsOnlySignedFor(t *testing.T) {
 	key := strings.Repeat("QUFB", 16)
 	f := open(t, func(o *Options) { o.Account, o.AccountKey = "https://acme.blob.core.windows.net/", key })
-	g := f.Grant("hub.example.org", "dev1/x", "rw", time.Now().Add(time.Hour))
-	if g.Host != "acme.blob.core.windows.net" || f.Handles(httptest.NewRequest("PUT", g.URL(), nil)) {
+	g, err := f.GrantUpload("hub.example.org", "dev1/x", "binding", time.Now().Add(time.Hour))
+	if err != nil || strings.Contains(g.Query, "binding") || g.Host != "acme.blob.core.windows.net" || f.Handles(httptest.NewRequest("PUT", g.URL(), nil)) {
 		t.Errorf("%+v", g)
 	}
-	if got, want := f.ConnectionString("x"), "DefaultEndpointsProtocol=https;AccountName=acme;AccountKey="+key+";BlobEndpoint=https://acme.blob.core.windows.net/"; got != want {
+	got, err := f.ConnectionString("x")
+	if want := "DefaultEndpointsProtocol=https;AccountName=acme;AccountKey=" + key + ";BlobEndpoint=https://acme.blob.core.windows.net/"; err != nil || got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	f = open(t, func(o *Options) { o.Account, o.AccountKey = "https://127.0.0.1:10000/devstoreaccount1", key })
-	if g := f.Grant("x", "dev1/x", "rw", time.Now()); g.URI() != "https://127.0.0.1:10000/devstoreaccount1/uploads/dev1/x" {
+	if g := f.Locate("x", "dev1/x"); g.URI() != "https://127.0.0.1:10000/devstoreaccount1/uploads/dev1/x" {
 		t.Errorf("%+v", g)
 	}
 	for _, bad := range []string{"http://x.example.org", "x", "https://a.example.org/b/c", "https://a.example.org?sig=x"} {
@@ -84,7 +85,7 @@ func TestConnectionStringsHaveTheFormThatSDKsRead(t *testing.T) {
 	for host, want := range map[string]string{
 		"hub.example.org": "https://hub.example.org/", "localhost:8443": "https://localhost:8443/myhub", "127.0.0.1": "https://127.0.0.1/myhub", "[::1]:443": "https://[::1]:443/myhub",
 	} {
-		if got := f.ConnectionString(host); !strings.HasSuffix(got, ";BlobEndpoint="+want) || !strings.Contains(got, "AccountName=myhub;") {
+		if got, err := f.ConnectionString(host); err != nil || !strings.HasSuffix(got, ";BlobEndpoint="+want) || !strings.Contains(got, "AccountName=myhub;") {
 			t.Errorf("%s: %s", host, got)
 		}
 	}
@@ -109,7 +110,7 @@ func TestJobsUseTheOwnContainersAndNamedHosts(t *testing.T) {
 	}
 	b, _ := io.ReadAll(r)
 	r.Close()
-	if string(b) != "two lines" || f.own.Used() != 9 {
+	if string(b) != "two lines" || f.own.Used() != 8<<10 {
 		t.Errorf("%q, %d bytes", b, f.own.Used())
 	}
 	if _, err := c.Read(t.Context(), all, "none"); !errors.Is(err, fs.ErrNotExist) {

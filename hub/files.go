@@ -25,10 +25,18 @@ import (
 // openFiles opens what devices upload to.
 func (n *nodeServers) openFiles(filters *ipFilters) (*files.Files, error) {
 	c := &n.cfg.Files
-	// Who has a signature may be a device or a service.
+	// A client with a signature may be a device or a service. The check of an upload URL's binding
+	// applies the rules for devices alone.
 	devices, services := filters.Accepts(ipfilter.Devices), filters.Accepts(ipfilter.Service)
+	bindings := gateway.UploadBindings{Node: n.node, Policies: n.policies, Sealer: n.sealer, Accepts: devices, Key: n.Env.HubKey}
+	checkBinding := func(ctx context.Context, deviceID, binding string, from netip.Addr) (time.Time, error) {
+		created, err := bindings.Check(ctx, deviceID, binding, from)
+		// The log's clock has stamped the device's creation, and this machine's stamps the files.
+		return created.Add(-n.log.ClockOffset()), err
+	}
 	o := files.Options{
 		Container: c.Container, Hub: n.cfg.Hub, HubKey: n.Env.HubKey, Account: c.Account, AccountKey: c.AccountKey,
+		Secret: n.filesSecret, CheckBinding: checkBinding,
 		Hostnames: n.cfg.Hostnames, Hosts: c.Hosts,
 		Accepts: func(a netip.Addr) bool { return devices(a) || services(a) },
 		Store: store.Options{
@@ -116,16 +124,20 @@ func (a filesAdapter) DeleteFile(ctx context.Context, name string) error {
 }
 
 // FileURL implements api.Files.
-func (a filesAdapter) FileURL(name string, write bool, expires time.Time) string {
+func (a filesAdapter) FileURL(name string, write bool, expires time.Time) (string, error) {
 	permissions := "r"
 	if write {
 		permissions = "rw"
 	}
-	return a.files.Grant(a.filesHost(""), name, permissions, expires).URL()
+	g, err := a.files.Grant(a.filesHost(""), name, permissions, expires)
+	if err != nil {
+		return "", noObject(err)
+	}
+	return g.URL(), nil
 }
 
 // FilesConnectionString implements api.Files.
-func (a filesAdapter) FilesConnectionString(host string) string {
+func (a filesAdapter) FilesConnectionString(host string) (string, error) {
 	if host == "" {
 		host = a.filesHost("")
 	}

@@ -10,6 +10,8 @@ import (
 const (
 	Policies = "policies" // shared access policies, keys sealed
 	IPFilter = "ipfilter" // rules for the addresses of clients
+	// FilesKey is the key of the hub's storage account, sealed. It is absent until the first rotation.
+	FilesKey = "files-key"
 	// BlobJobs are the imports and exports through blobs, sealed. They are no part of the
 	// settings' version and of backups.
 	BlobJobs = "blob-jobs"

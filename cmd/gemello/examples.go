@@ -30,12 +30,13 @@ var examples = map[string]string{
 	"connection-string": "gemello connection-string --device sensor-1\n" +
 		"gemello connection-string --policy service --hostname hub.example.com\n" +
 		"gemello connection-string --files",
-	"file list":   "gemello file list sensor-1/",
-	"file get":    "gemello file get sensor-1/camera/1.jpg",
-	"file delete": "gemello file delete sensor-1/camera/1.jpg",
-	"file url":    "gemello file url sensor-1/camera/1.jpg --for 24h",
-	"token":       "gemello token --device sensor-1\ngemello token --device sensor-1 --mqtt",
-	"twin get":    "gemello twin get sensor-1",
+	"file list":       "gemello file list sensor-1/",
+	"file get":        "gemello file get sensor-1/camera/1.jpg",
+	"file delete":     "gemello file delete sensor-1/camera/1.jpg",
+	"file url":        "gemello file url sensor-1/camera/1.jpg --for 24h",
+	"file rotate-key": "gemello file rotate-key",
+	"token":           "gemello token --device sensor-1\ngemello token --device sensor-1 --mqtt",
+	"twin get":        "gemello twin get sensor-1",
 	"twin patch": "gemello twin patch sensor-1 '{\"tags\":{\"site\":\"a\"}}'\n" +
 		"gemello twin patch sensor-1 --desired '{\"rate\":5}'",
 	"twin log": "gemello twin log sensor-1 --from 2026-01-02T03:00:00Z",

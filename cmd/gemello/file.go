@@ -16,7 +16,7 @@ import (
 )
 
 func newFileCmd(a *app) *cobra.Command {
-	return commandGroup("file", "List, fetch and delete files that devices have uploaded", newFileListCmd(a), newFileGetCmd(a), newFileDeleteCmd(a), newFileURLCmd(a))
+	return commandGroup("file", "List, fetch and delete files that devices have uploaded", newFileListCmd(a), newFileGetCmd(a), newFileDeleteCmd(a), newFileURLCmd(a), newFileRotateKeyCmd(a))
 }
 
 type listedFile struct {
@@ -159,6 +159,29 @@ func newFileURLCmd(a *app) *cobra.Command {
 				return f.printJSON(out)
 			}
 			_, err := fmt.Fprintln(a.stdout, out.URL)
+			return err
+		})
+	}
+	return cmd
+}
+
+func newFileRotateKeyCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rotate-key", Short: "Replace the key of the hub's storage account on all nodes",
+		Long: "Replace the key of the hub's storage account on all nodes. Connection strings and URLs that\n" +
+			"were made with the old key stop working, including those of uploads in progress. Files stay.",
+		Args: cobra.NoArgs,
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			if err := c.call(ctx, "POST", "/files-key/regenerate", nil, nil, nil, nil); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(map[string]bool{"rotated": true})
+			}
+			_, err := fmt.Fprintln(a.stdout, "the storage account has a new key; its connection string: gemello connection-string --files")
 			return err
 		})
 	}

@@ -61,6 +61,9 @@ const attempts = 4
 
 // do sends a request, more than once if need be. The caller closes the body.
 func (c *Container) do(ctx context.Context, method, blob string, q url.Values, h http.Header, body []byte) (*http.Response, error) {
+	if blob == "." || blob == ".." { // the URL would name the container or the account
+		return nil, &Error{http.StatusBadRequest, "InvalidResourceName", fmt.Sprintf("%s of the blob %q", method, blob)}
+	}
 	u := *c.URL
 	if blob != "" {
 		// Slashes too, which every service takes.

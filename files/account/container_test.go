@@ -41,7 +41,7 @@ func service(t *testing.T) (byKey, signed *Container) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewServer(rest.New(rest.Options{Store: s, Key: key}))
+	server := httptest.NewServer(rest.New(rest.Options{Store: s, Key: func() (sas.Key, error) { return key, nil }}))
 	t.Cleanup(func() { server.Close(); s.Close() })
 	if err := s.Create("uploads"); err != nil {
 		t.Fatal(err)

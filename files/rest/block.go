@@ -2,7 +2,6 @@ package rest
 
 import (
 	"encoding/xml"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,6 +16,9 @@ func (x *exchange) putBlock() error {
 		return err
 	}
 	defer part.Discard()
+	if _, err := x.checkBound(); err != nil { // see checkReplace
+		return err
+	}
 	if err := x.store.PutBlock(x.r.Context(), x.ref, blockID(x.r.URL.Query().Get("blockid")), part); err != nil {
 		return err
 	}
@@ -27,52 +29,6 @@ func (x *exchange) putBlock() error {
 
 // blockID gives back plus signs that were not escaped in the query.
 func blockID(s string) string { return strings.ReplaceAll(s, " ", "+") }
-
-// maxBlockList bounds the text of a block list: store.MaxBlocks lines of the longest ids.
-const maxBlockList = 8 << 20
-
-// readBlockList reads <BlockList> with <Committed>, <Uncommitted> and <Latest> in any order.
-func readBlockList(r io.Reader) ([]store.Listed, error) {
-	bad := func(why string) error { return &failure{400, "InvalidXmlDocument", "the block list: " + why} }
-	d := xml.NewDecoder(r)
-	var list []store.Listed
-	inside := false
-	for {
-		token, err := d.Token()
-		if errors.Is(err, io.EOF) {
-			if !inside {
-				return nil, bad("there is no BlockList")
-			}
-			return list, nil
-		}
-		if err != nil {
-			return nil, bad(err.Error())
-		}
-		start, ok := token.(xml.StartElement)
-		if !ok {
-			continue
-		}
-		if !inside {
-			if start.Name.Local != "BlockList" {
-				return nil, bad(fmt.Sprintf("it is a %.40q", start.Name.Local))
-			}
-			inside = true
-			continue
-		}
-		from, ok := map[string]store.From{"Latest": store.Latest, "Committed": store.Committed, "Uncommitted": store.Waiting}[start.Name.Local]
-		if !ok {
-			return nil, bad(fmt.Sprintf("%.40q is none of Latest, Committed and Uncommitted", start.Name.Local))
-		}
-		if len(list) == store.MaxBlocks {
-			return nil, store.ErrTooManyBlocks
-		}
-		var id string
-		if err := d.DecodeElement(&id, &start); err != nil {
-			return nil, bad(err.Error())
-		}
-		list = append(list, store.Listed{ID: strings.TrimSpace(id), From: from})
-	}
-}
 
 // putBlockList makes a blob of blocks.
 func (x *exchange) putBlockList() error {
@@ -98,7 +54,7 @@ func (x *exchange) putBlockList() error {
 	if err := body.check(x.r, x.w.Header()); err != nil {
 		return err
 	}
-	if p, err = x.store.Commit(x.r.Context(), x.ref, list, p, x.checkWrite); err != nil {
+	if p, err = x.store.Commit(x.r.Context(), x.ref, list, p, x.checkReplace); err != nil {
 		return err
 	}
 	x.created(&p)

@@ -5,10 +5,12 @@ import (
 	"crypto/md5" //nolint:gosec // the protocol's checksum, which protects from accidents
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"hash"
 	"hash/crc64"
 	"io"
 	"net/http"
+	"os"
 )
 
 // crcPolynomial is Azure's (CRC-64/NVME), reflected. Its values travel with the lowest byte
@@ -22,10 +24,25 @@ type checksums struct {
 	crc hash.Hash64
 }
 
+// clientBody marks the errors of reading a body as the client's, so that they are not taken for
+// errors of the disk that the body is copied to.
+type clientBody struct{ io.Reader }
+
+func (b clientBody) Read(p []byte) (int, error) {
+	n, err := b.Reader.Read(p)
+	switch {
+	case err == nil, errors.Is(err, io.EOF):
+		return n, err
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return n, &failure{http.StatusRequestTimeout, "OperationTimedOut", "the body stopped arriving before it was complete; send the request again"}
+	}
+	return n, &failure{400, "IncompleteBody", "the body ended before Content-Length bytes had arrived; send the request again"}
+}
+
 // sum wraps a body. MD5 is costly: it is made when a client sent it, or always with want.
 func sum(r *http.Request, want bool) *checksums {
 	c := &checksums{crc: crc64.New(crc64.MakeTable(crcPolynomial))}
-	c.Reader = io.TeeReader(r.Body, c.crc)
+	c.Reader = io.TeeReader(clientBody{r.Body}, c.crc)
 	if want || r.Header.Get("Content-MD5") != "" {
 		c.md5 = md5.New() //nolint:gosec // as above
 		c.Reader = io.TeeReader(c.Reader, c.md5)

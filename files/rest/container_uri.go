@@ -12,11 +12,15 @@ import (
 // Allowed checks the URI of a container with its signature as a request of a client would be,
 // and returns the container's name. Letters are those of the permissions, any of which will do.
 func (h *Handler) Allowed(u *url.URL, letters string) (container string, err error) {
-	t := targetOf(&http.Request{URL: u}, h.key.Account)
+	key, err := h.currentKey()
+	if err != nil {
+		return "", err
+	}
+	t := targetOf(&http.Request{URL: u}, key.Account)
 	if t.container == "" || len(t.blobs) > 0 {
 		return "", fmt.Errorf("%w: %s names no container", sas.ErrRefused, u.Path)
 	}
-	g, err := h.key.Verify(u.Query(), t.container, nil, netip.Addr{}, h.now())
+	g, err := key.Verify(u.Query(), t.container, nil, netip.Addr{}, h.now())
 	if err != nil {
 		return "", err
 	}

@@ -46,7 +46,6 @@ func classify(err error) failure {
 		{store.ErrBlockID, 400, "InvalidBlobOrBlock"},
 		{store.ErrBlockMissing, 400, "InvalidBlockList"},
 		{store.ErrTooManyBlocks, 409, "BlockCountExceedsLimit"},
-		{disk.ErrFull, 503, "ServerBusy"}, // what clients try again
 		{io.ErrUnexpectedEOF, 400, "IncompleteBody"},
 	} {
 		if errors.Is(err, row.is) {
@@ -54,19 +53,24 @@ func classify(err error) failure {
 		}
 	}
 	switch {
-	case disk.IsFull(err):
-		return failure{503, "ServerBusy", "the disk is full"}
+	case isFull(err): // clients try a 503 again; the error itself has the node's path
+		return failure{503, "ServerBusy", "the hub has no room for files at the moment; try again later"}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return failure{503, "OperationTimedOut", "the request ended before it was done"}
 	}
 	return failure{500, "InternalError", "unexpected error; the node's log has it under the request id"}
 }
 
+func isFull(err error) bool { return errors.Is(err, disk.ErrFull) || disk.IsFull(err) }
+
 // fail answers with an error.
 func (x *exchange) fail(operation string, err error) {
 	f := classify(err)
 	if f.status == http.StatusInternalServerError {
 		x.log.Error("file request failed", "operation", operation, "request", x.id, "err", err)
+	}
+	if last, now := x.fullLogged.Load(), x.now().Unix(); isFull(err) && now-last >= 60 && x.fullLogged.CompareAndSwap(last, now) {
+		x.log.Warn("files are refused because the disk is full; this is logged once a minute", "err", err)
 	}
 	h := x.w.Header()
 	h.Set("x-ms-error-code", f.code)

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,7 +20,9 @@ import (
 // Options configure a Handler. Store and Key are required.
 type Options struct {
 	Store *store.Store
-	Key   sas.Key
+	// Key returns the account's current key. It is called for every request.
+	Key          func() (sas.Key, error)
+	CheckBinding CheckBinding // nil refuses all signatures with a binding
 	// Accepts says which addresses may come; nil: all.
 	Accepts    func(netip.Addr) bool
 	Logger     *slog.Logger          // nil discards
@@ -29,17 +32,22 @@ type Options struct {
 
 // Handler is the blob endpoint.
 type Handler struct {
-	store   *store.Store
-	key     sas.Key
-	accepts func(netip.Addr) bool
-	log     *slog.Logger
-	now     func() time.Time
-	metrics *metrics
+	store        *store.Store
+	currentKey   func() (sas.Key, error)
+	checkBinding CheckBinding
+	accepts      func(netip.Addr) bool
+	log          *slog.Logger
+	now          func() time.Time
+	metrics      *metrics
+
+	folders, large turns
+	fullLogged     atomic.Int64 // when a full disk was logged last, in Unix seconds
 }
 
 // New returns a Handler.
 func New(o Options) *Handler {
-	h := &Handler{store: o.Store, key: o.Key, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
+	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
+	h.folders.limit, h.large.limit = folderTurns, largeTurns
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
 	}
@@ -61,6 +69,9 @@ type exchange struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	id     string
+	from   netip.Addr
+	key    sas.Key
+	store  *store.Store // the handler's, or the view of it that the signature's binding allows
 	target target
 	ref    store.Ref
 	grant  *sas.Grant // nil: who has the key may do all
@@ -76,7 +87,7 @@ func (x *exchange) answer(status int) {
 // ServeHTTP answers one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	start := h.now()
-	x := &exchange{Handler: h, w: w, r: r, id: rand.Text()}
+	x := &exchange{Handler: h, w: w, r: r, id: rand.Text(), store: h.store}
 	head := w.Header()
 	head.Set("x-ms-request-id", x.id)
 	head.Set("x-ms-version", cmp.Or(r.Header.Get("x-ms-version"), r.URL.Query().Get("sv"), "2021-08-06"))
@@ -91,6 +102,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (x *exchange) serve() (operation, error) {
+	var err error
+	if x.key, err = x.currentKey(); err != nil {
+		return operation{name: "unknown"}, err
+	}
 	x.target = targetOf(x.r, x.key.Account)
 	op, err := x.operation()
 	if err != nil {
@@ -116,6 +131,7 @@ var unsupported = []string{
 // admit verifies the signature and what it permits, and so learns the blob's name.
 func (x *exchange) admit(op operation) error {
 	from, _ := netip.ParseAddrPort(x.r.RemoteAddr) // zero under test
+	x.from = from.Addr()
 	if x.accepts != nil && !x.accepts(from.Addr()) {
 		return &failure{403, "AuthorizationFailure", "the hub's ip_filter has no clients at " + from.Addr().String()}
 	}
@@ -135,7 +151,9 @@ func (x *exchange) admit(op operation) error {
 	}
 	x.ref.Blob = cmp.Or(g.Blob, x.ref.Blob)
 	x.grant = g
-	return nil
+	since, err := x.checkBound()
+	x.store = x.store.Since(since)
+	return err
 }
 
 // mayReplace reports whether the client may change a blob that there is, and not only make one.

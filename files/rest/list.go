@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -56,12 +57,18 @@ type xmlProperties struct {
 // xmlMetadata is a map: an element for each name.
 type xmlMetadata map[string]string
 
-// MarshalXML implements xml.Marshaler.
+// elementName matches the metadata names that XML can hold. Stored blobs may have others.
+var elementName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
+
+// MarshalXML implements xml.Marshaler. It leaves out names that would make the list unreadable.
 func (m xmlMetadata) MarshalXML(e *xml.Encoder, start xml.StartElement) error {
 	if err := e.EncodeToken(start); err != nil {
 		return err
 	}
 	for name, v := range m {
+		if !elementName.MatchString(name) {
+			continue
+		}
 		if err := e.EncodeElement(v, xml.StartElement{Name: xml.Name{Local: name}}); err != nil {
 			return err
 		}

@@ -43,14 +43,14 @@ func (x *exchange) operation() (operation, error) {
 		rows = map[string]operation{
 			"PUT ":           {"put_blob", "cw", "o", false, (*exchange).putBlob},
 			"PUT block":      {"put_block", "cw", "o", false, (*exchange).putBlock},
-			"PUT blocklist":  {"put_block_list", "cw", "o", false, (*exchange).putBlockList},
-			"PUT metadata":   {"set_metadata", "w", "o", false, (*exchange).setMetadata},
-			"PUT properties": {"set_properties", "w", "o", false, (*exchange).setHeaders},
+			"PUT blocklist":  {"put_block_list", "cw", "o", false, inTurn((*exchange).putBlockList)},
+			"PUT metadata":   {"set_metadata", "w", "o", false, inTurn((*exchange).setMetadata)},
+			"PUT properties": {"set_properties", "w", "o", false, inTurn((*exchange).setHeaders)},
 			"GET ":           {"get_blob", "r", "o", false, (*exchange).getBlob},
 			"HEAD ":          {"get_properties", "r", "o", false, (*exchange).headBlob},
 			"GET metadata":   {"get_properties", "r", "o", false, (*exchange).headBlob},
 			"HEAD metadata":  {"get_properties", "r", "o", false, (*exchange).headBlob},
-			"GET blocklist":  {"get_block_list", "r", "o", false, (*exchange).getBlockList},
+			"GET blocklist":  {"get_block_list", "r", "o", false, inTurn((*exchange).getBlockList)},
 			"DELETE ":        {"delete_blob", "d", "o", false, (*exchange).deleteBlob},
 		}
 	}

@@ -2,7 +2,9 @@ package rest
 
 import (
 	"encoding/base64"
+	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/gemello/gemello/files/store"
@@ -11,6 +13,12 @@ import (
 // maxMetadata is how many bytes names and values of metadata may have, as in Azure.
 const maxMetadata = 8 << 10
 
+// maxHeader is how many bytes each header may have that is stored with a blob.
+const maxHeader = 1 << 10
+
+// metadataName is what Azure allows: an identifier of C#. A name becomes an XML element in lists.
+var metadataName = regexp.MustCompile(`^[a-z_][a-z0-9_]*$`)
+
 func (x *exchange) metadata() (map[string]string, error) {
 	m := make(map[string]string)
 	size := 0
@@ -18,6 +26,9 @@ func (x *exchange) metadata() (map[string]string, error) {
 		if name, ok := strings.CutPrefix(strings.ToLower(name), "x-ms-meta-"); ok {
 			if name == "" {
 				return nil, &failure{400, "EmptyMetadataKey", "a name of the metadata is empty"}
+			}
+			if !metadataName.MatchString(name) {
+				return nil, &failure{400, "InvalidMetadata", fmt.Sprintf("the metadata name %.80q is not allowed; use letters, digits and underscores, and do not begin with a digit", name)}
 			}
 			m[name] = strings.Join(values, ",")
 			size += len(name) + len(m[name])
@@ -41,6 +52,14 @@ func (x *exchange) headers(own bool) (store.Headers, error) {
 	h := store.Headers{
 		ContentType: get("content-type"), ContentEncoding: get("content-encoding"), ContentLanguage: get("content-language"),
 		ContentDisposition: x.r.Header.Get("x-ms-blob-content-disposition"), CacheControl: get("cache-control"),
+	}
+	for name, v := range map[string]string{
+		"Content-Type": h.ContentType, "Content-Encoding": h.ContentEncoding, "Content-Language": h.ContentLanguage,
+		"Content-Disposition": h.ContentDisposition, "Cache-Control": h.CacheControl,
+	} {
+		if len(v) > maxHeader {
+			return h, &failure{400, "InvalidHeaderValue", fmt.Sprintf("the blob's %s has %d bytes; at most %d are allowed", name, len(v), maxHeader)}
+		}
 	}
 	if h.ContentType == "" {
 		h.ContentType = "application/octet-stream"
@@ -95,7 +114,7 @@ func (x *exchange) putBlob() error {
 	if p.ContentMD5 == nil {
 		p.ContentMD5 = body.md5.Sum(nil)
 	}
-	if p, err = x.store.Put(x.r.Context(), x.ref, part, p, x.checkWrite); err != nil {
+	if p, err = x.store.Put(x.r.Context(), x.ref, part, p, x.checkReplace); err != nil {
 		return err
 	}
 	if err := x.store.Forget(x.r.Context(), x.ref); err != nil {

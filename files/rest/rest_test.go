@@ -45,7 +45,7 @@ func serve(t *testing.T) *endpoint {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewServer(New(Options{Store: s, Key: key}))
+	server := httptest.NewServer(New(Options{Store: s, Key: func() (sas.Key, error) { return key, nil }}))
 	t.Cleanup(func() { server.Close(); s.Close() })
 	if err := s.Create("uploads"); err != nil {
 		t.Fatal(err)
@@ -264,7 +264,7 @@ func TestWhatCameIsCompared(t *testing.T) {
 		t.Errorf("the answer has %s", a.Get("x-ms-content-crc64"))
 	}
 	e.want(e.signed("PUT", "/uploads/a?comp=block&blockid=AAAB", body+"0", "x-ms-content-crc64: "+crc), 400, "Crc64Mismatch")
-	if got := e.signed("GET", "/uploads/a", ""); got.body != body || e.store != nil && e.store.Used() != int64(2*len(body)) {
+	if got := e.signed("GET", "/uploads/a", ""); got.body != body || e.store != nil && e.store.Used() != 5*4096 {
 		t.Errorf("the blob is %s, or more is kept", got)
 	}
 	if crc64.Checksum([]byte(body), crc64.MakeTable(crcPolynomial)) != 0xAE8B14860A799888 {

@@ -19,6 +19,8 @@ type Grant struct {
 	Expires         time.Time
 	// Headers replace those of a download: rscc, rscd, rsce, rscl and rsct.
 	Headers map[string]string
+	// Binding is signed text that the endpoint has to check with every request; "" for none.
+	Binding string
 	// kinds are what an account's signature is for: s service, c containers, o blobs.
 	kinds string
 }
@@ -31,8 +33,16 @@ func (g *Grant) May(letters, kind string) bool {
 // version is what own signatures name. Azure's, Azurite's and the SDKs' of many years know it.
 const version = "2021-08-06"
 
+// bindingPrefix marks the value of rscc, the Cache-Control header of downloads, as a Binding.
+//
+// Storage SDKs rebuild a URL from the parameters that they know, so a parameter of our own would be
+// lost. All of them keep rscc. Endpoints that know no bindings accept it too, unlike si, so uploads
+// go on during a rolling upgrade.
+const bindingPrefix = "x-upload."
+
 // Query signs for one blob, or for a container when the grant has no blob. The text begins with
-// a question mark: SDKs of devices append it to an address as it is.
+// a question mark: SDKs of devices append it to an address as it is. The caller makes sure
+// that no field has a line feed (see checkFields).
 func (k Key) Query(g Grant) string {
 	q := url.Values{}
 	q.Set("sv", version)
@@ -43,6 +53,9 @@ func (k Key) Query(g Grant) string {
 	q.Set("se", g.Expires.UTC().Format(time.RFC3339))
 	q.Set("sp", g.Permissions)
 	q.Set("spr", "https")
+	if g.Binding != "" {
+		q.Set("rscc", bindingPrefix+g.Binding)
+	}
 	q.Set("sig", k.sign(serviceText(q, k.Account, g.Container, g.Blob)))
 	return "?" + q.Encode()
 }
@@ -86,6 +99,10 @@ func (k Key) Verify(q url.Values, container string, blobs []string, from netip.A
 		return nil, fmt.Errorf("%w: sr=%.10q is not known here; b and c are", ErrRefused, q.Get("sr"))
 	}
 	g.Headers = answerHeaders(q)
+	if binding, ok := strings.CutPrefix(q.Get("rscc"), bindingPrefix); ok {
+		g.Binding = binding
+		delete(g.Headers, "Cache-Control")
+	}
 	return g, g.limits(q, from, now)
 }
 

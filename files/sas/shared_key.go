@@ -33,6 +33,12 @@ func (k Key) VerifyRequest(r *http.Request, now time.Time) error {
 	if err != nil || now.Sub(at).Abs() > requestAge {
 		return fmt.Errorf("%w: the request says it is %.40q; set the client's clock", ErrRefused, date)
 	}
+	// Parameters are signed as lines of name:value, so these characters could hide one in another.
+	for name, values := range r.URL.Query() {
+		if strings.ContainsAny(name, ":\n") || strings.Contains(strings.Join(values, ""), "\n") {
+			return fmt.Errorf("%w: the parameter %.40q contains a line feed, or a colon in its name", ErrRefused, name)
+		}
+	}
 	if !k.verify(requestText(r, k.Account, strings.Compare), signature) && !k.verify(requestText(r, k.Account, compareNames), signature) {
 		return errSignature
 	}

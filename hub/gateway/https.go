@@ -39,6 +39,7 @@ func (g Requests) Admit(ctx context.Context, c ingest.Credentials) (https.Device
 	if r.admitted, err = v.verify(id); err != nil {
 		return nil, err
 	}
+	r.identity, r.proof = id, v
 	return r, nil
 }
 
@@ -54,6 +55,8 @@ type request struct {
 	ref      device.Ref
 	remote   string
 	admitted admitted
+	identity *device.Identity // as it was when proof was verified against it
+	proof    *verifier
 	uploads  *Uploads
 	host     string // by which the client came
 }

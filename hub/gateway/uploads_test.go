@@ -18,9 +18,11 @@ import (
 )
 
 // newUploads returns uploads to an endpoint of their own; now can be moved.
-func newUploads(t *testing.T, now *time.Time) *Uploads {
+func (r *httpsRig) newUploads(now *time.Time) *Uploads {
+	t := r.t
 	t.Helper()
-	f, err := files.Open(files.Options{Container: "uploads", Hub: "gemello", HubKey: make([]byte, 32), Store: store.Options{Dir: t.TempDir()}})
+	f, err := files.Open(files.Options{Container: "uploads", Hub: "gemello", HubKey: make([]byte, 32), Store: store.Options{Dir: t.TempDir()},
+		CheckBinding: r.gateway.bindings(make([]byte, 32)).Check})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +52,7 @@ func (r *httpsRig) end(status int, u https.Upload, success bool) string {
 func TestAnUploadReachesServices(t *testing.T) {
 	r := newHTTPSRig(t)
 	now := time.Now()
-	uploads := newUploads(t, &now)
+	uploads := r.newUploads(&now)
 	r.handler = https.New(https.Options{Hub: Requests{Hub: r.gateway, Uploads: uploads}})
 	u := r.begin("x/y.jpg")
 	if u.Container != "uploads" || u.Blob != "d1/x/y.jpg" || u.Host != "hub.example.org" || u.Token[0] != '?' {
@@ -96,7 +98,7 @@ func TestAnUploadReachesServices(t *testing.T) {
 func TestTenUploadsMayBeOpen(t *testing.T) {
 	r := newHTTPSRig(t)
 	now := time.Now()
-	uploads := newUploads(t, &now)
+	uploads := r.newUploads(&now)
 	r.handler = https.New(https.Options{Hub: Requests{Hub: r.gateway, Uploads: uploads}})
 	first := r.begin("0")
 	for i := range maxUploads - 1 {
@@ -108,7 +110,7 @@ func TestTenUploadsMayBeOpen(t *testing.T) {
 	r.end(204, first, false) // what failed is open no more
 	last := r.begin("x")
 	// A node that was started meanwhile knows the id all the same.
-	fresh := newUploads(t, &now)
+	fresh := r.newUploads(&now)
 	r.handler = https.New(https.Options{Hub: Requests{Hub: r.gateway, Uploads: fresh}})
 	r.end(204, last, false)
 	r.end(400, last, false)
@@ -117,8 +119,8 @@ func TestTenUploadsMayBeOpen(t *testing.T) {
 		t.Error(b)
 	}
 	r.begin("after an hour")
-	if fresh.count != 1 {
-		t.Errorf("%d uploads are remembered", fresh.count)
+	if n := len(fresh.book.open.byID) + len(fresh.book.ended.byID); n != 1 {
+		t.Errorf("%d uploads are remembered", n)
 	}
 	r.MakeDevice(t, "d2")
 	r.token = credential.Sign("hub.example.org/devices/d2", time.Now().Add(time.Hour), hubtest.Keys(t).Primary, "")

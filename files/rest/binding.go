@@ -1,0 +1,50 @@
+package rest
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/files/sas"
+	"github.com/gemello/gemello/files/store"
+)
+
+// CheckBinding decides whether a signature with a [sas.Grant.Binding] is still valid for a client
+// at an address. Folder is the blob's name up to its first slash. It returns the time from which on
+// the folder's content is visible to the client (see [store.Store.Since]). An error that wraps
+// sas.ErrRefused is answered with 403, any other with 503, which clients try again.
+type CheckBinding func(ctx context.Context, folder, binding string, from netip.Addr) (since time.Time, err error)
+
+// bindingTimeout bounds a CheckBinding, which may have to ask another node.
+const bindingTimeout = 5 * time.Second
+
+// checkBound checks the binding of the request's signature, if it has one.
+func (x *exchange) checkBound() (since time.Time, err error) {
+	if x.grant == nil || x.grant.Binding == "" {
+		return since, nil
+	}
+	if x.checkBinding == nil {
+		return since, fmt.Errorf("%w: this endpoint takes no upload URLs of devices", sas.ErrRefused)
+	}
+	// Not the request's context: store.Commit may finish after its client has gone.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), bindingTimeout)
+	defer cancel()
+	folder, _, _ := strings.Cut(x.ref.Blob, "/")
+	since, err = x.checkBinding(ctx, folder, x.grant.Binding, x.from)
+	if err != nil && classify(err).status >= 500 {
+		x.log.Debug("cannot check the device of an upload URL", "request", x.id, "err", err)
+		return since, &failure{503, "ServerBusy", "the hub cannot look up the device of this URL at the moment; try again"}
+	}
+	return since, err
+}
+
+// checkReplace is the last check before new content becomes a blob. The client decides how long
+// its body takes, so its device may have been disabled since the request was admitted.
+func (x *exchange) checkReplace(is *store.Properties) error {
+	if _, err := x.checkBound(); err != nil {
+		return err
+	}
+	return x.checkWrite(is)
+}
