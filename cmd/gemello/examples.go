@@ -7,12 +7,13 @@ var examples = map[string]string{
 		"gemello serve --data ./data\n" +
 		"gemello serve --data ./data --hostname hub.example.com\n" +
 		"gemello serve --config gemello.yaml",
-	"console":    "gemello console\ngemello console --data /var/lib/gemello",
-	"status":     "gemello status\ngemello status --data /var/lib/gemello",
-	"cluster":    "gemello cluster\ngemello cluster --json",
-	"node drain": "gemello node drain --data /var/lib/gemello",
-	"trust":      "gemello trust",
-	"log":        "gemello log --data ./log --listen 127.0.0.1:9092",
+	"console":     "gemello console\ngemello console --data /var/lib/gemello",
+	"status":      "gemello status\ngemello status --data /var/lib/gemello",
+	"cluster":     "gemello cluster\ngemello cluster --json",
+	"node forget": "gemello node forget node-k3x7q",
+	"node drain":  "gemello node drain --data /var/lib/gemello",
+	"trust":       "gemello trust",
+	"log":         "gemello log --data ./log --listen 127.0.0.1:9092",
 	"log dump": "gemello log dump --data ./data/log --state\n" +
 		"gemello log dump --data ./data/log --topic recent --records",
 	"log verify": "gemello log verify --data ./data/log",

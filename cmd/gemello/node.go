@@ -26,8 +26,7 @@ func newNodeForgetCmd(a *app) *cobra.Command {
 		Long: "Stop reporting a node that is gone for good. A node that ends without being drained or stopped cleanly is " +
 			"shown as gone by gemello cluster, and the hub counts as degraded, until the node starts again or is forgotten. " +
 			"Run this against any running node. A forgotten node joins the hub again when it is started.",
-		Example: "  gemello node forget node-k3x7q",
-		Args:    cobra.ExactArgs(1),
+		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
