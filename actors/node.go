@@ -261,6 +261,11 @@ func (n *Node) Floor(topic string, partition int32) (int64, bool) {
 	return n.group.Floor(topic, partition)
 }
 
+// RaiseFloor lets the floor follow when retention waits for it, see [host.Group.RaiseFloor].
+func (n *Node) RaiseFloor(topic string, partition int32, offset int64) {
+	n.group.RaiseFloor(topic, partition, offset)
+}
+
 // Setting returns the value of a setting, see [settings.Settings.Get].
 func (n *Node) Setting(name string) []byte { return n.settings.Get(name) }
 

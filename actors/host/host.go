@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"runtime/debug"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -43,6 +42,7 @@ type Host struct {
 	logger   *slog.Logger
 	requests chan *request
 	wake     chan struct{} // holds one token after tell
+	saveNow  chan struct{} // holds one token while retention waits for the store to be saved
 	cancel   context.CancelFunc
 	status   atomic.Pointer[Status]
 	rewind   atomic.Int64 // oldest input offset that a rebuild would need, -1: none known
@@ -81,10 +81,12 @@ func New(g *Group, o Options) *Host {
 		logger:   g.Logger.With("core", o.Name),
 		requests: make(chan *request, requestQueue),
 		wake:     make(chan struct{}, 1),
+		saveNow:  make(chan struct{}, 1),
 		stopped:  make(chan struct{}),
 		news:     news{changed: make(chan struct{}, 1)},
 		looks:    make(chan chan struct{}),
 	}
+	h.rewind.Store(-1)
 	h.arrival.Store(int64(windows.Unset))
 	h.setStatus("starting", "")
 	return h
@@ -202,23 +204,6 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 			wait = min(2*wait, 5*time.Second)
 		}
 	}
-}
-
-// checkRetention raises the alarm when the log no longer holds the input that a
-// lost store would be rebuilt from: open windows then depend on the store alone.
-func (h *Host) checkRetention(start int64) {
-	need := h.rewind.Load()
-	lost := need >= 0 && need < start
-	if lost && !h.alarm.Load() {
-		h.logger.Error("the log no longer holds the input that open windows depend on; raise the topic's retention above the longest window",
-			"topic", h.Source, "partition", h.Partition, "needed_from", need, "log_starts_at", start)
-	}
-	h.alarm.Store(lost)
-	value := 0.0
-	if lost {
-		value = 1
-	}
-	h.group.metrics.retention.WithLabelValues(h.Kind, strconv.Itoa(int(h.Partition))).Set(value)
 }
 
 // guarded runs a term and turns a panic in it into its error: a fault in one

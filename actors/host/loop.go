@@ -43,6 +43,10 @@ func (t *term) loop(ctx context.Context) error {
 			if err := t.change(ctx); err != nil {
 				return err
 			}
+		case <-t.saveNow:
+			if err := t.saveForRetention(ctx); err != nil {
+				return err
+			}
 		case r := <-t.answerable():
 			t.answer(r)
 		case c := <-t.committed:

@@ -1,0 +1,33 @@
+package host
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+)
+
+func TestOnlyTheOwnerOfACoreRaisesTheRetentionAlarm(t *testing.T) {
+	g := NewGroup(GroupOptions{Logger: slog.New(slog.DiscardHandler), Clock: func() (at, stamp time.Time) { return at, stamp }})
+	for _, tc := range []struct {
+		name, state string
+		rewind      int64 // -1: the core never ran here
+		want        bool
+	}{
+		{"never ran", "waiting", -1, false},
+		{"never had the partition", "elsewhere", -1, false},
+		{"had the partition", "elsewhere", 3, false},
+		{"copy", "copying", 3, false},
+		{"owner with its input", "running", 10, false},
+		{"owner without its input", "running", 3, true},
+		{"owner that cannot recover", "waiting", 3, true},
+	} {
+		h := New(g, Options{Name: "h.p.0", Kind: KindPipelines})
+		h.setStatus(tc.state, "")
+		if tc.rewind >= 0 {
+			h.rewind.Store(tc.rewind)
+		}
+		if h.checkRetention(10); h.alarm.Load() != tc.want {
+			t.Errorf("%s: alarm is %v", tc.name, !tc.want)
+		}
+	}
+}
