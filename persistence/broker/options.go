@@ -58,6 +58,9 @@ type Options struct {
 	// need; nothing from there on is deleted. It must not block. Nil is no
 	// floor.
 	Floor func(topic string, partition int32) (offset int64, ok bool)
+	// HeldBack is called when retention would delete the records of a partition
+	// before an offset, but for Floor. It must not block, and may be nil.
+	HeldBack func(topic string, partition int32, before int64)
 	// MaxTransactionTimeout is the longest time-out that a transactional producer
 	// may ask for; 0 is an hour. A transaction that is left open holds up readers
 	// of committed records, retention and compaction for so long.

@@ -170,6 +170,7 @@ func (s *Server) storageOptions() storage.Options {
 		Retention:      s.opts.Retention,
 		RetentionBytes: s.opts.RetentionBytes,
 		Floor:          s.opts.Floor,
+		HeldBack:       s.opts.HeldBack,
 		GroupActive:    s.groups.active,
 
 		MaxTransactionTimeout: s.opts.MaxTransactionTimeout,

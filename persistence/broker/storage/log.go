@@ -33,6 +33,8 @@ type Log struct {
 	// durable: each changes what the plan of another is made from.
 	upkeep upkeep
 
+	retention retentionReport
+
 	commits   chan *build // sequencer to committer
 	committed chan result // and back
 	stop      chan struct{}

@@ -17,6 +17,8 @@ type metrics struct {
 	grouped  prometheus.Histogram
 	ends     *prometheus.CounterVec
 	open     prometheus.Gauge
+
+	deletedEarly prometheus.Counter
 }
 
 // newMetrics makes the metrics and registers them; undo takes them back.
@@ -34,6 +36,8 @@ func newMetrics(r prometheus.Registerer, l *Log) (m *metrics, undo func(), err e
 			Buckets: prometheus.ExponentialBuckets(1, 2, 14)}),
 		ends: prometheus.NewCounterVec(prometheus.CounterOpts{Name: ns + "transactions_total", Help: "Transactions that ended."}, []string{"end"}),
 		open: prometheus.NewGauge(prometheus.GaugeOpts{Name: ns + "transactions_open", Help: "Transactions under way."}),
+
+		deletedEarly: prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "deleted_early_bytes_total", Help: "Bytes that were deleted before their retention had passed, because the log was at its size limit."}),
 	}
 	if r == nil {
 		return m, func() {}, nil
@@ -44,7 +48,7 @@ func newMetrics(r prometheus.Registerer, l *Log) (m *metrics, undo func(), err e
 			r.Unregister(c)
 		}
 	}
-	for _, c := range []prometheus.Collector{m.batches, m.bytes, m.commits, m.failures, m.damaged, m.sync, m.grouped, m.ends, m.open,
+	for _, c := range []prometheus.Collector{m.batches, m.bytes, m.commits, m.failures, m.damaged, m.sync, m.grouped, m.ends, m.open, m.deletedEarly,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: ns + "unstable_records", Help: "Records behind the last stable offset in the partition that has most of them."}, l.unstable),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: ns + "disk_bytes", Help: "Size of the log on disk."}, l.diskBytes),
 	} {

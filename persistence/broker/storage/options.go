@@ -35,6 +35,9 @@ type Options struct {
 	// Floor returns the offset from which on nothing of the partition may be
 	// deleted; nil or false means that nothing holds deletion back.
 	Floor func(topic string, partition int32) (int64, bool)
+	// HeldBack is called when retention would delete the records of a partition
+	// before an offset, but for Floor. It must not block; nil means that nobody asks.
+	HeldBack func(topic string, partition int32, before int64)
 	// GroupActive reports whether a group has members: its offsets do not expire
 	// then. Nil means that none has.
 	GroupActive func(group string) bool
@@ -91,6 +94,9 @@ func (o Options) withDefaults() (Options, error) {
 	defaultTo(&o.ProducerIDExpiry, day)
 	defaultTo(&o.MaxTransactionTimeout, time.Hour)
 	defaultTo(&o.Housekeeping, 10*time.Second)
+	if o.HeldBack == nil {
+		o.HeldBack = func(string, int32, int64) {}
+	}
 	if o.Floor == nil {
 		o.Floor = func(string, int32) (int64, bool) { return 0, false }
 	}

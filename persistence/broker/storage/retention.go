@@ -15,6 +15,10 @@ import (
 // stops at Options.Floor and at the last stable offset. The run that is still
 // growing is deleted for its age only, with all that is in it.
 //
+// A run that is due and that the floor holds back counts as deleted for the bound
+// over all, and Options.HeldBack is called, so that the floor can move. Making up
+// for such runs elsewhere would empty all other topics, down to their newest records.
+//
 // A topic that is to keep its records for ever takes no part in the bound over
 // all: other programs keep what they can't make anew in such topics, and Kafka,
 // which they were written for, has no such bound. Neither does its size push out
@@ -24,14 +28,19 @@ import (
 type retained struct {
 	p      *partition
 	state  partitionValue
-	limit  int64 // nothing from there on may go
+	limit  int64 // the last stable offset: nothing from there on is due
+	floor  int64 // nothing from there on may go yet
 	before int64 // ms, own time; runs of which all is older go
 	most   int64 // bytes; negative: no bound
 
 	front []run // the next runs that may go
 	ended bool  // there are none after those
-	start int64 // the new log start
-	bytes int64 // of the runs that stay
+	due   int64 // the runs before this offset are due
+	start int64 // the new log start: due, or less because of the floor
+	bytes int64 // of the runs that are not due
+
+	earlyBytes int64 // of the runs that go for the bound over all
+	heldBytes  int64 // of the runs that are due and stay
 }
 
 // frontRuns is how many runs of a partition are read at once.
@@ -40,7 +49,7 @@ const frontRuns = 64
 // peek returns the oldest run that is still there and may go.
 func (r *retained) peek(db pebble.Reader) (run, bool, error) {
 	if len(r.front) == 0 && !r.ended {
-		err := runs(db, r.p.uid, r.state, r.start, func(m run) bool {
+		err := runs(db, r.p.uid, r.state, r.due, func(m run) bool {
 			if m.next > r.limit {
 				r.ended = true
 				return false
@@ -59,11 +68,16 @@ func (r *retained) peek(db pebble.Reader) (run, bool, error) {
 	return r.front[0], true, nil
 }
 
-// take lets the oldest run go.
-func (r *retained) take() {
-	r.start = r.front[0].next
-	r.bytes -= r.front[0].bytes
-	r.front = r.front[1:]
+// take makes the oldest run due, and reports whether the floor lets the run go.
+func (r *retained) take() bool {
+	m := r.front[0]
+	r.due, r.bytes, r.front = m.next, r.bytes-m.bytes, r.front[1:]
+	if m.next > r.floor {
+		r.heldBytes += m.bytes
+		return false
+	}
+	r.start = m.next
+	return true
 }
 
 // expire lets go what is too old or too much for the topic.
@@ -106,9 +120,13 @@ func shrink(db pebble.Reader, all []*retained, most int64) error {
 				oldest, age = left[i], m.own
 			}
 		}
-		if oldest != nil {
-			sum -= oldest.front[0].bytes
-			oldest.take()
+		if oldest == nil {
+			break
+		}
+		bytes := oldest.front[0].bytes
+		sum -= bytes
+		if oldest.take() {
+			oldest.earlyBytes += bytes
 		}
 	}
 	return nil
@@ -130,7 +148,10 @@ func (l *Log) retain(now int64) error {
 				if !ok {
 					continue
 				}
-				r := &retained{p: p, state: state, limit: l.deletable(p), start: state.start, bytes: state.bytes, most: t.conf.retentionBytes}
+				r := &retained{
+					p: p, state: state, limit: p.published.Load().stable, floor: l.deletable(p),
+					due: state.start, start: state.start, bytes: state.bytes, most: t.conf.retentionBytes,
+				}
 				age := t.conf.retention
 				if age == 0 {
 					age = l.opts.Retention
@@ -165,6 +186,9 @@ func (l *Log) retain(now int64) error {
 		} else if !errors.Is(cerr, kerr.UnknownTopicOrPartition) {
 			err = cerr
 		}
+	}
+	if err == nil {
+		l.reportRetention(all, now)
 	}
 	return err
 }
