@@ -96,7 +96,7 @@ func (b *Batch) left() int {
 type packedRecords struct {
 	raw     []byte           // batches that were not begun
 	from    int64            // the log's own offset of the first record that is wanted
-	first   int64            // see continuedTopic
+	first   int64            // see continuedTopics
 	aborted []broker.Aborted // transactions whose records are left out
 	control bool             // control records are wanted
 	left    int              // records, those to be left out included

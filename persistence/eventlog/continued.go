@@ -1,31 +1,37 @@
 package eventlog
 
-import "math"
+import (
+	"maps"
+	"math"
+)
 
-// continuedTopic is a topic whose offsets go on where those of an earlier log ended.
+// continuedTopics are the topics whose offsets go on where those of an earlier log ended.
 //
 // What a hub gives out is made of the offsets of its device log: etags, generations, lock
 // tokens, positions. A restored hub must not give out the same for something else, and the
-// state that it goes on with has offsets in it. The embedded log can make a partition begin
+// state that it goes on with has offsets in it. Readers of its events keep offsets as their
+// checkpoints, and would skip new events below them. The embedded log can make a partition begin
 // anywhere; in a Kafka each begins at 0. So its Log adds a number to every offset that it
 // hands out, and takes it off those that it is given: after a restore that continues the topic
 // from 1000, the first record has the offset 1000 for the hub and 0 for Kafka's own tools.
-type continuedTopic struct {
-	name  string
-	first int64
-}
+type continuedTopics map[string]int64
 
 // Continue makes the first record of each partition of a topic have that offset, for all that
-// is made of the log. It is called before anything reads or writes the topic, which must not be
-// one that terms write.
+// is made of the log. It is called by one goroutine, before anything reads or writes the topic.
+// The offsets that a term reports for the records it wrote stay the log's own.
 func (l *Log) Continue(topic string, first int64) {
-	l.continued.Store(&continuedTopic{topic, first})
+	all := continuedTopics{}
+	if old := l.continued.Load(); old != nil {
+		maps.Copy(all, *old)
+	}
+	all[topic] = first
+	l.continued.Store(&all)
 }
 
 // first returns the offset that the log's own 0 of a topic stands for.
 func (l *Log) first(topic string) int64 {
-	if c := l.continued.Load(); c != nil && c.name == topic {
-		return c.first
+	if c := l.continued.Load(); c != nil {
+		return (*c)[topic]
 	}
 	return 0
 }

@@ -8,6 +8,8 @@
 //     (acks=all), bounded in records and bytes.
 //   - [Reader]: follows directly assigned partitions from explicit offsets,
 //     reading committed.
+//   - [Cursor]: reads a partition on behalf of a client, within a memory budget
+//     that all cursors share.
 //   - [Term]: one life of one transactional id; commits batches of records.
 //   - [Checkpoint] and [JournalEntry]: what a commit remembers of a core,
 //     with their byte formats (docs/format/checkpoint.md, journal.md).

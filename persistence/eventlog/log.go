@@ -42,7 +42,10 @@ type Log struct {
 
 	termBatches sync.Pool
 	packers     packers
-	continued   atomic.Pointer[continuedTopic] // nil: none
+	continued   atomic.Pointer[continuedTopics] // nil: none
+
+	reads *readBudget
+	ends  endWatch
 }
 
 // Open connects to the log. It returns once a broker has answered with these
@@ -60,12 +63,12 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("log %s: %w", strings.Join(o.Seeds, ","), err)
 	}
-	l := &Log{opts: o, cl: cl, adm: kadm.NewClient(cl)}
+	l := &Log{opts: o, cl: cl, adm: kadm.NewClient(cl), reads: newReadBudget(o.ReadBytes, o.Clock.Now)}
 	if err := l.awaitBroker(ctx); err != nil {
 		cl.Close()
 		return nil, err
 	}
-	if l.metrics, err = newMetrics(o.Registerer); err != nil {
+	if l.metrics, err = newMetrics(o.Registerer, l.reads); err != nil {
 		cl.Close()
 		return nil, fmt.Errorf("log: register metrics: %w", err)
 	}
@@ -107,7 +110,10 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 }
 
 // Close ends the log's own connections.
-func (l *Log) Close() { l.cl.Close() }
+func (l *Log) Close() {
+	l.reads.close()
+	l.cl.Close()
+}
 
 // client makes a client of its own for an appender, reader, term or read-back.
 func (l *Log) client(opts ...kgo.Opt) (*kgo.Client, error) {

@@ -10,7 +10,7 @@ type metrics struct {
 	commitSeconds                                                          prometheus.Histogram
 }
 
-func newMetrics(reg prometheus.Registerer) (*metrics, error) {
+func newMetrics(reg prometheus.Registerer, reads *readBudget) (*metrics, error) {
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_eventlog_" + name, Help: help})
 	}
@@ -40,6 +40,12 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 	for _, c := range []prometheus.Collector{
 		m.appendRecords, m.appendBytes, m.appendErrors, m.appendBlocked, m.appendRefused,
 		m.readRecords, m.readErrors, m.terms, m.commitRecords, m.commitErrors, m.commitSeconds,
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "gemello_eventlog_read_ahead_bytes", Help: "Memory of the records that were fetched ahead for readers that are behind.",
+		}, func() float64 { return float64(reads.inUse()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "gemello_eventlog_read_ahead_dropped_bytes_total", Help: "Memory of such records that were dropped to make room for other readers.",
+		}, func() float64 { return float64(reads.dropped.Load()) }),
 	} {
 		if err := reg.Register(c); err != nil {
 			return nil, err

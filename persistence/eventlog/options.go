@@ -48,6 +48,9 @@ type Options struct {
 	Replication int16
 	// MinInsync is min.insync.replicas of those topics; 0 is the log's default.
 	MinInsync int16
+	// ReadBytes is the memory that all cursors share for the records that they have fetched
+	// ahead; 0 is 32 MiB.
+	ReadBytes int64
 
 	// mechanism is that of SASL. All clients of a log share it, and so the tokens that it
 	// fetches; nil is none.

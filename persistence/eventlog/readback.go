@@ -19,6 +19,9 @@ import (
 // error of visit ends it. Records share memory with the fetch they came in.
 // It is ErrOffsetOutOfRange if from is not on the log, and if to is beyond its
 // end.
+//
+// It is made for speed, with a client of its own and large fetches. What is read on behalf
+// of a client is read with [Log.ScanRange].
 func (l *Log) ReadRange(ctx context.Context, topic string, partition int32, from, to int64, visit func(*Record) error) error {
 	if from >= to {
 		return nil
@@ -123,7 +126,7 @@ type fetcher struct {
 	decompress kgo.Decompressor
 	level      kgo.IsolationLevel
 	wireLevel  int8  // the same in a request
-	first      int64 // see continuedTopic
+	first      int64 // see continuedTopics
 }
 
 func (l *Log) newFetcher(topic string, partition int32) (*fetcher, error) {
@@ -216,7 +219,7 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 		if at < f.first {
 			return kgo.FetchPartition{}, at, fmt.Errorf("start is %d: %w", f.first, ErrOffsetOutOfRange)
 		}
-		p, err := f.request(ctx, at-f.first)
+		p, err := f.request(ctx, at-f.first, readBackBytes, fetchMaxWait)
 		if err == nil {
 			err = kerr.ErrorForCode(p.ErrorCode)
 		}
@@ -255,7 +258,7 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 	}
 }
 
-func (f *fetcher) request(ctx context.Context, at int64) (*kmsg.FetchResponseTopicPartition, error) {
+func (f *fetcher) request(ctx context.Context, at int64, maxBytes int32, maxWait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
 	if f.leader < 0 {
 		md, err := kadm.NewClient(f.cl).Metadata(ctx, f.topic)
 		if err != nil {
@@ -279,9 +282,9 @@ func (f *fetcher) request(ctx context.Context, at int64) (*kmsg.FetchResponseTop
 	}
 	req := kmsg.NewPtrFetchRequest()
 	req.ReplicaID = -1
-	req.MaxWaitMillis = int32(fetchMaxWait.Milliseconds())
+	req.MaxWaitMillis = int32(maxWait.Milliseconds())
 	req.MinBytes = 1
-	req.MaxBytes = readBackBytes
+	req.MaxBytes = maxBytes
 	req.IsolationLevel = f.wireLevel
 	req.SessionEpoch = -1
 	rt := kmsg.NewFetchRequestTopic()
@@ -290,7 +293,7 @@ func (f *fetcher) request(ctx context.Context, at int64) (*kmsg.FetchResponseTop
 	rp.Partition = f.partition
 	rp.CurrentLeaderEpoch = -1
 	rp.FetchOffset = at
-	rp.PartitionMaxBytes = readBackBytes
+	rp.PartitionMaxBytes = maxBytes
 	rt.Partitions = append(rt.Partitions, rp)
 	req.Topics = append(req.Topics, rt)
 	kresp, err := f.cl.Broker(int(f.leader)).RetriableRequest(ctx, req)

@@ -29,6 +29,11 @@ type ReaderOptions struct {
 	// that is possible: in a log of this process.
 	Packed bool
 
+	// Budgeted reads through cursors, within the memory that all cursors of the log share:
+	// it is for readers of which there may be many, or that may stall. MaxBytes then bounds
+	// the memory of the records of one Poll, and the other options are not used.
+	Budgeted bool
+
 	control bool // hand out control records
 }
 
@@ -82,7 +87,7 @@ type source interface {
 }
 
 // NewReader makes a reader with nothing assigned. On a log in another process it has a client
-// of its own.
+// of its own, unless it is Budgeted.
 func (l *Log) NewReader(o ReaderOptions) (*Reader, error) { return l.newReader(o) }
 
 func (l *Log) newReader(o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
@@ -90,6 +95,10 @@ func (l *Log) newReader(o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
 	o.MaxPartitionBytes = cmp.Or(o.MaxPartitionBytes, 2<<20)
 	o.MaxWait = cmp.Or(o.MaxWait, fetchMaxWait)
 	r := &Reader{metrics: l.metrics}
+	if o.Budgeted {
+		r.source = &budgetedSource{log: l, maxBytes: int(o.MaxBytes)}
+		return r, nil
+	}
 	if l.opts.Broker != nil {
 		r.source = newDirectSource(l, o)
 		return r, nil
