@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors"
@@ -24,7 +24,8 @@ type eventsAdapter struct {
 	topic string
 	feed  *events.Feed
 
-	created atomic.Pointer[time.Time] // nil: not read yet
+	mu      sync.Mutex // guards created; held while it is read from the log, which takes a client
+	created time.Time  // zero: not read yet
 }
 
 var _ amqp.Events = (*eventsAdapter)(nil)
@@ -45,16 +46,17 @@ func (e *eventsAdapter) Hub(ctx context.Context) (amqp.EventHub, error) {
 
 // hubCreated is when the hub got its id, by the record of the setting, which is written once.
 func (e *eventsAdapter) hubCreated(ctx context.Context) (time.Time, error) {
-	if at := e.created.Load(); at != nil {
-		return *at, nil
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !e.created.IsZero() {
+		return e.created, nil
 	}
 	r, _, found, err := e.log.LastCommitted(ctx, eventlog.NamesOf(e.hub).Settings, 0, []byte(settings.Hub))
 	if err != nil || !found {
 		return time.Time{}, err
 	}
-	at := r.Timestamp
-	e.created.Store(&at)
-	return at, nil
+	e.created = r.Timestamp
+	return e.created, nil
 }
 
 func (e *eventsAdapter) Partition(ctx context.Context, partition int32) (amqp.EventPartition, error) {
@@ -73,15 +75,19 @@ func (e *eventsAdapter) Since(ctx context.Context, partition int32, t time.Time)
 	return offsets[partition], nil
 }
 
-func (e *eventsAdapter) Read(ctx context.Context, partition int32, from int64, visit func(*amqp.Event, amqp.NewestEvent) error) error {
+func (e *eventsAdapter) Read(ctx context.Context, partition int32, from int64, offer func(*amqp.Event, amqp.NewestEvent) bool, ready <-chan struct{}) error {
 	var one amqp.Event // for all
-	return e.feed.Read(ctx, partition, from, func(r *eventlog.Record, newest events.Newest) error {
-		one = amqp.Event{Offset: r.Offset, Enqueued: r.Timestamp, Key: r.Key, Body: r.Value, Headers: one.Headers[:0]}
+	return e.feed.Read(ctx, partition, from, func(r *eventlog.Record, newest events.Newest) bool {
+		one = amqp.Event{Offset: r.Offset, Enqueued: r.Timestamp, Key: r.Key, Body: r.Value, Headers: one.Headers}
 		for _, h := range r.Headers {
 			one.Headers = append(one.Headers, amqp.EventHeader(h))
 		}
-		return visit(&one, amqp.NewestEvent(newest))
-	})
+		taken := offer(&one, amqp.NewestEvent(newest))
+		// A reader that waits must not keep the record in memory.
+		clear(one.Headers)
+		one = amqp.Event{Headers: one.Headers[:0]}
+		return taken
+	}, ready)
 }
 
 func (e *eventsAdapter) ShowReaders(ctx context.Context, readers []ingest.EventReader) []ingest.EventReader {

@@ -33,63 +33,40 @@ func backlogOf(ctx context.Context, log *eventlog.Log, topic string) (backlog, e
 	if err != nil {
 		return backlog{}, err
 	}
-	from := map[int32]int64{} // next to post, where there is something
+	var b backlog
 	for p, r := range ranges {
 		at, ok := posted[p]
 		if !ok || at < r.Start || at > r.High {
 			at = r.Start
 		}
-		if at < r.Stable {
-			from[p] = at
-		}
-	}
-	if len(from) == 0 {
-		return backlog{}, nil
-	}
-	reader, err := log.NewReader(eventlog.ReaderOptions{MaxBytes: 4 << 20, MaxPartitionBytes: 256 << 10})
-	if err != nil {
-		return backlog{}, err
-	}
-	defer reader.Close()
-	for p, at := range from {
-		reader.Assign(topic, p, at)
-	}
-	var b backlog
-	for len(from) > 0 {
-		batches, err := reader.Poll(ctx)
-		if err != nil {
+		if err := b.add(ctx, log, topic, p, at, r.Stable); err != nil {
 			return b, err
-		}
-		for i := range batches {
-			if err := batches[i].Err; err != nil {
-				return b, err
-			}
-			at, waits := from[batches[i].Partition]
-			if end := ranges[batches[i].Partition].Stable; waits && b.add(&batches[i], at, end) {
-				delete(from, batches[i].Partition)
-				reader.Unassign(topic, batches[i].Partition)
-			}
 		}
 	}
 	return b, nil
 }
 
-// add counts what a partition has from one offset to another by its first batch, and
-// reports whether that was enough.
-func (b *backlog) add(first *eventlog.Batch, from, end int64) bool {
-	n, next := int64(0), min(first.Next, end)
-	for _, r := range first.Records {
-		if r.Offset >= end {
-			break
+// backlogSample is how many offsets of a partition are read to estimate its backlog.
+const backlogSample = 2000
+
+// add counts the messages that a partition has from one offset to another.
+func (b *backlog) add(ctx context.Context, log *eventlog.Log, topic string, partition int32, from, end int64) error {
+	n, next := int64(0), from
+	for n == 0 && next < end { // aborted transactions may fill a whole sample
+		to := min(next+backlogSample, end)
+		err := log.ScanRange(ctx, topic, partition, next, to, func(r *eventlog.Record) error {
+			if n++; b.oldest.IsZero() || r.Timestamp.Before(b.oldest) {
+				b.oldest = r.Timestamp
+			}
+			return nil
+		})
+		if err != nil {
+			return err
 		}
-		if n++; b.oldest.IsZero() || r.Timestamp.Before(b.oldest) {
-			b.oldest = r.Timestamp
-		}
+		next = to
 	}
-	b.messages += n
-	if next >= end || n == 0 {
-		return next >= end
+	if n > 0 {
+		b.messages += n + (end-next)*n/(next-from)
 	}
-	b.messages += (end - next) * n / (next - from)
-	return true
+	return nil
 }

@@ -46,7 +46,7 @@ func (t topicsAdapter) Tail(ctx context.Context, r api.TailRequest, visit func(*
 	if err != nil {
 		return err
 	}
-	reader, err := t.log.NewReader(eventlog.ReaderOptions{MaxBytes: 1 << 20, MaxPartitionBytes: 256 << 10})
+	reader, err := t.log.NewReader(eventlog.ReaderOptions{Budgeted: true, MaxBytes: 256 << 10})
 	if err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ func (g *topicReading) read(ctx context.Context, offsets map[int32]eventlog.Rang
 }
 
 // rest leaves the topic alone for as long as no record is wanted, and goes on with what comes
-// after that. The reader fetches no more than once meanwhile, as nobody polls it.
+// after that. The reader fetches nothing meanwhile, as nobody polls it.
 func (g *topicReading) rest(ctx context.Context, behind map[int32]bool) error {
 	if g.r.Rest == nil || g.r.Key != nil || g.r.Accept != nil {
 		return nil

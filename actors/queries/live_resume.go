@@ -103,7 +103,7 @@ var errUnknownChange = errors.New("the records do not name what they change")
 func (l *Live) changedSince(ctx context.Context, p int32, from, to int64, modules bool) (map[string]bool, error) {
 	keys := map[string]bool{}
 	var r partition.Record
-	err := l.log.ReadRange(ctx, l.deviceLog, p, from, to, func(rec *eventlog.Record) error {
+	err := l.log.ScanRange(ctx, l.deviceLog, p, from, to, func(rec *eventlog.Record) error {
 		r.Key, r.Headers = rec.Key, r.Headers[:0]
 		for _, h := range rec.Headers {
 			r.Headers = append(r.Headers, partition.Header{Key: h.Key, Value: h.Value})

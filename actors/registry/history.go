@@ -41,7 +41,7 @@ func (reg *Registry) TwinHistory(ctx context.Context, id string, visit func(*dev
 	if err != nil {
 		return false, err
 	}
-	err = reg.log.ReadRange(ctx, reg.topics.DeviceLog, p, from, ranges[p].High, func(rec *eventlog.Record) error {
+	err = reg.log.ScanRange(ctx, reg.topics.DeviceLog, p, from, ranges[p].High, func(rec *eventlog.Record) error {
 		if !bytes.Equal(rec.Key, []byte(id)) {
 			return nil
 		}

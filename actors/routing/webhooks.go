@@ -159,7 +159,7 @@ func (w *webhook) run(ctx context.Context) error {
 
 // consume posts the messages of the topic until ctx ends or the topic is deleted.
 func (w *webhook) consume(ctx context.Context) error {
-	reader, err := w.router.Log.NewReader(eventlog.ReaderOptions{MaxBytes: 4 << 20, MaxPartitionBytes: 512 << 10})
+	reader, err := w.router.Log.NewReader(eventlog.ReaderOptions{Budgeted: true, MaxBytes: webhookBatchBytes / 2})
 	if err != nil {
 		return err
 	}

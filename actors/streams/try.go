@@ -167,7 +167,7 @@ func (rn *Runner) recordsSince(ctx context.Context, s trial.Source, since time.T
 	}
 	for p := range info.Partitions {
 		left.begin(windows.TickOf(since), info.Partitions-p)
-		err := rn.log.ReadRange(ctx, topic, p, max(from[p], ends[p].Start), ends[p].Stable, func(r *eventlog.Record) error {
+		err := rn.log.ScanRange(ctx, topic, p, max(from[p], ends[p].Start), ends[p].Stable, func(r *eventlog.Record) error {
 			size := len(r.Key) + len(r.Value)
 			for _, h := range r.Headers {
 				size += len(h.Key) + len(h.Value)

@@ -76,7 +76,7 @@ func (rn *Runner) searchRow(ctx context.Context, w *pipelines.Why, q *sql.Query,
 		return part, err
 	}
 	r, count := ranges[part], q.Column("COUNT(*)")
-	err = rn.log.ReadRange(ctx, topic, part, max(r.Start, since[part]), r.Stable, func(rec *eventlog.Record) error {
+	err = rn.log.ScanRange(ctx, topic, part, max(r.Start, since[part]), r.Stable, func(rec *eventlog.Record) error {
 		if string(rec.Key) != key {
 			return nil
 		}

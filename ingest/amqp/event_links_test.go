@@ -33,10 +33,14 @@ func (fakeEvents) Partition(_ context.Context, partition int32) (EventPartition,
 
 func (fakeEvents) Since(context.Context, int32, time.Time) (int64, error) { return 15, nil }
 
-func (fakeEvents) Read(ctx context.Context, _ int32, from int64, visit func(*Event, NewestEvent) error) error {
+func (fakeEvents) Read(ctx context.Context, _ int32, from int64, offer func(*Event, NewestEvent) bool, ready <-chan struct{}) error {
 	for ; from < 20; from++ {
-		if err := visit(&Event{Offset: from}, NewestEvent{Offset: 19}); err != nil {
-			return err
+		for !offer(&Event{Offset: from}, NewestEvent{Offset: 19}) {
+			select {
+			case <-ready:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
 		}
 	}
 	<-ctx.Done()

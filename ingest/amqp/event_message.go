@@ -168,9 +168,15 @@ func describeEvents(ctx context.Context, events Events, m *codec.Message) *codec
 		if err != nil {
 			return described(503, peer.Errorf(serverBusy, "%v", err), nil)
 		}
+		empty := p.Newest.Offset < 0
+		if empty {
+			// As in Event Hubs, the numbers of an empty partition do not fall back below the checkpoints
+			// of its readers: the next event comes after this one.
+			p.Newest.Offset = p.End - 1
+		}
 		return described(200, nil, append(codec.Map{
 			{Key: "name", Value: h.Name}, {Key: "type", Value: "com.microsoft:partition"}, {Key: "partition", Value: strconv.Itoa(int(n))},
-			{Key: "begin_sequence_number", Value: p.Start}, {Key: "is_partition_empty", Value: p.Newest.Offset < 0},
+			{Key: "begin_sequence_number", Value: p.Start}, {Key: "is_partition_empty", Value: empty},
 		}, newestFields[string](p.Newest)...))
 	}
 	return described(400, peer.Errorf(peer.ArgumentError, "the type is com.microsoft:eventhub or com.microsoft:partition"), nil)

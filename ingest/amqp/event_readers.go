@@ -24,6 +24,8 @@ import (
 type eventReaders struct {
 	now    func() time.Time
 	others func(context.Context, []ingest.EventReader) []ingest.EventReader // see Events.ShowReaders
+	// payloads are the *[]byte that events are encoded in. A link that waits for credit has none.
+	payloads sync.Pool
 
 	mu     sync.Mutex // guards the following
 	latest int64      // greatest Since of all that were heard of
@@ -47,6 +49,7 @@ type eventReader struct {
 
 func newEventReaders(o *Options) *eventReaders {
 	e := &eventReaders{now: o.Clock, all: make(map[groupPartition][]*eventReader)}
+	e.payloads.New = func() any { return new([]byte) }
 	if e.now == nil {
 		e.now = time.Now
 	}

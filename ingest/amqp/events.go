@@ -19,9 +19,10 @@ type Events interface {
 	Partition(ctx context.Context, partition int32) (EventPartition, error)
 	// Since is the offset of the first event of a partition that is not older than t.
 	Since(ctx context.Context, partition int32, t time.Time) (int64, error)
-	// Read calls visit for each event from an offset on, with the newest of the partition at that
-	// moment, until ctx ends or visit returns an error. The event is visit's until it returns.
-	Read(ctx context.Context, partition int32, from int64, visit func(e *Event, newest NewestEvent) error) error
+	// Read offers each event from an offset on, with the newest of the partition at that moment,
+	// until ctx ends. The event is valid until offer returns. If that returns false, Read waits for
+	// ready and offers the event again.
+	Read(ctx context.Context, partition int32, from int64, offer func(e *Event, newest NewestEvent) bool, ready <-chan struct{}) error
 	// ShowReaders tells the other nodes of the hub who reads here, and returns those there that
 	// outrank one of them. A node that doesn't answer soon is left out.
 	ShowReaders(ctx context.Context, readers []ingest.EventReader) (stronger []ingest.EventReader)
@@ -70,9 +71,6 @@ func eventsPlace(address string) (group string, partition int32, ok bool) {
 	n, err := strconv.ParseInt(parts[4], 10, 32)
 	return parts[2], int32(n), err == nil && n >= 0
 }
-
-// errLinkEnded ends the reading for a link that has gone.
-var errLinkEnded = errors.New("the link has ended")
 
 // giveEvents accepts a link that reads a partition.
 func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group string, partition int32, closed func()) {
@@ -146,19 +144,17 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 	settled := l.Attach.SendSettleMode != codec.SendUnsettled
 	metric := len(offered(l.Attach.DesiredCapabilities)) > 0
 	go func() {
-		var payload []byte
-		err := events.Read(ctx, partition, max(from, p.Start), func(e *Event, newest NewestEvent) error {
-			payload = payload[:0]
+		err := events.Read(ctx, partition, max(from, p.Start), func(e *Event, newest NewestEvent) bool {
+			buf := s.n.s.readers.payloads.Get().(*[]byte)
+			defer s.n.s.readers.payloads.Put(buf)
+			payload := (*buf)[:0]
 			if metric {
 				now := codec.Pair{Key: codec.Symbol("runtime_info_retrieval_time_utc"), Value: codec.TimestampOf(time.Now())}
 				payload = codec.AppendDeliveryAnnotations(payload, append(newestFields[codec.Symbol](newest), now))
 			}
-			payload = appendEvent(payload, e)
-			if !out.send(ctx, peer.Message{Payload: payload, Settled: settled}) {
-				return errLinkEnded
-			}
-			return nil
-		})
+			*buf = appendEvent(payload, e)
+			return l.Send(peer.Message{Payload: *buf, Settled: settled})
+		}, out.ready)
 		if err != nil && ctx.Err() == nil {
 			l.End(condition(err))
 		}

@@ -1,9 +1,11 @@
 package events
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,15 +13,21 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// keptBytes is what of a partition's end is kept for its readers.
-const keptBytes = 2 << 20
+const (
+	// keptBytes is the memory for the ends of all partitions that are followed, and
+	// maxKeptBytes that for one of them.
+	keptBytes, maxKeptBytes = 16 << 20, 4 << 20
+	// followBytes bounds a fetch of the ends. Its records take up to 50 times as much memory.
+	followBytes = 256 << 10
+)
 
 // Feed follows a topic for its readers, from the first one of a partition until the last has gone.
 //
 // One goroutine reads all partitions that are followed and appends what comes to the end that is kept
 // of each. A reader whose place is within that end takes its records from there; one further back
-// reads from the log on its own until it gets there. A reader of its own for each would be simpler, and
-// would have the log read and sent, and this node decompress, the same records ten times for ten.
+// reads from the log with a cursor until it gets there, within the memory that all cursors share. A
+// cursor alone for each would be simpler, and would
+// have the log read and sent, and this node decompress, the same records ten times for ten.
 type Feed struct {
 	log    *eventlog.Log
 	topic  string
@@ -50,77 +58,80 @@ type tail struct {
 	newest atomic.Pointer[Newest] // never nil
 }
 
-// Read calls visit for each committed record of a partition from an offset on, with what is the newest of
-// the partition at that moment, until ctx ends or visit returns an error. Records share memory and must not
-// be changed. What retention has taken is left out.
-func (f *Feed) Read(ctx context.Context, partition int32, from int64, visit func(r *eventlog.Record, newest Newest) error) error {
+// Read offers each committed record of a partition from an offset on, with what is the newest of the
+// partition at that moment, until ctx ends. What retention has taken is left out.
+//
+// offer must neither block nor keep or change the record. If it returns false, Read waits for ready and
+// offers the record again. A reader that waits thus holds no memory that the node cannot take back.
+func (f *Feed) Read(ctx context.Context, partition int32, from int64, offer func(r *eventlog.Record, newest Newest) bool, ready <-chan struct{}) error {
 	t, err := f.enter(ctx, partition)
 	if err != nil {
 		return err
 	}
 	defer f.leave(partition, t)
-	each := func(r *eventlog.Record) error { return visit(r, *t.newest.Load()) }
-	for {
-		t.mu.Lock()
-		first, next, moved, failed := t.first, t.next, t.moved, t.err
-		var some []*eventlog.Record
-		if from >= first && from < next {
-			for i, r := range t.records {
-				if r.Offset >= from {
-					some = t.records[i:len(t.records):len(t.records)]
-					break
-				}
-			}
-		}
-		t.mu.Unlock()
+	cursor := f.log.NewCursor(f.topic, partition, from)
+	defer cursor.Close()
+	for ctx.Err() == nil {
+		r, first, next, moved, err := t.at(from)
 		switch {
 		case from < first:
-			if err := f.catchUp(ctx, partition, &from, first, each); err != nil {
+			if r, from, err = f.catchUp(ctx, cursor, partition, from, first); err != nil {
 				return err
 			}
-		case from < next:
-			for _, r := range some {
-				if err := each(r); err != nil {
-					return err
-				}
-			}
+		case r == nil && from < next:
 			from = next
-		case failed != nil:
-			return failed
-		default:
-			select {
-			case <-moved:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
+		case r == nil && err != nil:
+			return err
+		case r == nil:
+			await(ctx, moved)
 		}
+		if r == nil {
+			continue
+		}
+		if offer(r, *t.newest.Load()) {
+			from = r.Offset + 1
+			cursor.MoveTo(from)
+		} else {
+			await(ctx, ready)
+		}
+	}
+	return ctx.Err()
+}
+
+func await(ctx context.Context, c <-chan struct{}) {
+	select {
+	case <-c:
+	case <-ctx.Done():
 	}
 }
 
-// catchUp reads up to what is kept.
-func (f *Feed) catchUp(ctx context.Context, partition int32, from *int64, to int64, visit func(*eventlog.Record) error) error {
-	err := f.log.ReadRange(ctx, f.topic, partition, *from, to, func(r *eventlog.Record) error {
-		if err := visit(r); err != nil {
-			return err
-		}
-		*from = r.Offset + 1
-		return nil
-	})
-	if !errors.Is(err, eventlog.ErrOffsetOutOfRange) {
-		if err == nil {
-			*from = to
-		}
-		return err
+// at returns the first kept record from an offset on, if there is one, and the state of the tail.
+func (t *tail) at(from int64) (r *eventlog.Record, first, next int64, moved <-chan struct{}, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i, _ := slices.BinarySearchFunc(t.records, from, func(r *eventlog.Record, from int64) int { return cmp.Compare(r.Offset, from) })
+	if i < len(t.records) {
+		r = t.records[i]
 	}
-	ranges, err := f.log.Offsets(ctx, f.topic)
-	if err != nil {
-		return err
+	return r, t.first, t.next, t.moved, t.err
+}
+
+// catchUp returns the first record in [from, to) from the log, if there is one, and the offset at
+// which the reader is then.
+func (f *Feed) catchUp(ctx context.Context, cursor *eventlog.Cursor, partition int32, from, to int64) (*eventlog.Record, int64, error) {
+	cursor.MoveTo(from)
+	r, err := cursor.Peek(ctx, to)
+	switch {
+	case err == nil && r == nil:
+		return nil, to, nil
+	case !errors.Is(err, eventlog.ErrOffsetOutOfRange):
+		return r, from, err
 	}
-	if start := ranges[partition].Start; start > *from {
-		*from = min(start, to)
-		return nil
+	bounds, boundsErr := f.bounds(ctx, partition)
+	if boundsErr != nil || bounds.Start <= from {
+		return nil, from, cmp.Or(boundsErr, err)
 	}
-	return eventlog.ErrOffsetOutOfRange
+	return nil, min(bounds.Start, to), nil
 }
 
 // enter has a partition followed, from its end on if nobody does yet.
@@ -143,7 +154,7 @@ func (f *Feed) enter(ctx context.Context, partition int32) (*tail, error) {
 		return t, nil
 	}
 	if f.reader == nil {
-		if f.reader, err = f.log.NewReader(eventlog.ReaderOptions{MaxBytes: keptBytes, MaxPartitionBytes: keptBytes / 4}); err != nil {
+		if f.reader, err = f.log.NewReader(eventlog.ReaderOptions{MaxBytes: followBytes, MaxPartitionBytes: followBytes}); err != nil {
 			return nil, err
 		}
 		f.done = make(chan struct{})
@@ -191,10 +202,10 @@ func (f *Feed) follow(reader *eventlog.Reader, done chan<- struct{}) {
 		}
 		for i := range batches {
 			f.mu.Lock()
-			t := f.tails[batches[i].Partition]
+			t, share := f.tails[batches[i].Partition], keptBytes/max(1, len(f.tails))
 			f.mu.Unlock()
 			if t != nil {
-				t.add(&batches[i])
+				t.add(&batches[i], min(share, maxKeptBytes))
 			}
 		}
 	}
@@ -203,8 +214,8 @@ func (f *Feed) follow(reader *eventlog.Reader, done chan<- struct{}) {
 // pause is how long a reading that failed waits.
 const pause = time.Second
 
-// add takes a batch, and lets go of the oldest records when there are too many.
-func (t *tail) add(b *eventlog.Batch) {
+// add takes a batch, and lets go of the oldest records when all take more than most bytes.
+func (t *tail) add(b *eventlog.Batch, most int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if b.Err != nil {
@@ -214,18 +225,22 @@ func (t *tail) add(b *eventlog.Batch) {
 	}
 	t.next = max(t.next, b.Next)
 	for _, r := range b.Records {
-		t.bytes += len(r.Value)
+		t.bytes += eventlog.RecordBytes(r)
 	}
+	old := len(t.records)
 	t.records = append(t.records, b.Records...)
 	if n := len(b.Records); n > 0 {
 		t.newest.Store(&Newest{Offset: b.Records[n-1].Offset, Enqueued: b.Records[n-1].Timestamp})
 	}
 	drop := 0
-	for ; t.bytes > keptBytes && drop < len(t.records)-1; drop++ {
-		t.bytes -= len(t.records[drop].Value)
+	for ; t.bytes > most && drop < len(t.records)-1; drop++ {
+		t.bytes -= eventlog.RecordBytes(t.records[drop])
+	}
+	for i := max(old, drop); i < len(t.records); i++ {
+		t.records[i] = eventlog.CloneRecord(t.records[i]) // or it would keep its whole fetch in memory
 	}
 	if drop > 0 {
-		t.records = append([]*eventlog.Record(nil), t.records[drop:]...)
+		t.records = slices.Delete(t.records, 0, drop)
 		t.first = t.records[0].Offset
 	}
 	close(t.moved)

@@ -12,9 +12,11 @@ func record(offset int64, size int) *eventlog.Record {
 
 // What is kept ends where the partition does, and begins where there is room for it.
 func TestATailKeepsTheNewest(t *testing.T) {
+	const most = 1 << 20
+	half := most/2 - eventlog.RecordBytes(record(0, 0))
 	tl := &tail{first: 10, next: 10, moved: make(chan struct{})}
 	moved := tl.moved
-	tl.add(&eventlog.Batch{First: 10, Next: 13, Records: []*eventlog.Record{record(10, keptBytes/2), record(11, keptBytes/2)}})
+	tl.add(&eventlog.Batch{First: 10, Next: 13, Records: []*eventlog.Record{record(10, half), record(11, half)}}, most)
 	select {
 	case <-moved:
 	default:
@@ -23,11 +25,11 @@ func TestATailKeepsTheNewest(t *testing.T) {
 	if tl.first != 10 || tl.next != 13 {
 		t.Errorf("[%d, %d)", tl.first, tl.next)
 	}
-	tl.add(&eventlog.Batch{First: 13, Next: 14, Records: []*eventlog.Record{record(13, 1)}})
+	tl.add(&eventlog.Batch{First: 13, Next: 14, Records: []*eventlog.Record{record(13, 1)}}, most)
 	if tl.first != 11 || tl.next != 14 || len(tl.records) != 2 {
 		t.Errorf("[%d, %d), %d records", tl.first, tl.next, len(tl.records))
 	}
-	tl.add(&eventlog.Batch{First: 3, Next: 5, Records: []*eventlog.Record{record(3, 1)}})
+	tl.add(&eventlog.Batch{First: 3, Next: 5, Records: []*eventlog.Record{record(3, 1)}}, most)
 	if tl.next != 14 {
 		t.Error("a batch of an earlier assignment was taken")
 	}

@@ -52,7 +52,7 @@ func (f *Feed) newest(ctx context.Context, partition int32, start, end int64) (N
 	newest := Newest{Offset: -1}
 	for to, stride := end, int64(firstStride); to > start && newest.Offset < 0; stride *= 4 {
 		from := max(start, to-stride)
-		err := f.log.ReadRange(ctx, f.topic, partition, from, to, func(r *eventlog.Record) error {
+		err := f.log.ScanRange(ctx, f.topic, partition, from, to, func(r *eventlog.Record) error {
 			newest = Newest{Offset: r.Offset, Enqueued: r.Timestamp}
 			return nil
 		})

@@ -11,8 +11,6 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-var errSeen = errors.New("seen")
-
 // The end of a transaction takes an offset, and one that a reader could never reach is not the newest record's.
 func TestTheNewestRecordIsNotTheEndOfItsTransaction(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -55,7 +53,9 @@ func TestTheNewestRecordIsNotTheEndOfItsTransaction(t *testing.T) {
 	}
 	// A reader learns it with each record, whether that comes from the log or from the end that is kept.
 	next := int64(0)
-	err = feed.Read(ctx, 0, 0, func(r *eventlog.Record, newest Newest) error {
+	reading, stop := context.WithCancel(ctx)
+	defer stop()
+	err = feed.Read(reading, 0, 0, func(r *eventlog.Record, newest Newest) bool {
 		if want := max(r.Offset, 1); newest.Offset != want {
 			t.Errorf("beside record %d the newest is %d, want %d", r.Offset, newest.Offset, want)
 		}
@@ -66,11 +66,11 @@ func TestTheNewestRecordIsNotTheEndOfItsTransaction(t *testing.T) {
 			if !newest.Enqueued.Equal(r.Timestamp) {
 				t.Errorf("enqueued %v, the record has %v", newest.Enqueued, r.Timestamp)
 			}
-			return errSeen
+			stop()
 		}
-		return nil
-	})
-	if !errors.Is(err, errSeen) {
+		return true
+	}, nil)
+	if !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }
