@@ -79,7 +79,7 @@ type restore struct {
 	o         RestoreOptions
 	header    *backup.Header
 	topics    eventlog.TopicNames
-	first     int64          // offset of the device log
+	first     int64          // offset at which the device log and the events begin
 	partition int32          // being filled
 	term      *eventlog.Term // of that partition; nil: not begun
 	batch     []eventlog.Record
@@ -105,12 +105,15 @@ func (r *restore) begin(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	for p := range r.header.Partitions {
-		if r.o.Begin == nil {
-			break
-		}
-		if err := r.o.Begin(ctx, r.topics.DeviceLog, p, r.first); err != nil {
-			return err
+	if r.o.Begin == nil {
+		return nil
+	}
+	// Clients read the last four, and may have kept offsets of the old log.
+	for _, topic := range []string{r.topics.DeviceLog, r.topics.Events, r.topics.Twins, r.topics.Late, r.topics.DeadLetter} {
+		for p := range r.header.Partitions {
+			if err := r.o.Begin(ctx, topic, p, r.first); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -141,7 +144,10 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 	case backup.KindState:
 		return r.state(ctx, e)
 	case backup.KindSetting:
-		r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
+		// A node backs up the settings that it does not know, whatever they are true of.
+		if !settings.OfTheLog(e.Key) {
+			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
+		}
 	case backup.KindFile:
 		return r.o.File(e.Key, e.Value)
 	}

@@ -11,17 +11,26 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 )
 
-// continueOffsets has the log count the offsets of the device log from where the settings of a
-// restored hub say. Stores in the data directory that are of another log of the hub, as when
+// continueOffsets has the log count the offsets of the device log and of the events from where
+// the settings of a restored hub say.
+//
+// Stores in the data directory that are of another log of the hub, as when
 // its first node moves to a Kafka with it, are removed: what is in them is in the log, and
 // their positions mean nothing there.
 func (n *Node) continueOffsets() error {
-	first, err := n.settings.FirstOffset()
+	first, err := n.settings.Offset(settings.FirstOffset)
 	if err != nil {
 		return err
 	}
 	if first > 0 {
 		n.log.Continue(n.topics.DeviceLog, first)
+	}
+	firstEvent, err := n.settings.Offset(settings.FirstEventOffset)
+	if err != nil {
+		return err
+	}
+	if firstEvent > 0 {
+		n.log.Continue(n.topics.Events, firstEvent)
 	}
 	file, text := filepath.Join(n.options.Data, "first-offset"), ""
 	if first > 0 {

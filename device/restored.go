@@ -27,10 +27,13 @@ const (
 	changesARecord = 1 << 10
 )
 
-// RestoredFrom returns the first offset of the device log of a hub that is restored now. end is
-// that of the log that was backed up.
+// RestoredFrom returns the first offset of the device log and of the events of a hub that is
+// restored now. end is that of the log that was backed up. The result grows with the clock
+// faster than any partition grows, so it also lies above what the old hub wrote after the
+// backup, and above what an earlier restore of the same backup has written.
 func RestoredFrom(now time.Time, end int64) int64 {
-	return max(restoredOffset, end+restoreGap, now.Unix()*offsetsASecond)
+	byClock := now.Unix()*offsetsASecond + int64(now.Nanosecond())*offsetsASecond/int64(time.Second)
+	return max(restoredOffset, end+restoreGap, byClock)
 }
 
 // changesAt is what the changes of a twin are counted from when it begins at an offset.

@@ -15,28 +15,37 @@ const (
 	// FirstOffset is what the first record of each partition of the device log has for an
 	// offset, as a number, see eventlog's Continue.
 	FirstOffset = "first-offset"
+	// FirstEventOffset is the same for the topic of events. It is a setting of its own because
+	// a hub may have FirstOffset alone: the offsets of its events must then stay as they are.
+	FirstEventOffset = "first-event-offset"
 )
+
+// Retention says which retention the hub has given to the topics of this log.
+const Retention = "retention"
 
 // ErrRestoring: the log holds a part of a backup.
 var ErrRestoring = errors.New("the log holds a part of a backup")
 
-func ofTheLog(key string) bool {
-	return isPassing(key) || isPipelineStart(key) || key == Restoring || key == FirstOffset
+// OfTheLog reports whether a setting is true of one log alone, and so is neither backed up
+// nor restored.
+func OfTheLog(key string) bool {
+	return isPassing(key) || isPipelineStart(key) || key == Restoring || key == FirstOffset || key == FirstEventOffset || key == Retention
 }
 
-// FirstOffset returns the offset of the first record of the device log.
-func (s *Settings) FirstOffset() (first int64, err error) {
-	v := s.Get(FirstOffset)
+// Offset returns the value of FirstOffset or FirstEventOffset, and 0 if it is not set.
+func (s *Settings) Offset(key string) (first int64, err error) {
+	v := s.Get(key)
 	if v == nil {
 		return 0, nil
 	}
 	if err := json.Unmarshal(v, &first); err != nil || first <= 0 {
-		return 0, fmt.Errorf("setting %s: %.40q is no offset", FirstOffset, v)
+		return 0, fmt.Errorf("setting %s: %.40q is no offset", key, v)
 	}
 	return first, nil
 }
 
 // RestoredEntries are what a restore writes with its last settings.
 func RestoredEntries(first int64) []Entry {
-	return []Entry{{Key: FirstOffset, Value: strconv.AppendInt(nil, first, 10)}, {Key: Restoring}}
+	offset := strconv.AppendInt(nil, first, 10)
+	return []Entry{{Key: FirstOffset, Value: offset}, {Key: FirstEventOffset, Value: offset}, {Key: Restoring}}
 }

@@ -184,7 +184,7 @@ func (s *Settings) Written(key string) uint64 {
 // moment and what is true of this log alone.
 func (s *Settings) Snapshot() map[string][]byte {
 	all := s.all()
-	maps.DeleteFunc(all, func(key string, _ []byte) bool { return ofTheLog(key) })
+	maps.DeleteFunc(all, func(key string, _ []byte) bool { return OfTheLog(key) })
 	return all
 }
 
