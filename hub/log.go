@@ -18,20 +18,20 @@ import (
 
 // openLog starts the embedded log when no Kafka is configured and returns how
 // to reach the log.
-func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, shares memoryShares, registry prometheus.Registerer, floor func(string, int32) (int64, bool)) (eventlog.Options, func() error, error) {
+func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, shares memoryShares, registry prometheus.Registerer, floor *retentionFloor) (eventlog.Options, func() error, error) {
 	if len(cfg.Log.Kafka) > 0 {
 		o, err := remoteLog(cfg, env)
-		o.Registerer = registry
+		o.Registerer, o.ReadBytes = registry, shares.Readers
 		return o, func() error { return nil }, err
 	}
 	o := logOptions(cfg, env)
-	o.Registerer = registry
+	o.Registerer, o.ReadBytes = registry, shares.Readers
 	bo := broker.Options{
 		Dir: env.Data.Join("log"), SyncWrites: true,
 		Reserved:  EmbeddedAccess(cfg.Hub),
 		Retention: time.Duration(cfg.Log.Retention), RetentionBytes: int64(cfg.Log.RetentionBytes),
 		MaxTransactionTimeout: time.Duration(cfg.Log.MaxTransaction),
-		Floor:                 floor, Clock: env.Clock, Logger: env.Logger, Registerer: registry,
+		Floor:                 floor.get, HeldBack: floor.raise, Clock: env.Clock, Logger: env.Logger, Registerer: registry,
 	}
 	ServeOn(&bo, Endpoints(cfg.LogAddresses(), env.Listeners.Log))
 	shares.BoundLog(&bo)

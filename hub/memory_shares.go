@@ -20,6 +20,7 @@ type memoryShares struct {
 	Windows  int64 // open windows, spilled to disk beyond
 	Rows     int64 // made and on their way into the log
 	Input    int64 // fetched ahead
+	Readers  int64 // fetched ahead for readers that are behind: Event Hubs links, tail, webhooks
 	Appends  int64 // messages on their way into the log
 	Sessions int64 // connections, device actors and all else that grows with devices
 }
@@ -37,10 +38,11 @@ func shareMemory(total int64, c *config.Config) memoryShares {
 	s := memoryShares{
 		Total: total, System: part(4, 1<<30), Garbage: total / 32 * 6,
 		Log: part(4, 448<<20), Stores: part(2, 128<<20), Rows: part(3, 96<<20), Input: part(2, 128<<20),
+		Readers: part(1, 64<<20),
 		Windows: set("limits.window_memory", 5, c.Limits.WindowMemory),
 		Appends: set("limits.append_bytes", 1, c.Limits.AppendBytes),
 	}
-	s.Sessions = total - s.System - s.Garbage - s.Log - s.Stores - s.Windows - s.Rows - s.Input - s.Appends
+	s.Sessions = total - s.System - s.Garbage - s.Log - s.Stores - s.Windows - s.Rows - s.Input - s.Readers - s.Appends
 	return s
 }
 

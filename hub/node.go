@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -45,13 +44,8 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	}
 	poster := webhook.New(webhook.Options{Private: cfg.Routing.PrivateWebhooks})
 	defer poster.Close()
-	var running atomic.Pointer[actors.Node]
-	options, closeLog, err := openLog(ctx, cfg, env, disk, guard.Shares, registry, func(topic string, partition int32) (int64, bool) {
-		if node := running.Load(); node != nil {
-			return node.Floor(topic, partition)
-		}
-		return 0, true // nothing is known yet, so everything is kept
-	})
+	var floor retentionFloor
+	options, closeLog, err := openLog(ctx, cfg, env, disk, guard.Shares, registry, &floor)
 	if err != nil {
 		return err
 	}
@@ -62,6 +56,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		return config.Usagef("log: %v", err)
 	}
 	defer log.Close()
+	if err := checkTopics(ctx, log, cfg, env.Logger); err != nil {
+		return err
+	}
 	if err := checkAlone(ctx, log, cfg, env.Adopt); err != nil {
 		return err
 	}
@@ -78,14 +75,17 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	if err != nil {
 		return startError(disk.because(err))
 	}
-	running.Store(node)
 	disk.tellOthers(node.SetFull)
 	stop := func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
 		return node.Stop(ctx)
 	}
-	err = dissolve(ctx, node, cfg)
+	// The embedded log deletes nothing before it has a floor, so a longer retention comes in time.
+	if err = applyRetention(ctx, log, node, cfg, env); err == nil {
+		floor.node.Store(node)
+		err = dissolve(ctx, node, cfg)
+	}
 	var policies *gateway.Policies
 	if err == nil {
 		policies, err = gateway.OpenPolicies(ctx, node, sealer, env.Logger)

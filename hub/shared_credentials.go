@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"time"
 
@@ -64,6 +65,10 @@ func (e *Env) openSharedCredentials(ctx context.Context, cfg *config.Config) err
 		return config.Usagef("log: %v", err)
 	}
 	defer log.Close()
+	// Run checks again, and logs the warnings.
+	if err := checkTopics(ctx, log, cfg, slog.New(slog.DiscardHandler)); err != nil {
+		return err
+	}
 	if err := log.EnsureTopics(ctx, hubTopics(cfg)...); err != nil {
 		return err
 	}

@@ -161,13 +161,25 @@ func (t *restoreTarget) restore(ctx context.Context, name string) (done *backup.
 	if err := wholefile.Write(filepath.Join(t.dir, "hub.id"), []byte(in.Header.HubID+"\n"), 0o600); err != nil {
 		return nil, err
 	}
+	// The topics were created with this retention, which the node's own may then shorten.
+	if err := hub.NoteRetention(t.dir, t.config().Log.Retention); err != nil {
+		return nil, err
+	}
 	return in, wholefile.Write(filepath.Join(t.dir, hub.FormatFile), []byte(strconv.Itoa(hub.DataFormat)+"\n"), 0o600)
+}
+
+// config returns the configuration that the hub's topics are created for.
+func (t *restoreTarget) config() *config.Config {
+	if t.kafka != nil {
+		return t.kafka
+	}
+	return config.Default()
 }
 
 // fill writes the backup into a log.
 func (t *restoreTarget) fill(ctx context.Context, in *backup.Reader, o actors.RestoreOptions) error {
 	o.File = func(name string, value []byte) error { return t.file(&in.Header, name, value) }
-	o.Now = time.Now()
+	o.Topics, o.Now = hub.TopicOptions(t.config()), time.Now()
 	_, err := actors.Restore(ctx, in, o)
 	if err == nil && t.sealedBy != nil {
 		err = in.Verify(t.sealedBy) // it is read a second time, and may be another one by then
@@ -202,7 +214,7 @@ func (t *restoreTarget) fillOwnLog(ctx context.Context, in *backup.Reader) (err 
 
 // fillKafka fills a log that nodes share, or leaves it as it was.
 func (t *restoreTarget) fillKafka(ctx context.Context, in *backup.Reader) error {
-	if err := t.fill(ctx, in, actors.RestoreOptions{Log: t.log, Topics: hub.TopicOptions(t.kafka)}); err != nil {
+	if err := t.fill(ctx, in, actors.RestoreOptions{Log: t.log}); err != nil {
 		return errors.Join(err, removeTopics(ctx, t.log, &in.Header))
 	}
 	return nil

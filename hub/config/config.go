@@ -51,7 +51,7 @@ type LogConfig struct {
 	Replication    int       `yaml:"replication" usage:"replicas of topics that the hub makes; 0: the cluster's default"`
 	MinInsync      int       `yaml:"min_insync" usage:"min.insync.replicas of these topics; 0: the cluster's default"`
 	Compression    string    `yaml:"compression" usage:"of what the hub writes about devices: lz4 or none"`
-	Retention      Duration  `yaml:"retention" usage:"how long the device log keeps records"`
+	Retention      Duration  `yaml:"retention" usage:"how long the hub's topics keep records"`
 	RetentionBytes Size      `yaml:"retention_bytes" usage:"how much the embedded log keeps in all"`
 	MaxTransaction Duration  `yaml:"max_transaction" usage:"longest time-out of a transaction that a client of the embedded log may ask for"`
 	TLS            KafkaTLS  `yaml:"tls"`

@@ -1,0 +1,77 @@
+package hub
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// topicConfigsTimeout bounds a request for the settings of topics, or to change one.
+const topicConfigsTimeout = 15 * time.Second
+
+// allHubTopics are the topics that a hub starts with, and the one that it creates on demand.
+func allHubTopics(cfg *config.Config, o eventlog.HubTopicOptions) []eventlog.TopicSpec {
+	partitions := int32(cfg.Log.Partitions)
+	return append(eventlog.HubTopics(cfg.Hub, partitions, o), eventlog.ShuffleTopic(cfg.Hub, partitions, o))
+}
+
+func describeTopics(ctx context.Context, log *eventlog.Log, specs []eventlog.TopicSpec) (map[string]eventlog.TopicConfigs, error) {
+	ctx, cancel := context.WithTimeout(ctx, topicConfigsTimeout)
+	defer cancel()
+	names := make([]string, len(specs))
+	for i, s := range specs {
+		names[i] = s.Name
+	}
+	return log.DescribeConfigs(ctx, names...)
+}
+
+// checkTopics refuses to start on a topic of the hub whose settings would make the log delete
+// state. It runs before the node reads or writes anything: a hub whose settings topic was
+// emptied would otherwise look like a stranger's. What is merely unwise gives a warning, and so
+// does a log that does not show the settings.
+func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, logger *slog.Logger) error {
+	specs := allHubTopics(cfg, TopicOptions(cfg))
+	described, err := describeTopics(ctx, log, specs)
+	if err != nil {
+		logger.Warn("cannot check the settings of the hub's topics or apply log.retention to them; allow the node's user DescribeConfigs on the topics", "err", err)
+	}
+	var wrong []string
+	for _, s := range specs {
+		have := described[s.Name]
+		policy, known := have[eventlog.ConfigPolicy]
+		want := "delete"
+		if s.Compacted {
+			want = "compact"
+		}
+		remedy := alterCommand(cfg, s.Name, eventlog.ConfigPolicy, want)
+		switch compacts := have.HasPolicy("compact"); {
+		case !known:
+		case s.Compacted && have.Deletes():
+			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s and needs compact alone, or retention deletes the hub's state; run %s", s.Name, policy.Value, remedy))
+		case s.Compacted && !compacts:
+			logger.Warn("a topic of the hub is not compacted and grows without limit; run "+remedy, "topic", s.Name, "cleanup.policy", policy.Value)
+		case !s.Compacted && compacts && s.Internal:
+			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s and needs delete alone, or compaction removes records that a recovery replays; run %s", s.Name, policy.Value, remedy))
+		case !s.Compacted && compacts:
+			logger.Warn("a topic of the hub is compacted, so its readers miss all but the newest record of each key; run "+remedy, "topic", s.Name, "cleanup.policy", policy.Value)
+		}
+	}
+	if len(wrong) > 0 {
+		return config.Usagef("log: %s", strings.Join(wrong, "; "))
+	}
+	return nil
+}
+
+// alterCommand is the command of Apache Kafka that changes a setting of a topic.
+func alterCommand(cfg *config.Config, topic, name, value string) string {
+	server := "HOST:PORT"
+	if len(cfg.Log.Kafka) > 0 {
+		server = cfg.Log.Kafka[0]
+	}
+	return fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --topic %s --add-config %s=%s", server, topic, name, value)
+}
