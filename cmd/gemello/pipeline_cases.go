@@ -2,6 +2,8 @@ package main
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"strings"
@@ -25,17 +27,18 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 			"    inputs: {telemetry: in.jsonl}\n" +
 			"    expect: {alarms: out.jsonl}\n\n" +
 			"Of a directory all files called case.yaml, NAME.case.yaml and testConfig.json are run.\n" +
-			"The exit code is 0 when all rows are as expected, 1 when some differ, and 2 when a case\ncan't run.",
+			"The exit code is 0 when all rows are as expected, 1 when some differ, and 2 when a case\ncan't run, for example because a record of its input can't be read.",
 		Args: cobra.MinimumNArgs(1),
 	}
 	fs := cmd.Flags()
 	update := fs.Bool("update", false, "write the rows to the files of those expected, where they differ")
 	junit := fs.String("junit", "", "also write the outcome to this file, as JUnit XML")
-	cmd.RunE = func(_ *cobra.Command, args []string) error {
+	allowRefused := fs.Bool("allow-refused", false, "only count unreadable records, instead of ending with exit code 2")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		// The process ends before most of its garbage is worth collecting.
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
-		t := &caseRun{app: a, options: cases.Options{Update: *update}}
-		if err := t.run(args); err != nil {
+		t := &caseRun{app: a, options: cases.Options{Update: *update, AllowRefused: *allowRefused}}
+		if err := t.run(cmd.Context(), args); err != nil {
 			return err
 		}
 		if *junit != "" {
@@ -58,9 +61,10 @@ type caseRun struct {
 	options                 cases.Options
 	report                  cases.Report
 	passed, differ, stopped int
+	refused                 int // records, in the cases that ran
 }
 
-func (t *caseRun) run(args []string) error {
+func (t *caseRun) run(ctx context.Context, args []string) error {
 	out := bufio.NewWriter(t.app.stdout)
 	for _, arg := range args {
 		files, err := cases.Find(arg)
@@ -77,7 +81,11 @@ func (t *caseRun) run(args []string) error {
 			}
 			for _, c := range list {
 				start := time.Now()
-				if err := t.add(out, c.Run(t.options), time.Since(start)); err != nil {
+				o := c.RunContext(ctx, t.options)
+				if err := ctx.Err(); err != nil {
+					return errors.Join(fmt.Errorf("pipeline test: interrupted in %s", c), out.Flush())
+				}
+				if err := t.add(out, o, time.Since(start)); err != nil {
 					return err
 				}
 			}
@@ -95,6 +103,7 @@ func (t *caseRun) add(out *bufio.Writer, o *cases.Outcome, took time.Duration) e
 	default:
 		t.differ++
 	}
+	t.refused += o.Refused()
 	if err := o.Print(out); err != nil {
 		return err
 	}
@@ -113,6 +122,12 @@ func (t *caseRun) end() error {
 	}
 	if t.stopped > 0 {
 		parts = append(parts, fmt.Sprintf("%d can't run", t.stopped))
+	}
+	switch {
+	case t.refused == 1:
+		parts = append(parts, "1 record refused")
+	case t.refused > 1:
+		parts = append(parts, fmt.Sprintf("%d records refused", t.refused))
 	}
 	text := strings.Join(parts, ", ")
 	switch {

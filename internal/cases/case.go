@@ -26,6 +26,11 @@ type Case struct {
 	InOrder bool
 	// Unsupported is a part of the case that can't be had here; nil: none.
 	Unsupported error
+	// Refused is how many records the query is expected to refuse. nil: the case does not say,
+	// and can't run if a record is unreadable.
+	Refused *int
+	// RunOnly says that the case compares no output on purpose.
+	RunOnly bool
 
 	every every
 }
@@ -76,7 +81,12 @@ type Content struct {
 	File      string
 	Text      []byte
 	Format    Format
-	Delimiter rune // of CSV; 0: a comma
+	Delimiter rune // of CSV; 0: it is found out
+	AllText   bool // values of CSV are text, as in Azure
+
+	// Where Text is written: the file of the case, and the line there of each of its lines.
+	caseFile  string
+	textLines []int
 }
 
 // String names a case as its user would.
@@ -111,7 +121,7 @@ func (c *Case) prepare() error {
 	if c.Definition.Query == "" {
 		return errors.New("it has no query")
 	}
-	if len(c.Expect) == 0 {
+	if len(c.Expect) == 0 && !c.RunOnly {
 		return errNothing
 	}
 	if c.Unsupported != nil {

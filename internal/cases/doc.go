@@ -11,5 +11,6 @@
 //
 // Rows are equal when their values are: the order of members, the spelling of a number and
 // the zeros behind a second make no difference. Files are read as people save them, and are
-// limited in size; a case writes nothing unless it is told to.
+// limited in size. Input that can't be read, or can be read in two ways, keeps a case from running,
+// and the error names the file and the line. A case writes nothing unless it is told to.
 package cases

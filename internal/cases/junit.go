@@ -30,6 +30,7 @@ type testcase struct {
 	Time    seconds  `xml:"time,attr"`
 	Failure *problem `xml:"failure"`
 	Error   *problem `xml:"error"`
+	Output  string   `xml:"system-out,omitempty"`
 }
 
 type problem struct {
@@ -68,6 +69,8 @@ func (r *Report) Add(o *Outcome, took time.Duration) error {
 		t.Error = &problem{Message: "the case can't run", Text: text.String()}
 	} else if !o.Passed() {
 		t.Failure = &problem{Message: "the rows are not those expected", Text: text.String()}
+	} else {
+		t.Output = text.String()
 	}
 	s.Cases = append(s.Cases, t)
 	return nil

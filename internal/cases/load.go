@@ -58,7 +58,7 @@ func Load(file string) ([]*Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	if isTestConfig(text) {
+	if isTestConfig(text) || strings.EqualFold(filepath.Base(file), "testConfig.json") && textfile.CheckJSON(textfile.RelaxJSON(text)) != nil {
 		return parseTestConfig(file, text)
 	}
 	return parseYAML(file, text)

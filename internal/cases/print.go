@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/trial"
@@ -17,8 +19,9 @@ const (
 	maxShownWhy  = 3
 )
 
-// Print says what differs, or why the case can't run; of a case that passed it prints
-// nothing.
+// Print says what differs, or why the case can't run. Of a case that passed it prints only the
+// files that were written, input files without records, records that were refused unexpectedly,
+// and that it compares nothing.
 func (o *Outcome) Print(w io.Writer) error {
 	var b bytes.Buffer
 	switch {
@@ -27,16 +30,31 @@ func (o *Outcome) Print(w io.Writer) error {
 		for _, line := range o.reasons() {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
-	case len(o.Differences) > 0:
+	case !o.Passed():
 		fmt.Fprintf(&b, "differs: %s\n", o.Case)
 		for i := range o.Differences {
 			o.difference(&b, &o.Differences[i])
+		}
+		if want := o.Case.Refused; want != nil && *want != o.Refused() {
+			fmt.Fprintf(&b, "  %s refused, expected %d\n", count(o.Refused(), "record"), *want)
 		}
 		o.putAside(&b, "refused", o.Result.Refused)
 		o.putAside(&b, "put aside by a policy", o.Result.Late)
 	default:
 		for _, file := range o.Updated {
 			fmt.Fprintf(&b, "written: %s\n", file)
+		}
+		for _, name := range slices.Sorted(maps.Keys(o.origins)) {
+			if from := o.origins[name]; len(from.lines) == 0 && from.content.File != "" {
+				fmt.Fprintf(&b, "passed with no records in %s: %s\n", from.content.File, o.Case)
+			}
+		}
+		if o.Case.RunOnly {
+			fmt.Fprintf(&b, "ran, but expects no output: %s\n", o.Case)
+		}
+		if n := o.Refused(); n > 0 && o.Case.Refused == nil {
+			fmt.Fprintf(&b, "passed with %s refused: %s\n", count(n, "record"), o.Case)
+			o.putAside(&b, "refused", o.Result.Refused)
 		}
 	}
 	_, err := io.WriteString(w, printable.Lines(b.String()))
@@ -134,7 +152,11 @@ func (o *Outcome) putAside(b *bytes.Buffer, what string, list []trial.Refusal) {
 		if r.Detail != "" {
 			text += ": " + r.Detail
 		}
-		fmt.Fprintf(b, "    record %d of %s: %s\n", r.Record+1, r.Source, shown([]byte(text)))
+		fmt.Fprintf(b, "    record %d of %s: %s", r.Record+1, r.Source, shown([]byte(text)))
+		if place := o.place(r); place != "" {
+			fmt.Fprintf(b, " (%s)", place)
+		}
+		b.WriteByte('\n')
 	}
 }
 

@@ -2,7 +2,6 @@ package cases
 
 import (
 	"bytes"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,45 +19,102 @@ const maxFile = 64 << 20
 // Format is how records are written.
 type Format string
 
-// The formats. Without one a file's name decides.
+// The formats. Without one, a file's name and its first characters decide.
 const (
 	JSON Format = "json" // an object a line, one after the other, or an array of them
 	CSV  Format = "csv"  // with a header
 )
 
-// read returns the records, each as JSON.
-func (c *Content) read() ([][]byte, error) {
-	text, format := c.Text, c.format()
+// records are the records of a text, each as JSON, with the lines on which they begin.
+type records struct {
+	texts [][]byte
+	lines []int // from 1
+}
+
+func (r *records) add(text []byte, line int) {
+	r.texts, r.lines = append(r.texts, text[:len(text):len(text)]), append(r.lines, line)
+}
+
+// lineError says why a line of a text can't be read.
+type lineError struct {
+	line  int
+	cause string
+}
+
+func (e *lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e.cause) }
+
+func errorInLine(line int, format string, args ...any) error {
+	return &lineError{line, fmt.Sprintf(format, args...)}
+}
+
+// read returns the records. With keepBroken, a line that is not JSON is a record for the query to
+// refuse; otherwise it is an error, which names the file and the line.
+func (c *Content) read(keepBroken bool) (records, error) {
+	text := c.Text
 	if c.File != "" {
 		var err error
 		if text, err = readFile(c.File); err != nil {
-			return nil, err
+			return records{}, err
 		}
 	}
-	if format != CSV {
-		return splitJSON(text), nil
+	all, err := c.split(text, keepBroken)
+	if at, ok := errors.AsType[*lineError](err); ok {
+		return records{}, fmt.Errorf("%s: %s", c.place(at.line), at.cause)
 	}
-	comma := ','
-	if c.Delimiter != 0 {
-		comma = c.Delimiter
-	} else if strings.EqualFold(filepath.Ext(c.File), ".tsv") {
-		comma = '\t'
-	}
-	records, err := splitCSV(text, comma)
-	if err != nil && c.File != "" {
-		err = fmt.Errorf("%s: %w", c.File, err)
-	}
-	return records, err
+	return all, err
 }
 
+func (c *Content) split(text []byte, keepBroken bool) (records, error) {
+	options := csvOptions{delimiter: c.Delimiter, usual: ',', allText: c.AllText}
+	if strings.EqualFold(filepath.Ext(c.File), ".tsv") {
+		options.usual = '\t'
+	}
+	start := bytes.TrimSpace(text)
+	likeJSON := bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) && bytes.HasPrefix(bytes.TrimSpace(start[1:]), []byte("{"))
+	if c.format() == CSV && (c.Format == CSV || !likeJSON) {
+		return splitCSV(text, options)
+	}
+	all, err := splitJSON(text, false)
+	if err == nil {
+		return all, nil
+	}
+	// CSV is often saved under another name. A table needs two columns and a row to be taken for one.
+	if c.Format == "" && !beginsAsJSON(text) {
+		options.leastColumns = 2
+		table, csvErr := splitCSV(text, options)
+		if csvErr == nil && len(table.texts) > 0 {
+			return table, nil
+		}
+		if csvErr != nil && !keepBroken && !errors.Is(csvErr, errNoTable) {
+			return records{}, csvErr
+		}
+	}
+	if keepBroken {
+		return splitJSON(text, true)
+	}
+	return records{}, err
+}
+
+// format is the format that the content is said to have, by the case or by the name of its file.
 func (c *Content) format() Format {
 	switch ext := strings.ToLower(filepath.Ext(c.File)); {
 	case c.Format != "":
 		return c.Format
-	case ext == ".csv", ext == ".tsv":
+	case ext == ".csv", ext == ".tsv", c.Delimiter != 0 && ext != ".json" && ext != ".jsonl":
 		return CSV
 	}
 	return JSON
+}
+
+// place names the file and line that a line of the content is in.
+func (c *Content) place(line int) string {
+	if c.File != "" {
+		return fmt.Sprintf("%s: line %d", c.File, line)
+	}
+	if len(c.textLines) > 0 {
+		line = c.textLines[min(line, len(c.textLines))-1]
+	}
+	return fmt.Sprintf("%s: line %d", c.caseFile, line)
 }
 
 // readFile reads a whole file as UTF-8. The error names it.
@@ -83,101 +139,6 @@ func readFile(name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return text, nil
-}
-
-// splitJSON finds the records of a text: the items of one array, a record a line, or
-// records of several lines one after the other. What is no JSON stays in its line, for a
-// case may be about just that.
-func splitJSON(text []byte) [][]byte {
-	text = bytes.TrimSpace(text)
-	if len(text) == 0 {
-		return nil
-	}
-	if text[0] == '[' {
-		var items []json.RawMessage
-		if json.Unmarshal(text, &items) == nil {
-			records := make([][]byte, len(items))
-			for i, item := range items {
-				records[i] = item
-			}
-			return records
-		}
-	}
-	if first, _, more := bytes.Cut(text, []byte("\n")); more && !json.Valid(first) {
-		if records := splitValues(text); records != nil {
-			return records
-		}
-	}
-	records := make([][]byte, 0, bytes.Count(text, []byte("\n"))+1)
-	for line := range bytes.Lines(text) {
-		if line = bytes.TrimSpace(line); len(line) > 0 {
-			records = append(records, line[:len(line):len(line)])
-		}
-	}
-	return records
-}
-
-// splitValues reads one value after the other, nil if one is broken.
-func splitValues(text []byte) [][]byte {
-	var records [][]byte
-	for d := json.NewDecoder(bytes.NewReader(text)); ; {
-		var v json.RawMessage
-		switch err := d.Decode(&v); {
-		case errors.Is(err, io.EOF):
-			return records
-		case err != nil:
-			return nil
-		}
-		records = append(records, v)
-	}
-}
-
-// splitCSV makes an object of each line, with the names of the header. A value that is a
-// number is one, all others are text.
-func splitCSV(text []byte, comma rune) ([][]byte, error) {
-	r := csv.NewReader(bytes.NewReader(text))
-	r.Comma, r.ReuseRecord = comma, true
-	header, err := r.Read()
-	if errors.Is(err, io.EOF) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	names, seen := make([][]byte, len(header)), map[string]bool{}
-	for i, name := range header {
-		name = strings.TrimSpace(name)
-		if seen[name] || name == "" {
-			return nil, fmt.Errorf("line 1: column %d is called %q: each needs a name of its own", i+1, name)
-		}
-		seen[name] = true
-		names[i] = append(quoted(name), ':')
-	}
-	var records [][]byte
-	for {
-		line, err := r.Read()
-		if errors.Is(err, io.EOF) {
-			return records, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		b := make([]byte, 0, len(line)*16)
-		for i, value := range line {
-			if i == 0 {
-				b = append(b, '{')
-			} else {
-				b = append(b, ',')
-			}
-			b = append(b, names[i]...)
-			if isNumber(value) {
-				b = append(b, value...)
-			} else {
-				b = append(b, quoted(value)...)
-			}
-		}
-		records = append(records, append(b, '}'))
-	}
 }
 
 // isNumber reports whether a text is a number of JSON.

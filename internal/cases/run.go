@@ -2,6 +2,7 @@ package cases
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,20 +22,29 @@ type Outcome struct {
 	Differences []Difference
 	Result      *trial.Result // nil with Err
 	Updated     []string      // files that were written
+
+	origins map[string]origin // by source
 }
 
-// Passed reports whether all rows are as expected.
-func (o *Outcome) Passed() bool { return o.Err == nil && len(o.Differences) == 0 }
+// Passed reports whether all rows, and the number of refused records, are as expected.
+func (o *Outcome) Passed() bool {
+	return o.Err == nil && len(o.Differences) == 0 && (o.Case.Refused == nil || *o.Case.Refused == o.Refused())
+}
 
 // Options say what else is done with a case.
 type Options struct {
 	// Update writes the rows of an output that differs to the file of those expected.
 	Update bool
+	// AllowRefused lets a case run whose input has unreadable records, and only counts them.
+	AllowRefused bool
 }
 
 // Run runs a case.
-func (c *Case) Run(opt Options) *Outcome {
-	o := &Outcome{Case: c}
+func (c *Case) Run(opt Options) *Outcome { return c.RunContext(context.Background(), opt) }
+
+// RunContext is Run, but the case ends with the error of ctx as soon as ctx ends.
+func (c *Case) RunContext(ctx context.Context, opt Options) *Outcome {
+	o := &Outcome{Case: c, origins: map[string]origin{}}
 	if o.Err = c.prepare(); o.Err != nil {
 		return o
 	}
@@ -44,8 +54,15 @@ func (c *Case) Run(opt Options) *Outcome {
 		return o
 	}
 	expect, err := c.expectations(outputs)
+	lenient := opt.AllowRefused || c.Refused != nil
 	if err == nil {
-		o.Result, err = c.trial(sources)
+		o.Result, err = o.trial(ctx, sources, lenient)
+	}
+	if err == nil && !lenient {
+		err = o.checkRead(opt.Update)
+	}
+	if err == nil && !o.Passed() {
+		opt.Update = false // the rows of a run that refuses other records than expected are not the right ones
 	}
 	for i := range expect {
 		if err != nil {
@@ -60,7 +77,8 @@ func (c *Case) Run(opt Options) *Outcome {
 }
 
 // trial runs the query over the records of the case.
-func (c *Case) trial(sources []trial.Source) (*trial.Result, error) {
+func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken bool) (*trial.Result, error) {
+	c := o.Case
 	inputs := map[string][]trial.Record{}
 	for i := range c.Inputs {
 		in := c.Inputs[i]
@@ -78,13 +96,13 @@ func (c *Case) trial(sources []trial.Source) (*trial.Result, error) {
 		if _, twice := inputs[sources[at].Name]; twice {
 			return nil, fmt.Errorf("inputs: %s is given twice", in.Name)
 		}
-		records, err := in.records(&sources[at], c)
+		records, lines, err := in.records(&sources[at], c, keepBroken)
 		if err != nil {
 			return nil, fmt.Errorf("input %s: %w", in.Name, err)
 		}
-		inputs[sources[at].Name] = records
+		inputs[sources[at].Name], o.origins[sources[at].Name] = records, origin{&in.Content, lines}
 	}
-	return trial.Run(trial.Options{
+	return trial.RunContext(ctx, trial.Options{
 		Definition: c.Definition, Inputs: inputs, Partitions: c.Partitions, InOrder: c.InOrder,
 	})
 }
@@ -99,22 +117,23 @@ func sourceNames(sources []trial.Source) []string {
 
 func names(sources []trial.Source) string { return strings.Join(sourceNames(sources), ", ") }
 
-// records reads the records of an input with what the log would know of them.
-func (in *Input) records(s *trial.Source, c *Case) ([]trial.Record, error) {
-	payloads, err := in.read()
+// records reads the records of an input with what the log would know of them, and the
+// line of each.
+func (in *Input) records(s *trial.Source, c *Case, keepBroken bool) ([]trial.Record, []int, error) {
+	read, err := in.read(keepBroken)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	f, err := newFields(in, s, c)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	records := make([]trial.Record, len(payloads))
-	for i, payload := range payloads {
+	records := make([]trial.Record, len(read.texts))
+	for i, payload := range read.texts {
 		r := &records[i]
 		r.Payload = payload
 		if err := f.fill(r); err != nil {
-			return nil, fmt.Errorf("record %d: %w", i+1, err)
+			return nil, nil, fmt.Errorf("%s: record %d: %w", in.place(read.lines[i]), i+1, err)
 		}
 		if c.Partitions > 1 {
 			r.Partition = int32(i) % c.Partitions
@@ -123,7 +142,7 @@ func (in *Input) records(s *trial.Source, c *Case) ([]trial.Record, error) {
 			}
 		}
 	}
-	return records, nil
+	return records, read.lines, nil
 }
 
 // expectations gives each its output's name as the query has it.
@@ -161,7 +180,7 @@ func (o *Outcome) compare(e *Expectation, opt Options) error {
 			got = append(got, r.Value)
 		}
 	}
-	want, err := e.read()
+	want, err := e.rows()
 	var d *Difference
 	if err == nil {
 		d, err = compare(want, got, e)
@@ -185,5 +204,16 @@ func (o *Outcome) compare(e *Expectation, opt Options) error {
 	return nil
 }
 
+// rows reads the expected rows, each of which must be an object.
+func (e *Expectation) rows() ([][]byte, error) {
+	read, err := e.read(false)
+	for i, text := range read.texts {
+		if text[0] != '{' {
+			return nil, fmt.Errorf("%s: row %d: %.80q is not a JSON object", e.place(read.lines[i]), i+1, text)
+		}
+	}
+	return read.texts, err
+}
+
 // errInline is a text that can't be rewritten.
-var errInline = errors.New("the rows stand in the case itself; give them a file to write to")
+var errInline = errors.New("cannot update inline expected rows; move them to a file")

@@ -33,7 +33,7 @@ func TestTheTablesHold(t *testing.T) {
 	}
 	for _, file := range files {
 		for _, text := range runFile(t, file, Options{}) {
-			if text != "" {
+			if text != "" && !strings.HasPrefix(text, "passed with") {
 				t.Error(text)
 			}
 		}
@@ -62,7 +62,7 @@ const (
 	events = `{"deviceId":"d1","t":"2000-01-01T00:00:01Z"}
 {"deviceId":"d1","t":"2000-01-01T00:00:02Z"}
 {"deviceId":"d2","t":"2000-01-01T00:00:03Z"}
-{"deviceId":"d3","t":"yesterday"}
+{"deviceId":"d3"}
 `
 )
 
@@ -87,7 +87,7 @@ func TestUpdateWritesWhatDiffersAlone(t *testing.T) {
 	if got := runFile(t, file, Options{})[0]; !strings.Contains(got, "can't run") || !strings.Contains(got, "out.jsonl: no such file or directory; --update writes it") {
 		t.Errorf("without a file: %s", got)
 	}
-	if got := runFile(t, file, Options{Update: true})[0]; got != "written: "+out+"\n" {
+	if got := runFile(t, file, Options{Update: true})[0]; !strings.HasPrefix(got, "written: "+out+"\npassed with 1 record refused") {
 		t.Errorf("update: %s", got)
 	}
 	want := `{"deviceId":"d1","n":2,"ends":"2000-01-01T00:00:10.0000000Z"}` + "\n" + `{"deviceId":"d2","n":1,"ends":"2000-01-01T00:00:10.0000000Z"}` + "\n"
@@ -99,7 +99,7 @@ func TestUpdateWritesWhatDiffersAlone(t *testing.T) {
 	if err := os.WriteFile(out, []byte(mine), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := runFile(t, file, Options{Update: true})[0]; got != "" {
+	if got := runFile(t, file, Options{Update: true})[0]; strings.Contains(got, "written") {
 		t.Errorf("nothing to update: %s", got)
 	}
 	// An array stays one.

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,16 +33,30 @@ type testConfig struct {
 // isTestConfig tells a testConfig.json from a case that is written as JSON.
 func isTestConfig(text []byte) bool {
 	var c struct{ TestCases json.RawMessage }
-	return json.Unmarshal(text, &c) == nil && c.TestCases != nil
+	return json.Unmarshal(textfile.RelaxJSON(text), &c) == nil && c.TestCases != nil
+}
+
+// unmarshalRelaxed reads JSON that may have comments and last commas, as Visual Studio Code
+// allows. A syntax error has its line and column.
+func unmarshalRelaxed(text []byte, v any) error {
+	text = textfile.RelaxJSON(text)
+	if err := textfile.CheckJSON(text); err != nil {
+		return err
+	}
+	err := json.Unmarshal(text, v)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return fmt.Errorf("%s: %s can't be a JSON %s", textfile.Position(text, int(wrong.Offset)), cmp.Or(wrong.Field, "the document"), wrong.Value)
+	}
+	return err
 }
 
 // parseTestConfig reads the cases of a testConfig.json.
 //
 // The tools apply no time policy to records of files, so these are read in the order of
-// their event times.
+// their event times. Azure reads all values of CSV as text.
 func parseTestConfig(file string, text []byte) ([]*Case, error) {
 	var config testConfig
-	if err := json.Unmarshal(text, &config); err != nil {
+	if err := unmarshalRelaxed(text, &config); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if len(config.TestCases) == 0 {
@@ -61,17 +76,23 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 		c.Definition.Name = "case"
 		all = append(all, c)
 		for _, in := range t.Inputs {
-			content := Content{File: findFile(dir, in.FilePath), Format: Format(strings.ToLower(in.Format))}
+			content := Content{File: findFile(dir, in.FilePath), Format: Format(strings.ToLower(in.Format)), AllText: true}
 			switch {
 			case strings.EqualFold(in.Type, "Reference Data"):
 				c.Unsupported = fmt.Errorf("input %s: reference data is not supported yet", in.InputAlias)
+			case in.FilePath == "":
+				c.Unsupported = fmt.Errorf("input %s has no FilePath; name the file of its records", in.InputAlias)
 			case content.Format != "" && content.Format != JSON && content.Format != CSV:
 				c.Unsupported = fmt.Errorf("input %s: the format %s is not supported; convert its file to JSON", in.InputAlias, in.Format)
 			}
 			c.Inputs = append(c.Inputs, Input{Name: in.InputAlias, Content: content})
 		}
+		c.RunOnly = t.ExpectedOutputs != nil // a missing or misspelt member is a mistake
 		for _, out := range t.ExpectedOutputs {
 			if out.Required == nil || *out.Required {
+				if c.RunOnly = false; out.FilePath == "" {
+					c.Unsupported = fmt.Errorf("output %s has no FilePath; name the file of its rows", out.OutputAlias)
+				}
 				c.Expect = append(c.Expect, Expectation{
 					Output: out.OutputAlias, Content: Content{File: findFile(dir, out.FilePath), Format: JSON}, Ignore: out.IgnoreFields,
 				})
@@ -97,7 +118,7 @@ func findScript(dir, script string) (string, error) {
 			return "", err
 		}
 		var project struct{ StartFile string }
-		if err := json.Unmarshal(text, &project); err != nil {
+		if err := unmarshalRelaxed(text, &project); err != nil {
 			return "", fmt.Errorf("%s: %w", filepath.Join(d, "asaproj.json"), err)
 		}
 		if project.StartFile != "" {

@@ -74,7 +74,7 @@ func settings() []string {
 	return names
 }
 
-var caseKeys = []string{"name", "query", "inputs", "expect", "ordered", "ignore", "partitions", "arrival_by", "device", "cases"}
+var caseKeys = []string{"name", "query", "inputs", "expect", "ordered", "ignore", "partitions", "arrival_by", "device", "refused", "cases"}
 
 // read adds the cases of a mapping to the list. They begin as a copy of base.
 func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
@@ -102,6 +102,14 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 				n, wrong := strconv.ParseInt(text, 10, 32)
 				if c.Partitions = int32(n); wrong != nil {
 					err = r.wrong(v, key, text, "a whole number")
+				}
+			}
+		case "refused":
+			var text string
+			if text, err = r.text(key, v); err == nil {
+				n, wrong := strconv.Atoi(text)
+				if c.Refused = &n; wrong != nil || n < 0 {
+					err = r.wrong(v, key, text, "the number of records that the query refuses")
 				}
 			}
 		case "arrival_by":

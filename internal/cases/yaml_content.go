@@ -3,6 +3,7 @@ package cases
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -57,14 +58,14 @@ func (r *reader) expect(n *yaml.Node) (all []Expectation, err error) {
 // content reads a file's name, the records themselves, or a mapping with one of both and
 // more keys.
 func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key string, v *yaml.Node) error) (Content, error) {
-	var c Content
+	c := Content{caseFile: r.file}
 	switch n.Kind {
 	case yaml.ScalarNode:
 		if n.Tag == "!!null" {
 			return c, r.wrong(n, key, "", "a file, or a list of records; [] for none")
 		}
 		if text := strings.TrimSpace(n.Value); strings.Contains(text, "\n") || strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") {
-			c.Text = []byte(text)
+			c.Text, c.textLines = []byte(text), linesOf(n)
 		} else {
 			c.File = r.path(text)
 		}
@@ -75,16 +76,17 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 			if c.Text, err = r.json(c.Text, item, 0); err != nil {
 				return c, err
 			}
-			c.Text = append(c.Text, '\n')
+			c.Text, c.textLines = append(c.Text, '\n'), append(c.textLines, item.Line)
 		}
 		return c, nil
 	}
 	keys := append([]string{"file", "rows", "format", "delimiter"}, more...)
+	given := 0
 	err := r.each(n, keys, func(key string, v *yaml.Node) error {
 		switch key {
 		case "file", "rows":
 			part, err := r.content(key, v, nil, nil)
-			c.File, c.Text = part.File, part.Text
+			c.File, c.Text, c.textLines, given = part.File, part.Text, part.textLines, given+1
 			return err
 		case "format":
 			text, err := r.text(key, v)
@@ -102,8 +104,29 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 		}
 		return visit(key, v)
 	})
+	if err == nil && given != 1 {
+		err = fmt.Errorf("%s:%d: %s: either file or rows is needed here; rows: [] for none", r.file, n.Line, key)
+	}
 	return c, err
 }
+
+// linesOf returns the line in the YAML file of each line of a scalar without the blanks around it.
+// Only a literal block keeps its lines; of any other scalar, all lines count as its first.
+func linesOf(n *yaml.Node) []int {
+	if n.Style != yaml.LiteralStyle {
+		return []int{n.Line}
+	}
+	text := strings.TrimSpace(n.Value)
+	first := n.Line + 1 + strings.Count(n.Value[:strings.Index(n.Value, text)], "\n")
+	lines := make([]int, strings.Count(text, "\n")+1)
+	for i := range lines {
+		lines[i] = first + i
+	}
+	return lines
+}
+
+// leadingZero matches digits that YAML would read as an octal number, or without their zeros.
+var leadingZero = regexp.MustCompile(`^[+-]?0\d+$`)
 
 // json writes a value of YAML on one line. Numbers keep their digits, times are text.
 func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
@@ -118,6 +141,11 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			if i > 0 {
 				dst = append(dst, ',')
+			}
+			if key := n.Content[i]; key.Tag == "!!merge" {
+				return nil, fmt.Errorf("%s:%d: << is not supported in records; write the members out", r.file, key.Line)
+			} else if key.Style == 0 && strings.Contains(key.Value, ":") && n.Content[i+1].Value == "" && n.Content[i+1].Tag == "!!null" {
+				return nil, fmt.Errorf("%s:%d: %q is a name without a value; YAML needs a blank after the colon", r.file, key.Line, key.Value)
 			}
 			dst = append(append(dst, quoted(n.Content[i].Value)...), ':')
 			if dst, err = r.json(dst, n.Content[i+1], depth+1); err != nil {
@@ -149,6 +177,9 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 	case "!!int", "!!float":
 		if isNumber(n.Value) {
 			return append(dst, n.Value...), nil
+		}
+		if leadingZero.MatchString(n.Value) {
+			return append(dst, quoted(n.Value)...), nil
 		}
 		var v any
 		b := []byte(nil)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -50,7 +51,11 @@ func CheckJSON(text []byte) error {
 	if hint := habit(text[at:]); hint != "" {
 		return jsonError(text, at, hint)
 	}
-	return jsonError(text, at, wrong.Error())
+	cause := wrong.Error()
+	if r, size := utf8.DecodeRune(text[at:]); size > 1 { // encoding/json names the first byte as if it were a character
+		cause = strings.Replace(cause, strconv.QuoteRune(rune(text[at])), strconv.QuoteRune(r), 1)
+	}
+	return jsonError(text, at, cause)
 }
 
 // habit says what to do about forms of other languages, and of editors, that begin a

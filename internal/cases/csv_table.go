@@ -1,0 +1,241 @@
+package cases
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// csvOptions say how a CSV text is read.
+type csvOptions struct {
+	delimiter    rune // 0: it is found out
+	usual        rune // the delimiter of a table with one column
+	allText      bool // no value is a number
+	leastColumns int  // a text with fewer is errNoTable
+}
+
+var errNoTable = errors.New("the text is not a table")
+
+// delimiters are those that are found without being named.
+const delimiters = ",;\t|"
+
+// table is a CSV text that has been checked: each row fits the header.
+//
+// The text is read twice. The first pass checks the rows and learns the type of each column, and
+// the second writes the records. Keeping the cells instead would take many times the file's size.
+type table struct {
+	text      string
+	line      int // of the beginning of text
+	delimiter rune
+	header    csvRow
+	columns   []csvColumn
+}
+
+// splitCSV makes an object of each row, with the names of the header.
+func splitCSV(b []byte, o csvOptions) (records, error) {
+	text, line, named := cutSepLine(string(b))
+	if o.delimiter == 0 {
+		o.delimiter = named
+	}
+	t, err := findTable(text, line, o)
+	if err != nil {
+		return records{}, err
+	}
+	if len(t.columns) < o.leastColumns {
+		return records{}, errNoTable
+	}
+	if err := t.settleTypes(o.allText); err != nil {
+		return records{}, err
+	}
+	var all records
+	err = t.eachRow(func(r *csvRow) error {
+		b := append(make([]byte, 0, 24*len(t.columns)), '{')
+		for i := range t.columns {
+			if c := &t.columns[i]; c.member != nil {
+				b = append(c.appendValue(append(b, c.member...), r.cells[i]), ',')
+			}
+		}
+		b[len(b)-1] = '}'
+		all.add(b, r.line)
+		return nil
+	})
+	return all, err
+}
+
+// cutSepLine removes a first line such as sep=; with which Excel is told the delimiter. It returns
+// the rest, its line, and the delimiter or 0.
+func cutSepLine(text string) (rest string, line int, delimiter rune) {
+	first, rest, _ := strings.Cut(text, "\n")
+	first = strings.Trim(first, `" `)
+	if len(first) > 4 && strings.EqualFold(first[:4], "sep=") {
+		if d, size := utf8.DecodeRuneInString(first[4:]); d != '"' && d != utf8.RuneError && strings.Trim(first[4+size:], delimiters) == "" {
+			return rest, 2, d
+		}
+	}
+	return text, 1, 0
+}
+
+// findTable reads a text with the delimiter that gives a table of several columns. If none does,
+// the error is that of the delimiter that the header has most often.
+func findTable(text string, line int, o csvOptions) (*table, error) {
+	if o.delimiter != 0 {
+		return checkTable(text, line, o.delimiter)
+	}
+	var found []*table
+	var firstErr error
+	widest := 1
+	for _, d := range delimiters {
+		t, err := checkTable(text, line, d)
+		switch n := len(t.header.cells); {
+		case n < 2:
+		case err != nil && n > widest:
+			firstErr, widest = err, n
+		case err == nil && !slices.ContainsFunc(t.header.cells, endsInDelimiter):
+			found = append(found, t)
+		}
+	}
+	switch {
+	case len(found) > 1:
+		return nil, errorInLine(found[0].header.line, "both %q and %q could be the delimiter; name it with delimiter in the case, or with a first line such as sep=;",
+			found[0].delimiter, found[1].delimiter)
+	case len(found) == 1 && len(found[0].header.cells) >= widest:
+		return found[0], nil
+	case o.leastColumns > 1 && firstErr == nil:
+		return nil, errNoTable
+	case firstErr != nil:
+		return nil, firstErr
+	}
+	t, err := checkTable(text, line, o.usual)
+	if err == nil {
+		err = t.checkSingleColumn()
+	}
+	return t, err
+}
+
+// endsInDelimiter reports whether a name shows that the header was cut at the blank after a delimiter.
+func endsInDelimiter(c cell) bool {
+	return !c.quoted && c.text != "" && strings.Contains(delimiters, c.text[len(c.text)-1:])
+}
+
+// checkSingleColumn refuses what only seems to have one column: a table below a title, or one
+// with a delimiter that is not found by itself.
+func (t *table) checkSingleColumn() error {
+	if len(t.columns) != 1 || t.header.cells[0].quoted {
+		return nil
+	}
+	name := t.header.cells[0].text
+	for _, d := range delimiters + " :~^" {
+		parts := func(s string) int { return len(strings.FieldsFunc(s, func(r rune) bool { return r == d })) }
+		rows, like, first := 0, 0, 0
+		err := t.eachRow(func(r *csvRow) error {
+			n := 1
+			if !r.cells[0].quoted {
+				n = parts(r.cells[0].text)
+			}
+			if rows++; rows == 1 {
+				first = n
+			}
+			if n > 1 && (n == parts(name) || n == first && strings.ContainsRune(delimiters, d)) {
+				like++
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if rows > 0 && like == rows {
+			return errorInLine(t.header.line, "the header %.60q is one column, but the rows seem to have several with %q between them; "+
+				"remove any title above the header, name the delimiter in the case, or put the name in quotation marks if it is one column", name, d)
+		}
+	}
+	return nil
+}
+
+// checkTable reads the header and checks the rows. With an error, the table still has its header.
+func checkTable(text string, line int, delimiter rune) (*table, error) {
+	t := &table{delimiter: delimiter}
+	s := newCSVScanner(text, line, delimiter)
+	if ok, err := t.readHeader(s); !ok {
+		return t, err
+	}
+	t.text, t.line = s.text, s.line
+	t.columns = make([]csvColumn, t.header.width())
+	seen := map[string]bool{}
+	for i := range t.columns {
+		name := strings.TrimSpace(t.header.cells[i].text)
+		if seen[name] {
+			return t, errorInLine(t.header.line, "column %d is called %q: each needs a name of its own", i+1, name)
+		}
+		if name != "" {
+			seen[name], t.columns[i].member = true, append(quoted(name), ':')
+		}
+	}
+	if len(seen) == 0 {
+		return t, errorInLine(t.header.line, "the header has no names")
+	}
+	odd := oddRows{header: &t.header, width: len(t.columns)}
+	err := t.eachRow(func(r *csvRow) error {
+		if err := t.fits(r); err != nil {
+			return err
+		}
+		for i := range t.columns {
+			t.columns[i].observe(r.cells[i], r.line)
+		}
+		return odd.observe(r)
+	})
+	if err != nil {
+		return t, err
+	}
+	return t, odd.end()
+}
+
+// readHeader reads the first row that is no comment. A row that begins with # is the header only
+// if the row below it is as wide, has several cells, and does not begin with # and a blank.
+func (t *table) readHeader(s *csvScanner) (bool, error) {
+	for {
+		if ok, err := s.next(&t.header); !ok || !t.header.marked() {
+			return ok, err
+		}
+		ahead, below := *s, csvRow{}
+		ok, _ := ahead.next(&below) // an error there is reported when the row is read
+		if ok && len(below.cells) > 1 && len(below.cells) == len(t.header.cells) && !strings.HasPrefix(t.header.cells[0].text, "# ") {
+			return true, nil
+		}
+	}
+}
+
+// eachRow visits the rows below the header, without comments and repetitions of the header.
+func (t *table) eachRow(visit func(*csvRow) error) error {
+	s := newCSVScanner(t.text, t.line, t.delimiter)
+	for r := new(csvRow); ; {
+		if ok, err := s.next(r); !ok {
+			return err
+		}
+		comment := r.marked() && len(r.cells) == 1 && len(t.columns) > 1
+		if comment || len(t.columns) > 1 && slices.Equal(r.cells, t.header.cells) {
+			continue
+		}
+		if err := visit(r); err != nil {
+			return err
+		}
+	}
+}
+
+// fits checks that a row has a value for each column, and none that has no name.
+func (t *table) fits(r *csvRow) error {
+	if len(r.cells) < len(t.columns) {
+		return errorInLine(r.line, "the row has %s with %q between them, but the header in line %d has %s; add a delimiter for each empty value",
+			count(len(r.cells), "value"), t.delimiter, t.header.line, count(len(t.columns), "name"))
+	}
+	if r.width() > len(t.columns) {
+		return errorInLine(r.line, "the row has %s with %q between them, but the header in line %d has %s; remove any title above the header, and put values that contain the delimiter in quotation marks",
+			count(r.width(), "value"), t.delimiter, t.header.line, count(len(t.columns), "name"))
+	}
+	for i := range t.columns {
+		if t.columns[i].member == nil && r.cells[i].text != "" {
+			return errorInLine(t.header.line, "column %d has no name, but a value in line %d; each column needs a name of its own", i+1, r.line)
+		}
+	}
+	return nil
+}
