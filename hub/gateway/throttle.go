@@ -117,15 +117,12 @@ func (l *Limiter) Messages(ctx context.Context, u *Usage, n int) {
 	}
 }
 
-// maxPart is the largest number of messages of a batch that go to the log together.
-const maxPart = 1000
-
 // partSize returns how many messages of a batch are counted and published together: no
 // more than the rates allow in one burst. If a whole batch were counted at once, a device
 // could leave before its wait is over, and all other devices would wait for messages
 // that were never sent.
 func (l *Limiter) partSize() int {
-	size := maxPart
+	size := ingest.MaxPart
 	for _, burst := range [...]int{l.messages.N, l.hubBurst} {
 		if burst > 0 {
 			size = min(size, burst)

@@ -44,3 +44,14 @@ func TestTelemetryBeyondTheLimitsIsRejected(t *testing.T) {
 		t.Errorf("properties at the limit arrive with %d bytes", len(p.Bag))
 	}
 }
+
+func TestALargeBatchIsCheckedBeforeItsFirstPartIsPublished(t *testing.T) {
+	f := newFrames(t, "d1")
+	f.attach(2, "/devices/d1/messages/events")
+	l := next(t, f.hub.links)
+	good := bytes.Repeat(batch(plain([]byte("x"))), ingest.MaxPart+1)
+	f.transfer(codec.Transfer{Handle: 2, MessageFormat: codec.FormatBatch}, 1, append(good, batch([]byte("no message"))...))
+	if e := await[*codec.Disposition](f).State.Error; e == nil || !strings.Contains(e.Description, "message 1001 of the batch") || len(l.published) > 0 {
+		t.Errorf("%v, with %d messages published", e, len(l.published))
+	}
+}

@@ -26,21 +26,16 @@ const (
 	batchSlack      = maxEncoded
 )
 
-// maxBatch bounds the messages of a batch. The C SDK sends all that is queued as one batch and
-// stops only at maxEncoded, where a message takes 10 bytes or more, so a lower bound would
-// reject the backlog of a device that was offline.
-const maxBatch = maxEncoded / 10
-
-// takeTelemetry hands what came to the hub. A batch is accepted when all of it is in the log.
+// takeTelemetry hands a message or a batch to the hub.
 func (d *deviceSession) takeTelemetry(del peer.Delivery) {
+	if del.Format == codec.FormatBatch {
+		d.takeBatch(del)
+		return
+	}
 	m := codec.Message{Data: d.section[:0]}
 	defer clear(d.section[:])
 	if err := m.Read(slices.Clone(del.Payload)); err != nil {
 		del.Settle(refused(fmt.Errorf("%w: %w", ingest.ErrInvalid, err)))
-		return
-	}
-	if del.Format == codec.FormatBatch {
-		d.takeBatch(del, m.Data)
 		return
 	}
 	one, err := telemetryMessage(&m)
@@ -50,25 +45,6 @@ func (d *deviceSession) takeTelemetry(del peer.Delivery) {
 	}
 	d.n.s.metrics.received(1, len(one.Body))
 	d.link.Publish(one, func(err error) { del.Settle(outcomeOf(err)) })
-}
-
-// takeBatch takes a batch, whose data sections hold a message each.
-func (d *deviceSession) takeBatch(del peer.Delivery, data [][]byte) {
-	messages, err := decodeBatch(data)
-	if err != nil {
-		del.Settle(refused(err))
-		return
-	}
-	if len(messages) == 0 {
-		del.Settle(accepted)
-		return
-	}
-	size := 0
-	for i := range messages {
-		size += len(messages[i].Body)
-	}
-	d.n.s.metrics.received(len(messages), size)
-	d.link.PublishAll(messages, func(err error) { del.Settle(outcomeOf(err)) })
 }
 
 // outcomeOf is what the sender learns when the hub has answered.
@@ -111,25 +87,6 @@ func condition(err error) *codec.Error {
 		c = peer.Throttled
 	}
 	return peer.Errorf(c, "%v", err)
-}
-
-func decodeBatch(data [][]byte) ([]ingest.Message, error) {
-	if len(data) > maxBatch {
-		return nil, fmt.Errorf("%w: the batch has %d messages, %d are allowed; send several batches", ingest.ErrTooLarge, len(data), maxBatch)
-	}
-	all := make([]ingest.Message, 0, len(data))
-	var m codec.Message
-	for i, b := range data {
-		if err := m.Read(b); err != nil {
-			return nil, fmt.Errorf("%w: message %d of the batch: %w", ingest.ErrInvalid, i, err)
-		}
-		one, err := telemetryMessage(&m)
-		if err != nil {
-			return nil, fmt.Errorf("message %d of the batch: %w", i, err)
-		}
-		all = append(all, one)
-	}
-	return all, nil
 }
 
 // telemetryMessage is message with the bound on properties that telemetry has on every transport.

@@ -59,7 +59,14 @@ func ReadMessage(b []byte) (*Message, error) {
 
 // Read is ReadMessage into a message that was used before, of which it keeps the memory
 // of Data.
-func (m *Message) Read(b []byte) error {
+func (m *Message) Read(b []byte) error { return m.read(b, nil) }
+
+// EachData calls visit with each data section of a message, such as the messages of a batch,
+// and stops at the first error. Unlike Read it takes no memory for the sections.
+func EachData(b []byte, visit func(data []byte) error) error { return new(Message).read(b, visit) }
+
+// read reads all sections. Data sections go to visit, or into m.Data if visit is nil.
+func (m *Message) read(b []byte, visit func([]byte) error) error {
 	*m = Message{Data: m.Data[:0]}
 	r := Reader{b: b}
 	for values := 0; len(r.b) > 0 && r.err == nil; {
@@ -67,6 +74,9 @@ func (m *Message) Read(b []byte) error {
 		m.section(&r, r.descriptor())
 		if values += r.read; values > len(b)+spareValues {
 			r.fail("%d values in a message of %d bytes", values, len(b))
+		}
+		if visit != nil && len(m.Data) > 0 && r.err == nil {
+			r.err, m.Data = visit(m.Data[0]), m.Data[:0]
 		}
 	}
 	return r.err

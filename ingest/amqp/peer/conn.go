@@ -24,7 +24,8 @@ type Conn struct {
 	maxFrame     int           // that the peer takes
 	beat         time.Duration // after which the peer wants to hear something, 0: never
 
-	head [codec.HeaderSize]byte // the reader's
+	head     [codec.HeaderSize]byte // the reader's
+	borrowed int                    // the reader's: bytes of Limits.Shared that this connection uses
 
 	lastSeen atomic.Int64 // server clock of the last frame
 	running  atomic.Bool  // open was exchanged
@@ -133,7 +134,9 @@ var errPeerClosed = errors.New("the peer has closed the connection")
 // run is the reader's goroutine, from the exchange of open to the end.
 func (c *Conn) run() {
 	c.running.Store(true)
-	c.end(c.read())
+	err := c.read()
+	c.hold(0)
+	c.end(err)
 }
 
 // end closes what there is, for the reason that the reading has ended.

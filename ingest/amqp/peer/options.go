@@ -38,6 +38,9 @@ type Limits struct {
 	// Unfinished is how many bytes a connection may have sent of messages whose last frame has not
 	// come. Only reading on can finish them, so the link that adds more is ended. Default 16 MiB.
 	Unfinished int
+	// Shared is how many bytes all connections together may hold of messages that came in several
+	// frames, beyond ownRoom each. The link that adds more is ended. Default 64 MiB.
+	Shared int64
 	// Outbound bounds what waits to be written to a peer. Default 1 MiB.
 	Outbound int
 	// WriteTime is how long one write may take. Default 30 s.
@@ -54,6 +57,7 @@ func (l *Limits) ensureDefaults() {
 	def(&l.Untrusted, 64)
 	def(&l.Unsettled, 4<<20)
 	def(&l.Unfinished, 16<<20)
+	def(&l.Shared, 64<<20)
 	def(&l.Outbound, 1<<20)
 	def(&l.WriteTime, 30*time.Second)
 	def(&l.Idle, 4*time.Minute)

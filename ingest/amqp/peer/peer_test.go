@@ -28,7 +28,11 @@ func (taker) Attach(l *Link) {
 		l.Give(Outbound{Ready: func() {}})
 		return
 	}
-	l.Take(Inbound{Credit: 2, MaxSize: 1000, Take: func(d Delivery) { d.Settle(codec.State{Outcome: codec.Accepted}) }})
+	size := 1000
+	if l.Attach.Target != nil && l.Attach.Target.Address == "large" {
+		size = 1 << 20
+	}
+	l.Take(Inbound{Credit: 2, MaxSize: size, Take: func(d Delivery) { d.Settle(codec.State{Outcome: codec.Accepted}) }})
 }
 
 // client sends frames by hand.

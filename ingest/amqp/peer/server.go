@@ -29,6 +29,7 @@ type Server struct {
 	metrics *metrics
 	refused func(ingest.Refusal)
 	started time.Time
+	shared  atomic.Int64 // bytes of Limits.Shared in use
 	coarse  atomic.Int64 // server clock of the last sweep
 
 	handshakes *connlimit.Limiter
