@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -17,7 +18,8 @@ func TestADeviceThatMisbehavesHurtsNobodyElse(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	node := newWireNode(t)
+	// A rate that the tight loop exceeds on a busy machine too.
+	node := newWireNode(t, func(c *config.Config) { c.Throttle.DeviceConnections = "20/min" })
 	node.device("victim")
 	for _, tt := range []struct {
 		kind string

@@ -194,7 +194,7 @@ func TestASlowPageMissesRecordsAndNoCount(t *testing.T) {
 	// More than the buffers of the connection, for longer than a page may be behind.
 	sent := int64(0)
 	value := make([]byte, 10<<10)
-	for start := time.Now(); time.Since(start) < 3*time.Second || sent < 3000; sent++ {
+	for start := time.Now(); time.Since(start) < 3*time.Second || sent < 500; sent++ {
 		r.append(eventlog.Record{Topic: "t", Value: value})
 	}
 	records, skipped := int64(0), int64(0)

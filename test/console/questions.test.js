@@ -37,9 +37,14 @@ test('which devices lag behind their desired state', async () => {
   match(await row.textContent() ?? '', /interval/);
 });
 
-test('why a window is open', async () => {
+test('why a window is open', async (t) => {
+  // A window of the demonstration could close between the click and the answer.
+  const daily = own('daily');
+  await call('PUT', `pipelines/${daily}`, { query: `SELECT COUNT(*) AS n INTO [${daily}] FROM devices GROUP BY deviceId, TumblingWindow(day, 1)` });
+  t.after(() => call('DELETE', `pipelines/${daily}`));
   const { main, click } = await overview();
-  await click(main.getByRole('link', { name: 'Why is it open?' }));
+  await main.getByRole('combobox', { name: 'Pipeline', exact: true }).selectOption(daily);
+  await click(main.locator(`a[href*="${daily}"]`, { hasText: 'Why is it open?' }));
   await main.getByText(/^Open\. It closes when the watermark passes/).waitFor();
   match(await main.locator('aside').first().innerText(), /held by\s+partition \d[^]*watermark\s+\d\d:\d\d:\d\d/);
 });

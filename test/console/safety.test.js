@@ -85,7 +85,7 @@ test('the content policy holds, and the tests hear of each breach', async () => 
     tried(() => add('iframe', { src: 'about:blank#x' }));
     add('form', { action: '/api/v1/devices', method: 'post' });
     /** @type {HTMLFormElement} */ (document.body.lastElementChild).submit();
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    for (const end = Date.now() + 30_000; new Set(broken).size < 5 && Date.now() < end;) await new Promise((resolve) => setTimeout(resolve, 20));
     return { html, run, ran: 'ran' in window, fixed: getComputedStyle(styled).position, hidden: getComputedStyle(document.body).display, broken: [...new Set(broken)].sort() };
   });
   deepEqual({ ...got, broken: [] }, { html: 'TypeError', run: 'EvalError', ran: false, fixed: 'static', hidden: 'block', broken: [] });

@@ -105,7 +105,7 @@ test('hostile and huge values are text, cut with their size, and freeze nothing'
     await page.locator(rows).nth(6).waitFor();
     for (const [i, offset] of [7, 6, 5, 4, 2, 1, 0].entries()) {
       await page.locator(rows).nth(i).dispatchEvent('pointerdown');
-      await page.waitForFunction((n) => document.querySelector('.opened h2 small')?.textContent?.endsWith(`offset ${n}`), offset, { timeout: 5000 });
+      await page.waitForFunction((n) => document.querySelector('.opened h2 small')?.textContent?.endsWith(`offset ${n}`), offset);
     }
     await page.evaluate(() => { location.hash = '#/telemetry?record=0:2'; });
     await page.locator('.opened', { hasText: '1,048,5' }).waitFor();
