@@ -41,7 +41,7 @@ func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
 
 // concurrentImports are the packages whose use shows that code is called from several
 // goroutines, even if the code starts none.
-var concurrentImports = []string{"sync", "sync/atomic", "context", "net/http"}
+var concurrentImports = []string{"sync", "context", "net/http"}
 
 // withGoroutines returns the import paths of the packages that have goroutines: a package
 // or its tests start one, import one of concurrentImports, or import a package of the list

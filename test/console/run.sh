@@ -6,7 +6,8 @@
 #
 # GEMELLO   the binary; without it bin/gemello of this checkout, built if absent
 # HOST      address of the node, an own one of 127.0.0.0/8 where the system has all
-# CHROMIUM  the browser; without it chromium or google-chrome on PATH
+# CHROMIUM  the browser; without it chromium-headless-shell, which opens pages much
+#           faster, or else chromium or google-chrome on PATH
 # LIMIT     seconds for each file (600)
 # STRICT    1 makes a missing tool or a skipped test a failure
 set -eu
@@ -15,7 +16,7 @@ root=$(cd ../.. && pwd)
 . "$root/test/lib.sh"
 
 have_node 20 || { left_out "Console tests" "they need npm and Node 20 or later"; exit 0; }
-for browser in ${CHROMIUM:-chromium chromium-browser google-chrome}; do
+for browser in ${CHROMIUM:-chromium-headless-shell chromium chromium-browser google-chrome}; do
 	CHROMIUM=$(command -v "$browser") && break
 done
 [ -n "${CHROMIUM:-}" ] || { left_out "Console tests" "chromium is not installed"; exit 0; }
