@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/settings"
 )
 
@@ -66,7 +67,7 @@ func (n *Node) writeHubIDs(ctx context.Context, remote, local string) error {
 			return fmt.Errorf("write hub id: %w", err)
 		}
 	}
-	return nil
+	return n.startRules(ctx)
 }
 
 // nameHub returns the id of the settings, and writes one if there is none.
@@ -82,7 +83,8 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 		if v := values[settings.Hub]; v != nil {
 			return nil, parseHub(v, &hub)
 		}
-		return []settings.Entry{{Key: settings.Hub, Value: own}}, parseHub(own, &hub)
+		// A new hub has no input that was processed by earlier rules.
+		return []settings.Entry{{Key: settings.Hub, Value: own}, settings.RulesEntry(uint32(partition.NewestRules))}, parseHub(own, &hub)
 	})
 	return hub.ID, err
 }

@@ -13,10 +13,14 @@ import (
 func (n *Node) reconcileLoop(ctx context.Context) error {
 	t := time.NewTicker(3 * time.Second)
 	defer t.Stop()
+	var u upgrade
 	for {
 		_, version := n.settings.Versioned("")
 		n.reconcile(ctx)
 		n.reconciled.reach(version)
+		if err := n.followUpgrade(ctx, &u); err != nil && ctx.Err() == nil {
+			n.logger.Warn("check whether all nodes are upgraded", "err", err)
+		}
 		select {
 		case <-ctx.Done():
 			return nil

@@ -25,7 +25,8 @@ type several struct {
 	known []string // addresses of the gossip
 	nodes map[string]*actors.Node
 
-	standbys int // copies of each partition
+	standbys int                 // copies of each partition
+	announce func(*peers.Member) // changes what a node that starts says of itself; nil: nothing
 }
 
 func newSeveral(t *testing.T, names ...string) *several {
@@ -57,6 +58,9 @@ func (s *several) start(name, dir string) *actors.Node {
 		Log: log, Cluster: joinCluster, Hub: "hub", Data: dir, Partitions: 4, Node: name, Weight: 1, Standbys: s.standbys, Logger: logger,
 		CommitEvery: 20 * time.Millisecond, IdleTick: 20 * time.Millisecond,
 		Peers: func(n actors.PeerNeeds) (actors.Peers, error) {
+			if s.announce != nil {
+				s.announce(&n.Self)
+			}
 			p, err := peers.Start(peers.Options{
 				Hub: n.Hub, Self: n.Self, Listen: "127.0.0.1:0", Key: make([]byte, 32), Handle: n.Handle, Link: n.Link, Logger: logger,
 				Known: func() []string {

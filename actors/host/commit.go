@@ -128,7 +128,7 @@ func (t *term) endCommit(c commit) error {
 	t.owned = true
 	t.signed.Store(&c.started.At)
 	t.rewind.Store(c.checkpoint.RewindOffset)
-	t.Host.arrival.Store(c.checkpoint.Arrival)
+	t.noteCommitted(&c.checkpoint)
 	t.journalSeq = c.checkpoint.JournalSeq
 	if c.journaled {
 		t.journalNext = c.journalAt

@@ -2,6 +2,7 @@ package host
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -11,6 +12,8 @@ import (
 // news is what the owner of a core has committed lately, for its copy.
 type news struct {
 	changed chan struct{} // holds one token after a change
+	// newest is the newest checkpoint that this process knows of, also where it keeps no copy.
+	newest atomic.Pointer[eventlog.Checkpoint]
 
 	mu         sync.Mutex // guards the following
 	wanted     bool
@@ -82,7 +85,7 @@ func entryOf(e *eventlog.JournalEntry) partition.Entry {
 // Committed tells the copy of a core about a committed checkpoint.
 func (g *Group) Committed(core string, c *eventlog.Checkpoint) {
 	if h := g.host(core); h != nil {
-		h.arrival.Store(c.Arrival)
+		h.noteCommitted(c)
 		h.news.tell(func() { h.news.checkpoint = c })
 	}
 }

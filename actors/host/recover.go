@@ -81,6 +81,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 			return r, fmt.Errorf("checkpoint of %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
 		r.Checkpoint = c
+		t.noteCommitted(c)
 		t.rewind.Store(c.RewindOffset)
 		t.journalSeq = c.JournalSeq
 	}

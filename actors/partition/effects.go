@@ -78,6 +78,10 @@ const (
 	// EntryGuard is the look at the node's clocks that producers' timestamps are
 	// judged by from Position on: the wall clock, in Payload the idle clock.
 	EntryGuard EntryKind = 9
+	// EntryRules is a barrier: Payload is the version of the [Rules] from Position on.
+	EntryRules EntryKind = 10
+	// EntryIdleOf is EntryIdle for the pipelines that Payload names, and for no others.
+	EntryIdleOf EntryKind = 11
 )
 
 // Reply answers one control record of the device log.

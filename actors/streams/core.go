@@ -18,6 +18,7 @@ import (
 // pipelinesCore makes a [pipelines.Core] a [host.Core].
 type pipelinesCore struct {
 	*pipelines.Core
+	runner *Runner
 	source *source
 	delay  func()            // called before each record; nil: none
 	clocks []pipelines.Clock // scratch of Checkpoint
@@ -30,10 +31,13 @@ type pipelinesCore struct {
 	busy  time.Duration // spent on records since the metrics were updated
 }
 
-// Tick implements host.Core. Where producers set the timestamps, the clock of a silent partition
-// may stand months back. Groups that have records in other partitions must not wait for it: it
-// follows the newest clock of its source.
+// Tick implements host.Core. Where the log sets the timestamps, and before the barrier, one idle
+// clock moves all pipelines. Groups that have records in other partitions must not wait for that
+// clock, so it follows the newest clock of the source.
 func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
+	if c.IdlesApart() {
+		return c.TickApart(estimate, wall, c.peers(wall))
+	}
 	if c.Sends() {
 		for _, h := range c.source.hosts {
 			estimate = max(estimate, min(h.Arrival(), wall))
@@ -61,6 +65,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 	clocks, version := c.AppendClocks(c.clocks[:0])
 	c.clocks = clocks
 	cp.SettingsVersion = version
+	cp.Barriers = checkpointBarriers(c.Barriers())
 	cp.SplitFrom = uint64(c.SplitFrom()) + 1
 	cp.Arrival, cp.Watermark = int64(windows.Unset), int64(windows.Unset)
 	cp.RewindOffset, cp.RewindArrival, cp.RewindWatermark = cp.Offset, int64(windows.Unset), int64(windows.Unset)
@@ -83,12 +88,18 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason,
 		})
 	}
+	if c.IdlesApart() { // the partition's idle clock must not resume from a pipeline's
+		cp.Arrival = int64(c.Arrival())
+	}
 	c.skipped.store(cp)
 }
 
 // Check implements host.Core. The host calls it whenever a replay has reached a checkpoint.
 func (c *pipelinesCore) Check(cp *eventlog.Checkpoint) error {
 	c.skipped.load(cp)
+	if got, want := c.Barriers(), barriersOf(cp); !slices.Equal(got, want) {
+		return fmt.Errorf("the core has passed the barriers %v, the checkpoint lists %v", got, want)
+	}
 	return c.Core.Check(pipelineClocks(cp))
 }
 
@@ -154,8 +165,11 @@ func (h *pipelinesHooks) Restore(ctx context.Context, r host.Restoring) (host.Co
 	if first := h.runner.firstWanted(h.source, h.partition, plans.pipelines); r.Checkpoint == nil || first > r.Checkpoint.Offset {
 		from = max(from, first)
 		c.Skip(from)
+		if r.Checkpoint != nil { // the replay skips the journal entries before from, too
+			err = c.(*pipelinesCore).StartUnder(barriersOf(r.Checkpoint), from)
+		}
 	}
-	return c, from, nil
+	return c, from, err
 }
 
 // Reapplied implements host.Hooks.
@@ -168,13 +182,20 @@ func (h *pipelinesHooks) Reapplied(c *eventlog.Checkpoint) bool {
 // Differs reports whether there may be something to change. A change begins with saving the
 // core, for which a partition that was just taken must not wait without need.
 func (h *pipelinesHooks) Differs(c host.Core) bool {
+	if c.(*pipelinesCore).Rules() < h.runner.hubRules() {
+		return true
+	}
 	return !c.(*pipelinesCore).Runs(h.source.plan.Load().pipelines) || len(h.runner.refusedBy(h.source, h.partition)) > 0
 }
 
-// Change switches the core to the pipelines of the settings.
+// Change switches the core to the rules and the pipelines of the settings.
 func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	core, plans := c.(*pipelinesCore), h.source.plan.Load()
 	refused := h.runner.refusedBy(h.source, h.partition)
+	adopted, err := core.Adopt(h.runner.hubRules())
+	if err != nil {
+		return false, err
+	}
 	changed, err := core.Switch(plans.pipelines, plans.version, refused)
 	if err != nil {
 		return false, err
@@ -184,7 +205,7 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 		core.Postpone(func(name string) int64 { return h.runner.startOffset(h.source, h.partition, name) })
 		core.settleSkipped()
 	}
-	return changed, nil
+	return changed || adopted, nil
 }
 
 // Began implements host.Hooks.
@@ -228,9 +249,10 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 	if err != nil {
 		return nil, 0, err
 	}
-	c := &pipelinesCore{source: s, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
+	producerTime := s.topic != rn.topics.DeviceLog && s.topic != rn.topics.Shuffle
+	c := &pipelinesCore{runner: rn, source: s, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
-		FromDevices: s.topic == rn.topics.DeviceLog, ProducerTime: s.topic != rn.topics.DeviceLog && s.topic != rn.topics.Shuffle,
+		FromDevices: s.topic == rn.topics.DeviceLog, ProducerTime: producerTime, LogTime: s.logTime,
 		State: r.Store, Scratch: scratch, Budget: rn.budget,
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
@@ -246,18 +268,24 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 			return nil, 0, err
 		}
 		c.Skip(offsets[p].Start)
-		return c, offsets[p].Start, nil
+		return c, offsets[p].Start, c.StartUnder(firstBarriers(rn.hubRules()), offsets[p].Start)
 	case r.Usable:
 		saved, err := eventlog.DecodeCheckpoint(r.Applied.Extra)
 		if err != nil {
 			return nil, 0, err
 		}
 		c.Skip(r.Applied.Offset)
+		if err := c.StartUnder(barriersOf(saved), r.Applied.Offset); err != nil {
+			return nil, 0, err
+		}
 		err = c.Resume(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), pipelineClocks(saved))
 		return c, r.Applied.Offset, err
 	}
 	from, err := c.Rebuild(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), r.Checkpoint.Offset)
-	return c, from, err
+	if err != nil {
+		return nil, 0, err
+	}
+	return c, from, c.StartUnder(barriersOf(r.Checkpoint), from)
 }
 
 // splitFrom is the first offset whose record may hold several events: what a

@@ -116,6 +116,9 @@ func (s *Status) RecordRemarks() (list []string) {
 		strays, untimed, others = strays+f.KeyMismatch, untimed+f.TsInvalid, others+f.OtherDevice
 		reason = cmp.Or(reason, f.TsReason)
 	}
+	if s.Upgrade != "" {
+		list = append(list, s.Upgrade)
+	}
 	if strays > 0 {
 		list = append(list, strayText(plural(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key))
 	}

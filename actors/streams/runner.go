@@ -54,10 +54,13 @@ type Runner struct {
 	reconciled atomic.Uint64                 // version of the settings that the sources have been given
 	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
 
-	mu          sync.Mutex         // guards the following; nothing blocks while it is held
-	sources     map[string]*source // running pipelines by input topic
-	setupErrors map[string]string  // why pipelines can't run, by name
-	stopped     bool               // no more cores start
+	rules atomic.Uint32 // version of the rules that the settings name
+
+	mu            sync.Mutex         // guards the following; nothing blocks while it is held
+	sources       map[string]*source // running pipelines by input topic
+	setupErrors   map[string]string  // why pipelines can't run, by name
+	upgradeNotice string             // about nodes that run an earlier build
+	stopped       bool               // no more cores start
 }
 
 // New returns a runner whose cores end with ctx.
@@ -83,6 +86,9 @@ var errNoSource = errors.New("no source topic")
 func (rn *Runner) Reconcile(ctx context.Context) error {
 	defs, version, err := rn.Settings.Pipelines()
 	if err != nil {
+		return err
+	}
+	if err := rn.followRules(); err != nil {
 		return err
 	}
 	setupErrors := map[string]string{}

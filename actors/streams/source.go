@@ -15,11 +15,13 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// source is an input topic with the hosts of its cores. topic and hosts never change.
+// source is an input topic with the hosts of its cores. topic, logTime and hosts never change.
 type source struct {
-	topic string
-	hosts []*host.Host
-	plan  atomic.Pointer[sourcePlan]
+	topic    string
+	hosts    []*host.Host
+	logTime  bool // the topic has the log set its timestamps
+	plan     atomic.Pointer[sourcePlan]
+	progress progress
 
 	mu      sync.Mutex // guards refused; nothing is called while it is held
 	refused map[refusedTopic]refusal
@@ -93,6 +95,9 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 				h.Tell()
 			}
 		}
+		if err := s.readProgress(ctx); err != nil && ctx.Err() == nil {
+			rn.Group.Logger.Warn("read how far the partitions of a source have come", "topic", topic, "err", err)
+		}
 		return nil
 	}
 	info, err := rn.log.Topic(ctx, topic)
@@ -100,6 +105,10 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		return err
 	}
 	s = &source{topic: topic, refused: map[refusedTopic]refusal{}}
+	if topic != rn.topics.DeviceLog && topic != rn.topics.Shuffle {
+		// If the log does not tell, each core learns it from its first record.
+		s.logTime, _ = rn.log.StampsRecords(ctx, topic)
+	}
 	s.plan.Store(p)
 	for i := range info.Partitions {
 		s.hosts = append(s.hosts, host.New(rn.Group, rn.pipelinesHost(s, i, info.Partitions)))

@@ -23,6 +23,7 @@ type Status struct {
 	State      string   // "running", "starting", "suspended", "waiting"
 	Cause      string
 	Warnings   []string // of the compiler
+	Upgrade    string   // names the nodes that run an earlier build; "": there are none
 	Partitions []Partition
 }
 
@@ -120,7 +121,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		}
 	}
 	rn.mu.Lock()
-	s.Cause = rn.setupErrors[d.Name]
+	s.Cause, s.Upgrade = rn.setupErrors[d.Name], rn.upgradeNotice
 	rn.mu.Unlock()
 	sources, merged, _ := rn.sourcesOf(&d) // its topics are known
 	if merged {

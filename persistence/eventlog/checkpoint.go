@@ -2,6 +2,7 @@ package eventlog
 
 import (
 	"encoding/binary"
+	"math"
 	"slices"
 )
 
@@ -29,9 +30,18 @@ type Checkpoint struct {
 	// SplitFrom is the first input offset, plus one, whose record may hold several
 	// events; 0: the writer read one a record.
 	SplitFrom uint64
+	// Barriers are those that a pipelines core has passed, the oldest first. Before the first
+	// barrier the core follows version 1 of the rules.
+	Barriers  []Barrier
 	WrittenAt int64 // Unix milliseconds
 	Released  bool  // the owner has shut down and released the partition
 	Node      string
+}
+
+// Barrier is the input offset from which a core follows a version of the rules.
+type Barrier struct {
+	Rules uint32
+	From  int64
 }
 
 // PipelineClock is the part of a checkpoint that belongs to one pipeline.
@@ -57,6 +67,7 @@ const (
 	checkpointVersion1 = 1
 	checkpointVersion2 = 2 // pipelines have guards
 	checkpointVersion3 = 3 // records may hold several events
+	checkpointVersion4 = 4 // the core has passed barriers
 	checkpointReleased = 1 << 0
 	pipelineSuspended  = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
@@ -64,10 +75,15 @@ const (
 	pipelineMinBytes = 12
 	// pipelineUsualBytes is about what one takes that runs.
 	pipelineUsualBytes = 128
+	// barrierMinBytes is the encoding of a zero Barrier.
+	barrierMinBytes = 2
 )
 
 // version is the first one that holds all of the checkpoint.
 func (c *Checkpoint) version() byte {
+	if len(c.Barriers) > 0 {
+		return checkpointVersion4
+	}
 	if c.SplitFrom > 0 {
 		return checkpointVersion3
 	}
@@ -131,13 +147,19 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 	if version >= checkpointVersion3 {
 		b = binary.AppendUvarint(b, c.SplitFrom)
 	}
+	if version >= checkpointVersion4 {
+		b = binary.AppendUvarint(b, uint64(len(c.Barriers)))
+		for _, barrier := range c.Barriers {
+			b = binary.AppendVarint(binary.AppendUvarint(b, uint64(barrier.Rules)), barrier.From)
+		}
+	}
 	return seal(b, start)
 }
 
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
 // ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
-	w := newDecoder("checkpoint", checkpointVersion3, b)
+	w := newDecoder("checkpoint", checkpointVersion4, b)
 	c := new(Checkpoint)
 	c.Released = w.flags(checkpointReleased)&checkpointReleased != 0
 	c.Core = w.str()
@@ -175,6 +197,15 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 	}
 	if w.err == nil && b[0] >= checkpointVersion3 {
 		c.SplitFrom = w.uvarint()
+	}
+	if w.err == nil && b[0] >= checkpointVersion4 {
+		for range w.count(barrierMinBytes) {
+			rules := w.uvarint()
+			if rules > math.MaxUint32 {
+				w.fail("version %d of the rules is out of range", rules)
+			}
+			c.Barriers = append(c.Barriers, Barrier{uint32(rules), w.varint()})
+		}
 	}
 	if err := w.end(); err != nil {
 		return nil, err

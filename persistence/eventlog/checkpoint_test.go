@@ -65,7 +65,7 @@ func TestCheckpointRefusesEveryDamage(t *testing.T) {
 	refused("bytes too many under a right checksum", seal(append(bytes.Clone(body), 0), 0))
 	refused("bytes too few under a right checksum", seal(bytes.Clone(body[:len(body)-1]), 0))
 	other := bytes.Clone(body)
-	other[0] = 4
+	other[0] = 5
 	refused("another version", seal(other, 0))
 	other = bytes.Clone(body)
 	other[1] = 0x80
@@ -121,7 +121,9 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 	second.Pipelines[0].Guard, second.Pipelines[0].RewindGuard = Guard{22, 20}, Guard{14, 12}
 	third := second
 	third.SplitFrom = 901
-	for i, want := range []*Checkpoint{want, &second, &third} {
+	fourth := third
+	fourth.Barriers = []Barrier{{Rules: 2, From: 950}}
+	for i, want := range []*Checkpoint{want, &second, &third, &fourth} {
 		b := pageExample(t, "checkpoint.md", i)
 		if int(b[0]) != i+1 {
 			t.Errorf("example %d is of version %d", i+1, b[0])

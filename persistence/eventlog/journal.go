@@ -6,21 +6,24 @@ import "encoding/binary"
 type JournalKind byte
 
 const (
-	JournalIdleAdvance  JournalKind = 1 // the idle clock moved to Time
-	JournalArrivalStamp JournalKind = 2 // the reader stamped the record at Position with Time
-	JournalPlanSwitch   JournalKind = 3 // Payload names the plan and settings from here on
-	JournalSuspend      JournalKind = 4 // Payload names a pipeline and why it is suspended
-	JournalResume       JournalKind = 5 // Payload names a pipeline that goes on
-	JournalGap          JournalKind = 6 // input before Position was lost or skipped; Payload says why
-	JournalIdleRead     JournalKind = 7 // the idle clock of pipelines whose arrival is the first read moved to Time
-	JournalRoutes       JournalKind = 8 // Payload names the routing from here on
-	JournalGuard        JournalKind = 9 // a look at the node's clocks: Time is the wall clock, Payload the idle clock
+	JournalIdleAdvance  JournalKind = 1  // the idle clock moved to Time
+	JournalArrivalStamp JournalKind = 2  // the reader stamped the record at Position with Time
+	JournalPlanSwitch   JournalKind = 3  // Payload names the plan and settings from here on
+	JournalSuspend      JournalKind = 4  // Payload names a pipeline and why it is suspended
+	JournalResume       JournalKind = 5  // Payload names a pipeline that goes on
+	JournalGap          JournalKind = 6  // input before Position was lost or skipped; Payload says why
+	JournalIdleRead     JournalKind = 7  // the idle clock of pipelines whose arrival is the first read moved to Time
+	JournalRoutes       JournalKind = 8  // Payload names the routing from here on
+	JournalGuard        JournalKind = 9  // a look at the node's clocks: Time is the wall clock, Payload the idle clock
+	JournalRules        JournalKind = 10 // Payload is the version of the rules from here on
+	JournalIdleOf       JournalKind = 11 // the idle clock of the pipelines that Payload names moved to Time
 )
 
 // The greatest kinds of the versions of a journal record.
 const (
 	journalKindMax1 = JournalRoutes
 	journalKindMax2 = JournalGuard
+	journalKindMax3 = JournalIdleOf
 )
 
 // JournalEntry is one input of a core that is not in its input partition.
@@ -36,6 +39,7 @@ type JournalEntry struct {
 const (
 	journalVersion1 = 1
 	journalVersion2 = 2
+	journalVersion3 = 3
 	// journalMinBytes is the encoding of an entry that repeats its predecessor:
 	// three varints, the kind, an empty payload.
 	journalMinBytes = 5
@@ -64,10 +68,15 @@ func AppendJournal(b []byte, entries []JournalEntry) []byte {
 }
 
 func journalVersion(entries []JournalEntry) byte {
+	var greatest JournalKind
 	for i := range entries {
-		if entries[i].Kind > journalKindMax1 {
-			return journalVersion2
-		}
+		greatest = max(greatest, entries[i].Kind)
+	}
+	switch {
+	case greatest > journalKindMax2:
+		return journalVersion3
+	case greatest > journalKindMax1:
+		return journalVersion2
 	}
 	return journalVersion1
 }
@@ -83,10 +92,10 @@ func DecodeJournal(b []byte, visit func(JournalEntry) error) error {
 }
 
 func scanJournal(b []byte, visit func(JournalEntry) error) error {
-	w := newDecoder("journal record", journalVersion2, b)
+	w := newDecoder("journal record", journalVersion3, b)
 	kindMax := journalKindMax1
-	if w.err == nil && b[0] == journalVersion2 {
-		kindMax = journalKindMax2
+	if w.err == nil {
+		kindMax = [...]JournalKind{journalVersion1: journalKindMax1, journalVersion2: journalKindMax2, journalVersion3: journalKindMax3}[b[0]]
 	}
 	var e JournalEntry
 	for n := w.count(journalMinBytes); n > 0; n-- {

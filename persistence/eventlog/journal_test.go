@@ -61,10 +61,13 @@ func TestJournalRefusesEveryDamageBeforeTheFirstEntry(t *testing.T) {
 	body := good[:len(good)-crcSize]
 	refused("bytes too many under a right checksum", seal(append(bytes.Clone(body), 0), 0))
 	refused("bytes too few under a right checksum", seal(bytes.Clone(body[:len(body)-1]), 0))
-	refused("unknown kind", AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGap}, {Seq: 2, Kind: 10}}))
+	refused("unknown kind", AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGap}, {Seq: 2, Kind: journalKindMax3 + 1}}))
 	old := AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGuard}})
 	old[0] = 1
 	refused("kind of a newer version", seal(old[:len(old)-crcSize], 0))
+	old = AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalRules}})
+	old[0] = 2
+	refused("barrier in a version without barriers", seal(old[:len(old)-crcSize], 0))
 	refused("kind 0", AppendJournal(nil, []JournalEntry{{Seq: 1}}))
 }
 
@@ -87,6 +90,10 @@ func TestJournalPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 			{Seq: 9, Position: 1002, Kind: JournalSuspend, Payload: []byte("t gone")},
 		},
 		{{Seq: 10, Position: 1004, Kind: JournalGuard, Time: 20_000_000, Payload: []byte{0x14}}},
+		{
+			{Seq: 11, Position: 1006, Kind: JournalRules, Payload: []byte{2}},
+			{Seq: 12, Position: 1006, Kind: JournalIdleOf, Time: 20_000_000, Payload: []byte{1, 2, 3, 4, 5, 6, 7, 8}},
+		},
 	} {
 		b := pageExample(t, "journal.md", i)
 		if int(b[0]) != i+1 {

@@ -111,6 +111,12 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 			}
 			p.step = step
 			p.identify(plans[i], merged[i], at, len(parts))
+			if at == 0 && p.sender != nil {
+				p.idling.later = laterWindows(parts)
+				for _, plan := range plans[leader : leader+max(len(q.Union), 1)] {
+					p.idling.peers = append(p.idling.peers, idOf(d.Name, d.Hash(plan)))
+				}
+			}
 			if err := p.open(); err != nil {
 				return nil, err
 			}
@@ -132,6 +138,7 @@ func (c *Core) runs(q *sql.Query, segment int) bool {
 func (c *Core) newPipeline(d Definition, part []*sql.Query, segment int, from int64) (*pipeline, error) {
 	q, last := part[0], part[len(part)-1]
 	p := &pipeline{core: c, def: d, query: q, input: q, rows: q.NewEnv(), from: from, fresh: true, told: windows.Unset}
+	p.idling.sent = windows.Unset
 	p.keyAt = q.PartitionKeyIndex()
 	p.accepts = d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 	if last.TwoStages && (len(part) > 1 || segment == 0) {
@@ -208,9 +215,24 @@ func (p *pipeline) identify(plan, merged string, segment, segments int) {
 		return p.def.Hash(plan)
 	}
 	hash, next := of(segment), of(segment+1)
-	p.id = p.def.Name + "@" + hex.EncodeToString(hash[:8])
+	p.id = idOf(p.def.Name, hash)
 	copy(p.tag[:], hash[:])
 	copy(p.to[:], next[:])
+}
+
+func idOf(name string, hash [32]byte) string { return name + "@" + hex.EncodeToString(hash[:8]) }
+
+// laterWindows returns the windows of all segments but the first, in their order.
+func laterWindows(parts [][]*sql.Query) []windows.Window {
+	list := []windows.Window{*parts[1][0].Window}
+	for _, part := range parts[1:] {
+		for _, q := range part[1:] { // the first query is the last one of the segment before
+			if q.Window != nil {
+				list = append(list, *q.Window)
+			}
+		}
+	}
+	return list
 }
 
 func (p *pipeline) policy() windows.Policy {

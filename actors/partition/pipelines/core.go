@@ -19,6 +19,7 @@ type Options struct {
 	SinglePartition bool // the source has no other
 	FromDevices     bool // the source is the hub's device log
 	ProducerTime    bool // timestamps may come from producers: see guard.go
+	LogTime         bool // but the topic has the log set them, as far as the host knows
 
 	State   windows.State   // what the last Save left; read only
 	Scratch windows.Scratch // for closed slices that the budget leaves no memory for
@@ -49,7 +50,9 @@ type Core struct {
 	pipes      []*pipeline // by name
 	scanner    *sql.Scanner
 	position   int64
-	version    uint64 // of the settings that the pipelines are of
+	version    uint64          // of the settings that the pipelines are of
+	rules      partition.Rules // in force at position
+	barriers   []Barrier       // passed so far
 	dropped    [][]byte
 	effects    *partition.Effects
 	suppressed bool
@@ -67,6 +70,12 @@ type Core struct {
 	sharing    sharing
 	watches    []*watch // nil: nobody looks at a pipeline
 	other      bool     // the payload at hand names another device than its sender
+
+	// Of pipelines that idle apart: see idling.
+	byLog    bool         // the log has set the timestamp of the newest record
+	recorded windows.Tick // greatest arrival of a record
+	rose     bool         // recorded has risen since the last tick
+	pace     pace
 
 	// Scratch of pipeline.add: one for all pipelines stays in the processor's cache.
 	groupKey []byte
@@ -86,6 +95,8 @@ func New(o Options, position int64) *Core {
 		o.Compile = Compile
 	}
 	c := &Core{o: o, position: position, effects: &partition.Effects{}, stamp: windows.Unset, quiet: windows.Unset, quietRead: windows.Unset}
+	c.rules, c.barriers = partition.NewestRules, []Barrier{{Rules: partition.NewestRules}}
+	c.byLog, c.recorded = o.LogTime, windows.Unset
 	c.property = func(name string) (string, bool) { return propertyOf(c.headers, c.o.FromDevices, name) }
 	c.rescan()
 	return c
@@ -106,6 +117,7 @@ func (c *Core) rescan() {
 	for i, p := range c.pipes {
 		p.env = c.scanner.Env(i)
 	}
+	c.applyRules()
 	c.guard.limit = c.limit()
 }
 
@@ -161,6 +173,9 @@ func (c *Core) Apply(r *partition.Record) error {
 	}
 	if r.Arrival > c.guard.limit {
 		c.ahead(r)
+	}
+	if c.o.ProducerTime {
+		c.noteArrival(r)
 	}
 	c.position = r.Offset + 1
 	c.quiet, c.quietRead = windows.Unset, windows.Unset
@@ -302,6 +317,10 @@ func (c *Core) Replay(e partition.Entry) error {
 		return nil
 	case partition.EntryGuard:
 		return c.judgeBy(e)
+	case partition.EntryIdleOf:
+		return c.idleOf(e)
+	case partition.EntryRules:
+		return c.passBarrier(e)
 	case partition.EntryResume:
 		for _, p := range c.pipes {
 			if p.id == string(e.Payload) && p.from == e.Position && p.reads(e.Position) {

@@ -11,6 +11,7 @@
 //     a guard keeps those that claim to be from the future from moving it.
 //   - A rewind is the position from which a pipeline could be rebuilt, should its
 //     saved state be lost.
+//   - A [Barrier] is the position from which the core follows a newer version of the rules.
 //
 // What the core promises stands in package partition.
 package pipelines

@@ -63,20 +63,23 @@ func dirtyGrid(a windows.Tick) windows.Tick {
 	return a - ((a%dirtyEvery)+dirtyEvery)%dirtyEvery
 }
 
-// due reports whether the arrival clock at a would close a window or emit a
-// revision.
+// due reports whether the arrival clock at a would close a window, emit a
+// revision, or pass a slice that the merging cores must hear of.
 func (p *pipeline) due(a windows.Tick) bool {
+	return p.closes(a) || p.sender != nil && !p.suspended && a > p.timeline.Arrival() && p.passed(a-p.lateness()) > p.told
+}
+
+// closes reports whether the arrival clock at a would close a window or emit a
+// revision.
+func (p *pipeline) closes(a windows.Tick) bool {
 	if p.suspended || p.op == nil || a <= p.timeline.Arrival() {
 		return false
 	}
 	if p.crosses(a) && p.op.Dirty() {
 		return true
 	}
-	w := a
-	if p.query.Timestamp != nil {
-		w = a - p.def.Late
-	}
-	return slices.ContainsFunc(p.operators, func(op *windows.Operator) bool { return op.Due(w) }) || p.sender != nil && p.passed(w) > p.told
+	w := a - p.lateness()
+	return slices.ContainsFunc(p.operators, func(op *windows.Operator) bool { return op.Due(w) })
 }
 
 // rest gives back memory that idle windows don't need.

@@ -84,8 +84,12 @@ func (c *Core) inForce(g windows.Guard, position int64) {
 }
 
 // Arrival is the arrival clock of the partition, Unset before the first record.
-// Where pipelines differ it is that of the smallest early tolerance.
+// Where pipelines differ it is that of the smallest early tolerance. Where they
+// idle apart, only records count.
 func (c *Core) Arrival() windows.Tick {
+	if c.IdlesApart() {
+		return c.recorded
+	}
 	arrival, early := windows.Unset, windows.Unlimited
 	look := func(p *pipeline) {
 		a := p.timeline.Arrival()

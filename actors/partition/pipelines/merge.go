@@ -34,6 +34,9 @@ func (c *Core) merge(r *partition.Record) error {
 		c.refuse(r, partition.ReasonMalformed, err.Error())
 		return nil
 	}
+	if s.rules > c.rules {
+		return partition.ErrPlans // the settings with the sender's rules must come first
+	}
 	for _, p := range c.pipes {
 		if p.tag != s.pipeline {
 			continue
@@ -51,6 +54,9 @@ func (c *Core) merge(r *partition.Record) error {
 			p.refuse(r, partition.ReasonMalformed, err.Error())
 			return nil
 		}
+		if out.PastGrace {
+			p.latePartial(s, r)
+		}
 		if out.NewSlice {
 			p.rewind.mark(r.Offset, before)
 		}
@@ -60,6 +66,22 @@ func (c *Core) merge(r *partition.Record) error {
 		return partition.ErrPlans
 	}
 	return nil // its pipeline is gone
+}
+
+// latePartial reports a partial whose windows have closed. That happens to the old records of a
+// partition that was added to the source, and to records that were accepted beyond the grace of
+// the merged windows.
+func (p *pipeline) latePartial(s *shuffled, r *partition.Record) {
+	p.figures.PastGrace++
+	c := p.core
+	if c.suppressed {
+		return
+	}
+	partition.DeadLetter(c.effects, c.o.Late, partition.Refusal{
+		Reason: partition.ReasonPastGrace, Pipeline: p.def.Name, Source: c.o.Source, Partition: c.o.Partition, Offset: r.Offset,
+		Detail:  fmt.Sprintf("the records of a group in partition %d of the source came after their windows had closed", int(s.from)/max(len(p.query.Union), 1)),
+		Arrival: r.Arrival, EventTime: s.time, Timestamp: s.time, Watermark: p.timeline.Watermark(nil), Timed: true,
+	})
 }
 
 // hear takes a watermark of an upstream. The least of all is that of the pipeline.

@@ -57,6 +57,8 @@ type pipeline struct {
 	told      windows.Tick // end of the newest slice that the others know to be passed
 	upstreams []upstream   // by partition of the source, where it merges
 
+	idling idling // over timestamps of producers
+
 	// Of windows over windows: see chain.go.
 	row     []windows.Value // for the first link
 	depends int64           // oldest record that the rows at hand come from
@@ -281,7 +283,7 @@ func (p *pipeline) openWindows() (n uint64) {
 // position, too.
 func (p *pipeline) restart() error {
 	p.timeline.Reset(windows.Clocks{Arrival: windows.Unset, Newest: windows.Unset, Watermark: windows.Unset})
-	p.rewind.marks, p.upstreams, p.told = nil, nil, windows.Unset
+	p.rewind.marks, p.upstreams, p.told, p.idling.sent = nil, nil, windows.Unset, windows.Unset
 	if err := p.release(); err != nil {
 		return err
 	}

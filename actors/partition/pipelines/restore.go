@@ -142,6 +142,7 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 		if err := fill(p, at); err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}
+		p.resumeIdling(at.Clocks)
 		if p.stamped() {
 			c.stamp = max(c.stamp, p.timeline.Arrival()) // the stamp in force there
 		}
@@ -151,6 +152,7 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 		c.pipes = append(c.pipes, p)
 	}
 	c.rescan()
+	c.resumeArrival()
 	return nil
 }
 

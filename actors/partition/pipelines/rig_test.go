@@ -23,6 +23,8 @@ type rig struct {
 	defs    []Definition
 	version uint64
 	refused map[string]string
+	rules   partition.Rules           // of the hub
+	ruled   map[int64]partition.Rules // under which each offset was applied
 
 	journal []partition.Entry
 	rows    []string // committed outputs
@@ -41,10 +43,11 @@ type point struct {
 	journal  int // entries
 	version  uint64
 	clocks   []Clock
+	barriers []Barrier
 }
 
 func newRig(t testing.TB, o Options, budget int64) *rig {
-	r := &rig{t: t, options: o, budget: budget, store: partitiontest.Memory{}}
+	r := &rig{t: t, options: o, budget: budget, store: partitiontest.Memory{}, rules: partition.NewestRules, ruled: map[int64]partition.Rules{}}
 	r.options.DeadLetter, r.options.Late = "dead", "late"
 	r.fresh(0)
 	return r
@@ -83,6 +86,7 @@ func (r *rig) feed(rec partition.Record) {
 		r.core.sharing.retryIn = -1
 	}
 	r.check(r.core.Apply(&rec))
+	r.checkRules(rec.Offset)
 	partitiontest.Scribble(rec.Key, rec.Value)
 }
 
@@ -110,7 +114,7 @@ func (r *rig) commit() {
 		}
 	}
 	clocks, version := r.core.Clock()
-	r.last = &point{position: r.core.Position(), journal: len(r.journal), version: version, clocks: clocks}
+	r.last = &point{position: r.core.Position(), journal: len(r.journal), version: version, clocks: clocks, barriers: r.core.Barriers()}
 }
 
 func (r *rig) flush() {
@@ -132,13 +136,15 @@ func (r *rig) change() {
 	r.t.Helper()
 	r.flush()
 	r.look(r.clocks)
+	adopted, err := r.core.Adopt(r.rules)
+	r.check(err)
 	same := r.core.Runs(r.defs) && len(r.refused) == 0
 	changed, err := r.core.Switch(r.defs, r.version, r.refused)
 	r.check(err)
 	if changed && same {
 		r.t.Error("a core that ran the pipelines already was changed")
 	}
-	if changed {
+	if changed || adopted {
 		r.commit()
 	}
 }
@@ -175,9 +181,11 @@ func (r *rig) crash(e ending) {
 	if r.saved != nil {
 		from, journal = r.saved.position, r.saved.journal
 		r.core.Skip(from)
+		r.check(r.core.StartUnder(r.saved.barriers, from))
 		err = r.core.Resume(r.defs, r.last.version, r.last.clocks, r.saved.clocks)
 	} else {
 		from, err = r.core.Rebuild(r.defs, r.last.version, r.last.clocks, r.last.position)
+		r.check(r.core.StartUnder(r.last.barriers, from))
 	}
 	r.check(err)
 	var entries []partition.Entry

@@ -3,6 +3,7 @@ package pipelines
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -40,9 +41,11 @@ import (
 // Why not send the records: there are as many partials as groups and slices, however many
 // records there are, and a group that all devices belong to costs no more than others.
 
-// Kinds of records on the shuffle topic (docs/format/shuffle.md).
+// Versions and kinds of records on the shuffle topic (docs/format/shuffle.md).
 const (
-	shuffleVersion   = 1
+	shuffleVersion1 = 1
+	shuffleVersion2 = 2 // names the sender's rules
+
 	shufflePartial   = 1
 	shuffleWatermark = 2
 )
@@ -50,17 +53,22 @@ const (
 // shuffled is a record of the shuffle topic.
 type shuffled struct {
 	kind     byte
-	pipeline [8]byte // in which the ids of the pipelines at both ends end
-	settings uint64  // version of those that the sender runs by
-	from     int32   // partition of the source; see upstreams for a union
-	of       int32   // how many there are
+	pipeline [8]byte         // in which the ids of the pipelines at both ends end
+	rules    partition.Rules // that the sender follows; 0 in a record of the first version
+	settings uint64          // version of those that the sender runs by
+	from     int32           // partition of the source; see upstreams for a union
+	of       int32           // how many there are
 	time     windows.Tick
 	partial  []byte
 }
 
 func (s *shuffled) append(dst []byte) []byte {
-	dst = append(dst, shuffleVersion, s.kind)
-	dst = append(dst, s.pipeline[:]...)
+	if s.rules <= partition.Rules1 {
+		dst = append(append(dst, shuffleVersion1, s.kind), s.pipeline[:]...)
+	} else {
+		dst = append(append(dst, shuffleVersion2, s.kind), s.pipeline[:]...)
+		dst = binary.AppendUvarint(dst, uint64(s.rules))
+	}
 	dst = binary.AppendUvarint(dst, s.settings)
 	dst = binary.AppendUvarint(dst, uint64(s.from))
 	dst = binary.AppendUvarint(dst, uint64(s.of))
@@ -73,11 +81,19 @@ const maxUpstreams = 1 << 16
 
 func (s *shuffled) decode(b []byte) error {
 	bad := fmt.Errorf("%w: record of the shuffle topic", partition.ErrCorrupt)
-	if len(b) < 10 || b[0] != shuffleVersion || b[1] != shufflePartial && b[1] != shuffleWatermark {
+	if len(b) < 10 || b[0] != shuffleVersion1 && b[0] != shuffleVersion2 || b[1] != shufflePartial && b[1] != shuffleWatermark {
 		return bad
 	}
-	s.kind = b[1]
+	version := b[0]
+	s.kind, s.rules = b[1], 0
 	b = b[2+copy(s.pipeline[:], b[2:]):]
+	if version == shuffleVersion2 {
+		v, n := binary.Uvarint(b)
+		if n <= 0 || v <= uint64(partition.Rules1) || v > math.MaxUint32 {
+			return bad
+		}
+		s.rules, b = partition.Rules(v), b[n:]
+	}
 	var numbers [3]uint64
 	for i := range numbers {
 		v, n := binary.Uvarint(b)
@@ -99,6 +115,7 @@ func (p *pipeline) send(res *windows.Result) error {
 	if len(p.links) == 0 {
 		p.closed.note(res, 0)
 	}
+	p.idling.sent = max(p.idling.sent, res.Last)
 	c := p.core
 	if c.suppressed {
 		return nil
@@ -118,7 +135,7 @@ func (p *pipeline) send(res *windows.Result) error {
 func (p *pipeline) shuffled(kind byte, t windows.Tick) shuffled {
 	parts := int32(max(len(p.sender.Union), 1))
 	return shuffled{
-		kind: kind, pipeline: p.to, settings: p.core.version, time: t,
+		kind: kind, pipeline: p.to, rules: p.core.rules, settings: p.core.version, time: t,
 		from: p.core.o.Partition*parts + int32(p.sender.Part()), of: p.core.o.Partitions * parts,
 	}
 }

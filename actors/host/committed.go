@@ -1,0 +1,39 @@
+package host
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// Committed returns the newest checkpoint of the core that this process knows of, whichever
+// process wrote it; nil if it knows of none. The caller must not change the checkpoint.
+func (h *Host) Committed() *eventlog.Checkpoint { return h.news.newest.Load() }
+
+func (h *Host) noteCommitted(c *eventlog.Checkpoint) {
+	h.news.newest.Store(c)
+	h.arrival.Store(c.Arrival)
+}
+
+// ReadCommitted reads the newest checkpoint from the log, unless this process knows of one. A core
+// on another node may not have committed since this process started.
+func (h *Host) ReadCommitted(ctx context.Context) error {
+	if h.Committed() != nil {
+		return nil
+	}
+	g := h.group
+	rec, _, found, err := g.Log.LastCommitted(ctx, g.Topics.Checkpoints, g.BookPartition(h.Partition), []byte(h.Name))
+	if err != nil {
+		return fmt.Errorf("read checkpoint of %s: %w", h.Name, err)
+	}
+	if !found {
+		return nil
+	}
+	c, err := eventlog.DecodeCheckpoint(rec.Value)
+	if err != nil {
+		return fmt.Errorf("checkpoint of %s at offset %d: %w", h.Name, rec.Offset, err)
+	}
+	h.news.newest.CompareAndSwap(nil, c)
+	return nil
+}

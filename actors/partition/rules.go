@@ -1,0 +1,20 @@
+package partition
+
+// Rules is a version of the rules by which pipelines turn records into rows. A build that
+// corrects a result, or writes state that earlier builds can't read, adds a version and keeps
+// the earlier ones: input must replay by the rules under which it was first processed.
+//
+// The numbers are on disk (docs/format/journal.md), and nodes announce theirs to each other.
+type Rules uint32
+
+// The versions of the rules.
+const (
+	// Rules1 are the rules of the builds up to f558cfa9.
+	Rules1 Rules = 1
+	// Rules2 corrects types and functions of the SQL, bounds the output of a record, and
+	// gives each pipeline over producers' timestamps its own idle clock.
+	Rules2 Rules = 2
+
+	// NewestRules is the newest version that this build knows.
+	NewestRules = Rules2
+)

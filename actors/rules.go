@@ -1,0 +1,148 @@
+package actors
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/cluster/peers"
+)
+
+// absentFor is how long the rules wait for a node that has left the members: it may come back
+// with the build that it had.
+const absentFor = 2 * time.Minute
+
+// startRules refuses a hub whose rules only a newer build knows. A node that has the log for
+// itself raises the rules at once, before any core starts.
+func (n *Node) startRules(ctx context.Context) error {
+	version, err := n.settings.Rules()
+	switch rules := partition.Rules(version); {
+	case err != nil:
+		return err
+	case rules > partition.NewestRules:
+		return fmt.Errorf("the hub's pipelines follow version %d of the rules, and this build knows versions up to %d: start this node with the build that the hub ran last", rules, partition.NewestRules)
+	case rules == partition.NewestRules || n.options.Peers != nil:
+		return nil
+	}
+	return n.raiseRules(ctx)
+}
+
+func (n *Node) raiseRules(ctx context.Context) error {
+	if err := n.settings.RaiseRules(ctx, uint32(partition.NewestRules)); err != nil {
+		return fmt.Errorf("raise the version of the rules: %w", err)
+	}
+	n.logger.Info("all nodes run this build; pipelines follow its rules from now on", "rules", partition.NewestRules)
+	return nil
+}
+
+// upgrade raises the hub's rules when all of its nodes know the newest version. Nodes announce
+// the version that they know as [peers.Member.Formats]; f558cfa9 announces 1.
+//
+// The members alone would not do: a node that has just started, or that is cut off, sees only
+// itself. So the rules also wait for what the log says of other nodes:
+//
+//   - for every owner of a partition that is not a member;
+//   - for absentFor, for every node that has advertised an address and is not a member.
+//
+// Only the goroutine that reconciles the settings uses an upgrade.
+type upgrade struct {
+	missed map[string]time.Time // since when advertised processes have been absent
+	logged string               // the newest line about nodes with an older build
+}
+
+// fleetView is what one process knows of the hub's processes.
+type fleetView struct {
+	members    []peers.Member
+	owners     []string // processes that have a partition
+	advertised []string // processes that have an address in the settings
+}
+
+// older returns the names of the members that don't know a version of the rules, sorted.
+func (v *fleetView) older(rules partition.Rules) (nodes []string) {
+	for _, m := range v.members {
+		if m.Formats < int(rules) {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// awaited returns the names of the nodes that may not know the newest rules, sorted.
+func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
+	nodes := v.older(partition.NewestRules)
+	for _, process := range v.owners {
+		if !slices.ContainsFunc(v.members, func(m peers.Member) bool { return m.Process == process }) {
+			nodes = append(nodes, nodeOfProcess(process))
+		}
+	}
+	missed := map[string]time.Time{}
+	for _, process := range v.advertised {
+		node := nodeOfProcess(process)
+		if slices.ContainsFunc(v.members, func(m peers.Member) bool { return m.Node == node }) {
+			continue
+		}
+		since, known := u.missed[process]
+		if !known {
+			since = now
+		}
+		if missed[process] = since; now.Sub(since) < absentFor {
+			nodes = append(nodes, node)
+		}
+	}
+	u.missed = missed
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// nodeOfProcess returns the node name in the name of a process, see host.NewLife.
+func nodeOfProcess(process string) string {
+	if i := strings.LastIndexByte(process, '-'); i >= 0 {
+		return process[:i]
+	}
+	return process
+}
+
+// followUpgrade raises the rules if no node is awaited, and otherwise tells the operator which
+// nodes are.
+func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
+	if n.owners == nil {
+		return nil
+	}
+	version, err := n.settings.Rules()
+	if err != nil {
+		return err
+	}
+	v := n.fleetView()
+	var notice string
+	if rules := partition.Rules(version); rules >= partition.NewestRules {
+		if nodes := v.older(rules); len(nodes) > 0 {
+			notice = "nodes run a build that is too old for this hub and cannot run its pipelines; upgrade or stop them: " + strings.Join(nodes, ", ")
+		}
+	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 {
+		notice = "pipelines follow the rules of the earlier build until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
+	} else if err := n.raiseRules(ctx); err != nil {
+		return err
+	}
+	n.Runner.SetUpgradeNotice(notice)
+	if notice != u.logged && notice != "" {
+		n.logger.Warn(notice)
+	}
+	u.logged = notice
+	return nil
+}
+
+func (n *Node) fleetView() *fleetView {
+	v := &fleetView{members: n.peers.View().Members, advertised: n.settings.AdvertisedProcesses(n.now())}
+	n.owners.mu.Lock()
+	defer n.owners.mu.Unlock()
+	for p := range n.options.Partitions {
+		if process, _ := n.owners.table.Owner(p); process != "" {
+			v.owners = append(v.owners, process)
+		}
+	}
+	return v
+}
