@@ -16,6 +16,7 @@ const (
 	ClosedTakenOver = "taken_over" // a newer connection of the same device
 	ClosedDisabled  = "disabled"   // the credential is no longer good
 	ClosedMoved     = "moved"      // the client has missed something and has to connect again
+	ClosedAside     = "aside"      // the node has stepped aside, and the client has to connect to another
 )
 
 // Session is the live connection of a device as its actor sees it. The methods

@@ -98,7 +98,7 @@ func (c *connections) closeAll() {
 	}
 	c.mu.Unlock()
 	for _, s := range open {
-		s.Close(ClosedMoved)
+		s.Close(ClosedAside)
 	}
 }
 

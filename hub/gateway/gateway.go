@@ -210,6 +210,8 @@ func (s actorSession) Close(reason string) {
 	switch reason {
 	case actors.ClosedTakenOver:
 		s.Session.Close(ingest.ReasonTakenOver)
+	case actors.ClosedAside:
+		s.Session.Close(ingest.ReasonShutdown)
 	case actors.ClosedMoved:
 		s.Session.Close(ingest.ReasonBusy)
 	default:

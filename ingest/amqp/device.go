@@ -40,14 +40,19 @@ func (d *deviceSession) begin(link ingest.Link) bool {
 	return true
 }
 
-// Close implements ingest.Session: the device loses its links, and the connection goes on.
+// Close implements ingest.Session: the device loses its links, and the connection goes on. Only
+// when the node serves no device any more does the connection end: a client would otherwise attach
+// its links here again and again, and never try another node.
 func (d *deviceSession) Close(r ingest.Reason) {
 	c := peer.Unauthorized
 	switch r {
 	case ingest.ReasonTakenOver:
 		c = peer.Stolen
-	case ingest.ReasonBusy, ingest.ReasonShutdown:
+	case ingest.ReasonBusy:
 		c = peer.DetachForced
+	case ingest.ReasonShutdown:
+		go d.n.conn.Close(peer.Errorf(peer.ConnectionForced, "this node does not serve devices now; connect again"))
+		return
 	}
 	go d.end(r, peer.Errorf(c, "the session of %s has ended: %s", d.id, r))
 }
