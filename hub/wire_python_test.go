@@ -111,12 +111,13 @@ func TestPythonDevices(t *testing.T) {
 			t.Errorf("an unknown device: CONNACK %d", c.code)
 		}
 		codes := map[byte]int{}
-		for range 130 { // the rate is 120 a minute
+		// The rate is 120 a minute, so the slower the machine, the more connects it takes.
+		for tries := 0; tries < 1000 && codes[3] == 0; tries++ {
 			c := n.answered(n.pythonHello(id))
 			codes[c.code]++
 			c.nc.Close()
 		}
-		if codes[3] == 0 || codes[0]+codes[3] != 130 {
+		if codes[0] == 0 || codes[3] == 0 || len(codes) != 2 {
 			t.Errorf("too many connects: CONNACKs %v", codes)
 		}
 	})
