@@ -81,6 +81,25 @@ func TestANodeThatIsCutOffStepsAsideAndComesBack(t *testing.T) {
 	}
 }
 
+// A node that hears nothing tells the others by gossip that they are dead, and for a moment they
+// believe it.
+func TestWinnersThatLostSightOfEachOtherAgreeOnWhoTakesOver(t *testing.T) {
+	w := newWorld(t, 8, reporting("a", "b", "c")...)
+	w.cut(0, 1)
+	w.cut(0, 2)
+	w.cut(1, 2)
+	w.run(2 * time.Second)
+	delete(w.broken, [2]int{1, 2})
+	w.run(3 * time.Second)
+	for partition := range w.processes[0].runs {
+		if b, c := w.processes[1].table.Successor(partition), w.processes[2].table.Successor(partition); b != c {
+			t.Errorf("b expects %s to take partition %d, c expects %s", b, partition, c)
+		}
+	}
+	w.run(7 * time.Second)
+	w.wantServed("a")
+}
+
 func TestALinkThatComesAndGoesMovesNothing(t *testing.T) {
 	w := newWorld(t, 8, reporting("a", "b", "c")...)
 	for range 10 {

@@ -5,8 +5,8 @@ import "slices"
 // arrange brings the home and the heirs of every partition up to date with the members and the
 // owners. Both are the same in all processes that see the same members and checkpoints.
 //
-// The heirs of a partition whose owner has gone are not chosen anew: the processes that were
-// chosen while the owner was there have the copies.
+// The heirs of a partition whose owner has gone are not chosen anew, because the processes that
+// were chosen before have the copies (see survivingHeirs).
 //
 // A legacy process places partitions by [Rank] alone. While one is a member all processes do
 // so, or two processes would ask each other for a partition forever.
@@ -45,7 +45,8 @@ func (t *Table) arrange() {
 			continue
 		}
 		// A new process of the owner's node has the store, so it comes first.
-		at.heirs = slices.DeleteFunc(slices.Insert(at.heirs, 0, processOf[at.node]), func(heir string) bool { return nodeOf[heir] == "" })
+		heirs := append([]string{processOf[at.node]}, t.survivingHeirs(int32(p))...)
+		at.heirs = slices.DeleteFunc(heirs, func(heir string) bool { return nodeOf[heir] == "" })
 		if len(at.heirs) > 0 {
 			holders[p] = nodeOf[at.heirs[0]]
 		}
@@ -68,6 +69,29 @@ func (t *Table) arrange() {
 		}
 	}
 }
+
+// survivingHeirs returns the processes that say they are next for a partition, by rank, and then
+// this process if it keeps a further copy.
+//
+// Each process could remember whom it had chosen. But two that lose sight of each other for a
+// moment would each choose itself, stay with that, and both take the partition. With the reports
+// they agree again: the first in rank keeps its claim, and the other drops its own.
+func (t *Table) survivingHeirs(p int32) []string {
+	var heirs []string
+	for _, m := range t.ranked(p) {
+		h := t.reports[m.Process]
+		if self := m.Process == t.self.Process; self && t.isNext(p) || !self && h.fresh() && slices.Contains(h.Next, p) {
+			heirs = append(heirs, m.Process)
+		}
+	}
+	if slices.Contains(t.parts[p].heirs, t.self.Process) {
+		heirs = append(heirs, t.self.Process)
+	}
+	return heirs
+}
+
+// isNext reports whether this process is the first heir of a partition.
+func (t *Table) isNext(p int32) bool { return slices.Index(t.parts[p].heirs, t.self.Process) == 0 }
 
 // heirCount is how many heirs a partition has. Without copies it still has one, so that the
 // partitions of a dead owner go where [Table.Successor] has said.

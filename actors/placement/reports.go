@@ -15,6 +15,7 @@ type Report struct {
 	Weight  int      `json:"weight"`            // 0 while it is leaving
 	Aside   bool     `json:"aside,omitempty"`   // it has stepped aside
 	Reaches []string `json:"reaches,omitempty"` // processes to which it has a link, sorted
+	Next    []int32  `json:"next,omitempty"`    // partitions that it takes first if their owners die
 	// Legacy has the weights of the processes in Reaches that publish no reports.
 	Legacy map[string]int `json:"legacy,omitempty"`
 }
@@ -42,6 +43,12 @@ func (t *Table) Report(linked []string) Report {
 			r.Legacy[process] = m.claim()
 		}
 	}
+	t.arrange()
+	for p := range int32(len(t.parts)) {
+		if t.isNext(p) {
+			r.Next = append(r.Next, p)
+		}
+	}
 	return r
 }
 
@@ -61,8 +68,12 @@ func (m *Member) claim() int {
 func (t *Table) Reported(r Report, now time.Duration) {
 	own, was := t.reports[t.self.Process], t.out(r.Process)
 	h := &heard{Report: r, at: now, asideAt: now}
-	if before := t.reports[r.Process]; before.fresh() && before.Aside {
+	before := t.reports[r.Process]
+	if before.fresh() && before.Aside {
 		h.asideAt = before.asideAt
+	}
+	if !before.fresh() || !slices.Equal(before.Next, r.Next) {
+		t.arranged = false
 	}
 	t.reports[r.Process] = h
 	if t.out(r.Process) != was {
