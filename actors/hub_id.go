@@ -67,7 +67,7 @@ func (n *Node) writeHubIDs(ctx context.Context, remote, local string) error {
 			return fmt.Errorf("write hub id: %w", err)
 		}
 	}
-	return n.startRules(ctx)
+	return nil
 }
 
 // nameHub returns the id of the settings, and writes one if there is none.

@@ -143,6 +143,9 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	if err := n.writeHubIDs(ctx, known, own); err != nil {
 		return err
 	}
+	if err := n.startRules(ctx); err != nil {
+		return err
+	}
 	n.life = host.NewLife(n.options.Node, n.clocks().Stamp)
 	groupOptions := n.options.groupOptions(n.topics, n.life)
 	if n.options.Peers != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/placement"
 	"github.com/gemello/gemello/cluster/peers"
 )
 
@@ -76,12 +77,12 @@ func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	nodes := v.older(partition.NewestRules)
 	for _, process := range v.owners {
 		if !slices.ContainsFunc(v.members, func(m peers.Member) bool { return m.Process == process }) {
-			nodes = append(nodes, nodeOfProcess(process))
+			nodes = append(nodes, placement.NodeOf(process))
 		}
 	}
 	missed := map[string]time.Time{}
 	for _, process := range v.advertised {
-		node := nodeOfProcess(process)
+		node := placement.NodeOf(process)
 		if slices.ContainsFunc(v.members, func(m peers.Member) bool { return m.Node == node }) {
 			continue
 		}
@@ -96,14 +97,6 @@ func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	u.missed = missed
 	slices.Sort(nodes)
 	return slices.Compact(nodes)
-}
-
-// nodeOfProcess returns the node name in the name of a process, see host.NewLife.
-func nodeOfProcess(process string) string {
-	if i := strings.LastIndexByte(process, '-'); i >= 0 {
-		return process[:i]
-	}
-	return process
 }
 
 // followUpgrade raises the rules if no node is awaited, and otherwise tells the operator which
