@@ -24,7 +24,7 @@ type clusterFlags struct {
 func (f *clusterFlags) add(fs *pflag.FlagSet) {
 	fs.IntVar(&f.nodes, "nodes", 0, "nodes of one hub, each a process; 0: one node that others take over from")
 	fs.StringSliceVar(&f.only, "only", nil, "with --nodes: incidents that happen, of "+strings.Join(sim.ClusterIncidents(), ", ")+"; empty: all")
-	fs.StringVar(&f.with, "with", "", "with --nodes: gemello of an earlier version, to which nodes change and back")
+	fs.StringVar(&f.with, "with", "", "with --nodes: gemello of an earlier version, from which the nodes are upgraded")
 	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes: how long the network stays cut; that devices are served is checked from 20s on")
 	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes: messages a second, of all devices; from %d on with fewer queries", sim.LoadRate))
 }

@@ -86,7 +86,14 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 	working, rest := context.WithCancel(watching)
 	defer rest()
 	r.beginWork(working, &watchers)
-	for i, p := range plans(o.Rounds, o.Nodes, o.Only, o.With != "", o.CutLasts, r.rng) {
+	rounds := plans(o.Rounds, o.Nodes, o.Only, o.With != "", o.CutLasts, r.rng)
+	if o.With != "" {
+		completeUpgrade(rounds)
+		if err := r.mix(ctx, false); err != nil {
+			return &r.verdict, fmt.Errorf("begin the upgrade: %w", err)
+		}
+	}
+	for i, p := range rounds {
 		if err := r.round(ctx, i, p); err != nil {
 			return &r.verdict, fmt.Errorf("round %d (%s): %w", i+1, p, err)
 		}
@@ -117,6 +124,9 @@ func (r *clusterRun) begin(ctx context.Context) error {
 		n, err := r.newNode()
 		if err != nil {
 			return err
+		}
+		if r.o.With != "" {
+			n.useBinary(r.o.With)
 		}
 		r.nodes = append(r.nodes, n)
 	}

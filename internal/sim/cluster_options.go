@@ -16,8 +16,8 @@ type ClusterOptions struct {
 	Rate  int // messages a second, of all devices; 0: 200
 	// Only are the incidents that happen; nil: all, or with a Fault those that bring it to light.
 	Only []Incident
-	// With is another binary, of an earlier version: rounds of Mix have all nodes change
-	// between the two. Empty: there are none.
+	// With is another binary, of an earlier version, with which the hub begins: rounds of Mix
+	// have nodes change between the two. Empty: there are none.
 	With string
 	// CutLasts is how long the network stays cut; 0: DefaultCut.
 	CutLasts time.Duration
@@ -34,13 +34,13 @@ const (
 	LoadRate = 1000
 )
 
-// queries are those that all nodes can run, and the load leaves room for: earlier versions refuse
-// groups that have records in several partitions.
+// queries are those that all nodes can run, and the load leaves room for: a1f756f3, which runs only
+// as a single node, refuses groups that have records in several partitions.
 func (o *ClusterOptions) queries() []query {
 	if o.Rate >= LoadRate {
 		return queries[:1]
 	}
-	return slices.DeleteFunc(slices.Clone(queries), func(q query) bool { return q.by != byDevice && o.With != "" })
+	return slices.DeleteFunc(slices.Clone(queries), func(q query) bool { return q.by != byDevice && o.With != "" && o.Nodes <= 1 })
 }
 
 // ClusterIncidents are the names that Only takes.

@@ -15,7 +15,7 @@ const (
 	Slow   Incident = "slow"   // the log answers late for a while
 	Join   Incident = "join"   // a further node comes, and another leaves for good
 	Drain  Incident = "drain"  // SIGTERM, and the node comes back
-	Mix    Incident = "mix"    // all nodes change to the other binary, one after the other
+	Mix    Incident = "mix"    // nodes change to the other binary, one after the other
 )
 
 // clusterIncidents are all, in the order in which they are listed.
@@ -34,7 +34,7 @@ type plan struct {
 	lasts  time.Duration // until it is over, or a node is started again
 	second time.Duration // of Kill: how much later the second node dies
 	set    time.Duration // of Clock
-	all    bool          // of Lose: all nodes and stores at once
+	all    bool          // of Lose: all nodes and stores at once; of Mix: all nodes change to the newer binary
 }
 
 func (p plan) String() string {

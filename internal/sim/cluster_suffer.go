@@ -54,7 +54,7 @@ func (r *clusterRun) suffer(ctx context.Context, p plan) error {
 		pause.For(ctx, p.lasts)
 		return r.startAll(ctx, r.nodes)
 	case Mix:
-		return r.mix(ctx)
+		return r.mix(ctx, p.all)
 	}
 	return fmt.Errorf("%s is no incident of a cluster", p.kind)
 }
@@ -145,30 +145,6 @@ func (r *clusterRun) replace(ctx context.Context, p plan) error {
 	r.front.remove(leaves.name)
 	r.nodes[at] = further
 	return os.RemoveAll(leaves.data)
-}
-
-// mix has all nodes change to the other binary, one after the other.
-func (r *clusterRun) mix(ctx context.Context) error {
-	binary := r.o.With
-	if r.nodes[0].o.Binary == binary {
-		binary = r.o.Binary
-	}
-	for _, n := range r.nodes {
-		if err := r.drain(n); err != nil {
-			return err
-		}
-		o := *n.o
-		o.Binary = binary
-		n.o = &o
-		r.history.add(n.name, "changes to %s", binary)
-		if err := r.start(ctx, n); err != nil {
-			return err
-		}
-		if err := r.whole(ctx, time.Now()); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // startAll starts those that do not run, all at once.
