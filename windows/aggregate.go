@@ -29,7 +29,7 @@ var aggregateNames = [...]string{"COUNT(*)", "COUNT", "SUM", "AVG", "MIN", "MAX"
 
 func (k AggregateKind) String() string { return aggregateNames[k] }
 
-// Numeric reports whether the aggregate takes numbers only; another value is
+// Numeric reports whether the aggregate takes numbers only, also in quotes; another value is
 // a row error for it while the aggregates beside it go on (semantics 15-K,
 // row h).
 func (k AggregateKind) Numeric() bool {
@@ -60,7 +60,7 @@ type Aggregate struct {
 	// Overflow concerns Sum.
 	Overflow Overflow
 	// Text has Min and Max order all text by its bytes; without it, text that is
-	// a number is ordered as that number.
+	// a number or a time is ordered as that value.
 	Text bool
 	// Share is which part of the numbers a percentile has at or below it, from 0 to 1; Desc
 	// counts from the greatest.

@@ -35,7 +35,8 @@ func TestAggregateNumbers(t *testing.T) {
 			others: map[AggregateKind]Value{Min: f(math.NaN()), Max: f(math.NaN())}},
 		{key: "g", in: []Value{null, null}, all: 2, n: 0, sum: null, avg: null,
 			others: map[AggregateKind]Value{Min: null, Max: null, Var: null, Varp: null, Stdev: null, Stdevp: null}},
-		{key: "h", in: []Value{b(1), f(1), StringOf("1")}, all: 3, n: 3, sum: f(2), avg: f(1), refused: numeric},
+		{key: "h", in: []Value{b(1), f(1), StringOf("1")}, all: 3, n: 3, sum: f(3), avg: f(1)},
+		{key: "text", in: []Value{b(1), f(1), StringOf("one")}, all: 3, n: 3, sum: f(2), avg: f(1), refused: numeric},
 		{key: "i", in: []Value{f(1e16), f(1), f(-1e16)}, all: 3, n: 3, sum: f(1), avg: f(0.3333333333333333)},
 		{key: "one", in: []Value{f(4)}, all: 1, n: 1, sum: f(4), avg: f(4),
 			others: map[AggregateKind]Value{Var: null, Stdev: null, Varp: f(0), Stdevp: f(0)}},
@@ -86,12 +87,15 @@ func TestExtremesOfNumbersInQuotes(t *testing.T) {
 		least, most      Value
 		leastAs, greatAs Value // where the query casts to text
 	}{
-		{"quoted", []Value{s("9.5"), s("10.2"), s("-3")}, s("-3"), s("10.2"), s("-3"), s("9.5")},
+		{"quoted", []Value{s("9.5"), s("10.2"), s("-3")}, b(-3), f(10.2), s("-3"), s("9.5")},
 		{"beside numbers", []Value{s("9.5"), b(10), f(8.5)}, f(8.5), b(10), f(8.5), s("9.5")},
-		{"beside other text", []Value{s("100"), s("Z"), s("a"), s("20")}, s("20"), s("a"), s("100"), s("a")},
-		{"first of equals", []Value{s("1.0"), s(" 1 "), b(1)}, s("1.0"), s("1.0"), b(1), s("1.0")},
-		{"beyond float", []Value{s("9007199254740992"), s("9007199254740993")}, s("9007199254740992"), s("9007199254740993"), s("9007199254740992"), s("9007199254740993")},
-		{"no numbers", []Value{s("NaN"), s("0x10"), s(""), s("5")}, s("5"), s("NaN"), s(""), s("NaN")},
+		{"beside other text", []Value{s("100"), s("Z"), s("a"), s("20")}, b(20), s("a"), s("100"), s("a")},
+		{"first of equals", []Value{s("1.0"), s(" 1 "), b(1)}, f(1), f(1), b(1), s("1.0")},
+		{"beyond float", []Value{s("9007199254740992"), s("9007199254740993")}, b(9007199254740992), b(9007199254740993), s("9007199254740992"), s("9007199254740993")},
+		{"no numbers", []Value{s("NaN"), s("0x10"), s(""), s("5")}, b(5), s("NaN"), s(""), s("NaN")},
+		{"beyond bigint", []Value{s("89014103211118510720"), s("7")}, b(7), s("89014103211118510720"), s("7"), s("89014103211118510720")},
+		{"times", []Value{s("2025-10-26T02:50+02:00"), s("2025-10-26T02:10+01:00")},
+			s("2025-10-26T02:50+02:00"), s("2025-10-26T02:10+01:00"), s("2025-10-26T02:10+01:00"), s("2025-10-26T02:50+02:00")},
 	} {
 		for _, asText := range []bool{false, true} {
 			o, err := New(Options{Window: Window{Size: 30, Hop: 10}, Aggregates: []Aggregate{{Kind: Min, Text: asText}, {Kind: Max, Text: asText}}})
@@ -137,8 +141,8 @@ func TestExtremesKeptAsTextAreMerged(t *testing.T) {
 	rows := 0
 	_ = o.Fire(11, func(r *Result) error {
 		rows++
-		if got := r.Values[0].Str(); got != "10" {
-			t.Errorf("the greatest is %q", got)
+		if got := &r.Values[0]; got.Kind() != Bigint || got.Bigint() != 10 {
+			t.Errorf("the greatest is %s", show(got))
 		}
 		return nil
 	})

@@ -7,9 +7,15 @@ import "math"
 type column struct {
 	arg   int
 	parts parts
-	text  bool        // min and max order text that is a number as text
+	text  bool        // min and max order all text by its bytes
 	limit uint64      // of its multiset
 	form  *sketchForm // of its multiset, nil: it is exact
+	// sets says that an aggregate takes the multiset as a set of values, in which 8 and 8.0 are
+	// one. Otherwise it only gives lists, whose values keep their types.
+	sets bool
+	// legacy and reorder: see [Operator.SetLegacy].
+	legacy  bool
+	reorder func(entry []Value) bool
 	// refused by numbers and by order: the aggregates, as a bit set, that can't
 	// take a value that is not a number, or one without an order.
 	numeric, ordered uint64
@@ -133,6 +139,8 @@ func (c *column) keep(a Aggregate) {
 		limit = uint64(a.Limit)
 	case Collect:
 		limit = MaxListed + 1 // which says that there were too many
+	default:
+		c.sets = true
 	}
 	if c.parts&partValues == 0 || limit == 0 || c.limit > 0 && limit > c.limit {
 		c.limit = limit
@@ -248,8 +256,16 @@ func addInt(w []uint64, x int128) {
 // aggregates that refused it.
 func (c *column) addWide(w []uint64, v *Value, t *texts) (refused uint64) {
 	w[0]++
-	if c.parts&partValues != 0 {
+	given := v
+	if v.kind == String && c.numeric != 0 && !c.legacy {
+		n := numberOf(v)
+		v = &n
+	}
+	switch {
+	case c.form == percentileForm:
 		c.keepValue(w, v, t)
+	case c.parts&partValues != 0:
+		c.keepValue(w, given, t) // COUNT(DISTINCT …) may share it, and tells "8" from "08"
 	}
 	switch v.kind {
 	case Bigint:
@@ -278,10 +294,10 @@ func (c *column) addWide(w []uint64, v *Value, t *texts) (refused uint64) {
 		refused = c.numeric
 	}
 	if c.parts&partMin != 0 {
-		c.keepExtreme(w, c.wide.min, 0, -1, v, t)
+		c.keepExtreme(w, c.wide.min, 0, -1, given, t)
 	}
 	if c.parts&partMax != 0 {
-		c.keepExtreme(w, c.wide.max, metaMaxShift, 1, v, t)
+		c.keepExtreme(w, c.wide.max, metaMaxShift, 1, given, t)
 	}
 	return refused
 }

@@ -1,5 +1,7 @@
 package windows
 
+import "strings"
+
 // keepExtreme replaces the value at a place of a wide row if v lies further
 // in the direction of sign.
 func (c *column) keepExtreme(w []uint64, place int, shift uint, sign int, v *Value, t *texts) {
@@ -34,10 +36,10 @@ func extremeRank(k Kind) int {
 
 // further reports whether v lies beyond old in the direction of sign. Among
 // numbers NaN lies beyond all others in both directions. Text that is a number
-// has the place of that number, unless the column orders text as text.
+// or a time has the place of that value, unless the column orders text as text.
 func (c *column) further(v, old *Value, sign int) bool {
 	if !c.text && (v.kind == String || old.kind == String) {
-		a, b := numberOf(v), numberOf(old)
+		a, b := c.ordering(v), c.ordering(old)
 		v, old = &a, &b
 	}
 	if rv, ro := extremeRank(v.kind), extremeRank(old.kind); rv != ro {
@@ -48,6 +50,37 @@ func (c *column) further(v, old *Value, sign int) bool {
 		return v.isNaN() && !old.isNaN()
 	}
 	return order*sign > 0
+}
+
+// ordering returns the value by which MIN and MAX order v.
+func (c *column) ordering(v *Value) Value {
+	if c.legacy {
+		return numberOf(v)
+	}
+	return Ordering(v)
+}
+
+// Ordering returns the number or the time that a text is, and any other value unchanged.
+func Ordering(v *Value) Value {
+	if v.kind == String {
+		if t, ok := ParseTime(v.str); ok {
+			return DatetimeOf(t)
+		}
+	}
+	return numberOf(v)
+}
+
+// extremeText returns a minimum or maximum that is text. A number in quotes becomes the number,
+// but for a whole number beyond bigint, such as the id of a SIM card, which would lose digits.
+// A time stays as it was written.
+func (c *column) extremeText(v Value) Value {
+	if c.legacy || c.text {
+		return v
+	}
+	if n := numberOf(&v); n.kind != Float || strings.ContainsAny(v.str, ".eE") {
+		return n
+	}
+	return v
 }
 
 // numberOf is the number that a text is, else the value as it is.

@@ -135,7 +135,8 @@ func (o *Operator) emit(last Tick, key string, l *layout, w []uint64, t *texts, 
 	r.Last, r.End = last, last+o.edges.after
 	r.Start = r.End - o.edges.size
 	r.Key = append(r.Key[:0], key...)
-	r.Kind, r.Revision, r.Records = k, rev, int64(w[0])
+	r.Kind, r.Revision, r.Records = k, rev, recordsOf(w[0])
+	r.KeyFloats.bits = uint32(w[0] >> countBits)
 	if o.opt.Partials {
 		r.Partial = o.sh.appendPartial(r.Partial[:0], l, w, t)
 		if err := emit(r); err != nil || o.sh.version == plainVersion {

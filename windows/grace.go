@@ -61,7 +61,7 @@ func (o *Operator) emitted(last Tick, n uint32) (records int64) {
 	}
 	for _, s := range ws {
 		if i := s.index.find(s.rows.keys, n); i >= 0 {
-			records += int64(s.rows.row(i)[0])
+			records += recordsOf(s.rows.row(i)[0])
 		}
 	}
 	return records

@@ -221,7 +221,7 @@ func (o *Operator) takeOut(ln *line, before, w Tick) {
 		for _, n := range groups {
 			if i := s.index.find(s.rows.keys, n); i >= 0 {
 				if row := s.rows.row(i); row[0] != 0 {
-					s.records -= int64(row[0])
+					s.records -= recordsOf(row[0])
 					clear(row)
 					s.live--
 					s.changed = true

@@ -3,7 +3,7 @@ package windows
 // mergeRow writes a ⊕ b to dst, which is neither: a is the earlier one, whose
 // minimum and maximum stay on equality. All three have the layout l.
 func (sh *shape) mergeRow(l *layout, dst []uint64, dt *texts, a []uint64, at *texts, b []uint64, bt *texts) {
-	dst[0] = a[0] + b[0]
+	dst[0] = joinCounts(a[0], b[0])
 	for i := range sh.cols {
 		c, o := &sh.cols[i], l.at[i]
 		switch l.modes[i] {

@@ -183,6 +183,17 @@ func aggregatesOf(run int) []Aggregate {
 	return append(allAggregates(), valueAggregates()...)
 }
 
+// unquoted returns the number that a text of randomValue is, and any other value unchanged.
+func unquoted(v Value) Value {
+	if i, err := strconv.ParseInt(v.Str(), 10, 64); err == nil {
+		return BigintOf(i)
+	}
+	if f, err := strconv.ParseFloat(v.Str(), 64); err == nil {
+		return FloatOf(f)
+	}
+	return v
+}
+
 // check compares a row of allAggregates with the group's values.
 func (g *modelGroup) check(t *testing.T, got []Value) {
 	t.Helper()
@@ -194,7 +205,7 @@ func (g *modelGroup) check(t *testing.T, got []Value) {
 	ints, sum := new(big.Int), new(big.Float).SetPrec(4000)
 	var xs []float64
 	for i := range g.values {
-		switch v := &g.values[i]; v.Kind() {
+		switch v := unquoted(g.values[i]); v.Kind() {
 		case Null:
 			continue
 		case Bigint:

@@ -9,7 +9,7 @@ import (
 // aggregates that need more than totals: COUNT(DISTINCT …), percentiles and lists.
 //
 // Values are key tuples (AppendTuple), whose bytes order as the values do, and of which equal
-// numbers have the same.
+// numbers have the same. Only in lists does 8.0 differ from 8, which it follows.
 //
 // # Steps
 //
@@ -51,6 +51,8 @@ type counted struct {
 	value string
 	times uint64
 }
+
+func compareCounted(a, b counted) int { return strings.Compare(a.value, b.value) }
 
 const (
 	countedBytes = 56       // of a value beside its text, in values and index
@@ -99,7 +101,7 @@ func (m *multiset) push(v counted) {
 // order returns the values in order.
 func (m *multiset) order() []counted {
 	if !m.sorted {
-		slices.SortFunc(m.values, func(a, b counted) int { return strings.Compare(a.value, b.value) })
+		slices.SortFunc(m.values, compareCounted)
 		m.sorted, m.index = true, nil
 	}
 	return m.values
@@ -185,11 +187,14 @@ func (c *column) ownMultiset(w []uint64, t *texts) *multiset {
 	return t.sets[w[c.wide.values]-1]
 }
 
+// keepsFloats reports whether the multiset tells 8.0 from 8.
+func (c *column) keepsFloats() bool { return !c.sets && !c.legacy }
+
 // keepValue adds the value of a record.
 func (c *column) keepValue(w []uint64, v *Value, t *texts) {
 	m := c.ownMultiset(w, t)
 	before := m.bytes
-	t.tuple = appendKey(t.tuple[:0], v)
+	t.tuple = appendKey(t.tuple[:0], v, c.keepsFloats())
 	addValue(m, t.tuple, 1)
 	t.bytes += m.bytes - before
 }

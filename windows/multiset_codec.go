@@ -3,7 +3,6 @@ package windows
 import (
 	"encoding/binary"
 	"slices"
-	"strings"
 )
 
 // A multiset is encoded as
@@ -26,7 +25,7 @@ func appendMultiset(dst []byte, m *multiset) []byte {
 	values := m.values
 	if !m.sorted {
 		values = slices.Clone(values)
-		slices.SortFunc(values, func(a, b counted) int { return strings.Compare(a.value, b.value) })
+		slices.SortFunc(values, compareCounted)
 	}
 	return appendCounted(dst, values, m.over)
 }
@@ -75,19 +74,20 @@ func (c *column) readMultiset(p []byte) (*multiset, []byte, bool) {
 			return nil, nil, false
 		}
 		v := before[:shared] + rest
-		if v <= before || m.over || m.bytes > maxMultiset || !isTuple(v) {
+		if v <= before || m.over || m.bytes > maxMultiset || !isTuple(v, !c.sets) {
 			return nil, nil, false
 		}
 		m.push(counted{v, times})
 		before = v
 	}
 	m.bound()
+	c.reorderList(m)
 	return m, p, true
 }
 
 // isTuple reports whether a value can be decoded.
-func isTuple(v string) bool {
-	_, rest, err := decodeKey([]byte(v), 0)
+func isTuple(v string, floats bool) bool {
+	_, rest, err := decodeKey([]byte(v), 0, floats)
 	return err == nil && len(rest) == 0
 }
 

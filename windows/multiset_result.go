@@ -16,8 +16,8 @@ var (
 // MaxListed bounds the values of a list.
 const MaxListed = 10_000
 
-// result evaluates an aggregate.
-func (m *multiset) result(f *finisher) (Value, error) {
+// result evaluates an aggregate. With quoted, percentiles count numbers in quotes, too.
+func (m *multiset) result(f *finisher, quoted bool) (Value, error) {
 	if m.over {
 		return Value{}, ErrManyValues
 	}
@@ -30,7 +30,7 @@ func (m *multiset) result(f *finisher) (Value, error) {
 	case Lowest, Collect:
 		return m.list(f)
 	}
-	values, n := m.numbers()
+	values, n := m.numbers(quoted && m.form == nil)
 	if n == 0 {
 		return Value{}, nil
 	}
@@ -64,12 +64,22 @@ func placeOf(share float64, n uint64) uint64 {
 }
 
 // numbers returns those of the values that are numbers, and how many came.
-func (m *multiset) numbers() (values []counted, n uint64) {
+func (m *multiset) numbers(quoted bool) (values []counted, n uint64) {
 	begin := func(tag byte) int {
 		i, _ := slices.BinarySearchFunc(m.order(), tag, func(v counted, tag byte) int { return int(v.value[0]) - int(tag) })
 		return i
 	}
 	values = m.values[begin(tagBelow):begin(tagNaN)]
+	if texts := m.values[begin(tagString):begin(tagRecord)]; quoted && len(texts) > 0 {
+		values = slices.Clone(values)
+		for i := range texts {
+			v := texts[i].decode()
+			if v = numberOf(&v); v.kind != String {
+				values = append(values, counted{string(AppendTuple(nil, v)), texts[i].times})
+			}
+		}
+		slices.SortFunc(values, compareCounted)
+	}
 	for _, v := range values {
 		n += v.times
 	}
@@ -88,7 +98,15 @@ func at(values []counted, place uint64) Value {
 }
 
 func (c *counted) decode() Value {
-	v, _, _ := decodeKey([]byte(c.value), 0) // it is one: AppendTuple wrote it, or readMultiset has looked
+	v, _, _ := decodeKey([]byte(c.value), 0, true) // it is one: AppendTuple wrote it, or readMultiset has looked
+	return v
+}
+
+// exactFloat returns a bigint as a float if that loses nothing.
+func exactFloat(v Value) Value {
+	if i := v.Bigint(); v.kind == Bigint && -1<<53 <= i && i <= 1<<53 {
+		return FloatOf(float64(i))
+	}
 	return v
 }
 

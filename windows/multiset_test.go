@@ -181,7 +181,7 @@ func (g *modelGroup) checkValues(fail func(string, any), got []Value) {
 		if !v.IsNull() {
 			different[string(AppendTuple(nil, v))] = true
 		}
-		if v.Kind() == Bigint || v.Kind() == Float {
+		if v = unquoted(v); v.Kind() == Bigint || v.Kind() == Float {
 			numbers = append(numbers, v)
 		}
 	}

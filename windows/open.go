@@ -111,7 +111,7 @@ func (c *counter) perKey(last Tick, ws []*slice) (records, keys int64) {
 		}
 		c.left -= len(s.rows.keys)
 		for i, k := range s.rows.keys {
-			n := s.rows.row(i)[0]
+			n := s.rows.row(i)[0] & countMask
 			if ln := c.o.keys.lines[k]; n == 0 || ln != nil && ln.watermark > last {
 				continue
 			}

@@ -57,6 +57,7 @@ type Operator struct {
 	lookup  bool   // closed slices keep their index, since single groups are looked up in them
 	revises bool   // late records revise rows, for which closed slices stay
 	sh      *shape
+	floats  uint64 // KeyFloats of the record that AddFloats is adding, as bits of a row's first word
 
 	// The state. Save writes it, with the lines and the late windows below.
 	keys      *keyTable
@@ -240,7 +241,7 @@ func (o *Operator) take(s *slice, row int, args []Value) (refused uint64) {
 	s.records++
 	l := s.rows.lay
 	w := s.rows.row(row)
-	w[0]++
+	w[0] = (w[0] + 1) | o.floats
 	for i := range o.sh.cols {
 		c := &o.sh.cols[i]
 		v := &args[c.arg]

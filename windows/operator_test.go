@@ -354,7 +354,7 @@ func TestRefusedArgumentLeavesOtherAggregates(t *testing.T) {
 		t.Fatalf("refused %b", out.Refused)
 	}
 	numeric := uint64(1<<Sum | 1<<Avg | 1<<Stdev | 1<<Stdevp | 1<<Var | 1<<Varp)
-	if out := o.Add(0, 1, nil, []Value{StringOf("1")}); out.Refused != numeric {
+	if out := o.Add(0, 1, nil, []Value{StringOf("one")}); out.Refused != numeric {
 		t.Fatalf("refused %b", out.Refused)
 	}
 	if out := o.Add(0, 1, nil, []Value{ArrayOf(nil)}); out.Refused != numeric|1<<Min|1<<Max {

@@ -42,6 +42,11 @@ type Options struct {
 	// then the query's and what its windows are longer than a slice.
 	Partials bool
 
+	// Legacy starts the operator with the rules of the builds up to f558cfa9, and Reorder, by
+	// argument, converts the list entries that they wrote: see [Operator.SetLegacy].
+	Legacy  bool
+	Reorder []func(entry []Value) (changed bool)
+
 	// Prefix starts every key in the store and in scratch space.
 	Prefix []byte
 	// Scratch takes what the budget leaves no memory for; nil keeps everything
@@ -90,6 +95,12 @@ func New(o Options) (*Operator, error) {
 		stacks:    stacks{denied: Unset},
 	}
 	op.maxFree = int(min(128, 8+2*(o.Window.Size/o.Window.Hop)))
+	for i := range op.sh.cols {
+		c := &op.sh.cols[i]
+		if c.legacy = o.Legacy; c.arg < len(o.Reorder) {
+			c.reorder = o.Reorder[c.arg]
+		}
+	}
 	op.fin = finishersOf(o.Aggregates, op.sh.cols)
 	if !o.Partials {
 		op.result.Values = make([]Value, len(o.Aggregates))

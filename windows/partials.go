@@ -134,8 +134,8 @@ func (o *Operator) takePartial(s *slice, row int, in *rows) {
 	}
 	o.sh.widen(in, l)
 	w, p := s.rows.row(row), in.row(0)
-	w[0] += p[0]
-	s.records += int64(p[0])
+	w[0] = joinCounts(w[0], p[0])
+	s.records += recordsOf(p[0])
 	for i := range o.sh.cols {
 		c, at := &o.sh.cols[i], l.at[i]
 		a, b := w[at:at+c.width(l.modes[i])], p[at:at+c.width(l.modes[i])]

@@ -8,7 +8,7 @@ import (
 
 // A partial is encoded as
 //
-//	version, 2 where a column has multisets, else 1 | records (uvarint) | for each column: components<<2 | mode (1)
+//	version, 2 where a column has multisets, else 1 | records and KeyFloats (uvarint) | for each column: components<<2 | mode (1)
 //	for each column whose mode is not none
 //	  values (uvarint)
 //	  wide: values that are numbers (uvarint) | meta word (uvarint)
@@ -30,8 +30,8 @@ import (
 const (
 	furtherVersion = 3
 
-	// maxRecords bounds the count of a partial, so that sums of counts can't overflow.
-	maxRecords = 1 << 40
+	// maxRecords bounds the counts in a partial, so that their sums can't overflow.
+	maxRecords = 1 << countBits
 )
 
 // narrowMeta is what the meta word of a narrow column would be.
@@ -52,6 +52,8 @@ func (c *column) rowMode(m mode, w []uint64) mode {
 		return modeWide
 	case m != modeWide || w[1] < w[0]:
 		return m
+	case Kind(w[2]) == String || Kind(w[2]>>metaMaxShift) == String:
+		return modeWide // numbers in quotes count as numbers, but extremes keep their text
 	case w[2]&metaBigint == 0:
 		return modeFloat
 	case w[2]&metaFloat == 0:
@@ -174,7 +176,7 @@ func (sh *shape) decodePartial(r *rows, p []byte) error {
 		return badPartial("unknown version")
 	}
 	records, p, ok := uvarint(p[1:])
-	if !ok || records == 0 || records > maxRecords {
+	if !ok || recordsOf(records) == 0 {
 		return badPartial("number of records")
 	}
 	if len(p) < len(sh.cols) {
@@ -195,7 +197,7 @@ func (sh *shape) decodePartial(r *rows, p []byte) error {
 	for i, m := range r.lay.modes {
 		if m != modeNone {
 			sh.cols[i].readPartial(&in, m, w[r.lay.at[i]:], &r.texts)
-			in.bad = in.bad || w[r.lay.at[i]] > records
+			in.bad = in.bad || w[r.lay.at[i]] > records&countMask
 		}
 	}
 	if in.bad || len(in.p) != 0 {

@@ -40,12 +40,13 @@ type Result struct {
 	Start, End Tick
 	// Last is the last instant that the window holds: End, or with inclusive
 	// starts the tick before it.
-	Last     Tick
-	Key      []byte // tuple
-	Kind     ResultKind
-	Revision int
-	Values   []Value // one an aggregate
-	Errors   []AggregateError
+	Last      Tick
+	Key       []byte    // tuple
+	KeyFloats KeyFloats // the types that the tuple has lost
+	Kind      ResultKind
+	Revision  int
+	Values    []Value // one an aggregate
+	Errors    []AggregateError
 	// Partial is what Operator.Merge takes; with Options.Partials it stands in
 	// place of Values and Errors.
 	Partial []byte
@@ -89,7 +90,7 @@ func (sh *shape) finish(fs []finisher, l *layout, w []uint64, t *texts, r *Resul
 	for i := range fs {
 		f := &fs[i]
 		if f.kind == CountAll {
-			r.Values[i].setNumber(Bigint, w[0])
+			r.Values[i].setNumber(Bigint, w[0]&countMask)
 			continue
 		}
 		c, m, part := &sh.cols[f.col], l.modes[f.col], w[l.at[f.col]:]
@@ -158,7 +159,11 @@ func (c *column) result(f *finisher, m mode, w []uint64, t *texts) (Value, error
 	case Sum, Avg:
 		return c.total(m, w).value(f)
 	case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile:
-		return c.multisetOf(w, t).result(f)
+		v, err := c.multisetOf(w, t).result(f, !c.legacy)
+		if f.kind == PercentileDisc && w[2]&metaFloat != 0 && !c.legacy {
+			v = exactFloat(v) // the multiset has one entry for 8 and 8.0
+		}
+		return v, err
 	}
 	n, at := w[0], c.narrow.moments
 	if m == modeWide {
@@ -175,8 +180,11 @@ func (c *column) extreme(m mode, w []uint64, narrow, wide int, shift uint, t *te
 		return FloatOf(f64(w[narrow]))
 	}
 	k := Kind(w[2] >> shift)
-	if k == Null {
+	switch k {
+	case Null:
 		return Value{}
+	case String:
+		return c.extremeText(t.value(k, w[wide]))
 	}
 	return t.value(k, w[wide])
 }

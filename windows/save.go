@@ -261,7 +261,7 @@ func (o *Operator) absorb(s *slice, br *blockRows) {
 	for i := range br.rows.keys {
 		row, _ := o.rowFor(s, br.name(i))
 		o.sh.copyRow(l, s.rows.row(row), &s.rows.texts, br.rows.row(i), &br.rows.texts)
-		s.records += int64(br.rows.row(i)[0])
+		s.records += recordsOf(br.rows.row(i)[0])
 	}
 }
 

@@ -45,19 +45,21 @@ const maxTupleDepth = 128
 // every tuple that starts with its values, and of no other.
 func AppendTuple(dst []byte, vals ...Value) []byte {
 	for i := range vals {
-		dst = appendKey(dst, &vals[i])
+		dst = appendKey(dst, &vals[i], false)
 	}
 	return dst
 }
 
-func appendKey(dst []byte, v *Value) []byte {
+// appendKey appends one value. With floats, a float without a fraction is written like one with
+// a fraction, so that it comes back as a float.
+func appendKey(dst []byte, v *Value, floats bool) []byte {
 	switch v.kind {
 	case Bigint:
 		dst = append(dst, tagNumber)
 		dst = binary.BigEndian.AppendUint64(dst, v.num^1<<63)
 		return append(dst, integral)
 	case Float:
-		return appendFloatKey(dst, v.Float())
+		return appendFloatKey(dst, v.Float(), floats)
 	case String:
 		return appendStringKey(append(dst, tagString), v.str)
 	case Datetime:
@@ -72,7 +74,7 @@ func appendKey(dst []byte, v *Value) []byte {
 		if o := v.Record(); o != nil {
 			for i := range o.Fields {
 				dst = appendStringKey(append(dst, tagString), o.Fields[i].Name)
-				dst = appendKey(dst, &o.Fields[i].Value)
+				dst = appendKey(dst, &o.Fields[i].Value, floats)
 			}
 		}
 		return append(dst, tagEnd)
@@ -80,7 +82,7 @@ func appendKey(dst []byte, v *Value) []byte {
 		dst = append(dst, tagArray)
 		a := v.Array()
 		for i := range a {
-			dst = appendKey(dst, &a[i])
+			dst = appendKey(dst, &a[i], floats)
 		}
 		return append(dst, tagEnd)
 	}
@@ -100,7 +102,7 @@ func appendStringKey(dst []byte, s string) []byte {
 	}
 }
 
-func appendFloatKey(dst []byte, f float64) []byte {
+func appendFloatKey(dst []byte, f float64, floats bool) []byte {
 	switch {
 	case f != f:
 		return append(dst, tagNaN)
@@ -112,7 +114,7 @@ func appendFloatKey(dst []byte, f float64) []byte {
 	floor := math.Floor(f)
 	dst = append(dst, tagNumber)
 	dst = binary.BigEndian.AppendUint64(dst, uint64(int64(floor))^1<<63)
-	if f == floor {
+	if f == floor && !floats {
 		return append(dst, integral)
 	}
 	dst = append(dst, fractional)
@@ -140,7 +142,7 @@ func floatOfOrdered(b uint64) float64 {
 func DecodeTuple(b []byte, dst []Value) ([]Value, error) {
 	dst = dst[:0]
 	for len(b) > 0 {
-		v, rest, err := decodeKey(b, 0)
+		v, rest, err := decodeKey(b, 0, false)
 		if err != nil {
 			return dst, err
 		}
@@ -152,7 +154,7 @@ func DecodeTuple(b []byte, dst []Value) ([]Value, error) {
 
 func malformed(what string) error { return fmt.Errorf("decode: %s: %w", what, ErrTuple) }
 
-func decodeKey(b []byte, depth int) (Value, []byte, error) {
+func decodeKey(b []byte, depth int, floats bool) (Value, []byte, error) {
 	if depth > maxTupleDepth {
 		return Value{}, nil, malformed("nested too deeply")
 	}
@@ -169,9 +171,9 @@ func decodeKey(b []byte, depth int) (Value, []byte, error) {
 		s, rest, err := decodeStringKey(b)
 		return StringOf(s), rest, err
 	case tagRecord:
-		return decodeRecordKey(b, depth)
+		return decodeRecordKey(b, depth, floats)
 	case tagArray:
-		return decodeArrayKey(b, depth)
+		return decodeArrayKey(b, depth, floats)
 	case tagNumber, tagDatetime, tagBelow, tagAbove:
 	default:
 		return Value{}, nil, malformed("unknown tag")
@@ -202,7 +204,7 @@ func decodeKey(b []byte, depth int) (Value, []byte, error) {
 		return Value{}, nil, malformed("truncated fraction")
 	}
 	f := floatOfOrdered(binary.BigEndian.Uint64(b[1:]))
-	if fl := math.Floor(f); !(fl >= -1<<63 && fl < 1<<63) || int64(fl) != floor || fl == f {
+	if fl := math.Floor(f); !(fl >= -1<<63 && fl < 1<<63) || int64(fl) != floor || fl == f && !floats {
 		return Value{}, nil, malformed("fraction of another number")
 	}
 	return FloatOf(f), b[9:], nil
@@ -232,7 +234,7 @@ func decodeStringKey(b []byte) (string, []byte, error) {
 	return s, b[n+1:], nil
 }
 
-func decodeArrayKey(b []byte, depth int) (Value, []byte, error) {
+func decodeArrayKey(b []byte, depth int, floats bool) (Value, []byte, error) {
 	a := []Value{}
 	for {
 		if len(b) == 0 {
@@ -241,7 +243,7 @@ func decodeArrayKey(b []byte, depth int) (Value, []byte, error) {
 		if b[0] == tagEnd {
 			return ArrayOf(a), b[1:], nil
 		}
-		v, rest, err := decodeKey(b, depth+1)
+		v, rest, err := decodeKey(b, depth+1, floats)
 		if err != nil {
 			return Value{}, nil, err
 		}
@@ -250,7 +252,7 @@ func decodeArrayKey(b []byte, depth int) (Value, []byte, error) {
 	}
 }
 
-func decodeRecordKey(b []byte, depth int) (Value, []byte, error) {
+func decodeRecordKey(b []byte, depth int, floats bool) (Value, []byte, error) {
 	o := &Object{}
 	for {
 		if len(b) == 0 {
@@ -269,7 +271,7 @@ func decodeRecordKey(b []byte, depth int) (Value, []byte, error) {
 		if len(rest) == 0 {
 			return Value{}, nil, malformed("member without a value")
 		}
-		v, rest, err := decodeKey(rest, depth+1)
+		v, rest, err := decodeKey(rest, depth+1, floats)
 		if err != nil {
 			return Value{}, nil, err
 		}

@@ -9,7 +9,8 @@ import (
 
 // arithmetic evaluates x op y (semantics 6.6): bigints stay bigints, checked
 // for overflow; mixed operands are floats; division by zero and overflow are
-// NULL and counted; + joins two strings. Another operand is a row error.
+// NULL and counted; + joins two strings; otherwise numbers in quotes are cast. Another operand is
+// a row error.
 func (e *Env) arithmetic(op byte, a, b *windows.Value, expr expr) windows.Value {
 	switch {
 	case a.Kind() == windows.Bigint && b.Kind() == windows.Bigint:
@@ -25,12 +26,18 @@ func (e *Env) arithmetic(op byte, a, b *windows.Value, expr expr) windows.Value 
 		return windows.Value{}
 	case op == '+' && a.Kind() == windows.String && b.Kind() == windows.String:
 		if len(a.Str())+len(b.Str()) > maxString {
-			return e.overflow()
+			return e.tooLong(expr)
+		}
+		if !e.spend((len(a.Str()) + len(b.Str())) * textWork) {
+			return windows.Value{}
 		}
 		return windows.StringOf(a.Str() + b.Str())
 	}
+	if x, y := e.unquoted(*a), e.unquoted(*b); isNumber(&x) && isNumber(&y) {
+		return e.arithmetic(op, &x, &y, expr)
+	}
 	bad := a
-	if isNumber(a) {
+	if x := e.unquoted(*a); isNumber(&x) {
 		bad = b
 	}
 	return e.fail(expr, *bad, "no arithmetic on "+bad.Kind().String()+": CAST it first")

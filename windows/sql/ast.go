@@ -59,6 +59,8 @@ type selectStmt struct {
 	grace  *span
 	// bounds is the position of WINDOW BOUNDS START, nil without it.
 	bounds *Pos
+	// resolved says that the columns need no alias any more: see steps.resolve.
+	resolved bool
 }
 
 type nameRef struct {
@@ -78,6 +80,11 @@ type selectItem struct {
 	qualifier []string // before .*
 	expr      expr     // of a star whose names are resolved: the record, nil for that of the source
 	alias     string
+	// added marks the column of an APPLY that * includes. It is left out of the plan and under
+	// Env.Legacy, because * did not include it at first.
+	added bool
+	// hidden marks an item such as v * 10 AS v to the right of *, whose column v comes first.
+	hidden bool
 }
 
 type sourceItem struct {
@@ -171,6 +178,14 @@ type (
 		// alias is, or in what an APPLY gives, if apply is its number.
 		own   bool
 		apply int
+		// namesSource says that the name is also that of the step that the query reads, whose
+		// record it means if the step has no such column.
+		namesSource bool
+		// orRecord says that the name is also the alias of the source and stands where a record
+		// makes sense. It means the whole record if that has no such member.
+		orRecord bool
+		// item is what the name means in the HAVING of a step, where it is an alias of that step.
+		item expr
 	}
 
 	// memberExpr is a member of a record that is no column: (x).a.b, f(x).a.

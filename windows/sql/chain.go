@@ -18,28 +18,38 @@ import (
 func (c *compiler) chain(s *selectStmt) {
 	input := *s.input
 	input.into = nil
-	q, wrong := compile(&input, *c.o)
-	c.faults.join(wrong)
-	c.q.Input = q
+	q := c.compile(&input, c.checking)
+	c.q.Input, c.meaning[q.meaning] = q, true
 	c.q.Source, c.q.FromDevices = q.Source, q.FromDevices
 }
 
 // inputColumn compiles a column of the input's rows.
 func (c *compiler) inputColumn(x *columnRef) (code, error) {
 	if len(x.path) == 0 {
-		return code{}, unsupported(x.Pos, "the record of a step with windows")
+		return c.recordOr(x)
 	}
 	at := -1
+	var stars []int
 	for i, out := range c.q.Input.outputs {
-		if !out.star && (out.name == x.path[0] || at < 0 && equalNames(out.name, x.path[0])) {
+		if out.star {
+			stars = append(stars, i)
+		} else if out.name == x.path[0] || at < 0 && equalNames(out.name, x.path[0]) {
 			at = i
 		}
 	}
-	if at < 0 {
+	path := x.path
+	if at >= 0 {
+		return varying(func(e *Env) windows.Value { return e.member(e.row[at], path[1:]) }), nil
+	}
+	if len(stars) == 0 {
 		return code{}, errorAt(x.Pos, "a column of the step", "the step has no column %s", clip(x.path[0]))
 	}
-	path := x.path[1:]
-	return varying(func(e *Env) windows.Value { return memberOf(e.row[at], path) }), nil
+	return varying(func(e *Env) (v windows.Value) {
+		for i := 0; i < len(stars) && v.IsNull(); i++ {
+			v = e.member(e.row[stars[i]], path)
+		}
+		return v
+	}), nil
 }
 
 // together reports whether the rows of a group come from one core: where the input's rows are,
@@ -111,6 +121,7 @@ func (q *Query) Shuffles() bool {
 // AppendValues appends the columns of the row for the result in env, typed, for the query that
 // reads them. They may alias what env shows.
 func (q *Query) AppendValues(dst []windows.Value, env *Env) []windows.Value {
+	env.forget()
 	for i := range q.outputs {
 		dst = append(dst, q.outputs[i].expr.eval(env))
 	}

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -42,6 +43,37 @@ func compare(a, b *windows.Value) (int, bool) {
 	}
 	return 0, false
 }
+
+// compare is the function compare within a query, where two texts that are both times are compared
+// as times, whatever their offsets and decimals. asText turns that off.
+func (e *Env) compare(a, b *windows.Value, asText bool) (int, bool) {
+	switch ta, tb := a.Kind() == windows.String, b.Kind() == windows.String; {
+	case ta && tb:
+		if !asText && !e.Legacy && mayBeTime(a.Str()) && mayBeTime(b.Str()) {
+			if !e.spend(len(a.Str()) + len(b.Str())) {
+				return 0, false
+			}
+			x, ok := parseDatetime(a.Str())
+			if y, both := parseDatetime(b.Str()); ok && both {
+				return cmp.Compare(x, y), true
+			}
+		}
+		if n := min(len(a.Str()), len(b.Str())); n > shortText && !e.spend(n/8) {
+			return 0, false
+		}
+	case ta || tb:
+		if n := len(a.Str()) + len(b.Str()); n > shortText && !e.spend(n*textWork) {
+			return 0, false
+		}
+	}
+	return compare(a, b)
+}
+
+// shortText is the length up to which comparing a text costs no more than any other operator.
+const shortText = 64
+
+// mayBeTime rules out most texts that are no time.
+func mayBeTime(s string) bool { return len(s) >= 10 && s[4] == '-' && s[7] == '-' }
 
 // compareText compares a string with a value of another kind.
 func compareText(s string, b *windows.Value) (int, bool) {
@@ -86,8 +118,8 @@ func comparisonOf(op string) comparison {
 	return 0
 }
 
-func (c comparison) of(a, b *windows.Value) tri {
-	order, ok := compare(a, b)
+// of is the truth value of a comparison whose operands have an order, or have none.
+func (c comparison) of(order int, ok bool) tri {
 	if !ok {
 		return unknown
 	}

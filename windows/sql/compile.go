@@ -1,8 +1,9 @@
 package sql
 
 import (
+	"slices"
 	"strconv"
-	"strings"
+	"sync"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -49,21 +50,15 @@ func Compile(text string, o Options) ([]*Query, error) {
 	if len(errs) > 0 {
 		return nil, (&faults{list: errs}).err()
 	}
-	var faults faults
-	ss := &steps{byName: map[string]*step{}}
+	u := newCompilation(&o)
 	for _, t := range s.tables {
-		faults.add(ss.declare(t))
+		u.faults.add(u.declare(t))
 	}
 	var queries []*Query
 	for _, st := range s.statements {
 		for i := range st.with {
-			faults.add(ss.define(&st.with[i]))
-			if step := ss.find(st.with[i].name); step != nil {
-				for _, q := range step.queries {
-					_, wrong := compile(q, o) // also of a step that nobody reads, or only a part of
-					faults.join(wrong)
-				}
-			}
+			u.faults.add(u.define(&st.with[i]))
+			u.check(u.find(st.with[i].name))
 		}
 		var into *nameRef
 		for _, sel := range st.queries {
@@ -71,121 +66,125 @@ func Compile(text string, o Options) ([]*Query, error) {
 				sel.into = into
 			}
 			into = sel.into
-			parts, err := ss.expand(sel)
-			faults.add(err)
-			first := len(queries)
-			for _, part := range parts {
-				q, wrong := compile(part, o)
-				faults.join(wrong)
-				queries = append(queries, q)
-			}
-			faults.unite(parts, queries[first:])
+			queries = append(queries, u.output(sel, len(queries))...)
 		}
 	}
-	if err := faults.err(); err != nil {
+	if u.tooComplex != nil {
+		return nil, u.tooComplex // other faults may only follow from it
+	}
+	if err := u.faults.err(); err != nil {
 		return nil, err
 	}
+	u.finish(queries)
 	return queries, nil
 }
 
-// compile compiles one query that reads a source, and returns what hinders it.
-func compile(s *selectStmt, o Options) (q *Query, faults faults) {
-	c := &compiler{
-		q:      &Query{Source: s.from.name, Into: defaultOutput, partitionKey: o.PartitionKey, partitionKeyAt: -1},
-		o:      &o,
-		source: s.from,
-		kinds:  map[nodeKind]bool{},
-		united: s.parts > 0,
-		busy:   map[string]bool{},
-	}
-	q = c.q
-	q.Source, c.bound = boundTo(o.Inputs, s.from.name)
-	q.bound = c.bound
-	c.devices = equalNames(q.Source, DevicesSource)
-	if q.FromDevices = c.devices; c.devices {
-		q.Source = DevicesSource
-	}
-	if s.into != nil {
-		q.Into, _ = boundTo(o.Outputs, s.into.name)
-	} else {
-		q.Into, _ = boundTo(o.Outputs, defaultOutput)
-	}
-	q.EmitFinal = s.emit != nil
-	p := &printer{}
-	p.query(s)
-	q.text = p.b.String()
-	if c.refuse(s); len(c.faults.list) > 0 {
-		// Columns mean something else with a JOIN: of the rest, only what can't run counts.
-		defer func(refused int) {
-			all := c.faults.list
-			c.faults.list = all[:refused:refused]
-			for _, e := range all[refused:] {
-				if strings.HasPrefix(e.Msg, notYet) || strings.HasPrefix(e.Msg, "unknown function") {
-					c.faults.list = append(c.faults.list, e)
-				}
-			}
-			faults = c.faults
-		}(len(c.faults.list))
-	}
-	if s.input != nil {
-		c.chain(s)
-	}
-	c.applied(s)
-	for _, x := range s.fits {
-		q.fits = append(q.fits, c.compileExpr(x))
-	}
-	if s.from.timestamp != nil {
-		q.Timestamp = c.compileExpr(s.from.timestamp)
-	}
-	for _, x := range s.from.over {
-		q.Over = append(q.Over, c.compileExpr(x))
-	}
-	if s.where != nil {
-		q.Where = c.compileCondition(s.where)
-		q.equality = c.equality(s.where)
-	}
-	c.faults.add(c.group(s))
-	c.partitioned(s)
-	c.selectList(s)
-	if s.having != nil {
-		if len(s.group) == 0 {
-			c.faults.add(errorAt(s.having.position(), "WHERE", "HAVING without GROUP BY"))
-			return q, c.faults
-		}
-		c.aliases = map[string]expr{}
-		for _, item := range s.items {
-			if item.alias != "" {
-				c.aliases[strings.ToLower(item.alias)] = item.expr
-			}
-		}
-		q.Having = c.compileCondition(s.having)
-	}
-	return q, c.faults
+// Limits of a script whose steps are put in. Its text alone does not bound that work: a UNION
+// gives a query for each of its parts, and each output compiles the steps that it reads.
+const (
+	// MaxQueries bounds the queries of a script.
+	MaxQueries = 1024
+	// maxCompileWork bounds the expression nodes that are copied and compiled.
+	maxCompileWork = 200_000
+)
+
+// A compilation is what the queries of one script share while they are compiled.
+type compilation struct {
+	o *Options
+	steps
+	spellings
+	faults     faults
+	warnings   []string     // of the script as a whole
+	checked    map[use]bool // expressions whose faults are known
+	work       int
+	tooComplex *Error
 }
 
-// boundTo returns the topic of a name in the text, and whether the options say it.
-func boundTo(names map[string]string, name string) (topic string, bound bool) {
-	if topic, bound = names[name]; bound {
-		return topic, true
+func newCompilation(o *Options) *compilation {
+	return &compilation{
+		o:         o,
+		steps:     steps{byName: map[string]*step{}, stepColumns: map[expr]string{}},
+		spellings: spellings{map[expr]string{}, map[expr]string{}, map[expr]string{}, map[expr]*longText{}, map[*corrected]bool{}},
+		checked:   map[use]bool{},
 	}
-	for n, topic := range names {
-		if equalNames(n, name) {
-			return topic, true
-		}
-	}
-	return name, false
 }
 
-// refuse reports the clauses of a query that can't run yet.
-func (c *compiler) refuse(s *selectStmt) {
-	if s.top != nil {
-		c.faults.add(unsupported(s.top.pos, "TOP"))
+// spend counts work at a place in the text, and returns an error once there has been too much.
+func (u *compilation) spend(at Pos, work int) error {
+	if u.work += work; u.work <= maxCompileWork {
+		return nil
 	}
-	for _, j := range s.joins {
-		c.faults.add(unsupported(j.pos, "JOIN"))
+	return u.giveUp(errorAt(at, "several pipelines, of which the later ones read the output of the earlier ones",
+		"the script is too large: with its steps put into each query and each part of a UNION, it has more than %d operators and operands", maxCompileWork))
+}
+
+// giveUp ends the compilation; the first reason counts.
+func (u *compilation) giveUp(reason *Error) error {
+	if u.tooComplex == nil {
+		u.tooComplex, u.work = reason, maxCompileWork+1
 	}
-	if s.emit != nil && s.emit.early {
-		c.faults.add(unsupported(s.emit.pos, "EMIT EARLY"))
+	return u.tooComplex
+}
+
+// manyQueries gives up if a step or the script has more than MaxQueries.
+func (u *compilation) manyQueries(at Pos, n int) error {
+	if n <= MaxQueries {
+		return nil
+	}
+	return u.giveUp(errorAt(at, "fewer steps with UNION that read one another, or several pipelines",
+		"the script has more than %d queries, counting each part of each UNION that a query reads", MaxQueries))
+}
+
+// check finds the faults of a step, also if nobody reads it or only some of its columns. What the
+// step takes from earlier steps has been checked with those, and is skipped.
+func (u *compilation) check(st *step) {
+	if st == nil {
+		return
+	}
+	for _, s := range st.queries {
+		if u.tooComplex == nil {
+			u.compile(s, true)
+		}
+	}
+}
+
+// output compiles a SELECT into its queries, which follow the given number of others.
+func (u *compilation) output(s *selectStmt, before int) []*Query {
+	parts, err := u.expand(s)
+	if err == nil {
+		err = u.manyQueries(s.pos, before+len(parts))
+	}
+	u.faults.add(err)
+	var queries []*Query
+	for _, part := range parts {
+		if u.tooComplex != nil {
+			return nil
+		}
+		queries = append(queries, u.compile(part, false))
+	}
+	u.faults.unite(parts, queries)
+	return queries
+}
+
+// finish sets what depends on the script as a whole.
+func (u *compilation) finish(queries []*Query) {
+	planText := maxPlanText
+	for _, q := range queries {
+		if size := q.planSize(); size > planText && size > shortPlan {
+			q.shortened = true
+		} else if size > shortPlan {
+			planText -= size
+		}
+		for in := q; in != nil; in = in.Input {
+			in.limits.shares = (len(queries) + fullShares - 1) / fullShares
+			in.hash = sync.OnceValue(func() string { return hashOfPlans(in) })
+			in.shortened = q.shortened
+		}
+	}
+	for _, w := range u.warnings {
+		if q := queries[0]; !slices.Contains(q.Warnings, w) {
+			q.Warnings = append(q.Warnings, w)
+		}
 	}
 }
 

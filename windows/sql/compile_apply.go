@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -20,9 +21,6 @@ const (
 	arrayIndex, arrayValue     = "ArrayIndex", "ArrayValue"
 	propertyName, propertyText = "PropertyName", "PropertyValue"
 )
-
-// MaxApplied bounds the rows that one record gives.
-const MaxApplied = 100_000
 
 // applied compiles the APPLYs of a query, each of which sees those before it.
 func (c *compiler) applied(s *selectStmt) {
@@ -44,7 +42,7 @@ func appliedName(at int, path []string) string {
 // appliedColumn compiles a column of what an APPLY gives.
 func (c *compiler) appliedColumn(x *columnRef) code {
 	at, path := slices.Index(c.applies, x.apply), x.path
-	return varying(func(e *Env) windows.Value { return memberOf(e.applied[at], path) })
+	return varying(func(e *Env) windows.Value { return e.member(e.applied[at], path) })
 }
 
 // member compiles a member of a record that is no column.
@@ -54,13 +52,13 @@ func (c *compiler) member(x *memberExpr) (code, error) {
 		return code{}, err
 	}
 	f, path := v.eval, x.path
-	return fold(func(e *Env) windows.Value { return memberOf(f(e), path) }, v), nil
+	return fold(func(e *Env) windows.Value { return e.member(f(e), path) }, v), nil
 }
 
-// memberOf follows names from a record on; where one is missing it gives NULL.
-func memberOf(v windows.Value, path []string) windows.Value {
+// member follows names from a record on; where one is missing it gives NULL.
+func (e *Env) member(v windows.Value, path []string) windows.Value {
 	for _, name := range path {
-		if v.Kind() != windows.Record {
+		if v.Kind() != windows.Record || !e.read(&v) {
 			return windows.Value{}
 		}
 		v = property(v.Record(), name)
@@ -71,42 +69,50 @@ func memberOf(v windows.Value, path []string) windows.Value {
 // Applies reports whether a record can give several rows, or none: see [Query.EachApplied].
 func (q *Query) Applies() bool { return len(q.applies) > 0 }
 
-// EachApplied calls f for each row that the APPLYs of the query make of the record in env.
+// ErrTooMuch ends [Query.EachApplied] when a record goes beyond a limit. Env.Errors names the limit.
+var ErrTooMuch = errors.New("the record gives too much")
+
+// EachApplied calls f for each row that the APPLYs of the query make of the record in env. It
+// stops at the first error of f, and with ErrTooMuch after MaxApplied rows or too much work.
 func (q *Query) EachApplied(env *Env, f func() error) error {
 	rows := 0
-	return q.apply(env, 0, &rows, f)
+	return q.apply(env, 0, func() error {
+		if rows++; rows > MaxApplied {
+			env.refuse(q.applies[0].arg.text, "more than "+decimal(MaxApplied)+" rows of one record")
+			return ErrTooMuch
+		}
+		return f()
+	})
 }
 
-func (q *Query) apply(env *Env, at int, rows *int, f func() error) error {
+// apply goes through the elements of the APPLY at a place, and for each through the later APPLYs.
+func (q *Query) apply(env *Env, at int, f func() error) error {
+	if !env.spend(elementWork + q.limits.row) {
+		return ErrTooMuch
+	}
 	if at == len(q.applies) {
-		if *rows++; *rows == MaxApplied+1 && len(env.Errors) < MaxRowErrors {
-			env.Errors = append(env.Errors, RowError{q.applies[0].arg.text, windows.Value{}, "more than " + decimal(MaxApplied) + " rows of one record"})
-		}
-		if *rows > MaxApplied {
-			return nil
-		}
 		return f()
 	}
 	a := &q.applies[at]
 	env.applied[at] = windows.Value{}
 	v := a.arg.Eval(env)
+	next := func(key, value windows.Field) error {
+		env.applied[at] = windows.RecordOf(&windows.Object{Fields: []windows.Field{key, value}})
+		return q.apply(env, at+1, f)
+	}
 	n := 0
 	switch {
 	case a.array && v.Kind() == windows.Array:
 		for i, element := range v.Array() {
 			n++
-			env.applied[at] = windows.RecordOf(&windows.Object{Fields: []windows.Field{
-				{Name: arrayIndex, Value: windows.BigintOf(int64(i))}, {Name: arrayValue, Value: element}}})
-			if err := q.apply(env, at+1, rows, f); err != nil {
+			if err := next(windows.Field{Name: arrayIndex, Value: windows.BigintOf(int64(i))}, windows.Field{Name: arrayValue, Value: element}); err != nil {
 				return err
 			}
 		}
 	case !a.array && v.Kind() == windows.Record:
 		for _, m := range v.Record().Fields {
 			n++
-			env.applied[at] = windows.RecordOf(&windows.Object{Fields: []windows.Field{
-				{Name: propertyName, Value: windows.StringOf(m.Name)}, {Name: propertyText, Value: m.Value}}})
-			if err := q.apply(env, at+1, rows, f); err != nil {
+			if err := next(windows.Field{Name: propertyName, Value: windows.StringOf(m.Name)}, windows.Field{Name: propertyText, Value: m.Value}); err != nil {
 				return err
 			}
 		}
@@ -114,6 +120,5 @@ func (q *Query) apply(env *Env, at int, rows *int, f func() error) error {
 	if n > 0 || !a.outer {
 		return nil
 	}
-	env.applied[at] = windows.Value{}
-	return q.apply(env, at+1, rows, f)
+	return q.apply(env, at+1, f)
 }

@@ -1,7 +1,7 @@
 package sql
 
 import (
-	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -101,19 +101,25 @@ func (c *compiler) call(x *call) (code, error) {
 	if err != nil {
 		return code{}, err
 	}
-	eval, nulls := f.eval, f.nulls
+	eval, nulls, numeric := f.eval, f.nulls, f.numeric
 	return fold(func(e *Env) windows.Value {
 		base := len(e.stack)
 		for i := range args {
 			v := args[i].eval(e)
-			if v.IsNull() && !nulls {
+			if v.IsNull() && !nulls || !e.read(&v) {
 				e.stack = e.stack[:base]
 				return windows.Value{}
+			}
+			if numeric && v.Kind() == windows.String {
+				v = e.unquoted(v)
 			}
 			e.stack = append(e.stack, v)
 		}
 		v := eval(e, x, e.stack[base:])
 		e.stack = e.stack[:base]
+		if v.Kind() == windows.String && !e.read(&v) {
+			return windows.Value{}
+		}
 		return v
 	}, args...), nil
 }
@@ -155,7 +161,7 @@ func (c *compiler) aggregate(x *call, kind windows.AggregateKind) (code, error) 
 	}
 	all := x.star
 	if !all && kind == windows.Count {
-		r, ok := x.args[0].(*columnRef)
+		r, ok := released(x.args[0]).(*columnRef)
 		all = ok && len(r.path) == 1 && c.isSource(r.path[0])
 	}
 	if all && x.distinct {
@@ -192,6 +198,7 @@ func (c *compiler) add(x *call, a windows.Aggregate) (int, error) {
 	}
 	if at < 0 {
 		if at = len(c.q.Aggregates); at == windows.MaxAggregates {
+			c.manyAggregates = true
 			return 0, errorAt(x.Pos, "", "more than %d aggregates", windows.MaxAggregates)
 		}
 		c.q.Aggregates = append(c.q.Aggregates, a)
@@ -199,10 +206,12 @@ func (c *compiler) add(x *call, a windows.Aggregate) (int, error) {
 	return at, nil
 }
 
-// castsToText reports whether the query itself makes text of a value.
-func castsToText(x expr) bool {
-	c, ok := x.(*castExpr)
-	return ok && c.typ == windows.String
+// castsToText reports whether the query itself makes text of one of the values.
+func castsToText(xs ...expr) bool {
+	return slices.ContainsFunc(xs, func(x expr) bool {
+		c, ok := released(x).(*castExpr)
+		return ok && c.typ == windows.String
+	})
 }
 
 // argument returns the index of an aggregate's argument; equal ones share it.
@@ -278,46 +287,14 @@ func (c *compiler) nullif(x *call) (code, error) {
 	if err != nil {
 		return code{}, err
 	}
-	f, g := args[0].eval, args[1].eval
+	f, g, asText := args[0].eval, args[1].eval, castsToText(x.args...)
 	return fold(func(e *Env) windows.Value {
 		v, w := f(e), g(e)
-		if order, ok := compare(&v, &w); ok && order == 0 {
+		if order, ok := e.compare(&v, &w, asText); ok && order == 0 {
 			return windows.Value{}
 		}
 		return v
 	}, args...), nil
-}
-
-// regexmatch takes a literal pattern only, so that it is checked once and its
-// cost is linear in the text.
-func (c *compiler) regexmatch(x *call) (code, error) {
-	v, err := c.expr(x.args[0])
-	if err != nil {
-		return code{}, err
-	}
-	lit, ok := x.args[1].(*literal)
-	if !ok || lit.value.Kind() != windows.String {
-		return code{}, errorAt(x.args[1].position(), "a string", "the pattern of REGEXMATCH is not a literal")
-	}
-	re, rerr := regexp.Compile(lit.value.Str())
-	if rerr != nil {
-		return code{}, errorAt(lit.Pos, "RE2 syntax", "%s", strings.TrimPrefix(rerr.Error(), "error parsing regexp: "))
-	}
-	f := v.eval
-	return fold(func(e *Env) windows.Value {
-		v := f(e)
-		if v.IsNull() {
-			return v
-		}
-		s, ok := e.text(x, &v)
-		if !ok {
-			return windows.Value{}
-		}
-		if re.MatchString(s) {
-			return windows.BigintOf(1)
-		}
-		return windows.BigintOf(0)
-	}, v), nil
 }
 
 func (c *compiler) patindex(x *call) (code, error) {
@@ -333,7 +310,7 @@ func (c *compiler) patindex(x *call) (code, error) {
 			return windows.Value{}
 		}
 		s, ok := e.text(x, &v)
-		if !ok {
+		if !ok || !e.spend(2*p.work(s)) {
 			return windows.Value{}
 		}
 		return windows.BigintOf(p.find(s))

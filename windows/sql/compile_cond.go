@@ -31,31 +31,10 @@ func isCondition(x expr) bool {
 
 // condition compiles an expression for its truth value alone.
 func (c *compiler) condition(x expr) (condition, error) {
-	if _, grouped := c.grouped(x); !grouped && isCondition(x) {
-		switch x := x.(type) {
-		case *unaryExpr:
-			a, err := c.condition(x.x)
-			f := a.eval
-			return condition{func(e *Env) tri { return f(e).not() }, a.on}, err
-		case *binaryExpr:
-			if x.op == "AND" || x.op == "OR" {
-				return c.logic(x)
-			}
-			return c.comparison(x)
-		case *isNull:
-			v, err := c.expr(x.x)
-			f, not := v.eval, x.not
-			return condition{func(e *Env) tri {
-				v := f(e)
-				return triOf(v.IsNull() != not)
-			}, v.on}, err
-		case *between:
-			return c.between(x)
-		case *inList:
-			return c.inList(x)
-		case *like:
-			return c.like(x)
-		}
+	_, grouped := c.grouped(x)
+	if _, ofStep := c.stepColumns[x]; isCondition(x) && !grouped && !ofStep && !c.checking {
+		c.work++
+		return c.predicate(x)
 	}
 	v, err := c.expr(x)
 	f := v.eval
@@ -63,6 +42,35 @@ func (c *compiler) condition(x expr) (condition, error) {
 		v := f(e)
 		return truth(&v)
 	}, v.on}, err
+}
+
+// predicate compiles an expression that is a condition by its form.
+func (c *compiler) predicate(x expr) (condition, error) {
+	switch x := x.(type) {
+	case *unaryExpr:
+		a, err := c.condition(x.x)
+		f := a.eval
+		return condition{func(e *Env) tri { return f(e).not() }, a.on}, err
+	case *binaryExpr:
+		if x.op == "AND" || x.op == "OR" {
+			return c.logic(x)
+		}
+		return c.comparison(x)
+	case *isNull:
+		v, err := c.expr(x.x)
+		f, not := v.eval, x.not
+		return condition{func(e *Env) tri {
+			v := f(e)
+			return triOf(v.IsNull() != not)
+		}, v.on}, err
+	case *between:
+		return c.between(x)
+	case *inList:
+		return c.inList(x)
+	case *like:
+		return c.like(x)
+	}
+	return condition{}, errorAt(x.position(), "", "unknown condition")
 }
 
 func (c *compiler) logic(x *binaryExpr) (condition, error) {
@@ -93,16 +101,20 @@ func (c *compiler) comparison(x *binaryExpr) (condition, error) {
 		return condition{}, err
 	}
 	a, b := list[0], list[1]
-	cmp := comparisonOf(x.op)
+	cmp, asText := comparisonOf(x.op), castsToText(x.x, x.y)
+	if x.op == "=" || x.op == "<>" {
+		c.warnOfMatch(x.x, x.y)
+		c.warnOfMatch(x.y, x.x)
+	}
 	f, g := a.eval, b.eval
 	// A column beside a constant is the usual filter.
 	if a.column > 0 && b.constant() {
 		i, w := a.column-1, b.value()
-		return condition{func(e *Env) tri { return cmp.of(&e.values[e.index[i]], &w) }, onRow}, nil
+		return condition{func(e *Env) tri { return cmp.of(e.compare(&e.values[e.index[i]], &w, asText)) }, onRow}, nil
 	}
 	return condition{func(e *Env) tri {
 		v, w := f(e), g(e)
-		return cmp.of(&v, &w)
+		return cmp.of(e.compare(&v, &w, asText))
 	}, min(a.on, b.on)}, nil
 }
 
@@ -111,12 +123,12 @@ func (c *compiler) between(x *between) (condition, error) {
 	if err != nil {
 		return condition{}, err
 	}
-	f, lo, hi := list[0].eval, list[1].eval, list[2].eval
+	f, lo, hi, asText := list[0].eval, list[1].eval, list[2].eval, castsToText(x.x)
 	no, yes := triOf(x.not), triOf(!x.not)
 	return condition{func(e *Env) tri {
 		v, l, h := f(e), lo(e), hi(e)
-		below, ok1 := compare(&v, &l)
-		above, ok2 := compare(&v, &h)
+		below, ok1 := e.compare(&v, &l, asText)
+		above, ok2 := e.compare(&v, &h, asText)
 		switch {
 		case ok1 && below < 0, ok2 && above > 0:
 			return no
@@ -140,14 +152,17 @@ func (c *compiler) inList(x *inList) (condition, error) {
 	for i := range list {
 		on = min(on, list[i].on)
 	}
-	f := v.eval
+	if len(x.list) == 1 {
+		c.warnOfMatch(x.x, x.list[0])
+	}
+	f, asText := v.eval, castsToText(x.x)
 	no, yes := triOf(x.not), triOf(!x.not)
 	return condition{func(e *Env) tri {
 		v := f(e)
 		undecided := false
 		for i := range list {
 			w := list[i].eval(e)
-			order, ok := compare(&v, &w)
+			order, ok := e.compare(&v, &w, asText)
 			if ok && order == 0 {
 				return yes
 			}
@@ -176,7 +191,7 @@ func (c *compiler) like(x *like) (condition, error) {
 		}
 		s, ok := e.text(x, &v)
 		switch {
-		case !ok:
+		case !ok || !e.spend(p.work(s)):
 			return unknown
 		case p.matches(s):
 			return yes
@@ -216,6 +231,9 @@ func (c *compiler) pattern(in, x expr) (func(*Env) *pattern, dependence, error) 
 			e.fail(in, v, "pattern of more than "+decimal(maxPattern)+" bytes")
 			return nil
 		}
+		if !e.spend(len(s) * parseWork) {
+			return nil
+		}
 		return likePattern(s)
 	}, v.on, nil
 }
@@ -239,11 +257,13 @@ func (c *compiler) caseExpr(x *caseExpr) (code, error) {
 			return code{}, err
 		}
 	}
+	asText := castsToText(x.operand)
 	branches := make([]branch, len(x.whens))
 	for i, w := range x.whens {
 		b := &branches[i]
 		if operand != nil {
 			b.when, err = add(w.cond)
+			c.warnOfMatch(x.operand, w.cond)
 		} else {
 			var cond condition
 			cond, err = c.condition(w.cond)
@@ -277,7 +297,7 @@ func (c *compiler) caseExpr(x *caseExpr) (code, error) {
 				continue
 			}
 			w := b.when(e)
-			if order, ok := compare(&v, &w); ok && order == 0 {
+			if order, ok := e.compare(&v, &w, asText); ok && order == 0 {
 				return b.then(e)
 			}
 		}

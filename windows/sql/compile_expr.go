@@ -1,7 +1,8 @@
 package sql
 
 import (
-	"slices"
+	"bytes"
+	"iter"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -32,19 +33,21 @@ func (c *code) constant() bool { return c.on == onNothing }
 
 // compiler turns the expressions of one query into code.
 type compiler struct {
+	*compilation
 	q       *Query
-	o       *Options
 	source  *sourceItem
 	devices bool
 	// bound says that the options name the topic of the source.
 	bound  bool
 	faults faults
+	// checking says that only the faults are wanted, of a step: see compilation.check.
+	checking bool
 	// applies are the numbers of the APPLYs, by place.
 	applies []int
-	// groups are the GROUP BY expressions in folded spelling.
-	groups []string
-	// kinds are their node types, which spares most comparisons of spelling.
-	kinds map[nodeKind]bool
+	// fields are the places of the query's inputs, by their ids.
+	fields map[string]int
+	// groups are the places of the GROUP BY expressions, by their folded spelling.
+	groups map[string]int
 	// windowed is set where only group keys, aggregates and the window are
 	// known: SELECT and HAVING of a query with GROUP BY.
 	windowed bool
@@ -55,34 +58,9 @@ type compiler struct {
 	// aliases are the select items that HAVING may name.
 	aliases map[string]expr
 	busy    map[string]bool // aliases being resolved
-}
-
-type nodeKind uint8
-
-func nodeKindOf(x expr) nodeKind {
-	switch x.(type) {
-	case *columnRef:
-		return 1
-	case *literal:
-		return 2
-	case *unaryExpr:
-		return 3
-	case *binaryExpr:
-		return 4
-	case *isNull:
-		return 5
-	case *between:
-		return 6
-	case *inList:
-		return 7
-	case *like:
-		return 8
-	case *caseExpr:
-		return 9
-	case *castExpr:
-		return 10
-	}
-	return 11
+	// meaning collects what Query.Meaning is made of.
+	meaning map[string]bool
+	sharing
 }
 
 func constant(v windows.Value) code {
@@ -98,21 +76,26 @@ func (c *code) value() windows.Value { return c.eval(nil) }
 const maxFolded = 4096
 
 // fold combines operands: what depends on constants only is evaluated once
-// and for all, unless it fails or overflows: that every row reports.
+// and for all, unless it fails or overflows, which every row reports, or depends on Env.Legacy.
 func fold(f func(*Env) windows.Value, operands ...code) code {
 	on := onNothing
 	for i := range operands {
 		on = min(on, operands[i].on)
 	}
 	if on == onNothing {
-		e := &Env{}
-		v := f(e)
-		if len(e.Errors) == 0 && e.Counts == (Counts{}) && len(v.Str()) <= maxFolded {
+		e, legacy := &Env{}, &Env{Legacy: true}
+		v, w := f(e), f(legacy)
+		fine := func(e *Env) bool { return len(e.Errors) == 0 && e.Counts == (Counts{}) }
+		if fine(e) && fine(legacy) && len(v.Str()) <= maxFolded && sameValue(&v, &w) {
 			return constant(v)
 		}
 		on = onRow
 	}
 	return code{eval: f, on: on}
+}
+
+func sameValue(a, b *windows.Value) bool {
+	return a.Kind() == b.Kind() && bytes.Equal(appendJSON(nil, a), appendJSON(nil, b))
 }
 
 func (c *compiler) exprs(xs []expr) ([]code, error) {
@@ -129,26 +112,33 @@ func (c *compiler) exprs(xs []expr) ([]code, error) {
 // grouped returns the group key that an expression is, where only those are
 // known.
 func (c *compiler) grouped(x expr) (int, bool) {
-	if !c.windowed || !c.kinds[nodeKindOf(x)] {
+	if !c.windowed || c.united || len(c.groups) == 0 {
 		return 0, false
 	}
-	i := slices.Index(c.groups, c.folded(x))
-	return i, i >= 0
+	i, ok := c.groups[c.folded(x)]
+	return i, ok
 }
 
-func (c *compiler) expr(x expr) (code, error) {
-	if i, ok := c.grouped(x); ok {
-		return code{eval: func(e *Env) windows.Value { return e.keys[i] }, key: i + 1}, nil
-	}
+func keyCode(i int) code {
+	return code{eval: func(e *Env) windows.Value { return e.keys[i] }, key: i + 1}
+}
+
+// node compiles an expression itself; compiler.expr knows when that is not needed.
+func (c *compiler) node(x expr) (code, error) {
 	if isCondition(x) {
-		cond, err := c.condition(x)
-		return cond.code(), err
+		cond, err := c.predicate(x)
+		if err != nil {
+			return code{}, err
+		}
+		return cond.code(), nil
 	}
 	switch x := x.(type) {
 	case *literal:
 		return constant(x.value), nil
 	case *groupRef:
-		return code{eval: func(e *Env) windows.Value { return e.keys[x.at] }, key: x.at + 1}, nil
+		return keyCode(x.at), nil
+	case *corrected:
+		return c.corrected(x, c.expr)
 	case *columnRef:
 		return c.columnRef(x)
 	case *unaryExpr:
@@ -170,33 +160,63 @@ func (c *compiler) expr(x expr) (code, error) {
 }
 
 func (c *compiler) columnRef(x *columnRef) (code, error) {
-	if x.apply > 0 && !c.windowed {
+	switch {
+	case c.windowed:
+		return c.resultColumn(x)
+	case x.apply > 0:
 		return c.appliedColumn(x), nil
-	}
-	if c.windowed {
-		if len(x.path) == 1 {
-			name := strings.ToLower(x.path[0])
-			if item, ok := c.aliases[name]; ok && !c.busy[name] {
-				c.busy[name] = true
-				defer delete(c.busy, name)
-				return c.expr(item)
-			}
-		}
-		return code{}, errorAt(x.Pos, "an expression of GROUP BY or an aggregate",
-			"column %s is neither in GROUP BY nor inside an aggregate", printExpr(x))
-	}
-	if c.q.Input != nil {
+	case c.q.Input != nil:
 		return c.inputColumn(x)
 	}
 	f, err := c.resolve(x)
 	if err != nil {
 		return code{}, err
 	}
-	i := c.q.field(f)
-	return code{
-		eval:   func(e *Env) windows.Value { return e.values[e.index[i]] },
-		column: i + 1,
-	}, nil
+	i := c.field(f)
+	column := code{eval: func(e *Env) windows.Value { return e.values[e.index[i]] }, column: i + 1}
+	if x.orRecord {
+		return c.columnOrRecord(x, column)
+	}
+	return column, nil
+}
+
+// resultColumn compiles a column that is no group key where there are groups. It can be an alias
+// of SELECT, or a member of a key.
+func (c *compiler) resultColumn(x *columnRef) (code, error) {
+	if len(x.path) == 1 {
+		name := strings.ToLower(x.path[0])
+		if item := correct(c.aliases[name], x.item); item != nil && !c.busy[name] {
+			c.busy[name] = true
+			defer delete(c.busy, name)
+			if x.item != nil {
+				c.meaning[name+" is "+c.folded(x.item)] = true
+			}
+			return c.expr(item)
+		}
+	}
+	for key, rest := range prefixes(x) {
+		if _, ok := c.grouped(key); ok {
+			return c.member(&memberExpr{x.Pos, key, rest})
+		}
+	}
+	return code{}, errorAt(x.Pos, "an expression of GROUP BY or an aggregate",
+		"column %s is neither in GROUP BY nor inside an aggregate", printExpr(x))
+}
+
+// prefixes yields the columns that a column is a member of, the longest first, each with the path
+// from there on.
+func prefixes(x expr) iter.Seq2[*columnRef, []string] {
+	return func(yield func(*columnRef, []string) bool) {
+		column, ok := x.(*columnRef)
+		if !ok || len(column.path) > MaxDepth {
+			return
+		}
+		for n := len(column.path) - 1; n > 0 || n == 0 && column.apply > 0; n-- {
+			if !yield(&columnRef{Pos: column.Pos, path: column.path[:n], own: column.own, apply: column.apply}, column.path[n:]) {
+				return
+			}
+		}
+	}
 }
 
 func (c *compiler) unary(x *unaryExpr) (code, error) {
@@ -207,7 +227,7 @@ func (c *compiler) unary(x *unaryExpr) (code, error) {
 	f := v.eval
 	op := x.op[0]
 	return fold(func(e *Env) windows.Value {
-		v := f(e)
+		v := e.unquoted(f(e))
 		switch {
 		case v.IsNull():
 			return v
@@ -249,6 +269,9 @@ func (c *compiler) cast(x *castExpr) (code, error) {
 	f, to, try := v.eval, x.typ, x.try
 	return fold(func(e *Env) windows.Value {
 		v := f(e)
+		if from := v.Kind(); from != to && (from == windows.String || to == windows.String) && !e.copies(&v) {
+			return windows.Value{}
+		}
 		w, ok := cast(v, to)
 		if ok {
 			return w

@@ -28,6 +28,8 @@ func evaluate(t testing.TB, x, payload string) (string, *Env) {
 	return v, env
 }
 
+const tooLongText = "!the text would be longer than the limit of 1 MiB null"
+
 const evalPayload = `{"i":7,"j":-3,"big":9223372036854775807,"small":-9223372036854775808,"f":2.5,"z":0,"zf":0.0,
 	"s":"Abc","n":null,"num":"12","bad":"x1","t":true,"no":false,"at":"2024-05-01T12:00:00+02:00",
 	"r":{"a":1,"B":{"c":"deep"},"list":[10,20,{"k":"v"}]},"u":"žluť","w":"a b","exact":9007199254740993}`
@@ -91,7 +93,7 @@ func TestExpressions(t *testing.T) {
 		{"LEFT(u, 2)", `"žl"`}, {"RIGHT(u, 2)", `"uť"`}, {"LEFT(s, 99)", `"Abc"`}, {"RIGHT(s, 0)", `""`}, {"RIGHT(u, 9223372036854775807)", `"žluť"`},
 		{"SUBSTRING(s, 2, 1)", `"b"`}, {"SUBSTRING(s, 0, 2)", `"A"`}, {"SUBSTRING(s, 3, 99)", `"c"`}, {"SUBSTRING(s, 9, 1)", `""`}, {"SUBSTRING(s, -9223372036854775808, 9223372036854775807)", `""`},
 		{"SUBSTRING(s, 1, -1)", "!expected a length that is not negative null"},
-		{"REPLACE(s, 'b', 'XX')", `"AXXc"`}, {"REPLACE(s, '', 'X')", `"Abc"`}, {"REPLICATE('ab', 3)", `"ababab"`}, {"REPLICATE('ab', 9999999)", "null"}, {"SPACE(2)", `"  "`},
+		{"REPLACE(s, 'b', 'XX')", `"AXXc"`}, {"REPLACE(s, '', 'X')", `"Abc"`}, {"REPLICATE('ab', 3)", `"ababab"`}, {"REPLICATE('ab', 9999999)", tooLongText}, {"SPACE(2)", `"  "`},
 		{"CHARINDEX('c', s)", "3"}, {"CHARINDEX('x', s)", "0"}, {"CHARINDEX('u', u)", "3"}, {"CHARINDEX('b', 'abcb', 3)", "4"},
 		{"PATINDEX('%b%', s)", "2"}, {"PATINDEX('b%', s)", "0"}, {"PATINDEX('%u_', u)", "3"}, {"PATINDEX('%', s)", "1"},
 		{"REGEXMATCH(s, '^[A-Z]')", "1"}, {"REGEXMATCH(s, '^z')", "0"}, {"REGEXMATCH(n, 'a')", "null"}, {"LEN(r)", "!expected nvarchar, got record null"},
@@ -111,7 +113,7 @@ func TestExpressions(t *testing.T) {
 		// records and arrays
 		{"r.a", "1"}, {"R.b.C", `"deep"`}, {"r.B", `{"c":"deep"}`}, {"GetArrayElement(r.list, 1)", "20"}, {"GetArrayElement(r.list, 5)", "null"}, {"GetArrayLength(r.list)", "3"},
 		{"GetRecordPropertyValue(GetArrayElement(r.list, 2), 'K')", `"v"`}, {"GetRecordPropertyValue(r, 'nope')", "null"}, {"GetType(r)", `"record"`}, {"GetType(r.list)", `"array"`}, {"GetType(i)", `"bigint"`}, {"GetType(n)", `"null"`},
-		{"GetArrayLength(r)", "!expected an array, got record null"}, {"JSON_PARSE('{\"a\":[1,2.0]}')", `{"a":[1,2]}`}, {"JSON_PARSE(s)", "!not JSON null"}, {"JSON_PARSE('1 2')", "!not JSON null"},
+		{"GetArrayLength(r)", "!expected an array, got record null"}, {"JSON_PARSE('{\"a\":[1,2.0]}')", `{"a":[1,2]}`}, {"JSON_PARSE(s)", "null"}, {"JSON_PARSE('1 2')", "null"},
 		{"System.Timestamp", `"2024-02-29T12:34:56.1234567Z"`},
 	} {
 		got, _ := evaluate(t, c.x, evalPayload)
@@ -132,7 +134,6 @@ func TestWhatBecomesNullIsCounted(t *testing.T) {
 		{"1e308 * 10", Counts{Overflows: 1}},
 		{"SQRT(-1)", Counts{Overflows: 1}},
 		{"DATEADD(year, 9999, at)", Counts{Overflows: 1}},
-		{"REPLICATE('x', 2000000)", Counts{Overflows: 1}},
 		{"n + 1", Counts{}},
 	} {
 		if _, env := evaluate(t, c.x, evalPayload); env.Counts != c.want {

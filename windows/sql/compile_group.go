@@ -23,20 +23,17 @@ func (c *compiler) group(s *selectStmt) error {
 			window = g.windows[0]
 			continue
 		}
-		if t, ok := g.expr.(*call); ok && t.name == "System.Timestamp" {
-			if window != nil {
-				c.faults.add(unsupported(g.pos, "System.Timestamp() beside a window"))
-			}
+		if s.isSnapshot(g.expr) {
 			window, c.q.Window = &windowDef{kind: snapshot}, &windows.Window{Size: 1, Hop: 1, Origin: windows.Origin}
 			continue
 		}
 		k := c.compileExpr(g.expr)
-		if !c.united && slices.ContainsFunc(c.q.Keys, func(other *Expr) bool { return other.folded == k.folded }) {
+		if _, known := c.groups[k.folded]; !known {
+			c.groups[k.folded] = len(c.q.Keys)
+		} else if !c.united {
 			continue
 		}
 		c.q.Keys = append(c.q.Keys, k)
-		c.groups = append(c.groups, k.folded)
-		c.kinds[nodeKindOf(g.expr)] = !c.united
 	}
 	c.windowed = len(s.group) > 0 // also where the window is wrong, or all columns would be, too
 	switch {
@@ -56,11 +53,19 @@ func (c *compiler) group(s *selectStmt) error {
 		}
 	}
 	for i, o := range c.q.Over {
-		if !slices.Contains(c.groups, o.folded) {
-			return errorAt(s.from.over[i].position(), o.text+" in GROUP BY", "OVER key %s is not a grouping key", o.text)
+		if _, ok := c.groups[o.folded]; !ok {
+			text := printExpr(s.from.over[i])
+			return errorAt(s.from.over[i].position(), text+" in GROUP BY", "OVER key %s is not a grouping key", text)
 		}
 	}
 	return c.stages(s)
+}
+
+// isSnapshot reports whether an item of GROUP BY is the window of all records with the same time.
+// Beside another window, System.Timestamp() is a key.
+func (s *selectStmt) isSnapshot(x expr) bool {
+	t, ok := released(x).(*call)
+	return ok && t.name == "System.Timestamp" && !slices.ContainsFunc(s.group, func(g groupItem) bool { return g.expr == nil })
 }
 
 // refuseWindow reports a window that can't run yet, or can't stand beside another.
@@ -88,10 +93,10 @@ func (c *compiler) stages(s *selectStmt) error {
 		if g.expr == nil {
 			continue
 		}
-		if at := slices.Index(c.groups, c.folded(g.expr)); c.isPartitionKey(g.expr) && c.q.partitionKeyAt < 0 {
+		if at, isKey := c.groups[c.folded(g.expr)]; isKey && c.isPartitionKey(g.expr) && c.q.partitionKeyAt < 0 {
 			c.q.partitionKeyAt = at
 		}
-		if x, ok := g.expr.(*columnRef); ok && x.apply == 0 {
+		if x, ok := released(g.expr).(*columnRef); ok && x.apply == 0 {
 			f, err := c.resolve(x)
 			whole = whole || err == nil && f.builtin == builtinPartition
 		}
@@ -106,6 +111,7 @@ func (c *compiler) isPartitionKey(x expr) bool {
 	if c.q.Input != nil {
 		return false
 	}
+	x = released(x)
 	if t, ok := x.(*castExpr); ok && t.typ == windows.String {
 		return c.isPartitionKey(t.x)
 	}
@@ -158,6 +164,7 @@ func (c *compiler) window(s *selectStmt, w *windowDef) error {
 		return errorAt(w.pos, "", "%v", err)
 	}
 	c.q.Window = def
+	c.q.limitWindow(w.pos)
 	if s.grace != nil {
 		if c.q.Grace, err = spanTicks(*s.grace, 0); err != nil {
 			return err

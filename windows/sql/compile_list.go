@@ -20,13 +20,13 @@ func (c *compiler) list(x *call, name string) (code, error) {
 		a = windows.Aggregate{Kind: windows.Collect}
 	case "STRING_AGG":
 		a = windows.Aggregate{Kind: windows.Collect}
-		l, ok := x.args[1].(*literal)
+		l, ok := released(x.args[1]).(*literal)
 		if !ok || l.value.Kind() != windows.String {
 			return code{}, errorAt(x.args[1].position(), "a string such as ', '", "the separator of STRING_AGG is not a literal")
 		}
 		value, separator = 0, l.value.Str()
 	case "COLLECTTOP":
-		l, ok := x.args[0].(*literal)
+		l, ok := released(x.args[0]).(*literal)
 		if !ok || l.value.Kind() != windows.Bigint || l.value.Bigint() < 1 || l.value.Bigint() > windows.MaxListed {
 			return code{}, errorAt(x.args[0].position(), "a whole number from 1 to "+decimal(windows.MaxListed), "CollectTop of %s records", printExpr(x.args[0]))
 		}
@@ -51,7 +51,7 @@ func (c *compiler) list(x *call, name string) (code, error) {
 	give := listed[name]
 	return varying(func(e *Env) windows.Value {
 		v := &e.results[at]
-		if v.IsNull() {
+		if v.IsNull() || !e.spend(len(v.Array())*elementWork) {
 			return windows.Value{}
 		}
 		return give(e, x, v.Array(), separator)
@@ -77,18 +77,26 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 		}
 	}
 	newest, nulls := name == "LASTVALUE", len(by) > 0
-	c.q.Args = append(c.q.Args, &Expr{text: printExpr(x), plan: c.planText(x), folded: spelling, code: varying(func(e *Env) windows.Value {
+	orders := make([]listOrder, len(by))
+	for i := range by {
+		orders[i] = listOrder{desc: by[i].desc, asText: castsToText(by[i].x)}
+	}
+	if len(by) > 0 {
+		c.q.reorder = append(c.q.reorder, make([]func([]windows.Value) bool, len(c.q.Args)-len(c.q.reorder))...)
+		c.q.reorder = append(c.q.reorder, func(entry []windows.Value) bool { return reorder(entry, orders) })
+	}
+	c.q.Args = append(c.q.Args, c.expression(x, varying(func(e *Env) windows.Value {
 		v := value.eval(e)
-		if v.IsNull() && !nulls {
-			return v
+		if v.IsNull() && !nulls || !e.copies(&v) {
+			return windows.Value{}
 		}
 		entry := make([]windows.Value, 0, len(keys)+4)
 		for i := range keys {
 			k := keys[i].eval(e)
-			if by[i].desc {
-				k = reversed(k)
+			if !e.copies(&k) {
+				return windows.Value{}
 			}
-			entry = append(entry, k)
+			entry = append(entry, orders[i].key(k, e.Legacy))
 		}
 		entry = append(entry, windows.DatetimeOf(e.Timestamp))
 		if e.envelope != nil {
@@ -98,17 +106,61 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 			entry = append(entry[:0], reversed(entry...))
 		}
 		return windows.ArrayOf(append(entry, v))
-	})})
+	})))
 	return len(c.q.Args) - 1, nil
+}
+
+// listOrder is one expression of a list's ORDER BY.
+type listOrder struct{ desc, asText bool }
+
+// key returns what an entry has for a value of the expression. Numbers in quotes and times are
+// ordered as what they are, and 8.0 is no different from 8.
+func (o listOrder) key(v windows.Value, legacy bool) windows.Value {
+	if !legacy && !o.asText {
+		v = windows.Ordering(&v)
+	}
+	if o.desc {
+		return reversed(v)
+	}
+	return windows.WholeAsBigint(v)
+}
+
+// reorder converts the keys of an entry that was made under Env.Legacy, and reports whether any
+// has changed.
+func reorder(entry []windows.Value, orders []listOrder) (changed bool) {
+	for i, o := range orders[:min(len(orders), len(entry))] {
+		v := entry[i]
+		if o.asText || v.Kind() != windows.String {
+			continue
+		}
+		if o.desc {
+			if !strings.HasPrefix(v.Str(), string([]byte{^stringKey})) {
+				continue
+			}
+			values, err := windows.DecodeTuple(flipped([]byte(v.Str())), nil)
+			if err != nil {
+				continue
+			}
+			v = values[0]
+		}
+		if k := windows.Ordering(&v); k.Kind() != windows.String {
+			entry[i], changed = o.key(k, false), true
+		}
+	}
+	return changed
 }
 
 // reversed is a text that orders as the values do, the other way round.
 func reversed(values ...windows.Value) windows.Value {
-	b := windows.AppendTuple(nil, values...)
+	return windows.StringOf(aliasString(flipped(windows.AppendTuple(nil, values...))))
+}
+
+// flipped inverts all bits of b.
+func flipped(b []byte) []byte {
 	for i := range b {
 		b[i] = ^b[i]
 	}
-	return windows.StringOf(aliasString(b))
+	return b
 }
 
 // listed are the values of these functions from the entries of their lists.
@@ -141,7 +193,7 @@ var listed = map[string]func(e *Env, x *call, entries []windows.Value, separator
 				b.WriteString(separator)
 			}
 			if b.WriteString(s); b.Len() > maxString {
-				return e.overflow()
+				return e.tooLong(x)
 			}
 		}
 		return windows.StringOf(b.String())

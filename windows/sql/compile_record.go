@@ -14,7 +14,10 @@ type recordExpr struct {
 
 // recordOr compiles an expression; where it is the record of the source, that is what * gives.
 func (c *compiler) recordOr(x expr) (code, error) {
-	if !isRecord(x) {
+	if y, ok := x.(*corrected); ok && isRecord(released(y)) {
+		return c.corrected(y, c.recordOr)
+	}
+	if !isRecord(x) || c.windowed {
 		return c.expr(x)
 	}
 	if in := c.q.Input; in != nil {
@@ -26,13 +29,16 @@ func (c *compiler) recordOr(x expr) (code, error) {
 			for i := range in.outputs {
 				o.Fields[i] = windows.Field{Name: in.outputs[i].name, Value: e.row[i]}
 			}
-			return windows.RecordOf(o)
+			return e.record(o)
 		}), nil
 	}
 	out, q := c.starOutput(), c.q
 	return varying(func(e *Env) windows.Value {
 		payload := e.column(out.at)
 		o := &windows.Object{}
+		if !e.read(&payload) {
+			return windows.Value{}
+		}
 		if payload.Kind() == windows.Record {
 			for _, f := range payload.Record().Fields {
 				if !q.hides(f.Name) {
@@ -46,8 +52,30 @@ func (c *compiler) recordOr(x expr) (code, error) {
 				o.Fields = append(o.Fields, windows.Field{Name: name, Value: v})
 			}
 		}
-		return windows.RecordOf(o)
+		return e.record(o)
 	}), nil
+}
+
+// record returns a record that the query has made, unless it is too large. Its members may be
+// shared, so its size must be checked before anything writes it out.
+func (e *Env) record(o *windows.Object) windows.Value {
+	if v := windows.RecordOf(o); e.copies(&v) {
+		return v
+	}
+	return windows.Value{}
+}
+
+// columnOrRecord compiles a name that is also the alias of the source. A member of that name comes
+// first, as it always has.
+func (c *compiler) columnOrRecord(x *columnRef, column code) (code, error) {
+	record, err := c.recordOr(&columnRef{Pos: x.Pos, own: true})
+	c.meaning[c.folded(x)+" or the record"] = true
+	return varying(func(e *Env) windows.Value {
+		if v := column.eval(e); e.Legacy || !v.IsNull() {
+			return v
+		}
+		return record.eval(e)
+	}), err
 }
 
 // record compiles the record of a step.
@@ -56,36 +84,58 @@ func (c *compiler) record(x *recordExpr) (code, error) {
 	named := map[string]bool{}
 	for i, item := range x.items {
 		of := item.expr
-		if named[item.alias] = true; item.star && of == nil {
+		if item.star && of == nil {
 			of = &columnRef{Pos: item.pos, own: true}
 		}
+		named[item.alias] = named[item.alias] || !item.added
 		var err error
 		if parts[i], err = c.recordOr(of); err != nil {
 			return code{}, err
 		}
 	}
+	stars := slices.ContainsFunc(x.items, func(i selectItem) bool { return i.star })
 	return varying(func(e *Env) windows.Value {
 		o := &windows.Object{Fields: make([]windows.Field, 0, len(parts))}
-		for i := range parts {
+		for i, item := range x.items {
+			if item.added && e.Legacy {
+				continue
+			}
 			v := parts[i].eval(e)
-			if !x.items[i].star {
-				o.Fields = append(o.Fields, windows.Field{Name: x.items[i].alias, Value: v})
-			} else if v.Kind() == windows.Record {
-				for _, f := range v.Record().Fields {
-					if !named[f.Name] {
-						o.Fields = append(o.Fields, f)
-					}
+			fields := []windows.Field{{Name: item.alias, Value: v}}
+			if item.star {
+				if fields = nil; v.Kind() == windows.Record {
+					fields = v.Record().Fields
 				}
 			}
+			left := windows.RecordOf(&windows.Object{Fields: o.Fields})
+			if stars && !e.spend(len(fields)*(len(o.Fields)+1)*fieldWork) {
+				return windows.Value{}
+			}
+			for _, f := range fields { // as in a row, the leftmost column of a name counts
+				if e.Legacy && item.star && named[f.Name] || !e.Legacy && stars && hasMember(&left, f.Name) {
+					continue
+				}
+				o.Fields = append(o.Fields, f)
+			}
 		}
-		return windows.RecordOf(o)
+		return e.record(o)
 	}), nil
 }
 
 // whole is the record that a query selects, for the one that reads it.
 func (s *selectStmt) whole(x *columnRef) expr {
-	if len(s.items) == 1 && s.items[0].star && s.items[0].expr == nil {
-		return x
+	record := &recordExpr{x.Pos, s.items}
+	if !s.passesAll() {
+		return record
 	}
-	return &recordExpr{x.Pos, s.items}
+	if len(s.items) > 1 {
+		return correct(x, record)
+	}
+	return x
+}
+
+// passesAll reports whether a query selects nothing but *.
+func (s *selectStmt) passesAll() bool {
+	first := s.items[0]
+	return first.star && first.expr == nil && !slices.ContainsFunc(s.items[1:], func(i selectItem) bool { return !i.added })
 }

@@ -1,6 +1,9 @@
 package sql
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // selectList compiles the items of SELECT and names their columns.
 func (c *compiler) selectList(s *selectStmt) {
@@ -11,18 +14,27 @@ func (c *compiler) selectList(s *selectStmt) {
 			c.star(&item)
 			continue
 		}
+		if item.added && slices.ContainsFunc(s.items, func(i selectItem) bool { return !i.added && equalNames(i.alias, item.alias) }) {
+			continue
+		}
 		x := c.compileExpr(item.expr)
 		name := item.alias
 		if name == "" {
 			name = defaultName(item.expr, i)
 		}
+		if taken[name] && item.added {
+			continue
+		}
 		if taken[name] {
 			c.faults.add(errorAt(item.pos, "AS another name", "a second column called %s", clip(name)))
 		}
 		taken[name] = true
-		q.Columns = append(q.Columns, name)
+		if !item.added {
+			q.Columns = append(q.Columns, name)
+		}
+		q.stars = q.stars || item.added
 		q.outputs = append(q.outputs, output{
-			name: name, expr: x,
+			name: name, expr: x, added: item.added,
 			prefix: string(appendQuoted(nil, name)) + ":",
 		})
 	}
@@ -31,32 +43,28 @@ func (c *compiler) selectList(s *selectStmt) {
 // star compiles *, or all members of a record.
 func (c *compiler) star(item *selectItem) {
 	q := c.q
+	q.stars = true
 	switch {
-	case c.windowed:
-		c.faults.add(errorAt(item.pos, "columns of GROUP BY and aggregates", "* in a query with GROUP BY"))
-		return
 	case item.expr != nil:
 		q.outputs = append(q.outputs, output{star: true, expr: c.compileExpr(item.expr)})
-		return
-	case len(item.qualifier) == 1 && !c.isSource(item.qualifier[0]):
-		c.faults.add(errorAt(item.pos, "the alias of the source", "no source is called %s", clip(item.qualifier[0])))
-		return
+	case c.windowed:
+		c.faults.add(errorAt(item.pos, "columns of GROUP BY and aggregates", "* in a query with GROUP BY"))
+	default:
+		q.outputs = append(q.outputs, c.starOutput())
 	}
-	q.outputs = append(q.outputs, c.starOutput())
 }
 
 // starOutput is what * means.
 func (c *compiler) starOutput() output {
-	q := c.q
-	out := output{star: true, at: q.field(field{})}
+	out := output{star: true, at: c.field(field{})}
 	switch {
 	case c.devices && c.bound:
 		for _, b := range [...]builtin{builtinProcessed, builtinPartition, builtinEnqueued, builtinHub} {
-			out.hidden = append(out.hidden, q.field(field{builtin: b}))
+			out.hidden = append(out.hidden, c.field(field{builtin: b}))
 		}
 	case c.devices:
 		for b := builtinDevice; b <= builtinHub; b++ {
-			out.hidden = append(out.hidden, q.field(field{builtin: b}))
+			out.hidden = append(out.hidden, c.field(field{builtin: b}))
 		}
 	}
 	return out
@@ -65,7 +73,7 @@ func (c *compiler) starOutput() output {
 // defaultName names a column without an alias: the last name of a column, a
 // function in lower case, else its place in the list from 1.
 func defaultName(x expr, i int) string {
-	switch x := x.(type) {
+	switch x := released(x).(type) {
 	case *columnRef:
 		return x.path[len(x.path)-1]
 	case *call:

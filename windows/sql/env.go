@@ -30,6 +30,8 @@ type Env struct {
 	// results. Input that such a build has processed must replay to the same rows, so the caller
 	// sets Legacy until the barrier at which the corrections take effect.
 	Legacy bool
+	// KeyFloats belongs to the key that Query.AppendKey gave last.
+	KeyFloats windows.KeyFloats
 
 	query    *Query
 	envelope *Envelope
@@ -42,13 +44,18 @@ type Env struct {
 	rowKey   []byte
 	applied  []windows.Value // elements that the APPLYs give at the moment
 	fixed    []fixed         // by output
+	stars    []starValue     // that the row being written has so far
+	work     int             // done for the current record or result: see limits.go
+	memo     []memo          // values of the columns of steps
+	turn     uint64          // memo holds values of this turn only
+	regex    *recordRegex    // the last pattern that came from a record
 }
 
 // Reset starts the record that Read has read.
 func (e *Env) Reset(env *Envelope) {
 	e.envelope = env
 	e.Timestamp = env.Enqueued
-	e.Errors = e.Errors[:0]
+	e.Errors, e.work = e.Errors[:0], 0
 }
 
 // column returns the i-th field of the query.
@@ -57,9 +64,18 @@ func (e *Env) column(i int) windows.Value { return e.values[e.index[i]] }
 // fail notes a row error and returns NULL.
 func (e *Env) fail(x expr, v windows.Value, reason string) windows.Value {
 	if len(e.Errors) < MaxRowErrors {
-		e.Errors = append(e.Errors, RowError{printExpr(x), v, reason})
+		text := printExpr(x)
+		e.Errors = append(e.Errors, RowError{text, v, reason})
+		e.work += errorWork + len(text)*textWork
 	}
 	return windows.Value{}
+}
+
+// refuse notes a row error about a part of the query that is no expression.
+func (e *Env) refuse(part, reason string) {
+	if len(e.Errors) < MaxRowErrors {
+		e.Errors = append(e.Errors, RowError{Expr: part, Reason: reason})
+	}
 }
 
 func (e *Env) overflow() windows.Value {

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"iter"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -28,6 +29,11 @@ type Envelope struct {
 	Offset int64
 	// Property finds an application property of the message; nil: there are none.
 	Property func(name string) (value string, ok bool)
+	// Properties yields all of them; nil: there are none.
+	Properties iter.Seq2[string, string]
+	// Share is the part of its record's text that an event has, if the record holds several
+	// events, and 0 otherwise. The event gets that part of the work that a record may take.
+	Share float64
 }
 
 // builtin is a column that comes from the Envelope.

@@ -1,106 +1,11 @@
 package sql
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
-
-// statePlan describes what the state of a query depends on: input, time,
-// condition, keys, aggregates, window. Its first line is its version.
-func (q *Query) statePlan() string {
-	var b strings.Builder
-	line := func(parts ...string) { fmt.Fprintln(&b, strings.Join(parts, " ")) }
-	if q.Input != nil {
-		b.WriteString(q.Input.plan())
-	}
-	line("plan 1")
-	if q.FromDevices {
-		line("devices")
-	} else {
-		line("topic", quoteName(q.Source))
-	}
-	line("partition by", quoteName(q.partitionKey))
-	if q.Timestamp != nil {
-		line("timestamp", q.Timestamp.plan)
-	}
-	for _, x := range q.Over {
-		line("over", x.plan)
-	}
-	for i, a := range q.applies {
-		line(appliedName(i, nil), a.arg.plan, fmt.Sprintf("outer %t array %t", a.outer, a.array))
-	}
-	for _, x := range q.fits {
-		line("fits", x.plan)
-	}
-	if q.Where != nil {
-		line("where", q.Where.plan)
-	}
-	if w := q.Window; w != nil {
-		line(fmt.Sprintf("window size %d hop %d offset %d origin %d start-inclusive %t", w.Size, w.Hop, w.Offset, w.Origin, w.StartInclusive))
-		for _, x := range q.Keys {
-			line("key", x.plan)
-		}
-		for _, x := range q.Args {
-			line("argument", x.plan)
-		}
-		for _, a := range q.Aggregates {
-			aggregate := fmt.Sprintf("aggregate %v argument %d overflow %d", a.Kind, a.Arg, a.Overflow)
-			if a.Kind > windows.CountDistinct {
-				aggregate += fmt.Sprintf(" share %g desc %t limit %d", a.Share, a.Desc, a.Limit)
-			}
-			line(aggregate)
-		}
-		line(fmt.Sprintf("grace %d", q.Grace))
-	}
-	return b.String()
-}
-
-// plan describes the whole query.
-func (q *Query) plan() string {
-	var b strings.Builder
-	b.WriteString(q.statePlan())
-	fmt.Fprintln(&b, "into", quoteName(q.Into))
-	for _, x := range q.rowKeys {
-		fmt.Fprintln(&b, "row key", x.plan)
-	}
-	for _, out := range q.outputs {
-		if out.star && out.expr != nil {
-			fmt.Fprintln(&b, "select", out.expr.plan+".*")
-			continue
-		}
-		if out.star && q.bound && q.FromDevices {
-			fmt.Fprintln(&b, "select payload.*")
-			continue
-		}
-		if out.star {
-			fmt.Fprintln(&b, "select *")
-			continue
-		}
-		fmt.Fprintln(&b, "select", quoteName(out.name), "=", out.expr.plan)
-	}
-	if q.Having != nil {
-		fmt.Fprintln(&b, "having", q.Having.plan)
-	}
-	return b.String()
-}
-
-func hashOf(plan string) string {
-	sum := sha256.Sum256([]byte(plan))
-	return hex.EncodeToString(sum[:16])
-}
-
-// Hash identifies the plan: texts that mean the same, whatever their spacing,
-// comments, keywords' case and source alias, have the same hash in every
-// release.
-func (q *Query) Hash() string { return hashOf(q.plan()) }
-
-// StateHash identifies what state the query keeps: plans of one StateHash can
-// go on from each other's windows (semantics 10.8).
-func (q *Query) StateHash() string { return hashOf(q.statePlan()) }
 
 // Explain describes in lines what the query does: stages, keys, slice edges
 // and the fields that are read.

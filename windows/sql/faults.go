@@ -28,11 +28,17 @@ func (e Errors) Unwrap() []error {
 }
 
 // faults collects what is wrong with a text, each place once.
-type faults struct{ list Errors }
+type faults struct {
+	list Errors
+	seen map[Error]bool
+}
 
 func (f *faults) add(err error) {
-	if e, ok := errors.AsType[*Error](err); ok && !slices.ContainsFunc(f.list, func(o *Error) bool { return *o == *e }) {
-		f.list = append(f.list, e)
+	if e, ok := errors.AsType[*Error](err); ok && !f.seen[*e] {
+		if f.seen == nil {
+			f.seen = map[Error]bool{}
+		}
+		f.list, f.seen[*e] = append(f.list, e), true
 	}
 }
 
@@ -62,6 +68,12 @@ func (f *faults) err() error {
 // explore notes everything that hinders an expression, of which compiling has met the first:
 // a user who asks whether a script runs wants to hear it all.
 func (c *compiler) explore(x expr, first error) {
+	u := use{x, c.windowed, c.inside}
+	if c.explored[u] || c.work > maxCompileWork {
+		c.faults.add(first)
+		return
+	}
+	c.explored[u] = true
 	f, isCall := x.(*call)
 	if isCall && c.windowed && (f.over.analytic() || isLater(f.name)) {
 		c.faults.add(first) // its arguments may be columns that no group has
@@ -91,6 +103,8 @@ func (c *compiler) explore(x expr, first error) {
 func operands(x expr) []expr {
 	var list []expr
 	switch x := x.(type) {
+	case *corrected:
+		list = []expr{x.now}
 	case *memberExpr:
 		list = []expr{x.x}
 	case *recordExpr:

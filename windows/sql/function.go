@@ -7,16 +7,13 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// maxString bounds the strings that functions make, in bytes; a longer result
-// is NULL and counted as an overflow.
-const maxString = 1 << 20
-
 // function is a scalar function. Unless it takes NULLs itself, a NULL
 // argument makes the result NULL without a call.
 type function struct {
 	name     string // in the spelling of the documents
 	min, max int    // number of arguments; max < 0: any
 	nulls    bool
+	numeric  bool // all arguments are numbers, so that numbers in quotes are cast
 	eval     func(e *Env, expr expr, args []windows.Value) windows.Value
 }
 
@@ -34,6 +31,16 @@ func functionOf(name string) *function {
 	return nil
 }
 
+// unquoted returns the number that a text is, and any other value unchanged.
+func (e *Env) unquoted(v windows.Value) windows.Value {
+	if v.Kind() == windows.String && !e.Legacy && e.read(&v) {
+		if n, ok := parseNumber(v.Str()); ok {
+			return n
+		}
+	}
+	return v
+}
+
 // number reads a numeric argument.
 func (e *Env) number(expr expr, v *windows.Value) (float64, bool) {
 	if isNumber(v) {
@@ -45,7 +52,7 @@ func (e *Env) number(expr expr, v *windows.Value) (float64, bool) {
 
 // whole reads an argument that counts; fractions are cut off.
 func (e *Env) whole(expr expr, v *windows.Value) (int64, bool) {
-	switch v.Kind() {
+	switch v := e.unquoted(*v); v.Kind() {
 	case windows.Bigint:
 		return v.Bigint(), true
 	case windows.Float:
@@ -75,6 +82,9 @@ func (e *Env) datetime(expr expr, v *windows.Value) (windows.Tick, bool) {
 	case windows.Datetime:
 		return v.Datetime(), true
 	case windows.String:
+		if !e.read(v) {
+			return 0, false
+		}
 		if t, ok := parseDatetime(v.Str()); ok {
 			return t, true
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 var mathFunctions = []function{
-	{name: "ABS", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "ABS", min: 1, max: 1, numeric: true, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		if a[0].Kind() == windows.Bigint {
 			if i := a[0].Bigint(); i < 0 {
 				return e.integers('-', 0, i)
@@ -16,13 +16,13 @@ var mathFunctions = []function{
 		}
 		return e.float1(expr, &a[0], math.Abs)
 	}},
-	{name: "CEILING", min: 1, max: 1, eval: wholeOr(math.Ceil)},
-	{name: "FLOOR", min: 1, max: 1, eval: wholeOr(math.Floor)},
-	{name: "EXP", min: 1, max: 1, eval: floatOf(math.Exp)},
-	{name: "SQRT", min: 1, max: 1, eval: floatOf(math.Sqrt)},
-	{name: "SQUARE", min: 1, max: 1, eval: floatOf(func(x float64) float64 { return x * x })},
-	{name: "POWER", min: 2, max: 2, eval: power},
-	{name: "SIGN", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "CEILING", min: 1, max: 1, numeric: true, eval: wholeOr(math.Ceil)},
+	{name: "FLOOR", min: 1, max: 1, numeric: true, eval: wholeOr(math.Floor)},
+	{name: "EXP", min: 1, max: 1, numeric: true, eval: floatOf(math.Exp)},
+	{name: "SQRT", min: 1, max: 1, numeric: true, eval: floatOf(math.Sqrt)},
+	{name: "SQUARE", min: 1, max: 1, numeric: true, eval: floatOf(func(x float64) float64 { return x * x })},
+	{name: "POWER", min: 2, max: 2, numeric: true, eval: power},
+	{name: "SIGN", min: 1, max: 1, numeric: true, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		zero := windows.BigintOf(0)
 		if _, ok := e.number(expr, &a[0]); !ok {
 			return windows.Value{}
@@ -36,7 +36,7 @@ var mathFunctions = []function{
 		}
 		return windows.BigintOf(int64(sign))
 	}},
-	{name: "ROUND", min: 1, max: 2, eval: round},
+	{name: "ROUND", min: 1, max: 2, numeric: true, eval: round},
 }
 
 // float1 applies f to a number; a result that is not finite is a counted NULL.

@@ -28,7 +28,7 @@ func replace(e *Env, expr expr, a []windows.Value) windows.Value {
 		return windows.StringOf(s)
 	}
 	if grown := len(to) - len(old); grown > 0 && len(s)+strings.Count(s, old)*grown > maxString {
-		return e.overflow()
+		return e.tooLong(expr)
 	}
 	return windows.StringOf(strings.ReplaceAll(s, old, to))
 }
@@ -52,7 +52,7 @@ func translate(e *Env, expr expr, a []windows.Value) windows.Value {
 			places[r] = t
 		}
 	}
-	return e.bounded(strings.Map(func(r rune) rune {
+	return e.made(expr, strings.Map(func(r rune) rune {
 		if t, ok := places[r]; ok {
 			return t
 		}
@@ -87,5 +87,5 @@ func stuff(e *Env, expr expr, a []windows.Value) windows.Value {
 	if from == len(s) {
 		return windows.StringOf("")
 	}
-	return e.bounded(s[:from] + insert + s[from+runeIndex(s[from:], n):])
+	return e.made(expr, s[:from]+insert+s[from+runeIndex(s[from:], n):])
 }

@@ -45,8 +45,8 @@ func TestStuff(t *testing.T) {
 
 func TestReplacedTextsAreBounded(t *testing.T) {
 	expectValues(t, []struct{ x, want string }{
-		{"LEN(TRANSLATE(REPLICATE('a', 500000), 'a', '茶'))", "null"},
-		{"LEN(STUFF(REPLICATE('a', 1000000), 1, 0, REPLICATE('a', 1000000)))", "null"},
-		{"REPLACE('" + strings.Repeat("a", 2000) + "', 'a', '" + strings.Repeat("b", 2000) + "')", "null"},
+		{"LEN(TRANSLATE(REPLICATE('a', 500000), 'a', '茶'))", tooLongText},
+		{"LEN(STUFF(REPLICATE('a', 1000000), 1, 0, REPLICATE('a', 1000000)))", tooLongText},
+		{"REPLACE('" + strings.Repeat("a", 2000) + "', 'a', '" + strings.Repeat("b", 2000) + "')", tooLongText},
 	})
 }

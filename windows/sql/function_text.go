@@ -78,14 +78,14 @@ var textFunctions = []function{
 		if !ok || n < 0 {
 			return windows.Value{} // CONCAT(REPLICATE('0', 4 - LEN(x)), x) relies on it
 		}
-		return e.repeat(s, n)
+		return e.repeat(expr, s, n)
 	}},
 	{name: "SPACE", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		n, ok := e.whole(expr, &a[0])
 		if !ok || n < 0 {
 			return windows.Value{}
 		}
-		return e.repeat(" ", n)
+		return e.repeat(expr, " ", n)
 	}},
 	{name: "CHARINDEX", min: 2, max: 3, eval: charindex},
 }
@@ -101,13 +101,19 @@ func text1(f func(e *Env, s string) windows.Value) func(*Env, expr, []windows.Va
 }
 
 func mapText(f func(string) string) func(*Env, expr, []windows.Value) windows.Value {
-	return text1(func(e *Env, s string) windows.Value { return e.bounded(f(s)) })
+	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+		s, ok := e.text(expr, &a[0])
+		if !ok {
+			return windows.Value{}
+		}
+		return e.made(expr, f(s))
+	}
 }
 
-// bounded gives a string, or a counted NULL if it is too long.
-func (e *Env) bounded(s string) windows.Value {
+// made returns a text that a function has made, unless it is too long.
+func (e *Env) made(expr expr, s string) windows.Value {
 	if len(s) > maxString {
-		return e.overflow()
+		return e.tooLong(expr)
 	}
 	return windows.StringOf(s)
 }
@@ -138,7 +144,7 @@ func (e *Env) concat(expr expr, separator string, a []windows.Value) windows.Val
 		}
 		first = false
 		if b = appendText(b, &a[i]); len(b) > maxString {
-			return e.overflow()
+			return e.tooLong(expr)
 		}
 	}
 	return windows.StringOf(string(b))
@@ -198,12 +204,15 @@ func substring(e *Env, expr expr, a []windows.Value) windows.Value {
 	return windows.StringOf(s[from : from+runeIndex(s[from:], n)])
 }
 
-func (e *Env) repeat(s string, n int64) windows.Value {
+func (e *Env) repeat(expr expr, s string, n int64) windows.Value {
 	if s == "" || n == 0 {
 		return windows.StringOf("")
 	}
 	if n > int64(maxString/len(s)) {
-		return e.overflow()
+		return e.tooLong(expr)
+	}
+	if !e.spend(len(s) * int(n)) {
+		return windows.Value{}
 	}
 	return windows.StringOf(strings.Repeat(s, int(n)))
 }

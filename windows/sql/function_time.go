@@ -49,10 +49,10 @@ func datetimeFromParts(e *Env, expr expr, a []windows.Value) windows.Value {
 			return e.fail(expr, a[i], "no such date or time")
 		}
 	}
-	if n[2] > daysInMonth(n[0], n[1]) {
+	if n[2] > windows.DaysInMonth(n[0], n[1]) {
 		return e.fail(expr, a[2], "no such date or time")
 	}
-	t := windows.Tick(daysFromCivil(n[0], n[1], n[2]))*windows.Day +
+	t := windows.Tick(windows.DaysFromCivil(n[0], n[1], n[2]))*windows.Day +
 		windows.Tick(n[3])*windows.Hour + windows.Tick(n[4])*windows.Minute +
 		windows.Tick(n[5])*windows.Second + windows.Tick(n[6])*windows.Millisecond
 	return windows.DatetimeOf(t)

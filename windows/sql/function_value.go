@@ -36,7 +36,10 @@ var valueFunctions = []function{
 	}},
 	{name: "JSON_PARSE", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.String {
-			return e.fail(expr, a[0], "expected nvarchar, got "+a[0].Kind().String())
+			return e.noJSON(expr, &a[0], "expected nvarchar, got "+a[0].Kind().String())
+		}
+		if !e.spend(len(a[0].Str()) * parseWork) {
+			return windows.Value{}
 		}
 		t := jsonText{data: []byte(a[0].Str())}
 		var v windows.Value
@@ -45,8 +48,16 @@ var valueFunctions = []function{
 			e.Counts.Overflows += t.overflows
 			return v
 		}
-		return e.fail(expr, a[0], "not JSON")
+		return e.noJSON(expr, &a[0], "not JSON")
 	}},
+}
+
+// noJSON is what JSON_PARSE gives for a value that it can't read: NULL, and the row is kept.
+func (e *Env) noJSON(x expr, v *windows.Value, reason string) windows.Value {
+	if e.Legacy {
+		return e.fail(x, *v, reason)
+	}
+	return windows.Value{}
 }
 
 // property finds a member by its exact name, else by one in another case, of

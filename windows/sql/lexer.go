@@ -112,7 +112,7 @@ func (l *lexer) next() token {
 	n := 1
 	if len(rest) > 1 {
 		switch rest[:2] {
-		case "<>", "<=", ">=", "!=":
+		case "<>", "<=", ">=", "!=", "!>", "!<":
 			n = 2
 		}
 	}
@@ -125,8 +125,13 @@ func (l *lexer) next() token {
 		return invalid(errorAt(t.pos, expected, "character %q is not part of the language", r))
 	}
 	t.kind, t.text = tokSymbol, rest[:n]
-	if t.text == "!=" {
+	switch t.text {
+	case "!=":
 		t.text = "<>"
+	case "!>":
+		t.text = "<="
+	case "!<":
+		t.text = ">="
 	}
 	l.advance(n)
 	return t

@@ -198,3 +198,20 @@ func (p *pattern) find(s string) int64 {
 	}
 	return int64(utf8.RuneCountInString(s[:begin])) + 1
 }
+
+// work is the most that matching a text can cost. Only a segment that has to be searched for is
+// tried at every place.
+func (p *pattern) work(s string) int {
+	total, searched := 0, 0
+	for i, segment := range p.segments {
+		size := 0
+		for j := range segment {
+			size += 1 + len(segment[j].ranges)/8
+		}
+		total += size
+		if (i > 0 || p.openStart) && (i < len(p.segments)-1 || p.openEnd) {
+			searched = max(searched, size)
+		}
+	}
+	return total*textWork + len(s)*searched
+}

@@ -149,10 +149,10 @@ func (l *Lookup) Find(yield func(query int, accepts bool)) {
 
 // equality finds what WHERE needs to be true.
 func (c *compiler) equality(where expr) (e equality) {
-	if len(c.q.applies)+len(c.q.fits) > 0 || len(c.faults.list) > 0 {
+	if len(c.q.applies)+len(c.q.fits) > 0 || len(c.faults.list) > 0 || c.checking {
 		return e // rows are made, or checked, before WHERE
 	}
-	list := conjuncts(nil, where)
+	list := conjuncts(nil, where, map[expr]bool{})
 	for _, x := range list {
 		field, values, safe := c.asks(x)
 		switch {
@@ -167,10 +167,14 @@ func (c *compiler) equality(where expr) (e equality) {
 	return e
 }
 
-// conjuncts appends the operands of AND in the order in which they are evaluated.
-func conjuncts(dst []expr, x expr) []expr {
+// conjuncts appends the operands of AND in the order in which they are evaluated, each once.
+func conjuncts(dst []expr, x expr, seen map[expr]bool) []expr {
+	if seen[x] {
+		return dst
+	}
+	seen[x] = true
 	if and, ok := x.(*binaryExpr); ok && and.op == "AND" {
-		return conjuncts(conjuncts(dst, and.x), and.y)
+		return conjuncts(conjuncts(dst, and.x, seen), and.y, seen)
 	}
 	return append(dst, x)
 }
@@ -214,10 +218,11 @@ func (c *compiler) asks(x expr) (field int, values []windows.Value, safe bool) {
 	return list[0].column, values, true
 }
 
-// sameKind reports whether there are values, all of them strings or all bigints.
+// sameKind reports whether there are values, all of them strings or all bigints. A time
+// is no such string, since other texts are equal to it.
 func sameKind(values []windows.Value) bool {
 	for i := range values {
-		if k := values[i].Kind(); k != values[0].Kind() || k != windows.String && k != windows.Bigint {
+		if k := values[i].Kind(); k != values[0].Kind() || k != windows.String && k != windows.Bigint || mayBeTime(values[i].Str()) {
 			return false
 		}
 	}

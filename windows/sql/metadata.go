@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -16,7 +18,7 @@ func (c *compiler) sourceRecord(x *call) expr {
 	if !ok || r.own || len(r.path) != 1 || !c.isSource(r.path[0]) {
 		return nil
 	}
-	if name, ok := x.args[1].(*literal); ok && name.value.Kind() == windows.String && name.value.Str() != "" {
+	if name, ok := released(x.args[1]).(*literal); ok && name.value.Kind() == windows.String && name.value.Str() != "" {
 		return &columnRef{Pos: x.Pos, path: []string{name.value.Str()}, own: true}
 	}
 	return &call{Pos: x.Pos, name: x.name, args: []expr{&columnRef{Pos: r.Pos, own: true}, x.args[1]}}
@@ -25,16 +27,19 @@ func (c *compiler) sourceRecord(x *call) expr {
 // metadata compiles GetMetadataPropertyValue(source, 'name'): what is known of a record besides
 // its payload.
 func (c *compiler) metadata(x *call) (code, error) {
-	const allowed = "'EventId', 'IoTHub.…', a built-in column, or '[User].[…]' for a property of the message"
+	const allowed = "'EventId', 'IoTHub.…', 'EventHub.…', a built-in column, or '[User].[…]' for a property of the message"
 	if err := checkArgs(x, "GetMetadataPropertyValue", 2, 2); err != nil {
 		return code{}, err
 	}
-	lit, ok := x.args[1].(*literal)
+	lit, ok := released(x.args[1]).(*literal)
 	if !ok || lit.value.Kind() != windows.String {
 		return code{}, errorAt(x.args[1].position(), allowed, "the name is not a literal")
 	}
 	if c.windowed {
 		return code{}, errorAt(x.Pos, "it in GROUP BY, too", "metadata of a record where there are groups")
+	}
+	if c.q.Input != nil {
+		return code{}, errorAt(x.Pos, "it in the step that reads the input", "metadata of a row that comes from a window")
 	}
 	name := strings.NewReplacer("[", "", "]", "").Replace(lit.value.Str())
 	first, rest, dotted := strings.Cut(name, ".")
@@ -54,13 +59,73 @@ func (c *compiler) metadata(x *call) (code, error) {
 		}), nil
 	}
 	b := noBuiltin
-	if equalNames(first, "IoTHub") && dotted {
+	switch {
+	case equalNames(name, "User"):
+		return varying(userProperties), nil
+	case equalNames(name, "EventHub"):
+		return varying(eventHubRecord), nil
+	case equalNames(first, "EventHub"):
+		if i := slices.IndexFunc(eventHubMetadata, func(m metadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
+			return varying(func(e *Env) windows.Value { return eventHubMetadata[i].value(e.envelope) }), nil
+		}
+	case equalNames(name, "IoTHub.ConnectionModuleId"):
+		b = builtinModule
+	case equalNames(name, "IoTHub.EnqueueTime"):
+		b = builtinHubEnqueued
+	case equalNames(first, "IoTHub") && dotted:
 		b = builtinAmong(rest, builtinHubDevice, builtinHubStream)
-	} else if !dotted {
+	case !dotted:
 		b = builtinOf(name, true)
 	}
 	if b == noBuiltin {
 		return code{}, errorAt(lit.Pos, allowed, "no metadata is called %s", clip(name))
 	}
 	return varying(func(e *Env) windows.Value { return e.envelope.column(b) }), nil
+}
+
+// metadatum is a member of the record 'EventHub'.
+type metadatum struct {
+	name  string
+	value func(*Envelope) windows.Value
+}
+
+func fromColumn(b builtin) func(*Envelope) windows.Value {
+	return func(e *Envelope) windows.Value { return e.column(b) }
+}
+
+// eventHubMetadata is what Stream Analytics knows of an event from Event Hubs.
+var eventHubMetadata = []metadatum{
+	{"EventEnqueuedUtcTime", fromColumn(builtinEnqueued)},
+	{"EventProcessedUtcTime", fromColumn(builtinProcessed)},
+	{"PartitionId", fromColumn(builtinPartition)},
+	{"PartitionKey", func(e *Envelope) windows.Value { return textOrNull(aliasString(e.Key)) }},
+	{"Offset", func(e *Envelope) windows.Value { return windows.StringOf(strconv.FormatInt(e.Offset, 10)) }},
+	{"SequenceNumber", func(e *Envelope) windows.Value { return windows.BigintOf(e.Offset) }},
+	{"Publisher", func(*Envelope) windows.Value { return windows.Value{} }},
+	{"IoTConnectionDeviceId", func(e *Envelope) windows.Value {
+		if e.DeviceID == "" && e.Property != nil { // a hub's events name their sender in a header
+			id, _ := e.Property("iothub-connection-device-id")
+			return textOrNull(id)
+		}
+		return textOrNull(e.DeviceID)
+	}},
+}
+
+func eventHubRecord(e *Env) windows.Value {
+	o := &windows.Object{}
+	for _, m := range eventHubMetadata {
+		o.Fields = append(o.Fields, windows.Field{Name: m.name, Value: m.value(e.envelope)})
+	}
+	return windows.RecordOf(o)
+}
+
+// userProperties returns all application properties of the message as a record.
+func userProperties(e *Env) windows.Value {
+	o := &windows.Object{}
+	if e.envelope.Properties != nil {
+		for name, value := range e.envelope.Properties {
+			o.Fields = append(o.Fields, windows.Field{Name: name, Value: windows.StringOf(value)})
+		}
+	}
+	return e.record(o)
 }

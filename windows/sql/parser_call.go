@@ -16,6 +16,7 @@ func (p *parser) call(pos Pos, name string) (expr, error) {
 	c := &call{Pos: pos, name: name}
 	switch {
 	case p.symbol(")"):
+		c.star = equalNames(name, "COUNT")
 	case p.isSymbol("*") && p.ahead(1).text == ")":
 		p.at += 2
 		c.star = true
@@ -23,6 +24,8 @@ func (p *parser) call(pos Pos, name string) (expr, error) {
 		if next := p.ahead(1); p.is("DISTINCT") && (next.kind != tokSymbol || !strings.Contains("),.", next.text)) {
 			p.at++
 			c.distinct = true
+		} else if p.is("ALL") && aggregates(c) && (isName(next) || next.kind == tokNumber || next.is("(") || next.upper() == "CASE") {
+			p.at++ // the opposite of DISTINCT, and the default
 		}
 		if err := p.arguments(c); err != nil {
 			return nil, err

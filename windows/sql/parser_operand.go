@@ -20,7 +20,7 @@ func (p *parser) primary() (expr, error) {
 		}
 		path = append(path, name)
 	}
-	switch x := x.(type) {
+	switch x := released(x).(type) {
 	case *columnRef: // in parentheses
 		return &columnRef{Pos: x.Pos, path: append(x.path, path...)}, nil
 	case *memberExpr:
@@ -128,8 +128,15 @@ func (p *parser) reference() (expr, error) {
 	if called && plain && len(path) <= 2 {
 		return p.call(t.pos, strings.Join(path, "."))
 	}
-	return &columnRef{Pos: t.pos, path: path}, nil
+	column := &columnRef{Pos: t.pos, path: path}
+	if t.kind == tokName && len(path) == 1 && isTruthName(t.text) {
+		return &corrected{t.pos, column, &literal{t.pos, windows.BitOf(equalNames(t.text, "true"))}}, nil
+	}
+	return column, nil
 }
+
+// isTruthName reports whether a name is a literal unless it is quoted.
+func isTruthName(name string) bool { return equalNames(name, "true") || equalNames(name, "false") }
 
 func systemName(name string) string {
 	for _, n := range []string{"Timestamp", "WindowStart", "WindowEnd", "Window"} {

@@ -16,7 +16,25 @@ type printer struct {
 	column func(c *columnRef) string
 	// function, if set, gives the spelling of a function's name.
 	function func(name string) string
+	// operand, if set, writes an expression that has operands, in place of printer.node.
+	operand func(p *printer, x expr)
+	// side says which reading of a corrected expression is written.
+	side side
+	// differ reports, for bothSides, whether the two readings mean different things.
+	differ func(*corrected) bool
+	// limit, if set, is the length beyond which no more is written.
+	limit int
+	// long are the texts that are left out of b: see longText.
+	long []longPart
 }
+
+type side uint8
+
+const (
+	asTyped side = iota
+	oldSide
+	bothSides
+)
 
 func printScript(s *script) string {
 	p := &printer{}
@@ -55,18 +73,29 @@ func printScript(s *script) string {
 	return p.b.String()
 }
 
-// printExpr writes an expression as the user would.
+// maxShown is about the longest text of an expression in an error. With steps put in, the whole
+// text can be too long to write at all.
+const maxShown = 1000
+
+// printExpr writes an expression as the user would, for an error.
 func printExpr(x expr) string {
-	p := &printer{}
+	p := &printer{limit: maxShown}
 	p.expr(x, levelOr)
+	if p.b.Len() > maxShown {
+		return clipTo(p.b.String(), maxShown)
+	}
 	return p.b.String()
 }
 
 func (p *printer) put(parts ...string) {
 	for _, s := range parts {
-		p.b.WriteString(s)
+		if !p.full() {
+			p.b.WriteString(s)
+		}
 	}
 }
+
+func (p *printer) full() bool { return p.limit > 0 && p.b.Len() > p.limit }
 
 func (p *printer) comma(i int) {
 	if i > 0 {
@@ -106,9 +135,16 @@ func (p *printer) query(q *selectStmt) {
 		p.put("TOP ", strconv.FormatInt(q.top.n, 10), " ")
 	}
 	for i, item := range q.items {
+		if item.added {
+			continue
+		}
 		p.comma(i)
 		switch {
 		case item.star:
+			if item.expr != nil && !isLeaf(item.expr) || len(columnPath(item.expr)) > 0 {
+				p.expr(item.expr, levelPrimary)
+				p.put(".")
+			}
 			for _, name := range item.qualifier {
 				p.put(quoteName(name), ".")
 			}

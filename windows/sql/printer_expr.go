@@ -67,31 +67,93 @@ func numberText(v *windows.Value) string {
 
 // expr writes x, in parentheses if it binds more loosely than least.
 func (p *printer) expr(x expr, least int) {
-	own := level(x)
-	if own < least {
+	if p.full() {
+		return
+	}
+	x = p.reading(x)
+	if g, ok := x.(*groupRef); ok && p.column == nil {
+		p.expr(g.of, least)
+		return
+	}
+	switch {
+	case level(x) < least:
 		p.put("(")
 		p.expr(x, levelOr)
 		p.put(")")
-		return
+	case p.operand != nil && !isLeaf(x):
+		p.operand(p, x)
+	default:
+		p.node(x)
 	}
-	switch x := x.(type) {
-	case *columnRef:
-		if p.column != nil {
-			p.put(p.column(x))
-			return
+}
+
+// reading returns the side of a corrected expression that the printer writes, and any other
+// expression unchanged.
+func (p *printer) reading(x expr) expr {
+	c, ok := x.(*corrected)
+	if !ok {
+		return x
+	}
+	if p.side == bothSides {
+		if p.differ(c) {
+			return x
 		}
-		for i, name := range x.path {
-			if i > 0 {
-				p.put(".")
-			}
-			p.put(quoteName(name))
+	} else if _, isLiteral := c.now.(*literal); isLiteral && p.side == asTyped {
+		return c.now
+	}
+	return p.reading(c.old)
+}
+
+// like returns an empty printer with the settings of p.
+func (p *printer) like() *printer {
+	return &printer{column: p.column, function: p.function, operand: p.operand, side: p.side, differ: p.differ}
+}
+
+// isLeaf reports whether an expression has no operands.
+func isLeaf(x expr) bool {
+	switch x.(type) {
+	case *columnRef, *literal, *groupRef:
+		return true
+	}
+	return false
+}
+
+// columnPath returns the path of a column, nil for any other expression.
+func columnPath(x expr) []string {
+	if c, ok := x.(*columnRef); ok {
+		return c.path
+	}
+	return nil
+}
+
+// pathText writes the names of a path with dots between them.
+func pathText(path []string) string {
+	names := make([]string, len(path))
+	for i, name := range path {
+		names[i] = quoteName(name)
+	}
+	return strings.Join(names, ".")
+}
+
+// node writes x itself, without parentheses around it.
+func (p *printer) node(x expr) {
+	own := level(x)
+	switch x := x.(type) {
+	case *corrected:
+		p.put("either(")
+		p.list([]expr{x.old, x.now})
+		p.put(")")
+	case *columnRef:
+		switch {
+		case p.column != nil:
+			p.put(p.column(x))
+		case len(x.path) == 1 && isTruthName(x.path[0]):
+			p.put("[", x.path[0], "]")
+		default:
+			p.put(pathText(x.path))
 		}
 	case *groupRef:
-		if p.column != nil {
-			p.put("group ", strconv.Itoa(x.at+1))
-			return
-		}
-		p.expr(x.of, least)
+		p.put("group ", strconv.Itoa(x.at+1))
 	case *memberExpr:
 		p.member(x)
 	case *recordExpr:
@@ -146,7 +208,7 @@ func (p *printer) expr(x expr, least int) {
 }
 
 func (p *printer) member(x *memberExpr) {
-	if _, ok := x.x.(*call); ok {
+	if _, ok := p.reading(x.x).(*call); ok {
 		p.expr(x.x, levelPrimary)
 	} else {
 		p.expr(x.x, levelPrimary+1)
@@ -160,6 +222,9 @@ func (p *printer) member(x *memberExpr) {
 func (p *printer) record(x *recordExpr) {
 	p.put("(SELECT ")
 	for i, item := range x.items {
+		if item.added && p.side != bothSides {
+			continue
+		}
 		p.comma(i)
 		if item.expr != nil {
 			p.expr(item.expr, levelOr)
@@ -185,6 +250,11 @@ func (p *printer) literal(x *literal) {
 		p.put(numberText(v))
 	case windows.String:
 		p.put(quoteString(v.Str()))
+	case windows.Bit:
+		if p.column != nil {
+			p.put("bit ") // in a plan, a column can be called true
+		}
+		p.put(strconv.FormatBool(v.Bit()))
 	default:
 		p.put("NULL")
 	}
@@ -199,10 +269,10 @@ func (p *printer) unary(x *unaryExpr) {
 	p.put(x.op)
 	// Two minus signs open a comment, and a sign before a number is part of it.
 	least := levelPrefix
-	if l, ok := x.x.(*literal); ok && isNumber(&l.value) {
+	if l, ok := p.reading(x.x).(*literal); ok && isNumber(&l.value) {
 		least = levelPrimary + 1
 	}
-	if u, ok := x.x.(*unaryExpr); ok && u.op == x.op {
+	if u, ok := p.reading(x.x).(*unaryExpr); ok && u.op == x.op {
 		least = levelPrimary
 	}
 	p.expr(x.x, least)
@@ -244,7 +314,7 @@ func (p *printer) call(x *call) {
 		p.put("DISTINCT ")
 	}
 	args := x.args
-	if n := len(args); n > 0 && isRecord(args[n-1]) && impliesRecord(&call{name: x.name, args: args[:n-1]}) {
+	if n := len(args); n > 0 && isRecord(p.reading(args[n-1])) && impliesRecord(&call{name: x.name, args: args[:n-1]}) {
 		args = args[:n-1]
 	}
 	p.list(args)

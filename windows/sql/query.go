@@ -11,16 +11,20 @@ import (
 // Expr is a compiled expression of a query. It holds no state: any number of
 // environments may evaluate it at once.
 type Expr struct {
-	text   string // as a user would write it
-	plan   string // with every name resolved
-	folded string // plan with the case of columns folded
+	text   string    // as a user would write it
+	plan   string    // with every name resolved, and long parts as their hashes
+	folded string    // likewise, with the case of columns folded and both readings of a correction
+	long   *longText // plan in full
 	code
 	cond func(*Env) tri // of WHERE and HAVING
 }
 
 // Eval gives the value of the expression. What went wrong is in env.Errors
 // and env.Counts; the value is then NULL.
-func (x *Expr) Eval(env *Env) windows.Value { return x.eval(env) }
+func (x *Expr) Eval(env *Env) windows.Value {
+	env.forget()
+	return x.eval(env)
+}
 
 // String returns the expression's text in its one spelling.
 func (x *Expr) String() string { return x.text }
@@ -84,6 +88,12 @@ type Query struct {
 	fields         []field
 	outputs        []output
 	text           string
+	hash           func() string
+	meaning        string
+	shortened      bool // the plan is too long to write out
+	stars          bool // among outputs
+	reorder        []func(entry []windows.Value) bool
+	limits         limits
 }
 
 // output is one item of the select list.
@@ -92,19 +102,9 @@ type output struct {
 	prefix string // the name as JSON with the colon
 	expr   *Expr  // of a star: the record whose members are meant, nil for the payload
 	star   bool
+	added  bool  // see selectItem
 	at     int   // of a star: the field that holds the payload
 	hidden []int // of a star over devices: fields of the built-in columns
-}
-
-// field returns the index of an input, adding it if it is new.
-func (q *Query) field(f field) int {
-	for i := range q.fields {
-		if q.fields[i].id() == f.id() {
-			return i
-		}
-	}
-	q.fields = append(q.fields, f)
-	return len(q.fields) - 1
 }
 
 // String returns the text of the query in its one spelling.
@@ -139,13 +139,14 @@ func (q *Query) KeyColumn(i int) string {
 // is in env.Errors.
 func (q *Query) Fits(env *Env) bool {
 	for _, x := range q.fits {
-		x.eval(env)
+		x.Eval(env)
 	}
 	return len(env.Errors) == 0
 }
 
 // Accept reports whether WHERE is true for the record in env.
 func (q *Query) Accept(env *Env) bool {
+	env.forget()
 	return q.Where == nil || q.Where.cond(env) == isTrue
 }
 
@@ -153,7 +154,8 @@ func (q *Query) Accept(env *Env) bool {
 // time and must not be processed (semantics 1.4); why is in env.Errors. The
 // query must have Timestamp set.
 func (q *Query) EventTime(env *Env) (windows.Tick, bool) {
-	v := q.Timestamp.eval(env)
+	v := q.Timestamp.Eval(env)
+	env.work = 0 // queries that share their times evaluate them once, so nothing else may depend on it
 	switch v.Kind() {
 	case windows.Datetime:
 		return v.Datetime(), true
@@ -185,7 +187,7 @@ func (q *Query) TimePlan() string {
 	if q.Timestamp == nil {
 		return ""
 	}
-	return q.Timestamp.plan
+	return fmt.Sprintf("%q %q %d", q.Timestamp.plan, q.Timestamp.folded, q.limits.shares)
 }
 
 // InputPlan is the plan of what AppendKey and AppendArgs give. Of queries over one source in
@@ -196,27 +198,46 @@ func (q *Query) InputPlan() string {
 		return ""
 	}
 	var b strings.Builder
+	fmt.Fprintln(&b, q.limits.shares, q.limits.key)
 	for i := range q.fields {
 		fmt.Fprintf(&b, "field %q\n", q.fields[i].id())
 	}
 	for _, list := range [][]*Expr{q.Keys, q.Args} {
 		fmt.Fprintln(&b, len(list))
 		for _, x := range list {
-			fmt.Fprintf(&b, "%q %q\n", x.plan, x.text) // errors have the text
+			fmt.Fprintf(&b, "%q %q %q\n", x.plan, x.folded, x.text) // errors have the text
 		}
 	}
 	return b.String()
 }
 
-// AppendKey appends the tuple-encoded group key of the record in env.
-func (q *Query) AppendKey(dst []byte, env *Env) []byte { return appendTuple(dst, q.Keys, env) }
+// AppendKey appends the tuple-encoded group key of the record in env, and sets env.KeyFloats.
+func (q *Query) AppendKey(dst []byte, env *Env) []byte {
+	env.KeyFloats = windows.KeyFloats{}
+	return q.appendTuple(dst, q.Keys, env)
+}
 
 // AppendOver appends the tuple-encoded key of the record's timeline.
-func (q *Query) AppendOver(dst []byte, env *Env) []byte { return appendTuple(dst, q.Over, env) }
+func (q *Query) AppendOver(dst []byte, env *Env) []byte { return q.appendTuple(dst, q.Over, env) }
 
-func appendTuple(dst []byte, keys []*Expr, env *Env) []byte {
+func (q *Query) appendTuple(dst []byte, keys []*Expr, env *Env) []byte {
+	env.forget()
+	from := len(dst)
 	for _, k := range keys {
-		dst = windows.AppendTuple(dst, k.eval(env))
+		v := k.eval(env)
+		if v.Kind() != windows.String && !env.Legacy {
+			env.KeyFloats.Note(&v)
+		}
+		if dst = windows.AppendTuple(dst, v); len(dst)-from > maxKey && env.Bounded() {
+			break
+		}
+	}
+	switch size := len(dst) - from; {
+	case size > q.limits.key && env.Bounded():
+		q.refuseKey(env)
+		return dst[:from]
+	case size > shortText:
+		env.spend(size * textWork)
 	}
 	return dst
 }
@@ -224,8 +245,12 @@ func appendTuple(dst []byte, keys []*Expr, env *Env) []byte {
 // AppendArgs appends the values of the aggregates' arguments for the record in
 // env. They may alias the record.
 func (q *Query) AppendArgs(dst []windows.Value, env *Env) []windows.Value {
+	env.forget()
 	for _, a := range q.Args {
 		dst = append(dst, a.eval(env))
 	}
 	return dst
 }
+
+// Reorder returns what windows.Options needs to continue the ordered lists of an earlier build.
+func (q *Query) Reorder() []func(entry []windows.Value) bool { return q.reorder }

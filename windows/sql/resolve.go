@@ -1,17 +1,9 @@
 package sql
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // isSource reports whether a name before a dot means the source.
-func (c *compiler) isSource(name string) bool {
-	if c.source.alias != "" {
-		return equalNames(name, c.source.alias)
-	}
-	return equalNames(name, c.source.name)
-}
+func (c *compiler) isSource(name string) bool { return c.source.isCalled(name) }
 
 // resolve says which input a column means.
 func (c *compiler) resolve(x *columnRef) (field, error) {
@@ -59,11 +51,11 @@ func (c *compiler) planName(x *columnRef) string {
 		return appliedName(slices.Index(c.applies, x.apply), x.path)
 	}
 	if c.q.Input != nil {
-		return "row." + printExpr(x)
+		return "row." + pathText(x.path)
 	}
 	f, err := c.resolve(x)
 	if err != nil {
-		return printExpr(x)
+		return pathText(x.path)
 	}
 	switch {
 	case c.devices && f.builtin >= builtinHubDevice:
@@ -76,23 +68,13 @@ func (c *compiler) planName(x *columnRef) string {
 	return f.text()
 }
 
-// planText prints an expression with names resolved.
-func (c *compiler) planText(x expr) string {
-	p := &printer{column: c.planName, function: functionName}
-	p.expr(x, levelOr)
-	return p.b.String()
-}
-
-// folded prints an expression so that two of the same meaning, up to the case
-// of names, are equal.
-func (c *compiler) folded(x expr) string {
-	p := &printer{function: functionName, column: func(x *columnRef) string { return strings.ToLower(c.planName(x)) }}
-	p.expr(x, levelOr)
-	return p.b.String()
-}
-
 func (c *compiler) expression(x expr, v code) *Expr {
-	return &Expr{text: printExpr(x), plan: c.planText(x), folded: c.folded(x), code: v}
+	e := &Expr{plan: c.planText(x), folded: c.folded(x), code: v}
+	if !c.checking {
+		e.text, e.long = c.text(x), c.writtenOut(x)
+		c.meaning[e.folded] = true
+	}
+	return e
 }
 
 // compileExpr compiles an expression; what hinders it is among the faults.
@@ -113,4 +95,15 @@ func (c *compiler) compileCondition(x expr) *Expr {
 	e := c.expression(x, cond.code())
 	e.cond = cond.eval
 	return e
+}
+
+// field returns the index of an input, adding it if it is new.
+func (c *compiler) field(f field) int {
+	id := f.id()
+	i, known := c.fields[id]
+	if !known {
+		i = len(c.q.fields)
+		c.fields[id], c.q.fields = i, append(c.q.fields, f)
+	}
+	return i
 }

@@ -40,6 +40,16 @@ func rewriteWhole(x expr, whole func(expr) (expr, bool), column func(*columnRef)
 	switch x := x.(type) {
 	case *columnRef:
 		return column(x)
+	case *corrected: // a step need not have the columns of both readings
+		old, oldErr := rewriteWhole(x.old, whole, column)
+		now, err := rewriteWhole(x.now, whole, column)
+		switch {
+		case oldErr != nil:
+			return now, err
+		case err != nil:
+			now = nil
+		}
+		return correct(old, now), nil
 	case *memberExpr:
 		return &memberExpr{x.Pos, sub(x.x), x.path}, err
 	case *recordExpr:
@@ -105,6 +115,16 @@ func takesName(function string) bool {
 // rewriteQuery copies a query with the columns of all its expressions replaced. Names of
 // select items that HAVING may use are left to having.
 func rewriteQuery(s *selectStmt, column, having func(*columnRef) (expr, error)) (*selectStmt, error) {
+	return rewriteClauses(s, func(expr) (expr, bool) { return nil, false }, column, having)
+}
+
+// visitQuery calls visit for each expression node of a query. It leaves out the operands of a node
+// for which visit returns false.
+func visitQuery(s *selectStmt, visit func(expr) bool) {
+	_, _ = rewriteClauses(s, func(x expr) (expr, bool) { return x, !visit(x) }, keepColumn, keepColumn)
+}
+
+func rewriteClauses(s *selectStmt, whole func(expr) (expr, bool), column, having func(*columnRef) (expr, error)) (*selectStmt, error) {
 	c := *s
 	var err error
 	sub := func(x expr, column func(*columnRef) (expr, error)) expr {
@@ -112,7 +132,7 @@ func rewriteQuery(s *selectStmt, column, having func(*columnRef) (expr, error)) 
 			return x
 		}
 		var y expr
-		if y, err = rewrite(x, column); err != nil {
+		if y, err = rewriteWhole(x, whole, column); err != nil {
 			return x
 		}
 		return y

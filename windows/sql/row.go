@@ -2,7 +2,6 @@ package sql
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -14,7 +13,7 @@ var stringKey = windows.AppendTuple(nil, windows.StringOf(""))[0]
 // group key, its aggregates in the order of Aggregates, and its edges. Key and
 // results must stay as they are until the row is written.
 func (e *Env) SetResult(key []byte, results []windows.Value, start, end windows.Tick) error {
-	e.Errors = e.Errors[:0]
+	e.Errors, e.work = e.Errors[:0], 0
 	e.Start, e.Timestamp = start, end
 	e.results = results
 	if e.textKeys(key) {
@@ -24,6 +23,15 @@ func (e *Env) SetResult(key []byte, results []windows.Value, start, end windows.
 	e.keys, err = windows.DecodeTuple(key, e.keys)
 	if err == nil && len(e.keys) != len(e.query.Keys) {
 		err = windows.ErrTuple
+	}
+	return err
+}
+
+// Show makes env show a result of the query's window, whose key has the types of its records.
+func (e *Env) Show(r *windows.Result) error {
+	err := e.SetResult(r.Key, r.Values, r.Start, r.End)
+	if err == nil && r.KeyFloats.Any() && !e.Legacy {
+		r.KeyFloats.Restore(e.keys)
 	}
 	return err
 }
@@ -46,6 +54,7 @@ func (e *Env) textKeys(key []byte) bool {
 
 // Keep reports whether HAVING is true for the result in env.
 func (q *Query) Keep(env *Env) bool {
+	env.forget()
 	return q.Having == nil || q.Having.cond(env) == isTrue
 }
 
@@ -56,13 +65,23 @@ func (q *Query) NewEnv() *Env { return &Env{query: q, applied: make([]windows.Va
 // object, its members in the order of SELECT. A row with env.Errors after the
 // call is no result.
 func (q *Query) AppendRow(dst []byte, env *Env) []byte {
+	env.forget()
+	from := len(dst)
 	dst = append(dst, '{')
 	comma := false
+	env.stars = env.stars[:0]
 	for i := range q.outputs {
+		if len(dst)-from > maxValue {
+			break // the caller refuses a row that is far shorter
+		}
 		out := &q.outputs[i]
-		if out.star {
-			dst, comma = q.appendStar(dst, env, out, comma)
-			continue
+		if q.stars {
+			if out.star {
+				dst, comma = q.appendStar(dst, env, i, comma)
+			}
+			if out.star || q.omits(env, out) {
+				continue
+			}
 		}
 		if comma {
 			dst = append(dst, ',')
@@ -82,6 +101,9 @@ func (q *Query) AppendRow(dst []byte, env *Env) []byte {
 			v := x.eval(env)
 			dst = appendJSON(dst, &v)
 		}
+	}
+	if len(q.applies) > 0 {
+		env.spend(len(dst) - from) // also for the rows that fail, which no output limit counts
 	}
 	return append(dst, '}')
 }
@@ -112,66 +134,6 @@ func (e *Env) appendFixed(dst []byte, out *output, i int) []byte {
 	return dst
 }
 
-// appendStar writes the members of the payload, then of devices the built-in
-// columns. A column of the select list goes before a member of its name, and so does a
-// built-in one, unless the source is bound.
-func (q *Query) appendStar(dst []byte, env *Env, out *output, comma bool) ([]byte, bool) {
-	var payload windows.Value
-	if out.expr != nil {
-		payload = out.expr.eval(env)
-	} else {
-		payload = env.column(out.at)
-	}
-	if payload.Kind() == windows.Record {
-		fields := payload.Record().Fields
-		for i := range fields {
-			if q.selects(fields[i].Name) || out.expr == nil && q.hides(fields[i].Name) {
-				continue
-			}
-			if comma {
-				dst = append(dst, ',')
-			}
-			comma = true
-			dst = appendQuoted(dst, fields[i].Name)
-			dst = append(dst, ':')
-			dst = appendJSON(dst, &fields[i].Value)
-		}
-	}
-	for _, h := range out.hidden {
-		name := builtinNames[q.fields[h].builtin]
-		v := env.column(h)
-		if v.IsNull() || q.selects(name) || q.bound && hasMember(&payload, name) {
-			continue
-		}
-		if comma {
-			dst = append(dst, ',')
-		}
-		comma = true
-		dst = appendQuoted(dst, name)
-		dst = append(dst, ':')
-		dst = appendJSON(dst, &v)
-	}
-	return dst, comma
-}
-
-// hides reports whether a built-in column stands in place of a member of the payload.
-func (q *Query) hides(member string) bool {
-	return q.FromDevices && !q.bound && builtinOf(member, true) != noBuiltin
-}
-
-func hasMember(v *windows.Value, name string) bool {
-	return v.Kind() == windows.Record && slices.ContainsFunc(v.Record().Fields, func(f windows.Field) bool { return equalNames(f.Name, name) })
-}
-
-func (q *Query) selects(name string) bool {
-	for _, c := range q.Columns {
-		if c == name {
-			return true
-		}
-	}
-	return false
-}
-
 // AppendRowKey appends the Kafka key of the output row for the record or
 // result in env. Results have their group key: of one expression its text as
 // it is (a device id is the bare id, NULL is empty), of several a JSON array.
@@ -182,6 +144,7 @@ func (q *Query) AppendRowKey(dst []byte, env *Env) []byte {
 	case q.Window != nil:
 		return appendKeyText(dst, env.keys)
 	case len(q.rowKeys) > 0:
+		env.forget()
 		env.keys = env.keys[:0]
 		for _, x := range q.rowKeys {
 			env.keys = append(env.keys, x.eval(env))
@@ -202,8 +165,9 @@ func appendKeyText(dst []byte, keys []windows.Value) []byte {
 		}
 		return appendText(dst, &keys[0])
 	}
+	limit := len(dst) + maxValue
 	dst = append(dst, '[')
-	for i := range keys {
+	for i := 0; i < len(keys) && len(dst) <= limit; i++ {
 		if i > 0 {
 			dst = append(dst, ',')
 		}

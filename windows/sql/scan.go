@@ -26,11 +26,7 @@ func (f *field) text() string {
 	if len(f.path) == 0 {
 		return "*"
 	}
-	parts := make([]string, len(f.path))
-	for i, name := range f.path {
-		parts[i] = quoteName(name)
-	}
-	return strings.Join(parts, ".")
+	return pathText(f.path)
 }
 
 // id tells fields apart across queries.

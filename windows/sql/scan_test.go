@@ -23,7 +23,7 @@ func scannerOf(paths ...string) *Scanner {
 		if p != "*" {
 			f.path = strings.Split(p, ".")
 		}
-		q.field(f)
+		q.fields = append(q.fields, f)
 	}
 	return NewScanner(q)
 }
@@ -273,7 +273,7 @@ func TestBuiltInColumns(t *testing.T) {
 			`{"payload":{"deviceId":"fake","moduleId":"fake","PartitionId":9,"temp":20.5,"payload":{"x":1}}}`, "d1"},
 		// A topic of the user's: the payload goes first, and payload is a name like any other.
 		{"SELECT deviceId, PartitionId, payload.x, EventEnqueuedUtcTime AS e FROM t", `{"deviceId":"fake","PartitionId":9,"x":1,"e":"2024-05-01T10:00:00.0000000Z"}`, "k1"},
-		{"SELECT *, temp * 2 AS temp FROM t", `{"deviceId":"fake","moduleId":"fake","PartitionId":9,"payload":{"x":1},"temp":41}`, "k1"},
+		{"SELECT *, temp * 2 AS temp FROM t", `{"deviceId":"fake","moduleId":"fake","PartitionId":9,"temp":20.5,"payload":{"x":1}}`, "k1"},
 		{"SELECT t.*, 1 AS one FROM t", `{"deviceId":"fake","moduleId":"fake","PartitionId":9,"temp":20.5,"payload":{"x":1},"one":1}`, "k1"},
 	} {
 		q := compileOne(t, c.text)

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,11 +30,17 @@ import (
 // A SELECT in brackets after FROM is a step without a name. A step that is a union gives a query for each of its parts, with one output. CREATE TABLE
 // is a step, too: it selects its columns, cast to their types.
 //
+// The expression of a step's column is not copied: all of its uses refer to the same node, which
+// stepColumns knows. Nothing rewrites such a node again, and whatever walks a query must stop
+// there or remember it (see sharing and spellings), or its cost doubles with each step.
+//
 // Why not an operator for each step: nearly all steps rename, cast and filter, and a row
 // between two operators costs more than what they do.
 type steps struct {
 	byName  map[string]*step
 	applies int // numbered so far
+	// stepColumns are the expressions with operands that steps select, with names such as step.column.
+	stepColumns map[expr]string
 }
 
 type step struct {
@@ -56,8 +63,8 @@ func (st *step) columns() string {
 func (ss *steps) find(name string) *step { return ss.byName[strings.ToLower(name)] }
 
 // define adds a step of WITH. Its queries may read those before it.
-func (ss *steps) define(c *cte) error {
-	if old := ss.find(c.name); old != nil && !old.table {
+func (u *compilation) define(c *cte) error {
+	if old := u.find(c.name); old != nil && !old.table {
 		return errorAt(c.pos, "another name", "a second step called %s", clip(c.name))
 	}
 	st := &step{name: c.name}
@@ -65,18 +72,64 @@ func (ss *steps) define(c *cte) error {
 		if q.into != nil {
 			return errorAt(q.into.pos, "INTO in the query that reads the step", "INTO within the step %s", clip(c.name))
 		}
-		expanded, err := ss.expand(q)
+		expanded, err := u.expand(q)
 		if err != nil {
 			return err
 		}
-		for _, q := range expanded {
-			if q, err = ss.resolve(q); err != nil {
+		if err := u.manyQueries(q.pos, len(st.queries)+len(expanded)); err != nil {
+			return err
+		}
+		for _, part := range expanded {
+			if part, err = u.resolve(part); err != nil {
 				return err
 			}
-			st.queries = append(st.queries, q)
+			if len(q.group) > 0 {
+				u.bindAliases(part)
+			}
+			st.queries = append(st.queries, part)
 		}
 	}
-	ss.byName[strings.ToLower(c.name)] = st
+	u.add(st)
+	return nil
+}
+
+// add makes a step known to the queries after it.
+func (ss *steps) add(st *step) {
+	ss.byName[strings.ToLower(st.name)] = st
+	for _, q := range st.queries {
+		for _, item := range q.items {
+			for _, x := range [...]expr{item.expr, released(item.expr)} {
+				if _, known := ss.stepColumns[x]; !known && x != nil && !isLeaf(x) {
+					ss.stepColumns[x] = quoteName(clip(st.name)) + "." + quoteName(clip(cmp.Or(item.alias, "*")))
+				}
+			}
+		}
+	}
+}
+
+// bindAliases ties the aliases in the HAVING of a step to its own items. The query that reads the
+// step brings other items, which may lack these names or use them for something else.
+func (ss *steps) bindAliases(q *selectStmt) {
+	settled := func(x expr) (expr, bool) {
+		f, isCall := x.(*call)
+		_, ofStep := ss.stepColumns[x]
+		return x, ofStep || isCall && aggregates(f)
+	}
+	q.having, _ = rewriteWhole(q.having, settled, func(x *columnRef) (expr, error) {
+		if item := q.aliased(x); item != nil && !x.own {
+			return &columnRef{Pos: x.Pos, path: x.path, item: item}, nil
+		}
+		return x, nil
+	})
+}
+
+// aliased returns the expression of the item that a column names by its alias, or nil.
+func (s *selectStmt) aliased(x *columnRef) expr {
+	for _, item := range slices.Backward(s.items) {
+		if len(x.path) == 1 && !item.star && !item.added && equalNames(item.alias, x.path[0]) {
+			return item.expr
+		}
+	}
 	return nil
 }
 
@@ -94,25 +147,29 @@ func (ss *steps) declare(t *createTable) error {
 		q.items = append(q.items, selectItem{pos: t.pos, expr: x, alias: c.name})
 		q.fits = append(q.fits, x)
 	}
-	ss.byName[strings.ToLower(t.name)] = &step{name: t.name, table: true, queries: []*selectStmt{q}}
+	ss.add(&step{name: t.name, table: true, queries: []*selectStmt{q}})
 	return nil
 }
 
 // expand returns queries that read sources and together are what q is.
-func (ss *steps) expand(q *selectStmt) ([]*selectStmt, error) {
+func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 	if q.from.sub != nil {
 		c := cte{pos: q.from.pos, name: fmt.Sprintf("(SELECT at %d:%d)", q.from.pos.Line, q.from.pos.Column), queries: q.from.sub}
-		if err := ss.define(&c); err != nil {
+		if err := u.define(&c); err != nil {
 			return nil, err
 		}
 		named, from := *q, *q.from
 		named.from, from.name, from.sub = &from, c.name, nil
 		q = &named
 	}
-	st := ss.find(q.from.name)
+	st := u.find(q.from.name)
+	size, err := u.prepare(q, st)
+	if err != nil {
+		return nil, err
+	}
 	if st == nil {
-		if len(q.applies) > 0 || slices.ContainsFunc(q.items, func(i selectItem) bool { return len(i.qualifier) > 1 }) {
-			r, err := ss.resolve(q)
+		if len(q.applies) > 0 || slices.ContainsFunc(q.items, q.membersOfColumn) {
+			r, err := u.resolve(q)
 			return []*selectStmt{r}, err
 		}
 		return []*selectStmt{q}, nil
@@ -120,10 +177,10 @@ func (ss *steps) expand(q *selectStmt) ([]*selectStmt, error) {
 	if len(q.joins) > 0 {
 		return []*selectStmt{q}, nil // which compile refuses
 	}
-	if t := q.from.timestamp; t != nil && !st.table {
+	if t := q.from.timestamp; t != nil && !st.table && slices.ContainsFunc(st.queries, (*selectStmt).needsTime) {
 		return nil, errorAt(t.position(), "TIMESTAMP BY where the step reads its input", "TIMESTAMP BY on the step %s", clip(st.name))
 	}
-	outer, err := ss.resolve(q)
+	outer, err := u.resolve(q)
 	if err != nil {
 		return nil, err
 	}
@@ -135,6 +192,9 @@ func (ss *steps) expand(q *selectStmt) ([]*selectStmt, error) {
 	}
 	var all []*selectStmt
 	for i, inner := range st.queries {
+		if err := u.spend(q.pos, size+len(inner.items)*(1+size/64)/8); err != nil {
+			return nil, err
+		}
 		m, err := merge(outer, inner, st)
 		if err != nil {
 			return nil, err
@@ -148,55 +208,9 @@ func (ss *steps) expand(q *selectStmt) ([]*selectStmt, error) {
 	return all, nil
 }
 
-// resolve returns a query whose columns need no alias, with a name for each item.
-func (ss *steps) resolve(q *selectStmt) (*selectStmt, error) {
-	c := *q
-	c.applies = nil
-	numbers := map[string]int{} // of the applies by alias
-	for _, a := range q.applies {
-		b := *a
-		if b.number == 0 {
-			ss.applies++
-			b.number = ss.applies
-		}
-		numbers[strings.ToLower(b.alias)] = b.number
-		c.applies = append(c.applies, &b)
-	}
-	isSource := func(name string) bool {
-		if q.from.alias != "" {
-			return equalNames(name, q.from.alias)
-		}
-		return equalNames(name, q.from.name)
-	}
-	column := func(x *columnRef) (expr, error) {
-		if x.own {
-			return x, nil
-		}
-		y := &columnRef{Pos: x.Pos, path: x.path, own: true}
-		if n := numbers[strings.ToLower(x.path[0])]; n > 0 {
-			y.path, y.apply = x.path[1:], n
-		} else if len(x.path) > 1 && isSource(x.path[0]) {
-			y.path = x.path[1:]
-		}
-		return y, nil
-	}
-	c.items = nil
-	for i, item := range q.items {
-		switch {
-		case !item.star && item.alias == "":
-			item.alias = defaultName(item.expr, i)
-		case item.star && len(item.qualifier) == 1 && isSource(item.qualifier[0]):
-			item.qualifier = nil
-		case item.star && len(item.qualifier) > 0:
-			item.expr, item.qualifier = &columnRef{Pos: item.pos, path: item.qualifier}, nil
-		}
-		c.items = append(c.items, item)
-	}
-	having := func(x *columnRef) (expr, error) {
-		if len(x.path) == 1 && slices.ContainsFunc(c.items, func(i selectItem) bool { return equalNames(i.alias, x.path[0]) }) {
-			return x, nil
-		}
-		return column(x)
-	}
-	return rewriteQuery(&c, column, having)
+// needsTime reports whether a step does more than hand on or repartition its records, so that
+// their time must be known before it.
+func (s *selectStmt) needsTime() bool {
+	return s.where != nil || len(s.applies)+len(s.group)+len(s.joins) > 0 || s.input != nil || s.from.timestamp != nil ||
+		!s.passesAll() && len(s.from.partition) == 0
 }

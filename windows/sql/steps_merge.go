@@ -1,6 +1,9 @@
 package sql
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // merge puts a step into the query that reads it; both are resolved.
 func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
@@ -22,7 +25,7 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.items = starred(m.items, inner.items)
+	m.items = starred(m.items, inner)
 	from := *inner.from
 	if len(m.from.partition) > 0 {
 		from.partition, from.partPos, from.partCount = m.from.partition, m.from.partPos, m.from.partCount
@@ -38,9 +41,6 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 		m.applies = append(slices.Clone(inner.applies), m.applies...)
 		m.where = and(inner.where, m.where)
 		return m, nil
-	}
-	if m.having != nil {
-		return nil, errorAt(m.having.position(), "WHERE", "HAVING without GROUP BY")
 	}
 	m.input, m.group, m.parts, m.applies = inner.input, inner.group, inner.parts, inner.applies
 	if len(inner.group) > 0 {
@@ -60,7 +60,10 @@ func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	}
 	check := func(x *columnRef) (expr, error) {
 		if x.apply == 0 && x.own && len(x.path) > 0 {
-			if _, err := inner.column(&columnRef{Pos: x.Pos, path: x.path[:1], own: true}, st); err != nil {
+			_, err := inner.column(&columnRef{Pos: x.Pos, path: x.path[:1], own: true}, st)
+			if err != nil && x.namesSource {
+				return &columnRef{Pos: x.Pos, own: true}, nil
+			} else if err != nil {
 				return nil, err
 			}
 		}
@@ -79,17 +82,30 @@ func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	return m, nil
 }
 
-// starred replaces * by the items of the step, but for those that are named beside it.
-func starred(items, of []selectItem) []selectItem {
+// starred replaces * by the items of the step. A name that is also selected beside * appears once,
+// in that place, and with the value of the leftmost of the two.
+func starred(items []selectItem, inner *selectStmt) []selectItem {
+	items = slices.Clone(items)
+	named := map[string]int{}
+	for i, item := range items {
+		if !item.star && !item.added {
+			named[strings.ToLower(item.alias)] = i
+		}
+	}
 	var all []selectItem
-	for _, item := range items {
-		if !item.star || item.expr != nil {
+	for at := range items {
+		if item := items[at]; !item.star || item.expr != nil {
 			all = append(all, item)
 			continue
 		}
-		for _, i := range of {
-			if !slices.ContainsFunc(items, func(other selectItem) bool { return !i.star && !other.star && equalNames(other.alias, i.alias) }) {
-				all = append(all, i)
+		for _, of := range inner.items {
+			i, twice := named[strings.ToLower(of.alias)]
+			switch {
+			case !twice || of.star:
+				all = append(all, of)
+			case i > at && (items[i].hidden || len(inner.group) == 0):
+				// An aggregate that no item uses is not in the plan, and stored windows don't have it.
+				items[i].expr, items[i].hidden = correct(items[i].expr, of.expr), false
 			}
 		}
 	}
@@ -102,38 +118,79 @@ func (s *selectStmt) column(x *columnRef, st *step) (expr, error) {
 		return s.whole(x), nil
 	}
 	name, rest := x.path[0], x.path[1:]
-	found := -1
-	for i, item := range s.items {
-		if !item.star && (item.alias == name || found < 0 && equalNames(item.alias, name)) {
-			found = i
+	var named, added *selectItem
+	var stars []expr // what each star would give
+	var first expr   // the one star that the old rules looked at
+	for i := range s.items {
+		item := &s.items[i]
+		switch {
+		case item.star:
+			stars = append(stars, starMember(item, x))
+			if _, isColumn := released(item.expr).(*columnRef); first == nil && (item.expr == nil || isColumn) {
+				first = stars[len(stars)-1]
+			}
+		case !equalNames(item.alias, name):
+		case item.added:
+			added = item
+		case named == nil || item.alias == name:
+			named = item
 		}
 	}
-	if found >= 0 {
-		y := s.items[found].expr
-		if len(rest) == 0 {
-			return y, nil
-		}
-		if c, ok := y.(*columnRef); ok {
-			return &columnRef{Pos: x.Pos, path: append(slices.Clone(c.path), rest...), own: true, apply: c.apply}, nil
-		}
-		return &memberExpr{x.Pos, y, rest}, nil
-	}
-	for _, item := range s.items {
-		if item.star && item.expr == nil {
-			return x, nil
-		}
-		if c, ok := item.expr.(*columnRef); ok && item.star {
-			return &columnRef{Pos: x.Pos, path: append(slices.Clone(c.path), x.path...), own: true, apply: c.apply}, nil
-		}
+	switch {
+	case named != nil && named.hidden && len(stars) > 0:
+		y := memberAt(named.expr, x.Pos, rest)
+		return correct(y, firstOfAll(stars[0], y)), nil
+	case named != nil:
+		return memberAt(named.expr, x.Pos, rest), nil
+	case added != nil:
+		return correct(first, memberAt(added.expr, x.Pos, rest)), nil
+	case x.orRecord && len(stars) > 0 && (len(s.items) > 1 || !s.passesAll()):
+		member := *x
+		member.orRecord = false
+		y, err := s.column(&member, st)
+		return correct(released(y), firstOfAll(y, s.whole(&columnRef{Pos: x.Pos, own: true}))), err
+	case len(stars) > 0:
+		return correct(first, firstOfAll(stars...)), nil
 	}
 	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin {
 		return x, nil
+	}
+	if x.namesSource {
+		return s.whole(&columnRef{Pos: x.Pos, own: true}), nil
 	}
 	what := "step"
 	if st.table {
 		what = "table"
 	}
 	return nil, errorAt(x.Pos, "one of "+clip(st.columns()), "%s %s has no column %s", what, clip(st.name), clip(name))
+}
+
+// starMember is the column x among those that a star gives.
+func starMember(star *selectItem, x *columnRef) expr {
+	if star.expr != nil {
+		return memberAt(star.expr, x.Pos, x.path)
+	}
+	return x
+}
+
+// memberAt is the member of y at the end of a path, which may be empty.
+func memberAt(y expr, at Pos, path []string) expr {
+	if len(path) == 0 {
+		return y
+	}
+	switch y := y.(type) {
+	case *columnRef:
+		member := &columnRef{Pos: at, path: append(slices.Clone(y.path), path...), own: true, apply: y.apply}
+		if y.orRecord {
+			return correct(member, &memberExpr{at, y, path})
+		}
+		return member
+	case *corrected:
+		if old, ok := released(y).(*columnRef); ok {
+			return correct(released(memberAt(old, at, path)), &memberExpr{at, y, path})
+		}
+	}
+	return &memberExpr{at, y, path}
 }
 
 func and(a, b expr) expr {

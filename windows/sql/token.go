@@ -56,8 +56,9 @@ func (t *token) describe() string {
 	return "'" + clip(t.text) + "'"
 }
 
-func clip(s string) string {
-	const most = 40
+func clip(s string) string { return clipTo(s, 40) }
+
+func clipTo(s string, most int) string {
 	if len(s) <= most {
 		return s
 	}

@@ -32,9 +32,14 @@ type groupRef struct {
 func placed(s *selectStmt) (*selectStmt, error) {
 	var keys []expr
 	var texts []string
+	spell := func(x expr) string {
+		p := &printer{}
+		p.expr(x, levelOr)
+		return strings.ToLower(p.b.String())
+	}
 	for _, g := range s.group {
-		if t, ok := g.expr.(*call); g.expr != nil && (!ok || t.name != "System.Timestamp") {
-			keys, texts = append(keys, g.expr), append(texts, strings.ToLower(printExpr(g.expr)))
+		if g.expr != nil && !s.isSnapshot(g.expr) {
+			keys, texts = append(keys, g.expr), append(texts, spell(g.expr))
 		}
 	}
 	whole := func(x expr) (expr, bool) {
@@ -43,8 +48,13 @@ func placed(s *selectStmt) (*selectStmt, error) {
 				return x, true // its argument is of the records
 			}
 		}
-		if i := slices.Index(texts, strings.ToLower(printExpr(x))); i >= 0 {
+		if i := slices.Index(texts, spell(x)); i >= 0 {
 			return &groupRef{x.position(), i, keys[i]}, true
+		}
+		for key, rest := range prefixes(x) {
+			if i := slices.Index(texts, spell(key)); i >= 0 && key.own {
+				return &memberExpr{key.Pos, &groupRef{key.Pos, i, keys[i]}, rest}, true
+			}
 		}
 		return nil, false
 	}
@@ -86,11 +96,7 @@ func (q *Query) UnionHash() string {
 	if len(q.Union) == 0 {
 		return q.Hash()
 	}
-	var plans strings.Builder
-	for _, part := range q.Union {
-		plans.WriteString(part.plan())
-	}
-	return hashOf(plans.String())
+	return hashOfPlans(q.Union...)
 }
 
 // Part is the place of the query among the parts of a union with windows, 0 for any other.

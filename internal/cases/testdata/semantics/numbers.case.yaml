@@ -37,5 +37,5 @@ expect:
     - {k: d, n: 3, nx: 3, total: 9223372036854775803, mean: 3.0744573456182584E18, different: 3, median: 1}
     - {k: e, n: 3, nx: 2, total: 3.5, mean: 1.75, different: 2, median: 1}
     - {k: g, n: 2, nx: 0, total: null, mean: null, different: 0, median: null}
-    - {k: h, n: 3, nx: 3, total: 2.0, mean: 1.0, different: 2, median: 1}
+    - {k: h, n: 3, nx: 3, total: 3.0, mean: 1.0, different: 2, median: 1}
     - {k: i, n: 3, nx: 3, total: 1.0, mean: 0.3333333333333333, different: 3, median: 1}

@@ -1,0 +1,134 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+)
+
+// compile compiles one query that reads a source, and adds what hinders it to the faults.
+func (u *compilation) compile(s *selectStmt, checking bool) *Query {
+	c := u.newCompiler(s, checking)
+	c.repeats = c.united
+	if c.query(s); c.manyAggregates && c.repeats {
+		c = u.newCompiler(s, checking)
+		c.query(s)
+	}
+	for _, x := range c.seen {
+		u.checked[x] = true
+	}
+	u.faults.join(c.faults)
+	c.q.meaning = meaningOf(c.meaning)
+	return c.q
+}
+
+func (u *compilation) newCompiler(s *selectStmt, checking bool) *compiler {
+	return &compiler{
+		compilation: u,
+		q: &Query{
+			Source: s.from.name, Into: defaultOutput, partitionKey: u.o.PartitionKey, partitionKeyAt: -1,
+			limits: limits{shares: 1, key: maxKey},
+		},
+		source: s.from, checking: checking, united: s.parts > 0,
+		fields: map[string]int{}, groups: map[string]int{}, busy: map[string]bool{}, meaning: map[string]bool{},
+		sharing: sharing{compiled: map[use]sharedCode{}, failed: map[use]error{}, explored: map[use]bool{}},
+	}
+}
+
+// warn notes something that is legal and probably not meant.
+func (c *compiler) warn(at Pos, text string) {
+	if w := warningAt(at, text); !slices.Contains(c.q.Warnings, w) {
+		c.q.Warnings = append(c.q.Warnings, w)
+	}
+}
+
+func warningAt(at Pos, text string) string { return errorAt(at, "", "%s", text).Error() }
+
+// query compiles the clauses of a query.
+func (c *compiler) query(s *selectStmt) {
+	q, o, before := c.q, c.o, c.work
+	defer func() { q.limits.row = (c.work - before + 1) * nodeWork }()
+	q.Source, c.bound = boundTo(o.Inputs, s.from.name)
+	q.bound = c.bound
+	c.devices = equalNames(q.Source, DevicesSource)
+	if q.FromDevices = c.devices; c.devices {
+		q.Source = DevicesSource
+	}
+	if s.into != nil {
+		q.Into, _ = boundTo(o.Outputs, s.into.name)
+	} else {
+		q.Into, _ = boundTo(o.Outputs, defaultOutput)
+	}
+	q.EmitFinal = s.emit != nil
+	if !c.checking {
+		p := c.showing()
+		p.query(s)
+		q.text = c.written(p)
+	}
+	if c.refuse(s); len(c.faults.list) > 0 {
+		// Columns mean something else with a JOIN: of the rest, only what can't run counts.
+		defer func(refused int) {
+			all := c.faults.list
+			c.faults.list = all[:refused:refused]
+			for _, e := range all[refused:] {
+				if strings.HasPrefix(e.Msg, notYet) || strings.HasPrefix(e.Msg, "unknown function") {
+					c.faults.list = append(c.faults.list, e)
+				}
+			}
+		}(len(c.faults.list))
+	}
+	if s.input != nil {
+		c.chain(s)
+	}
+	c.applied(s)
+	for _, x := range s.fits {
+		q.fits = append(q.fits, c.compileExpr(x))
+	}
+	if s.from.timestamp != nil {
+		q.Timestamp = c.compileExpr(s.from.timestamp)
+	}
+	for _, x := range s.from.over {
+		q.Over = append(q.Over, c.compileExpr(x))
+	}
+	if s.where != nil {
+		q.Where = c.compileCondition(s.where)
+		q.equality = c.equality(s.where)
+	}
+	c.faults.add(c.group(s))
+	c.partitioned(s)
+	c.selectList(s)
+	if s.having != nil {
+		c.aliases = map[string]expr{}
+		for _, item := range s.items {
+			if item.alias != "" && !item.added {
+				c.aliases[strings.ToLower(item.alias)] = item.expr
+			}
+		}
+		q.Having = c.compileCondition(s.having)
+	}
+}
+
+// boundTo returns the topic of a name in the text, and whether the options say it.
+func boundTo(names map[string]string, name string) (topic string, bound bool) {
+	if topic, bound = names[name]; bound {
+		return topic, true
+	}
+	for n, topic := range names {
+		if equalNames(n, name) {
+			return topic, true
+		}
+	}
+	return name, false
+}
+
+// refuse reports the clauses of a query that can't run yet.
+func (c *compiler) refuse(s *selectStmt) {
+	if s.top != nil {
+		c.faults.add(unsupported(s.top.pos, "TOP"))
+	}
+	for _, j := range s.joins {
+		c.faults.add(unsupported(j.pos, "JOIN"))
+	}
+	if s.emit != nil && s.emit.early {
+		c.faults.add(unsupported(s.emit.pos, "EMIT EARLY"))
+	}
+}

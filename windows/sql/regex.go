@@ -1,0 +1,246 @@
+package sql
+
+import (
+	"errors"
+	"regexp"
+	"regexp/syntax"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// A regex is a pattern of REGEXMATCH, read as Stream Analytics reads it: case is ignored, and a
+// dot matches a line break, too.
+//
+// Go's regular expressions take time in proportion to text times pattern, whatever a device
+// sends. That rules out look-ahead and back-references, which are refused by name. A pattern that
+// is simply malformed matches nothing, as in Stream Analytics.
+type regex struct {
+	re   *regexp.Regexp // nil: the pattern is malformed
+	size int            // about the number of its instructions
+	// malformed says what is wrong with the pattern, and unsupported why it can't run here.
+	malformed, unsupported string
+}
+
+const (
+	maxRegexSize = 100_000
+	regexWork    = 4    // a byte of text, for each instruction
+	compileWork  = 1000 // an instruction that is compiled
+)
+
+// parseRegex reads a pattern. compile must follow, once its size is known to be affordable.
+func parseRegex(pattern string) (r regex, source string) {
+	source = "(?is)" + fromECMAScript(pattern)
+	tree, err := syntax.Parse(source, syntax.Perl)
+	if bad, ok := errors.AsType[*syntax.Error](err); ok {
+		r.classify(bad)
+	} else if r.size = regexSize(tree); r.size > maxRegexSize {
+		r.size, r.unsupported = 0, "a pattern that repeats to more than "+decimal(maxRegexSize)+" characters"
+	}
+	return r, source
+}
+
+func (r *regex) compile(source string) {
+	if r.malformed == "" && r.unsupported == "" {
+		r.re, _ = regexp.Compile(source) // it has been parsed
+	}
+}
+
+// classify tells patterns that Stream Analytics can run from those that are malformed there, too.
+func (r *regex) classify(err *syntax.Error) {
+	part := strings.TrimPrefix(err.Expr, "(?is)")
+	switch {
+	case strings.HasPrefix(part, "(?=") || strings.HasPrefix(part, "(?!"):
+		r.unsupported = "look-ahead " + part[:3] + "…)"
+	case strings.HasPrefix(part, "(?<=") || strings.HasPrefix(part, "(?<!"):
+		r.unsupported = "look-behind " + part[:4] + "…)"
+	case err.Code == syntax.ErrInvalidEscape && len(part) >= 2 && (isDigit(part[1]) || part[1] == 'k'):
+		r.unsupported = "the back-reference " + part
+	default:
+		text := string(err.Code) + " " + clip(part)
+		switch err.Code {
+		case syntax.ErrMissingBracket, syntax.ErrMissingParen, syntax.ErrUnexpectedParen, syntax.ErrInvalidCharRange,
+			syntax.ErrMissingRepeatArgument, syntax.ErrInvalidRepeatOp, syntax.ErrTrailingBackslash:
+			r.malformed = text
+		default:
+			r.unsupported = text
+		}
+	}
+}
+
+// fromECMAScript rewrites the escapes \uXXXX, which Go spells \x{XXXX}.
+func fromECMAScript(pattern string) string {
+	var b strings.Builder
+	for i := 0; i < len(pattern); i++ {
+		r, ok := unicodeEscape(pattern[i:])
+		switch {
+		case ok:
+			i += 5
+			if low, ok := unicodeEscape(pattern[i+1:]); ok && utf16.DecodeRune(r, low) != utf8.RuneError {
+				r, i = utf16.DecodeRune(r, low), i+6
+			}
+			b.WriteString(`\x{` + strconv.FormatInt(int64(r), 16) + `}`)
+		case pattern[i] == '\\' && i+1 < len(pattern):
+			b.WriteString(pattern[i : i+2])
+			i++
+		default:
+			b.WriteByte(pattern[i])
+		}
+	}
+	return b.String()
+}
+
+func unicodeEscape(s string) (rune, bool) {
+	if len(s) < 6 || s[:2] != `\u` {
+		return 0, false
+	}
+	n, err := strconv.ParseUint(s[2:6], 16, 16)
+	return rune(n), err == nil
+}
+
+// regexSize counts the instructions of a pattern without compiling it.
+func regexSize(re *syntax.Regexp) int {
+	size := 1
+	if re.Op == syntax.OpLiteral {
+		size = len(re.Rune)
+	}
+	for _, sub := range re.Sub {
+		size += regexSize(sub)
+	}
+	if re.Op == syntax.OpRepeat {
+		size = 1 + (size-1)*max(re.Min, re.Max, 1)
+	}
+	return min(size, maxRegexSize+1)
+}
+
+// position returns the character, counted from 1, at which the first match begins, or 0.
+func (r *regex) position(e *Env, s string) windows.Value {
+	if r.re == nil {
+		return windows.BigintOf(0)
+	}
+	if !e.spend(len(s) * r.size * regexWork) {
+		return windows.Value{}
+	}
+	at := r.re.FindStringIndex(s)
+	if at == nil {
+		return windows.BigintOf(0)
+	}
+	return windows.BigintOf(int64(utf8.RuneCountInString(s[:at[0]])) + 1)
+}
+
+// recordRegex is a pattern that a record brought. Records mostly bring the same one.
+type recordRegex struct {
+	pattern string
+	regex
+}
+
+// regexOf compiles a pattern that is no literal. It returns nil for NULL and after a row error.
+func (e *Env) regexOf(x expr, v windows.Value) *regex {
+	if v.IsNull() {
+		return nil
+	}
+	pattern, ok := e.text(x, &v)
+	if !ok {
+		return nil
+	}
+	if len(pattern) > maxPattern {
+		e.fail(x, v, "pattern of more than "+decimal(maxPattern)+" bytes")
+		return nil
+	}
+	// The work is the same whether or not the pattern is known already, because a replay may
+	// begin at another record.
+	if !e.spend(len(pattern) * parseWork) {
+		return nil
+	}
+	r, source := e.regex, ""
+	if r == nil || r.pattern != pattern {
+		r = &recordRegex{pattern: strings.Clone(pattern)}
+		r.regex, source = parseRegex(pattern)
+	}
+	if !e.spend(r.size * compileWork) {
+		return nil
+	}
+	if r != e.regex {
+		r.compile(source)
+		e.regex = r
+	}
+	if r.unsupported != "" {
+		e.fail(x, v, "REGEXMATCH does not support "+r.unsupported)
+		return nil
+	}
+	return &r.regex
+}
+
+// regexmatch compiles REGEXMATCH(text, pattern).
+func (c *compiler) regexmatch(x *call) (code, error) {
+	args, err := c.exprs(x.args)
+	if err != nil {
+		return code{}, err
+	}
+	text, given := args[0].eval, args[1].eval
+	pattern := func(e *Env) *regex { return e.regexOf(x, given(e)) }
+	var legacy *regex
+	if lit, ok := released(x.args[1]).(*literal); ok && lit.value.Kind() == windows.String {
+		var r *regex
+		if r, legacy, err = c.literalRegex(lit); err != nil {
+			return code{}, err
+		}
+		pattern = func(*Env) *regex { return r }
+	}
+	return fold(func(e *Env) windows.Value {
+		v, r := text(e), pattern(e)
+		if v.IsNull() || r == nil {
+			return windows.Value{}
+		}
+		s, ok := e.text(x, &v)
+		if !ok {
+			return windows.Value{}
+		}
+		if !e.Legacy || legacy == nil {
+			return r.position(e, s)
+		}
+		if v = legacy.position(e, s); v.IsNull() {
+			return v
+		}
+		return windows.BigintOf(min(v.Bigint(), 1))
+	}, args...), nil
+}
+
+// literalRegex compiles a pattern of the script. legacy is the same pattern without flags, for
+// Env.Legacy, if the old rules accepted it.
+func (c *compiler) literalRegex(lit *literal) (r, legacy *regex, err error) {
+	parsed, source := parseRegex(lit.value.Str())
+	if parsed.unsupported != "" {
+		return nil, nil, errorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
+	}
+	if parsed.malformed != "" {
+		c.warn(lit.Pos, "the pattern of REGEXMATCH is malformed ("+parsed.malformed+"), so it always gives 0")
+	}
+	if err := c.spend(lit.Pos, parsed.size/2); err != nil || c.checking {
+		return &parsed, nil, err
+	}
+	parsed.compile(source)
+	if re, err := regexp.Compile(lit.value.Str()); err == nil {
+		legacy = &regex{re: re, size: parsed.size}
+	}
+	return &parsed, legacy, nil
+}
+
+// warnOfMatch warns if REGEXMATCH is compared with 1, as if it gave 1 for every match.
+func (c *compiler) warnOfMatch(x, with expr) {
+	f, isCall := released(x).(*call)
+	one, isLiteral := with.(*literal)
+	if with, ok := with.(*corrected); ok {
+		one, isLiteral = with.now.(*literal)
+	}
+	if !isCall || !isLiteral || !equalNames(f.name, "REGEXMATCH") {
+		return
+	}
+	first := windows.BigintOf(1)
+	if order, ok := compare(&one.value, &first); ok && order == 0 {
+		c.warn(f.Pos, "REGEXMATCH(…) = 1 is true only for a match at the first character, because REGEXMATCH returns the position of the match: write REGEXMATCH(…) > 0 to find a match anywhere")
+	}
+}

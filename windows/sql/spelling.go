@@ -1,0 +1,158 @@
+package sql
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+)
+
+// spellings are the texts of a script's expressions.
+//
+// With the steps put in, an expression is a graph whose nodes are shared: 15 steps that each use a
+// column three times have 45 nodes, and 14 million when written out. So each text is made once for
+// each node, from the texts of its operands, and is kept short in its own way:
+//
+//   - For people, a long column of a step is shown by its name, such as s3.a.
+//   - To compare expressions, a long text is replaced by its hash. That follows from the
+//     written-out form alone, however the script was divided into steps.
+//   - The hash of a plan needs the written-out form itself, because the ids of existing pipelines
+//     are made of it. A longText has it in pieces that refer to each other.
+type spellings struct {
+	shown, exact, folded map[expr]string
+	long                 map[expr]*longText
+	differs              map[*corrected]bool
+}
+
+// maxSpelled is the length beyond which a text is replaced by a name, a hash or a reference.
+const maxSpelled = 256
+
+// showing returns a printer of texts for people.
+func (u *compilation) showing() *printer {
+	return &printer{operand: func(p *printer, x expr) {
+		name, ofStep := u.stepColumns[x]
+		if !ofStep {
+			p.node(x)
+			return
+		}
+		p.put(u.once(u.shown, p, x, func(string) string { return name }))
+	}}
+}
+
+// once returns the text of a node from known, or makes it. shorten replaces a long text.
+func (u *compilation) once(known map[expr]string, p *printer, x expr, shorten func(string) string) string {
+	text, ok := known[x]
+	if !ok {
+		sub := p.like()
+		sub.node(x)
+		if text = u.written(sub); len(text) > maxSpelled {
+			text = shorten(text)
+		}
+		known[x] = text
+	}
+	return text
+}
+
+// written returns what a printer has written, and counts it as work.
+func (u *compilation) written(p *printer) string {
+	u.work += p.b.Len() / 64
+	return p.b.String()
+}
+
+// text writes an expression for people.
+func (c *compiler) text(x expr) string {
+	p := c.showing()
+	p.expr(x, levelOr)
+	return c.written(p)
+}
+
+// planText writes an expression with its names resolved, for comparisons.
+func (c *compiler) planText(x expr) string {
+	return c.hashed(c.exact, &printer{column: c.planName, side: oldSide}, x)
+}
+
+// folded writes an expression so that two of the same meaning, up to the case of names, are equal.
+func (c *compiler) folded(x expr) string {
+	column := func(x *columnRef) string { return strings.ToLower(c.planName(x)) }
+	return c.hashed(c.spellings.folded, &printer{column: column, side: bothSides, differ: c.differ}, x)
+}
+
+// differ reports whether the two readings of an expression mean different things.
+func (c *compiler) differ(x *corrected) bool {
+	differ, known := c.differs[x]
+	if !known {
+		differ = c.folded(x.old) != c.folded(x.now)
+		c.differs[x] = differ
+	}
+	return differ
+}
+
+func (c *compiler) hashed(known map[expr]string, p *printer, x expr) string {
+	p.function = functionName
+	p.operand = func(p *printer, x expr) {
+		p.put(c.once(known, p, x, func(text string) string { return "#" + hashOf(text) }))
+	}
+	p.expr(x, levelOr)
+	return p.b.String()
+}
+
+func hashOf(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:16])
+}
+
+// A longText is the written-out plan of an expression: a text with other long texts to be
+// inserted.
+type longText struct {
+	text  string
+	parts []longPart
+	size  int // when written out, up to maxPlanText and a little more
+}
+
+type longPart struct {
+	at   int // in the text
+	text *longText
+}
+
+// writtenOut returns the plan of an expression with all steps put in.
+func (c *compiler) writtenOut(x expr) *longText {
+	p := &printer{column: c.planName, function: functionName, side: oldSide}
+	p.operand = func(p *printer, x expr) {
+		if _, ofStep := c.stepColumns[x]; !ofStep {
+			p.node(x)
+			return
+		}
+		t := c.long[x]
+		if t == nil {
+			sub := p.like()
+			sub.node(x)
+			t = c.longTextOf(sub)
+			c.long[x] = t
+		}
+		if t.size <= maxSpelled {
+			p.put(t.text)
+		} else {
+			p.long = append(p.long, longPart{p.b.Len(), t})
+		}
+	}
+	p.expr(x, levelOr)
+	return c.longTextOf(p)
+}
+
+func (u *compilation) longTextOf(p *printer) *longText {
+	t := &longText{text: u.written(p), parts: p.long, size: p.b.Len()}
+	for _, part := range t.parts {
+		t.size = min(t.size+part.text.size, maxPlanText+1)
+	}
+	return t
+}
+
+func (t *longText) writeTo(w *bufio.Writer) {
+	from := 0
+	for _, part := range t.parts {
+		_, _ = w.WriteString(t.text[from:part.at])
+		part.text.writeTo(w)
+		from = part.at
+	}
+	_, _ = w.WriteString(t.text[from:])
+}
