@@ -39,7 +39,8 @@ type Refusal struct {
 	Source    string `json:"source"`
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
-	Event     int    `json:"event,omitempty"` // of several in the record, from 1
+	Event     int    `json:"event,omitempty"`  // of several in the record, from 1
+	Events    int    `json:"events,omitempty"` // how many refused events of the record this stands for, if several
 
 	Key     []byte `json:"-"`
 	Payload []byte `json:"-"`

@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -25,7 +26,7 @@ func (ownTopicError) Is(target error) bool {
 // refuseTopics returns why a pipeline can't run with the topics that its queries name, or nil.
 // The error wraps an sql.Error for each place in the script.
 func (rn *Runner) refuseTopics(d *pipelines.Definition, queries []*sql.Query) error {
-	if err := pipelines.CheckTopicNames(d, queries); err != nil {
+	if err := cmp.Or(pipelines.CheckLimits(d, queries), pipelines.CheckTopicNames(d, queries)); err != nil {
 		return err
 	}
 	err := pipelines.RefuseTopics(d, queries, func(topic string, output bool) (cause, expected string) {

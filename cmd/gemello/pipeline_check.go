@@ -72,6 +72,9 @@ func checkScript(name, text string) checkedScript {
 	d := pipeline.Default()
 	d.Name, d.Query = "check", text
 	queries, err := pipelines.Compile(&d, false)
+	if err == nil {
+		err = pipelines.CheckLimits(&d, queries)
+	}
 	s := checkedScript{File: name, Runs: err == nil, Findings: cases.Findings(err)}
 	s.Warnings = append([]string{}, pipelines.Warnings(queries)...)
 	if s.Findings == nil {

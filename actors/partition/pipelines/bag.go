@@ -47,3 +47,21 @@ func propertyOf(r *partition.Record, fromDevices bool, name string) (string, boo
 	}
 	return "", false
 }
+
+// eachProperty calls yield for each application property of a message, until it returns false.
+func eachProperty(r *partition.Record, fromDevices bool, yield func(name, value string) bool) {
+	if !fromDevices {
+		for _, h := range r.Headers {
+			if !yield(h.Key, string(h.Value)) {
+				return
+			}
+		}
+		return
+	}
+	for pair := range strings.SplitSeq(string(r.Header(device.HeaderBag)), "&") {
+		key, value, _ := strings.Cut(pair, "=")
+		if key = unescaped(key); key != "" && !strings.HasPrefix(key, "$.") && !yield(key, unescaped(value)) {
+			return
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/gemello/gemello/windows"
@@ -38,6 +39,11 @@ type link struct {
 	key  []byte
 	args []windows.Value
 	row  []windows.Value // for the next link
+
+	// What APPLY has made of the current row of a window. The bounds are those of a record (see
+	// yield), but the rows before the bound are kept.
+	given   given
+	refused bool // it has given a dead letter
 
 	interrupt func() error // see Core.Interrupt; usually nil
 }
@@ -116,7 +122,7 @@ func (p *pipeline) hand(res *windows.Result) (err error) {
 
 // handOn gives a row of a query's windows to the link that reads it.
 func (p *pipeline) handOn(q *sql.Query, env *sql.Env, row []windows.Value, to *link, res *windows.Result) ([]windows.Value, error) {
-	if err := env.SetResult(res.Key, res.Values, res.Start, res.End); err != nil {
+	if err := env.Show(res); err != nil {
 		return row, fmt.Errorf("group key %x: %w", res.Key, err)
 	}
 	keep := q.Keep(env)
@@ -134,7 +140,16 @@ func (p *pipeline) handOn(q *sql.Query, env *sql.Env, row []windows.Value, to *l
 	if to.op == nil {
 		to.from = q.AppendRowKey(to.from, env)
 	}
-	return row, to.take(row, res)
+	for l := to; l != nil; l = l.next {
+		l.env.ResetWork()
+		if l.given, l.refused = (given{}), false; l.op != nil {
+			break
+		}
+	}
+	if err := to.take(row, res); !errors.Is(err, sql.ErrTooMuch) {
+		return row, err
+	}
+	return row, nil
 }
 
 // take gives a row to the windows of the link, or to the output.
@@ -145,9 +160,29 @@ func (l *link) take(row []windows.Value, res *windows.Result) error {
 	}
 	err := l.query.EachApplied(l.env, func() error { return l.takeOne(res) })
 	if len(l.env.Errors) > 0 {
-		l.pipeline.windowError(l.query, l.env, res, detail(l.env))
+		l.refused = l.refused && !errors.Is(err, sql.ErrTooMuch) // a limit is always reported
+		l.refuse(res, detail(l.env))
 	}
 	return err
+}
+
+// refuse reports the first error of the rows that come from one row of a window.
+func (l *link) refuse(res *windows.Result, text string) {
+	if !l.refused {
+		l.pipeline.windowError(l.query, l.env, res, text)
+	}
+	l.refused, l.env.Errors = true, l.env.Errors[:0]
+}
+
+// give counts a row that APPLY has made, and returns sql.ErrTooMuch if it is one too many.
+func (l *link) give(res *windows.Result, bytes int) error {
+	limit := l.given.add(l.query, bytes)
+	if limit == "" || !l.env.Bounded() {
+		return nil
+	}
+	l.refused = false
+	l.refuse(res, "APPLY makes more than the limit of "+limit+" of one row, and the rest is left out")
+	return sql.ErrTooMuch
 }
 
 func (l *link) takeOne(res *windows.Result) error {
@@ -161,14 +196,18 @@ func (l *link) takeOne(res *windows.Result) error {
 		l.args = l.query.AppendArgs(l.args[:0], l.env)
 	}
 	if len(l.env.Errors) > 0 {
-		p.windowError(l.query, l.env, res, detail(l.env))
+		l.refuse(res, detail(l.env))
 		return nil
 	}
-	if accepted {
-		p.handed++
-		if out := l.op.Add(p.depends, res.End, l.key, l.args); out.Refused != 0 {
-			p.windowError(l.query, l.env, res, refusedText(l.query, out.Refused))
-		}
+	if !accepted {
+		return nil
+	}
+	if err := l.give(res, inputSize(l.key, l.args)); err != nil {
+		return err
+	}
+	p.handed++
+	if out := l.op.AddFloats(nil, p.depends, res.End, l.key, l.env.KeyFloats, l.args); out.Refused != 0 {
+		l.refuse(res, refusedText(l.query, out.Refused))
 	}
 	return nil
 }
@@ -176,7 +215,12 @@ func (l *link) takeOne(res *windows.Result) error {
 // project hands a row that APPLY made to what reads it.
 func (l *link) project(res *windows.Result) error {
 	if l.next == nil {
-		return l.pipeline.write(l.query, l.env, res)
+		e := l.pipeline.core.effects
+		before := e.Bytes()
+		if err := l.pipeline.write(l.query, l.env, res); err != nil {
+			return err
+		}
+		return l.give(res, e.Bytes()-before)
 	}
 	l.row = l.query.AppendValues(l.row[:0], l.env)
 	l.next.from = append(l.next.from[:0], l.from...)

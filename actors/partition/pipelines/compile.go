@@ -48,6 +48,17 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	return queries, nil
 }
 
+// CheckLimits refuses a definition in whose queries no record could stay within the limits. It is
+// not part of Compile, because the cores must be able to open a stored definition.
+func CheckLimits(d *Definition, queries []*sql.Query) error {
+	for _, q := range queries {
+		if err := q.CheckLimits(); err != nil {
+			return fmt.Errorf("pipeline %q: %w", d.Name, err)
+		}
+	}
+	return nil
+}
+
 // KeepsWindows reports whether the open windows of a running definition go on when next
 // replaces it: each query with windows is still there, with the same plan and settings.
 func KeepsWindows(running, next *Definition, singlePartition bool) bool {
@@ -77,7 +88,7 @@ func windowPlans(d *Definition, singlePartition bool) (map[[32]byte]int, error) 
 			windowed = windowed || in.Window != nil
 		}
 		if windowed {
-			plans[d.Hash(q.Hash()+q.UnionHash())]++
+			plans[d.Hash(q.Hash()+q.UnionHash()+meaningOf(q))]++
 		}
 	}
 	return plans, err
@@ -109,7 +120,7 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 			if err != nil {
 				return nil, err
 			}
-			p.step = step
+			p.step, p.meaning = step, meaningOf(q)
 			p.identify(plans[i], merged[i], at, len(parts))
 			if at == 0 && p.sender != nil {
 				p.idling.later = laterWindows(parts)
@@ -124,6 +135,15 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 		}
 	}
 	return list, nil
+}
+
+// meaningOf returns the meaning of a query, with that of all other parts of its union.
+func meaningOf(q *sql.Query) string {
+	meaning := q.Meaning()
+	for _, part := range q.Union {
+		meaning += part.Meaning()
+	}
+	return meaning
 }
 
 // runs reports whether a segment of a query is this core's.
@@ -276,6 +296,8 @@ func (p *pipeline) windowOptions(q *sql.Query, kind byte) windows.Options {
 		PerKey:     len(q.Over) > 0 && !p.core.o.Merges,
 		AcceptLate: late,
 		Grace:      grace,
+		Legacy:     p.core.legacy(),
+		Reorder:    q.Reorder(),
 		Prefix:     pipelineKeyOf(kind, p.id),
 		Scratch:    p.core.o.Scratch,
 		Budget:     p.core.o.Budget,

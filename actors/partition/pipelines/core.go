@@ -3,6 +3,7 @@ package pipelines
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -61,6 +62,7 @@ type Core struct {
 	envelope   sql.Envelope
 	headers    *partition.Record // at hand, for property
 	property   func(name string) (string, bool)
+	properties iter.Seq2[string, string]
 	tuples     []byte       // scratch of Touch
 	stamp      windows.Tick // arrival of what is read now, for pipelines with arrival read
 	stamps     bool         // there are such pipelines
@@ -81,6 +83,10 @@ type Core struct {
 	groupKey []byte
 	args     []windows.Value
 
+	applied applied    // of the event that a pipeline is making rows of
+	unread  yield      // counts the events of the current record that no pipeline can read
+	omitted []*letters // where events of the current record have no dead letter yet
+
 	// What the newest Tick said, until a record comes. It closed no window, so that
 	// nothing but the figures shows it.
 	quiet, quietRead windows.Tick
@@ -98,6 +104,7 @@ func New(o Options, position int64) *Core {
 	c.rules, c.barriers = partition.NewestRules, []Barrier{{Rules: partition.NewestRules}}
 	c.byLog, c.recorded = o.LogTime, windows.Unset
 	c.property = func(name string) (string, bool) { return propertyOf(c.headers, c.o.FromDevices, name) }
+	c.properties = func(yield func(name, value string) bool) { eachProperty(c.headers, c.o.FromDevices, yield) }
 	c.rescan()
 	return c
 }
@@ -198,7 +205,7 @@ func (c *Core) Apply(r *partition.Record) error {
 // pipeline's or was refused. Either way its arrival counts.
 func (c *Core) describe(r *partition.Record) bool {
 	e := &c.envelope
-	*e = sql.Envelope{Enqueued: r.Arrival, Processed: r.Arrival, Partition: c.o.Partition, Key: r.Key, Offset: r.Offset, Property: c.property}
+	*e = sql.Envelope{Enqueued: r.Arrival, Processed: r.Arrival, Partition: c.o.Partition, Key: r.Key, Offset: r.Offset, Property: c.property, Properties: c.properties}
 	c.headers = r
 	if c.o.FromDevices {
 		if kind := r.Header(device.HeaderKind); len(kind) > 0 && string(kind) != device.KindTelemetry {
@@ -234,12 +241,7 @@ func (c *Core) refuse(r *partition.Record, reason, detail string) {
 			p.figures.DeadLetters++
 		}
 	}
-	if !c.suppressed {
-		partition.DeadLetter(c.effects, c.o.DeadLetter, partition.Refusal{
-			Reason: reason, Detail: detail, Source: c.o.Source, Partition: c.o.Partition, Offset: r.Offset,
-			Event: r.Event, Key: r.Key, Payload: r.Value, Arrival: r.Arrival,
-		})
-	}
+	c.deadLetter(&c.unread.of(r).letters, r, partition.Refusal{Reason: reason, Detail: detail})
 }
 
 // Stamp says that what is applied from now on is read at wall time now, when the

@@ -49,10 +49,11 @@ func (c *Core) read(r *partition.Record) error {
 		return c.pass(r)
 	}
 	one := &c.event
-	for i, text := range events {
+	for i, event := range events {
 		*one = *r
-		one.Value, one.Event = text, i+1
-		if err = c.scan(text); err != nil {
+		one.Value, one.Event = event, i+1
+		c.envelope.Share = float64(len(event)) / float64(len(text))
+		if err = c.scan(event); err != nil {
 			err = c.unreadable(one, err)
 		} else {
 			err = c.apply(one)
@@ -62,6 +63,7 @@ func (c *Core) read(r *partition.Record) error {
 		}
 	}
 	*one = partition.Record{}
+	c.summarize(r)
 	return nil
 }
 

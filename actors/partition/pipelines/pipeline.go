@@ -51,6 +51,8 @@ type pipeline struct {
 	step Step     // of query: which one it is of the definition's
 	rows *sql.Env // of the result at hand
 
+	meaning string // tells apart the few queries that have one id: see sql.Query.Meaning
+
 	// Of groups over several partitions: see shuffle.go.
 	tag, to   [8]byte      // in which its id ends, and that of who gets its partials
 	sender    *sql.Query   // whose groups are sent as partials, nil: none
@@ -77,7 +79,7 @@ type pipeline struct {
 	closed closed // windows of op
 	handed int64  // rows that went into windows of links
 
-	letters int // dead letters that the record at hand gave, where it can give several rows
+	yield yield // of the current record, where it has several events or rows
 
 	over []byte // scratch of apply
 }
@@ -143,14 +145,6 @@ func (p *pipeline) untimed(r *partition.Record) {
 	p.env.Errors = p.env.Errors[:0]
 }
 
-// takeEach takes each row that the APPLYs of the query make of a record.
-func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
-	p.letters = 0
-	err := p.query.EachApplied(p.env, func() error { return p.take(r, over, event, ts, before) })
-	p.valid(r) // the array itself may be what failed
-	return err
-}
-
 // take gives a record, or a row of it, to the windows or to the output. One that has not the
 // types of CREATE TABLE is refused.
 func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
@@ -158,19 +152,27 @@ func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick
 		return nil
 	}
 	if p.op == nil {
-		p.project(r)
-		return nil
+		return p.project(r)
 	}
 	return p.add(r, over, event, ts, before)
 }
 
 func (p *pipeline) add(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
+	if c := p.core; p.evaluate(r) {
+		p.put(r, over, event, ts, before, c.groupKey, p.env.KeyFloats, c.args)
+	}
+	return nil
+}
+
+// evaluate computes the group key and the arguments of a record into the core's scratch space. It
+// reports false if the record has become a dead letter.
+func (p *pipeline) evaluate(r *partition.Record) bool {
 	c := p.core
 	c.groupKey = p.input.AppendKey(c.groupKey[:0], p.env)
 	c.args = p.input.AppendArgs(c.args[:0], p.env)
 	if len(p.env.Errors) > 0 {
 		p.rowErrors(r)
-		return nil
+		return false
 	}
 	if p.keyAt >= 0 && !c.o.FromDevices && !c.o.SinglePartition {
 		// A single string key lies in its tuple as it is, between tag and end.
@@ -179,11 +181,19 @@ func (p *pipeline) add(r *partition.Record, over []byte, event, ts windows.Tick,
 			p.figures.KeyMismatch++
 		}
 	}
+	return true
+}
+
+// put adds a group key and its arguments to the windows.
+func (p *pipeline) put(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks, key []byte, floats windows.KeyFloats, args []windows.Value) {
 	var out windows.Outcome
-	if over != nil {
-		out = p.op.AddFor(over, r.Offset, ts, c.groupKey, c.args)
-	} else {
-		out = p.op.Add(r.Offset, ts, c.groupKey, c.args)
+	switch {
+	case floats.Any():
+		out = p.op.AddFloats(over, r.Offset, ts, key, floats, args)
+	case over != nil:
+		out = p.op.AddFor(over, r.Offset, ts, key, args)
+	default:
+		out = p.op.Add(r.Offset, ts, key, args)
 	}
 	if out.NewSlice {
 		p.rewind.mark(r.Offset, before)
@@ -193,14 +203,15 @@ func (p *pipeline) add(r *partition.Record, over []byte, event, ts windows.Tick,
 		p.figures.NoWindow++
 	case out.PastGrace:
 		p.figures.PastGrace++
-		p.core.tooLate(p, r)
-		p.aside(r, partition.ReasonPastGrace, event, ts)
+		if !p.core.applied.lateAlready() {
+			p.core.tooLate(p, r)
+			p.aside(r, partition.ReasonPastGrace, event, ts)
+		}
 	}
 	if out.Refused != 0 {
 		p.figures.RowErrors++
 		p.refuse(r, partition.ReasonRowError, refusedText(p.query, out.Refused))
 	}
-	return nil
 }
 
 // valid sends a record whose expressions failed to the dead letters.
@@ -214,9 +225,7 @@ func (p *pipeline) valid(r *partition.Record) bool {
 
 func (p *pipeline) rowErrors(r *partition.Record) {
 	p.figures.RowErrors += int64(len(p.env.Errors))
-	if p.letters++; !p.query.Applies() || p.letters == 1 { // a record is one dead letter, however many rows of it fail
-		p.refuse(r, partition.ReasonRowError, detail(p.env))
-	}
+	p.refuse(r, partition.ReasonRowError, detail(p.env))
 	p.env.Errors = p.env.Errors[:0]
 }
 

@@ -34,7 +34,7 @@ func (c *Core) Switch(defs []Definition, version uint64, refused map[string]stri
 			}
 		}
 		for _, p := range mine {
-			if kept := old[p.id]; kept != nil && !(kept.suspended && cause == "") {
+			if kept := old[p.id]; kept != nil && !(kept.suspended && cause == "") && kept.meaning == p.meaning {
 				p = kept
 				delete(old, p.id)
 			} else {

@@ -9,10 +9,11 @@ import (
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// project emits the row of a query without windows.
-func (p *pipeline) project(r *partition.Record) {
+// project emits the row of a query without windows. Within APPLY it returns sql.ErrTooMuch for a
+// row that is one too many.
+func (p *pipeline) project(r *partition.Record) error {
 	if p.core.suppressed {
-		return
+		return nil
 	}
 	e := p.core.effects
 	topic := e.Topic(p.query.Into)
@@ -21,18 +22,34 @@ func (p *pipeline) project(r *partition.Record) {
 	b = p.query.AppendRowKey(b, p.env)
 	mid := len(b)
 	b = p.query.AppendRow(b, p.env)
-	if len(p.env.Errors) > 0 {
+	size := len(b) - from
+	switch {
+	case len(p.env.Errors) > 0:
 		e.Abandon(b, from)
 		p.rowErrors(r)
-		return
+		return nil
+	case size > p.core.o.MaxRow:
+		e.Abandon(b, from)
+		p.refuse(r, partition.ReasonRowLarge, p.core.tooLarge(size))
+		return nil
+	}
+	if applies := p.query.Applies(); applies || r.Event > 0 {
+		if limit := p.yield.of(r).add(p.query, size); limit != "" {
+			e.Abandon(b, from)
+			if p.refuseExcess(r, limit); applies {
+				return sql.ErrTooMuch
+			}
+			return nil
+		}
 	}
 	e.Done(topic, b, from, mid)
 	p.figures.Out++
-	if len(b)-from > p.core.o.MaxRow {
-		e.Drop()
-		p.figures.Out--
-		p.refuse(r, partition.ReasonRowLarge, fmt.Sprintf("row of %d bytes, the limit is %d", len(b)-from, p.core.o.MaxRow))
-	}
+	return nil
+}
+
+// tooLarge describes a row beyond MaxRow. Writing stops at some point, so it may be larger still.
+func (c *Core) tooLarge(size int) string {
+	return fmt.Sprintf("row of %d bytes, the limit is %d", size, c.o.MaxRow)
 }
 
 // emit writes the row of one closed window and group.
@@ -48,7 +65,7 @@ func (p *pipeline) emitOf(q *sql.Query, env *sql.Env, res *windows.Result) error
 	if p.core.suppressed {
 		return nil
 	}
-	if err := env.SetResult(res.Key, res.Values, res.Start, res.End); err != nil {
+	if err := env.Show(res); err != nil {
 		return fmt.Errorf("group key %x: %w", res.Key, err)
 	}
 	if keep := q.Keep(env); len(env.Errors) == 0 && !keep {
@@ -82,7 +99,7 @@ func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error 
 	if len(b)-from > p.core.o.MaxRow {
 		e.Drop()
 		p.figures.Out--
-		p.windowError(q, env, res, fmt.Sprintf("row of %d bytes, the limit is %d", len(b)-from, p.core.o.MaxRow))
+		p.windowError(q, env, res, p.core.tooLarge(len(b)-from))
 		return nil
 	}
 	if res.Kind != windows.Final || res.Revision > 0 {
@@ -122,18 +139,16 @@ func refusedText(q *sql.Query, set uint64) string {
 			argument = q.Args[a.Arg].String()
 		}
 	}
-	return strings.Join(names, ", ") + ": the argument is not a number; for numbers in quotes write CAST(" + argument + " AS float)"
+	return strings.Join(names, ", ") + ": the argument is not a number; to leave such values out write TRY_CAST(" + argument + " AS float)"
 }
 
+// refuse sends a record or event that this pipeline can't take to the dead letters.
 func (p *pipeline) refuse(r *partition.Record, reason, text string) {
-	p.figures.DeadLetters++
-	if p.core.suppressed {
+	if p.core.applied.holds(reason, text) {
 		return
 	}
-	partition.DeadLetter(p.core.effects, p.core.o.DeadLetter, partition.Refusal{
-		Reason: reason, Detail: text, Pipeline: p.def.Name, Source: p.core.o.Source, Partition: p.core.o.Partition, Offset: r.Offset,
-		Event: r.Event, Key: r.Key, Payload: r.Value, Arrival: r.Arrival,
-	})
+	p.figures.DeadLetters++
+	p.core.deadLetter(&p.yield.of(r).letters, r, partition.Refusal{Reason: reason, Detail: text, Pipeline: p.def.Name})
 }
 
 // aside writes a row of the late topic.

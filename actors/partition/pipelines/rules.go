@@ -103,13 +103,16 @@ func known(rules partition.Rules) error {
 	return nil
 }
 
-// applyRules makes every environment of the core evaluate by the rules in force.
+// applyRules makes every environment and operator of the core follow the rules in force.
 func (c *Core) applyRules() {
 	legacy := c.legacy()
 	for i, p := range c.pipes {
 		c.scanner.Env(i).Legacy, p.rows.Legacy = legacy, legacy
 		for _, l := range p.links {
 			l.env.Legacy, l.results.Legacy = legacy, legacy
+		}
+		for _, op := range p.operators {
+			op.SetLegacy(legacy)
 		}
 	}
 }

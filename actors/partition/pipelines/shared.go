@@ -183,7 +183,7 @@ func (p *pipeline) follow(r *partition.Record, accepted bool) error {
 		p.env.Timestamp = s.ts
 		switch {
 		case accepted && p.op == nil:
-			p.project(r)
+			err = p.project(r)
 		case accepted:
 			err = p.add(r, nil, s.event, s.ts, s.before)
 		case p.query.Applies():

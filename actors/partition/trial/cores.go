@@ -56,7 +56,10 @@ func SourcesOf(queries []*sql.Query) (sources []Source) {
 // source, and one that merges groups over several partitions, nil where there are none. It
 // also returns the queries, by which rows are explained.
 func assemble(d *pipelines.Definition, partitions int32) (sources []*source, merging *pipelines.Core, queries []*sql.Query, err error) {
-	if queries, err = pipelines.Compile(d, partitions == 1); err != nil {
+	if queries, err = pipelines.Compile(d, partitions == 1); err == nil {
+		err = pipelines.CheckLimits(d, queries)
+	}
+	if err != nil {
 		return nil, nil, nil, err
 	}
 	core := func(o pipelines.Options) (*pipelines.Core, error) {
