@@ -83,9 +83,8 @@ func (p *pipeline) shown() (mark, arrival windows.Tick) {
 	if p.suspended || quiet == windows.Unset || quiet <= arrival {
 		return mark, arrival
 	}
-	floor := quiet
-	if p.query.Timestamp != nil {
-		floor -= p.def.Late
+	if p.sender != nil && !p.stamped() && p.core.IdlesApart() && p.unfed() {
+		return mark, arrival // it follows the other partitions, not the wall clock
 	}
-	return max(mark, floor), quiet
+	return max(mark, quiet-p.lateness()), quiet
 }

@@ -169,7 +169,7 @@ func (c *Core) idleOf(e partition.Entry) error {
 // from there.
 func (p *pipeline) idleClock(idle, wall windows.Tick) windows.Tick {
 	floor := p.timeline.Floor()
-	if floor == windows.Unset || p.core.position <= p.from || p.empty() {
+	if floor == windows.Unset || p.unfed() {
 		return windows.Unset
 	}
 	p.idling.ahead = max(p.idling.ahead, floor-idle)
@@ -264,6 +264,9 @@ func (p *pipeline) holdsUpUnion(mark, target windows.Tick) bool {
 func (p *pipeline) empty() bool {
 	return p.timeMode() == windows.ByEvent && p.timeline.Newest() == windows.Unset && !p.accepts
 }
+
+// unfed reports whether the pipeline has had no record that its idle clock could go on from.
+func (p *pipeline) unfed() bool { return p.core.position <= p.from || p.empty() }
 
 // lateness is how far the watermark of a silent partition trails the arrival clock.
 func (p *pipeline) lateness() windows.Tick {

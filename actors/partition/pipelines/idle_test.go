@@ -204,6 +204,9 @@ func TestAnEmptyPartitionIsLeftOutAfterAFewSeconds(t *testing.T) {
 	b.write("s", 1, 2, 22) // in time, although partition 0 is far ahead
 	b.wait(4)
 	b.expect("o", "3 by 10", "11 by 20")
+	if shown, _ := b.cores["s"][2].core.pipes[0].shown(); shown != partitiontest.Base+22*windows.Second {
+		t.Errorf("the empty partition shows the watermark %s", shown)
+	}
 	b.write("s", 2, 3, 41) // too late: the policy moves it into the open window
 	b.write("s", 0, 42)
 	b.write("s", 1, 43)

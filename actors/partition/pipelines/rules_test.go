@@ -32,7 +32,11 @@ func TestInputReplaysByItsRulesAcrossABarrier(t *testing.T) {
 	twin := all["hopping"] // shares its timeline
 	twin.Name, twin.Query = "twin", strings.Replace(twin.Query, "INTO hopping", "INTO twin", 1)
 	defs := []Definition{all["hopping"], twin, all["keyed"], all["projection"], chained}
-	for seed := range uint64(4) {
+	seeds := uint64(4)
+	if testing.Short() {
+		seeds = 1
+	}
+	for seed := range seeds {
 		r := rand.New(rand.NewPCG(seed, 7))
 		steps := stream(r, 200, [][]Definition{defs})
 		run := func(f faults) *rig {
