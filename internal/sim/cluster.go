@@ -88,10 +88,7 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 	r.beginWork(working, &watchers)
 	rounds := plans(o.Rounds, o.Nodes, o.Only, o.With != "", o.CutLasts, r.rng)
 	if o.With != "" {
-		completeUpgrade(rounds)
-		if err := r.mix(ctx, false); err != nil {
-			return &r.verdict, fmt.Errorf("begin the upgrade: %w", err)
-		}
+		planUpgrade(rounds)
 	}
 	for i, p := range rounds {
 		if err := r.round(ctx, i, p); err != nil {

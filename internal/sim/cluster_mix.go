@@ -44,8 +44,12 @@ func (n *node) useBinary(binary string) {
 	n.o = &o
 }
 
-// completeUpgrade marks the last round of Mix.
-func completeUpgrade(rounds []plan) {
+// planUpgrade makes the first round begin the upgrade, so that no run is spent on the earlier
+// binary alone, and has the last round of Mix complete it.
+func planUpgrade(rounds []plan) {
+	if len(rounds) > 0 {
+		rounds[0].kind = Mix
+	}
 	for i := range slices.Backward(rounds) {
 		if rounds[i].kind == Mix {
 			rounds[i].all = true
