@@ -47,7 +47,7 @@ func (rn *Runner) findRow(ctx context.Context, w *pipelines.Why, q *sql.Query, s
 		}
 		w.Text = fmt.Sprintf("%srow at %s[%d]@%d\n", text, topic, w.Row.Partition, w.Row.Offset) + w.Text
 	case err != nil:
-		w.Text += fmt.Sprintf("Whether there is a row could not be seen in time: %v; look for it: gemello tail %s --from start\n", err, topic)
+		w.Text += fmt.Sprintf("Whether there is a row could not be seen in time: %v; look for it: gemello tail --from start -- %s\n", err, topic)
 	default:
 		why := "no record of it was in the window"
 		if q.Having != nil {
