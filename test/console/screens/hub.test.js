@@ -164,3 +164,15 @@ test('what the hub can’t do says so in its place', async (t) => {
     await page.getByText('This hub can’t do that yet').first().waitFor();
   }
 });
+
+test('a node that is gone and a node without the log are shown, with what to do', async (t) => {
+  const member = { weight: 1, partitions: [], copies: [], links: 1, connections: 0 };
+  const { page } = await mocked(t, '#/hub/partitions', { 'GET cluster': (_, a) => a.json({
+    members: [{ ...member, node: 'a', process: 'a-1', asked: true }, { ...member, node: 'b', process: 'b-1', noLog: true }],
+    absent: [{ node: 'c', process: 'c-1', state: 'gone', since: '2026-01-02T03:04:05Z' }],
+    partitions: [{ partition: 0, owner: 'c-1', state: 'abandoned', lag: { devices: 0, pipelines: 0 }, copies: [] }],
+  }) });
+  await page.getByText('gemello node forget c', { exact: true }).waitFor();
+  match(await page.innerText('[aria-label=Nodes]'), /3 nodes.*no log.*gone since/s);
+  await page.getByText('c abandoned').waitFor();
+});
