@@ -16,10 +16,15 @@ const programEnv = "RUN_AS_GEMELLO"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(programEnv) != "" {
+		becomeChildBinary()
 		os.Exit(execute(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(allTests{m})
 }
+
+type allTests struct{ m *testing.M }
+
+func (a allTests) Run() int { return runWithChildBinary(a.m) }
 
 // shell is one call of the program.
 type shell struct {
