@@ -161,6 +161,7 @@ func TestAcceptedSyntax(t *testing.T) {
 		{"SELECT COUNT() AS n FROM s GROUP BY System.Timestamp()," + byMinute, []string{`{}`, `{}`, `{}`}, `{"n":2} {"n":1}`},
 		{"SELECT COUNT(ALL v) AS n, COUNT(all) AS m, SUM(all - 1) AS o FROM s GROUP BY" + byMinute, []string{`{"v":1}`, `{"v":1,"all":5}`}, `{"n":2,"m":1,"o":4}`},
 		{"SELECT n * 2 AS m FROM s WHERE n < 3 HAVING m > 2", []string{`{"n":1}`, `{"n":2}`, `{"n":3}`}, `{"m":4}`},
+		{"SELECT [a\x00b] AS x, a.b AS y FROM s", []string{`{"a":{"b":1},"a\u0000b":2}`}, `{"x":2,"y":1}`},
 		{"SELECT n FROM s WHERE n !> 2 AND n !< 2", []string{`{"n":1}`, `{"n":2}`, `{"n":3}`}, `{"n":2}`},
 		{"WITH p AS (SELECT * FROM s PARTITION BY id INTO 2) SELECT id FROM p TIMESTAMP BY t", []string{`{"id":1}`}, `{"id":1}`},
 		{"WITH a AS (SELECT v, 2 AS w FROM s) SELECT a AS whole, true AS t FROM a", []string{`{"v":1,"x":0}`}, `{"whole":{"v":1,"w":2},"t":true}`},

@@ -31,7 +31,7 @@ func (f *field) text() string {
 
 // id tells fields apart across queries.
 func (f *field) id() string {
-	return strconv.Itoa(int(f.builtin)) + "\x00" + strings.Join(f.path, "\x00")
+	return strconv.Itoa(int(f.builtin)) + "\x00" + pathText(f.path)
 }
 
 // A Scanner reads the payloads of one source for the queries on it: one pass
