@@ -174,6 +174,7 @@ func TestAChangeOfRetentionReachesTheEmbeddedLog(t *testing.T) {
 
 func TestANodeRefusesTopicsThatWouldLoseState(t *testing.T) {
 	r := newRetentionRig(t)
+	r.set("checkpoints", eventlog.ConfigRetention, "-1") // which does not make up for compaction
 	for _, tc := range []struct{ topic, wrong, right string }{
 		{"settings", "delete", "compact"}, {"state", "compact,delete", "compact"}, {"checkpoints", "delete", "compact"},
 		{"twins", "delete", "compact"}, {"device-log", "compact", "delete"}, {"journal", "compact,delete", "delete"},
@@ -193,9 +194,9 @@ func TestANodeRefusesTopicsThatWouldLoseState(t *testing.T) {
 
 	// Neither of these loses state.
 	r.set("events", eventlog.ConfigPolicy, "compact")
-	r.set("state", eventlog.ConfigPolicy, "delete")
+	r.set("state", eventlog.ConfigPolicy, "compact,delete")
 	r.set("state", eventlog.ConfigRetention, "-1")
-	for user, warnings := range map[string][]string{"admin": {"topic=gemello.events", "topic=gemello.state"}, "stranger": {"DescribeConfigs"}} {
+	for user, warnings := range map[string][]string{"admin": {"topic=gemello.events"}, "stranger": {"DescribeConfigs"}} {
 		var said collectedLog
 		cfg := r.config(t.TempDir(), user, 7*oneDay)
 		if err := checkTopics(t.Context(), r.open(cfg), cfg, said.logger()); err != nil {

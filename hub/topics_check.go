@@ -51,10 +51,8 @@ func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, log
 		remedy := alterCommand(cfg, s.Name, eventlog.ConfigPolicy, want)
 		switch compacts := have.HasPolicy("compact"); {
 		case !known:
-		case s.Compacted && have.Deletes():
+		case s.Compacted && (!compacts || have.Deletes()):
 			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s and needs compact alone, or retention deletes the hub's state; run %s", s.Name, policy.Value, remedy))
-		case s.Compacted && !compacts:
-			logger.Warn("a topic of the hub is not compacted and grows without limit; run "+remedy, "topic", s.Name, "cleanup.policy", policy.Value)
 		case !s.Compacted && compacts && s.Internal:
 			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s and needs delete alone, or compaction removes records that a recovery replays; run %s", s.Name, policy.Value, remedy))
 		case !s.Compacted && compacts:
