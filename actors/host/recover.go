@@ -173,18 +173,35 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 
 // journalEntries reads what a replay of the input from an offset on needs of the
 // journal: the entries up to the checkpoint that the store has not taken in yet.
+//
+// Cores share a partition of the journal, and a core may write no entry for weeks, so retention
+// routinely passes the offset at which it would begin to read. The sequence numbers of its
+// entries show whether that has deleted one that the store lacks.
 func (t *term) journalEntries(ctx context.Context, r Restoring, from int64) ([]partition.Entry, error) {
 	c := r.Checkpoint
 	journalFrom := c.JournalOffset
 	if r.Usable {
 		journalFrom = r.Applied.JournalOffset
 	}
+	topic, book := t.group.Topics.Journal, t.group.BookPartition(t.Partition)
+	if journalFrom >= t.journalNext {
+		return nil, nil
+	}
+	ranges, err := t.group.Log.Offsets(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	start := ranges[book].Start
 	var entries []partition.Entry
-	err := t.group.Log.ReadRange(ctx, t.group.Topics.Journal, t.group.BookPartition(t.Partition), journalFrom, t.journalNext, func(rec *eventlog.Record) error {
+	oldest := eventlog.JournalEntry{Seq: c.JournalSeq + 1, Position: c.Offset} // of the core's entries that are left
+	err = t.group.Log.ReadRange(ctx, topic, book, max(journalFrom, start), t.journalNext, func(rec *eventlog.Record) error {
 		if string(rec.Key) != t.Name {
 			return nil
 		}
 		err := eventlog.DecodeJournal(rec.Value, func(e eventlog.JournalEntry) error {
+			if e.Seq < oldest.Seq {
+				oldest = e
+			}
 			if e.Seq <= c.JournalSeq && e.Position >= from && !(r.Usable && e.Seq <= r.Applied.JournalSeq) {
 				entries = append(entries, entryOf(&e))
 			}
@@ -195,5 +212,16 @@ func (t *term) journalEntries(ctx context.Context, r Restoring, from int64) ([]p
 		}
 		return nil
 	})
+	switch {
+	case err != nil || start <= journalFrom:
+	case r.Usable && oldest.Seq > r.Applied.JournalSeq+1:
+		err = fmt.Errorf("retention has deleted entries %d to %d of %s from topic %s, which its store lacks; move %s aside to rebuild the store from the log: %w",
+			r.Applied.JournalSeq+1, oldest.Seq-1, t.Name, topic, t.group.storeOptions(t.Name).Dir, eventlog.ErrOffsetOutOfRange)
+	case !r.Usable && oldest.Seq > 1 && oldest.Position >= from && from < c.Offset:
+		// The deleted entries are older than the input if the journal is kept longer than the
+		// input, as the hub sets it up. The replay is compared with the checkpoint at its end.
+		t.logger.Warn("the store is rebuilt without the journal entries that retention has deleted; open windows are not affected if the journal is kept longer than the input",
+			"topic", topic, "deleted_up_to_entry", oldest.Seq-1)
+	}
 	return entries, err
 }
