@@ -48,7 +48,7 @@ func (rn *Runner) Remarks(ctx context.Context, d pipelines.Definition) []string 
 	seen := 0
 	for p := range int32(min(len(offsets), samplePartitions)) {
 		r := offsets[p]
-		err := rn.log.ReadRange(ctx, topic, p, max(r.Start, r.Stable-sampleRecords), r.Stable, func(rec *eventlog.Record) error {
+		err := rn.log.ScanRange(ctx, topic, p, max(r.Start, r.Stable-sampleRecords), r.Stable, func(rec *eventlog.Record) error {
 			seen++
 			check.Look(&partition.Record{Offset: rec.Offset, Arrival: windows.TickOf(rec.Timestamp), Key: rec.Key, Value: rec.Value})
 			return nil
