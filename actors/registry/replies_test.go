@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"testing/synctest"
 
@@ -85,10 +86,15 @@ func TestRepliesLostWithALinkAreNotWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		owner := &farOwner{codec: codec, position: 12}
 		reg := &Registry{options: Options{Codec: codec}, pending: newPendingRequests("n-1"), group: &host.Group{GroupOptions: host.GroupOptions{Owners: owner}}}
+		var mu sync.Mutex // guards got: a timer reports the lost replies
 		got := map[string]error{}
 		request := map[string]string{}
 		for name, offset := range map[string]int64{"lost": 10, "late": 11, "not applied": 12} {
-			r, err := reg.pending.add(func(r partition.Reply) { got[name] = r.Err }, false)
+			r, err := reg.pending.add(func(r partition.Reply) {
+				mu.Lock()
+				defer mu.Unlock()
+				got[name] = r.Err
+			}, false)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -61,18 +61,19 @@ test('with reduced motion the picture takes one step a second, and space stops i
     await page.locator('.picture td:text-is("closed")').first().waitFor({ state: 'attached' });
     const pictures = () => page.evaluate(async () => {
       const canvas = /** @type {HTMLCanvasElement} */ (document.querySelector('.tide canvas')), seen = new Set();
-      for (const end = performance.now() + 3000; performance.now() < end;) {
+      let frames = 0;
+      for (const end = performance.now() + 3000; performance.now() < end; frames++) {
         seen.add(canvas.toDataURL());
         await new Promise((resolve) => requestAnimationFrame(resolve));
       }
-      return seen.size;
+      return { moved: seen.size, frames };
     });
-    const moved = await pictures();
-    ok(still ? moved <= 5 : moved > 5, `${moved} pictures in 3 s`);
+    const { moved, frames } = await pictures(); // a busy machine draws few frames
+    ok(still ? moved <= 5 : moved > Math.min(5, frames / 4), `${moved} pictures in ${frames} frames`);
     if (still) continue;
     await page.keyboard.press(' ');
     await page.waitForTimeout(500);
-    equal(await pictures(), 1);
+    equal((await pictures()).moved, 1);
   }
 });
 

@@ -40,7 +40,11 @@ test('space pauses, a link shows a colleague the same records, and . goes to now
 
   const other = await visit(new URL(page.url()).hash);
   await other.locator(rows).nth(10).waitFor();
-  deepEqual((await texts(other)).slice(0, 10), shown.slice(0, 10), 'the colleague sees others');
+  // Partitions answer one by one, and a record of a slower one may have missed the pause.
+  await until(async () => {
+    const seen = await texts(other);
+    return seen[0] === shown[0] && shown.slice(0, 10).every((time) => seen.includes(time));
+  }, 'the same records on the colleague’s page');
 
   await other.locator('h1').click();
   await other.keyboard.press('.');
