@@ -63,8 +63,8 @@ func TestAConfiguredOutputThatCannotBeATopicIsRefusedWithItsPosition(t *testing.
 }
 
 func TestCheckApplyAndListShowWarnings(t *testing.T) {
-	const query = "WITH w AS (SELECT COUNT(*) AS n FROM devices GROUP BY TumblingWindow(day, 8)) SELECT SUM(n) AS n INTO o FROM w GROUP BY TumblingWindow(day, 1)"
-	const warning = "more than 7 days"
+	const query = "WITH w AS (SELECT COUNT(*) AS n FROM devices WHERE REGEXMATCH(s, 'x') = 1 GROUP BY TumblingWindow(hour, 1)) SELECT SUM(n) AS n INTO o FROM w GROUP BY TumblingWindow(day, 1)"
+	const warning = "REGEXMATCH(…) = 1 is true only"
 	for _, args := range [][]string{{"pipeline", "check", "-"}, {"pipeline", "check", "-", "--json"}} {
 		if code, stdout, _ := (shell{stdin: query}).run(t, args...); code != exitDone || strings.Count(stdout, warning) != 1 {
 			t.Errorf("%v: code %d, %s", args, code, stdout)
