@@ -80,7 +80,9 @@ async function moment(what, signal) {
     if (n === limit) whole = Math.min(whole, at); // behind it, records of this partition are missing
   }));
   all.sort((a, b) => b.at - a.at || b.partition - a.partition || b.offset - a.offset);
-  const records = all.filter((r) => r.at <= whole && !(r.at > what.until)).slice(-PAGE);
+  const within = all.filter((r) => r.at <= whole && !(r.at > what.until));
+  // The link of a paused page can span more than a page, as records share times. Its newest records are those that were in view.
+  const records = isFinite(what.until) ? within.slice(0, PAGE) : within.slice(-PAGE);
   return { records, more: isFinite(whole) || records.length < all.length, cut };
 }
 
