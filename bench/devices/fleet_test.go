@@ -319,20 +319,27 @@ func TestAHubThatIsNotThereIsNamed(t *testing.T) {
 func TestLostConnectionsComeBack(t *testing.T) {
 	h := newTestHub(t)
 	stop := start(t, h.options(t, 4, 200))
-	h.wait(func() bool { return len(h.messages) > 8 })
+	// A device sends its second message only after it has counted its connection.
+	eachSendsTwice := func(from int) func() bool {
+		return func() bool {
+			sent, devices := map[string]int{}, 0
+			for _, m := range h.messages[from:] {
+				if sent[m.device]++; sent[m.device] == 2 {
+					devices++
+				}
+			}
+			return devices == 4
+		}
+	}
+	h.wait(eachSendsTwice(0))
 	h.mu.Lock()
 	for _, s := range h.sessions {
 		s.Close(ingest.ReasonTakenOver)
 	}
 	h.mu.Unlock()
-	h.wait(func() bool { return h.connects == 8 })
 	n := 0
-	h.wait(func() bool {
-		if n == 0 {
-			n = len(h.messages)
-		}
-		return len(h.messages) > n+8
-	})
+	h.wait(func() bool { n = len(h.messages); return h.connects == 8 })
+	h.wait(eachSendsTwice(n))
 	stats, err := stop()
 	if err != nil || stats.Reconnect != 4 || stats.Connected != 4 {
 		t.Errorf("stats %+v, %v", stats, err)
