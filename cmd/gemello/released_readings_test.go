@@ -61,7 +61,7 @@ var releasedResults = map[string][]string{
 	"volts": {"map[k:8 n:4]", "map[k:8.5 n:1]"},
 	// Every reading has an alarm, but the release read true as a missing column. Only the reading
 	// after the barrier counts.
-	"alarmed": {"map[alarms:1 k:d0 n:3]", "map[alarms:0 k:d1 n:2]"},
+	"alarmed": {"map[alarms:0 k:d1 n:2]", "map[alarms:1 k:d0 n:3]"},
 	"stepped": {"map[k:d0 n:3 total:768]", "map[k:d1 n:2 total:545]"},
 }
 
