@@ -50,11 +50,15 @@ type limits struct {
 	shares  int    // MaxWork and MaxOutput are divided by it
 	row     int    // work of a row of an APPLY
 	key     int    // bytes of a group key; negative: no record is taken
+	windows int    // that hold one record
 	overlap *Error // the window has more than MaxOverlap
 }
 
 // MaxOutput returns how many bytes of rows one record may give in this query.
 func (q *Query) MaxOutput() int { return MaxOutput / q.limits.shares }
+
+// Overlap returns how many windows of the query hold one record, at most MaxOverlap.
+func (q *Query) Overlap() int { return q.limits.windows }
 
 // CheckLimits returns an error if no record can stay within the limits of the query. New
 // pipelines are refused for it. Compile is not, because a stored pipeline must still open; its
@@ -71,7 +75,7 @@ func (q *Query) CheckLimits() error {
 // limitWindow sets the limits that follow from the number of windows that hold a record.
 func (q *Query) limitWindow(at Pos) {
 	overlap := int64((q.Window.Size + q.Window.Hop - 1) / q.Window.Hop)
-	q.limits.key = int(min(maxKey, maxKeyRows/overlap))
+	q.limits.key, q.limits.windows = int(min(maxKey, maxKeyRows/overlap)), int(min(overlap, MaxOverlap))
 	if overlap > MaxOverlap {
 		q.limits.key = -1
 		q.limits.overlap = errorAt(at, "a longer hop or a shorter window",

@@ -79,6 +79,7 @@ type pipeline struct {
 	closed closed // windows of op
 	handed int64  // rows that went into windows of links
 
+	burst burst // of the current step of the watermark
 	yield yield // of the current record, where it has several events or rows
 
 	over []byte // scratch of apply

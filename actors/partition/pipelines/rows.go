@@ -71,6 +71,9 @@ func (p *pipeline) emitOf(q *sql.Query, env *sql.Env, res *windows.Result) error
 	if keep := q.Keep(env); len(env.Errors) == 0 && !keep {
 		return nil
 	}
+	if q.Overlap() > harmlessOverlap {
+		return p.writeOverlapping(q, env, res)
+	}
 	return p.write(q, env, res)
 }
 

@@ -72,3 +72,19 @@ func TestTheDeadLettersOfARecordAreBounded(t *testing.T) {
 		}
 	}
 }
+
+// One record is in 10,000 windows, which all close at once.
+func TestALargeRowIsNotRepeatedInAllWindows(t *testing.T) {
+	script := "SELECT k, MAX(v) AS v FROM s GROUP BY k, Hopping(microsecond, 100000, 10)"
+	r, err := Run(Options{Definition: definition(script), Inputs: map[string][]Record{"s": records(`{"k":1,"v":"`+strings.Repeat("x", 100_000)+`"}`, `{"k":2,"v":"x"}`)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	count := map[string]int{}
+	for _, row := range r.Outputs["output"] {
+		count[string(row.Key)]++
+	}
+	if count["1"] > 400 || count["2"] != 10_000 || len(r.Refused) == 0 || !strings.Contains(r.Refused[0].Detail, "left out") {
+		t.Errorf("rows %v, dead letters %.300v", count, r.Refused)
+	}
+}
