@@ -40,8 +40,8 @@ func TestATrialOnANodeKeepsToItsMemory(t *testing.T) {
 		t.Fatalf("wide rows: %v", err)
 	}
 
-	// One step of the clock would give 1 GB of rows.
-	hopping := def("SELECT deviceId, text, COUNT(*) AS n INTO o FROM tele TIMESTAMP BY t GROUP BY deviceId, text, HoppingWindow(microsecond, 100000, 10)")
+	// One step of the clock would give 100 MB of rows.
+	hopping := def("SELECT deviceId, MAX(LEFT(text, 10000)) AS text INTO o FROM tele TIMESTAMP BY t GROUP BY deviceId, HoppingWindow(microsecond, 100000, 10)")
 	if _, err := h.node.Try(t.Context(), hopping, since); !errors.Is(err, device.ErrArgument) || !errors.Is(err, trial.ErrMemory) {
 		t.Errorf("a trial: %v", err)
 	}

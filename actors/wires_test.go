@@ -51,8 +51,13 @@ func (c *wire) Close() error {
 }
 
 func (c *wire) Write(b []byte) (int, error) {
-	if n := c.of.writes.Add(1); n == c.of.fuse.Load() {
-		c.of.cut()
+	// The wires are down before a test can see the count. Otherwise its mend could come first.
+	c.of.mu.Lock()
+	blown := c.of.writes.Add(1) == c.of.fuse.Load()
+	c.of.down = c.of.down || blown
+	c.of.mu.Unlock()
+	if blown {
+		c.of.closeAll()
 		return 0, errCut
 	}
 	c.of.wait()
@@ -77,6 +82,12 @@ func (w *wires) wait() {
 func (w *wires) cut() {
 	w.mu.Lock()
 	w.down = true
+	w.mu.Unlock()
+	w.closeAll()
+}
+
+func (w *wires) closeAll() {
+	w.mu.Lock()
 	all := slices.Collect(maps.Keys(w.conns))
 	w.mu.Unlock()
 	for _, c := range all {

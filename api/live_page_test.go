@@ -171,10 +171,16 @@ func TestAPageResumesEachNameThatItStillHas(t *testing.T) {
 	if at == "5" {
 		want = `{"end":true}`
 	}
-	if next := p.of("a"); !strings.Contains(next, want) {
-		t.Errorf("after %q comes %s, want %s", id, next, want)
+	first := map[string]string{} // the two names come in any order
+	for first["a"] == "" || first["b"] == "" {
+		if e := p.next(); first[e.name] == "" {
+			first[e.name] = e.data
+		}
 	}
-	if p.of("b"); !slices.Equal(rows.after, []device.LogPosition{{Partition: 0, Next: 3}, {Partition: 1, Next: 7}}) {
+	if !strings.Contains(first["a"], want) {
+		t.Errorf("after %q comes %s, want %s", id, first["a"], want)
+	}
+	if !slices.Equal(rows.after, []device.LogPosition{{Partition: 0, Next: 3}, {Partition: 1, Next: 7}}) {
 		t.Errorf("the query goes on from %v", rows.after)
 	}
 	p.close()
