@@ -19,7 +19,7 @@ func TestVerifyPassesAHubAndFindsAPlantedFault(t *testing.T) {
 		{"as it is", []string{"--rounds", "3", "--seed", "7"}, exitDone, []string{"PASSED: 3 rounds", "0 lost, 0 doubled, 0 wrong"}},
 		{"with its log in one process", []string{"--one-process", "--rounds", "3", "--seed", "7"}, exitDone, []string{"PASSED: 3 rounds", "0 lost, 0 doubled, 0 wrong"}},
 		{"over AMQP", []string{"--protocol", "amqp", "--rounds", "3", "--seed", "7"}, exitDone, []string{"PASSED: 3 rounds", "0 lost, 0 doubled, 0 wrong"}},
-		{"acknowledges before the log does", []string{"--rounds", "3", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 3 rounds", "was acknowledged and is not in the log"}},
+		{"acknowledges before the log does", []string{"--rounds", "6", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 6 rounds", "was acknowledged and is not in the log"}},
 		{"passes a slice before its partials are sent", []string{"--rounds", "1", "--seed", "7", "--break", "shuffle"}, exitFailed, []string{"FAILED: 1 rounds", "sites: the window to"}},
 		{"twins", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7"}, exitDone, []string{"PASSED: 40 twins, 1200 patches", "0 lost, 0 doubled, 0 wrong"}},
 		{"answers patches before the log has them", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 40 twins", "an accepted patch is lost"}},

@@ -162,9 +162,7 @@ func TestFloodOfMethodAnswersStopsAtItsConnection(t *testing.T) {
 		c.publish(0, fmt.Sprintf("%s200/?$rid=%d", resTopic, i), 0, "{}")
 	}
 	c.closed()
-	if got := f.metric("refused_total", "method_response_flood"); got != 1 {
-		t.Errorf("%v connections ended for it", got)
-	}
+	f.eventually("count of the flood", func() bool { return f.metric("refused_total", "method_response_flood") == 1 })
 }
 
 func TestMethodIsNotForcedOnClientThatDoesNotRead(t *testing.T) {

@@ -288,11 +288,13 @@ func (r *run) suffer(ctx context.Context, incident Incident) error {
 	case Takeover, Frozen:
 		return r.takeOver(ctx, incident == Frozen)
 	case Plans:
-		if err := r.replan(ctx, r.active); err != nil {
-			return err
-		}
-		pause.For(ctx, upTo(r.rng, 200*time.Millisecond))
+		// An apply returns only when all cores have switched, and the kill should hit the switch. So
+		// the apply may be cut short, and its outcome does not matter.
+		applying, cancel := context.WithTimeout(ctx, 50*time.Millisecond+upTo(r.rng, 200*time.Millisecond))
+		_ = r.replan(applying, r.active)
+		<-applying.Done()
 		r.kill(r.active)
+		cancel()
 	}
 	return r.start(ctx, r.active)
 }
