@@ -35,7 +35,7 @@ test('the rule that halts a job is that of the hub', () => {
 
 test('the command of a job has what differs from its defaults', () => {
   const twin = { type: /** @type {const} */ ('scheduleUpdateTwin'), queryCondition: '*', updateTwin: { etag: '*', tags: { ring: 2 }, properties: { desired: { net: { rate: 5 } } } }, maxExecutionTimeInSeconds: 3600, haltAboveFailedPercent: 5 };
-  deepEqual(commandOf('r', twin), ['job', 'create-twin', 'r', '--desired', '{"net":{"rate":5}}', '--tags', '{"ring":2}', '--where', '*', '--halt-above', 5]);
+  deepEqual(commandOf('r', twin), ['job', 'create-twin', { operand: 'r' }, '--desired', '{"net":{"rate":5}}', '--tags', '{"ring":2}', '--where', '*', '--halt-above', 5]);
   deepEqual(changes(twin.updateTwin).map(([path, value]) => `${path}=${value}`), ['desired.net.rate=5', 'tags.ring=2']);
 });
 
