@@ -213,5 +213,5 @@ func (p *pattern) work(s string) int {
 			searched = max(searched, size)
 		}
 	}
-	return total*textWork + len(s)*searched
+	return total*textWork + len(s)*searched*3
 }

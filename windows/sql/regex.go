@@ -27,7 +27,7 @@ type regex struct {
 
 const (
 	maxRegexSize = 100_000
-	regexWork    = 4    // a byte of text, for each instruction
+	regexWork    = 16   // a byte of text, for each instruction
 	compileWork  = 1000 // an instruction that is compiled
 )
 
