@@ -141,7 +141,7 @@ func (a *Admin) signIn(_ context.Context, c *call) error {
 	if wait := a.signIns.guesses.take(from, at); wait > 0 {
 		wait = (wait + time.Second - 1).Truncate(time.Second)
 		return a.refuse("guesses", failure{status: http.StatusTooManyRequests, name: "ThrottlingException", wait: wait,
-			text: fmt.Sprintf("%d sign-ins from this address have failed within a minute; try again in %v", maxGuesses, wait)})
+			text: fmt.Sprintf("%d sign-ins from this address have failed within a minute; try again in %ds", maxGuesses, wait/time.Second)})
 	}
 	by := "code"
 	if in.Token != "" {
