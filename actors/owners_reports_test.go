@@ -14,7 +14,7 @@ import (
 )
 
 func TestAReportHasTheBytesOfItsPage(t *testing.T) {
-	page, err := os.ReadFile("../docs/format/reports.md")
+	page, err := os.ReadFile("../docs/internals/formats/reports.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@
 // Service answers the REST interface that Azure's service SDKs speak
 // (azure-iot-wire 5): registry and twins, with SAS tokens of shared access
 // policies. Admin answers the node's own interface under /api/v1 with a bearer
-// token or a session of the console (docs/operate/admin-api.md), and the open probes /livez, /readyz,
+// token or a session of the console (docs/reference/admin-api.md), and the open probes /livez, /readyz,
 // /healthz and /metrics. A new route of it goes into the table of admin_routes.go
 // and into the part of openapi that describes its area.
 //

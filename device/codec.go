@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Versions of the stored forms (docs/format/device-state.md). A number is never
+// Versions of the stored forms (docs/internals/formats/device-state.md). A number is never
 // used again for another layout.
 const (
 	identityFormat = 2

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Versions of the stored forms (docs/format/device-state.md).
+// Versions of the stored forms (docs/internals/formats/device-state.md).
 const (
 	queueFormat   = 3
 	contentFormat = 1

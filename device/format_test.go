@@ -12,7 +12,7 @@ import (
 // documented returns the bytes of an example in the format page.
 func documented(t testing.TB, name string) []byte {
 	t.Helper()
-	page, err := os.ReadFile("../docs/format/device-state.md")
+	page, err := os.ReadFile("../docs/internals/formats/device-state.md")
 	if err != nil {
 		t.Fatal(err)
 	}

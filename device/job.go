@@ -55,7 +55,7 @@ const (
 func (s JobStatus) Ended() bool { return s == JobCompleted || s == JobFailed || s == JobCancelled }
 
 // Job is scheduled work on the devices that a condition picks. It is stored as
-// JSON (docs/format/device-state.md).
+// JSON (docs/internals/formats/device-state.md).
 type Job struct {
 	ID        string          `json:"jobId"`
 	Type      JobType         `json:"type"`

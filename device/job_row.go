@@ -47,7 +47,7 @@ func (c *JobCounts) Sum(o JobCounts) {
 func (c *JobCounts) Open() int64 { return c.Pending + c.Running }
 
 // JobRow is a device of a job. It is stored as JSON
-// (docs/format/device-state.md).
+// (docs/internals/formats/device-state.md).
 type JobRow struct {
 	Status  JobStatus      `json:"status"`
 	Created time.Time      `json:"created"`

@@ -158,7 +158,7 @@ func TestJobDocumentLeavesOutWhatHasNoValue(t *testing.T) {
 // TestFormatPageShowsJobsAsTheyAreStored reads the page's examples and writes
 // them again.
 func TestFormatPageShowsJobsAsTheyAreStored(t *testing.T) {
-	page, err := os.ReadFile("../docs/format/device-state.md")
+	page, err := os.ReadFile("../docs/internals/formats/device-state.md")
 	if err != nil {
 		t.Fatal(err)
 	}

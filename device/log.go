@@ -1,6 +1,6 @@
 package device
 
-// Header names of device-log records (docs/format/device-log.md). The record's
+// Header names of device-log records (docs/internals/formats/device-log.md). The record's
 // key is the device id and its value the body bytes as received.
 const (
 	HeaderKind       = "kind"    // one of the Kind constants

@@ -19,7 +19,7 @@ import (
 )
 
 func TestThePageOfLimitsSaysWhatHolds(t *testing.T) {
-	page, err := os.ReadFile("../docs/operate/limits.md")
+	page, err := os.ReadFile("../docs/reference/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestThePageOfLimitsSaysWhatHolds(t *testing.T) {
 		"one line of `device import`; the whole has no limit":                       size(api.MaxImportLine),
 	} {
 		if line := "| " + row + " | " + want; !strings.Contains(string(page), line+" |") && !strings.Contains(string(page), line+":") {
-			t.Errorf("docs/operate/limits.md lacks %q", line)
+			t.Errorf("docs/reference/limits.md lacks %q", line)
 		}
 	}
 }

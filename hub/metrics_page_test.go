@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
-const metricsPage = "../docs/operate/metrics.md"
+const metricsPage = "../docs/reference/metrics.md"
 
 // TestMetricsPage: what a node that has done some work exports is on the page,
 // and what is on the page is exported or, with labels not seen yet, in the source.

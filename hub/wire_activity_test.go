@@ -27,7 +27,7 @@ func TestLastActivityFollowsMessagesOverHTTPS(t *testing.T) {
 // The page on events is held against events of a running node: each header and
 // body that it names, and its example bodies.
 func TestEventsAreWhatTheirPageSays(t *testing.T) {
-	page, err := os.ReadFile("../docs/format/events.md")
+	page, err := os.ReadFile("../docs/internals/formats/events.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ const (
 	history  = 30 * 24 * time.Hour
 )
 
-// record is a job as the settings keep it (docs/format/blob-jobs.md).
+// record is a job as the settings keep it (docs/internals/formats/blob-jobs.md).
 type record struct {
 	api.BlobJob
 	Audit device.Audit `json:"audit"` // who created it; the author of its changes

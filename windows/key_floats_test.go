@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The bytes are those of docs/format/windows.md: the count word of a partial, and a whole float in a list.
+// The bytes are those of docs/internals/formats/windows.md: the count word of a partial, and a whole float in a list.
 func TestFloatsKeepTheirTypeInAPartial(t *testing.T) {
 	options := Options{Window: Window{Size: 10, Hop: 10}, Aggregates: []Aggregate{{Kind: Collect}}, Partials: true}
 	sender, _ := New(options)

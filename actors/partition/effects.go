@@ -64,7 +64,7 @@ type Entry struct {
 // EntryKind says what a journal entry records.
 type EntryKind byte
 
-// Kinds of journal entries; the numbers are on disk (docs/format/journal.md).
+// Kinds of journal entries; the numbers are on disk (docs/internals/formats/journal.md).
 const (
 	EntryIdle    EntryKind = 1 // the arrival clock advanced to Time without a record
 	EntryArrival EntryKind = 2 // the record at Position was first read at Time

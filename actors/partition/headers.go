@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Headers of a record of the events topic (docs/format/events.md); the names
+// Headers of a record of the events topic (docs/internals/formats/events.md); the names
 // are those of azure-iot-wire 9.4 and 9.5.
 const (
 	EventSource      = "iothub-message-source"

@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Reasons of dead-letter and late rows (docs/format/dead-letter.md).
+// Reasons of dead-letter and late rows (docs/internals/formats/dead-letter.md).
 const (
 	ReasonMalformed  = "malformed"  // the payload is not the JSON object that the query needs
 	ReasonTooLarge   = "too_large"  // the payload exceeds the size limit

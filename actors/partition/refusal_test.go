@@ -13,7 +13,7 @@ import (
 
 func formatPage(t *testing.T) string {
 	t.Helper()
-	b, err := os.ReadFile("../../docs/format/dead-letter.md")
+	b, err := os.ReadFile("../../docs/internals/formats/dead-letter.md")
 	if err != nil {
 		t.Fatal(err)
 	}

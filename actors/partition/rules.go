@@ -4,7 +4,7 @@ package partition
 // corrects a result, or writes state that earlier builds can't read, adds a version and keeps
 // the earlier ones: input must replay by the rules under which it was first processed.
 //
-// The numbers are on disk (docs/format/journal.md), and nodes announce theirs to each other.
+// The numbers are on disk (docs/internals/formats/journal.md), and nodes announce theirs to each other.
 type Rules uint32
 
 // The versions of the rules.

@@ -8,7 +8,7 @@ import (
 )
 
 // Report is what a process publishes through the log about itself: once a second, and when
-// the report changes. docs/format/reports.md describes the encoding.
+// the report changes. docs/internals/formats/reports.md describes the encoding.
 type Report struct {
 	Process string   `json:"process"`
 	Node    string   `json:"node"`

@@ -25,7 +25,7 @@ type WebhookSender interface {
 var ErrRefused = errors.New("the receiver refused it")
 
 // Message is a message for a webhook; its headers are those of the
-// built-in endpoint (docs/format/messages.md) and the message's place in the
+// built-in endpoint (docs/internals/formats/messages.md) and the message's place in the
 // device log, which stays the same when it is posted again.
 type Message struct {
 	Key, Value []byte

@@ -1,4 +1,4 @@
-// Package settings is a node's copy of the hub's settings topic (docs/format/settings.md):
+// Package settings is a node's copy of the hub's settings topic (docs/internals/formats/settings.md):
 // pipelines, routing, configurations, indexes, policies and IP filters, each under a key of
 // its own, and where processes of the hub can be reached.
 //

@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// The texts are those of docs/format/checkpoint.md.
+// The texts are those of docs/internals/formats/checkpoint.md.
 func TestSkippedRecordsAreStoredInTheReasonOfACheckpoint(t *testing.T) {
 	tally := skipTally{byName: map[string]Skipped{"a": {51, 9}, "c": {3, 0}}}
 	cp := &eventlog.Checkpoint{Pipelines: []eventlog.PipelineClock{

@@ -15,7 +15,7 @@ var (
 
 // Whoever types what a page prints gets no complaint about a command or flag.
 func TestPagesPrintCommandsThatExist(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/operate/*.md")
+	pages, err := filepath.Glob("../../docs/*/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}

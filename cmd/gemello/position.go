@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// Headers of log positions (docs/operate/admin-api.md).
+// Headers of log positions (docs/reference/admin-api.md).
 const (
 	headerAfter    = "x-gemello-after"
 	headerPosition = "x-gemello-log-position"

@@ -23,7 +23,7 @@ var (
 	ErrOtherHubKey = errors.New("secret was sealed under another hub key; give this node the hub.key of the nodes that wrote it")
 )
 
-// Sealed bytes (docs/format/sealed.md): version, key id, nonce, ciphertext with
+// Sealed bytes (docs/internals/formats/sealed.md): version, key id, nonce, ciphertext with
 // tag.
 const (
 	sealFormat = 1

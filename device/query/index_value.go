@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Kinds of index values (docs/format/store.md). Their order is the order of the
+// Kinds of index values (docs/internals/formats/store.md). Their order is the order of the
 // types in an index; a number is never used again for another kind.
 const (
 	indexNull   = 1

@@ -38,7 +38,7 @@ type Block struct {
 	Size int64  `json:"size"`
 }
 
-// record is a file of properties (docs/format/files.md): this on one line, the committed
+// record is a file of properties (docs/internals/formats/files.md): this on one line, the committed
 // blocks on the next.
 type record struct {
 	Format    int    `json:"format"`

@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/persistence/disk"
 )
 
-// What lies beside the containers (docs/format/files.md).
+// What lies beside the containers (docs/internals/formats/files.md).
 const (
 	ownDir    = ".gemello"
 	blobsDir  = ownDir + "/blobs/"  // properties, by the path of the blob

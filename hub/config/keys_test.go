@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
-const configPages = "../../docs/operate/configuration*.md"
+const configPages = "../../docs/reference/configuration.md"
 
 // TestConfigurationPages: every key has a row on one of the pages, with its default
 // and what --help says of it.

@@ -11,7 +11,7 @@ import (
 )
 
 // appendEvent writes a message as the built-in endpoint of Azure IoT Hub has them
-// (azure-iot-wire 9.4) from a record, whose headers have the same names (docs/format/messages.md).
+// (azure-iot-wire 9.4) from a record, whose headers have the same names (docs/internals/formats/messages.md).
 func appendEvent(b []byte, e *Event) []byte {
 	annotations := codec.BeginAnnotations(b)
 	var p codec.Properties

@@ -95,7 +95,7 @@ func (s *subscriptions) equal(o *subscriptions) bool {
 }
 
 // subscriptionsFormat is the version of what the hub keeps of a session's
-// subscriptions (docs/format/device-state.md).
+// subscriptions (docs/internals/formats/device-state.md).
 const subscriptionsFormat = 1
 
 // storedKinds have the numbers of filters in that format, from 1.

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// TestEachWalkNamesAFileOnce holds docs/architecture.md to what it is for: one reads
+// TestEachWalkNamesAFileOnce holds docs/internals/architecture.md to what it is for: one reads
 // its files in their order, and is never sent back.
 func TestEachWalkNamesAFileOnce(t *testing.T) {
-	page, err := os.ReadFile("../../docs/architecture.md")
+	page, err := os.ReadFile("../../docs/internals/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	link := regexp.MustCompile(`\]\(\.\./([^)]+\.go)\)`)
+	link := regexp.MustCompile(`\]\(\.\./\.\./([^)]+\.go)\)`)
 	walks := strings.Split(string(page), "\n## ")[1:]
 	for _, walk := range walks {
 		title, _, _ := strings.Cut(walk, "\n")

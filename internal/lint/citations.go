@@ -11,7 +11,7 @@ import (
 
 // reference is the folder whose pages comments cite: "semantics 4.1" is section
 // 4.1 of its page semantics.md.
-const reference = "docs/reference/"
+const reference = "docs/internals/rules/"
 
 // cited matches a page and the sections that follow its name, as in "semantics 2.1,
 // 5.2" or "azure-iot-wire 1.5 and 2". A section is a number, with a letter where one
@@ -27,7 +27,7 @@ var (
 )
 
 // Citations checks that each section that a comment or a page cites is a heading of
-// the page in docs/reference.
+// the page in docs/internals/rules.
 func Citations(t *Tree) []string {
 	known := map[string]bool{}
 	for p, text := range t.Texts {

@@ -119,9 +119,9 @@ func (id *Identity) tell(hello *tls.ClientHelloInfo) {
 	case onlyECDSA && (slices.ContainsFunc(suites[:], offers) || id.o.LegacySuites && offers(legacySuite)):
 		next = "the client takes certificates with an RSA key alone: set tls.cert and tls.key to one"
 	case !id.o.LegacySuites && offers(legacySuite) && onlyECDSA:
-		next = "set tls.legacy_suites: true, and tls.cert and tls.key to a certificate with an RSA key; docs/operate/migrate.md names the firmware"
+		next = "set tls.legacy_suites: true, and tls.cert and tls.key to a certificate with an RSA key; docs/guides/move-from-azure.md names the firmware"
 	case !id.o.LegacySuites && offers(legacySuite):
-		next = "set tls.legacy_suites: true to admit it; docs/operate/migrate.md names the firmware that needs it"
+		next = "set tls.legacy_suites: true to admit it; docs/guides/move-from-azure.md names the firmware that needs it"
 	case slices.ContainsFunc(suites[:], offers):
 		next = "have the client take signatures with SHA-256"
 	default:

@@ -93,7 +93,7 @@ func TestARefusedClientIsToldOfWithWhatHelps(t *testing.T) {
 		config *tls.Config
 		want   []string
 	}{
-		{"the old suite", own, trusting(t, own, legacySuite), []string{"TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "set tls.legacy_suites: true to admit it", "docs/operate/migrate.md"}},
+		{"the old suite", own, trusting(t, own, legacySuite), []string{"TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "set tls.legacy_suites: true to admit it", "docs/guides/move-from-azure.md"}},
 		{"the old suite, a certificate with an ECDSA key", users, trusting(t, own, legacySuite), []string{"tls.legacy_suites", "with an RSA key"}},
 		{"RSA alone, a certificate with an ECDSA key", users, trusting(t, own, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256), []string{"set tls.cert and tls.key to one"}},
 		{"no forward secrecy", own, trusting(t, own, tls.TLS_RSA_WITH_AES_128_GCM_SHA256), []string{"TLS_RSA_WITH_AES_128_GCM_SHA256", "AES-GCM or ChaCha20"}},

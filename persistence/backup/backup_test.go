@@ -89,7 +89,7 @@ func TestEveryCutAndEveryFlippedByteIsFound(t *testing.T) {
 // documented returns an example of the page.
 func documented(t *testing.T, name string) []byte {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/format/backup.md")
+	page, err := os.ReadFile("../../docs/internals/formats/backup.md")
 	if err != nil {
 		t.Fatal(err)
 	}

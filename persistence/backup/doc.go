@@ -1,5 +1,5 @@
 // Package backup reads and writes the file of a hub's backup
-// (docs/format/backup.md): a header, the records of the state topic, the hub's
+// (docs/internals/formats/backup.md): a header, the records of the state topic, the hub's
 // settings, files of the data directory, and an end with a checksum of the whole,
 // sealed under the hub's key: the checksum finds damage, the seal a hand that
 // changed the file. Reader.Verify tells, once the key is there.

@@ -8,7 +8,7 @@ import (
 
 // Checkpoint is what one commit remembers of its core. Times are ticks (100 ns
 // from 1970) of the clocks they belong to; offsets are of the input partition
-// unless said otherwise. docs/format/checkpoint.md has the bytes.
+// unless said otherwise. docs/internals/formats/checkpoint.md has the bytes.
 type Checkpoint struct {
 	Core   string // name of the core, the key of the record
 	Offset int64  // next to read

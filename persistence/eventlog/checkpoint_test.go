@@ -84,7 +84,7 @@ func TestVarintsHaveOneForm(t *testing.T) {
 // pageExample returns the bytes of a worked example of a format page.
 func pageExample(t *testing.T, page string, i int) []byte {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/format/" + page)
+	text, err := os.ReadFile("../../docs/internals/formats/" + page)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@
 //     that all cursors share.
 //   - [Term]: one life of one transactional id; commits batches of records.
 //   - [Checkpoint] and [JournalEntry]: what a commit remembers of a core,
-//     with their byte formats (docs/format/checkpoint.md, journal.md).
+//     with their byte formats (docs/internals/formats/checkpoint.md, journal.md).
 //
 // Guarantees:
 //

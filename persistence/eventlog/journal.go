@@ -27,7 +27,7 @@ const (
 )
 
 // JournalEntry is one input of a core that is not in its input partition.
-// docs/format/journal.md has the bytes.
+// docs/internals/formats/journal.md has the bytes.
 type JournalEntry struct {
 	Seq      uint64 // counts from 1 within a core, without gaps
 	Position int64  // applies before the record at this input offset

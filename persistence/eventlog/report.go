@@ -13,7 +13,7 @@ func ReportKey(hub string) string { return hub + ".reports" }
 
 // ReportRecord returns the record with which a process publishes a report. Its value is a valid
 // checkpoint of a core that does not exist, so nodes that know no reports skip the record
-// without an error. docs/format/reports.md has the bytes.
+// without an error. docs/internals/formats/reports.md has the bytes.
 func ReportRecord(hub, process string, report []byte) *Record {
 	key := ReportKey(hub)
 	return &Record{

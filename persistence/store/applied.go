@@ -22,7 +22,7 @@ const (
 	maxAppliedBytes = 8<<20 + 1<<10
 )
 
-// appendApplied encodes a (docs/format/store.md).
+// appendApplied encodes a (docs/internals/formats/store.md).
 func appendApplied(dst []byte, a Applied) []byte {
 	dst = append(dst, appliedVersion)
 	dst = binary.AppendVarint(dst, a.Offset)

@@ -37,7 +37,7 @@ func TestAppliedOfUnknownShapeIsRefused(t *testing.T) {
 	}
 }
 
-// TestAppliedVersion1IsFixed pins the bytes of docs/format/store.md.
+// TestAppliedVersion1IsFixed pins the bytes of docs/internals/formats/store.md.
 func TestAppliedVersion1IsFixed(t *testing.T) {
 	got := appendApplied(nil, Applied{Offset: 300, JournalSeq: 5, JournalOffset: -1, SettingsVersion: 2, Term: "n1", Extra: []byte{9}})
 	want := []byte{1, 0xd8, 0x04, 5, 1, 2, 2, 'n', '1', 1, 9}

@@ -9,7 +9,7 @@ import (
 
 // BenchmarkFlush compares, on a real disk, one flush of a core's state written
 // as a finished table with the same batch through a write-ahead log and through
-// a memtable that is flushed at once (docs/design/store.md).
+// a memtable that is flushed at once (docs/internals/decisions.md).
 func BenchmarkFlush(b *testing.B) {
 	for _, keys := range []int{10, 1_000, 50_000} {
 		value := make([]byte, 64)

@@ -4,7 +4,7 @@
 // AMQP and AMQP over a WebSocket, H is HTTPS. Rows that are not here belong to
 // the edge (D19) or Microsoft's directory (S19).
 //
-//   node checklist.js   prints the tables of docs/operate/sdk.md
+//   node checklist.js   prints the tables of docs/reference/sdk.md
 const device = {
   D1: ['fromConnectionString, fromSharedAccessSignature, open', 'M A H'],
   D2: ['open with a wrong credential, unknown and disabled devices', 'M A H'],
@@ -51,7 +51,7 @@ const service = {
 const transports = { M: ['MQTT', 'MQTT-WS'], A: ['AMQP', 'AMQP-WS'], H: ['HTTPS'] };
 const credentials = ['SAS key', 'supplied SAS', 'X.509 self-signed', 'X.509 CA'];
 
-/** The lines of docs/operate/sdk.md about the rows. */
+/** The lines of docs/reference/sdk.md about the rows. */
 function lines() {
   const yes = (marks, mark) => (marks.includes(mark) ? 'yes' : '–');
   return {

@@ -58,8 +58,8 @@ test('each row of the checklist has its tests, and no test is without a row', ()
   assert.deepEqual(Object.keys(serviceRows).sort(), Object.keys(checklist.service).sort());
 });
 
-test('docs/operate/sdk.md tells the state of each row', () => {
-  const page = readFileSync(join(__dirname, '../../docs/operate/sdk.md'), 'utf8').split('\n');
+test('docs/reference/sdk.md tells the state of each row', () => {
+  const page = readFileSync(join(__dirname, '../../docs/reference/sdk.md'), 'utf8').split('\n');
   const { device, service } = checklist.lines();
   assert.deepEqual(page.filter((line) => /^\| [DS]\d+ /.test(line)), [...device, ...service]);
 });

@@ -13,7 +13,7 @@ import (
 )
 
 // contentKey names the content of a command in the state topic and, behind the
-// store's prefix, in the store (docs/format/device-state.md): the device id, the
+// store's prefix, in the store (docs/internals/formats/device-state.md): the device id, the
 // module id, which may be empty, the letter c and the sequence number.
 func contentKey(ref device.Ref, sequence int64) string {
 	b := append(make([]byte, 0, len(ref.Device)+len(ref.Module)+11), ref.Device...)

@@ -58,7 +58,7 @@ func TestFormatPageShowsDevicesAsTheyAreStored(t *testing.T) {
 // documentedDevice returns the bytes of an example in the format page.
 func documentedDevice(t *testing.T, name string) []byte {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/format/device-state.md")
+	page, err := os.ReadFile("../../../docs/internals/formats/device-state.md")
 	if err != nil {
 		t.Fatal(err)
 	}

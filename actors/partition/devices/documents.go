@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Keys of a devices core's store (docs/format/store.md): stage 1 is the devices
+// Keys of a devices core's store (docs/internals/formats/store.md): stage 1 is the devices
 // core, kind 'd' a document by its key (device.Ref.Key), kind 'm' the counts.
 var countsKey = []byte{0, 1, 'm', 'c'}
 
@@ -122,7 +122,7 @@ type Device struct {
 	Configured string
 }
 
-// appendDevice encodes a device (docs/format/device-state.md): version, identity
+// appendDevice encodes a device (docs/internals/formats/device-state.md): version, identity
 // and twin with their lengths, presence, sessions, module ids, the queue's heads.
 func appendDevice(dst []byte, d *Device) ([]byte, error) {
 	dst = append(dst, deviceFormat)

@@ -53,7 +53,7 @@ func (d *Core) FeedbackOf(now windows.Tick, lock string) (deviceID string, ok bo
 // feedbackFormat is the version of a stored item.
 const feedbackFormat = 2
 
-// append writes an item (docs/format/device-state.md).
+// append writes an item (docs/internals/formats/device-state.md).
 func (f *feedbackItem) append(dst []byte) []byte {
 	dst = appendTexts(append(dst, feedbackFormat), string(f.End), f.MessageID, f.DeviceID, f.GenerationID, f.lock)
 	return f.appendEnd(binary.AppendVarint(dst, int64(windows.TickOf(f.Ended))))

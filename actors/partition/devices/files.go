@@ -64,7 +64,7 @@ func (d *Core) FileOf(now windows.Tick, lock string) (deviceID string, ok bool) 
 // fileFormat is the version of a stored item.
 const fileFormat = 1
 
-// append writes an item (docs/format/device-state.md).
+// append writes an item (docs/internals/formats/device-state.md).
 func (f *fileItem) append(dst []byte) []byte {
 	notice, err := f.AppendBinary(nil)
 	if err != nil {

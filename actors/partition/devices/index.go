@@ -25,7 +25,7 @@ const MaxIndexes = 32
 // built.
 const maxPending = 16 << 10
 
-// Kinds of an index's keys (docs/format/store.md).
+// Kinds of an index's keys (docs/internals/formats/store.md).
 const (
 	indexKind      = 'p' // + id: definition
 	indexEntryKind = 'v' // + id, collection, value, entity key

@@ -10,9 +10,9 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// The examples of docs/format/store.md are what a core saves and reads.
+// The examples of docs/internals/formats/store.md are what a core saves and reads.
 func TestSavedIndexIsTheExampleOfTheFormatPage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/store.md")
+	page, err := os.ReadFile("../../../docs/internals/formats/store.md")
 	if err != nil {
 		t.Fatal(err)
 	}

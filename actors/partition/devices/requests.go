@@ -11,7 +11,7 @@ import (
 
 // Control records ask a core for a change. What goes along in their headers is written
 // and read here, each pair of functions side by side: the first half runs where the
-// request comes in, the second in the core. docs/format/device-log.md has the headers.
+// request comes in, the second in the core. docs/internals/formats/device-log.md has the headers.
 
 // AuditHeaders say who asks.
 func AuditHeaders(a device.Audit) []partition.Header {

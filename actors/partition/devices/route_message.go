@@ -8,7 +8,7 @@ import (
 )
 
 // system is the System of a query.Message. Beside the names of Azure's routing
-// queries each system property has that of its header (docs/format/messages.md).
+// queries each system property has that of its header (docs/internals/formats/messages.md).
 func (r *router) system(name string) (string, bool) {
 	m := &r.message
 	code := byte(0)

@@ -423,9 +423,9 @@ func BenchmarkFallback(b *testing.B) {
 	}
 }
 
-// The example of docs/format/messages.md is what the core makes.
+// The example of docs/internals/formats/messages.md is what the core makes.
 func TestMessagesPageExample(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/messages.md")
+	page, err := os.ReadFile("../../../docs/internals/formats/messages.md")
 	if err != nil {
 		t.Fatal(err)
 	}

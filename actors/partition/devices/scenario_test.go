@@ -26,7 +26,7 @@ import (
 //	device DEVICE[/MODULE] what is known of it
 //	configurations         how many devices each has
 //
-// Kinds, headers and bodies are those of docs/format/device-log.md; the key of a
+// Kinds, headers and bodies are those of docs/internals/formats/device-log.md; the key of a
 // module's record is DEVICE/MODULE. An identity's body is binary, so it is written as
 // JSON with status and iotEdge, and its condition as the header ifmatch; a body hex:…
 // is any bytes. Etags, generations and locks are printed as etag1, etag2 and so on.

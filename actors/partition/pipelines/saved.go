@@ -115,7 +115,7 @@ func (p *pipeline) decode(b []byte) error {
 var pipelineKinds = append([]byte{'t', 'w', 'u'}, linkKinds[:]...)
 
 // pipelineKeyOf is the prefix of a pipeline's keys in the store
-// (docs/format/store.md): stage 2, kind, the first eight bytes of its hash, in
+// (docs/internals/formats/store.md): stage 2, kind, the first eight bytes of its hash, in
 // which its id ends in hexadecimal.
 func pipelineKeyOf(kind byte, id string) []byte {
 	k := []byte{0, 2, kind}

@@ -13,9 +13,9 @@ import (
 )
 
 // TestSavedPipelineIsTheExampleOfTheFormatPage pins the bytes of
-// docs/format/store.md in both directions, for both versions.
+// docs/internals/formats/store.md in both directions, for both versions.
 func TestSavedPipelineIsTheExampleOfTheFormatPage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/store.md")
+	page, err := os.ReadFile("../../../docs/internals/formats/store.md")
 	if err != nil {
 		t.Fatal(err)
 	}

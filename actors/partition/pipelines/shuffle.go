@@ -41,7 +41,7 @@ import (
 // Why not send the records: there are as many partials as groups and slices, however many
 // records there are, and a group that all devices belong to costs no more than others.
 
-// Versions and kinds of records on the shuffle topic (docs/format/shuffle.md).
+// Versions and kinds of records on the shuffle topic (docs/internals/formats/shuffle.md).
 const (
 	shuffleVersion1 = 1
 	shuffleVersion2 = 2 // names the sender's rules

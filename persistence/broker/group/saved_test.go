@@ -166,9 +166,9 @@ func TestConsumersOutliveTheCoordinator(t *testing.T) {
 	}
 }
 
-// TestFormatPageIsWhatIsStored compares with the examples of docs/format/log.md.
+// TestFormatPageIsWhatIsStored compares with the examples of docs/internals/formats/log.md.
 func TestFormatPageIsWhatIsStored(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/log.md")
+	page, err := os.ReadFile("../../../docs/internals/formats/log.md")
 	if err != nil {
 		t.Fatal(err)
 	}

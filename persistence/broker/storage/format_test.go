@@ -13,11 +13,11 @@ import (
 	"github.com/gemello/gemello/persistence/broker/batch"
 )
 
-// pageExamples returns the worked examples of docs/format/log.md by name: lines
+// pageExamples returns the worked examples of docs/internals/formats/log.md by name: lines
 // of hex with comments.
 func pageExamples(t testing.TB) map[string][]byte {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/format/log.md")
+	page, err := os.ReadFile("../../../docs/internals/formats/log.md")
 	if err != nil {
 		t.Fatal(err)
 	}
