@@ -16,6 +16,7 @@ func TestTree(t *testing.T) {
 	for name, rule := range map[string]Rule{
 		"imports": Imports, "purity": Purity, "tests": Tests, "output": Output,
 		"state": State, "sizes": Sizes, "packages": Packages, "paths": Paths, "citations": Citations,
+		"links": Links, "mentions": Mentions,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, f := range rule(tree) {

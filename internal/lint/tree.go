@@ -20,6 +20,7 @@ type Tree struct {
 	fset  *token.FileSet
 	Files []*File
 	Texts map[string][]byte // other files, by path
+	names map[string]bool   // the paths of all files and directories
 }
 
 // File is one Go source file.
@@ -37,15 +38,16 @@ type File struct {
 type Rule func(*Tree) []string
 
 // skipped are directories that hold no source of ours.
-var skipped = map[string]bool{".git": true, "node_modules": true, "bin": true, "data": true}
+var skipped = map[string]bool{".git": true, "node_modules": true, "venv": true, ".venv": true, "bin": true, "data": true}
 
 // Load parses the tree below root. A file that does not parse is an error.
 func Load(root fs.FS) (*Tree, error) {
-	t := &Tree{fset: token.NewFileSet(), Texts: map[string][]byte{}}
+	t := &Tree{fset: token.NewFileSet(), Texts: map[string][]byte{}, names: map[string]bool{}}
 	err := fs.WalkDir(root, ".", func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
+		t.names[p] = true
 		if d.IsDir() {
 			if skipped[d.Name()] && p != "." {
 				return fs.SkipDir
