@@ -12,10 +12,10 @@ type methodMetrics struct {
 
 func newMethodMetrics(r prometheus.Registerer) *methodMetrics {
 	m := &methodMetrics{
-		calls:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: "method_calls_total", Help: "Calls of direct methods that ended, by result."}, []string{"result"}),
-		dropped:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "method_answers_dropped_total", Help: "Answers of devices that nobody waited for."}, []string{"reason"}),
-		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "method_calls_in_flight", Help: "Calls of direct methods that wait for a device or its answer."}),
-		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "method_seconds", Help: "Time of answered calls of direct methods.",
+		calls:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: "method_calls_total", Help: "Finished direct method calls, by result: answered, not_online, connection_closed, no_answer, bad_answer, not_found, busy, invalid, canceled or unavailable."}, []string{"result"}),
+		dropped:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "method_answers_dropped_total", Help: "Direct method responses that were dropped, by reason. The reason is late if no caller was waiting for the response."}, []string{"reason"}),
+		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "method_calls_in_flight", Help: "Direct method calls that are waiting for the device to connect or to respond."}),
+		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "method_seconds", Help: "Duration of direct method calls that got a response, including the wait for the device to connect.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 18)}),
 	}
 	if r != nil {

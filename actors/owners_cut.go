@@ -108,7 +108,7 @@ func (o *owners) registerMetrics() {
 		return
 	}
 	r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "gemello_cluster_stepped_aside", Help: "1 while this node is on the losing side of a network cut and serves no devices.",
+		Name: "gemello_cluster_stepped_aside", Help: "1 if this node is on the losing side of a network partition and has stopped serving devices, otherwise 0.",
 	}, func() float64 {
 		if _, aside := o.node.SteppedAside(); aside {
 			return 1

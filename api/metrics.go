@@ -21,24 +21,24 @@ func newMetrics(r prometheus.Registerer, surface string) (*metrics, error) {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_api_requests_total", ConstLabels: labels,
-			Help: "Requests answered, by operation and HTTP status.",
+			Help: "API requests handled, by operation and HTTP status.",
 		}, []string{"operation", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "gemello_api_request_duration_seconds", ConstLabels: labels,
-			Help:    "Time from request to answer.",
+			Help:    "Time taken to handle an API request, by operation.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2.5, 12),
 		}, []string{"operation"}),
 		denied: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_api_auth_failures_total", ConstLabels: labels,
-			Help: "Requests refused for their credentials, by reason.",
+			Help: "API requests that were rejected because of their credentials, by reason.",
 		}, []string{"reason"}),
 		streams: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "gemello_api_live_streams", ConstLabels: labels,
-			Help: "Streams of POST /live that are open.",
+			Help: "Open streams of POST /api/v1/live. Each browser tab that shows the console uses one stream.",
 		}),
 		skipped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "gemello_api_skipped_records_total", ConstLabels: labels,
-			Help: "Records of topics that streams have left out and told as skipped.",
+			Help: "Topic records that live streams left out and reported as skipped, because of a rate limit or a slow client.",
 		}),
 	}
 	if r == nil {

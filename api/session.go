@@ -34,7 +34,7 @@ type signIns struct {
 
 func newSignIns(now time.Time, r prometheus.Registerer) (*signIns, error) {
 	s := &signIns{started: now, begun: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "gemello_api_sessions_total", Help: "Sessions of the console that began, by what was shown for them: code or token.",
+		Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code or token.",
 	}, []string{"credential"})}
 	if r != nil {
 		if err := r.Register(s.begun); err != nil {

@@ -22,19 +22,19 @@ type metrics struct {
 func newMetrics(r prometheus.Registerer, members func() int) (*metrics, error) {
 	m := &metrics{
 		members: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "gemello_cluster_members", Help: "Live members in this node's view."}, func() float64 { return float64(members()) }),
+			Name: "gemello_cluster_members", Help: "Cluster members that this node considers alive."}, func() float64 { return float64(members()) }),
 		actors: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "gemello_cluster_device_actors", Help: "Device actors that live on this node."}),
+			Name: "gemello_cluster_device_actors", Help: "Device actors running on this node. A device actor is the in-memory handler of one active device."}),
 		started: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_device_actors_activated_total", Help: "Device actors activated."}),
+			Name: "gemello_cluster_device_actors_activated_total", Help: "Device actors that were started."}),
 		passivated: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_device_actors_passivated_total", Help: "Device actors stopped because they were idle."}),
+			Name: "gemello_cluster_device_actors_passivated_total", Help: "Device actors that were stopped because they were idle."}),
 		failed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_device_actors_failed_total", Help: "Device actors stopped because they panicked or could not start."}),
+			Name: "gemello_cluster_device_actors_failed_total", Help: "Device actors that were stopped because they panicked or could not start."}),
 		dropped: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_messages_dropped_total", Help: "Messages taken by Send that no actor has seen, because it failed to start or the node stopped."}),
+			Name: "gemello_cluster_messages_dropped_total", Help: "Internal messages that were accepted but never reached a device actor, because the actor failed to start or the node stopped."}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_cluster_messages_refused_total", Help: "Messages refused with busy, by the bound that was reached."}, []string{"reason"}),
+			Name: "gemello_cluster_messages_refused_total", Help: "Internal messages to device actors that were rejected as busy, by the limit that was reached: mailbox, held or activations."}, []string{"reason"}),
 	}
 	for _, reason := range []string{refusedMailbox, refusedHeld, refusedActivations} {
 		m.refused.WithLabelValues(reason)

@@ -33,6 +33,6 @@ func (b *balancers) wrap(l net.Listener) net.Listener {
 func (b *balancers) metric() prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "gemello_proxy_headers_refused_total",
-		Help: "Connections from listeners.proxies that began without a header of the PROXY protocol.",
+		Help: "Connections from an address in listeners.proxies that were closed because they did not start with a PROXY protocol header.",
 	}, func() float64 { return float64(b.refused.Load()) })
 }

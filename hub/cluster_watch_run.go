@@ -69,7 +69,7 @@ func (n *nodeServers) resign(ctx context.Context) {
 func (w *clusterWatch) register(r prometheus.Registerer) {
 	r.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "gemello_cluster_nodes_gone", Help: "Nodes that died and were neither started again nor forgotten.",
+			Name: "gemello_cluster_nodes_gone", Help: "Nodes that failed and have been neither restarted nor removed from the list of known nodes.",
 		}, func() (gone float64) {
 			for _, n := range w.report().nodes {
 				if n.State == api.NodeGone {
@@ -79,7 +79,7 @@ func (w *clusterWatch) register(r prometheus.Registerer) {
 			return gone
 		}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "gemello_cluster_partitions_unavailable", Help: "Partitions that have no owner, or whose owner does not serve this node.",
+			Name: "gemello_cluster_partitions_unavailable", Help: "Partitions that for at least 3 seconds have had no owner, or an owner that does not serve requests from this node.",
 		}, func() float64 { return float64(len(w.report().partitions)) }),
 	)
 }

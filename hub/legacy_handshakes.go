@@ -11,6 +11,6 @@ import (
 func legacyHandshakes(id *pki.Identity) prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "gemello_tls_legacy_handshakes_total",
-		Help: "TLS connections with the suite that tls.legacy_suites admits.",
+		Help: "TLS connections, of any protocol, that used the old cipher suite allowed by tls.legacy_suites.",
 	}, func() float64 { return float64(id.LegacyHandshakes()) })
 }

@@ -33,12 +33,12 @@ type MemoryGuard struct {
 
 func newMemoryGuard(s memoryShares, logger *slog.Logger, r prometheus.Registerer) *MemoryGuard {
 	g := &MemoryGuard{Shares: s, logger: logger, inUse: memoryInUse, collect: runtime.GC, time: prometheus.NewCounter(prometheus.CounterOpts{
-		Name: "gemello_memory_short_seconds_total", Help: "Time for which pipelines and new connections had to wait for memory.",
+		Name: "gemello_memory_short_seconds_total", Help: "Time during which pipelines and new connections had to wait because memory was low.",
 	})}
 	r.MustRegister(g.time,
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gemello_memory_budget_bytes", Help: "Memory that the node may take."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gemello_memory_budget_bytes", Help: "Total memory that the node is allowed to use."},
 			func() float64 { return float64(s.Total) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gemello_memory_used_bytes", Help: "Memory in use, without garbage, buffers of the system and caches of files."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gemello_memory_used_bytes", Help: "Memory in use, not counting uncollected garbage, operating system buffers and file caches."},
 			func() float64 { return float64(g.inUse()) }))
 	return g
 }

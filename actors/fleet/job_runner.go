@@ -63,7 +63,7 @@ type JobRunner struct {
 // NewJobRunner returns a runner that runs nothing until Run is called.
 func NewJobRunner(o JobRunnerOptions) *JobRunner {
 	js := &JobRunner{JobRunnerOptions: o, wake: make(chan struct{}, 1), running: map[string]*jobRun{},
-		ended: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "job_devices_total", Help: "Devices of jobs that this node's driver has brought to an outcome."}, []string{"status"})}
+		ended: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "job_devices_total", Help: "Devices on which a job run by this node has finished, by the final status of the device."}, []string{"status"})}
 	if o.Registerer != nil {
 		prometheus.WrapRegistererWithPrefix("gemello_", o.Registerer).MustRegister(js.ended)
 	}

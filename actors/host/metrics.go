@@ -23,15 +23,15 @@ type coreMetrics struct {
 func newCoreMetrics(r prometheus.Registerer) *coreMetrics {
 	kind := []string{"core"}
 	m := &coreMetrics{
-		recordsIn:     prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_records_in_total", Help: "Records applied by partition cores."}, kind),
-		bytesIn:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_in_bytes_total", Help: "Bytes of keys and values applied by partition cores."}, kind),
-		rowsOut:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_records_out_total", Help: "Records committed by partition cores."}, kind),
-		commitSeconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "core_commit_seconds", Help: "Time from taking the effects to the end of their transaction.", Buckets: prometheus.ExponentialBuckets(0.002, 2, 14)}, kind),
-		replayed:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_replayed_records_total", Help: "Committed records replayed with effects suppressed at a start."}, kind),
-		terms:         prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_terms_total", Help: "Terms begun; each fences the one before."}, kind),
-		fences:        prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_fences_total", Help: "Terms that another owner ended."}, kind),
-		stateBytes:    prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "core_store_bytes", Help: "Size of a core's store after its last flush."}, []string{"core", "partition"}),
-		retention:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "core_input_retention_broken", Help: "1 while the log no longer holds the input that a lost store would be rebuilt from."}, []string{"core", "partition"}),
+		recordsIn:     prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_records_in_total", Help: "Input records processed by the partitions that this node owns."}, kind),
+		bytesIn:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_in_bytes_total", Help: "Bytes of keys and values in the input records processed by the partitions that this node owns."}, kind),
+		rowsOut:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_records_out_total", Help: "Output records committed by the partitions that this node owns."}, kind),
+		commitSeconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "core_commit_seconds", Help: "Time that a partition takes to commit its output and checkpoint in one transaction.", Buckets: prometheus.ExponentialBuckets(0.002, 2, 14)}, kind),
+		replayed:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_replayed_records_total", Help: "Committed records that partitions replayed at startup to rebuild their state. A replay produces no output."}, kind),
+		terms:         prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_terms_total", Help: "Times that this node started or restarted as the owner of a partition. Each start blocks commits by the previous owner."}, kind),
+		fences:        prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_fences_total", Help: "Times that this node lost the right to commit to a partition because another owner took over."}, kind),
+		stateBytes:    prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "core_store_bytes", Help: "Size of the local state store of a partition after its last flush."}, []string{"core", "partition"}),
+		retention:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "core_input_retention_broken", Help: "1 if the log has deleted records that are needed to rebuild the state of a partition after a disk loss, otherwise 0. Only the node that owns the partition reports it."}, []string{"core", "partition"}),
 	}
 	if r != nil {
 		m.stores = store.NewMetrics(r)

@@ -66,7 +66,7 @@ type IndexerOptions struct {
 // NewIndexer returns an indexer that does nothing until [Indexer.Run].
 func NewIndexer(o IndexerOptions) *Indexer {
 	x := &Indexer{IndexerOptions: o, wake: make(chan struct{}, 1), scans: map[string]int{},
-		rowsRead: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "query_rows_read_total", Help: "Devices and modules that conditions of queries were evaluated for, by the way to them."}, []string{"access"})}
+		rowsRead: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "query_rows_read_total", Help: "Devices and modules that device queries examined, by access method: scan, id or index."}, []string{"access"})}
 	if o.Registerer != nil {
 		prometheus.WrapRegistererWithPrefix("gemello_", o.Registerer).MustRegister(x.rowsRead)
 	}

@@ -12,14 +12,14 @@ type liveMetrics struct {
 
 func newLiveMetrics() *liveMetrics {
 	return &liveMetrics{
-		queries: prometheus.NewGauge(prometheus.GaugeOpts{Name: "live_queries", Help: "Live queries that are followed."}),
-		events:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "live_query_events_total", Help: "Events queued for the readers of live queries."}, []string{"event"}),
-		cuts:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: "live_query_cuts_total", Help: "Live queries that this node has ended."}, []string{"reason"}),
-		resyncs: prometheus.NewCounter(prometheus.CounterOpts{Name: "live_query_resyncs_total", Help: "Times that a partition was read anew for a live query because changes had been missed."}),
+		queries: prometheus.NewGauge(prometheus.GaugeOpts{Name: "live_queries", Help: "Live device queries that are currently open."}),
+		events:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "live_query_events_total", Help: "Events queued for the clients of live queries, by event: added, changed, removed or reset."}, []string{"event"}),
+		cuts:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: "live_query_cuts_total", Help: "Live queries that this node closed, by reason: slow, rows, stopping, missed or failed."}, []string{"reason"}),
+		resyncs: prometheus.NewCounter(prometheus.CounterOpts{Name: "live_query_resyncs_total", Help: "Times that a live query read a partition again because it had missed changes, for example after the partition moved to another node."}),
 	}
 }
 
 func (m *liveMetrics) register(r prometheus.Registerer, rows func() float64) {
 	r.MustRegister(m.queries, m.events, m.cuts, m.resyncs,
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "live_query_rows", Help: "Rows in the answers of all live queries, of which key and checksum are kept."}, rows))
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "live_query_rows", Help: "Rows in the results of all open live queries. The node keeps a key and a checksum in memory for each row."}, rows))
 }

@@ -20,8 +20,8 @@ type commandMetrics struct {
 
 func newCommandMetrics() *commandMetrics {
 	return &commandMetrics{
-		events: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "command_events_total", Help: "What happened to cloud-to-device messages."}, []string{"event"}),
-		queued: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "command_queued", Help: "Cloud-to-device messages that have not ended."}, []string{"partition"}),
+		events: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "command_events_total", Help: "Steps in the delivery of cloud-to-device messages over any protocol, by event."}, []string{"event"}),
+		queued: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "command_queued", Help: "Cloud-to-device messages that are queued or are waiting for the device to acknowledge them."}, []string{"partition"}),
 		last:   map[int32]partition.CommandFigures{},
 	}
 }

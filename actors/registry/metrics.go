@@ -12,7 +12,7 @@ type metrics struct {
 
 func newMetrics(r prometheus.Registerer) *metrics {
 	m := &metrics{
-		busy:     prometheus.NewCounter(prometheus.CounterOpts{Name: "core_requests_refused_total", Help: "Requests refused because a bounded queue was full."}),
+		busy:     prometheus.NewCounter(prometheus.CounterOpts{Name: "core_requests_refused_total", Help: "Requests that were rejected because the request queue of a partition was full."}),
 		commands: newCommandMetrics(), routing: newRoutingMetrics(), sessions: newSessionMetrics(),
 	}
 	if r != nil {

@@ -21,9 +21,9 @@ type routingMetrics struct {
 
 func newRoutingMetrics() *routingMetrics {
 	return &routingMetrics{
-		messages: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "routing_messages_total", Help: "Messages by what routing did with them."}, []string{"result"}),
-		copies:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "routing_copies_total", Help: "Copies of messages by endpoint."}, []string{"endpoint"}),
-		matches:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "routing_matches_total", Help: "Messages that a route matched."}, []string{"route"}),
+		messages: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "routing_messages_total", Help: "Messages that went through message routing, by result."}, []string{"result"}),
+		copies:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "routing_copies_total", Help: "Copies of messages that routing sent to an endpoint."}, []string{"endpoint"}),
+		matches:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "routing_matches_total", Help: "Messages that matched the condition of a route."}, []string{"route"}),
 		last:     map[int32]map[string]int64{},
 	}
 }

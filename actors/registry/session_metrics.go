@@ -16,7 +16,7 @@ type sessionMetrics struct {
 
 func newSessionMetrics() *sessionMetrics {
 	return &sessionMetrics{
-		stored:      prometheus.NewGauge(prometheus.GaugeOpts{Name: "mqtt_stored_sessions", Help: "Sessions kept without a connection."}),
+		stored:      prometheus.NewGauge(prometheus.GaugeOpts{Name: "mqtt_stored_sessions", Help: "Persistent MQTT sessions whose client is currently offline."}),
 		byPartition: map[int32]int64{},
 	}
 }

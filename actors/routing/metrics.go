@@ -10,8 +10,8 @@ type webhookMetrics struct {
 
 func newWebhookMetrics() *webhookMetrics {
 	return &webhookMetrics{
-		posted:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "webhook_messages_total", Help: "Messages by what became of them at a webhook."}, []string{"webhook", "result"}),
-		failures: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "webhook_post_failures_total", Help: "Attempts to post to a webhook that failed."}, []string{"webhook"}),
+		posted:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "webhook_messages_total", Help: "Messages sent to a webhook, by result: ok if the webhook accepted the message, or dead_letter."}, []string{"webhook", "result"}),
+		failures: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "webhook_post_failures_total", Help: "Failed attempts to post to a webhook."}, []string{"webhook"}),
 	}
 }
 

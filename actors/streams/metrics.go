@@ -73,15 +73,15 @@ func (m *metrics) metricsOf(s series) *seriesMetrics {
 func newMetrics(r prometheus.Registerer, now func() time.Time) *metrics {
 	pipe := []string{"pipeline", "partition"}
 	m := &metrics{
-		records:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_records_total", Help: "Records by what a pipeline did with them."}, append(pipe, "result")),
-		rows:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_records_out_total", Help: "Rows that a pipeline made."}, pipe),
-		delay:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_watermark_lag_seconds", Help: "Wall clock less watermark."}, pipe),
-		windows:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_open_windows", Help: "Windows with content that have not closed."}, pipe),
-		keys:      prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_keys", Help: "Group keys with live state."}, pipe),
-		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_bytes", Help: "Bytes of window state in memory and spilled."}, pipe),
-		suspended: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_suspended", Help: "1 while a pipeline is suspended by its sink."}, pipe),
-		skipped:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_skipped_records", Help: "Records that a pipeline has skipped while it was suspended, since it was created."}, pipe),
-		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Time that a pipeline takes, estimated: that of the core, shared out by the records that pipelines look at and the rows that they make."}, pipe),
+		records:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_records_total", Help: "Input records of a pipeline, by result. A record that holds several events counts once per event."}, append(pipe, "result")),
+		rows:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_records_out_total", Help: "Result rows that a pipeline produced."}, pipe),
+		delay:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_watermark_lag_seconds", Help: "How far the watermark of a pipeline is behind the wall clock."}, pipe),
+		windows:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_open_windows", Help: "Windows of a pipeline that contain data and have not closed yet."}, pipe),
+		keys:      prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_keys", Help: "Group keys for which a pipeline currently holds state."}, pipe),
+		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_bytes", Help: "Size of the window state of a pipeline, both in memory and spilled to disk."}, pipe),
+		suspended: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_suspended", Help: "1 if a pipeline is suspended because writing to its output failed permanently, otherwise 0."}, pipe),
+		skipped:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_skipped_records", Help: "Records that a pipeline skipped while it was suspended, counted since the pipeline was created. The count survives restarts."}, pipe),
+		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Estimated processing time of a pipeline. The time of each partition is divided among its pipelines by the records they read and the rows they produce."}, pipe),
 		now:       now,
 		of:        map[series]*seriesMetrics{},
 	}

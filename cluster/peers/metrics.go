@@ -21,19 +21,19 @@ const (
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		processes: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "gemello_cluster_processes", Help: "Live processes of the hub in this one's view, itself included."}),
+			Name: "gemello_cluster_processes", Help: "Nodes of the cluster that this node considers alive, including itself."}),
 		links: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "gemello_cluster_links", Help: "Links to other processes that are up."}),
+			Name: "gemello_cluster_links", Help: "Open connections to other nodes."}),
 		breaks: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_link_breaks_total", Help: "Links that broke or were closed."}),
+			Name: "gemello_cluster_link_breaks_total", Help: "Connections to other nodes that broke or were closed."}),
 		messages: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_cluster_link_messages_total", Help: "Messages, requests and pages of answers on links."}, []string{"direction"}),
+			Name: "gemello_cluster_link_messages_total", Help: "Messages, requests and response pages exchanged with other nodes, by direction: sent or received."}, []string{"direction"}),
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_cluster_link_bytes_total", Help: "Bytes of them."}, []string{"direction"}),
+			Name: "gemello_cluster_link_bytes_total", Help: "Bytes exchanged with other nodes, by direction: sent or received."}, []string{"direction"}),
 		busy: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_link_busy_total", Help: "Messages refused with busy because too much was under way to the process."}),
+			Name: "gemello_cluster_link_busy_total", Help: "Messages to another node that were rejected as busy because too many were already in flight to that node."}),
 		strangers: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_cluster_strangers_total", Help: "Connections and packets refused at the ports of the cluster."}, []string{"port", "reason"}),
+			Name: "gemello_cluster_strangers_total", Help: "Connections and packets that were rejected at the cluster ports, by port (gossip or links) and reason."}, []string{"port", "reason"}),
 	}
 	for _, direction := range []string{sent, received} {
 		m.messages.WithLabelValues(direction)

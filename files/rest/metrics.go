@@ -20,18 +20,18 @@ func newMetrics(r prometheus.Registerer, used func() int64) *metrics {
 	}
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_files_requests_total", Help: "Requests to the blob endpoint answered, by operation and status.",
+			Name: "gemello_files_requests_total", Help: "Requests handled by the hub's blob endpoint, by operation and HTTP status.",
 		}, []string{"operation", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "gemello_files_request_seconds", Help: "Time of a request to the blob endpoint, by operation.",
+			Name: "gemello_files_request_seconds", Help: "Time taken to handle a request to the hub's blob endpoint, by operation.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 10),
 		}, []string{"operation"}),
-		received: counter("received_bytes_total", "Bytes of files and their blocks received."),
-		sent:     counter("sent_bytes_total", "Bytes of files sent."),
+		received: counter("received_bytes_total", "Bytes of files and file blocks uploaded to the hub's blob endpoint."),
+		sent:     counter("sent_bytes_total", "Bytes of files downloaded from the hub's blob endpoint."),
 	}
 	if r != nil {
 		r.MustRegister(m.requests, m.seconds, m.received, m.sent, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "gemello_files_stored_bytes", Help: "Bytes that files and their blocks take on the disk.",
+			Name: "gemello_files_stored_bytes", Help: "Disk space used by uploaded files and file blocks.",
 		}, func() float64 { return float64(used()) }))
 	}
 	return m

@@ -10,9 +10,9 @@ type metrics struct {
 
 func newMetrics(r prometheus.Registerer) *metrics {
 	m := &metrics{
-		devices:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "gemello_amqp_devices", Help: "Devices and modules that are connected over AMQP; a connection may carry many."}),
-		messages: prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_amqp_messages_received_total", Help: "Telemetry received over AMQP, each message of a batch by itself."}),
-		bytes:    prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_amqp_received_bytes_total", Help: "Bytes of the bodies of that telemetry."}),
+		devices:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "gemello_amqp_devices", Help: "Devices and modules connected over AMQP. One connection can carry many devices."}),
+		messages: prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_amqp_messages_received_total", Help: "Telemetry messages received over AMQP. Each message in a batch counts separately."}),
+		bytes:    prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_amqp_received_bytes_total", Help: "Bytes of telemetry message bodies received over AMQP."}),
 	}
 	if r != nil {
 		r.MustRegister(m.devices, m.messages, m.bytes)

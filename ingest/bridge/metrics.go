@@ -22,15 +22,15 @@ func newMetrics(name string, r prometheus.Registerer) (*metrics, error) {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_bridge_" + name, Help: help, ConstLabels: labels})
 	}
 	m := &metrics{
-		connected: gauge("connected", "1 while the bridge is subscribed at its broker."),
-		connects:  counter("connections_total", "Connections made to the broker."),
-		failures:  counter("connection_failures_total", "Connections or subscriptions that failed."),
-		inflight:  gauge("inflight_messages", "Messages between broker and log."),
-		appended:  counter("messages_total", "Messages that the log has acknowledged."),
-		bytes:     counter("message_bytes_total", "Bytes of their bodies."),
-		retried:   counter("retries_total", "Messages left to the broker to send again, because the log could not take them."),
+		connected: gauge("connected", "1 if the bridge is connected and subscribed to its MQTT broker, otherwise 0."),
+		connects:  counter("connections_total", "Connections that the bridge opened to its MQTT broker."),
+		failures:  counter("connection_failures_total", "Failed attempts by the bridge to connect or subscribe to its MQTT broker."),
+		inflight:  gauge("inflight_messages", "Messages that the bridge has received and that are not yet stored in the log."),
+		appended:  counter("messages_total", "Messages that the bridge stored in the log."),
+		bytes:     counter("message_bytes_total", "Bytes of message bodies that the bridge stored in the log."),
+		retried:   counter("retries_total", "Messages that the bridge could not store in the log and left for the MQTT broker to send again."),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gemello_bridge_refused_messages_total",
-			Help: "Messages refused for good, by reason.", ConstLabels: labels}, []string{"reason"}),
+			Help: "Messages that the bridge rejected permanently, by reason: topic, device_id, too_large, properties, unknown_device, not_authorized or invalid.", ConstLabels: labels}, []string{"reason"}),
 	}
 	for _, reason := range reasons {
 		m.refused.WithLabelValues(string(reason))

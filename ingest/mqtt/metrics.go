@@ -34,27 +34,27 @@ func newMetrics(r prometheus.Registerer) *metrics {
 	gauge := func(name, help string) prometheus.Gauge {
 		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "gemello_mqtt_" + name, Help: help})
 	}
-	received := vec("messages_received_total", "Telemetry received, by QoS.", "qos")
+	received := vec("messages_received_total", "Telemetry messages received over MQTT, by QoS level.", "qos")
 	m := &metrics{
-		connections: gauge("connections", "Connections that are admitted and open."),
-		handshakes:  gauge("pending_handshakes", "Connections between accept and CONNACK."),
-		connects:    vec("connects_total", "Connections that ended their handshake, by result and reason.", "result", "reason"),
-		disconnects: vec("disconnects_total", "Admitted connections that ended, by reason.", "reason"),
-		refused:     vec("refused_total", "Packets and messages refused, by reason.", "reason"),
+		connections: gauge("connections", "Open MQTT connections that have been authenticated."),
+		handshakes:  gauge("pending_handshakes", "MQTT connections that have been accepted but have not received a CONNACK yet."),
+		connects:    vec("connects_total", "MQTT connection attempts, by result (accepted, refused or failed) and reason.", "result", "reason"),
+		disconnects: vec("disconnects_total", "Authenticated MQTT connections that were closed, by reason.", "reason"),
+		refused:     vec("refused_total", "MQTT packets and messages that were rejected, by reason.", "reason"),
 		received:    [2]prometheus.Counter{received.WithLabelValues("0"), received.WithLabelValues("1")},
-		bytes:       counter("received_bytes_total", "Bytes of telemetry bodies received."),
+		bytes:       counter("received_bytes_total", "Bytes of telemetry message bodies received over MQTT."),
 		ack: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "gemello_mqtt_publish_ack_seconds",
-			Help:    "Time from the receipt of a message to its acknowledgement by the hub.",
+			Help:    "Time from receiving an MQTT message until the log confirms that the message is stored.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 15),
 		}),
-		twin:      vec("twin_requests_total", "Twin requests answered, by status.", "status"),
-		desired:   vec("desired_notifications_total", "Patches of desired properties from the hub, by outcome.", "outcome"),
-		methods:   vec("method_requests_total", "Direct method requests from the hub, by outcome.", "outcome"),
-		takeovers: counter("session_takeovers_total", "Connections closed by a newer one of the same identity."),
-		flapping:  counter("session_flapping_total", "Minutes in which an identity was taken over too often."),
-		evicted:   counter("sessions_evicted_total", "Sessions dropped because too many were kept: none, as they are kept with their devices."),
-		delayed:   counter("refusals_delayed_total", "Refused connections whose answer was delayed."),
+		twin:      vec("twin_requests_total", "Device twin requests handled over MQTT, by status code.", "status"),
+		desired:   vec("desired_notifications_total", "Updates of desired properties that the hub tried to send to devices over MQTT, by outcome.", "outcome"),
+		methods:   vec("method_requests_total", "Direct method requests that the hub tried to send over MQTT, by outcome. A request is dropped if the device is not subscribed, is disconnecting or is not reading.", "outcome"),
+		takeovers: counter("session_takeovers_total", "MQTT connections that were closed because the same device or module connected again."),
+		flapping:  counter("session_flapping_total", "Times that a device or module replaced its own MQTT connection 10 times within a minute. This usually means that two clients use the same ID."),
+		evicted:   counter("sessions_evicted_total", "Always 0. MQTT sessions are stored with their devices and are never evicted."),
+		delayed:   counter("refusals_delayed_total", "Rejected MQTT connections whose response was delayed to slow down the guessing of credentials."),
 	}
 	if r != nil {
 		r.MustRegister(m.connections, m.handshakes, m.connects, m.disconnects, m.refused, received,

@@ -12,8 +12,8 @@ func (g *groups) register(r prometheus.Registerer) error {
 			func() float64 { return float64(value()) })
 	}
 	for _, c := range []prometheus.Collector{
-		gauge("groups", "Groups with members, or that had some in the last ten minutes.", func() int { n, _ := g.counts(); return n }),
-		gauge("group_members", "Members of groups.", func() int { _, n := g.counts(); return n }),
+		gauge("groups", "Consumer groups of the embedded log that have members, or had members in the last ten minutes.", func() int { n, _ := g.counts(); return n }),
+		gauge("group_members", "Members of all consumer groups of the embedded log.", func() int { _, n := g.counts(); return n }),
 	} {
 		if err := r.Register(c); err != nil {
 			return err

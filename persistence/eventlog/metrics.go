@@ -15,22 +15,22 @@ func newMetrics(reg prometheus.Registerer, reads *readBudget) (*metrics, error) 
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_eventlog_" + name, Help: help})
 	}
 	m := &metrics{
-		appendRecords: counter("append_records_total", "Records acknowledged by the log outside transactions."),
-		appendBytes:   counter("append_bytes_total", "Bytes of keys, values and headers of those records."),
-		appendErrors:  counter("append_errors_total", "Records that the log refused or that were not acknowledged in time."),
-		appendBlocked: counter("append_blocked_total", "Appends that had to wait for room."),
-		appendRefused: counter("append_refused_total", "Appends whose caller gave up waiting for room."),
-		readRecords:   counter("read_records_total", "Records handed out by readers."),
-		readErrors:    counter("read_errors_total", "Partitions that readers stopped with an error."),
-		terms:         counter("terms_total", "Terms begun."),
-		commitRecords: counter("commit_records_total", "Records of committed transactions."),
+		appendRecords: counter("append_records_total", "Records that the node wrote to the log outside transactions and that the log acknowledged."),
+		appendBytes:   counter("append_bytes_total", "Bytes of keys, values and headers that the node wrote to the log outside transactions."),
+		appendErrors:  counter("append_errors_total", "Records that the log rejected or did not acknowledge in time."),
+		appendBlocked: counter("append_blocked_total", "Writes to the log that had to wait because the write buffer (limits.append_bytes) was full."),
+		appendRefused: counter("append_refused_total", "Writes to the log that were canceled while they waited for space in the write buffer."),
+		readRecords:   counter("read_records_total", "Records that the node read from the log."),
+		readErrors:    counter("read_errors_total", "Times that the node stopped reading a partition of the log because of an error."),
+		terms:         counter("terms_total", "Transactional producer sessions that the node started."),
+		commitRecords: counter("commit_records_total", "Records that the node wrote to the log in committed transactions."),
 		commitErrors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_eventlog_commit_errors_total",
-			Help: "Commits that ended their term, by what the error asked for.",
+			Help: "Failed commits that ended a transactional producer session, by class of error.",
 		}, []string{"class"}),
 		commitSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "gemello_eventlog_commit_seconds",
-			Help:    "Duration of successful commits.",
+			Help:    "Duration of successful transaction commits.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 14),
 		}),
 	}
@@ -41,10 +41,10 @@ func newMetrics(reg prometheus.Registerer, reads *readBudget) (*metrics, error) 
 		m.appendRecords, m.appendBytes, m.appendErrors, m.appendBlocked, m.appendRefused,
 		m.readRecords, m.readErrors, m.terms, m.commitRecords, m.commitErrors, m.commitSeconds,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "gemello_eventlog_read_ahead_bytes", Help: "Memory of the records that were fetched ahead for readers that are behind.",
+			Name: "gemello_eventlog_read_ahead_bytes", Help: "Memory used by records that were prefetched for readers that are catching up.",
 		}, func() float64 { return float64(reads.inUse()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "gemello_eventlog_read_ahead_dropped_bytes_total", Help: "Memory of such records that were dropped to make room for other readers.",
+			Name: "gemello_eventlog_read_ahead_dropped_bytes_total", Help: "Bytes of prefetched records that were discarded to make room for other readers.",
 		}, func() float64 { return float64(reads.dropped.Load()) }),
 	} {
 		if err := reg.Register(c); err != nil {

@@ -25,20 +25,20 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return &Metrics{
 		flushes: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_store_flushes_total",
-			Help: "Flushes of core state to local disk by result: ok, disk_full, failed.",
+			Help: "Flushes of partition state to the local disk, by result: ok, disk_full or failed.",
 		}, []string{"result"}),
 		flushBytes: f.NewCounter(prometheus.CounterOpts{
 			Name: "gemello_store_flush_bytes_total",
-			Help: "Bytes of keys and values flushed.",
+			Help: "Bytes of keys and values flushed to the local state stores.",
 		}),
 		flushTime: f.NewHistogram(prometheus.HistogramOpts{
 			Name:    "gemello_store_flush_seconds",
-			Help:    "Time that a flush of core state took.",
+			Help:    "Time taken to flush the state of a partition to the local disk.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8),
 		}),
 		corruptions: f.NewCounter(prometheus.CounterOpts{
 			Name: "gemello_store_corruptions_total",
-			Help: "Damaged blocks or files found in stores.",
+			Help: "Damaged blocks or files found in the local state stores.",
 		}),
 	}
 }

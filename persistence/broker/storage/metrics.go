@@ -25,19 +25,19 @@ type metrics struct {
 func newMetrics(r prometheus.Registerer, l *Log) (m *metrics, undo func(), err error) {
 	const ns = "gemello_log_"
 	m = &metrics{
-		batches:  prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "appended_batches_total", Help: "Record batches that were made durable."}),
-		bytes:    prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "appended_bytes_total", Help: "Bytes of record batches that were made durable."}),
-		commits:  prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "commits_total", Help: "Group commits."}),
-		failures: prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "commit_failures_total", Help: "Group commits that failed, after which the log was loaded again."}),
-		damaged:  prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "damaged_batches_total", Help: "Stored record batches that were not given out because of a wrong checksum."}),
-		sync: prometheus.NewHistogram(prometheus.HistogramOpts{Name: ns + "commit_seconds", Help: "Time of a group commit with its sync.",
+		batches:  prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "appended_batches_total", Help: "Record batches that the embedded log wrote and synced to disk."}),
+		bytes:    prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "appended_bytes_total", Help: "Bytes of record batches that the embedded log wrote and synced to disk."}),
+		commits:  prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "commits_total", Help: "Group commits of the embedded log. A group commit writes several requests with one disk sync."}),
+		failures: prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "commit_failures_total", Help: "Group commits that failed, usually because the disk is full or broken. The embedded log reloads its data after each failure."}),
+		damaged:  prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "damaged_batches_total", Help: "Stored record batches that were not returned to a consumer because their checksum was wrong."}),
+		sync: prometheus.NewHistogram(prometheus.HistogramOpts{Name: ns + "commit_seconds", Help: "Duration of a group commit, including the disk sync.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16)}),
-		grouped: prometheus.NewHistogram(prometheus.HistogramOpts{Name: ns + "commit_requests", Help: "Requests in one group commit.",
+		grouped: prometheus.NewHistogram(prometheus.HistogramOpts{Name: ns + "commit_requests", Help: "Number of requests that were written in one group commit.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 14)}),
-		ends: prometheus.NewCounterVec(prometheus.CounterOpts{Name: ns + "transactions_total", Help: "Transactions that ended."}, []string{"end"}),
-		open: prometheus.NewGauge(prometheus.GaugeOpts{Name: ns + "transactions_open", Help: "Transactions under way."}),
+		ends: prometheus.NewCounterVec(prometheus.CounterOpts{Name: ns + "transactions_total", Help: "Finished transactions in the embedded log, by how they ended: commit or abort."}, []string{"end"}),
+		open: prometheus.NewGauge(prometheus.GaugeOpts{Name: ns + "transactions_open", Help: "Transactions that are currently open in the embedded log."}),
 
-		deletedEarly: prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "deleted_early_bytes_total", Help: "Bytes that were deleted before their retention had passed, because the log was at its size limit."}),
+		deletedEarly: prometheus.NewCounter(prometheus.CounterOpts{Name: ns + "deleted_early_bytes_total", Help: "Bytes that were deleted before their retention time expired, because the embedded log reached log.retention_bytes."}),
 	}
 	if r == nil {
 		return m, func() {}, nil
@@ -49,8 +49,8 @@ func newMetrics(r prometheus.Registerer, l *Log) (m *metrics, undo func(), err e
 		}
 	}
 	for _, c := range []prometheus.Collector{m.batches, m.bytes, m.commits, m.failures, m.damaged, m.sync, m.grouped, m.ends, m.open, m.deletedEarly,
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: ns + "unstable_records", Help: "Records behind the last stable offset in the partition that has most of them."}, l.unstable),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: ns + "disk_bytes", Help: "Size of the log on disk."}, l.diskBytes),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: ns + "unstable_records", Help: "Largest number of records in any partition that consumers cannot read yet because a transaction is still open."}, l.unstable),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: ns + "disk_bytes", Help: "Disk space used by the embedded log."}, l.diskBytes),
 	} {
 		if err := r.Register(c); err != nil {
 			undo()
