@@ -155,7 +155,7 @@ func (c *adminClient) backup(ctx context.Context, w io.Writer, withKey bool) (*b
 	if withKey {
 		q.Set("key", "true")
 	}
-	resp, err := c.request(ctx, "GET", "/backup", q, nil, nil)
+	resp, err := c.Request(ctx, "GET", "/backup", q, nil, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/internal/pause"
@@ -107,7 +108,7 @@ func (n *benchNode) createDevices(ctx context.Context, count int) ([]loadDevice,
 					SymmetricKey struct{ PrimaryKey string }
 				}
 			}
-			if err := n.admin.call(ctx, http.MethodPut, devicePath(id), nil, createOnly(), map[string]string{"deviceId": id}, &d); err != nil {
+			if err := n.admin.Call(ctx, http.MethodPut, devicePath(id), nil, createOnly(), map[string]string{"deviceId": id}, &d); err != nil {
 				return fmt.Errorf("create device %s: %w", id, err)
 			}
 			key, err := credential.ParseKey(d.Authentication.SymmetricKey.PrimaryKey)
@@ -128,7 +129,7 @@ func (n *benchNode) rest(ctx context.Context) error {
 	defer cancel()
 	for quiet := 0; quiet < 4; { // lags are as of the last look at the log
 		var status struct{ Cores []struct{ Lag int64 } }
-		if err := n.admin.call(ctx, http.MethodGet, "/status", nil, nil, nil, &status); err != nil {
+		if err := n.admin.Call(ctx, http.MethodGet, "/status", nil, nil, nil, &status); err != nil {
 			return fmt.Errorf("wait for the cores: %w", err)
 		}
 		quiet++
@@ -157,18 +158,13 @@ func (n *benchNode) footprint(ctx context.Context, settle time.Duration) (f foot
 		return f, fmt.Errorf("gemello serve ended: %w", n.process.complaint())
 	case <-time.After(settle):
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.admin.base+"/metrics", nil)
-	if err != nil {
-		return f, err
-	}
-	req.Header.Set("Authorization", "Bearer "+n.admin.token)
-	resp, err := n.admin.http.Do(req)
+	resp, err := n.admin.Probe(ctx, "/metrics")
 	if err != nil {
 		return f, err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return f, readAdminError(resp)
+		return f, client.ReadError(resp)
 	}
 	seconds := 0.0
 	into := map[string]*float64{

@@ -26,7 +26,7 @@ type eventSource struct {
 
 func newEventSource(ctx context.Context, n *benchNode) (*eventSource, error) {
 	var status struct{ Hub string }
-	if err := n.admin.call(ctx, "GET", "/status", nil, nil, nil, &status); err != nil {
+	if err := n.admin.Call(ctx, "GET", "/status", nil, nil, nil, &status); err != nil {
 		return nil, err
 	}
 	text, err := n.admin.connectionString(ctx, credentialOf{policy: "service"})

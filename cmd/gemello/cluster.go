@@ -25,7 +25,7 @@ func newClusterCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var s api.ClusterStatus
-			if err := c.call(ctx, "GET", "/cluster", nil, nil, nil, &s); err != nil {
+			if err := c.Call(ctx, "GET", "/cluster", nil, nil, nil, &s); err != nil {
 				return err
 			}
 			if f.json {

@@ -88,7 +88,7 @@ func newCommandSendCmd(a *app) *cobra.Command {
 			var sent struct {
 				Sequence int64 `json:"sequenceNumber"`
 			}
-			if err := c.call(ctx, "POST", commandsPath(args[0], *module), nil, nil, json.RawMessage(request), &sent); err != nil {
+			if err := c.Call(ctx, "POST", commandsPath(args[0], *module), nil, nil, json.RawMessage(request), &sent); err != nil {
 				return err
 			}
 			if f.json {
@@ -109,7 +109,7 @@ func newCommandListCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var list json.RawMessage
-			if err := c.call(ctx, "GET", commandsPath(args[0], *module), nil, nil, nil, &list); err != nil {
+			if err := c.Call(ctx, "GET", commandsPath(args[0], *module), nil, nil, nil, &list); err != nil {
 				return err
 			}
 			return f.printRaw(list)
@@ -126,7 +126,7 @@ func newCommandPurgeCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var answer json.RawMessage
-			if err := c.call(ctx, "DELETE", commandsPath(args[0], *module), nil, nil, nil, &answer); err != nil {
+			if err := c.Call(ctx, "DELETE", commandsPath(args[0], *module), nil, nil, nil, &answer); err != nil {
 				return err
 			}
 			return f.printRaw(answer)

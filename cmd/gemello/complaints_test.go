@@ -283,7 +283,7 @@ func TestModuleIsToldOfItsTwinAtOnce(t *testing.T) {
 	}
 	version := 1.0
 	for life := range 2 {
-		clients := map[device.Ref]*client{}
+		clients := map[device.Ref]*hubDevice{}
 		for ref, key := range keys {
 			clients[ref] = h.connect(ref, key)
 		}

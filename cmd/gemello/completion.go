@@ -110,7 +110,7 @@ func (f *adminFlags) names(ctx context.Context, l listing, begun string) ([]stri
 		q.Set("limit", strconv.Itoa(maxCompletions))
 	}
 	var answer json.RawMessage
-	if err := c.call(ctx, http.MethodGet, l.path, q, nil, nil, &answer); err != nil {
+	if err := c.Call(ctx, http.MethodGet, l.path, q, nil, nil, &answer); err != nil {
 		return nil, err
 	}
 	if l.list != "" {

@@ -145,7 +145,7 @@ func newConfigurationPutCmd(a *app, name, short string) *cobra.Command {
 			header := http.Header{}
 			if name == "update" {
 				var now map[string]any
-				if err := client.call(ctx, "GET", configurationPath(args[0]), nil, nil, nil, &now); err != nil {
+				if err := client.Call(ctx, "GET", configurationPath(args[0]), nil, nil, nil, &now); err != nil {
 					return err
 				}
 				// Only what was read is changed, not what somebody else makes of it meanwhile.
@@ -154,7 +154,7 @@ func newConfigurationPutCmd(a *app, name, short string) *cobra.Command {
 				doc = now
 			}
 			var made json.RawMessage
-			if err := client.call(ctx, "PUT", configurationPath(args[0]), nil, header, doc, &made); err != nil {
+			if err := client.Call(ctx, "PUT", configurationPath(args[0]), nil, header, doc, &made); err != nil {
 				return err
 			}
 			if f.json {
@@ -191,7 +191,7 @@ func newConfigurationListCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", "/configurations", nil, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", "/configurations", nil, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -222,7 +222,7 @@ func newConfigurationShowCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", configurationPath(args[0]), nil, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", configurationPath(args[0]), nil, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -288,7 +288,7 @@ func newConfigurationTestCmd(a *app) *cobra.Command {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
 			body := map[string]any{"targetCondition": *target, "customMetricQueries": queries}
-			if err := c.call(ctx, "POST", "/configurations/testQueries", nil, nil, body, &raw); err != nil {
+			if err := c.Call(ctx, "POST", "/configurations/testQueries", nil, nil, body, &raw); err != nil {
 				return err
 			}
 			var found struct {

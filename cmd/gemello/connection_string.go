@@ -83,7 +83,7 @@ func newConnectionStringCmd(a *app) *cobra.Command {
 // eventsConnectionString writes that of a policy as clients of Event Hubs read it.
 func (c *adminClient) eventsConnectionString(ctx context.Context, text string) (string, error) {
 	var status struct{ Hub string }
-	if err := c.call(ctx, "GET", "/status", nil, nil, nil, &status); err != nil {
+	if err := c.Call(ctx, "GET", "/status", nil, nil, nil, &status); err != nil {
 		return "", err
 	}
 	host, rest, ok := strings.Cut(strings.TrimPrefix(text, "HostName="), ";")
@@ -108,7 +108,7 @@ func (c *adminClient) connectionString(ctx context.Context, of credentialOf) (st
 		q.Set("key", "secondary")
 	}
 	var out struct{ ConnectionString string }
-	if err := c.call(ctx, "GET", "/connection-string", q, nil, nil, &out); err != nil {
+	if err := c.Call(ctx, "GET", "/connection-string", q, nil, nil, &out); err != nil {
 		return "", err
 	}
 	return out.ConnectionString, nil

@@ -50,10 +50,10 @@ func (c *adminClient) consoleLink(ctx context.Context) (*consoleLink, error) {
 		Code    string
 		Expires time.Time
 	}
-	if err := c.call(ctx, "POST", "/sign-in-codes", nil, nil, nil, &made); err != nil {
+	if err := c.Call(ctx, "POST", "/sign-in-codes", nil, nil, nil, &made); err != nil {
 		return nil, err
 	}
-	return &consoleLink{URL: c.base + "/#" + made.Code, Expires: made.Expires}, nil
+	return &consoleLink{URL: c.URL() + "/#" + made.Code, Expires: made.Expires}, nil
 }
 
 // printConsoleLink tells a person who has started a node how to see it. The node is there

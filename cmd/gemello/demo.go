@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/bench/devices"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
@@ -141,7 +142,7 @@ func followDemo(ctx context.Context, c *adminClient, stdout io.Writer) error {
 	for {
 		err := c.tail(ctx, demoPipeline, tailOptions{from: "start", follow: true}, rows.add)
 		// Until the first window closes the topic may not be there.
-		if missing := (*adminError)(nil); !errors.As(err, &missing) || missing.Status != 404 {
+		if missing := (*client.Error)(nil); !errors.As(err, &missing) || missing.Status != 404 {
 			return err
 		}
 		timer := time.NewTimer(time.Second)

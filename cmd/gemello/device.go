@@ -91,7 +91,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var made json.RawMessage
-			if err := c.call(ctx, "PUT", devicePath(args[0])+modulePath(module), nil, createOnly(), body, &made); err != nil {
+			if err := c.Call(ctx, "PUT", devicePath(args[0])+modulePath(module), nil, createOnly(), body, &made); err != nil {
 				return err
 			}
 			if f.json {
@@ -112,7 +112,7 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", devicePath(args[0])+modulePath(*module), nil, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", devicePath(args[0])+modulePath(*module), nil, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -197,7 +197,7 @@ func newDeviceDeleteCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			for _, id := range args {
-				if err := c.call(ctx, "DELETE", devicePath(id)+modulePath(*module), nil, nil, nil, nil); err != nil {
+				if err := c.Call(ctx, "DELETE", devicePath(id)+modulePath(*module), nil, nil, nil, nil); err != nil {
 					return fmt.Errorf("delete %s: %w", id, err)
 				}
 			}
@@ -229,7 +229,7 @@ func (c *adminClient) devices(ctx context.Context, after string, limit int, visi
 		if after != "" {
 			q.Set("after", after)
 		}
-		if err := c.call(ctx, "GET", "/devices", q, nil, nil, &out); err != nil {
+		if err := c.Call(ctx, "GET", "/devices", q, nil, nil, &out); err != nil {
 			return err
 		}
 		for _, d := range out.Devices {
@@ -262,7 +262,7 @@ func modulePath(module string) string {
 // printModules lists the modules of a device.
 func (f *adminFlags) printModules(ctx context.Context, c *adminClient, device string) error {
 	var out struct{ Modules []json.RawMessage }
-	if err := c.call(ctx, "GET", devicePath(device)+"/modules", nil, nil, nil, &out); err != nil {
+	if err := c.Call(ctx, "GET", devicePath(device)+"/modules", nil, nil, nil, &out); err != nil {
 		return err
 	}
 	if f.json {

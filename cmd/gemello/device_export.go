@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub"
 )
 
@@ -58,7 +59,7 @@ func (c *adminClient) export(ctx context.Context, keys bool, out io.Writer) (int
 // lines copies an answer line by line and counts them. The node tells an error
 // that comes late in a last line.
 func (c *adminClient) lines(ctx context.Context, path string, q url.Values, out io.Writer) (int, error) {
-	resp, err := c.request(ctx, "GET", path, q, nil, nil)
+	resp, err := c.Request(ctx, "GET", path, q, nil, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -68,7 +69,7 @@ func (c *adminClient) lines(ctx context.Context, path string, q url.Values, out 
 	for {
 		line, err := in.ReadBytes('\n')
 		if bytes.HasPrefix(line, []byte(`{"error":`)) {
-			return n, parseAdminError(resp.StatusCode, line)
+			return n, client.ParseError(resp.StatusCode, line)
 		}
 		if errors.Is(err, io.EOF) && len(line) == 0 {
 			return n, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -144,9 +145,9 @@ func (im *deviceImport) send(ctx context.Context, chunk []byte) error {
 	if im.update {
 		q.Set("mode", "createOrUpdate")
 	}
-	resp, err := im.client.request(ctx, "POST", "/import", q, nil, chunk)
+	resp, err := im.client.Request(ctx, "POST", "/import", q, nil, chunk)
 	if err != nil {
-		var stopped *adminError
+		var stopped *client.Error
 		var r importResult
 		if errors.As(err, &stopped) && json.Unmarshal(stopped.Body, &r) == nil && r.Next > 0 {
 			return errors.Join(err, im.add(&r))

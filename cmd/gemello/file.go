@@ -67,7 +67,7 @@ func (c *adminClient) listFiles(ctx context.Context, q url.Values, limit int) ([
 			Files []listedFile
 			Next  string
 		}
-		if err := c.call(ctx, "GET", "/files", q, nil, nil, &page); err != nil {
+		if err := c.Call(ctx, "GET", "/files", q, nil, nil, &page); err != nil {
 			return nil, err
 		}
 		files = append(files, page.Files...)
@@ -115,7 +115,7 @@ func newFileGetCmd(a *app) *cobra.Command {
 }
 
 func (c *adminClient) fetchFile(ctx context.Context, name string, w io.Writer) (int64, error) {
-	resp, err := c.patient().request(ctx, "GET", filePath(name), nil, nil, nil)
+	resp, err := c.patient().Request(ctx, "GET", filePath(name), nil, nil, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -152,7 +152,7 @@ func newFileURLCmd(a *app) *cobra.Command {
 				URL     string    `json:"url"`
 				Expires time.Time `json:"expires"`
 			}
-			if err := c.call(ctx, "GET", filePath(args[0])+"/url", q, nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "GET", filePath(args[0])+"/url", q, nil, nil, &out); err != nil {
 				return err
 			}
 			if f.json {
@@ -175,7 +175,7 @@ func newFileRotateKeyCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			if err := c.call(ctx, "POST", "/files-key/regenerate", nil, nil, nil, nil); err != nil {
+			if err := c.Call(ctx, "POST", "/files-key/regenerate", nil, nil, nil, nil); err != nil {
 				return err
 			}
 			if f.json {

@@ -18,7 +18,7 @@ func newIndexCmd(a *app) *cobra.Command {
 
 func (c *adminClient) indexes(ctx context.Context) ([]query.Index, error) {
 	var out struct{ Indexes []query.Index }
-	err := c.call(ctx, "GET", "/indexes", nil, nil, nil, &out)
+	err := c.Call(ctx, "GET", "/indexes", nil, nil, nil, &out)
 	return out.Indexes, err
 }
 
@@ -62,7 +62,7 @@ func newIndexCreateCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var out struct{ Path string }
-			if err := c.call(ctx, "PUT", "/indexes/"+url.PathEscape(args[0]), nil, nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "PUT", "/indexes/"+url.PathEscape(args[0]), nil, nil, nil, &out); err != nil {
 				return err
 			}
 			ready := false

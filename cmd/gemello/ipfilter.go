@@ -52,7 +52,7 @@ func newIPFilterSetCmd(a *app) *cobra.Command {
 
 func (f *adminFlags) printRules(ctx context.Context, c *adminClient, method string, q url.Values, body any) error {
 	var out struct{ Configured, Rules []string }
-	if err := c.call(ctx, method, "/ip-filter", q, nil, body, &out); err != nil {
+	if err := c.Call(ctx, method, "/ip-filter", q, nil, body, &out); err != nil {
 		return err
 	}
 	if f.json {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -98,7 +99,7 @@ func newJobCreateMethodCmd(a *app) *cobra.Command {
 func (f *adminFlags) createJob(cmd *cobra.Command, id string, doc map[string]any) error {
 	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 		var made json.RawMessage
-		if err := c.call(ctx, "PUT", jobPath(id), nil, nil, doc, &made); err != nil {
+		if err := c.Call(ctx, "PUT", jobPath(id), nil, nil, doc, &made); err != nil {
 			return err
 		}
 		if f.json {
@@ -155,7 +156,7 @@ func printJob(a *app, cmd *cobra.Command, method, suffix string) *cobra.Command 
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, method, jobPath(args[0])+suffix, nil, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, method, jobPath(args[0])+suffix, nil, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -226,14 +227,14 @@ func newJobListCmd(a *app) *cobra.Command {
 
 // jobs returns a page of jobs and how to ask for the next one.
 func (c *adminClient) jobs(ctx context.Context, q url.Values) (page []json.RawMessage, next string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
+	ctx, cancel := context.WithTimeout(ctx, client.Timeout)
 	defer cancel()
-	resp, err := c.request(ctx, http.MethodGet, "/jobs", q, nil, nil)
+	resp, err := c.Request(ctx, http.MethodGet, "/jobs", q, nil, nil)
 	if err != nil {
 		return nil, "", err
 	}
 	defer resp.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(resp.Body, maxAdminBytes))
+	b, err := io.ReadAll(io.LimitReader(resp.Body, client.MaxResponseBytes))
 	if err != nil {
 		return nil, "", fmt.Errorf("read jobs: %w", err)
 	}

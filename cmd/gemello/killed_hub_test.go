@@ -187,8 +187,8 @@ func (h *killedHub) rows(text string) (rows []map[string]any) {
 	return rows
 }
 
-// client is the connection of a device or module.
-type client struct {
+// hubDevice is the connection of a device or module.
+type hubDevice struct {
 	t       *testing.T
 	ref     device.Ref
 	mqtt    *paho.Client
@@ -204,7 +204,7 @@ type twinAnswer struct {
 
 // connect opens a connection that hears of desired properties, once the partition
 // has a core.
-func (h *killedHub) connect(ref device.Ref, key credential.Key) *client {
+func (h *killedHub) connect(ref device.Ref, key credential.Key) *hubDevice {
 	h.t.Helper()
 	for deadline := time.Now().Add(testWithin); ; <-time.After(10 * time.Millisecond) {
 		c, err := h.dial(ref, key)
@@ -217,13 +217,13 @@ func (h *killedHub) connect(ref device.Ref, key credential.Key) *client {
 	}
 }
 
-func (h *killedHub) dial(ref device.Ref, key credential.Key) (*client, error) {
+func (h *killedHub) dial(ref device.Ref, key credential.Key) (*hubDevice, error) {
 	info, _ := h.at()
 	conn, err := (&net.Dialer{Timeout: testWithin}).DialContext(h.t.Context(), "tcp", info.Listen["mqtt"][0])
 	if err != nil {
 		return nil, err
 	}
-	c := &client{t: h.t, ref: ref, answers: make(chan twinAnswer, 16), desired: make(chan map[string]any, 256)}
+	c := &hubDevice{t: h.t, ref: ref, answers: make(chan twinAnswer, 16), desired: make(chan map[string]any, 256)}
 	c.mqtt = paho.NewClient(paho.ClientConfig{
 		ClientID: ref.String(), Conn: packets.NewThreadSafeConn(conn), PacketTimeout: testWithin,
 		OnPublishReceived: []func(paho.PublishReceived) (bool, error){c.hear},
@@ -251,7 +251,7 @@ func (h *killedHub) dial(ref device.Ref, key credential.Key) (*client, error) {
 	return c, nil
 }
 
-func (c *client) hear(m paho.PublishReceived) (bool, error) {
+func (c *hubDevice) hear(m paho.PublishReceived) (bool, error) {
 	var body map[string]any
 	if len(m.Packet.Payload) > 0 {
 		if err := json.Unmarshal(m.Packet.Payload, &body); err != nil {
@@ -266,7 +266,7 @@ func (c *client) hear(m paho.PublishReceived) (bool, error) {
 	return true, nil
 }
 
-func (c *client) publish(topic string, qos byte, body string) {
+func (c *hubDevice) publish(topic string, qos byte, body string) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), testWithin)
 	defer cancel()
@@ -276,7 +276,7 @@ func (c *client) publish(topic string, qos byte, body string) {
 }
 
 // send sends telemetry and waits for its acknowledgement.
-func (c *client) send(body string) {
+func (c *hubDevice) send(body string) {
 	c.t.Helper()
 	place := "devices/" + c.ref.Device
 	if c.ref.Module != "" {
@@ -286,7 +286,7 @@ func (c *client) send(body string) {
 }
 
 // answered waits for the answer of the request that was published last.
-func (c *client) answered(status string) twinAnswer {
+func (c *hubDevice) answered(status string) twinAnswer {
 	c.t.Helper()
 	select {
 	case a := <-c.answers:
@@ -301,7 +301,7 @@ func (c *client) answered(status string) twinAnswer {
 }
 
 // twin reads the twin.
-func (c *client) twin() (desired, reported map[string]any) {
+func (c *hubDevice) twin() (desired, reported map[string]any) {
 	c.t.Helper()
 	c.rid++
 	c.publish(fmt.Sprintf("$iothub/twin/GET/?$rid=%d", c.rid), 0, "")
@@ -312,7 +312,7 @@ func (c *client) twin() (desired, reported map[string]any) {
 }
 
 // report patches reported properties and waits for the answer.
-func (c *client) report(patch string) {
+func (c *hubDevice) report(patch string) {
 	c.t.Helper()
 	c.rid++
 	c.publish(fmt.Sprintf("$iothub/twin/PATCH/properties/reported/?$rid=%d", c.rid), 0, patch)
@@ -320,7 +320,7 @@ func (c *client) report(patch string) {
 }
 
 // change waits for the next notification.
-func (c *client) change() map[string]any {
+func (c *hubDevice) change() map[string]any {
 	c.t.Helper()
 	select {
 	case d := <-c.desired:
@@ -334,7 +334,7 @@ func (c *client) change() map[string]any {
 }
 
 // close ends the connection, which may be gone already.
-func (c *client) close() {
+func (c *hubDevice) close() {
 	_ = c.mqtt.Disconnect(&paho.Disconnect{})
 	<-c.mqtt.Done()
 }

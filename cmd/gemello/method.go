@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config"
 )
 
@@ -92,18 +93,14 @@ func (a *app) methodBody(name, payload string, timeout, connect time.Duration) (
 // invokeMethod waits longer than other calls do: as long as the device may take.
 func (c *adminClient) invokeMethod(ctx context.Context, twin string, body []byte, limit time.Duration) (methodAnswer, error) {
 	var answer methodAnswer
-	limit += adminTimeout
-	if t, ok := c.http.Transport.(*http.Transport); ok {
-		t.ResponseHeaderTimeout = limit
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, limit+client.Timeout)
 	defer cancel()
-	resp, err := c.request(ctx, http.MethodPost, twin+"/methods", nil, nil, body)
+	resp, err := c.WithoutTimeout().Request(ctx, http.MethodPost, twin+"/methods", nil, nil, body)
 	if err != nil {
 		return answer, err
 	}
 	defer resp.Body.Close()
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAdminBytes)).Decode(&answer); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(&answer); err != nil {
 		return answer, fmt.Errorf("read the answer of %s: %w", twin, err)
 	}
 	return answer, nil

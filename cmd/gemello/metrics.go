@@ -47,7 +47,7 @@ func newMetricsCmd(a *app) *cobra.Command {
 		q := url.Values{"name": args, "since": {from.UTC().Format(time.RFC3339Nano)}, "step": {step.String()}}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", "/metrics", q, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", "/metrics", q, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {

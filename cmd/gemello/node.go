@@ -31,7 +31,7 @@ func newNodeForgetCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			if err := c.call(ctx, http.MethodDelete, "/cluster/nodes/"+url.PathEscape(args[0]), nil, nil, nil, nil); err != nil {
+			if err := c.Call(ctx, http.MethodDelete, "/cluster/nodes/"+url.PathEscape(args[0]), nil, nil, nil, nil); err != nil {
 				return err
 			}
 			if f.json {
@@ -61,7 +61,7 @@ func newNodeDrainCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			start := time.Now()
-			if err := c.call(ctx, "POST", "/node/drain", nil, nil, nil, nil); err != nil {
+			if err := c.Call(ctx, "POST", "/node/drain", nil, nil, nil, nil); err != nil {
 				return err
 			}
 			if err := f.awaitEnd(ctx, c); err != nil {
@@ -88,9 +88,7 @@ func (f *adminFlags) awaitEnd(ctx context.Context, c *adminClient) error {
 			if r, err := hub.ReadRunInfo(f.data); err != nil || r.PID != c.run.PID {
 				return nil
 			}
-		} else if req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+"/livez", nil); err != nil {
-			return err
-		} else if resp, err := c.http.Do(req); err == nil {
+		} else if resp, err := c.Probe(ctx, "/livez"); err == nil {
 			resp.Body.Close()
 		} else if ctx.Err() == nil {
 			return nil

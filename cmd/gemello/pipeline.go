@@ -82,7 +82,7 @@ func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.D
 	if len(pipelines) == 1 {
 		spec := api.SpecOf(&pipelines[0])
 		out := make([]json.RawMessage, 1)
-		if err := c.call(ctx, "PUT", pipelinePath(spec.Name), nil, nil, &spec, &out[0]); err != nil {
+		if err := c.Call(ctx, "PUT", pipelinePath(spec.Name), nil, nil, &spec, &out[0]); err != nil {
 			return nil, fmt.Errorf("apply %s: %w", spec.Name, err)
 		}
 		return out, nil
@@ -94,7 +94,7 @@ func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.D
 		body.Pipelines = append(body.Pipelines, api.SpecOf(&pipelines[i]))
 	}
 	var out struct{ Pipelines []json.RawMessage }
-	if err := c.call(ctx, "PUT", "/pipelines", nil, nil, &body, &out); err != nil {
+	if err := c.Call(ctx, "PUT", "/pipelines", nil, nil, &body, &out); err != nil {
 		return nil, fmt.Errorf("apply %d pipelines, none of which was changed: %w", len(pipelines), err)
 	}
 	return out.Pipelines, nil
@@ -215,7 +215,7 @@ func newPipelineListCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var out struct{ Pipelines []json.RawMessage }
-			if err := c.call(ctx, "GET", "/pipelines", nil, nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "GET", "/pipelines", nil, nil, nil, &out); err != nil {
 				return err
 			}
 			if f.json {

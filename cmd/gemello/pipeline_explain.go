@@ -50,7 +50,7 @@ func newPipelineWhyCmd(a *app) *cobra.Command {
 func (f *adminFlags) printExplanation(cmd *cobra.Command, path string, q url.Values) error {
 	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 		var raw json.RawMessage
-		if err := c.call(ctx, "GET", path, q, nil, nil, &raw); err != nil {
+		if err := c.Call(ctx, "GET", path, q, nil, nil, &raw); err != nil {
 			return err
 		}
 		if f.json {

@@ -22,7 +22,7 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", pipelinePath(args[0]), nil, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", pipelinePath(args[0]), nil, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -64,7 +64,7 @@ func newPipelineTimeCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", pipelinePath(args[0])+"/time", nil, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", pipelinePath(args[0])+"/time", nil, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {

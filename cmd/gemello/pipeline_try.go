@@ -46,7 +46,7 @@ func newPipelineTryCmd(a *app) *cobra.Command {
 		q := url.Values{"since": {since.UTC().Format(time.RFC3339Nano)}, "limit": {strconv.Itoa(*limit)}}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "POST", pipelinePath(spec.Name)+"/try", q, nil, &spec, &raw); err != nil {
+			if err := c.Call(ctx, "POST", pipelinePath(spec.Name)+"/try", q, nil, &spec, &raw); err != nil {
 				return fmt.Errorf("try: %w", err)
 			}
 			if f.json {

@@ -35,7 +35,7 @@ func newPolicyListCmd(a *app) *cobra.Command {
 			var out struct {
 				Policies []policySummary `json:"policies"`
 			}
-			if err := c.call(ctx, "GET", "/policies", nil, nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "GET", "/policies", nil, nil, nil, &out); err != nil {
 				return err
 			}
 			if f.json {
@@ -77,7 +77,7 @@ func newPolicyUpdateCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			// Only one that is there is changed.
-			if err := c.call(ctx, "GET", policyPath(args[0]), nil, nil, nil, nil); err != nil {
+			if err := c.Call(ctx, "GET", policyPath(args[0]), nil, nil, nil, nil); err != nil {
 				return err
 			}
 			return f.putPolicy(cmd, args[0], nil, map[string]any{"permissions": *permissions}, "updated")
@@ -97,7 +97,7 @@ func permissionsFlag(cmd *cobra.Command) *[]string {
 func (f *adminFlags) putPolicy(cmd *cobra.Command, name string, header http.Header, body map[string]any, done string) error {
 	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 		var raw json.RawMessage
-		if err := c.call(ctx, "PUT", policyPath(name), nil, header, body, &raw); err != nil {
+		if err := c.Call(ctx, "PUT", policyPath(name), nil, header, body, &raw); err != nil {
 			return err
 		}
 		if f.json {
@@ -132,7 +132,7 @@ func newPolicyRotateCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "POST", policyPath(args[0])+"/regenerate", nil, nil, map[string]string{"key": *slot}, &raw); err != nil {
+			if err := c.Call(ctx, "POST", policyPath(args[0])+"/regenerate", nil, nil, map[string]string{"key": *slot}, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -155,7 +155,7 @@ func newPolicyShowCmd(a *app) *cobra.Command {
 				ConnectionString string `json:"connectionString"`
 			}
 			q := url.Values{"policy": {args[0]}, "key": {*slot}}
-			if err := c.call(ctx, "GET", "/connection-string", q, nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "GET", "/connection-string", q, nil, nil, &out); err != nil {
 				return err
 			}
 			if f.json {

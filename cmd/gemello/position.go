@@ -35,14 +35,14 @@ func (f *adminFlags) addPositionFlags(cmd *cobra.Command) {
 
 // ask sets what a request has to wait for.
 func (p *positionFlags) ask(h http.Header) {
-	if p != nil && p.after != "" {
+	if p.after != "" {
 		h.Set(headerAfter, p.after)
 	}
 }
 
 // note keeps what an answer reflects; of several answers the oldest counts.
 func (p *positionFlags) note(h http.Header) {
-	if p == nil || p.at == nil {
+	if p.at == nil {
 		return
 	}
 	list, err := device.ParsePositions(h.Get(headerPosition))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -89,19 +90,19 @@ func (c *adminClient) query(ctx context.Context, text string, page int, header h
 }
 
 func (c *adminClient) queryPage(ctx context.Context, header http.Header, body []byte) (rows []json.RawMessage, answered http.Header, err error) {
-	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
+	ctx, cancel := context.WithTimeout(ctx, client.Timeout)
 	defer cancel()
-	resp, err := c.request(ctx, "POST", "/query", nil, header, body)
+	resp, err := c.Request(ctx, "POST", "/query", nil, header, body)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer resp.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(resp.Body, maxAdminBytes+1))
+	b, err := io.ReadAll(io.LimitReader(resp.Body, client.MaxResponseBytes+1))
 	if err != nil {
 		return nil, nil, fmt.Errorf("read a page of the query: %w", err)
 	}
-	if len(b) > maxAdminBytes {
-		return nil, nil, fmt.Errorf("a page of the query is larger than %s; use a smaller --page-size", config.Size(maxAdminBytes))
+	if len(b) > client.MaxResponseBytes {
+		return nil, nil, fmt.Errorf("a page of the query is larger than %s; use a smaller --page-size", config.Size(client.MaxResponseBytes))
 	}
 	if err := json.Unmarshal(b, &rows); err != nil {
 		return nil, nil, fmt.Errorf("a page of the query is not the JSON expected: %w", err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -77,7 +78,7 @@ func (l *liveFollower) run(ctx context.Context) error {
 			began, since, wait = true, time.Now(), liveFirstTry
 		}
 		var end *liveEnd
-		var answer *adminError
+		var answer *client.Error
 		switch {
 		case errors.As(err, &end) && end.final(), errors.Is(err, errPrint):
 			return err
@@ -119,7 +120,7 @@ func (l *liveFollower) once(ctx context.Context) (heard bool, err error) {
 	defer cancel()
 	silence := time.AfterFunc(liveSilence, cancel)
 	defer silence.Stop()
-	resp, err := c.request(ctx, http.MethodPost, "/query", nil, header, body)
+	resp, err := c.Request(ctx, http.MethodPost, "/query", nil, header, body)
 	if err != nil {
 		return false, err
 	}

@@ -84,7 +84,7 @@ func TestReadyMeansThatCallsAreAnswered(t *testing.T) {
 }
 
 // expect is answered for goroutines other than the test's.
-func (c *client) expect(kill int, status string) {
+func (c *hubDevice) expect(kill int, status string) {
 	select {
 	case a := <-c.answers:
 		if want := "$iothub/twin/res/" + status + "/"; len(a.topic) < len(want) || a.topic[:len(want)] != want {

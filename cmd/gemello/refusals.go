@@ -30,7 +30,7 @@ func newRefusalsCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", "/refusals", q, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", "/refusals", q, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {

@@ -60,7 +60,7 @@ func newRouteApplyCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "PATCH", "/routing", nil, nil, change, &raw); err != nil {
+			if err := c.Call(ctx, "PATCH", "/routing", nil, nil, change, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -128,7 +128,7 @@ func newRouteListCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "GET", "/routing", nil, nil, nil, &raw); err != nil {
+			if err := c.Call(ctx, "GET", "/routing", nil, nil, nil, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -212,7 +212,7 @@ func newRouteFallbackCmd(a *app) *cobra.Command {
 		on := args[0] == "on"
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "PATCH", "/routing", nil, nil, api.RoutingChange{Fallback: &on}, &raw); err != nil {
+			if err := c.Call(ctx, "PATCH", "/routing", nil, nil, api.RoutingChange{Fallback: &on}, &raw); err != nil {
 				return err
 			}
 			if f.json {
@@ -264,7 +264,7 @@ func newRouteTestCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.call(ctx, "POST", "/routing/test", nil, nil, t, &raw); err != nil {
+			if err := c.Call(ctx, "POST", "/routing/test", nil, nil, t, &raw); err != nil {
 				return err
 			}
 			if f.json {

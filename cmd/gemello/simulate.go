@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/bench/devices"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub"
@@ -127,8 +128,8 @@ func (c *adminClient) devicesOf(ctx context.Context, method, id string, body []b
 		header, send = createOnly(), json.RawMessage(body)
 	}
 	var out json.RawMessage
-	err = c.call(ctx, method, devicePath(id), nil, header, send, &out)
-	if refused := (*adminError)(nil); errors.As(err, &refused) {
+	err = c.Call(ctx, method, devicePath(id), nil, header, send, &out)
+	if refused := (*client.Error)(nil); errors.As(err, &refused) {
 		return refused.Status, refused.Body, nil
 	}
 	return http.StatusOK, out, err

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config"
 )
 
@@ -52,7 +53,7 @@ const pipelinesWithin = 500 * time.Millisecond
 // summary collects what the node knows. What it does not know is named in Unknown.
 func (c *adminClient) summary(ctx context.Context) (*nodeSummary, error) {
 	s := &nodeSummary{}
-	if err := c.call(ctx, http.MethodGet, "/status", nil, nil, nil, &s.Status); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/status", nil, nil, nil, &s.Status); err != nil {
 		return nil, err
 	}
 	if err := c.health(ctx, &s.Health); err != nil {
@@ -68,7 +69,7 @@ func (c *adminClient) summary(ctx context.Context) (*nodeSummary, error) {
 		defer cancel()
 	}
 	var list struct{ Pipelines []api.Pipeline }
-	if err := c.call(ctx, http.MethodGet, "/pipelines", nil, nil, nil, &list); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/pipelines", nil, nil, nil, &list); err != nil {
 		if cause == "" {
 			return nil, err
 		}
@@ -93,16 +94,12 @@ type nodeHealth struct {
 
 // health reads /healthz, which answers with the same body whether all is well or not.
 func (c *adminClient) health(ctx context.Context, out *nodeHealth) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+"/healthz", nil)
+	resp, err := c.Probe(ctx, "/healthz")
 	if err != nil {
 		return err
 	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return c.unreachable(err)
-	}
 	defer resp.Body.Close()
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAdminBytes)).Decode(out); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(out); err != nil {
 		return fmt.Errorf("read the node's health: %w", err)
 	}
 	return nil

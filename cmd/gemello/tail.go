@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -79,7 +80,7 @@ func (c *adminClient) topicOf(ctx context.Context, args []string) (string, error
 		return args[0], nil
 	}
 	var s api.Status
-	if err := c.call(ctx, http.MethodGet, "/status", nil, nil, nil, &s); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/status", nil, nil, nil, &s); err != nil {
 		return "", err
 	}
 	return eventlog.HubTopic(s.Hub, eventlog.TopicEvents), nil
@@ -121,7 +122,7 @@ func (c *adminClient) tail(ctx context.Context, topic string, o tailOptions, vis
 
 // follow calls visit for each line of an answer, until its first error.
 func (c *adminClient) follow(ctx context.Context, path string, q url.Values, visit func(line []byte) error) error {
-	resp, err := c.request(ctx, "GET", path, q, nil, nil)
+	resp, err := c.Request(ctx, "GET", path, q, nil, nil)
 	if err != nil {
 		return err
 	}
@@ -133,7 +134,7 @@ func (c *adminClient) follow(ctx context.Context, path string, q url.Values, vis
 			continue // a sign of life from a quiet topic
 		}
 		if bytes.HasPrefix(lines.Bytes(), []byte(`{"error":`)) {
-			return parseAdminError(http.StatusOK, lines.Bytes())
+			return client.ParseError(http.StatusOK, lines.Bytes())
 		}
 		if err := visit(lines.Bytes()); err != nil {
 			return err

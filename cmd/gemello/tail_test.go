@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config/configtest"
 )
 
@@ -54,7 +55,11 @@ func TestTailTakesLongLines(t *testing.T) {
 	long := `{"value":"` + strings.Repeat("x", 1<<20) + `"}`
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprintln(w, long) }))
 	defer server.Close()
-	c := &adminClient{base: server.URL, http: server.Client()}
+	api, err := client.New(client.Options{URL: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &adminClient{Client: api}
 	var got bytes.Buffer
 	if err := c.tail(t.Context(), "t", tailOptions{from: "start"}, func(line []byte) error { got.Write(line); return nil }); err != nil {
 		t.Fatal(err)

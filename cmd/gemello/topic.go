@@ -24,7 +24,7 @@ func newTopicListCmd(a *app) *cobra.Command {
 			var out struct {
 				Topics []api.Topic `json:"topics"`
 			}
-			if err := c.call(ctx, "GET", "/topics", nil, nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "GET", "/topics", nil, nil, nil, &out); err != nil {
 				return err
 			}
 			if f.json {

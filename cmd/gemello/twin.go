@@ -33,7 +33,7 @@ func newTwinGetCmd(a *app) *cobra.Command {
 			if *version != 0 {
 				q.Set("version", strconv.FormatInt(*version, 10))
 			}
-			if err := c.call(ctx, "GET", twinPath(args[0])+modulePath(*module), q, nil, nil, &twin); err != nil {
+			if err := c.Call(ctx, "GET", twinPath(args[0])+modulePath(*module), q, nil, nil, &twin); err != nil {
 				return err
 			}
 			return f.printRaw(twin)
@@ -65,7 +65,7 @@ func newTwinPatchCmd(a *app) *cobra.Command {
 				header = http.Header{"If-Match": {`"` + *etag + `"`}}
 			}
 			var twin json.RawMessage
-			if err := c.call(ctx, "PATCH", twinPath(args[0])+modulePath(*module), nil, header, patch, &twin); err != nil {
+			if err := c.Call(ctx, "PATCH", twinPath(args[0])+modulePath(*module), nil, header, patch, &twin); err != nil {
 				return err
 			}
 			return f.printRaw(twin)

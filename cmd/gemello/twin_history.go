@@ -37,7 +37,7 @@ func newTwinDiffCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var out json.RawMessage
-			if err := c.call(ctx, "GET", twinPath(args[0])+"/diff", times(*from, *to), nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "GET", twinPath(args[0])+"/diff", times(*from, *to), nil, nil, &out); err != nil {
 				return err
 			}
 			return f.printRaw(out)

@@ -75,6 +75,8 @@ var directions = []direction{
 		why: "a blob endpoint knows names and bytes, not who sends them"},
 	{from: []string{"api"}, not: []string{"actors/...", "cluster/...", "persistence/...", "ingest/..."},
 		why: "the API calls interfaces that it declares; cmd connects them"},
+	{from: []string{"api/client"}, not: []string{"..."}, but: []string{"internal/printable"},
+		why: "it reaches a node over HTTP only, so commands and benchmarks can use it without linking the server"},
 	{from: []string{"hub/config"}, not: []string{"hub", "actors", "api/..."},
 		why: "it is text and checks: what it configures reads it, not the other way round"},
 	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/..."}, not: []string{"bench/...", "cmd/...", "internal/hubtest", "internal/lint", "internal/pki/pkitest", "internal/sim"},

@@ -238,7 +238,7 @@ func TestRefusalsAreOneLineAndExit1(t *testing.T) {
 		"two-line text":  {f.data, []string{"connection-string", "--policy", "nobody"}, []string{"no policy nobody", "there are"}},
 		"wrong token":    {f.data, []string{"device", "list", "--json", "--admin", f.URL, "--token-file", wrong}, []string{"wrong token", "check --token-file"}},
 		"no such route":  {f.data, []string{"pipeline", "explain", "a/b/c", "--admin", f.URL + "/elsewhere", "--token-file", filepath.Join(f.data, hub.TokenFile)}, []string{"HTTP 404"}},
-		"node is gone":   {gone.data, []string{"twin", "get", "d1"}, []string{"process 4711", "does not answer", "still running"}},
+		"node is gone":   {gone.data, []string{"twin", "get", "d1"}, []string{"process 4711", "cannot reach the node", "still running"}},
 		"unknown topic":  {f.data, []string{"tail", "none"}, []string{"no topic none"}},
 		"node ends tail": {f.data, []string{"tail", "t", "--limit", "9"}, nil},
 	} {

@@ -1,0 +1,183 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+const (
+	// Timeout limits one Call, and the wait for the response headers of a Request.
+	Timeout = 30 * time.Second
+	// MaxResponseBytes limits a response that is read into memory. It leaves room for
+	// a page of devices with large twins.
+	MaxResponseBytes = 64 << 20
+)
+
+// Options configure a Client. Only URL is required.
+type Options struct {
+	// URL is the node's admin listener, such as http://127.0.0.1:7080.
+	URL string
+	// Token is the admin token.
+	Token string
+	// TLS configures https connections. Nil trusts the system's root certificates.
+	TLS *tls.Config
+	// PID is the node's process ID if the node runs on this machine. Errors mention it.
+	PID int
+	// TokenHint is appended to the error message when the node rejects the token.
+	TokenHint string
+	// OnRequest may add headers to each API request.
+	OnRequest func(http.Header)
+	// OnResponse receives the headers of each successful API response.
+	OnResponse func(http.Header)
+}
+
+// Client calls the admin API of one node. It is safe for concurrent use.
+type Client struct {
+	opts      Options
+	transport *http.Transport
+}
+
+// New returns a client for the node at opts.URL. It does not connect yet.
+func New(opts Options) (*Client, error) {
+	opts.URL = strings.TrimSuffix(opts.URL, "/")
+	if err := CheckURL(opts.URL); err != nil {
+		return nil, err
+	}
+	return &Client{opts: opts, transport: &http.Transport{
+		TLSClientConfig:       opts.TLS,
+		ResponseHeaderTimeout: Timeout,
+		MaxIdleConnsPerHost:   4,
+	}}, nil
+}
+
+// CheckURL returns an error unless text can be the URL of an admin listener.
+func CheckURL(text string) error {
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+		return fmt.Errorf("invalid URL %q; use http://HOST:PORT or https://HOST:PORT", text)
+	}
+	return nil
+}
+
+// URL returns the URL of the admin listener, without a trailing slash.
+func (c *Client) URL() string { return c.opts.URL }
+
+// WithoutTimeout returns a client whose Request waits for the response as long as the
+// context allows. Use it for backups, imports and other long operations. The returned
+// client has its own connections.
+func (c *Client) WithoutTimeout() *Client {
+	t := c.transport.Clone()
+	t.ResponseHeaderTimeout = 0
+	return &Client{opts: c.opts, transport: t}
+}
+
+// Close closes idle connections.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
+
+// Call sends a request to a path below /api/v1. It encodes body as JSON and decodes the
+// response into out; either may be nil.
+func (c *Client) Call(ctx context.Context, method, path string, query url.Values, header http.Header, body, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	var b []byte
+	if body != nil {
+		var err error
+		if b, err = json.Marshal(body); err != nil {
+			return fmt.Errorf("cannot encode the request %s %s: %w", method, path, err)
+		}
+	}
+	resp, err := c.Request(ctx, method, path, query, header, b)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	b, err = io.ReadAll(io.LimitReader(resp.Body, MaxResponseBytes+1))
+	if err != nil {
+		return fmt.Errorf("cannot read the response to %s %s: %w", method, path, err)
+	}
+	if len(b) > MaxResponseBytes {
+		return fmt.Errorf("the response to %s %s is larger than the limit of %d MiB", method, path, MaxResponseBytes>>20)
+	}
+	if out == nil {
+		return nil
+	}
+	if err := json.Unmarshal(b, out); err != nil {
+		return fmt.Errorf("the response to %s %s is not the expected JSON: %w; check that %s is the admin listener of a gemello node of this version", method, path, err, c.URL())
+	}
+	return nil
+}
+
+// Request sends a request to a path below /api/v1 and returns the response if its
+// status is below 300. The caller closes the body.
+func (c *Client) Request(ctx context.Context, method, path string, query url.Values, header http.Header, body []byte) (*http.Response, error) {
+	target := c.URL() + "/api/v1" + path
+	if len(query) > 0 {
+		target += "?" + query.Encode()
+	}
+	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	if c.opts.OnRequest != nil {
+		c.opts.OnRequest(req.Header)
+	}
+	for name, values := range header {
+		req.Header[name] = values
+	}
+	req.Header.Set("Authorization", "Bearer "+c.opts.Token)
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	resp, err := c.do(req)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode >= 300 {
+		defer resp.Body.Close()
+		e := ReadError(resp)
+		if e.Status == http.StatusUnauthorized && c.opts.TokenHint != "" {
+			e.Message += "; " + c.opts.TokenHint
+		}
+		return nil, e
+	}
+	if c.opts.OnResponse != nil {
+		c.opts.OnResponse(resp.Header)
+	}
+	return resp, nil
+}
+
+// Probe gets an endpoint that needs no token, such as /healthz, and returns the
+// response whatever its status. The caller closes the body.
+func (c *Client) Probe(ctx context.Context, path string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL()+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	return c.do(req)
+}
+
+func (c *Client) do(req *http.Request) (*http.Response, error) {
+	resp, err := (&http.Client{Transport: c.transport}).Do(req)
+	if err == nil {
+		return resp, nil
+	}
+	if err := req.Context().Err(); err != nil {
+		return nil, err
+	}
+	if ue := (*url.Error)(nil); errors.As(err, &ue) {
+		err = ue.Err
+	}
+	if c.opts.PID != 0 {
+		return nil, fmt.Errorf("cannot reach the node (process %d) at %s: %w; check that the node is still running", c.opts.PID, c.URL(), err)
+	}
+	return nil, fmt.Errorf("cannot reach a node at %s: %w; check that the node is running and that this is its admin listener", c.URL(), err)
+}

@@ -1,0 +1,177 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/textfile"
+)
+
+// adminFlags are the flags of every command that talks to a node.
+type adminFlags struct {
+	app              *app
+	admin, tokenFile string
+	data, ca         string
+	json             bool
+	positions        positionFlags
+}
+
+// addAdminFlags declares them on a command.
+func addAdminFlags(a *app, cmd *cobra.Command) *adminFlags {
+	f := &adminFlags{app: a}
+	fs := cmd.Flags()
+	fs.StringVar(&f.admin, "admin", "", "URL of the node's admin listener; with --token-file")
+	fs.StringVar(&f.tokenFile, "token-file", "", "file of the admin token")
+	fs.StringVar(&f.data, "data", f.defaultData(), "data directory of a node on this machine, found by its run.json")
+	fs.StringVar(&f.ca, "ca", "", "PEM file of the CA to trust")
+	fs.BoolVar(&f.json, "json", false, "print JSON")
+	return f
+}
+
+// sameNode returns the flags by which a further command finds the node of this one.
+func (f *adminFlags) sameNode(cmd *cobra.Command) string {
+	var b strings.Builder
+	for _, name := range []string{"data", "admin", "token-file", "ca"} {
+		if flag := cmd.Flags().Lookup(name); flag.Changed {
+			fmt.Fprintf(&b, " --%s %s", name, shellQuote(flag.Value.String()))
+		}
+	}
+	return b.String()
+}
+
+func (f *adminFlags) defaultData() string {
+	if d, ok := f.app.lookupEnv(config.EnvPrefix + "DATA"); ok {
+		return d
+	}
+	return config.Default().Data
+}
+
+// adminClient is the client of the node that the flags select. Commands add the calls
+// that they share as methods.
+type adminClient struct {
+	*client.Client
+	// run is set if the node was found through its data directory.
+	run *hub.RunInfo
+}
+
+// client finds the node and reads its token.
+func (f *adminFlags) client() (*adminClient, error) {
+	opts := client.Options{URL: f.admin, TokenHint: "check --token-file", OnRequest: f.positions.ask, OnResponse: f.positions.note}
+	tokenFile, ca := f.tokenFile, f.ca
+	var run *hub.RunInfo
+	if opts.URL == "" {
+		var err error
+		if run, err = hub.ReadRunInfo(f.data); err != nil {
+			return nil, err
+		}
+		if run.Admin == "" {
+			return nil, config.Usagef("the node on %q has its admin listener off; set listeners.admin", f.data)
+		}
+		opts.URL, opts.PID = run.Admin, run.PID
+		tokenFile, ca = cmp.Or(tokenFile, run.TokenFile), cmp.Or(ca, run.CA)
+	}
+	if err := client.CheckURL(opts.URL); err != nil {
+		return nil, config.Usagef("--admin: %v", err)
+	}
+	if tokenFile == "" {
+		return nil, config.Usagef("--token-file: needed with --admin; copy admin.token from the node's data directory")
+	}
+	token, err := textfile.Secret(tokenFile)
+	if err != nil {
+		return nil, config.Usagef("--token-file: %v; give this user the right to read it, or name another file", err)
+	}
+	opts.Token = strings.TrimSpace(token)
+	if opts.TLS, err = clientTLS(ca); err != nil {
+		return nil, err
+	}
+	c, err := client.New(opts)
+	if err != nil {
+		return nil, err
+	}
+	return &adminClient{Client: c, run: run}, nil
+}
+
+// clientTLS trusts the CA file, or the system's roots without one.
+func clientTLS(ca string) (*tls.Config, error) {
+	c := &tls.Config{MinVersion: tls.VersionTLS12}
+	if ca == "" {
+		return c, nil
+	}
+	pool, err := textfile.LoadPool(ca)
+	if err != nil {
+		return nil, config.Usagef("--ca: %v; name the CA's PEM file", err)
+	}
+	c.RootCAs = pool
+	return c, nil
+}
+
+// patient returns a client without a timeout, for calls that return only when their
+// work is done.
+func (c *adminClient) patient() *adminClient {
+	return &adminClient{Client: c.WithoutTimeout(), run: c.run}
+}
+
+// withClient runs a command's body with a client that is closed after it.
+func (f *adminFlags) withClient(cmd *cobra.Command, body func(context.Context, *adminClient) error) error {
+	ctx, stop := interruptible(cmd.Context())
+	defer stop()
+	c, err := f.client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := body(ctx, c); err != nil {
+		return err
+	}
+	return f.printPosition()
+}
+
+// printJSON writes any value indented.
+func (f *adminFlags) printJSON(v any) error {
+	b, err := json.MarshalIndent(f.withPosition(v), "", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(f.app.stdout, "%s\n", printable.JSON(b))
+	return err
+}
+
+// deleteNamed deletes what path is the place of and says so.
+func (f *adminFlags) deleteNamed(cmd *cobra.Command, path, name string) error {
+	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+		if err := c.Call(ctx, "DELETE", path, nil, nil, nil, nil); err != nil {
+			return err
+		}
+		if f.json {
+			return f.printJSON(map[string]string{"deleted": name})
+		}
+		_, err := fmt.Fprintf(f.app.stdout, "deleted %s\n", name)
+		return err
+	})
+}
+
+// printRaw writes JSON as it was answered, indented.
+func (f *adminFlags) printRaw(raw json.RawMessage) error {
+	raw, err := f.rawWithPosition(raw)
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	if err := json.Indent(&b, raw, "", "  "); err != nil {
+		return err
+	}
+	b.WriteByte('\n')
+	_, err = f.app.stdout.Write(printable.JSON(b.Bytes()))
+	return err
+}
