@@ -83,7 +83,7 @@ func putToken(ctx context.Context, s *amqp.Session, audience, token string) erro
 	case int32(401):
 		return ErrUnauthorized
 	default:
-		return fmt.Errorf("the token is answered with %v: %v", status, answer.ApplicationProperties["status-description"])
+		return fmt.Errorf("the hub rejected the SAS token with status %v: %v", status, answer.ApplicationProperties["status-description"])
 	}
 }
 

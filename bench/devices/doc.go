@@ -1,11 +1,11 @@
-// Package devices simulates devices that send telemetry over MQTT or AMQP with TLS, as
-// real ones do: each has an identity, a SAS token and a connection of its own.
+// Package devices simulates devices that send telemetry over MQTT or AMQP with TLS. Like a real
+// device, each has its own identity, SAS token and connection. `gemello simulate` and the demo
+// use this package.
 //
-// Nouns: a fleet is the devices of one [Run]; the pacer says when which device
-// sends; a reading is one message of plausible temperature and humidity.
+// A fleet is the set of devices of one [Run]. The pacer decides when each device sends. A reading
+// is one message with a plausible temperature and humidity.
 //
-// Guarantees: messages of a device are sent one after the other, each after the
-// acknowledgement of the one before; what is due while a device waits is kept up
-// to a small number and then counted as behind, never queued without bound. Run
-// returns after every connection is closed.
+// A device sends its next message only after the previous message was acknowledged. While it
+// waits, a few due messages are queued, and the rest are skipped and counted, so memory stays
+// bounded. Run returns after every connection is closed.
 package devices

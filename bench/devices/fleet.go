@@ -3,7 +3,6 @@ package devices
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -60,7 +59,7 @@ func (f *fleet) prepare(ctx context.Context) error {
 	}
 	ids := make([]string, f.o.Devices)
 	for i := range ids {
-		ids[i] = fmt.Sprintf("%s-%04d", f.o.Prefix, i+1)
+		ids[i] = f.o.IDOf(i)
 	}
 	r := newRegistry(f.o)
 	defer r.close()

@@ -397,7 +397,7 @@ func TestNoNodeIsAnErrorOfTheFirstConnection(t *testing.T) {
 	h := newTestHub(t)
 	o := h.options(t, 1, 1)
 	o.Through = func() []string { return nil }
-	if _, err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "nowhere") {
+	if _, err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "no node of the hub accepts") {
 		t.Errorf("%v", err)
 	}
 }

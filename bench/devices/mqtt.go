@@ -18,7 +18,7 @@ type mqttClient struct {
 	topic string
 }
 
-// signInMQTT signs the device in and subscribes to methods.
+// signInMQTT signs the device in and subscribes to direct methods, and a thermostat to its twin.
 func (d *simulated) signInMQTT(ctx context.Context, conn net.Conn) (client, error) {
 	o := d.fleet.o
 	c := &mqttClient{topic: "devices/" + d.id + "/messages/events/%24.ct=application%2Fjson&%24.ce=utf-8"}
@@ -26,7 +26,7 @@ func (d *simulated) signInMQTT(ctx context.Context, conn net.Conn) (client, erro
 		ClientID:          d.id,
 		Conn:              packets.NewThreadSafeConn(conn),
 		PacketTimeout:     callTimeout,
-		OnPublishReceived: []func(paho.PublishReceived) (bool, error){d.answer},
+		OnPublishReceived: []func(paho.PublishReceived) (bool, error){d.answer, d.followTwin},
 	})
 	most := uint16(receiveMax)
 	ack, err := c.conn.Connect(ctx, &paho.Connect{
@@ -42,11 +42,18 @@ func (d *simulated) signInMQTT(ctx context.Context, conn net.Conn) (client, erro
 	case ack.ReasonCode == packets.ConnackBadUsernameOrPassword || ack.ReasonCode == packets.ConnackNotAuthorized:
 		return nil, ErrUnauthorized
 	default:
-		return nil, fmt.Errorf("refused with reason 0x%02x", ack.ReasonCode)
+		return nil, fmt.Errorf("the hub rejected the connection with MQTT reason code 0x%02x", ack.ReasonCode)
 	}
-	if _, err := c.conn.Subscribe(ctx, &paho.Subscribe{Subscriptions: []paho.SubscribeOptions{{Topic: methodPrefix + "#"}}}); err != nil {
+	topics := []paho.SubscribeOptions{{Topic: methodPrefix + "#"}}
+	if o.Thermostats {
+		topics = append(topics, paho.SubscribeOptions{Topic: twinResponses + "#"}, paho.SubscribeOptions{Topic: desiredChanges + "#"})
+	}
+	if _, err = c.conn.Subscribe(ctx, &paho.Subscribe{Subscriptions: topics}); err == nil && o.Thermostats {
+		err = requestTwin(ctx, c.conn)
+	}
+	if err != nil {
 		c.close()
-		return nil, fmt.Errorf("subscribe to methods: %w", err)
+		return nil, fmt.Errorf("subscribe: %w", err)
 	}
 	return c, nil
 }
@@ -63,13 +70,12 @@ func (c *mqttClient) close() {
 	<-c.conn.Done()
 }
 
-// answer echoes the payload of a direct method with status 200; other messages
-// are dropped.
+// answer echoes the payload of a direct method with status 200. It ignores other messages.
 func (d *simulated) answer(m paho.PublishReceived) (bool, error) {
 	rest, ok := strings.CutPrefix(m.Packet.Topic, methodPrefix)
 	_, query, found := strings.Cut(rest, "/?")
 	if !ok || !found {
-		return true, nil
+		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()

@@ -18,7 +18,7 @@ import (
 var ErrOptions = errors.New("simulate")
 
 // ErrUnauthorized is returned when the hub refuses the credentials.
-var ErrUnauthorized = errors.New("the hub refuses the credentials")
+var ErrUnauthorized = errors.New("the hub rejected the credentials")
 
 // The protocols of devices.
 const (
@@ -49,8 +49,13 @@ type Options struct {
 	Devices int
 	// Prefix of device ids; empty: "sim".
 	Prefix string
-	// Rate is messages a second of all devices together, above 0.
+	// Rate is the messages per second of all devices together, above 0.
 	Rate float64
+	// Sites, if set, are assigned to the devices in turn. Each reading names its device's site.
+	Sites []string
+	// Thermostats makes the devices follow their desired properties and report them back, and
+	// delays a few readings. It requires MQTT.
+	Thermostats bool
 	// Report is called with the figures every ReportEvery, from Run's
 	// goroutine; nil: never.
 	Report      func(Stats)
@@ -107,22 +112,37 @@ func (o *Options) ensureDefaults() error {
 	switch c := o.Connection; {
 	case o.Protocol != MQTT && o.Protocol != AMQP:
 		return fmt.Errorf("%w: protocol: %q is not allowed; allowed: mqtt, amqp", ErrOptions, o.Protocol)
+	case o.Thermostats && o.Protocol != MQTT:
+		return fmt.Errorf("%w: thermostats require the protocol mqtt", ErrOptions)
 	case o.Devices < 1:
 		return fmt.Errorf("%w: devices: %d is not allowed; allowed: 1 or more", ErrOptions, o.Devices)
 	case !(o.Rate > 0 && o.Rate <= 1e7):
-		return fmt.Errorf("%w: rate: %g is not allowed; allowed: above 0, up to 1e7 messages a second", ErrOptions, o.Rate)
+		return fmt.Errorf("%w: rate: %g is not allowed; allowed: above 0, up to 1e7 messages per second", ErrOptions, o.Rate)
 	case c.HostName == "":
-		return fmt.Errorf("%w: no connection string", ErrOptions)
+		return fmt.Errorf("%w: a connection string is required", ErrOptions)
 	case c.Key.IsZero() && c.Signature == "":
-		return fmt.Errorf("%w: the connection string of %s holds no key; use one with SharedAccessKey", ErrOptions, c.HostName)
+		return fmt.Errorf("%w: the connection string for %s has no key; use a connection string with SharedAccessKey", ErrOptions, c.HostName)
 	case c.ModuleID != "":
-		return fmt.Errorf("%w: the connection string is a module's; use one of a device or a policy", ErrOptions)
+		return fmt.Errorf("%w: the connection string belongs to a module; use the connection string of a device or of a shared access policy", ErrOptions)
 	case c.DeviceID != "" && o.Devices != 1:
-		return fmt.Errorf("%w: devices: %d is not allowed with the connection string of one device; use a policy's", ErrOptions, o.Devices)
+		return fmt.Errorf("%w: devices: %d is not allowed with the connection string of a single device; use the connection string of a shared access policy", ErrOptions, o.Devices)
 	case c.DeviceID == "" && c.Key.IsZero():
-		return fmt.Errorf("%w: a service token can't sign for devices; use a connection string with SharedAccessKey", ErrOptions)
+		return fmt.Errorf("%w: a connection string with a SAS token cannot sign tokens for devices; use a connection string with SharedAccessKey", ErrOptions)
 	}
 	return nil
+}
+
+// SiteOf returns the site of the device with the given index, or "" without Sites.
+func (o *Options) SiteOf(index int) string {
+	if len(o.Sites) == 0 {
+		return ""
+	}
+	return o.Sites[index%len(o.Sites)]
+}
+
+// IDOf returns the id of the device with the given index, which starts at 0.
+func (o *Options) IDOf(index int) string {
+	return fmt.Sprintf("%s-%04d", o.Prefix, index+1)
 }
 
 // peer is the host that is dialled and that the certificate must name.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"strconv"
+	"sync/atomic"
 	"time"
 )
 
@@ -12,6 +13,11 @@ import (
 type weather struct {
 	rng         *rand.Rand
 	base, drift float64
+	site        string // empty: readings name none
+
+	// target is set by the goroutine that receives the twin; nil: the thermostat is off.
+	target  atomic.Pointer[float64]
+	heating float64 // degrees that the thermostat currently adds
 }
 
 // newWeather is the same for the same number on every run.
@@ -24,10 +30,19 @@ func newWeather(number int) *weather {
 func (w *weather) appendReading(dst []byte, deviceID string, seq int64, at time.Time) []byte {
 	w.drift = 0.98*w.drift + 0.15*w.rng.NormFloat64()
 	day := 2 * math.Pi * float64(at.UnixMilli()%86_400_000) / 86_400_000
-	temperature := w.base + w.drift - 4*math.Cos(day)
+	natural := w.base - 4*math.Cos(day)
+	needed := 0.0
+	if target := w.target.Load(); target != nil {
+		needed = *target - natural
+	}
+	w.heating += (needed - w.heating) / 10
+	temperature := natural + w.drift + w.heating
 	humidity := min(max(70-1.2*(temperature-15)+w.rng.NormFloat64(), 0), 100)
 	dst = append(dst, `{"deviceId":`...)
 	dst = strconv.AppendQuote(dst, deviceID) // ids are ASCII without control characters
+	if w.site != "" {
+		dst = strconv.AppendQuote(append(dst, `,"site":`...), w.site)
+	}
 	dst = append(dst, `,"time":"`...)
 	dst = at.UTC().AppendFormat(dst, "2006-01-02T15:04:05.000Z")
 	dst = append(dst, `","temperature":`...)

@@ -29,7 +29,7 @@ const (
 )
 
 // errNoRight says that the policy may not use the registry.
-var errNoRight = errors.New("no registry rights")
+var errNoRight = errors.New("the policy lacks the RegistryWrite permission")
 
 // registry creates devices through the service REST interface.
 type registry struct {
@@ -98,7 +98,7 @@ func (r *registry) ensureOne(ctx context.Context, id string) (credential.Key, er
 	}
 	key, err := credential.ParseKey(d.Authentication.SymmetricKey.PrimaryKey)
 	if err != nil {
-		return credential.Key{}, fmt.Errorf("device %s exists and has no key: %w", id, err)
+		return credential.Key{}, fmt.Errorf("device %s already exists and has no symmetric key: %w", id, err)
 	}
 	return key, nil
 }
@@ -117,7 +117,7 @@ func (r *registry) call(ctx context.Context, method, id string, body []byte) (st
 	req.Header.Set("Content-Type", "application/json; charset=utf-8")
 	resp, err := r.http.Do(req)
 	if err != nil {
-		return 0, nil, fmt.Errorf("reach the hub's REST interface at %s: %w", r.o.HTTPS, unwrapURL(err))
+		return 0, nil, fmt.Errorf("cannot reach the hub's REST API at %s: %w", r.o.HTTPS, unwrapURL(err))
 	}
 	defer resp.Body.Close()
 	answer, err = io.ReadAll(io.LimitReader(resp.Body, maxAnswer))

@@ -40,12 +40,23 @@ type simulated struct {
 	due    chan struct{}
 	sky    *weather
 	seq    int64
-	client client          // nil: not connected
-	lives  context.Context // ends with the connection
+	delay  *delayer // nil: readings are sent at once
+	// firmware is the version that a thermostat reports until another version is desired.
+	firmware string
+	client   client          // nil: not connected
+	lives    context.Context // ends with the connection
 }
 
 func newSimulated(f *fleet, number int, id string, key credential.Key, policy string) *simulated {
-	return &simulated{fleet: f, id: id, key: key, policy: policy, due: make(chan struct{}, maxDue), sky: newWeather(number)}
+	d := &simulated{fleet: f, id: id, key: key, policy: policy, due: make(chan struct{}, maxDue), sky: newWeather(number)}
+	d.sky.site = f.o.SiteOf(number)
+	if f.o.Thermostats {
+		d.delay, d.firmware = newDelayer(number), "1.4.2"
+		if number%7 == 0 {
+			d.firmware = "1.3.0" // so that there is something to find and update
+		}
+	}
+	return d
 }
 
 // connect opens the device's connection; ctx bounds the attempt only.
@@ -60,7 +71,7 @@ func (d *simulated) connect(ctx context.Context) error {
 	dialer := &tls.Dialer{NetDialer: &net.Dialer{}, Config: o.TLS}
 	conn, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return fmt.Errorf("reach the hub's %s at %s: %w", strings.ToUpper(o.Protocol), addr, err)
+		return fmt.Errorf("cannot connect to the hub over %s at %s: %w", strings.ToUpper(o.Protocol), addr, err)
 	}
 	signIn := d.signInMQTT
 	if o.Protocol == AMQP {
@@ -91,7 +102,7 @@ func (o *Options) address() (string, error) {
 	}
 	all := o.Through()
 	if len(all) == 0 {
-		return "", errors.New("the hub's MQTT is nowhere for now")
+		return "", errors.New("no node of the hub accepts MQTT connections at the moment")
 	}
 	return all[rand.N(len(all))], nil
 }
@@ -146,18 +157,24 @@ func (d *simulated) sendOn(ctx context.Context, lost <-chan struct{}) error {
 	}
 }
 
-// publish sends one reading and waits for its acknowledgement.
+// publish takes a reading, sends it unless it is delayed, and waits for the acknowledgement.
 func (d *simulated) publish(ctx context.Context) error {
 	d.seq++
 	// The library goes on waiting for the answer to what it sends while the connection ends.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.lives, cancel)()
-	err := d.client.publish(ctx, d.sky.appendReading(make([]byte, 0, 128), d.id, d.seq, d.fleet.o.Now()))
-	if err == nil {
+	readings := [][]byte{d.sky.appendReading(make([]byte, 0, 128), d.id, d.seq, d.fleet.o.Now())}
+	if d.delay != nil {
+		readings = d.delay.pass(readings[0])
+	}
+	for _, reading := range readings {
+		if err := d.client.publish(ctx, reading); err != nil {
+			return err
+		}
 		d.fleet.acked.Add(1)
 	}
-	return err
+	return nil
 }
 
 // drop gives a broken connection up.
@@ -184,7 +201,7 @@ func (d *simulated) reconnect(ctx context.Context) bool {
 			return true
 		}
 		if ctx.Err() == nil {
-			d.fleet.o.Logger.Debug("simulated device can't connect", "device", d.id, "error", err)
+			d.fleet.o.Logger.Debug("simulated device cannot connect", "device", d.id, "error", err)
 		}
 	}
 }
