@@ -91,6 +91,10 @@ type Status struct {
 	Members   []MemberStatus    `json:"members,omitempty"`
 	Cores     []CoreStatus      `json:"cores,omitempty"`
 	Absent    []AbsentNode      `json:"absent,omitempty"`
+	// Program and Data are what a command on the node's machine needs to reach this node: the name
+	// or path of the binary, and the value of --data.
+	Program string `json:"program,omitempty"`
+	Data    string `json:"data,omitempty"`
 	// Unknown says why a member is missing, by the member's name: "devices" or "topics".
 	Unknown map[string]string `json:"unknown,omitempty"`
 }

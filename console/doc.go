@@ -1,9 +1,10 @@
-// Package console holds the pages with which people look at a node: plain ES modules,
-// styles and one page, embedded as they are written and served by Handler, which joins the
-// modules into one script. It imports nothing of the module; all that the pages show comes from
-// the admin API.
+// Package console serves the web console and the manual.
 //
-// The pages hold no data and need no sign-in. Each answer, an error too, carries a
-// content policy that lets the browser load from the node alone and run no text as
-// script. web/README.md says how a screen is written.
+// The console consists of plain ES modules, style sheets and one HTML page, embedded as they are
+// written. Handler joins the modules into one script. The files contain no data and need no
+// sign-in: everything that the console shows comes from the admin API, so this package imports no
+// other package of the module. web/README.md explains how to write a screen.
+//
+// Every response, including errors, has a content security policy that allows resources from the
+// node only and forbids inline scripts and styles.
 package console

@@ -23,20 +23,21 @@ const DirVariable = "GEMELLO_CONSOLE"
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// Handler serves the pages.
-func Handler() http.Handler {
+// Handler serves the console, and under /docs/ the Markdown files of manual as HTML.
+func Handler(manual fs.FS) http.Handler {
+	rendered := sync.OnceValues(func() (pages, error) { return loadManual(manual) })
 	if dir := os.Getenv(DirVariable); dir != "" {
-		return handler(func() (pages, error) { return load(os.DirFS(dir), false) })
+		return handler(func() (pages, error) { return load(os.DirFS(dir), false) }, rendered)
 	}
 	root, err := fs.Sub(web, "web")
 	if err != nil {
 		panic(err) // the directory is embedded above
 	}
-	// A node that takes devices over has better things to do than to compress pages.
-	return handler(sync.OnceValues(func() (pages, error) { return load(root, true) }))
+	// The pages are joined and compressed on the first request, so that a node starts faster.
+	return handler(sync.OnceValues(func() (pages, error) { return load(root, true) }), rendered)
 }
 
-func handler(current func() (pages, error)) http.Handler {
+func handler(console, manual func() (pages, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", policy)
@@ -47,21 +48,27 @@ func handler(current func() (pages, error)) http.Handler {
 		h.Set("Cache-Control", "no-cache") // asked for each time, answered by its ETag
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			h.Set("Allow", "GET, HEAD")
-			http.Error(w, "The console's files can only be read.", http.StatusMethodNotAllowed)
+			http.Error(w, "The console's files accept only GET and HEAD requests.", http.StatusMethodNotAllowed)
 			return
+		}
+		name, current := strings.TrimPrefix(r.URL.Path, "/"), console
+		if inside, ok := strings.CutPrefix(name, manualPrefix); ok {
+			name, current = inside, manual
+		} else if name+"/" == manualPrefix {
+			h.Set("Location", manualPrefix)
+			w.WriteHeader(http.StatusMovedPermanently)
+			return
+		} else if name == "" {
+			name = index
 		}
 		all, err := current()
 		if err != nil {
-			http.Error(w, "The console's files can't be read: "+err.Error(), http.StatusInternalServerError)
+			http.Error(w, "Cannot read the console's files: "+err.Error(), http.StatusInternalServerError)
 			return
-		}
-		name := strings.TrimPrefix(r.URL.Path, "/")
-		if name == "" {
-			name = index
 		}
 		f, ok := all[name]
 		if !ok {
-			http.Error(w, "There is no such page. The console is at /.", http.StatusNotFound)
+			http.Error(w, "Page not found. The console is at / and the documentation at /docs/.", http.StatusNotFound)
 			return
 		}
 		f.serve(w, r)

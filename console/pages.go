@@ -40,6 +40,16 @@ type file struct {
 	gzipped []byte // nil: not compressed
 }
 
+// newFile returns a text file with its compressed form.
+func newFile(kind string, text []byte) *file {
+	return &file{kind: kind, tag: tagOf(text), plain: text, gzipped: gzipped(text)}
+}
+
+func tagOf(content []byte) string {
+	sum := sha256.Sum256(content)
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
 // load reads the files of a directory and completes the page's head.
 func load(dir fs.FS, compress bool) (pages, error) {
 	all := pages{}
@@ -68,8 +78,7 @@ func load(dir fs.FS, compress bool) (pages, error) {
 		return nil, err
 	}
 	for _, f := range all {
-		sum := sha256.Sum256(f.plain)
-		f.tag = base64.RawURLEncoding.EncodeToString(sum[:12])
+		f.tag = tagOf(f.plain)
 		if compress {
 			f.gzipped = gzipped(f.plain)
 		}

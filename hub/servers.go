@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/console"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/ipfilter"
+	"github.com/gemello/gemello/docs"
 	"github.com/gemello/gemello/files"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
@@ -204,7 +205,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters) (*api.Admin
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals,
 		Health: cutHealth{diskHealth{healthAdapter{n}, n.disk, n.node.HasOthers}, n.node.SteppedAside}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
-		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(),
+		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(docs.Files),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	})
 }

@@ -303,6 +303,8 @@ export interface Status {
   version: string;
   node: string;
   hub: string;
+  program?: string;
+  data?: string;
   started: string;
   hostnames: string[] | null;
   listeners: Record<string, string> | null;

@@ -18,14 +18,14 @@ if (code) await useCode(code);
 const top = header(always);
 let page = h('main', { id: 'page', tabindex: -1 });
 document.body.replaceChildren(
-  h('button', { class: 'skip', type: 'button', click: () => page.focus() }, 'Skip to the page'),
+  h('button', { class: 'skip', type: 'button', click: () => page.focus() }, 'Skip to content'),
   top.node, top.notice, page, top.words);
 followHub(always);
 
 keys(always, {
-  '/': ['device, query or command', () => top.ask.focus()],
-  '?': ['all keys', top.help],
-  ...Object.fromEntries(places.map((p) => [`g ${p.key}`, [`go to ${p.title}`, () => go(p.name)]])),
+  '/': ['Search for a device, or enter a query', () => top.ask.focus()],
+  '?': ['Show the keyboard shortcuts', top.help],
+  ...Object.fromEntries(places.map((p) => [`g ${p.key}`, [`Go to ${p.title}`, () => go(p.name)]])),
 });
 
 let visit = new AbortController();
@@ -44,7 +44,7 @@ async function show(place) {
     scrollTo(0, 0);
   }
   if (!name) {
-    page.append(problem(new Error(`There is no place “${place.name}” in the console. The places are above.`)));
+    page.append(problem(new Error(`The console has no page named “${place.name}”. Choose a page from the menu above.`)));
     return;
   }
   try {

@@ -14,10 +14,10 @@ test('a node that is killed and started again', async (t) => {
   const page = await visit('#/devices/d1', {}, n), body = page.getByLabel('body', { exact: true });
   await body.fill('half a command');
   await n.end('SIGKILL');
-  await page.locator('.notice', { hasText: 'doesn’t answer' }).waitFor();
+  await page.locator('.notice', { hasText: 'is not responding' }).waitFor();
   await n.start();
   const dialog = page.getByRole('dialog');
-  await dialog.getByText('The node was started again').waitFor();
+  await dialog.getByText('The node has restarted').waitFor();
   await dialog.getByRole('textbox').fill(`${n.home}/#${(await n.call('POST', 'sign-in-codes')).code}`);
   await page.keyboard.press('Enter');
   await dialog.waitFor({ state: 'detached' });
@@ -54,9 +54,9 @@ test('a node that has no room for more readers', async (t) => {
   ok(answers.some((a) => a.status === 429), 'there is room for 33');
   const page = await visit('#/telemetry', {}, n);
   await page.getByRole('textbox', { name: 'Condition' }).fill('temperature > 2');
-  await page.getByText(/at a time|no room/).first().waitFor();
+  await page.getByText(/at a time|limiting requests/).first().waitFor();
   over.abort();
-  await page.getByText(/at a time|no room/).first().waitFor({ state: 'detached' });
+  await page.getByText(/at a time|limiting requests/).first().waitFor({ state: 'detached' });
   equal(await page.getByRole('textbox', { name: 'Condition' }).inputValue(), 'temperature > 2');
 });
 
@@ -64,7 +64,7 @@ test('a sign-in after too many wrong ones says how long it waits', async (t) => 
   const n = await own(t);
   for (let i = 0; i < 10; i++) await fetch(`${n.home}/api/v1/session`, { method: 'POST', body: '{"code":"wrong"}' });
   const page = await stranger(`#${(await n.call('POST', 'sign-in-codes')).code}`, { from: n.home });
-  await page.getByRole('status').getByText(/no room.*10 sign-ins from this address have failed.*try again in \d+s/).waitFor();
+  await page.getByRole('status').getByText(/limiting requests.*10 sign-ins from this address have failed.*try again in \d+s/).waitFor();
 });
 
 test('ids, keys, values and errors that hold anything are text on every screen', async (t) => {

@@ -37,6 +37,13 @@ export async function call(method, path, body, at = { home, token }) {
   return text && JSON.parse(text);
 }
 
+/** The text of a command as the console shows it for a node: with the binary's path and --data.
+ * @param {string} words without “gemello”, quoted for a shell @param {{ home: string, token: string }} [at] another node */
+export async function cli(words, at) {
+  const { program, data: directory } = await call('GET', 'status', undefined, at);
+  return `${program} ${words} --data ${directory}`;
+}
+
 /** Chromium's own calls home are turned off: on a closed network they only fail, many at a time. */
 const quiet = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 /** @type {Promise<import('playwright-core').Browser> | undefined} */
@@ -59,9 +66,9 @@ let open = [];
 export const expect = (fault) => expected.push(fault);
 
 /** A page of a browser without a past, at an address below `from`. It is not signed in.
- * @param {string} [at] @param {{ from?: string, width?: number, height?: number, theme?: 'light' | 'dark', still?: boolean }} [o] */
-export async function stranger(at = '', { from = home, width = 1440, height = 900, theme = 'light', still = false } = {}) {
-  const context = await (await browser()).newContext({ viewport: { width, height }, colorScheme: theme, reducedMotion: still ? 'reduce' : 'no-preference', permissions: ['clipboard-read', 'clipboard-write'] });
+ * @param {string} [at] @param {{ from?: string, width?: number, height?: number, theme?: 'light' | 'dark', still?: boolean, zone?: string }} [o] */
+export async function stranger(at = '', { from = home, width = 1440, height = 900, theme = 'light', still = false, zone = 'UTC' } = {}) {
+  const context = await (await browser()).newContext({ viewport: { width, height }, timezoneId: zone, colorScheme: theme, reducedMotion: still ? 'reduce' : 'no-preference', permissions: ['clipboard-read', 'clipboard-write'] });
   open.push(context);
   context.setDefaultTimeout(30_000);
   await context.exposeBinding('policyReport', (_, text) => { faults.push(`content policy: ${text}`); });

@@ -15,9 +15,9 @@ import { until } from './mock.js';
 /** Its pages are those of this checkout, whatever the binary has. */
 const env = { ...process.env, GEMELLO_CONSOLE: fileURLToPath(new URL('../../console/web', import.meta.url)) };
 
-/** @param {{ after(f: () => unknown): void }} t when it ends, so does the node @param {{ embedded?: boolean }} [o] embedded: with the pages of the binary */
-export async function own(t, { embedded = false } = {}) {
-  const dir = mkdtempSync(join(tmpdir(), 'console-')), data = join(dir, 'data');
+/** @param {{ after(f: () => unknown): void }} t when it ends, so does the node @param {{ embedded?: boolean, directory?: string }} [o] embedded: with the pages of the binary; directory: the name of its data directory */
+export async function own(t, { embedded = false, directory = 'data' } = {}) {
+  const dir = mkdtempSync(join(tmpdir(), 'console-')), data = join(dir, directory);
   /** @type {any} */
   let running = null;
   let admin = '127.0.0.1:0';

@@ -16,7 +16,7 @@ const KEY = 'gemello.session';
 export class Failure extends Error {
   /** @param {number} status @param {{ code?: string, message?: string, trackingId?: string, line?: number, column?: number, expected?: string }} [e] @param {number} [wait] in ms */
   constructor(status, e = {}, wait) {
-    super(e.message || `The node answered ${status} without a reason.`);
+    super(e.message || `The node returned HTTP status ${status} without an error message.`);
     this.status = status;
     this.code = e.code ?? '';
     this.trackingId = e.trackingId ?? '';
@@ -60,7 +60,7 @@ export async function signOut() {
 export function path(parts, ...values) {
   return parts.reduce((all, part, i) => {
     const value = String(values[i - 1]);
-    if (value === '.' || value === '..') throw new Failure(0, { code: 'Path', message: `Browsers can't ask for a path with “${value}” in it. The gemello command can.` });
+    if (value === '.' || value === '..') throw new Failure(0, { code: 'Path', message: `A browser cannot request the name “${value}” in a URL. Use the gemello command line instead.` });
     return all + encodeURIComponent(value) + part;
   });
 }
@@ -100,7 +100,7 @@ export async function request(method, to, o = {}) {
     const asked = Date.now();
     const failure = await fetch(url, { method, headers, body, signal: o.signal, cache: 'no-store' }).then((r) => answered(r, asked), () => {
       o.signal?.throwIfAborted();
-      return new Failure(0, { code: 'Unreachable', message: method === 'GET' || o.reads ? 'The node doesn’t answer.' : 'The node didn’t answer. It may have done what was asked all the same: look before you try again.' });
+      return new Failure(0, { code: 'Unreachable', message: method === 'GET' || o.reads ? 'The node is not responding.' : 'The node did not respond. The change may have been applied anyway, so check before you try again.' });
     });
     if (failure instanceof Response) {
       trouble.set(null);
@@ -118,7 +118,7 @@ export async function request(method, to, o = {}) {
     const away = failure.status === 0 || (failure.status >= 502 && tries < 3);
     if (failure.status !== 429 && !(away && (method === 'GET' || o.reads))) throw failure;
     const wait = failure.wait ?? Math.min(500 * 2 ** tries, 15_000);
-    trouble.set({ words: failure.status === 429 ? `The node has no room for more calls at present: ${failure.message}` : failure.message, until: Date.now() + wait });
+    trouble.set({ words: failure.status === 429 ? `The node is limiting requests: ${failure.message}` : failure.message, until: Date.now() + wait });
     await pause(wait, o.signal);
   }
 

@@ -1,4 +1,7 @@
-// How times, counts and values are written: UTC everywhere, − as minus, units after the number.
+// Formats times, numbers and values. Times for people are in the browser's time zone, or in UTC
+// if the user has switched to it. Times for URLs, commands and the API are always in UTC: see iso.
+
+import { Shared } from './state.js';
 
 /** @typedef {string | number | Date | null | undefined} Instant ISO 8601, or milliseconds since 1970 */
 
@@ -11,13 +14,37 @@ export function ms(t) {
   return at < Date.UTC(1900) ? NaN : at;
 }
 
-/** The time of day, as 09:27:48 or 09:27:48.300. @param {Instant} t @param {number} [digits] of the second */
-export function clock(t, digits = 0) {
-  const at = ms(t);
-  return isFinite(at) ? new Date(at).toISOString().slice(11, digits ? 20 + digits : 19) : '–';
+/** Whether times are shown in UTC instead of the browser's time zone. @type {Shared<boolean>} */
+export const utc = new Shared(/** @type {boolean} */ (false));
+
+/** The milliseconds by which the chosen time zone is ahead of UTC at an instant. @param {Instant} t */
+export const zoneOffset = (t) => (utc.value ? 0 : -new Date(ms(t)).getTimezoneOffset() * 60_000);
+
+/** The short name of the browser's time zone, such as EST or GMT+2. */
+export const localZone = () => new Intl.DateTimeFormat('en-US', { timeZoneName: 'short' }).formatToParts().find((p) => p.type === 'timeZoneName')?.value ?? 'local time';
+
+/** The short name of the chosen time zone. */
+export const zoneName = () => (utc.value ? 'UTC' : localZone());
+
+/** The date and time in the chosen time zone, such as 2026-11-24T09:27:48.300; '' if t is not a time. @param {Instant} t */
+export function wall(t) {
+  const at = ms(t), shifted = new Date(at + zoneOffset(at));
+  return isFinite(Number(shifted)) ? shifted.toISOString().slice(0, -1) : '';
 }
 
-/** The exact instant, for titles and commands. @param {Instant} t */
+/** Parses a date and time that the user typed, in the chosen time zone unless the text names one. Returns
+ * milliseconds since 1970, or NaN. @param {string} text such as 2026-11-24T09:27 or 2026-11-24 09:27:48 */
+export function fromWall(text) {
+  const [, date, time = '00:00', zone] = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/i.exec(text.trim()) ?? [];
+  return date ? Date.parse(`${date}T${time}${zone ?? (utc.value ? 'Z' : '')}`) : NaN;
+}
+
+/** The time of day, as 09:27:48 or 09:27:48.300. @param {Instant} t @param {number} [digits] of the second */
+export function clock(t, digits = 0) {
+  return wall(t).split('T')[1]?.slice(0, digits ? 9 + digits : 8) ?? '–';
+}
+
+/** The exact instant in UTC, for URLs, commands and tooltips. @param {Instant} t */
 export const iso = (t) => (isFinite(ms(t)) ? new Date(ms(t)).toISOString().replace('.000Z', 'Z') : '');
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
@@ -26,7 +53,7 @@ const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
 export function when(t, now = Date.now()) {
   const at = ms(t);
   if (!isFinite(at)) return 'never';
-  const day = new Date(at), today = new Date(now);
+  const day = new Date(at + zoneOffset(at)), today = new Date(now + zoneOffset(now));
   if (day.toISOString().slice(0, 10) === today.toISOString().slice(0, 10)) return clock(at);
   const year = day.getUTCFullYear() === today.getUTCFullYear() ? '' : ` ${day.getUTCFullYear()}`;
   return `${day.getUTCDate()} ${MONTHS[day.getUTCMonth()]}${year} ${clock(at)}`;

@@ -28,7 +28,7 @@ export function visible(value, longest = LONGEST) {
     const code = /** @type {number} */ (c.codePointAt(0));
     return code < 0x20 ? String.fromCharCode(0x2400 + code) : code === 0x7f ? '\u2421' : `‹U+${code.toString(16).toUpperCase().padStart(4, '0')}›`;
   });
-  return all > longest ? `${text}… (cut: ${all.toLocaleString('en-US')} characters in all)` : text;
+  return all > longest ? `${text}… (truncated from ${all.toLocaleString('en-US')} characters)` : text;
 }
 
 /**

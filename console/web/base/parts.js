@@ -3,7 +3,7 @@
 import { Failure } from './api.js';
 import { h, keep, s, visible } from './nodes.js';
 import { clock, iso, when } from './format.js';
-import { Shared } from './state.js';
+import { Shared, redrawAll } from './state.js';
 
 /** What the frame says for a few seconds, also to those who can't see it. @type {Shared<string>} */
 export const said = new Shared('');
@@ -16,6 +16,15 @@ export const twin = ({ drift = false, online = true, size = 14 } = {}) => {
     s('rect', { x: 2, y: 1, width: 4, height: 12 }),
     s('rect', { class: online ? '' : 'hollow', x: 8.5, y: drift ? 5.5 : 1.5, width: 3, height: drift ? 7 : 11 }));
 };
+
+/** A state as a word with a colour. @param {'good' | 'warn' | 'fail' | 'off'} tone @param {string} word */
+export const badge = (tone, word) => h('span', { class: `status ${tone}` }, word);
+
+/** Whether a device or module is online, offline or disabled. @param {{ connectionState?: string, status?: string }} device */
+export const presence = ({ connectionState, status }) => (status === 'disabled' ? badge('fail', 'Disabled') : connectionState === 'Connected' ? badge('good', 'Online') : badge('off', 'Offline'));
+
+/** A link to the manual that the node serves. It opens in a new tab. @param {string} page a path below docs/ @param {string} text */
+export const manual = (page, text) => h('a', { href: `docs/${page}`, target: '_blank', rel: 'noopener' }, text);
 
 /** A time whose exact instant shows on hover. @param {import('./format.js').Instant} t @param {{ day?: boolean, digits?: number }} [o] day: with the day, unless it is today */
 export const time = (t, { day = true, digits = 0 } = {}) => h('time', { class: 'm', datetime: iso(t), title: iso(t) }, day ? when(t) : clock(t, digits));
@@ -31,7 +40,7 @@ export async function copy(text, what = 'Copied') {
     area.select();
     const done = document.execCommand('copy');
     area.remove();
-    if (!done) what = 'The browser refused to copy. Select the text and copy it yourself.';
+    if (!done) what = 'The browser blocked access to the clipboard. Select the text and copy it manually.';
   }
   said.set('');
   said.set(what);
@@ -43,20 +52,32 @@ export async function copy(text, what = 'Copied') {
  * or follow a flag: an id such as `--admin=…` would otherwise be read as a flag. @param {string} text @returns {Word} */
 export const operand = (text) => ({ operand: text });
 
-/** The text of a gemello command, quoted for a shell. If an operand begins with a hyphen, all operands go last, after `--`.
+/** The binary and the data directory that commands name. They are known once the node has sent its status. */
+const target = { program: 'gemello', data: '' };
+
+/** Makes all commands on the page address a node. @param {{ program?: string, data?: string }} node */
+export function address({ program = target.program, data = '' }) {
+  if (program === target.program && data === target.data) return;
+  Object.assign(target, { program, data });
+  redrawAll();
+}
+
+/** The text of a gemello command for this node, quoted for a shell. If an operand begins with a hyphen, all operands go last, after `--`.
  * @param {Word[]} words without “gemello” */
 export function commandLine(words) {
-  const operands = words.flatMap((w) => (typeof w === 'object' ? [w.operand] : []));
+  const operands = words.flatMap((w) => (typeof w === 'object' ? [w.operand] : [])), data = target.data ? ['--data', target.data] : [];
   const all = operands.some((text) => text.startsWith('-'))
-    ? [...words.flatMap((w) => (typeof w === 'object' ? [] : [w])), '--', ...operands]
-    : words.map((w) => (typeof w === 'object' ? w.operand : w));
-  return ['gemello', ...all].map(quote).join(' ');
+    ? [...words.flatMap((w) => (typeof w === 'object' ? [] : [w])), ...data, '--', ...operands]
+    : [...words.map((w) => (typeof w === 'object' ? w.operand : w)), ...data];
+  return [target.program, ...all].map(quote).join(' ');
 }
 
 /** The gemello command that does the same as the action beside it. @param {...Word} words without “gemello” */
 export const command = (...words) => {
-  const text = commandLine(words);
-  return h('div', { class: 'command' }, h('code', { title: text }, text), h('button', { type: 'button', 'aria-label': `Copy command ${text.slice(0, 60)}`, click: () => copy(text, 'Command copied') }, 'Copy'));
+  // The binary's directory is shortened on screen, so that the subcommand stays visible in a narrow column.
+  const text = commandLine(words), directory = quote(target.program).replace(/\/?[^/]*$/, '');
+  return h('div', { class: 'command' }, h('code', { title: text }, directory && h('span', { class: 'directory' }, directory), text.slice(directory.length)),
+    h('button', { type: 'button', 'aria-label': `Copy command gemello ${text.slice(quote(target.program).length + 1).slice(0, 60)}`, click: () => copy(text, 'Command copied') }, 'Copy'));
 };
 
 /** Makes a text one word of a shell. Control characters and invisible ones are spelled out, as in $'\x15': a terminal
@@ -76,15 +97,15 @@ export function quote(word) {
 export const problem = (error, retry) => {
   const f = error instanceof Failure ? error : null, message = error instanceof Error ? error.message : String(error);
   return h('div', { class: f?.status === 501 ? 'problem yet' : 'problem', role: 'alert' },
-    h('p', {}, f?.status === 501 ? 'This hub can’t do that yet: ' : '', message, f?.expected && ` Expected: ${f.expected}.`),
-    f?.trackingId && h('p', {}, h('small', {}, 'The node’s log has more under ', h('code', {}, f.trackingId))),
+    h('p', {}, f?.status === 501 ? 'This hub does not support this feature: ' : '', message, f?.expected && ` Expected: ${f.expected}.`),
+    f?.trackingId && h('p', {}, h('small', {}, 'For details, search the node’s log for the tracking ID ', h('code', {}, f.trackingId))),
     retry && h('button', { type: 'button', click: retry }, 'Try again'));
 };
 
 /** An empty place: what would be here, why it isn't, and the command that brings it. @param {string} words @param {...Word} brings */
 export const empty = (words, ...brings) => h('div', { class: 'empty' }, h('p', {}, words), brings.length > 0 && command(...brings));
 
-/** Says what takes long, after 300 ms. @param {string} words as “Reading the twin” */
+/** Says what takes long, after 300 ms. @param {string} words such as “Loading the twin” */
 export const waiting = (words) => h('p', { class: 'waiting', role: 'status' }, `${words} …`);
 
 /** Asks before something that can't be undone; with `type`, that text has to be typed. Resolves to whether to do it.

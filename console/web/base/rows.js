@@ -97,7 +97,7 @@ export function rows(o) {
     else return;
     e.preventDefault();
   }
-  keys(o.signal, { j: ['next row', () => choose(chosen + 1)], k: ['row before', () => choose(Math.max(0, chosen - 1))], ...(o.open && { Enter: ['open the row', open] }) });
+  keys(o.signal, { j: ['Select the next row', () => choose(chosen + 1)], k: ['Select the previous row', () => choose(Math.max(0, chosen - 1))], ...(o.open && { Enter: ['Open the selected row', open] }) });
   const size = new ResizeObserver(() => { [top, room] = [node.scrollTop, node.clientHeight]; paint(); });
   size.observe(node);
   for (const end of ['pointerup', 'pointercancel']) addEventListener(end, () => { held = false; }, { capture: true, signal: o.signal });

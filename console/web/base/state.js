@@ -17,11 +17,16 @@ export function view(parent, signal, f) {
 /** Whether what moves is being drawn: then the frame is not over, and what follows fits in. */
 let inFrame = false;
 
-/** A function that has f run in the next frame, once however often it is called.
+/** The drawing functions of all parts of the page that are shown. @type {Set<() => void>} */
+const drawings = new Set();
+/** Redraws the whole page after a change that affects all of it, such as a new time zone. */
+export const redrawAll = () => drawings.forEach((redraw) => redraw());
+
+/** Returns a function that schedules f for the next frame. Several calls before that frame run f once. redrawAll schedules f too.
  * @param {AbortSignal} signal @param {() => void} f */
 export function onceAFrame(signal, f) {
   let asked = false;
-  return () => {
+  const redraw = () => {
     if (asked || signal.aborted) return;
     asked = true;
     const run = () => {
@@ -32,6 +37,9 @@ export function onceAFrame(signal, f) {
     if (inFrame) queueMicrotask(run);
     else requestAnimationFrame(run);
   };
+  if (!signal.aborted) drawings.add(redraw);
+  signal.addEventListener('abort', () => drawings.delete(redraw), { once: true });
+  return redraw;
 }
 
 /** @type {MediaQueryList | undefined} */

@@ -14,8 +14,8 @@ import { places } from './places.js';
 /** What can be done to a device. Its screen opens with `do` in the address, and asks where it must.
  * @type {Record<string, string>} */
 const verbs = {
-  call: 'call a method: call DEVICE METHOD', send: 'send a message: send DEVICE', edit: 'edit the twin: edit DEVICE',
-  enable: 'let it connect: enable DEVICE', disable: 'keep it out: disable DEVICE', delete: 'delete: delete DEVICE', create: 'make a device: create DEVICE',
+  call: 'invoke a direct method: call DEVICE METHOD', send: 'send a cloud-to-device message: send DEVICE', edit: 'edit the device twin: edit DEVICE',
+  enable: 'enable a device: enable DEVICE', disable: 'disable a device: disable DEVICE', delete: 'delete a device: delete DEVICE', create: 'create a device: create DEVICE',
 };
 const condition = /[<>=]|\b(and|or|in|like|is|between|not)\b.*\S|\w\(/i;
 
@@ -24,7 +24,7 @@ export function options(text, ids) {
   const t = text.trim(), low = t.toLowerCase();
   if (!t) return [];
   const [verb, id, ...rest] = t.split(/\s+/);
-  if (/^select\b/i.test(t)) return [{ text: t, detail: 'ask the devices', act: () => go('devices', '', { query: t }) }];
+  if (/^select\b/i.test(t)) return [{ text: t, detail: 'run a device query', act: () => go('devices', '', { query: t }) }];
   if (Object.hasOwn(verbs, verb.toLowerCase()) && id) {
     const act = verb.toLowerCase(), what = act === 'call' ? { method: rest[0], payload: rest.slice(1).join(' ') } : {};
     return [{ text: t, detail: verbs[act].split(':')[0], act: () => (act === 'create' ? go('devices', '', { do: act, id }) : go('devices', id, { do: act, ...what })) }];
@@ -42,14 +42,14 @@ export function options(text, ids) {
   /** @type {Option[]} */
   const named = [
     ...ids.map((d) => ({ text: d, detail: 'device', act: () => go('devices', d) })),
-    ...places.filter((p) => begins(p.title)).map((p) => ({ text: p.title, detail: `place, g ${p.key}`, act: () => go(p.name) })),
+    ...places.filter((p) => begins(p.title)).map((p) => ({ text: p.title, detail: `page, shortcut g ${p.key}`, act: () => go(p.name) })),
     ...(hub.value.pipelines ?? []).filter((p) => begins(p.name)).map((p) => ({ text: p.name, detail: 'pipeline', act: () => go('pipelines', p.name) })),
     ...(hub.value.status?.topics ?? []).filter((p) => begins(p.topic)).map((p) => ({ text: p.topic, detail: 'topic', act: () => go('topics', p.topic) })),
-    ...allKeys().filter((k) => k.what.toLowerCase().includes(low)).map((k) => ({ text: k.what, detail: k.key, act: () => k.act(new Event('field')) })),
+    ...allKeys().filter((k) => k.what.toLowerCase().includes(low)).map((k) => ({ text: k.what, detail: `shortcut ${k.key}`, act: () => k.act(new Event('field')) })),
     ...Object.keys(verbs).filter(begins).map((v) => ({ text: v, detail: verbs[v], act: () => {} })),
   ];
   named.sort((a, b) => Number(b.text === t) - Number(a.text === t));
-  return named.length ? named : [{ text: t, detail: 'find a device', act: () => find(t) }];
+  return named.length ? named : [{ text: t, detail: 'search for devices', act: () => find(t) }];
 }
 
 /** @param {string} id */
@@ -66,8 +66,8 @@ export function field(signal) {
   let picked = 0, asked = new AbortController();
   const [input, choices, node] = keep(() => {
     const i = h('input', {
-      type: 'text', role: 'combobox', 'aria-label': 'Device, query or command', 'aria-expanded': false, 'aria-controls': 'field-list', 'aria-autocomplete': 'list',
-      placeholder: 'Device, query or command', autocomplete: 'off', spellcheck: 'false', input: suggest, focus: suggest, blur: () => offer([]), keydown: press,
+      type: 'text', role: 'combobox', 'aria-label': 'Search devices or enter a query', 'aria-expanded': false, 'aria-controls': 'field-list', 'aria-autocomplete': 'list',
+      placeholder: 'Search devices or enter a query', autocomplete: 'off', spellcheck: 'false', input: suggest, focus: suggest, blur: () => offer([]), keydown: press,
     });
     const u = h('ul', { id: 'field-list', class: 'choices', role: 'listbox', 'aria-label': 'Suggestions', hidden: true });
     return [i, u, h('div', { class: 'ask', role: 'search' }, i, h('kbd', { 'aria-hidden': 'true' }, '/'), u)];

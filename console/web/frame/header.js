@@ -1,36 +1,47 @@
-// What stays on top of all screens: places, the one field, clocks, theme, and what is wrong with
-// the connection.
+// The header of every screen: navigation, search box, clocks, time zone, theme, documentation and
+// sign-out, and notices about the connection to the node.
 
 import { now, signOut, skew, trouble } from '../base/api.js';
 import { current, href } from '../base/address.js';
-import { clock, duration } from '../base/format.js';
+import { clock, duration, localZone, utc } from '../base/format.js';
 import { allKeys, keysAct, letKeysAct } from '../base/keys.js';
 import { connection } from '../base/live.js';
 import { draw, h, keep, s } from '../base/nodes.js';
-import { said } from '../base/parts.js';
-import { onceAFrame } from '../base/state.js';
+import { manual, said } from '../base/parts.js';
+import { onceAFrame, redrawAll } from '../base/state.js';
 import { field } from './field.js';
 import { silent, slowest } from './hub.js';
 import { places } from './places.js';
 
-const THEME = 'gemello.theme';
+const THEME = 'gemello.theme', ZONE = 'gemello.zone';
 
 /** @param {AbortSignal} signal */
 export function header(signal) {
   const ask = field(signal);
-  const time = h('span', { class: 'node', title: 'the node’s clock, UTC' }), behind = h('span', { class: 'time', title: 'event time of the pipeline that is furthest behind' });
-  const nav = h('nav', { 'aria-label': 'Places' });
+  const time = h('span', { class: 'node', title: 'The current time on the node' }), behind = h('span', { class: 'time', title: 'How far the slowest pipeline’s event time is behind the current time' });
+  const nav = h('nav', { 'aria-label': 'Pages' });
   const theme = h('select', {
     'aria-label': 'Theme', value: localStorage.getItem(THEME) ?? '',
     change: (e) => {
       localStorage.setItem(THEME, e.currentTarget.value);
       document.documentElement.dataset.theme = e.currentTarget.value;
     },
-  }, [['', 'System'], ['light', 'Light'], ['dark', 'Dark']].map(([value, name]) => h('option', { value }, name)));
+  }, [['', 'Auto theme'], ['light', 'Light'], ['dark', 'Dark']].map(([value, name]) => h('option', { value }, name)));
+  utc.set(localStorage.getItem(ZONE) === 'utc');
+  const zone = h('select', {
+    'aria-label': 'Time zone', title: 'The time zone of all times in the console', value: utc.value ? 'utc' : '',
+    change: (e) => {
+      localStorage.setItem(ZONE, e.currentTarget.value);
+      utc.set(e.currentTarget.value === 'utc');
+      redrawAll();
+    },
+  }, h('option', { value: '' }, `Local (${localZone()})`), h('option', { value: 'utc' }, 'UTC'));
   const node = h('header', { class: 'frame' },
     h('a', { class: 'mark', href: href('overview') }, s('svg', { width: 18, height: 18, viewBox: '0 0 14 14', fill: 'currentColor', 'aria-hidden': 'true' }, s('path', { d: 'M2 1h4v12H2zM8 1h4v12H8z' })), 'gemello'),
-    nav, ask.node, h('div', { class: 'clocks m' }, time, behind),
-    h('div', { class: 'tools' }, theme, h('button', { type: 'button', 'aria-label': 'Keys and session', title: 'Keys and session', click: help }, '?')));
+    nav, ask.node, h('div', { class: 'clocks m' }, behind, time),
+    h('div', { class: 'tools' }, zone, theme,
+      h('button', { class: 'shortcuts', type: 'button', 'aria-label': 'Keyboard shortcuts', title: 'Keyboard shortcuts', click: help }, '?'),
+      manual('', 'Docs'), h('button', { type: 'button', click: async () => { await signOut(); location.reload(); } }, 'Sign out')));
   const notice = h('div', { role: 'status' }), words = h('div', { class: 'said', role: 'status' });
 
   current.watch((place) => {
@@ -46,12 +57,12 @@ export function header(signal) {
   const redraw = onceAFrame(signal, () => {
     time.textContent = clock(now());
     const lag = now() - slowest();
-    behind.textContent = isFinite(lag) ? `event time −${duration(Math.max(0, lag))}` : '';
+    behind.textContent = isFinite(lag) ? `event time lag ${duration(Math.max(0, lag))}` : '';
     const t = trouble.value, late = Date.now() - waitsSince > 1500, off = skew.value;
     draw(notice, () => [
-      (t || late) && h('div', { class: 'notice', key: 'trouble' }, t ? `${t.words} ${t.until > Date.now() ? `Next try in ${duration(Math.ceil((t.until - Date.now()) / 1000) * 1000)}.` : 'Trying again …'}` : 'Live figures are interrupted. Connecting …'),
-      silent.value && !t && !late && h('div', { class: 'notice', key: 'silent' }, `The node can’t say how it fares at present: ${silent.value}`),
-      off !== 0 && h('div', { class: 'notice', key: 'clock' }, `This computer’s clock is ${duration(Math.abs(off))} ${off > 0 ? 'behind' : 'ahead of'} the node’s. Times here are the node’s.`),
+      (t || late) && h('div', { class: 'notice', key: 'trouble' }, t ? `${t.words} ${t.until > Date.now() ? `Retrying in ${duration(Math.ceil((t.until - Date.now()) / 1000) * 1000)}.` : 'Retrying …'}` : 'Live updates are interrupted. Reconnecting …'),
+      silent.value && !t && !late && h('div', { class: 'notice', key: 'silent' }, `The node’s status is unavailable: ${silent.value}`),
+      off !== 0 && h('div', { class: 'notice', key: 'clock' }, `This computer’s clock is ${duration(Math.abs(off))} ${off > 0 ? 'behind' : 'ahead of'} the node’s clock. The console shows times by the node’s clock.`),
     ]);
   });
   connection.watch((c) => { waitsSince = c === 'connecting' ? (isFinite(waitsSince) ? waitsSince : Date.now()) : NaN; redraw(); }, signal);
@@ -68,18 +79,16 @@ export function header(signal) {
   return { node, notice, words, ask, help };
 }
 
-/** All keys that act, and what belongs to the session. */
+/** Shows the keyboard shortcuts of the current screen. */
 export function help() {
   keep(() => {
     const act = h('input', { type: 'checkbox', checked: keysAct(), change: (e) => letKeysAct(e.currentTarget.checked) });
-    const box = h('dialog', { 'aria-label': 'Keys', close: () => box.remove() },
+    const box = h('dialog', { 'aria-label': 'Keyboard shortcuts', close: () => box.remove() },
       h('form', { submit: (e) => { e.preventDefault(); box.close(); } },
-        h('h2', {}, 'Keys'),
+        h('h2', {}, 'Keyboard shortcuts'),
         h('dl', { class: 'facts' }, allKeys().map(({ key, what }) => [h('dt', {}, key.split(' ').map((k) => [h('kbd', {}, k), ' '])), h('dd', {}, what)])),
-        h('div', {}, h('label', { class: 'check' }, act, ' Keys act without Ctrl while nothing is typed')),
-        h('div', { class: 'end' },
-          h('button', { type: 'button', click: async () => { await signOut(); location.reload(); } }, 'Sign out'),
-          h('button', { class: 'go', type: 'submit' }, 'Close'))));
+        h('div', {}, h('label', { class: 'check' }, act, ' Enable single-key shortcuts (they are ignored while you type in a field)')),
+        h('div', { class: 'end' }, h('button', { class: 'go', type: 'submit' }, 'Close'))));
     document.body.append(box);
     box.showModal();
   });

@@ -1,6 +1,7 @@
 // What the node says of itself, followed once for the header and all screens.
 
 import { follow } from '../base/live.js';
+import { address } from '../base/parts.js';
 import { Shared } from '../base/state.js';
 
 /** Members are absent until they came. @type {Shared<import('../api').StatusEvent>} */
@@ -13,6 +14,7 @@ export const silent = new Shared('');
 export function followHub(signal) {
   follow('hub', { status: true }, (data) => {
     silent.set(data.error?.message ?? '');
+    if (data.status) address(data.status);
     if (!data.error) hub.set({ ...hub.value, ...data });
   }, signal);
 }

@@ -3,7 +3,7 @@
 
 import { Failure, request, signIn, trouble } from '../base/api.js';
 import { draw, h, keep } from '../base/nodes.js';
-import { command } from '../base/parts.js';
+import { address, command, manual } from '../base/parts.js';
 
 /** Signs in with the code of a link. One that is no longer good does no harm while a session goes on.
  * @param {string} code @returns {Promise<void>} */
@@ -31,17 +31,18 @@ const tell = (into, signal) => trouble.watch((t) => draw(into, () => t && h('p',
  * @returns {Promise<void>} */
 export const askIn = (why, byLink = false) => new Promise((resolve) => keep(() => {
   const over = new AbortController();
+  if (why.restarted) address({}); // the node may have another data directory now, as a demo does
   const had = localStorage.getItem('gemello.session') !== null;
-  const title = byLink ? 'This link doesn’t open the console' : why.restarted ? 'The node was started again' : had ? 'The session has ended' : 'Sign in';
-  const reason = byLink ? why.message : why.restarted ? 'Sessions end with the node. What you typed is still here.' : had ? 'Sessions last 12 hours, and 30 minutes without use. What you typed is still here.' : '';
+  const title = byLink ? 'This sign-in link is not valid' : why.restarted ? 'The node has restarted' : had ? 'Your session has ended' : 'Sign in';
+  const reason = byLink ? why.message : why.restarted ? 'A restart ends all sessions. Sign in again to continue; your unsaved input is kept.' : had ? 'A session expires after 12 hours, or after 30 minutes without activity. Sign in again to continue; your unsaved input is kept.' : '';
   const field = h('input', { type: 'password', autocomplete: 'off', spellcheck: 'false', required: true });
   const act = h('button', { class: 'go', type: 'submit' }, 'Sign in'), wrong = h('div', { role: 'alert' });
   const box = h('dialog', { class: 'signin', 'aria-label': title, cancel: (e) => e.preventDefault(), close: () => { if (!over.signal.aborted) box.showModal(); } },
     h('form', { submit },
       h('h2', {}, title), reason && h('p', {}, sentence(reason)),
-      h('p', {}, 'On the node’s machine, type this and open the link that it prints:'), command('console'),
-      h('label', {}, 'Or paste the link, or the admin token, here', field), wrong,
-      h('div', { class: 'end' }, act)));
+      h('p', {}, 'Run this command on the node’s machine, then open the link that it prints:'), command('console'),
+      h('label', {}, 'Or paste the link or the admin token here', field), wrong,
+      h('div', { class: 'end' }, manual('guides/use-the-console.md', 'Help with signing in'), act)));
   function done() {
     over.abort();
     box.close();

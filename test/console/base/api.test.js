@@ -14,7 +14,7 @@ test('calls carry the key, and values in paths are one segment', async (t) => {
     return { answer: await get(path`devices/${'a/b?#'}`, { query: { n: 1, empty: '', none: null } }), dots };
   }, undefined, await blank({ from: m.url }));
   deepEqual(got.answer, { ok: true });
-  equal(got.dots, 'Error: Browsers can\'t ask for a path with “..” in it. The gemello command can.');
+  equal(got.dots, 'Error: A browser cannot request the name “..” in a URL. Use the gemello command line instead.');
   deepEqual(seen, ['key']);
 });
 
@@ -36,8 +36,8 @@ test('what has no room or is away is asked again, what may have been done is not
     return { made, list, lost, words: [...new Set(words)] };
   }, undefined, await blank({ from: m.url }));
   deepEqual(got, {
-    made: { made: true }, list: [], lost: [0, 'Unreachable', 'The node didn’t answer. It may have done what was asked all the same: look before you try again.'],
-    words: ['-', 'The node has no room for more calls at present: too many', 'The node doesn’t answer.'],
+    made: { made: true }, list: [], lost: [0, 'Unreachable', 'The node did not respond. The change may have been applied anyway, so check before you try again.'],
+    words: ['-', 'The node is limiting requests: too many', 'The node is not responding.'],
   });
   equal(changes, 1);
 });

@@ -1,8 +1,24 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { bytes, clock, count, counted, duration, iso, json, ms, span, when } from '../../../console/web/base/format.js';
+import { bytes, clock, count, counted, duration, fromWall, iso, json, ms, span, utc, wall, when } from '../../../console/web/base/format.js';
 
-test('times are in UTC, and the year 1 is never', () => {
+process.env.TZ = 'America/New_York';
+
+test('times are local by default, on both sides of a daylight saving change', () => {
+  equal(clock('2026-11-24T09:28:05Z'), '04:28:05');
+  equal(clock('2026-07-01T09:28:05Z'), '05:28:05');
+  equal(when('2026-11-24T03:00:00Z', Date.UTC(2026, 10, 24, 12)), '23 Nov 22:00:00');
+  equal(wall('2026-11-24T03:00:00Z'), '2026-11-23T22:00:00.000');
+  equal(fromWall('2026-11-23 22:00'), Date.UTC(2026, 10, 24, 3));
+  equal(fromWall('2026-11-23T22:00:00Z'), Date.UTC(2026, 10, 23, 22));
+  equal(iso('2026-11-24T03:00:00Z'), '2026-11-24T03:00:00Z');
+  ok(isNaN(fromWall('soon 1')));
+  equal(clock(1e300), '–');
+});
+
+test('times are in UTC after the switch, and the year 1 is never', () => {
+  utc.set(true);
+  equal(fromWall('2026-11-23 22:00'), Date.UTC(2026, 10, 23, 22));
   equal(ms('2026-11-24T09:28:05'), Date.UTC(2026, 10, 24, 9, 28, 5));
   equal(clock('2026-11-24T09:28:05.1234567Z', 3), '09:28:05.123');
   equal(clock('0001-01-01T00:00:00'), '–');

@@ -11,7 +11,7 @@ test('what a device sent is text, whatever it holds', async () => {
   equal(got.html, 0);
   equal(got.text, '<img src=x onerror=alert(1)>\u2400‹U+202E›‹U+D800›__proto__0');
   equal(got.title, 'a‹U+202E›b');
-  match(got.long, /cut: 1,048,576 characters in all/);
+  match(got.long, /truncated from 1,048,576 characters/);
   equal(got.emoji, 'é 漢 🌡\tz');
 });
 

@@ -45,5 +45,5 @@ test('a problem says what, why and how to go on', async () => {
       text(empty('No jobs yet.', 'job', 'create')), twin({ drift: true, online: false }).getAttribute('aria-label'),
     ];
   });
-  deepEqual(got, ['This hub can’t do that yet: exports to filesThe node’s log has more under x1', 'No such word. Expected: FROM.Try again', 'No jobs yet.gemello job createCopy', 'not as desired, not connected']);
+  deepEqual(got, ['This hub does not support this feature: exports to filesFor details, search the node’s log for the tracking ID x1', 'No such word. Expected: FROM.Try again', 'No jobs yet.gemello job createCopy', 'not as desired, not connected']);
 });

@@ -47,10 +47,10 @@ test('keys go to places, and the theme that is picked stays', async () => {
   await page.waitForSelector('main.hub');
   equal(await page.title(), 'Hub · gemello');
   await page.keyboard.press('?');
-  match(await page.textContent('dialog') ?? '', /go to Pipelines/);
+  match(await page.textContent('dialog') ?? '', /Go to Pipelines/);
   await accessible(page);
   await page.keyboard.press('Escape');
-  await page.selectOption('header select', 'dark');
+  await page.getByLabel('Theme').selectOption('dark');
   await page.reload();
   equal(await page.evaluate('getComputedStyle(document.body).backgroundColor'), 'rgb(15, 21, 20)');
 });

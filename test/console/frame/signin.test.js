@@ -19,7 +19,7 @@ test('a link opens the console once, and its code stays nowhere', async () => {
   equal(await page.locator('dialog').count(), 0);
 
   const other = await stranger(at);
-  match(await other.textContent('dialog') ?? '', /This link doesn’t open the console.*used before/);
+  match(await other.textContent('dialog') ?? '', /This sign-in link is not valid.*used before/);
   await accessible(other);
   await other.fill('dialog input', `${home}/${await link()}`);
   await other.keyboard.press('Enter');
@@ -46,7 +46,7 @@ test('a session that ends keeps what was typed, and one sign-in serves all tabs'
   await second.waitForSelector('main.devices .body [role=row]');
   await page.fill('.ask input', 'half a thought');
   await page.evaluate(async () => { await fetch('/api/v1/session', { method: 'DELETE', headers: { 'x-gemello-session': localStorage.getItem('gemello.session') ?? '' } }); });
-  for (const p of [page, second]) match(await p.textContent('dialog') ?? '', /The session has ended/);
+  for (const p of [page, second]) match(await p.textContent('dialog') ?? '', /Your session has ended/);
   // A link opened in the address of a tab only changes what follows #.
   await second.evaluate((to) => { location.hash = to; }, await link());
   for (const p of [page, second]) await p.waitForSelector('dialog', { state: 'detached' });
@@ -60,11 +60,11 @@ test('a node that goes away and one that started again are said', async (t) => {
   await until(() => m.streams.length === 1, 'a stream');
   const port = Number(new URL(m.url).port);
   await m.close();
-  await page.waitForSelector('.notice >> text=doesn’t answer');
+  await page.waitForSelector('.notice >> text=is not responding');
   const again = await mock({}, port), live = again.routes['POST live'];
   t.after(again.close);
   again.routes['POST live'] = (_, a) => a.json({ error: { code: 'IotHubUnauthorizedAccess', message: 'the session has ended', trackingId: 't' } }, 401);
-  match(await page.textContent('dialog') ?? '', /The node was started again/);
+  match(await page.textContent('dialog') ?? '', /The node has restarted/);
   again.routes['POST live'] = live;
   await page.fill('dialog input', 'token');
   await page.keyboard.press('Enter');

@@ -1,0 +1,41 @@
+import { equal, match, ok } from 'node:assert/strict';
+import { accessible, call, test, visit } from '../console.js';
+
+test('times are local, and the switch to UTC is remembered', async (t) => {
+  const id = `zone-${process.pid}`;
+  await call('PUT', `devices/${id}`, {});
+  t.after(() => call('DELETE', `devices/${id}`));
+  const page = await visit(`#/devices/${id}`, { zone: 'Asia/Kolkata' });
+  const time = page.locator('.life time').first();
+  const instant = new Date((await time.getAttribute('datetime')) ?? '');
+  const shows = (/** @type {string} */ timeZone) =>
+    time.filter({ hasText: instant.toLocaleTimeString('en-GB', { timeZone }) }).waitFor();
+  await shows('Asia/Kolkata');
+
+  await page.fill('.commands textarea', 'unsaved');
+  await page.getByLabel('Time zone').selectOption('UTC');
+  await shows('UTC');
+  equal(await page.inputValue('.commands textarea'), 'unsaved');
+  await page.reload();
+  await shows('UTC');
+});
+
+test('the documentation is one click away and comes from the node', async () => {
+  const page = await visit();
+  const opened = page.context().waitForEvent('page');
+  await page.getByRole('link', { name: 'Docs' }).click();
+  const docs = await opened;
+  await docs.locator('nav a[href$="guides/use-the-console.md"]').click();
+  await docs.waitForURL(/docs\/guides\/use-the-console\.md$/);
+  match((await docs.locator('main h1').textContent()) ?? '', /console/i);
+  await accessible(docs);
+  await docs.setViewportSize({ width: 390, height: 844 });
+  equal(await docs.evaluate('document.documentElement.scrollWidth'), 390);
+});
+
+test('signing out takes one click, also on a phone', async () => {
+  const page = await visit('#/overview', { width: 390 });
+  await page.getByRole('button', { name: 'Sign out' }).click();
+  await page.getByRole('dialog', { name: 'Sign in' }).waitFor();
+  ok(!(await page.context().cookies()).length);
+});
