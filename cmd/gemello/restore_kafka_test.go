@@ -193,7 +193,7 @@ func TestRestoreIntoAKafkaRefusesWhatItCannotUse(t *testing.T) {
 		{nil, []string{"--data", "--kafka"}},
 		{[]string{"--data", "x", "--log.replication", "3"}, []string{"--log.replication", "only with --kafka"}},
 		{[]string{"--data", "x", "--config", "hub.yaml"}, []string{"--config", "only with --kafka"}},
-		{[]string{"--kafka", "nowhere"}, []string{"log.kafka", "host:port"}},
+		{[]string{"--kafka", "nowhere"}, []string{"log.kafka", "HOST:PORT"}},
 		{[]string{"--kafka", ""}, []string{"log.kafka", "host:port"}},
 		{[]string{"--kafka", "127.0.0.1:9", "--log.sasl.mechanism", "X"}, []string{"log.sasl.mechanism"}},
 		{[]string{"--kafka", "127.0.0.1:9"}, []string{file}},

@@ -9,12 +9,12 @@ import (
 // ClusterConfig is for several nodes of one hub. Members gossip on the port of Listen
 // and exchange messages on the next one.
 type ClusterConfig struct {
-	Listen    string   `yaml:"listen" usage:"host:port for other nodes of the hub, which also takes the next port; empty: this node is alone"`
-	Advertise string   `yaml:"advertise" usage:"host:port that other nodes connect to; empty: cluster.listen"`
-	Join      []string `yaml:"join" usage:"host:port of nodes to join, beside those that the log names"`
-	Weight    int      `yaml:"weight" usage:"share of the partitions, compared with other nodes; 0: none, this node only takes connections"`
-	Zone      string   `yaml:"zone" usage:"where the node is; copies are kept in another zone if there is one"`
-	Standbys  int      `yaml:"standbys" usage:"nodes that keep a copy of each partition's state, ready to take over"`
+	Listen    string   `yaml:"listen" usage:"listen address (HOST:PORT) for other nodes of the cluster; the node also uses the next higher port; if empty, the node runs without a cluster"`
+	Advertise string   `yaml:"advertise" usage:"address (HOST:PORT) that other nodes use to reach this node; if empty, cluster.listen is used"`
+	Join      []string `yaml:"join" usage:"addresses (HOST:PORT) of nodes to join, in addition to the nodes that are registered in the log"`
+	Weight    int      `yaml:"weight" usage:"this node's share of the partitions relative to other nodes, from 0 to 100; a node with weight 0 only handles connections"`
+	Zone      string   `yaml:"zone" usage:"name of the node's availability zone; standby copies of its partitions are placed in another zone if possible"`
+	Standbys  int      `yaml:"standbys" usage:"number of other nodes that keep a standby copy of each partition's state for fast failover, from 0 to 2"`
 }
 
 const (
@@ -35,33 +35,33 @@ func (c *ClusterConfig) Told() string {
 func (c *Config) validateCluster() error {
 	k := &c.Cluster
 	if k.Weight < 0 || k.Weight > maxWeight {
-		return c.Bad("cluster.weight", strconv.Itoa(k.Weight), "0 to "+strconv.Itoa(maxWeight), "")
+		return c.Bad("cluster.weight", strconv.Itoa(k.Weight), "a number from 0 to "+strconv.Itoa(maxWeight), "")
 	}
 	if k.Standbys < 0 || k.Standbys > maxStandbys {
-		return c.Bad("cluster.standbys", strconv.Itoa(k.Standbys), "0 to "+strconv.Itoa(maxStandbys), "")
+		return c.Bad("cluster.standbys", strconv.Itoa(k.Standbys), "a number from 0 to "+strconv.Itoa(maxStandbys), "")
 	}
 	if k.Zone != "" && !bridgePattern.MatchString(k.Zone) {
-		return c.Bad("cluster.zone", k.Zone, "1 to 64 letters, digits, '-', '_' and '.'", "")
+		return c.Bad("cluster.zone", k.Zone, "a name of 1 to 64 letters, digits, '-', '_' or '.'", "")
 	}
 	if k.Listen == "" {
 		return c.validateAlone()
 	}
 	host, port, err := net.SplitHostPort(k.Listen)
 	if err != nil || !validGossipPort(port) || host != "" && !validListenHost(host) {
-		return c.Bad("cluster.listen", k.Listen, "HOST:PORT with a port of 1 to 65534: the next one is taken as well", "")
+		return c.Bad("cluster.listen", k.Listen, "HOST:PORT with a port from 1 to 65534, because the node also uses the next port", "")
 	}
 	if len(c.Log.Kafka) == 0 {
-		return c.Bad("cluster.listen", k.Listen, "nothing without log.kafka: the nodes of a hub share a log", "run gemello log, or an Apache Kafka, and name it with --log.kafka")
+		return c.unusable("cluster.listen", k.Listen, "a cluster requires log.kafka, because all nodes must share one log", "start 'gemello log' or Apache Kafka and set log.kafka to its address")
 	}
 	if isWildcard(host) && k.Advertise == "" {
-		return c.Bad("cluster.advertise", "", "HOST:PORT that other nodes connect to: "+strconv.Quote(k.Listen)+" names no host", "")
+		return c.Bad("cluster.advertise", "", "the HOST:PORT that other nodes use to reach this node, because cluster.listen "+strconv.Quote(k.Listen)+" has no specific host", "")
 	}
 	if k.Advertise != "" && !validMember(k.Advertise) {
-		return c.Bad("cluster.advertise", k.Advertise, "HOST:PORT that other nodes can connect to, with a port of 1 to 65534", "")
+		return c.Bad("cluster.advertise", k.Advertise, "a HOST:PORT that other nodes can connect to, with a port from 1 to 65534", "")
 	}
 	for _, at := range k.Join {
 		if !validMember(at) {
-			return c.Bad("cluster.join", at, "HOST:PORT of other nodes, as in their cluster.listen", "")
+			return c.Bad("cluster.join", at, "the HOST:PORT of another node, as set in its cluster.listen", "")
 		}
 	}
 	return nil
@@ -82,7 +82,7 @@ func (c *Config) validateAlone() error {
 		{"cluster.standbys", strconv.Itoa(k.Standbys), k.Standbys == usual.Standbys},
 	} {
 		if !x.usual {
-			return c.Bad(x.key, x.value, "nothing without cluster.listen", "set cluster.listen: HOST:PORT")
+			return c.unusable(x.key, x.value, "this key only applies to a node in a cluster", "set cluster.listen to HOST:PORT, or remove "+x.key)
 		}
 	}
 	return nil

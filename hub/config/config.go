@@ -12,9 +12,9 @@ import (
 // is never a flag and never in a file: it comes from the environment, or from
 // the file that a neighbouring key names.
 type Config struct {
-	Hostnames []string              `yaml:"hostnames" usage:"names and addresses of this hub; the first is HostName of connection strings"`
-	Hub       string                `yaml:"hub" usage:"prefix of topics and transactional ids"`
-	Data      string                `yaml:"data" usage:"data directory, used by one process"`
+	Hostnames []string              `yaml:"hostnames" usage:"host names and IP addresses that clients use to reach the hub; the first one is the HostName in connection strings"`
+	Hub       string                `yaml:"hub" usage:"name of the hub, used as the prefix of its topic names and Kafka transactional IDs"`
+	Data      string                `yaml:"data" usage:"directory where the node stores its data; only one process can use it at a time"`
 	Log       LogConfig             `yaml:"log"`
 	Listeners ListenersConfig       `yaml:"listeners"`
 	TLS       TLSConfig             `yaml:"tls"`
@@ -25,15 +25,15 @@ type Config struct {
 	Commands  CommandsConfig        `yaml:"commands"`
 	Files     FilesConfig           `yaml:"files"`
 	Throttle  ThrottleConfig        `yaml:"throttle"`
-	IPFilter  []string              `yaml:"ip_filter" usage:"rules such as accept 10.0.0.0/8 or reject 0.0.0.0/0 devices; the first that fits decides"`
+	IPFilter  []string              `yaml:"ip_filter" usage:"IP filter rules for this node, such as 'accept 10.0.0.0/8' or 'reject 0.0.0.0/0 devices'; the first matching rule applies"`
 	Logging   LoggingConfig         `yaml:"logging"`
-	Pipelines []pipeline.Definition `yaml:"pipelines" usage:"pipelines as YAML text, or @FILE"`
-	Bridges   []BridgeConfig        `yaml:"bridges" usage:"bridges from MQTT brokers as YAML text, or @FILE"`
+	Pipelines []pipeline.Definition `yaml:"pipelines" usage:"pipelines to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
+	Bridges   []BridgeConfig        `yaml:"bridges" usage:"bridges that receive telemetry from other MQTT brokers; as a flag or environment variable, give YAML text or @FILE"`
 
 	Routing     RoutingConfig      `yaml:"routing"`
-	Routes      []RouteConfig      `yaml:"routes" usage:"message routes as YAML text, or @FILE"`
-	Enrichments []EnrichmentConfig `yaml:"enrichments" usage:"message enrichments as YAML text, or @FILE"`
-	Webhooks    []WebhookConfig    `yaml:"webhooks" usage:"webhooks that routes may name as YAML text, or @FILE"`
+	Routes      []RouteConfig      `yaml:"routes" usage:"message routes to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
+	Enrichments []EnrichmentConfig `yaml:"enrichments" usage:"message enrichments to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
+	Webhooks    []WebhookConfig    `yaml:"webhooks" usage:"webhooks that routes can use as endpoints; as a flag or environment variable, give YAML text or @FILE"`
 
 	// Origin says where each key that is not a default was set: "F:LINE",
 	// "--flag" or "GEMELLO_NAME".
@@ -43,148 +43,148 @@ type Config struct {
 // LogConfig says where the log is. Without Kafka seeds the node runs its own
 // embedded log on Listen.
 type LogConfig struct {
-	Kafka          []string  `yaml:"kafka" usage:"seed brokers host:port; empty: the embedded log"`
-	Listen         Addresses `yaml:"listen" usage:"addresses of the embedded log; without log.auth_file on loopback"`
-	Advertise      Addresses `yaml:"advertise" usage:"host:port that clients are told, one for each address of log.listen; empty: the same"`
-	AuthFile       string    `yaml:"auth_file" usage:"file of users of the embedded log with their grants; empty: anonymous clients"`
-	Partitions     int       `yaml:"partitions" usage:"partitions of the device log, fixed once made"`
-	Replication    int       `yaml:"replication" usage:"replicas of topics that the hub makes; 0: the cluster's default"`
-	MinInsync      int       `yaml:"min_insync" usage:"min.insync.replicas of these topics; 0: the cluster's default"`
-	Compression    string    `yaml:"compression" usage:"of what the hub writes about devices: lz4 or none"`
-	Retention      Duration  `yaml:"retention" usage:"how long the hub's topics keep records"`
-	RetentionBytes Size      `yaml:"retention_bytes" usage:"how much the embedded log keeps in all"`
-	MaxTransaction Duration  `yaml:"max_transaction" usage:"longest time-out of a transaction that a client of the embedded log may ask for"`
+	Kafka          []string  `yaml:"kafka" usage:"Kafka bootstrap brokers, each as HOST:PORT; if empty, the node runs its embedded Kafka-compatible log"`
+	Listen         Addresses `yaml:"listen" usage:"addresses on which the embedded log accepts Kafka clients; only loopback addresses are allowed unless log.auth_file is set"`
+	Advertise      Addresses `yaml:"advertise" usage:"addresses (HOST:PORT) that the embedded log tells Kafka clients to connect to, one per address in log.listen; if empty, log.listen is used"`
+	AuthFile       string    `yaml:"auth_file" usage:"file that lists the users of the embedded log and their permissions; if empty, clients connect without authentication"`
+	Partitions     int       `yaml:"partitions" usage:"number of partitions that devices are spread over, from 1 to 1024; it cannot be changed after the first start"`
+	Replication    int       `yaml:"replication" usage:"replication factor of the topics that the hub creates, at most 32; 0 uses the default of the Kafka cluster"`
+	MinInsync      int       `yaml:"min_insync" usage:"min.insync.replicas of the topics that the hub creates; 0 uses the default of the Kafka cluster"`
+	Compression    string    `yaml:"compression" usage:"compression of the hub's device, event, twin and route topics: lz4 or none; pipeline results are never compressed"`
+	Retention      Duration  `yaml:"retention" usage:"how long records are kept, at least 1h; it covers the hub's own topics (device log, events, late records and dead letters) and, in the embedded log, also pipeline results and all other topics without their own retention.ms"`
+	RetentionBytes Size      `yaml:"retention_bytes" usage:"maximum total size of the embedded log; at this size, the oldest records are deleted even if log.retention has not passed; ignored when log.kafka is set"`
+	MaxTransaction Duration  `yaml:"max_transaction" usage:"longest transaction timeout that a client of the embedded log can request, from 1s to 7d"`
 	TLS            KafkaTLS  `yaml:"tls"`
 	SASL           KafkaSASL `yaml:"sasl"`
 }
 
 // KafkaTLS is how the node trusts the brokers, and shows itself to them.
 type KafkaTLS struct {
-	Enabled bool   `yaml:"enabled" usage:"speak TLS to the brokers"`
-	CA      string `yaml:"ca" usage:"PEM file of the brokers' CA; empty: the system's"`
-	Cert    string `yaml:"cert" usage:"PEM file of the node's client certificate"`
-	Key     string `yaml:"key" usage:"PEM file of its key"`
+	Enabled bool   `yaml:"enabled" usage:"use TLS for connections to the Kafka brokers"`
+	CA      string `yaml:"ca" usage:"PEM file with the CA certificates that verify the Kafka brokers; if empty, the system's CAs are used"`
+	Cert    string `yaml:"cert" usage:"PEM file with the client certificate that the node presents to the Kafka brokers"`
+	Key     string `yaml:"key" usage:"PEM file with the private key for log.tls.cert"`
 }
 
 // KafkaSASL is how the node signs in to the brokers.
 type KafkaSASL struct {
-	Mechanism    string `yaml:"mechanism" usage:"PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM; empty: no sign-in"`
-	User         string `yaml:"user" usage:"user name"`
-	PasswordFile string `yaml:"password_file" usage:"file that holds the password"`
+	Mechanism    string `yaml:"mechanism" usage:"SASL mechanism for authenticating to Kafka: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM; if empty, SASL is not used"`
+	User         string `yaml:"user" usage:"SASL user name; for OAUTHBEARER this is the client ID, and for AWS_MSK_IAM the access key ID"`
+	PasswordFile string `yaml:"password_file" usage:"file that contains the SASL password; for OAUTHBEARER this is the client secret, and for AWS_MSK_IAM the secret access key"`
 	Password     string `yaml:"password" secret:"true"`
 	// What the last two mechanisms need besides, or instead.
 	Token           string   `yaml:"token" secret:"true"`
-	TokenFile       string   `yaml:"token_file" usage:"file that holds the token of OAUTHBEARER; read for each sign-in"`
-	TokenURL        string   `yaml:"token_url" usage:"where OAUTHBEARER gets its tokens, by the client credentials grant"`
-	Scope           string   `yaml:"scope" usage:"scope of these tokens"`
-	Extensions      []string `yaml:"extensions" usage:"NAME=VALUE that OAUTHBEARER tells along with the token"`
-	CredentialsFile string   `yaml:"credentials_file" usage:"file of AWS's tools that holds the access key of AWS_MSK_IAM; read for each sign-in"`
+	TokenFile       string   `yaml:"token_file" usage:"file that contains the OAUTHBEARER token or the AWS session token; it is read again for each authentication"`
+	TokenURL        string   `yaml:"token_url" usage:"URL of the OAuth endpoint that issues OAUTHBEARER tokens through the client credentials grant"`
+	Scope           string   `yaml:"scope" usage:"OAuth scope to request from log.sasl.token_url"`
+	Extensions      []string `yaml:"extensions" usage:"SASL extensions to send with the OAUTHBEARER token, each as NAME=VALUE"`
+	CredentialsFile string   `yaml:"credentials_file" usage:"AWS credentials file with the access key for AWS_MSK_IAM; it is read again for each authentication"`
 }
 
 // ListenersConfig holds listen addresses; "" turns one off. An address without
 // a host means loopback while all host names do, else all interfaces.
 type ListenersConfig struct {
-	MQTTS         string `yaml:"mqtts" usage:"MQTT over TLS"`
-	HTTPS         string `yaml:"https" usage:"REST of services and of devices, and MQTT and AMQP over WebSocket, over TLS"`
-	AMQPS         string `yaml:"amqps" usage:"AMQP over TLS"`
-	MQTT          string `yaml:"mqtt" usage:"MQTT without TLS, on loopback"`
-	Admin         string `yaml:"admin" usage:"admin API and metrics; TLS when not on loopback"`
-	PlainAnywhere bool   `yaml:"plain_anywhere" usage:"allow listeners.mqtt off loopback"`
+	MQTTS         string `yaml:"mqtts" usage:"listen address for MQTT over TLS"`
+	HTTPS         string `yaml:"https" usage:"listen address for HTTPS, which serves the REST APIs for devices and services, and MQTT and AMQP over WebSocket"`
+	AMQPS         string `yaml:"amqps" usage:"listen address for AMQP over TLS"`
+	MQTT          string `yaml:"mqtt" usage:"listen address for unencrypted MQTT; it must be a loopback address unless listeners.plain_anywhere is set"`
+	Admin         string `yaml:"admin" usage:"listen address for the admin API, the console and metrics; it uses TLS unless it is a loopback address"`
+	PlainAnywhere bool   `yaml:"plain_anywhere" usage:"allow unencrypted MQTT (listeners.mqtt) on addresses other than loopback"`
 	// Proxies are not for the admin listener.
-	Proxies []string `yaml:"proxies" usage:"addresses and networks of load balancers, all of whose connections begin with a header of the PROXY protocol; empty: none"`
+	Proxies []string `yaml:"proxies" usage:"IP addresses or networks of load balancers; every connection from them must start with a PROXY protocol header"`
 }
 
 // TLSConfig names a certificate of the user's; without one the node has a CA of
 // its own under the data directory.
 type TLSConfig struct {
-	Cert string `yaml:"cert" usage:"PEM file of the server certificate and its chain; empty: made under data/pki"`
-	Key  string `yaml:"key" usage:"PEM file of its key"`
-	CA   string `yaml:"ca" usage:"PEM file of its CA, for gemello trust and simulate; empty: publicly trusted"`
+	Cert string `yaml:"cert" usage:"PEM file with the server certificate and its chain; if empty, the node creates its own CA and certificate in <data>/pki"`
+	Key  string `yaml:"key" usage:"PEM file with the private key for tls.cert"`
+	CA   string `yaml:"ca" usage:"PEM file with the CA that issued tls.cert, used by 'gemello trust' and 'gemello simulate'; leave it empty if the certificate is publicly trusted"`
 	// DeviceCA is read again when it changes.
-	DeviceCA string `yaml:"device_ca" usage:"PEM file of the CAs, up to 25, whose certificates devices may show; reloaded when it changes; empty: none"`
+	DeviceCA string `yaml:"device_ca" usage:"PEM file with up to 25 CAs that are trusted to sign device certificates; the node reloads the file when it changes"`
 	// DeviceRevoked is, too.
-	DeviceRevoked string `yaml:"device_revoked" usage:"file of the fingerprints of certificates that no device may show any more, one a line; reloaded when it changes; empty: none"`
-	LegacySuites  bool   `yaml:"legacy_suites" usage:"admit devices that offer no newer TLS suite than ECDHE-RSA with AES-CBC and SHA-256"`
+	DeviceRevoked string `yaml:"device_revoked" usage:"file with the fingerprints of revoked device certificates, one per line; the node reloads the file when it changes"`
+	LegacySuites  bool   `yaml:"legacy_suites" usage:"accept devices whose newest TLS cipher suite is ECDHE-RSA with AES-CBC and SHA-256"`
 }
 
 // SecretsConfig names the key that seals secrets on topics and in stores.
 type SecretsConfig struct {
-	KeyFile string `yaml:"key_file" usage:"file of the hub key, the same on all nodes; empty: data/hub.key"`
+	KeyFile string `yaml:"key_file" usage:"file that contains the hub key, which encrypts stored device keys and must be the same on all nodes; if empty, <data>/hub.key is used"`
 	Key     string `yaml:"key" secret:"true"`
 }
 
 // CommitConfig paces the partition actors.
 type CommitConfig struct {
-	Interval Duration `yaml:"interval" usage:"how often results and checkpoints are committed"`
+	Interval Duration `yaml:"interval" usage:"how often each partition commits its results and checkpoint, from 10ms to 2s; results become visible when they are committed"`
 }
 
 // LimitsConfig bounds what a node takes in and keeps in memory.
 type LimitsConfig struct {
-	Connections int `yaml:"connections" usage:"most device connections at a time"`
-	Handshakes  int `yaml:"handshakes" usage:"most connections that have not signed in yet"`
+	Connections int `yaml:"connections" usage:"maximum number of open device connections on this node"`
+	Handshakes  int `yaml:"handshakes" usage:"maximum number of connections that have not authenticated yet"`
 	// HTTPConnections does not count what became a WebSocket.
-	HTTPConnections int  `yaml:"http_connections" usage:"most connections of the HTTPS port, and of the admin listener; beyond, silent ones are replaced"`
-	AppendBytes     Size `yaml:"append_bytes" usage:"most bytes on their way into the log; senders wait beyond"`
-	TotalMemory     Size `yaml:"total_memory" usage:"memory that the whole node may take; 0: what its control group allows, else the machine's"`
-	Memory          Size `yaml:"memory" usage:"soft limit of the node's heap, near which the garbage collector works harder; it rises with what is in use"`
-	WindowMemory    Size `yaml:"window_memory" usage:"memory for open windows; spilled to disk beyond"`
+	HTTPConnections int  `yaml:"http_connections" usage:"maximum number of connections to the HTTPS listener, and separately to the admin listener; at the limit, a new connection replaces an idle one"`
+	AppendBytes     Size `yaml:"append_bytes" usage:"size of the buffer for messages that are being written to the log; senders wait while it is full"`
+	TotalMemory     Size `yaml:"total_memory" usage:"total memory that the node can use, at least 128MiB; 0 uses the cgroup limit, or the machine's memory if there is no such limit"`
+	Memory          Size `yaml:"memory" usage:"soft limit for the heap; near this size, garbage collection runs more often, and the limit rises automatically if the node needs more"`
+	WindowMemory    Size `yaml:"window_memory" usage:"memory for the open windows of pipelines; window state beyond this size is written to disk"`
 }
 
 // LoggingConfig is about the node's own log lines, which go to stderr.
 type LoggingConfig struct {
-	Level  string `yaml:"level" usage:"debug, info, warn or error"`
-	Format string `yaml:"format" usage:"text or json"`
+	Level  string `yaml:"level" usage:"lowest level of the messages that the node logs: debug, info, warn or error"`
+	Format string `yaml:"format" usage:"format of the node's log messages: text or json"`
 }
 
 // BridgeConfig takes telemetry from an existing MQTT broker. The device ids that
 // the template gives must be those of devices of this hub.
 type BridgeConfig struct {
-	Name         string   `yaml:"name"`
-	Broker       string   `yaml:"broker"`   // mqtt://host[:1883] or mqtts://host[:8883]
-	Template     string   `yaml:"template"` // plant/{deviceId}/data
-	Filter       string   `yaml:"filter"`   // empty: the template's own
-	Group        string   `yaml:"group"`    // name of the shared subscription, the same on all nodes
-	ClientID     string   `yaml:"client_id"`
-	User         string   `yaml:"user"`
-	PasswordFile string   `yaml:"password_file"`
-	CA           string   `yaml:"ca"`
-	Cert         string   `yaml:"cert"`
-	Key          string   `yaml:"key"`
-	MaxInflight  int      `yaml:"max_inflight"`
-	Expiry       Duration `yaml:"session_expiry"`
+	Name         string   `yaml:"name" usage:"name that identifies the bridge in log messages and metrics"`
+	Broker       string   `yaml:"broker" usage:"address of the MQTT 5 broker: mqtt://HOST[:1883] or mqtts://HOST[:8883]"`
+	Template     string   `yaml:"template" usage:"MQTT topic pattern that shows where the device ID is, such as plant/{deviceId}/data"`
+	Filter       string   `yaml:"filter" usage:"MQTT topic filter to subscribe to; if empty, the filter is derived from the template"`
+	Group        string   `yaml:"group" usage:"name of the shared subscription; it must be the same on all nodes"`
+	ClientID     string   `yaml:"client_id" usage:"MQTT client ID of this node; the broker keeps messages for this ID while the node is offline"`
+	User         string   `yaml:"user" usage:"user name for the broker"`
+	PasswordFile string   `yaml:"password_file" usage:"file that contains the password for the broker; it is read again for each connection"`
+	CA           string   `yaml:"ca" usage:"PEM file with the CA certificates that verify the broker; if empty, the system's CAs are used"`
+	Cert         string   `yaml:"cert" usage:"PEM file with the client certificate that the bridge presents to the broker"`
+	Key          string   `yaml:"key" usage:"PEM file with the private key for the client certificate"`
+	MaxInflight  int      `yaml:"max_inflight" usage:"maximum number of messages that the bridge has received but not yet stored in the log"`
+	Expiry       Duration `yaml:"session_expiry" usage:"how long the broker keeps messages for this node while the node is offline"`
 }
 
 // RoutingConfig is about message routing as a whole.
 type RoutingConfig struct {
-	Fallback        string `yaml:"fallback" usage:"on or off: telemetry that no route matches goes to events; empty: as it was last set, at first on"`
-	MaxRoutes       int    `yaml:"max_routes" usage:"most routes of the hub"`
-	MaxEndpoints    int    `yaml:"max_endpoints" usage:"most endpoints beside events, at most 60"`
-	MaxEnrichments  int    `yaml:"max_enrichments" usage:"most enrichments of the hub"`
-	PrivateWebhooks bool   `yaml:"private_webhooks" usage:"webhooks may lie on loopback and private addresses, and be http"`
+	Fallback        string `yaml:"fallback" usage:"whether telemetry that matches no route goes to the built-in events endpoint: on or off; if empty, the hub keeps its current setting, which is initially on"`
+	MaxRoutes       int    `yaml:"max_routes" usage:"maximum number of message routes, at most 200"`
+	MaxEndpoints    int    `yaml:"max_endpoints" usage:"maximum number of routing endpoints other than the built-in events endpoint, at most 60"`
+	MaxEnrichments  int    `yaml:"max_enrichments" usage:"maximum number of message enrichments, at most 200"`
+	PrivateWebhooks bool   `yaml:"private_webhooks" usage:"allow webhook URLs that use plain HTTP or point to loopback or private addresses"`
 }
 
 // RouteConfig sends the messages of a source that pass a condition to endpoints.
 type RouteConfig struct {
-	Name      string   `yaml:"name"`
-	Source    string   `yaml:"source"`
-	Condition string   `yaml:"condition"`
-	Endpoints []string `yaml:"endpoints"`
-	Enabled   bool     `yaml:"enabled"`
+	Name      string   `yaml:"name" usage:"name of the route: 1 to 64 letters, digits, hyphens, underscores or dots"`
+	Source    string   `yaml:"source" usage:"kind of messages that the route applies to"`
+	Condition string   `yaml:"condition" usage:"condition that a message must match; if empty, all messages match"`
+	Endpoints []string `yaml:"endpoints" usage:"where matching messages are sent; each endpoint is events, topic:NAME or webhook:NAME"`
+	Enabled   bool     `yaml:"enabled" usage:"whether the route is active"`
 }
 
 // EnrichmentConfig adds a property to the copies for some endpoints; Key is the
 // property's name.
 type EnrichmentConfig struct {
-	Key       string   `yaml:"key"`
-	Value     string   `yaml:"value"`
-	Endpoints []string `yaml:"endpoints"`
+	Key       string   `yaml:"key" usage:"name of the application property to add to each message"`
+	Value     string   `yaml:"value" usage:"value of the property: fixed text, $iothubname, $twin.tags.PATH, $twin.properties.desired.PATH or $twin.properties.reported.PATH"`
+	Endpoints []string `yaml:"endpoints" usage:"endpoints whose messages get the property; each endpoint is events, topic:NAME or webhook:NAME"`
 }
 
 // WebhookConfig is an endpoint that messages are posted to.
 type WebhookConfig struct {
-	Name              string `yaml:"name"`
-	URL               string `yaml:"url"`
-	AuthorizationFile string `yaml:"authorization_file"`
+	Name              string `yaml:"name" usage:"name of the webhook: 1 to 64 letters, digits, hyphens, underscores or dots"`
+	URL               string `yaml:"url" usage:"URL that messages are posted to, such as https://HOST/PATH"`
+	AuthorizationFile string `yaml:"authorization_file" usage:"file that contains the value of the Authorization header to send"`
 }
 
 // defaultBridge names the parts of a bridge after the product.

@@ -13,7 +13,7 @@ import (
 // ReadDeviceCAs reads the file of tls.device_ca; "" is none. Nothing is parsed, and
 // changed is false, when it holds the text of before.
 func ReadDeviceCAs(file string, before []byte) (certs []*x509.Certificate, text []byte, changed bool, err error) {
-	return reread("CAs of devices", file, before, pki.ParseCAs)
+	return reread("device CA certificates", file, before, pki.ParseCAs)
 }
 
 // ReadRevoked is ReadDeviceCAs for the fingerprints of tls.device_revoked.
@@ -32,13 +32,13 @@ func reread[T any](what, file string, before []byte, parse func([]byte) (T, erro
 		return v, nil, false, nil
 	}
 	if text, err = textfile.Read(file); err != nil {
-		return v, nil, false, fmt.Errorf("%s: %w", what, err)
+		return v, nil, false, fmt.Errorf("cannot read the %s: %w", what, err)
 	}
 	if bytes.Equal(text, before) {
 		return v, text, false, nil
 	}
 	if v, err = parse(text); err != nil {
-		return v, nil, false, fmt.Errorf("%s %s: %w", what, file, err)
+		return v, nil, false, fmt.Errorf("cannot parse the %s in %s: %w", what, file, err)
 	}
 	return v, text, true, nil
 }

@@ -11,19 +11,19 @@ import (
 
 // FilesConfig is about what devices upload.
 type FilesConfig struct {
-	Dir       string `yaml:"dir" usage:"directory of the hub's own blob endpoint, on a disk that all nodes share if there are several; empty: data/files"`
-	Container string `yaml:"container" usage:"container that devices upload to"`
+	Dir       string `yaml:"dir" usage:"directory where the hub stores uploaded files; in a cluster, it must be on a disk that all nodes share; if empty, <data>/files is used"`
+	Container string `yaml:"container" usage:"name of the blob container that devices upload to"`
 	// Account takes the place of Dir.
-	Account        string   `yaml:"account" usage:"address of an account of Azure Storage or Azurite that devices upload to instead, such as https://NAME.blob.core.windows.net; empty: the hub's own endpoint"`
-	AccountKeyFile string   `yaml:"account_key_file" usage:"file that holds the account's key"`
+	Account        string   `yaml:"account" usage:"URL of an Azure Storage or Azurite account that devices upload to, such as https://NAME.blob.core.windows.net; if empty, the hub stores the files itself"`
+	AccountKeyFile string   `yaml:"account_key_file" usage:"file that contains the access key for files.account"`
 	AccountKey     string   `yaml:"account_key" secret:"true"`
-	Hosts          []string `yaml:"hosts" usage:"hosts beside this hub whose containers imports and exports may use"`
-	MaxFile        Size     `yaml:"max_file" usage:"most bytes of a file"`
-	MaxDevice      Size     `yaml:"max_device" usage:"most bytes of a device's files"`
-	MaxTotal       Size     `yaml:"max_total" usage:"most bytes of all files"`
-	KeepFree       Size     `yaml:"keep_free" usage:"room on the disk that files leave to others"`
-	UploadTime     Duration `yaml:"upload_time" usage:"how long a device has for an upload"`
-	NoticeTTL      Duration `yaml:"notice_ttl" usage:"how long the notice of a file waits for a service to read it"`
+	Hosts          []string `yaml:"hosts" usage:"other blob storage hosts whose containers import and export jobs are allowed to use"`
+	MaxFile        Size     `yaml:"max_file" usage:"maximum size of one uploaded file"`
+	MaxDevice      Size     `yaml:"max_device" usage:"maximum total size of the files of one device"`
+	MaxTotal       Size     `yaml:"max_total" usage:"maximum total size of all uploaded files"`
+	KeepFree       Size     `yaml:"keep_free" usage:"disk space that must stay free; uploads that would leave less are rejected"`
+	UploadTime     Duration `yaml:"upload_time" usage:"how long a device has to finish an upload, from 1m to 48h"`
+	NoticeTTL      Duration `yaml:"notice_ttl" usage:"how long a file upload notification is kept for a service to read, from 1m to 48h"`
 }
 
 func defaultFiles() FilesConfig {
@@ -46,14 +46,14 @@ func (c *Config) FilesDir(data string) string {
 func (c *Config) validateFiles() error {
 	f := &c.Files
 	if store.CheckContainer(f.Container) != nil {
-		return c.Bad("files.container", f.Container, "3 to 63 lower-case letters, digits and single hyphens", "")
+		return c.Bad("files.container", f.Container, "a name of 3 to 63 lowercase letters, digits and non-consecutive hyphens", "")
 	}
 	if err := c.validateAccount(); err != nil {
 		return err
 	}
 	for _, h := range f.Hosts {
 		if u, err := url.Parse("https://" + h); err != nil || u.Host != h || u.Hostname() == "" {
-			return c.Bad("files.hosts", h, "hosts such as NAME.blob.core.windows.net or 10.0.0.1:10000", "")
+			return c.Bad("files.hosts", h, "a host such as NAME.blob.core.windows.net or 10.0.0.1:10000", "")
 		}
 	}
 	for _, n := range []struct {
@@ -61,7 +61,7 @@ func (c *Config) validateFiles() error {
 		value Size
 	}{{"files.max_file", f.MaxFile}, {"files.max_device", f.MaxDevice}, {"files.max_total", f.MaxTotal}, {"files.keep_free", f.KeepFree}} {
 		if n.value < minBytes {
-			return c.Bad(n.key, n.value.String(), "1MiB or more", "")
+			return c.Bad(n.key, n.value.String(), "a size of at least 1MiB", "")
 		}
 	}
 	for _, d := range []struct {
@@ -69,7 +69,7 @@ func (c *Config) validateFiles() error {
 		value Duration
 	}{{"files.upload_time", f.UploadTime}, {"files.notice_ttl", f.NoticeTTL}} {
 		if t := time.Duration(d.value); t < time.Minute || t > 48*time.Hour {
-			return c.Bad(d.key, d.value.String(), "1m to 48h", "")
+			return c.Bad(d.key, d.value.String(), "a duration from 1m to 48h", "")
 		}
 	}
 	return nil
@@ -79,18 +79,18 @@ func (c *Config) validateAccount() error {
 	f := &c.Files
 	if f.Account == "" {
 		if f.AccountKeyFile != "" {
-			return c.Bad("files.account_key_file", f.AccountKeyFile, "nothing without files.account", "")
+			return c.unusable("files.account_key_file", f.AccountKeyFile, "this key requires files.account", "set files.account, or remove files.account_key_file")
 		}
 		return nil
 	}
 	if f.Dir != "" {
-		return c.Bad("files.dir", f.Dir, "nothing with files.account", "")
+		return c.unusable("files.dir", f.Dir, "files.account is also set, so the hub does not store files itself", "remove one of the two keys")
 	}
 	if _, _, err := files.ParseAccount(f.Account); err != nil {
-		return c.Bad("files.account", f.Account, "an address such as https://NAME.blob.core.windows.net", "")
+		return c.Bad("files.account", f.Account, "a URL such as https://NAME.blob.core.windows.net", "")
 	}
 	if f.AccountKey == "" {
-		return c.Bad("files.account_key_file", f.AccountKeyFile, "a file that holds the account's key", "or set GEMELLO_FILES_ACCOUNT_KEY")
+		return c.Bad("files.account_key_file", f.AccountKeyFile, "a file that contains the storage account key", "alternatively, set GEMELLO_FILES_ACCOUNT_KEY")
 	}
 	return nil
 }

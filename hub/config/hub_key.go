@@ -27,5 +27,5 @@ func ParseHubKey(b []byte) ([]byte, error) {
 	if key, err := base64.StdEncoding.DecodeString(text); err == nil && len(key) == HubKeyBytes {
 		return key, nil
 	}
-	return nil, errors.New("32 bytes, raw or as hex or base64")
+	return nil, errors.New("a key of 32 bytes, either raw or encoded as hex or base64")
 }

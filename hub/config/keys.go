@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding"
 	"fmt"
 	"reflect"
@@ -115,14 +116,14 @@ func DecodeNode(file, prefix string, n *yaml.Node, v reflect.Value, origin map[s
 		return nil
 	}
 	if n.Kind != yaml.MappingNode {
-		return &Error{Origin: at(n), Key: strings.TrimSuffix(prefix, "."), Value: nodeText(n), Allowed: "a mapping with the keys " + strings.Join(FieldNames(v.Type()), ", ")}
+		return &Error{Origin: at(n), Key: cmp.Or(strings.TrimSuffix(prefix, "."), "top level"), Value: nodeText(n), Allowed: "a mapping with the keys " + strings.Join(FieldNames(v.Type()), ", ")}
 	}
 	seen := make(map[string]bool)
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, val := n.Content[i], resolveAlias(n.Content[i+1])
 		path := prefix + key.Value
 		if seen[key.Value] {
-			return Usagef("%s: %s: given twice; remove one", at(key), path)
+			return Usagef("%s: the key %q appears twice; remove one of them", at(key), path)
 		}
 		seen[key.Value] = true
 		field, tag, ok := FieldNamed(v, key.Value)
@@ -130,7 +131,7 @@ func DecodeNode(file, prefix string, n *yaml.Node, v reflect.Value, origin map[s
 			return unknownKey(at(key), path, FieldNames(v.Type()))
 		}
 		if tag.Get("secret") != "" {
-			return Usagef("%s: %s: secrets are not kept in the configuration file; use the environment (%s) or a file (%s)",
+			return Usagef("%s: %s: secrets are not allowed in the configuration file; set the environment variable %s, or put the secret in a file and set %s",
 				at(key), path, Key{Path: path}.Env(), path+"_file")
 		}
 		if isNull(val) {
@@ -168,7 +169,7 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 		for _, item := range n.Content {
 			item = resolveAlias(item)
 			if item.Kind != yaml.ScalarNode {
-				return &Error{Origin: at, Key: path, Value: nodeText(item), Allowed: "a list of texts"}
+				return &Error{Origin: at, Key: path, Value: nodeText(item), Allowed: "a list of strings"}
 			}
 			items = append(items, item.Value)
 		}
@@ -176,11 +177,11 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 	case v.Type() == reflect.TypeFor[pipeline.Names]() && n.Kind == yaml.MappingNode:
 		names := map[string]string{}
 		if n.Decode(&names) != nil {
-			return &Error{Origin: at, Key: path, Value: nodeText(n), Allowed: "name: topic"}
+			return &Error{Origin: at, Key: path, Value: nodeText(n), Allowed: "a mapping from names to topics, such as {iot-in: devices}"}
 		}
 		v.Set(reflect.ValueOf(pipeline.NamesOf(names)))
 	case n.Kind != yaml.ScalarNode:
-		return &Error{Origin: at, Key: path, Value: nodeText(n), Allowed: "a single value"}
+		return &Error{Origin: at, Key: path, Value: nodeText(n), Allowed: "a single value, not a list or mapping"}
 	default:
 		if allowed, ok := SetText(v, n.Value); !ok {
 			return &Error{Origin: at, Key: path, Value: n.Value, Allowed: allowed}
@@ -233,11 +234,10 @@ func FieldNames(t reflect.Type) []string {
 
 func unknownKey(at, path string, allowed []string) error {
 	name := path[strings.LastIndexByte(path, '.')+1:]
-	hint := "one of " + strings.Join(allowed, ", ")
 	if near := spelling.Nearest(name, allowed); near != "" {
-		hint += "; did you mean " + near + "?"
+		return Usagef("%s: unknown key %s; did you mean %q?", at, QuoteValue(path), near)
 	}
-	return Usagef("%s: %s: unknown key; allowed: %s", at, path, hint)
+	return Usagef("%s: unknown key %s; the valid keys here are %s", at, QuoteValue(path), strings.Join(allowed, ", "))
 }
 
 // IsItems reports whether a setting is a list of structs.

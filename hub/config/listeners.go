@@ -17,16 +17,16 @@ func (c *Config) validateListeners() error {
 		}
 		host, port, err := net.SplitHostPort(e.Addr)
 		if err != nil || !validPort(port, 0) || host != "" && !validListenHost(host) {
-			return c.Bad(e.Key, e.Addr, "[host]:port, or nothing to turn it off", "")
+			return c.Bad(e.Key, e.Addr, "[HOST]:PORT, or an empty string to disable the listener", "")
 		}
 		if e.Name == "mqtt" && host != "" && !IsLoopbackName(host) && !l.PlainAnywhere {
-			return c.Bad(e.Key, e.Addr, "a loopback address: it is not encrypted",
-				"use listeners.mqtts, or set listeners.plain_anywhere: true")
+			return c.unusable(e.Key, e.Addr, "unencrypted MQTT is only allowed on a loopback address",
+				"use listeners.mqtts, or set listeners.plain_anywhere to true")
 		}
 	}
 	for _, text := range l.Proxies {
 		if _, ok := parseNetwork(text); !ok {
-			return c.Bad("listeners.proxies", text, "addresses such as 10.0.0.7 and networks such as 10.0.0.0/24", "")
+			return c.Bad("listeners.proxies", text, "an IP address such as 10.0.0.7 or a network such as 10.0.0.0/24", "")
 		}
 	}
 	return nil

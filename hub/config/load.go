@@ -94,7 +94,7 @@ func (c *Config) setFrom(k Key, origin, text string) error {
 		if file, ok := strings.CutPrefix(text, "@"); ok {
 			b, err := textfile.Text(file, textfile.HashComments)
 			if err != nil {
-				return &Error{Origin: origin, Key: k.Path, Value: text, Allowed: "YAML text or @FILE", Remedy: err.Error()}
+				return &Error{Origin: origin, Key: k.Path, Value: text, Reason: err.Error(), Remedy: "give YAML text, or @FILE with a readable file"}
 			}
 			name, text = file, string(b)
 		}
@@ -118,7 +118,7 @@ func (c *Config) setFrom(k Key, origin, text string) error {
 func (c *Config) readFile(file string) error {
 	b, err := textfile.Text(file, textfile.HashComments)
 	if err != nil {
-		return Usagef("--config: %v; name a readable YAML file", err)
+		return Usagef("--config: cannot read the configuration file: %v; give the path of a readable YAML file", err)
 	}
 	root, err := ParseYAML(file, b)
 	if err != nil || root == nil {
@@ -135,10 +135,10 @@ func ParseYAML(file string, b []byte) (*yaml.Node, error) {
 	case errors.Is(err, io.EOF):
 		return nil, nil
 	case err != nil:
-		return nil, Usagef("%s: not YAML: %v%s", file, strings.TrimPrefix(err.Error(), "yaml: "), strayBlank(b))
+		return nil, Usagef("%s: invalid YAML: %v%s", file, strings.TrimPrefix(err.Error(), "yaml: "), strayBlank(b))
 	}
 	if err := dec.Decode(&second); !errors.Is(err, io.EOF) {
-		return nil, Usagef("%s: more than one YAML document; keep one", file)
+		return nil, Usagef("%s: the file contains more than one YAML document; remove the --- separator or the extra documents", file)
 	}
 	if len(doc.Content) == 0 {
 		return nil, nil
@@ -153,11 +153,11 @@ func strayBlank(text []byte) string {
 		blanks := line[:len(line)-len(strings.TrimLeft(line, " \t"))]
 		switch {
 		case strings.Contains(blanks, "\t"):
-			return fmt.Sprintf("; line %d begins with a tab: write blanks", i+1)
+			return fmt.Sprintf("; line %d is indented with a tab: use spaces instead", i+1)
 		case strings.Contains(line, "\u00a0"):
-			return fmt.Sprintf("; line %d has a no-break space: write a blank", i+1)
+			return fmt.Sprintf("; line %d contains a non-breaking space: replace it with a normal space", i+1)
 		case strings.HasPrefix(line, "```"):
-			return fmt.Sprintf("; line %d is of Markdown: remove it", i+1)
+			return fmt.Sprintf("; line %d is a Markdown code fence: remove it", i+1)
 		}
 	}
 	return ""
@@ -171,14 +171,14 @@ func (c *Config) readSecrets() error {
 		secret                     *string
 	}{
 		{"log.sasl.password_file", c.Log.SASL.PasswordFile, "password", "log.sasl.password", &c.Log.SASL.Password},
-		{"files.account_key_file", c.Files.AccountKeyFile, "account's key", "files.account_key", &c.Files.AccountKey},
+		{"files.account_key_file", c.Files.AccountKeyFile, "storage account key", "files.account_key", &c.Files.AccountKey},
 	} {
 		if x.file == "" {
 			continue
 		}
 		secret, err := textfile.Secret(x.file)
 		if err != nil {
-			return c.Bad(x.key, x.file, "a readable file that holds the "+x.what, err.Error())
+			return c.unusable(x.key, x.file, err.Error(), "give the path of a readable file that contains the "+x.what)
 		}
 		if _, fromEnv := c.Origin[x.secretKey]; !fromEnv {
 			*x.secret = secret
@@ -187,7 +187,14 @@ func (c *Config) readSecrets() error {
 	return nil
 }
 
-// Bad makes the error of a key, with the place where the key was set.
+// unusable returns the error for a well-formed value that conflicts with another key, or
+// that names a file which cannot be used.
+func (c *Config) unusable(key, value, reason, remedy string) error {
+	return &Error{Origin: c.Origin[key], Key: key, Value: value, Reason: reason, Remedy: remedy}
+}
+
+// Bad returns the error for an invalid value, with the place where the key was set.
+// allowed is a noun phrase that follows "expected".
 func (c *Config) Bad(key, value, allowed, remedy string) error {
 	return &Error{Origin: c.Origin[key], Key: key, Value: value, Allowed: allowed, Remedy: remedy}
 }

@@ -41,27 +41,27 @@ type LogAddresses struct {
 // Check returns what is wrong with the addresses.
 func (l *LogAddresses) Check() *Error {
 	if len(l.Listen) == 0 {
-		return &Error{Key: l.ListenKey, Allowed: "HOST:PORT, a loopback address such as 127.0.0.1:9092"}
+		return &Error{Key: l.ListenKey, Allowed: "HOST:PORT, such as 127.0.0.1:9092"}
 	}
 	if n := len(l.Advertise); n > 0 && n != len(l.Listen) {
-		return &Error{Key: l.AdvertiseKey, Value: l.Advertise.String(), Allowed: "one HOST:PORT for each address of " + l.ListenKey + ", in the same order"}
+		return &Error{Key: l.AdvertiseKey, Value: l.Advertise.String(), Allowed: "one HOST:PORT for each address in " + l.ListenKey + ", in the same order"}
 	}
 	for i, at := range l.Listen {
 		host, port, err := net.SplitHostPort(at)
 		switch {
 		case err != nil || !validPort(port, 0) || host != "" && !validListenHost(host):
-			return &Error{Key: l.ListenKey, Value: at, Allowed: "HOST:PORT, a loopback address such as 127.0.0.1:9092"}
+			return &Error{Key: l.ListenKey, Value: at, Allowed: "HOST:PORT, such as 127.0.0.1:9092"}
 		case !l.Users && !IsLoopbackName(host):
-			return &Error{Key: l.ListenKey, Value: at, Allowed: "a loopback address for a log without users", Remedy: l.Remedy}
+			return &Error{Key: l.ListenKey, Value: at, Reason: "without authentication, the log can only listen on a loopback address", Remedy: l.Remedy}
 		case isWildcard(host) && len(l.Advertise) == 0:
-			return &Error{Key: l.AdvertiseKey, Allowed: "HOST:PORT for each address of " + l.ListenKey + ": clients must be told a host to connect to, and " + strconv.Quote(at) + " names none"}
+			return &Error{Key: l.AdvertiseKey, Allowed: "the HOST:PORT that clients use to reach the log, because " + l.ListenKey + " " + strconv.Quote(at) + " has no specific host"}
 		case len(l.Advertise) == 0:
 			continue
 		}
 		told := l.Advertise[i]
 		host, port, err = net.SplitHostPort(told)
 		if err != nil || !validPort(port, 1) || isWildcard(host) || !validHostname(host) {
-			return &Error{Key: l.AdvertiseKey, Value: told, Allowed: "HOST:PORT that clients can connect to"}
+			return &Error{Key: l.AdvertiseKey, Value: told, Allowed: "a HOST:PORT that clients can connect to"}
 		}
 	}
 	return nil
@@ -77,6 +77,6 @@ func isWildcard(host string) bool {
 func (c *Config) LogAddresses() *LogAddresses {
 	return &LogAddresses{
 		Listen: c.Log.Listen, Advertise: c.Log.Advertise, ListenKey: "log.listen", AdvertiseKey: "log.advertise", Users: c.Log.AuthFile != "",
-		Remedy: "name a file of users with log.auth_file; several nodes need gemello log, or a Kafka",
+		Remedy: "set log.auth_file to a users file (for a cluster, use 'gemello log' or Kafka instead of the embedded log)",
 	}
 }

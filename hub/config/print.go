@@ -15,7 +15,7 @@ func (c *Config) Print(w io.Writer) error {
 	enc := yaml.NewEncoder(w)
 	enc.SetIndent(2)
 	if err := enc.Encode(encodeNode(reflect.ValueOf(c).Elem())); err != nil {
-		return fmt.Errorf("print configuration: %w", err)
+		return fmt.Errorf("cannot print the configuration: %w", err)
 	}
 	return enc.Close()
 }

@@ -15,7 +15,7 @@ const maxRoutes = 200
 func (c *Config) validateRouting() error {
 	r := &c.Routing
 	if r.Fallback != "" && r.Fallback != "on" && r.Fallback != "off" {
-		return c.Bad("routing.fallback", r.Fallback, "on, off or empty", "")
+		return c.Bad("routing.fallback", r.Fallback, "on, off or an empty string", "")
 	}
 	for _, n := range []struct {
 		key     string
@@ -33,7 +33,7 @@ func (c *Config) validateRouting() error {
 		key := "webhooks[" + strconv.Itoa(i) + "]."
 		w := &c.Webhooks[i]
 		if err := webhook.CheckURL(w.URL, r.PrivateWebhooks); err != nil {
-			return c.Bad(key+"url", webhook.Shown(w.URL), "https://host/path", err.Error())
+			return c.Bad(key+"url", webhook.Shown(w.URL), "a URL such as https://HOST/PATH", err.Error())
 		}
 		if err := c.readable(key+"authorization_file", w.AuthorizationFile); err != nil {
 			return err

@@ -29,12 +29,12 @@ func (c *Config) validateSASL() error {
 	switch s.Mechanism {
 	case "":
 		if s.User != "" || s.Password != "" || s.Token != "" || s.TokenFile != "" || s.TokenURL != "" || s.CredentialsFile != "" {
-			return c.Bad("log.sasl.mechanism", "", "one of "+saslMechanisms+" with credentials", "")
+			return c.Bad("log.sasl.mechanism", "", "one of "+saslMechanisms+", because SASL credentials are set", "")
 		}
 		return nil
 	case "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", eventlog.OAuthBearer, eventlog.AWSIAM:
 	default:
-		return c.Bad("log.sasl.mechanism", s.Mechanism, saslMechanisms+" or nothing", "")
+		return c.Bad("log.sasl.mechanism", s.Mechanism, "one of "+saslMechanisms+", or an empty string to disable SASL", "")
 	}
 	if err := c.validateSASLKeys(); err != nil {
 		return err
@@ -45,10 +45,10 @@ func (c *Config) validateSASL() error {
 		err = c.validateToken()
 	case eventlog.AWSIAM:
 		if s.CredentialsFile == "" {
-			err = c.validatePassword("the id of an access key, or log.sasl.credentials_file instead")
+			err = c.validatePassword("an AWS access key ID, unless log.sasl.credentials_file is set")
 		}
 	default:
-		err = c.validatePassword("a user name with log.sasl.mechanism")
+		err = c.validatePassword("a user name, because log.sasl.mechanism is set")
 	}
 	if err != nil || strings.HasPrefix(s.Mechanism, "SCRAM") || c.Log.TLS.Enabled {
 		return err
@@ -61,8 +61,8 @@ func (c *Config) validateSASL() error {
 		if s.Mechanism != "PLAIN" {
 			shown = "token"
 		}
-		return c.Bad("log.sasl.mechanism", s.Mechanism, s.Mechanism+" with TLS only, off loopback: it shows the "+shown,
-			"set log.tls.enabled: true, or use SCRAM-SHA-512")
+		return c.unusable("log.sasl.mechanism", s.Mechanism, "without TLS, this mechanism sends the "+shown+" over the network unencrypted",
+			"set log.tls.enabled to true, or use SCRAM-SHA-512")
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (c *Config) validateSASLKeys() error {
 		switch {
 		case k.value == "":
 		case !slices.Contains(k.of, s.Mechanism):
-			return c.Bad(key, k.value, "nothing with "+s.Mechanism, "it is for "+strings.Join(k.of, " and "))
+			return c.unusable(key, k.value, "this key only applies to "+strings.Join(k.of, " and ")+", but log.sasl.mechanism is "+s.Mechanism, "remove the key or change the mechanism")
 		case k.file:
 			if err := c.readable(key, k.value); err != nil {
 				return err
@@ -107,7 +107,7 @@ func (c *Config) validatePassword(user string) error {
 		return c.Bad("log.sasl.user", "", user, "")
 	}
 	if s.Password == "" {
-		return c.Bad("log.sasl.password_file", s.PasswordFile, "a file that holds the password", "or set GEMELLO_LOG_SASL_PASSWORD")
+		return c.Bad("log.sasl.password_file", s.PasswordFile, "a file that contains the password", "alternatively, set GEMELLO_LOG_SASL_PASSWORD")
 	}
 	return nil
 }
@@ -122,17 +122,18 @@ func (c *Config) validateToken() error {
 		}
 	}
 	if sources != 1 {
-		return c.Bad("log.sasl.token_file", s.TokenFile, "one source of tokens: a file, GEMELLO_LOG_SASL_TOKEN or log.sasl.token_url", "")
+		return c.unusable("log.sasl.mechanism", s.Mechanism, "this mechanism requires exactly one source of tokens",
+			"set one of log.sasl.token_file, log.sasl.token_url and GEMELLO_LOG_SASL_TOKEN")
 	}
 	if s.TokenURL == "" {
 		return nil
 	}
 	u, err := url.Parse(s.TokenURL)
 	if err == nil && u.User != nil {
-		return c.Bad("log.sasl.token_url", u.Redacted(), "an address without name and password", "give them as log.sasl.user and log.sasl.password_file")
+		return c.Bad("log.sasl.token_url", u.Redacted(), "a URL without a user name or password", "set log.sasl.user and log.sasl.password_file instead")
 	}
 	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !IsLoopbackName(u.Hostname())) {
-		return c.Bad("log.sasl.token_url", s.TokenURL, "https://HOST/PATH, or http on loopback", "")
+		return c.Bad("log.sasl.token_url", s.TokenURL, "a URL such as https://HOST/PATH (http is only allowed for loopback addresses)", "")
 	}
-	return c.validatePassword("what the token's issuer knows this client by")
+	return c.validatePassword("the OAuth client ID, because log.sasl.token_url is set")
 }

@@ -10,24 +10,24 @@ import (
 // ThrottleConfig limits how much the hub takes of each kind of operation, and
 // how much of that one device may use.
 type ThrottleConfig struct {
-	Preset         string `yaml:"preset" usage:"s1, s2 or s3: the rates of an Azure IoT Hub; empty: none"`
-	Units          int    `yaml:"units" usage:"units that the preset is for"`
-	Registry       string `yaml:"registry" usage:"registry operations; empty here and below: the preset's rate"`
-	Connections    string `yaml:"connections" usage:"new connections of devices"`
-	D2C            string `yaml:"d2c" usage:"messages of devices"`
-	C2D            string `yaml:"c2d" usage:"commands to devices"`
-	C2DReceive     string `yaml:"c2d_receive" usage:"polls for commands over HTTPS"`
-	Methods        string `yaml:"methods" usage:"direct methods, in units of 4 KiB begun"`
-	Queries        string `yaml:"queries" usage:"queries"`
-	TwinReads      string `yaml:"twin_reads" usage:"twins read"`
-	TwinUpdates    string `yaml:"twin_updates" usage:"twins changed"`
-	Jobs           string `yaml:"jobs" usage:"operations on jobs"`
-	Configurations string `yaml:"configurations" usage:"operations on configurations"`
+	Preset         string `yaml:"preset" usage:"apply the rate limits of an Azure IoT Hub tier: s1, s2 or s3; the other throttle keys override single limits; if empty, no preset applies"`
+	Units          int    `yaml:"units" usage:"number of Azure IoT Hub units that throttle.preset is calculated for"`
+	Registry       string `yaml:"registry" usage:"hub-wide rate limit for identity registry operations, such as 100/min, 50/s or off"`
+	Connections    string `yaml:"connections" usage:"hub-wide rate limit for new device connections"`
+	D2C            string `yaml:"d2c" usage:"hub-wide rate limit for device-to-cloud messages"`
+	C2D            string `yaml:"c2d" usage:"hub-wide rate limit for sending cloud-to-device messages"`
+	C2DReceive     string `yaml:"c2d_receive" usage:"hub-wide rate limit for HTTPS requests that poll for cloud-to-device messages"`
+	Methods        string `yaml:"methods" usage:"hub-wide rate limit for direct method calls; a call counts once per 4 KiB of payload, rounded up"`
+	Queries        string `yaml:"queries" usage:"hub-wide rate limit for device queries"`
+	TwinReads      string `yaml:"twin_reads" usage:"hub-wide rate limit for device twin reads"`
+	TwinUpdates    string `yaml:"twin_updates" usage:"hub-wide rate limit for device twin updates"`
+	Jobs           string `yaml:"jobs" usage:"hub-wide rate limit for job operations"`
+	Configurations string `yaml:"configurations" usage:"hub-wide rate limit for operations on automatic device configurations"`
 
-	DeviceMessages    string `yaml:"device_messages" usage:"messages of one connection"`
-	DeviceRequests    string `yaml:"device_requests" usage:"twin requests of one connection"`
-	DeviceConnections string `yaml:"device_connections" usage:"new connections of one device"`
-	DevicePolls       string `yaml:"device_polls" usage:"polls over HTTPS of one device that find no command; slowed down beyond"`
+	DeviceMessages    string `yaml:"device_messages" usage:"rate limit for the messages of each device connection"`
+	DeviceRequests    string `yaml:"device_requests" usage:"rate limit for the twin requests of each device connection"`
+	DeviceConnections string `yaml:"device_connections" usage:"rate limit for new connections by each device"`
+	DevicePolls       string `yaml:"device_polls" usage:"rate limit for each device's HTTPS polls that find no cloud-to-device message; faster polls are delayed"`
 }
 
 // DefaultThrottle lets one device do much, and the hub everything.
@@ -66,7 +66,7 @@ func (c *Config) validateThrottle() error {
 		return err
 	}
 	if _, err := throttle.Preset(t.Preset, t.Units); err != nil {
-		return c.Bad("throttle.preset", t.Preset, "s1, s2, s3 or nothing", "")
+		return c.Bad("throttle.preset", t.Preset, "s1, s2, s3 or an empty string", "")
 	}
 	for _, k := range Keys(c) {
 		name, ok := strings.CutPrefix(k.Path, "throttle.")

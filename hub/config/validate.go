@@ -49,15 +49,15 @@ func (c *Config) validateNames() error {
 	}
 	for i, h := range c.Hostnames {
 		if !validHostname(h) {
-			return c.Bad("hostnames", h, "host names and IP addresses without scheme and port", "")
+			return c.Bad("hostnames", h, "a host name or IP address without a scheme or port", "")
 		}
 		if slices.Contains(c.Hostnames[:i], h) {
-			return c.Bad("hostnames", h, "each name once", "")
+			return c.unusable("hostnames", h, "the name is listed twice", "remove one of the entries")
 		}
 	}
 	// Topic names are the prefix and up to 15 bytes more; Kafka allows 249.
 	if !hubPattern.MatchString(c.Hub) {
-		return c.Bad("hub", c.Hub, "1 to 64 of a-z, 0-9, '-', '_' and '.', beginning with a letter or digit", "")
+		return c.Bad("hub", c.Hub, "a name of 1 to 64 characters (a-z, 0-9, '-', '_' or '.') that starts with a letter or digit", "")
 	}
 	if strings.TrimSpace(c.Data) == "" {
 		return c.Bad("data", c.Data, "the path of a directory", "")
@@ -71,10 +71,11 @@ var (
 )
 
 func (c *Config) validateLog() error {
+	const embeddedOnly = "this key only applies to the embedded log, but log.kafka is set"
 	l := &c.Log
 	for _, seed := range l.Kafka {
 		if host, port, err := net.SplitHostPort(seed); err != nil || host == "" || !validPort(port, 1) {
-			return c.Bad("log.kafka", seed, "seed brokers as host:port", "")
+			return c.Bad("log.kafka", seed, "a broker address as HOST:PORT", "")
 		}
 	}
 	if len(l.Kafka) == 0 {
@@ -83,11 +84,11 @@ func (c *Config) validateLog() error {
 			return err
 		}
 	} else if len(l.Advertise) > 0 {
-		return c.Bad("log.advertise", l.Advertise.String(), "nothing with log.kafka: its brokers have addresses of their own", "")
+		return c.unusable("log.advertise", l.Advertise.String(), embeddedOnly, "remove one of the two keys")
 	}
 	if l.AuthFile != "" {
 		if len(l.Kafka) > 0 {
-			return c.Bad("log.auth_file", l.AuthFile, "nothing with log.kafka: its brokers know their users", "")
+			return c.unusable("log.auth_file", l.AuthFile, embeddedOnly, "remove one of the two keys")
 		}
 		if err := c.readable("log.auth_file", l.AuthFile); err != nil {
 			return err
@@ -97,22 +98,22 @@ func (c *Config) validateLog() error {
 		return err
 	}
 	if l.Replication < 0 || l.Replication > 32 {
-		return c.Bad("log.replication", strconv.Itoa(l.Replication), "0 (the cluster's default) to 32", "")
+		return c.Bad("log.replication", strconv.Itoa(l.Replication), "a number from 1 to 32, or 0 for the default of the Kafka cluster", "")
 	}
 	if l.MinInsync < 0 || l.Replication > 0 && l.MinInsync > l.Replication {
-		return c.Bad("log.min_insync", strconv.Itoa(l.MinInsync), "0 (the cluster's default) to log.replication", "")
+		return c.Bad("log.min_insync", strconv.Itoa(l.MinInsync), "a number from 1 to log.replication, or 0 for the default of the Kafka cluster", "")
 	}
 	if l.Compression != CompressionLZ4 && l.Compression != compressionNone {
 		return c.Bad("log.compression", l.Compression, "lz4 or none", "")
 	}
 	if d := time.Duration(l.Retention); d < minRetention {
-		return c.Bad("log.retention", l.Retention.String(), "1h or more: a replay reads back that far", "")
+		return c.Bad("log.retention", l.Retention.String(), "a duration of at least 1h, because a node replays recent records when it recovers", "")
 	}
 	if l.RetentionBytes < minBytes {
-		return c.Bad("log.retention_bytes", l.RetentionBytes.String(), "1MiB or more", "")
+		return c.Bad("log.retention_bytes", l.RetentionBytes.String(), "a size of at least 1MiB", "")
 	}
 	if d := time.Duration(l.MaxTransaction); d < time.Second || d > MaxTransaction {
-		return c.Bad("log.max_transaction", l.MaxTransaction.String(), "1s to "+Duration(MaxTransaction).String(), "")
+		return c.Bad("log.max_transaction", l.MaxTransaction.String(), "a duration from 1s to "+Duration(MaxTransaction).String(), "")
 	}
 	return c.validateKafkaSecurity()
 }
@@ -124,7 +125,7 @@ func (c *Config) validateKafkaSecurity() error {
 			continue
 		}
 		if !t.Enabled {
-			return c.Bad(f.key, f.file, "nothing while log.tls.enabled is false", "set log.tls.enabled: true")
+			return c.unusable(f.key, f.file, "TLS for Kafka connections is disabled", "set log.tls.enabled to true")
 		}
 		if err := c.readable(f.key, f.file); err != nil {
 			return err
@@ -142,7 +143,7 @@ func (c *Config) validateTLS() error {
 		return err
 	}
 	if t.CA != "" && t.Cert == "" {
-		return c.Bad("tls.ca", t.CA, "nothing without tls.cert and tls.key", "")
+		return c.unusable("tls.ca", t.CA, "this key requires tls.cert and tls.key", "set both, or remove tls.ca")
 	}
 	for _, f := range []struct{ key, file string }{{"tls.cert", t.Cert}, {"tls.key", t.Key}, {"tls.ca", t.CA}, {"tls.device_ca", t.DeviceCA}, {"tls.device_revoked", t.DeviceRevoked}} {
 		if err := c.readable(f.key, f.file); err != nil {
@@ -151,14 +152,14 @@ func (c *Config) validateTLS() error {
 	}
 	if t.CA != "" {
 		if _, err := textfile.LoadPool(t.CA); err != nil {
-			return c.Bad("tls.ca", t.CA, "a PEM file of certificates", err.Error())
+			return c.unusable("tls.ca", t.CA, err.Error(), "the file must contain certificates in PEM format")
 		}
 	}
 	if _, _, _, err := ReadDeviceCAs(t.DeviceCA, nil); err != nil {
-		return c.Bad("tls.device_ca", t.DeviceCA, "a PEM file of CA certificates", err.Error())
+		return c.unusable("tls.device_ca", t.DeviceCA, err.Error(), "the file must contain CA certificates in PEM format")
 	}
 	if _, _, _, err := ReadRevoked(t.DeviceRevoked, nil); err != nil {
-		return c.Bad("tls.device_revoked", t.DeviceRevoked, "a file of fingerprints, one a line", err.Error())
+		return c.unusable("tls.device_revoked", t.DeviceRevoked, err.Error(), "the file must contain one certificate fingerprint per line")
 	}
 	return nil
 }
@@ -177,14 +178,14 @@ func (c *Config) validateSecrets() error {
 
 func (c *Config) validateLimits() error {
 	if d := time.Duration(c.Commit.Interval); d < minCommitInterval || d > maxCommitInterval {
-		return c.Bad("commit.interval", c.Commit.Interval.String(), "10ms to 2s", "")
+		return c.Bad("commit.interval", c.Commit.Interval.String(), "a duration from 10ms to 2s", "")
 	}
 	for _, n := range []struct {
 		key   string
 		value int
 	}{{"limits.connections", c.Limits.Connections}, {"limits.handshakes", c.Limits.Handshakes}, {"limits.http_connections", c.Limits.HTTPConnections}} {
 		if n.value < 1 {
-			return c.Bad(n.key, strconv.Itoa(n.value), "1 or more", "")
+			return c.Bad(n.key, strconv.Itoa(n.value), "a number of at least 1", "")
 		}
 	}
 	for _, n := range []struct {
@@ -192,11 +193,11 @@ func (c *Config) validateLimits() error {
 		value Size
 	}{{"limits.append_bytes", c.Limits.AppendBytes}, {"limits.memory", c.Limits.Memory}, {"limits.window_memory", c.Limits.WindowMemory}} {
 		if n.value < minBytes {
-			return c.Bad(n.key, n.value.String(), "1MiB or more", "")
+			return c.Bad(n.key, n.value.String(), "a size of at least 1MiB", "")
 		}
 	}
 	if n := c.Limits.TotalMemory; n != 0 && n < LeastMemory {
-		return c.Bad("limits.total_memory", n.String(), "0, or 128MiB or more", "")
+		return c.Bad("limits.total_memory", n.String(), "a size of at least 128MiB, or 0 to use the available memory", "")
 	}
 	if !slices.Contains([]string{"debug", "info", "warn", "error"}, c.Logging.Level) {
 		return c.Bad("logging.level", c.Logging.Level, "debug, info, warn or error", "")
@@ -210,11 +211,11 @@ func (c *Config) validateLimits() error {
 func (c *Config) validateIPFilter() error {
 	for _, text := range c.IPFilter {
 		if _, err := ipfilter.ParseRule(text); err != nil {
-			return c.Bad("ip_filter", text, "accept|reject CIDR [devices|service]", "")
+			return c.Bad("ip_filter", text, "a rule of the form 'accept|reject CIDR [devices|service]', such as 'accept 10.0.0.0/8'", "")
 		}
 	}
 	if len(c.IPFilter) > ipfilter.MaxRules {
-		return c.Bad("ip_filter", strconv.Itoa(len(c.IPFilter))+" rules", "at most "+strconv.Itoa(ipfilter.MaxRules), "")
+		return c.Bad("ip_filter", strconv.Itoa(len(c.IPFilter))+" rules", "at most "+strconv.Itoa(ipfilter.MaxRules)+" rules", "")
 	}
 	return nil
 }
@@ -227,15 +228,15 @@ func (c *Config) validateBridges() error {
 		prefix := "bridges[" + strconv.Itoa(i) + "]."
 		switch {
 		case !bridgePattern.MatchString(b.Name):
-			return c.Bad(prefix+"name", b.Name, "1 to 64 letters, digits, '-', '_' and '.'", "")
+			return c.Bad(prefix+"name", b.Name, "a name of 1 to 64 letters, digits, '-', '_' or '.'", "")
 		case seen[b.Name]:
-			return c.Bad(prefix+"name", b.Name, "each name once", "")
+			return c.unusable(prefix+"name", b.Name, "another bridge has the same name", "give each bridge its own name")
 		case b.Broker == "":
-			return c.Bad(prefix+"broker", "", "mqtt://host:1883 or mqtts://host:8883", "")
+			return c.Bad(prefix+"broker", "", "a URL such as mqtt://HOST:1883 or mqtts://HOST:8883", "")
 		}
 		seen[b.Name] = true
 		if _, err := bridge.ParseTemplate(b.Template); err != nil {
-			return c.Bad(prefix+"template", b.Template, "a topic with {deviceId}, such as plant/{deviceId}/data", err.Error())
+			return c.Bad(prefix+"template", b.Template, "an MQTT topic that contains {deviceId}, such as plant/{deviceId}/data", err.Error())
 		}
 	}
 	return nil
@@ -244,15 +245,19 @@ func (c *Config) validateBridges() error {
 // upTo checks a number that begins with 1.
 func (c *Config) upTo(key string, n, most int) error {
 	if n < 1 || n > most {
-		return c.Bad(key, strconv.Itoa(n), "1 to "+strconv.Itoa(most), "")
+		return c.Bad(key, strconv.Itoa(n), "a number from 1 to "+strconv.Itoa(most), "")
 	}
 	return nil
 }
 
 // certWithKey checks that a section names a certificate together with its key.
 func (c *Config) certWithKey(section, cert, key string) error {
-	if (cert == "") != (key == "") {
-		return c.Bad(section+".cert", cert, "both "+section+".cert and "+section+".key, or neither", "")
+	remedy := "set both " + section + ".cert and " + section + ".key, or neither"
+	switch {
+	case cert != "" && key == "":
+		return c.unusable(section+".cert", cert, "the certificate has no private key", remedy)
+	case cert == "" && key != "":
+		return c.unusable(section+".key", key, "the private key has no certificate", remedy)
 	}
 	return nil
 }
@@ -267,13 +272,13 @@ func (c *Config) readable(key, file string) error {
 	if err != nil {
 		remedy := "check the path"
 		if errors.Is(err, fs.ErrPermission) {
-			remedy = "give this user the right to read it"
+			remedy = "give the current user permission to read it"
 		}
-		return c.Bad(key, file, "a readable file", remedy)
+		return c.Bad(key, file, "the path of a readable file", remedy)
 	}
 	defer f.Close()
 	if st, err := f.Stat(); err == nil && st.IsDir() {
-		return c.Bad(key, file, "a readable file, not a directory", "")
+		return c.Bad(key, file, "the path of a file, not a directory", "")
 	}
 	return nil
 }

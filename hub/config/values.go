@@ -59,7 +59,7 @@ func (s *Size) UnmarshalText(b []byte) error {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 || n > math.MaxInt64/unit {
-		return errors.New("a size such as 64MiB, 10GiB or a number of bytes")
+		return errors.New("a size such as 64MiB or 10GiB, or a number of bytes")
 	}
 	*s = Size(n * unit)
 	return nil
@@ -71,16 +71,29 @@ type Error struct {
 	Origin  string // file:line, flag or variable; empty for a default
 	Key     string
 	Value   string
-	Allowed string
-	Remedy  string // empty: set it right where it was set
+	Allowed string // a noun phrase that follows "expected"
+	Reason  string // instead of Allowed: why a well-formed value cannot be used
+	Remedy  string // empty: correct the value where it was set
 }
 
 func (e *Error) Error() string {
 	var b strings.Builder
-	if e.Origin != "" {
-		fmt.Fprintf(&b, "%s: ", e.Origin)
+	switch e.Origin {
+	case "":
+		b.WriteString(e.Key)
+	case "--" + e.Key: // the flag already names the key
+		b.WriteString(e.Origin)
+	default:
+		b.WriteString(e.Origin + ": " + e.Key)
 	}
-	fmt.Fprintf(&b, "%s: %s is not allowed; allowed: %s", e.Key, QuoteValue(e.Value), e.Allowed)
+	switch {
+	case e.Reason != "":
+		fmt.Fprintf(&b, ": cannot use %s: %s", QuoteValue(e.Value), e.Reason)
+	case e.Value == "":
+		fmt.Fprintf(&b, ": a value is required; expected %s", e.Allowed)
+	default:
+		fmt.Fprintf(&b, ": invalid value %s; expected %s", QuoteValue(e.Value), e.Allowed)
+	}
 	if e.Remedy != "" {
 		fmt.Fprintf(&b, "; %s", e.Remedy)
 	}
