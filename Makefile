@@ -15,7 +15,7 @@ LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 export PATH := $(PATH):/usr/local/go/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-all test-go test-sdk test-console test-clients test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format check cross package clean
+.PHONY: help build run test test-all test-go test-sdk test-console test-clients test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -94,6 +94,9 @@ lint-js: ## tsc on the console's source; ESLint and Prettier on the files that .
 format: ## rewrite Go and JavaScript files as the linters want them
 	gofmt -w $$($(GO) list -f '{{.Dir}}/*.go' ./...)
 	.ci/lint/javascript.sh --write
+
+docs: ## regenerate the reference pages for commands, configuration and metrics from the code
+	CGO_ENABLED=0 $(GO) test -count=1 -trimpath -vet=off -tags $(TAGS) -run '^TestReferencePage' ./internal/refdocs ./hub/config ./cmd/gemello -update
 
 cross: ## compile for each supported system without cgo
 	@for p in $(SYSTEMS); do \

@@ -1,49 +1,38 @@
 package hub
 
 import (
-	"bytes"
-	"io/fs"
 	"net/http"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/internal/refdocs"
 )
 
-const metricsPage = "../docs/reference/metrics.md"
-
-// TestMetricsPage: what a node that has done some work exports is on the page,
-// and what is on the page is exported or, with labels not seen yet, in the source.
-func TestMetricsPage(t *testing.T) {
-	page, err := os.ReadFile(metricsPage)
+// The metrics page is generated from the source. This test checks that reading of the source
+// against a node that has done some work: names, types, labels and help must agree.
+func TestMetricsPageMatchesARunningNode(t *testing.T) {
+	declared, err := refdocs.Metrics("..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	documented := map[string]bool{}
-	for _, m := range regexp.MustCompile("(?m)^\\| `(gemello_[a-z_]+)` \\|").FindAllSubmatch(page, -1) {
-		documented[string(m[1])] = true
+	family := regexp.MustCompile(`(?m)^# HELP (gemello_\S+) (.*)\n# TYPE \S+ (\w+)\n(.*)`)
+	label := regexp.MustCompile(`[{,](\w+)="`)
+	exported := family.FindAllStringSubmatch(string(scrape(t)), -1)
+	if len(exported) < len(declared)/2 {
+		t.Errorf("the node exports only %d of %d metrics", len(exported), len(declared))
 	}
-	exported := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(?m)^# TYPE (gemello_\S+)`).FindAllSubmatch(scrape(t), -1) {
-		exported[string(m[1])] = true
-		if !documented[string(m[1])] {
-			t.Errorf("%s lacks %s", metricsPage, m[1])
+	for _, f := range exported {
+		got := refdocs.Metric{Name: f[1], Help: f[2], Type: f[3]}
+		for _, l := range label.FindAllStringSubmatch(f[4], -1) {
+			if l[1] != "le" { // a histogram's bucket
+				got.Labels = append(got.Labels, l[1])
+			}
 		}
-	}
-	source := metricsSource(t)
-	for name := range documented {
-		if exported[name] {
-			continue
-		}
-		// In the source a name may be put together from its parts.
-		part := strings.TrimPrefix(name, "gemello_")
-		_, rest, _ := strings.Cut(part, "_")
-		if !slices.ContainsFunc([]string{name, part, rest}, func(s string) bool { return bytes.Contains(source, []byte(`"`+s+`"`)) }) {
-			t.Errorf("%s has %s, which nothing exports", metricsPage, name)
+		if !slices.ContainsFunc(declared, func(m refdocs.Metric) bool { return m.Row() == got.Row() }) {
+			t.Errorf("the node exports a metric that was not found in the source: %s", strings.TrimSpace(got.Row()))
 		}
 	}
 }
@@ -65,24 +54,4 @@ func scrape(t *testing.T) []byte {
 		t.Fatalf("status %d", status)
 	}
 	return []byte(text)
-}
-
-// metricsSource is the text of all files that declare metrics.
-func metricsSource(t *testing.T) []byte {
-	t.Helper()
-	var all []byte
-	err := filepath.WalkDir("..", func(p string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !strings.HasSuffix(d.Name(), ".go") || strings.HasSuffix(d.Name(), "_test.go") {
-			return err
-		}
-		b, err := os.ReadFile(p)
-		if bytes.Contains(b, []byte("client_golang/prometheus")) {
-			all = append(all, b...)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all
 }
