@@ -48,13 +48,15 @@ type TailRequest struct {
 	Follow bool // go on at the end
 	// Key, when not nil, leaves out records with another one.
 	Key []byte
+	// Telemetry leaves out the hub's own events, such as lifecycle and connection events.
+	Telemetry bool
 	// Accept, when not nil, leaves out records for which it is false.
 	Accept func(*TopicRecord) bool
 	// Progress, when not nil, is told how far the reading is: before the first record in the
 	// order of partitions, and after each group of records. It is called like visit.
 	Progress func(TailProgress) error
 	// Rest, when not nil, tells for how long no record is wanted. It is asked after Progress once
-	// all is out that was there when the reading began, unless Key or Accept choose records. What
+	// all is out that was there when the reading began, unless records are filtered. What
 	// comes meanwhile is not read, but counted as Skipped by its offsets, of which transactions
 	// have some for themselves.
 	Rest func() time.Duration

@@ -24,6 +24,7 @@ type topicQuery struct {
 
 	limit         int
 	start, follow bool
+	telemetry     bool
 }
 
 // topicQueryOf reads the parameters of GET /topics/{topic}/records.
@@ -61,6 +62,11 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 			return t, fmt.Errorf("%w: follow %.20q, allowed are true and false", device.ErrArgument, v)
 		}
 	}
+	if v := q.Get("telemetry"); v != "" {
+		if t.telemetry, err = strconv.ParseBool(v); err != nil {
+			return t, fmt.Errorf("%w: invalid telemetry parameter %.20q; use true or false", device.ErrArgument, v)
+		}
+	}
 	if q.Has("key") {
 		key := q.Get("key")
 		t.Key = &key
@@ -71,7 +77,7 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 
 // request checks the query and compiles its condition.
 func (t *topicQuery) request(topics Topics) (r TailRequest, err error) {
-	r = TailRequest{Topic: t.Topic, Partition: -1, FromStart: t.start, Since: t.Since, Last: t.Last, Limit: t.limit, Follow: t.follow}
+	r = TailRequest{Topic: t.Topic, Partition: -1, FromStart: t.start, Since: t.Since, Last: t.Last, Limit: t.limit, Follow: t.follow, Telemetry: t.telemetry}
 	if err := topicname.Check(t.Topic); err != nil {
 		return r, fmt.Errorf("%w: topic %.40q: %w; a topic's name has %s", device.ErrArgument, t.Topic, err, topicname.Allowed)
 	}

@@ -36,20 +36,6 @@ type BoundListeners struct {
 	Missing []MissingListener
 }
 
-// MissingListener says why a node starts without a listener.
-type MissingListener struct {
-	Name string // https or amqps
-	Err  error
-}
-
-// Impact says who can't connect.
-func (m *MissingListener) Impact() string {
-	if m.Name == "amqps" {
-		return "devices and services over AMQP, and readers of events, can't connect"
-	}
-	return "service SDKs and devices over HTTPS or WebSocket can't connect"
-}
-
 // Named returns a listener, or nil when it is off.
 func (b *BoundListeners) Named(name string) *BoundListener {
 	for _, l := range b.All {
@@ -287,7 +273,7 @@ func (b *binder) explain(c *config.Config, e config.ListenerEntry, err error) er
 	case isAddrInUse(err):
 		return config.Usagef("%s: port %d is in use on %s by %s; stop it, or choose another port with --%s", key, port, at, portOwner(host, port), flag)
 	case isNoRight(err):
-		return config.Usagef("%s: this user may not listen on %s; %s", key, at, rightsRemedy(b.goos, flag))
+		return &portDeniedError{port, config.Usagef("%s: this user may not listen on %s; %s", key, at, rightsRemedy(b.goos, flag))}
 	case isNoSuchAddress(err):
 		return config.Usagef("%s: %s is not an address of this machine; choose one that is with --%s", key, at, flag)
 	default:

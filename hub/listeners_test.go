@@ -162,7 +162,11 @@ func TestRefusedPortHasTheSystemsRemedy(t *testing.T) {
 		}
 		defer bound.Close()
 		if m := bound.Missing; bound.Named("https") != nil || len(m) != 2 || !strings.Contains(m[0].Impact(), "HTTPS") || !strings.Contains(m[1].Impact(), "AMQP") {
-			t.Errorf("HTTPS %v, missing %+v", bound.Named("https"), m)
+			t.Fatalf("HTTPS %v, missing %+v", bound.Named("https"), m)
+		}
+		health := bound.Missing[0].component()
+		if health.Name != "https" || health.State != "degraded" || health.Cause != "this user is not allowed to listen on port 443" || len(health.Next) > 90 {
+			t.Errorf("the health component is not short and degraded: %+v", health)
 		}
 	})
 	t.Run("a demo takes another", func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
@@ -27,6 +28,8 @@ type topicReading struct {
 	record  api.TopicRecord // handed out last; its headers are used again
 	grows   bool            // partitions that are made meanwhile are read, too
 	looked  time.Time       // for such ones
+
+	deviceLog bool // the topic is the hub's device log
 }
 
 // errLimit ends a reading that has handed out enough.
@@ -51,7 +54,7 @@ func (t topicsAdapter) Tail(ctx context.Context, r api.TailRequest, visit func(*
 		return err
 	}
 	defer reader.Close()
-	g := &topicReading{t: t, r: &r, reader: reader, visit: visit, next: first}
+	g := &topicReading{t: t, r: &r, reader: reader, visit: visit, next: first, deviceLog: r.Topic == eventlog.NamesOf(t.hub).DeviceLog}
 	if r.Last > 0 {
 		if err = g.readNewest(ctx, first, offsets); err == nil {
 			for p := range first {
@@ -176,7 +179,7 @@ func (g *topicReading) read(ctx context.Context, offsets map[int32]eventlog.Rang
 // rest leaves the topic alone for as long as no record is wanted, and goes on with what comes
 // after that. The reader fetches nothing meanwhile, as nobody polls it.
 func (g *topicReading) rest(ctx context.Context, behind map[int32]bool) error {
-	if g.r.Rest == nil || g.r.Key != nil || g.r.Accept != nil {
+	if g.r.Rest == nil || g.r.Key != nil || g.r.Accept != nil || g.r.Telemetry {
 		return nil
 	}
 	d := g.r.Rest()
@@ -243,7 +246,18 @@ func (g *topicReading) fill(partition int32, rec *eventlog.Record) *api.TopicRec
 }
 
 func (g *topicReading) wanted(r *api.TopicRecord) bool {
-	return (g.r.Key == nil || bytes.Equal(r.Key, g.r.Key)) && (g.r.Accept == nil || g.r.Accept(r))
+	return (g.r.Key == nil || bytes.Equal(r.Key, g.r.Key)) && (!g.r.Telemetry || !g.isHubEvent(r)) && (g.r.Accept == nil || g.r.Accept(r))
+}
+
+// isHubEvent reports whether the hub created a record to describe a change, as opposed to
+// a device message or a pipeline result.
+func (g *topicReading) isHubEvent(r *api.TopicRecord) bool {
+	if g.deviceLog {
+		kind, _ := headerOf(r, device.HeaderKind)
+		return kind != "" && kind != device.KindTelemetry
+	}
+	source, ok := headerOf(r, partition.EventSource)
+	return ok && source != "Telemetry"
 }
 
 func (g *topicReading) out(r *api.TopicRecord) error {

@@ -25,11 +25,18 @@ type adminFlags struct {
 	data, ca         string
 	json             bool
 	positions        positionFlags
+
+	cmd   *cobra.Command // nil if the fields above were not set from a command line
+	found bool           // findNode has replaced the default data directory
+	quiet bool           // do not report which node findNode chose
 }
+
+// dataVariable is the environment variable that replaces --data.
+const dataVariable = config.EnvPrefix + "DATA"
 
 // addAdminFlags declares them on a command.
 func addAdminFlags(a *app, cmd *cobra.Command) *adminFlags {
-	f := &adminFlags{app: a}
+	f := &adminFlags{app: a, cmd: cmd}
 	fs := cmd.Flags()
 	fs.StringVar(&f.admin, "admin", "", "URL of the node's admin listener; with --token-file")
 	fs.StringVar(&f.tokenFile, "token-file", "", "file of the admin token")
@@ -51,7 +58,7 @@ func (f *adminFlags) sameNode(cmd *cobra.Command) string {
 }
 
 func (f *adminFlags) defaultData() string {
-	if d, ok := f.app.lookupEnv(config.EnvPrefix + "DATA"); ok {
+	if d, ok := f.app.lookupEnv(dataVariable); ok {
 		return d
 	}
 	return config.Default().Data
@@ -72,7 +79,7 @@ func (f *adminFlags) client() (*adminClient, error) {
 	var run *hub.RunInfo
 	if opts.URL == "" {
 		var err error
-		if run, err = hub.ReadRunInfo(f.data); err != nil {
+		if run, err = f.findNode(); err != nil {
 			return nil, err
 		}
 		if run.Admin == "" {

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/gemello/gemello/internal/nodelist"
 )
 
 // programEnv makes the test binary the program itself, for tests that need it as
@@ -19,6 +21,8 @@ func TestMain(m *testing.M) {
 		becomeChildBinary()
 		os.Exit(execute(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
+	// Nodes that tests start as processes must not appear among the user's running nodes.
+	os.Setenv(nodelist.DirVariable, "")
 	goleak.VerifyTestMain(allTests{m})
 }
 

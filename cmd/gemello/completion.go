@@ -79,7 +79,7 @@ func (a *app) complete(from ...listing) cobra.CompletionFunc {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		f := &adminFlags{app: a}
+		f := &adminFlags{app: a, cmd: cmd, quiet: true}
 		for name, into := range map[string]*string{"admin": &f.admin, "token-file": &f.tokenFile, "data": &f.data, "ca": &f.ca} {
 			*into, _ = cmd.Flags().GetString(name) // declared by addAdminFlags
 		}

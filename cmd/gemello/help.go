@@ -39,7 +39,7 @@ func prepareHelp(root *cobra.Command) {
 	})
 	eachCommand(root, func(cmd *cobra.Command) {
 		cmd.InitDefaultHelpFlag()
-		if text := examples[strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")]; text != "" {
+		if text := examples[commandName(cmd)]; text != "" {
 			cmd.Example = "  " + strings.ReplaceAll(text, "\n", "\n  ")
 		}
 	})
@@ -57,19 +57,32 @@ func writeUsage(w io.Writer, cmd *cobra.Command) {
 		fmt.Fprintf(w, "\nExamples:\n%s\n", cmd.Example)
 	}
 	if cmd.HasAvailableSubCommands() {
-		var rows [][2]string
-		for _, sub := range cmd.Commands() {
-			if sub.IsAvailableCommand() || sub.Name() == "help" {
-				rows = append(rows, [2]string{sub.Name(), sub.Short})
-			}
-		}
-		writeColumns(w, "Available Commands:", rows)
+		writeCommands(w, cmd)
 	}
 	if cmd.HasAvailableLocalFlags() {
-		writeColumns(w, "Flags:", flagRows(cmd.LocalFlags()))
+		writeColumns(w, "Flags:", flagRows(cmd.LocalFlags()), 0)
 	}
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(w, "\nMore about a command: %s [command] --help\n", cmd.CommandPath())
+	}
+}
+
+// writeCommands lists the subcommands, by group if the command has groups.
+func writeCommands(w io.Writer, cmd *cobra.Command) {
+	groups := cmd.Groups()
+	if len(groups) == 0 {
+		groups = []*cobra.Group{{Title: "Commands:"}}
+	}
+	width := 0
+	rows := map[string][][2]string{}
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() || sub.Name() == "help" {
+			rows[sub.GroupID] = append(rows[sub.GroupID], [2]string{sub.Name(), sub.Short})
+			width = max(width, len(sub.Name()))
+		}
+	}
+	for _, g := range groups {
+		writeColumns(w, g.Title, rows[g.ID], width)
 	}
 }
 
@@ -114,9 +127,9 @@ func plainKind(kind string) string {
 	return kind
 }
 
-// writeColumns writes names with what they mean beside or below them.
-func writeColumns(w io.Writer, title string, rows [][2]string) {
-	width := 0
+// writeColumns writes names with their descriptions beside or below them. The column of
+// names is at least width characters wide.
+func writeColumns(w io.Writer, title string, rows [][2]string, width int) {
 	for _, r := range rows {
 		if n := utf8.RuneCountInString(r[0]); n <= helpColumn {
 			width = max(width, n)

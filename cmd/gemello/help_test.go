@@ -67,3 +67,15 @@ func TestEachCommandHasExamplesThatParse(t *testing.T) {
 		}
 	}
 }
+
+func TestHelpListsEveryCommandInItsGroup(t *testing.T) {
+	_, help, _ := shell{}.run(t, "--help")
+	if !regexp.MustCompile(`(?s)\nDevices:\n.*  twin .*\nStreams:\n.*  tail .*\nOperations:\n.*  serve .*\nTools:\n.*  version `).MatchString(help) {
+		t.Errorf("the groups are missing or out of order:\n%s", help)
+	}
+	for _, cmd := range testRoot(t).Commands() {
+		if n := strings.Count(help, "\n  "+cmd.Name()+"  "); n != 1 {
+			t.Errorf("%s is listed %d times", cmd.Name(), n)
+		}
+	}
+}

@@ -1,11 +1,17 @@
 package main
 
 import (
+	"crypto/tls"
+	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/eclipse/paho.golang/packets"
+	"github.com/eclipse/paho.golang/paho"
 
 	"github.com/gemello/gemello/internal/hubtest"
 )
@@ -46,4 +52,51 @@ func TestRefusalsAndFiguresArePrinted(t *testing.T) {
 			t.Errorf("%v: %d %s", args, code, stderr)
 		}
 	}
+}
+
+func TestRefusalsShowsAPublishToAWrongTopic(t *testing.T) {
+	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
+	n.must(t, "device", "create", "d1")
+	var token clientToken
+	if err := json.Unmarshal([]byte(n.must(t, "token", "--device", "d1", "--mqtt", "--json")), &token); err != nil {
+		t.Fatal(err)
+	}
+	trust, err := clientTLS(n.info.CA)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// publish waits until the refusals, which it returns, contain want.
+	publish := func(topic, want string) (refusals string) {
+		t.Helper()
+		m := token.MQTT
+		conn, err := tls.Dial("tcp", net.JoinHostPort(m.Host, fmt.Sprint(m.Port)), trust)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := paho.NewClient(paho.ClientConfig{Conn: packets.NewThreadSafeConn(conn), PacketTimeout: hubtest.Patience})
+		if _, err := c.Connect(t.Context(), &paho.Connect{
+			ClientID: m.ClientID, CleanStart: true, KeepAlive: 60, Username: m.UserName, UsernameFlag: true, Password: []byte(token.Token), PasswordFlag: true,
+		}); err != nil {
+			t.Fatal(err)
+		}
+		defer func() { conn.Close(); <-c.Done() }()
+		if _, err := c.Publish(t.Context(), &paho.Publish{Topic: topic, Payload: []byte("21")}); err != nil {
+			t.Fatal(err)
+		}
+		hubtest.Eventually(t, want+" among the refusals", func() bool {
+			refusals = n.must(t, "refusals", "d1")
+			return strings.Contains(refusals, want)
+		})
+		return refusals
+	}
+	publish("sensors/temp", `unknown topic "sensors/temp"; publish telemetry to devices/d1/messages/events/`)
+	// Another topic replaces the first one, so a device cannot fill the list.
+	got := publish("a/\x1b[2J/"+strings.Repeat("-", 5000), `"a/\x1b[2J/---`)
+	if fields := strings.Fields(got); strings.Count(got, "\n") != 2 || len(got) > 600 || fields[7] != "2" || fields[9] != "mqtts" {
+		t.Errorf("want one short entry with a count of 2:\n%s", got)
+	}
+	if got := publish("b/SharedAccessKey=secret", `"b/`); strings.Contains(got, "secret") {
+		t.Errorf("a key in a topic is shown:\n%s", got)
+	}
+	publish("devices/d2/messages/events/", "belongs to another device")
 }

@@ -267,14 +267,21 @@ func newRouteTestCmd(a *app) *cobra.Command {
 			if err := c.Call(ctx, "POST", "/routing/test", nil, nil, t, &raw); err != nil {
 				return err
 			}
-			if f.json {
-				return f.printRaw(raw)
-			}
 			var v api.RoutingVerdict
-			if err := json.Unmarshal(raw, &v); err != nil {
-				return fmt.Errorf("read the answer: %w", err)
+			err := json.Unmarshal(raw, &v)
+			if err != nil {
+				return fmt.Errorf("cannot decode the result of the route test: %w", err)
 			}
-			return printVerdict(a.stdout, &v)
+			if f.json {
+				err = f.printRaw(raw)
+			} else {
+				err = printVerdict(a.stdout, &v)
+			}
+			// The hub's own events always have a content type.
+			if err != nil || cmd.Flags().Changed("system") || !strings.EqualFold(t.Source, devices.SourceTelemetry) {
+				return err
+			}
+			return f.warnAboutContentType(ctx, c, t, &v)
 		})
 	}
 	return cmd

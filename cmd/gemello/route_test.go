@@ -94,3 +94,29 @@ func TestRoutesThatAreRefusedChangeNothing(t *testing.T) {
 		t.Errorf("the routing became %s, was %s", after, before)
 	}
 }
+
+func TestRouteTestWarnsWhenAMatchNeedsItsContentType(t *testing.T) {
+	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
+	n.must(t, "device", "create", "d1")
+	n.must(t, "route", "apply", "hot", "--endpoint", "events", "--condition", "$body.t > 30")
+	n.must(t, "route", "apply", "urgent", "--endpoint", "events", "--condition", "level = 'high'")
+	for _, tc := range []struct {
+		args string
+		warn string // the route that the warning names
+	}{
+		{`--body {"t":35} --property level=high`, "hot"},
+		{`--body {"t":35} --json`, "hot"},
+		{`--body {"t":35} --endpoint events --condition IS_DEFINED($contentType)`, "new"},
+		{`--body {"t":20} --property level=high`, ""},
+		{`--body {"t":35} --system contentType=application/json,contentEncoding=utf-8`, ""},
+	} {
+		code, stdout, stderr := n.run(t, "", append([]string{"route", "test", "--device", "d1"}, strings.Fields(tc.args)...)...)
+		if code != exitDone || !strings.Contains(stdout, "true") || strings.Contains(stdout, "warning") {
+			t.Errorf("%s: code %d, stdout %q, stderr %q", tc.args, code, stdout, stderr)
+		}
+		warned := strings.Count(stderr, "warning:") == 1 && strings.Contains(stderr, "route "+tc.warn+" matches only because") && strings.Contains(stderr, "$.ct=application%2Fjson&$.ce=utf-8")
+		if tc.warn == "" && stderr != "" || tc.warn != "" && !warned {
+			t.Errorf("%s: stderr %q, want a warning about %q", tc.args, stderr, tc.warn)
+		}
+	}
+}

@@ -24,44 +24,32 @@ const (
 	exitUsage  = 2
 )
 
-// commands lists the subcommands; a new one is one line here and one file.
-func commands() []func(*app) *cobra.Command {
-	return []func(*app) *cobra.Command{
-		newServeCmd,
-		newConsoleCmd,
-		newStatusCmd,
-		newClusterCmd,
-		newNodeCmd,
-		newLogCmd,
-		newConnectionStringCmd,
-		newTokenCmd,
-		newTrustCmd,
-		newDeviceCmd,
-		newTwinCmd,
-		newFileCmd,
-		newQueryCmd,
-		newIndexCmd,
-		newPolicyCmd,
-		newMethodCmd,
-		newJobCmd,
-		newConfigurationCmd,
-		newIPFilterCmd,
-		newCommandCmd,
-		newAuditCmd,
-		newRefusalsCmd,
-		newMetricsCmd,
-		newPipelineCmd,
-		newRouteCmd,
-		newTailCmd,
-		newTopicCmd,
-		newSimulateCmd,
-		newBenchCmd,
-		newVerifyCmd,
-		newBackupCmd,
-		newRestoreCmd,
-		newVersionCmd,
+// section is a group of commands in the program's help.
+type section struct {
+	title    string
+	commands []func(*app) *cobra.Command
+}
+
+// sections lists the top-level commands. A new command needs an entry here, a file of its
+// own and, if it talks to a node and changes nothing, an entry in readOnlyCommands.
+func sections() []section {
+	type list = []func(*app) *cobra.Command
+	return []section{
+		{"Devices", list{
+			newDeviceCmd, newTwinCmd, newQueryCmd, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
+			newFileCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
+		}},
+		{"Streams", list{newPipelineCmd, newRouteCmd, newTailCmd, newTopicCmd}},
+		{"Operations", list{
+			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
+			newRestoreCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,
+		}},
+		{toolsSection, list{newSimulateCmd, newTrustCmd, newBenchCmd, newVerifyCmd, newVersionCmd}},
 	}
 }
+
+// toolsSection also holds the commands that cobra adds: help and completion.
+const toolsSection = "Tools"
 
 // app is what a command sees of the process around it.
 type app struct {
@@ -97,9 +85,16 @@ func (a *app) root() *cobra.Command {
 	root.SetIn(a.stdin)
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
-	for _, add := range commands() {
-		root.AddCommand(add(a))
+	for _, s := range sections() {
+		root.AddGroup(&cobra.Group{ID: s.title, Title: s.title + ":"})
+		for _, add := range s.commands {
+			cmd := add(a)
+			cmd.GroupID = s.title
+			root.AddCommand(cmd)
+		}
 	}
+	root.SetHelpCommandGroupID(toolsSection)
+	root.SetCompletionCommandGroupID(toolsSection)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	completeWithoutPackage(root)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -69,9 +68,7 @@ func TestEveryFlagOfASecretTakesAFile(t *testing.T) {
 			walk(c)
 		}
 	}
-	for _, add := range commands() {
-		walk(add(&app{lookupEnv: os.LookupEnv, environ: os.Environ}))
-	}
+	walk(testRoot(t))
 	if found < 5 {
 		t.Errorf("%d flags of secrets were found", found)
 	}

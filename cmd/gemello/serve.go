@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/nodelist"
 )
 
 func newServeCmd(a *app) *cobra.Command {
@@ -65,7 +66,7 @@ func newServeCmd(a *app) *cobra.Command {
 		if *printConfig {
 			return cfg.Print(a.stdout)
 		}
-		s.unknownVars = config.UnknownVariables(a.environ())
+		s.unknownVars = slices.DeleteFunc(config.UnknownVariables(a.environ()), func(name string) bool { return name == nodelist.DirVariable })
 		ctx, stop := s.untilDrained(cmd.Context())
 		defer stop()
 		if several {
@@ -108,6 +109,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 		return err
 	}
 	defer remove()
+	defer s.list(cfg, logger)()
 	clock, err := s.trial.clock.open(ctx, logger)
 	if err != nil {
 		return err

@@ -107,7 +107,7 @@ func (c *adminClient) health(ctx context.Context, out *nodeHealth) error {
 
 func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: hub %s on %s, gemello %s, up %s\n", s.Health.Status, s.Hub, strings.Join(s.Hostnames, ", "), s.Version, now.Sub(s.Started).Round(time.Second))
+	fmt.Fprintf(&b, "%s: hub %s on %s, gemello %s, up %s\n", s.headline(), s.Hub, strings.Join(s.Hostnames, ", "), s.Version, now.Sub(s.Started).Round(time.Second))
 	names := make([]string, 0, len(s.Listeners))
 	for name := range s.Listeners {
 		names = append(names, name)
@@ -129,6 +129,28 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	s.printProblems(&b)
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// isListenerOff reports whether c is an optional listener that the node runs without.
+func isListenerOff(c api.Component) bool {
+	return (c.Name == "https" || c.Name == "amqps") && c.State == api.Degraded
+}
+
+// headline is the node's health in a few words. A node started without root has no HTTPS
+// listener. That counts as degraded, but the word alone would suggest a failure.
+func (s *nodeSummary) headline() string {
+	var off []string
+	for _, c := range s.Health.Components {
+		if isListenerOff(c) {
+			off = append(off, c.Name)
+		} else if c.State != api.Available {
+			return string(s.Health.Status)
+		}
+	}
+	if len(off) == 0 {
+		return string(s.Health.Status)
+	}
+	return "running without " + strings.Join(off, " and ")
 }
 
 func (s *nodeSummary) printNodes(b *strings.Builder) {
@@ -187,8 +209,12 @@ func (s *nodeSummary) printProblems(b *strings.Builder) {
 		if c.Name == "partitions" {
 			verb = "are"
 		}
-		fmt.Fprintf(b, "%s %s %s", c.Name, verb, c.State)
-		for _, part := range []struct{ before, text string }{{": ", c.Cause}, {"; ", c.Impact}, {"; ", c.Next}} {
+		state := string(c.State)
+		if isListenerOff(c) {
+			state = "off"
+		}
+		fmt.Fprintf(b, "%s %s %s", c.Name, verb, state)
+		for _, part := range []struct{ before, text string }{{": ", c.Cause}, {"\n  impact: ", c.Impact}, {"\n  what to do: ", c.Next}} {
 			if part.text != "" {
 				b.WriteString(part.before + config.OneLine(part.text))
 			}

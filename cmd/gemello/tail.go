@@ -16,7 +16,6 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -35,6 +34,7 @@ func newTailCmd(a *app) *cobra.Command {
 	from := cmd.Flags().String("from", "end", "start or end: where to begin")
 	follow := cmd.Flags().Bool("follow", true, "wait for new records; false: stop at the end")
 	limit := cmd.Flags().Int("limit", 0, "stop after this many records; 0: never")
+	values := cmd.Flags().Bool("values", false, "print only the payload of each record")
 	which := addRecordFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *from != "start" && *from != "end" {
@@ -54,10 +54,10 @@ func newTailCmd(a *app) *cobra.Command {
 			}
 			n := 0
 			err = c.tail(ctx, topic, tailOptions{from: *from, follow: *follow, limit: *limit, records: records}, func(line []byte) error {
-				if !bytes.HasPrefix(line, []byte(`{"skipped":`)) {
+				if !isSkipped(line) {
 					n++
 				}
-				if _, err := fmt.Fprintf(a.stdout, "%s\n", printable.JSON(line)); err != nil {
+				if err := f.printRecord(line, *values); err != nil {
 					return err
 				}
 				if *limit > 0 && n >= *limit {
@@ -73,6 +73,9 @@ func newTailCmd(a *app) *cobra.Command {
 	}
 	return cmd
 }
+
+// isSkipped reports whether a line counts skipped records and is not a record itself.
+func isSkipped(line []byte) bool { return bytes.HasPrefix(line, []byte(`{"skipped":`)) }
 
 // topicOf returns the topic that a command line names, else that of the devices' messages.
 func (c *adminClient) topicOf(ctx context.Context, args []string) (string, error) {

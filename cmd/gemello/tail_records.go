@@ -21,6 +21,7 @@ func addRecordFlags(cmd *cobra.Command) func() (url.Values, error) {
 	key := fs.String("key", "", "only records with this key; messages of devices have the device id")
 	where := fs.String("where", "", `only records that meet this condition of a pipeline, such as "temperature > 30"`)
 	rate := fs.Int("rate", 0, "leave out what exceeds so many records a second; 0: nothing")
+	telemetry := fs.Bool("telemetry", false, "leave out the hub's own events, such as device lifecycle and connection events")
 	return func() (url.Values, error) {
 		q := url.Values{}
 		if *since != "" {
@@ -47,6 +48,9 @@ func addRecordFlags(cmd *cobra.Command) func() (url.Values, error) {
 			if v != "" {
 				q.Set(name, v)
 			}
+		}
+		if *telemetry {
+			q.Set("telemetry", "true")
 		}
 		if fs.Changed("key") {
 			q.Set("key", *key)

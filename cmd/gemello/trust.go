@@ -22,7 +22,7 @@ func newTrustCmd(a *app) *cobra.Command {
 	cmd.RunE = func(*cobra.Command, []string) error {
 		ca, hosts := f.ca, []string(nil)
 		if ca == "" {
-			r, err := hub.ReadRunInfo(f.data)
+			r, err := f.findNode()
 			if err != nil {
 				return err
 			}

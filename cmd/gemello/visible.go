@@ -34,3 +34,11 @@ func visibleArgs(args []any) []any {
 	}
 	return shown
 }
+
+// plural returns a number with a noun whose plural ends in s: "1 device", "2 devices".
+func plural[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

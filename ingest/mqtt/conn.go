@@ -16,6 +16,7 @@ type conn struct {
 	nc               net.Conn
 	link             ingest.Link
 	clientID         string
+	listener         string // name of the listener that accepted the connection
 	id               identity
 	level            byte
 	maxOut           int           // greatest packet the client takes
@@ -175,6 +176,7 @@ func (c *conn) finish(b *violation) {
 	case ingest.ReasonProtocol, ingest.ReasonForbidden, ingest.ReasonTooLarge, ingest.ReasonSlow, ingest.ReasonBusy:
 		s.metrics.refuse(label)
 		s.log.Info("mqtt connection ended", "client", c.clientID, "reason", string(reason), "cause", label, "about", about)
+		c.reportViolation(label, about)
 	}
 	s.metrics.ended(reason)
 	if reason == ingest.ReasonTakenOver {

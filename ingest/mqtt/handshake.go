@@ -18,6 +18,7 @@ import (
 // own, with a small stack, reads on.
 func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, protocol string) {
 	defer s.wg.Done()
+	c.listener = listenerOf(cfg, protocol)
 	budget := &connlimit.Budget{Conn: place}
 	first := io.Reader(place) // c.nc has methods that the place has not
 	if cfg != nil {
@@ -49,7 +50,7 @@ func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, prot
 		}
 		s.metrics.failed(reason)
 		if isWorthTelling(err) && reason != "replaced" {
-			s.tellRefused(c, listenerOf(cfg, protocol), reason, err)
+			s.tellRefused(c, reason, err)
 			if !isTold(err) {
 				s.log.Info("mqtt handshake failed", "client", c.clientID, "cause", reason, "remote", c.nc.RemoteAddr().String(), "err", err)
 			}
@@ -59,14 +60,14 @@ func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, prot
 	}
 	s.metrics.rejected(no.label)
 	s.log.Info("mqtt connect refused", "client", c.clientID, "cause", no.label, "remote", c.nc.RemoteAddr().String(), "err", err)
-	s.tellRefused(c, listenerOf(cfg, protocol), no.label, err)
+	s.tellRefused(c, no.label, err)
 	s.deny(c, no, s.refusalDelay(c, no, err))
 }
 
-// tellRefused passes a sign-in that failed on to Options.Refused.
-func (s *Server) tellRefused(c *conn, listener, cause string, err error) {
+// tellRefused passes a failed sign-in or a forced disconnect on to Options.Refused.
+func (s *Server) tellRefused(c *conn, cause string, err error) {
 	if s.refused != nil {
-		s.refused(ingest.Refusal{Listener: listener, Client: c.clientID, Remote: ingest.AddrPort(c.nc.RemoteAddr()), Cause: cause, Err: err})
+		s.refused(ingest.Refusal{Listener: c.listener, Client: c.clientID, Remote: ingest.AddrPort(c.nc.RemoteAddr()), Cause: cause, Err: err})
 	}
 }
 

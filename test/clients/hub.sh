@@ -10,6 +10,8 @@
 #
 # az itself is run, too, where it has the extension.
 set -eu
+# Keep the test nodes out of the user's list of running nodes.
+export GEMELLO_NODES_DIR=
 
 here=$(cd "$(dirname "$0")" && pwd)
 gemello=${GEMELLO:-$here/../../bin/gemello}

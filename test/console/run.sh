@@ -11,6 +11,8 @@
 # LIMIT     seconds for each file (600)
 # STRICT    1 makes a missing tool or a skipped test a failure
 set -eu
+# Keep the test nodes out of the user's list of running nodes.
+export GEMELLO_NODES_DIR=
 cd "$(dirname "$0")"
 root=$(cd ../.. && pwd)
 . "$root/test/lib.sh"

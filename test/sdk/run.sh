@@ -21,6 +21,8 @@
 # A node that is killed (a test does that) is started again at once, as a service
 # manager would.
 set -eu
+# Keep the test nodes out of the user's list of running nodes.
+export GEMELLO_NODES_DIR=
 cd "$(dirname "$0")"
 root=$(cd ../.. && pwd)
 . "$root/test/lib.sh"

@@ -1,0 +1,132 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/internal/nodelist"
+)
+
+// changingCommands are the commands that talk to a node and are not read-only.
+var changingCommands = []string{
+	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
+	"device create", "device delete", "device import", "file delete", "file rotate-key", "index create", "index drop",
+	"ipfilter set", "job cancel", "job create-method", "job create-twin", "method invoke", "node drain", "node forget",
+	"pipeline apply", "pipeline delete", "policy create", "policy delete", "policy rotate", "policy update",
+	"route apply", "route delete", "route fallback", "simulate", "twin patch",
+}
+
+func TestEveryCommandThatTalksToANodeIsClassified(t *testing.T) {
+	var talking []string
+	eachCommand(testRoot(t), func(cmd *cobra.Command) {
+		if cmd.Flags().Lookup("admin") != nil {
+			talking = append(talking, commandName(cmd))
+		}
+	})
+	classified := slices.Concat(readOnlyCommands, changingCommands)
+	slices.Sort(classified)
+	if slices.Sort(talking); !slices.Equal(talking, classified) {
+		t.Errorf("each command must be in either readOnlyCommands or changingCommands:\ncommands:   %q\nclassified: %q", talking, classified)
+	}
+}
+
+// listedAdmin starts a fake node and lists it as one of the shell's running nodes.
+func listedAdmin(t *testing.T, s shell, demo string) *fakeAdmin {
+	t.Helper()
+	f := newFakeAdmin(t)
+	remove, err := nodelist.Add(s.env[nodelist.DirVariable], nodelist.Node{Data: f.data, PID: 4711, Hub: "h", Demo: demo})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(remove)
+	return f
+}
+
+// emptyShell has no running nodes and works in an empty directory.
+func emptyShell(t *testing.T) shell {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	return shell{env: map[string]string{nodelist.DirVariable: filepath.Join(t.TempDir(), "nodes")}}
+}
+
+func TestOnlyReadingCommandsUseTheOnlyRunningNode(t *testing.T) {
+	s := emptyShell(t)
+	code, stdout, stderr := s.run(t, "topic", "list")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "gemello serve")
+
+	f := listedAdmin(t, s, "")
+	flag := "--data " + shellQuote(f.data)
+	code, stdout, stderr = s.run(t, "topic", "list", "--json")
+	if code != exitDone || !strings.HasPrefix(stdout, "[") || stderr != "gemello: using the only running node ("+flag+")\n" {
+		t.Errorf("code %d, stdout %q, stderr %q", code, stdout, stderr)
+	}
+	code, stdout, stderr = s.run(t, "device", "create", "d1")
+	wantOneLine(t, code, exitUsage, stdout, stderr, `"device create" changes the hub`, "add "+flag+" (hub h, process 4711)")
+	if len(f.calls) != 1 {
+		t.Errorf("the node received %q", f.calls)
+	}
+	if _, stdout, stderr = s.run(t, cobra.ShellCompRequestCmd, "pipeline", "explain", "temp"); !strings.HasPrefix(stdout, "temperature\n") || strings.Contains(stderr, "using") {
+		t.Errorf("completion: stdout %q, stderr %q", stdout, stderr)
+	}
+}
+
+func TestAnExplicitDataDirectoryIsNeverReplaced(t *testing.T) {
+	s := emptyShell(t)
+	f := listedAdmin(t, s, "")
+	code, stdout, stderr := s.run(t, "topic", "list", "--data", "./data")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "./data", "gemello serve")
+
+	s.env[dataVariable] = "elsewhere"
+	code, stdout, stderr = s.run(t, "topic", "list")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "elsewhere", "gemello serve")
+
+	// The directory of a stopped node.
+	delete(s.env, dataVariable)
+	if err := os.Mkdir("data", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	code, stdout, stderr = s.run(t, "topic", "list")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "default data directory", "--data "+shellQuote(f.data))
+	if len(f.calls) != 0 {
+		t.Errorf("the node received %q", f.calls)
+	}
+}
+
+func TestSeveralNodesAreListedUnlessTheyAreOneDemo(t *testing.T) {
+	for _, demos := range [][2]string{{"", ""}, {"/demo", ""}, {"/demo", "/other"}, {"/demo", "/demo"}} {
+		s := emptyShell(t)
+		a, b := listedAdmin(t, s, demos[0]), listedAdmin(t, s, demos[1])
+		code, stdout, stderr := s.run(t, "topic", "list")
+		if demos[1] != "/demo" {
+			wantOneLine(t, code, exitUsage, stdout, stderr, "2 nodes are running", "--data "+shellQuote(a.data), "--data "+shellQuote(b.data))
+		} else if code != exitDone || !strings.Contains(stderr, "using a node of the running demo") {
+			t.Errorf("one demo: code %d, stderr %q", code, stderr)
+		}
+	}
+}
+
+func TestANodeIsFoundUntilItIsKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	s := shell{env: map[string]string{nodelist.DirVariable: filepath.Join(t.TempDir(), "nodes")}}
+	t.Setenv(nodelist.DirVariable, s.env[nodelist.DirVariable])
+	p := startProgram(t, filepath.Join(t.TempDir(), "data"), "serve", "--log.partitions", "1", "--log.listen", "127.0.0.1:0",
+		"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.amqps=", "--listeners.admin", "127.0.0.1:0")
+	awaitNode(t, p.data)
+	t.Chdir(t.TempDir())
+	if code, _, stderr := s.run(t, "console"); code != exitDone || !strings.Contains(stderr, p.data) {
+		t.Errorf("code %d, stderr %q", code, stderr)
+	}
+	p.kill()
+	code, stdout, stderr := s.run(t, "console")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "gemello serve")
+	if left, _ := os.ReadDir(s.env[nodelist.DirVariable]); len(left) > 0 {
+		t.Errorf("the killed node is still listed: %v", left)
+	}
+}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/internal/hubtest"
+)
+
+func TestTailPrintsOnlyTelemetryAndOnlyValues(t *testing.T) {
+	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
+	n.must(t, "route", "apply", "twins", "--source", "TwinChangeEvents", "--endpoint", "events")
+	n.must(t, "device", "create", "d1")
+	for _, body := range []string{`{"t": 21}`, "warm\n\x1b[2J", "\xff\x00", `{"t":35}`} {
+		// A device must not be able to hide from --telemetry by naming another source.
+		n.request(t, []string{"--device", "d1"}, "POST", "/devices/d1/messages/events", body, "iothub-app-iothub-message-source", "twinChangeEvents")
+	}
+	n.must(t, "twin", "patch", "d1", "--tags", `{"newest":true}`)
+	tail := func(args string) string {
+		return n.must(t, append([]string{"tail", "--follow=false"}, strings.Fields(args)...)...)
+	}
+	hubtest.Eventually(t, "the twin change event", func() bool { return strings.Contains(tail("--from start --values"), `"newest":true`) })
+	all := `{"t":21}` + "\n" + `warm\n\x1b[2J` + "\n/wA=\n" + `{"t":35}` + "\n"
+	for args, want := range map[string]string{
+		"--from start --telemetry --values":                    all,
+		"--from start --telemetry --values --limit 1":          `{"t":21}` + "\n",
+		"--last 1 --telemetry --values":                        `{"t":35}` + "\n",
+		"--from start --telemetry --values --where t>30":       `{"t":35}` + "\n",
+		"--last 2 --telemetry --values --key d1 --json":        `"/wA="` + "\n" + `{"t":35}` + "\n",
+		"gemello.device-log --from start --telemetry --values": all,
+	} {
+		if got := tail(args); got != want {
+			t.Errorf("tail %s printed\n%swant\n%s", args, got, want)
+		}
+	}
+	if got := tail("--from start --telemetry"); strings.Count(got, `{"topic":"gemello.events"`) != 4 {
+		t.Errorf("without --values, want four whole records:\n%s", got)
+	}
+}
+
+func TestTailValuesReportsSkippedRecordsOnStandardError(t *testing.T) {
+	var stdout, stderr strings.Builder
+	f := &adminFlags{app: &app{stdout: &stdout, stderr: &stderr}}
+	if err := f.printRecord([]byte(`{"skipped":7}`), true); err != nil || stdout.Len() > 0 || stderr.String() != "gemello: skipped 7 records\n" {
+		t.Errorf("error %v, stdout %q, stderr %q", err, stdout.String(), stderr.String())
+	}
+}

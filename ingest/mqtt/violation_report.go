@@ -1,0 +1,50 @@
+package mqtt
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/gemello/gemello/ingest"
+)
+
+// reportViolation passes a client's mistake that ended its connection to Options.Refused.
+// MQTT 3.1.1 cannot tell the client why it was disconnected, so the operator needs to see
+// the cause. The topic is not part of Refusal.Cause, so a device that tries many topics
+// still counts as one refusal. about has already passed through visible.
+func (c *conn) reportViolation(label, about string) {
+	if c.s.refused == nil {
+		return
+	}
+	if text := c.explainViolation(label, about); text != "" {
+		c.s.tellRefused(c, label, errors.New("disconnected because "+text))
+	}
+}
+
+// explainViolation returns the cause and the remedy, or "" if the client made no mistake.
+func (c *conn) explainViolation(label, about string) string {
+	own := "devices/" + c.id.device
+	if c.id.module != "" {
+		own += "/modules/" + c.id.module
+	}
+	own += "/messages/events/"
+	switch label {
+	case errUnknownTopic.label:
+		return fmt.Sprintf(`the device published to the unknown topic "%s"; publish telemetry to %s`, about, own)
+	case errForeignTopic.label:
+		return fmt.Sprintf(`the device published to "%s", which belongs to another device or module; publish telemetry to %s`, about, own)
+	case errQoS.label:
+		return fmt.Sprintf(`the device published to "%s" with QoS 2; use QoS 0 or 1`, about)
+	case errBag.label:
+		return fmt.Sprintf(`the message properties in the topic "%s" are invalid; write them as URL-encoded NAME=VALUE pairs joined by &`, about)
+	case errMessageSize.label, errPacketSize.label:
+		return fmt.Sprintf("the device sent a message that is too large; keep the body and properties within %d KiB", ingest.MaxMessage>>10)
+	case errTopicSize.label:
+		return "the device published to a topic that is too long; send fewer or shorter message properties"
+	case errSlow.label, errHubBusy.label:
+		return ""
+	}
+	if about != "" {
+		label += ": " + about
+	}
+	return fmt.Sprintf("the device sent an invalid MQTT packet (%s); check the device's MQTT client", label)
+}
