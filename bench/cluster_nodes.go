@@ -128,7 +128,7 @@ func (h *hubNodes) stop() {
 		switch {
 		case n == nil:
 		case h.run.Profile == "":
-			n.kill()
+			n.Kill()
 		default:
 			g.Go(func() error {
 				n.stop()
@@ -209,12 +209,12 @@ func (h *hubNodes) settled(ctx context.Context, ok func(*clusterPartition) bool)
 	copies := min(h.standbys, len(h.nodes)-1)
 	for again := false; ; {
 		for _, n := range h.nodes {
-			if err := n.running(); err != nil {
+			if err := n.Failure(); err != nil {
 				return nil, err
 			}
 		}
 		var s clusterStatus
-		err := h.nodes[0].call(ctx, http.MethodGet, "/api/v1/cluster", nil, &s)
+		err := h.nodes[0].call(ctx, http.MethodGet, "/cluster", nil, &s)
 		// A node that the others don't know yet may be about to get partitions.
 		together := len(s.Members) == len(h.nodes)
 		for _, m := range s.Members {

@@ -1,11 +1,10 @@
-// Package bench holds the workloads that gemello is measured with. Each prints
-// Go benchmark lines, so that benchstat compares commits, and the command that
-// runs it: gemello bench NAME.
+// Package bench contains the workloads behind `gemello bench NAME`. Each workload prints Go
+// benchmark lines, so benchstat can compare two commits.
 //
-// A workload measures the shipped code through its public face: the node's
-// cores on a real log, the MQTT listener through sockets. Ratios against a
-// floor or a peer count only within one run on one machine; recorded runs with
-// machine and commit lie in bench/results.
+// A workload measures the shipped code from outside, as a user would see it: pipelines run on a
+// real log, and devices connect through sockets. A ratio against a peer or a floor is only
+// meaningful within one run on one machine. docs/performance.md has the current figures, and
+// bench/results has the raw output behind them.
 //
-// Nothing imports this package but cmd/gemello.
+// Only cmd/gemello imports this package.
 package bench

@@ -90,7 +90,7 @@ func (r *fleetRun) start(ctx context.Context) error {
 	if err != nil {
 		return r.explain(err)
 	}
-	n.http.Timeout = 5 * time.Minute
+	n.timeout = 5 * time.Minute
 	r.node.Store(n)
 	r.slowest = max(r.slowest, time.Since(began))
 	return nil
@@ -124,7 +124,7 @@ func (r *fleetRun) prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := node.call(ctx, http.MethodPut, "/api/v1/pipelines/"+fleetTopic(i), body, nil); err != nil {
+		if err := node.call(ctx, http.MethodPut, "/pipelines/"+fleetTopic(i), body, nil); err != nil {
 			return r.explain(fmt.Errorf("apply pipeline %d: %w", i, err))
 		}
 	}
@@ -137,7 +137,7 @@ func fleetTopic(pipeline int) string { return fmt.Sprintf("fleet-%03d", pipeline
 func (r *fleetRun) running(ctx context.Context) error {
 	for {
 		var list struct{ Pipelines []struct{ State string } }
-		if err := r.node.Load().call(ctx, http.MethodGet, "/api/v1/pipelines", nil, &list); err != nil {
+		if err := r.node.Load().call(ctx, http.MethodGet, "/pipelines", nil, &list); err != nil {
 			return r.explain(err)
 		}
 		n := 0
@@ -177,15 +177,15 @@ func (r *fleetRun) lives(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-r.node.Load().exited:
-			return r.explain(fmt.Errorf("gemello serve ended: %s", r.node.Load().stderr.b))
+		case <-r.node.Load().Exited():
+			return r.explain(r.node.Load().Failure())
 		case <-time.After(r.Duration / time.Duration(r.Kills+1)):
 		}
 		r.print(life)
 		if life == r.Kills {
 			return nil
 		}
-		r.node.Load().kill()
+		r.node.Load().Kill()
 		if err := r.start(ctx); err != nil {
 			return fmt.Errorf("start after kill %d: %w", life+1, err)
 		}

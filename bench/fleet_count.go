@@ -25,7 +25,7 @@ func (r *fleetRun) verdict(ctx context.Context) error {
 	if err := node.rest(ctx); err != nil {
 		return r.explain(err)
 	}
-	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: node.kafka, ClientID: "gemello-bench"})
+	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: node.info.Kafka, ClientID: "gemello-bench"})
 	if err != nil {
 		return err
 	}

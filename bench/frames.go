@@ -7,6 +7,7 @@ import "encoding/binary"
 type mqttClient struct {
 	id, user, password string
 	topic              string
+	host               string // the hub's host name, for AMQP
 }
 
 // keepAlive is what clients announce, in seconds; runs are shorter, so that no

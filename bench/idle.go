@@ -88,26 +88,6 @@ func idleOnce(ctx context.Context, o *IdleOptions, secure bool, out io.Writer) e
 	return nil
 }
 
-// footprint is the memory of a node in bytes.
-type footprint struct{ rss, heap, stack float64 }
-
-// footprint waits until the node has come to rest and reads its size.
-func (n *nodeProcess) footprint(ctx context.Context, settle time.Duration) (f footprint, err error) {
-	select {
-	case <-ctx.Done():
-		return f, ctx.Err()
-	case <-n.exited:
-		return f, fmt.Errorf("gemello serve ended: %s", n.stderr.b)
-	case <-time.After(settle):
-	}
-	f.rss = float64(n.resident())
-	if f.heap, err = n.metric(ctx, "go_memstats_heap_inuse_bytes"); err != nil {
-		return f, err
-	}
-	f.stack, err = n.metric(ctx, "go_memstats_stack_inuse_bytes")
-	return f, err
-}
-
 func connectIdle(ctx context.Context, node *nodeProcess, clients []mqttClient, filters []string, secure bool) ([]net.Conn, error) {
 	conns := make([]net.Conn, len(clients))
 	g, ctx := errgroup.WithContext(ctx)

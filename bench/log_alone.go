@@ -43,7 +43,7 @@ func (l *logLoad) alone(way string, write func(value []byte) error) error {
 		return err
 	}
 	defer end()
-	values := Telemetry(l.Payload)
+	values := telemetry(l.Payload)
 	var lat, syncs latencies
 	const warm, most = 200, 5000
 	until := time.Now().Add(l.Warm + l.Measured)

@@ -28,9 +28,9 @@ type logLoad struct {
 // logKeys is the number of keys, so that all partitions get the same share.
 const logKeys = 10_000
 
-// Telemetry returns messages of a size that compress no better than
+// telemetry returns messages of a size that compress no better than
 // measurements do, since a log may compress what it keeps.
-func Telemetry(size int) [][]byte {
+func telemetry(size int) [][]byte {
 	random := rand.New(rand.NewPCG(1, 2))
 	values := make([][]byte, 1009) // with the keys, pairs repeat late
 	for i := range values {
@@ -101,7 +101,7 @@ func (l *logLoad) producers(ctx, gone context.Context, topic string, n int, reco
 	for i := range keys {
 		keys[i] = fmt.Appendf(nil, "device-%06d", i)
 	}
-	values := Telemetry(l.Payload)
+	values := telemetry(l.Payload)
 	var g errgroup.Group
 	for range n {
 		// Room for three times the five requests that may be under way, so that a

@@ -13,7 +13,7 @@ func TestTelemetryHasItsSizeAndDoesNotRepeatItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	total := 0
-	for _, v := range Telemetry(150) {
+	for _, v := range telemetry(150) {
 		if len(v) != 150 {
 			t.Fatalf("%d bytes, want 150: %s", len(v), v)
 		}

@@ -168,16 +168,13 @@ func (s *sizedLog) crash(ctx context.Context) error {
 		select {
 		case err := <-ended:
 			return errors.Join(err, errors.New("the producer ended too early"))
-		case <-s.process.exited:
-			return fmt.Errorf("the log ended: %s", s.process.stderr.b)
+		case <-s.process.Exited():
+			return s.process.Failure()
 		case <-time.After(time.Millisecond):
 		}
 	}
 	s.written += s.process.written()
-	if err := s.process.cmd.Process.Kill(); err != nil {
-		return err
-	}
-	<-s.process.exited
+	s.process.Kill()
 	stop()
 	_ = <-ended // with the error of the kill
 	s.log.Close()
@@ -205,7 +202,7 @@ func (s *sizedLog) comeBack(ctx context.Context, p *sizePoint) error {
 	}
 	defer a.Close()
 	done := make(chan error, 1)
-	a.Append(ctx, &eventlog.Record{Topic: sizeTopic, Key: []byte("device-000000"), Value: Telemetry(s.Payload)[0]},
+	a.Append(ctx, &eventlog.Record{Topic: sizeTopic, Key: []byte("device-000000"), Value: telemetry(s.Payload)[0]},
 		func(_ *eventlog.Record, err error) { done <- err })
 	if err := <-done; err != nil {
 		return err
@@ -264,13 +261,13 @@ func (s *sizedLog) read(ctx context.Context) error {
 // peak returns the largest resident size so far in bytes, 0 where the system
 // does not tell.
 func (p *process) peak() int64 {
-	return statusField(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid), "VmHWM:")
+	return statusField(fmt.Sprintf("/proc/%d/status", p.PID()), "VmHWM:")
 }
 
 // written returns the bytes that the process has given to disks, 0 where the
 // system does not tell.
 func (p *process) written() int64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.PID()))
 	if err != nil {
 		return 0
 	}

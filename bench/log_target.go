@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -23,36 +23,12 @@ type logProcess struct {
 
 // startLog starts binary with the log alone on a free port.
 func startLog(ctx context.Context, binary, data string, args ...string) (*logProcess, error) {
-	r, w, err := os.Pipe()
+	flags := append([]string{"--data", data, "--listen", "127.0.0.1:0", "--log-level", "warn"}, args...)
+	p, addr, err := child.StartLog(ctx, child.Options{}, binary, flags...)
 	if err != nil {
 		return nil, err
 	}
-	args = append([]string{"log", "--data", data, "--listen", "127.0.0.1:0", "--log-level", "warn"}, args...)
-	p, err := startProcessTo(w, nil, binary, args...)
-	w.Close()
-	if err != nil {
-		r.Close()
-		return nil, err
-	}
-	line := make(chan string, 1)
-	go func() {
-		defer r.Close()
-		s, _ := bufio.NewReader(r).ReadString('\n')
-		line <- s
-		_, _ = io.Copy(io.Discard, r) // until the process ends
-	}()
-	select {
-	case s := <-line:
-		addr, ok := strings.CutPrefix(strings.TrimSpace(s), "listening on ")
-		if !ok {
-			p.stop()
-			return nil, fmt.Errorf("%s log said %q, not where it listens: %s", binary, s, p.stderr.b)
-		}
-		return &logProcess{p, addr}, nil
-	case <-ctx.Done():
-		p.stop()
-		return nil, ctx.Err()
-	}
+	return &logProcess{&process{p}, addr}, nil
 }
 
 // logTarget is a log under load.

@@ -79,7 +79,7 @@ func (a *answering) stop() error {
 }
 
 func callMethods(ctx context.Context, node *nodeProcess, clients []mqttClient, o *MethodsOptions, out io.Writer) error {
-	load, err := openREST(node.admin, o.Callers)
+	load, err := openREST(node.info.Admin, o.Callers)
 	if err != nil {
 		return err
 	}

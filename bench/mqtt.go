@@ -70,7 +70,7 @@ func (n *nodeProcess) createDevices(ctx context.Context, prefix string, count in
 				}
 			}
 			body := fmt.Appendf(nil, `{"deviceId":%q,"status":"enabled","authentication":{"type":"sas","symmetricKey":{"primaryKey":"","secondaryKey":""}}}`, id)
-			if err := n.call(ctx, http.MethodPut, "/api/v1/devices/"+id, body, &d); err != nil {
+			if err := n.call(ctx, http.MethodPut, "/devices/"+id, body, &d); err != nil {
 				return fmt.Errorf("create device %s: %w", id, err)
 			}
 			key, err := credential.ParseKey(d.Authentication.SymmetricKey.PrimaryKey)
@@ -78,7 +78,7 @@ func (n *nodeProcess) createDevices(ctx context.Context, prefix string, count in
 				return fmt.Errorf("create device %s: %w", id, err)
 			}
 			clients[i] = mqttClient{
-				id: id, user: n.hostname + "/" + id + "/?api-version=2021-04-12",
+				id: id, host: n.hostname, user: n.hostname + "/" + id + "/?api-version=2021-04-12",
 				password: credential.Sign(n.hostname+"/devices/"+id, time.Now().Add(24*time.Hour), key, ""),
 				topic:    "devices/" + id + "/messages/events/",
 			}

@@ -7,8 +7,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
+
+	"github.com/gemello/gemello/api/client"
 )
 
 // QueryOptions describe a run of queries over many twins.
@@ -110,7 +111,7 @@ func (q *queryRun) ask(ctx context.Context, text string) (int, error) {
 		return 0, err
 	}
 	var rows []json.RawMessage
-	err = q.node.call(ctx, http.MethodPost, "/api/v1/query", body, &rows)
+	err = q.node.call(ctx, http.MethodPost, "/query", body, &rows)
 	return len(rows), err
 }
 
@@ -139,7 +140,7 @@ func (q *queryRun) index(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	began := time.Now()
-	if err := q.node.call(ctx, http.MethodPut, "/api/v1/indexes/"+url.PathEscape(path), nil, nil); err != nil {
+	if err := q.node.call(ctx, http.MethodPut, "/indexes/"+url.PathEscape(path), nil, nil); err != nil {
 		return err
 	}
 	for {
@@ -150,7 +151,7 @@ func (q *queryRun) index(ctx context.Context, path string) error {
 			}
 		}
 		// A core that is saving all that was imported may not answer in time.
-		if err := q.node.call(ctx, http.MethodGet, "/api/v1/indexes", nil, &list); err != nil && !strings.Contains(err.Error(), " 503 ") {
+		if err := q.node.call(ctx, http.MethodGet, "/indexes", nil, &list); err != nil && client.StatusOf(err) != http.StatusServiceUnavailable {
 			return err
 		}
 		for _, x := range list.Indexes {

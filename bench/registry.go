@@ -47,7 +47,7 @@ func Registry(ctx context.Context, o RegistryOptions, out io.Writer) error {
 	r := &registryRun{RegistryOptions: o, dir: dir}
 	r.name()
 	cpu, began := node.cpu(), time.Now()
-	node.http.Timeout = 10 * time.Minute
+	node.timeout = 10 * time.Minute
 	if err := node.importDevices(ctx, r.ids, r.line); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func Registry(ctx context.Context, o RegistryOptions, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	node.kill()
+	node.Kill()
 	began = time.Now()
 	if node, err = startNode(ctx, o.Binary, dir, o.Host, o.ServeArgs...); err != nil {
 		return err
@@ -123,14 +123,14 @@ func (r *registryRun) readable(ctx context.Context, node *nodeProcess) error {
 	var last error
 	for p, id := range r.first {
 		for id != "" {
-			if last = node.call(ctx, http.MethodGet, "/api/v1/twins/"+id, nil, nil); last == nil {
+			if last = node.call(ctx, http.MethodGet, "/twins/"+id, nil, nil); last == nil {
 				break
 			}
 			select {
 			case <-ctx.Done():
 				return fmt.Errorf("twin %s of partition %d: %w", id, p, errors.Join(last, ctx.Err()))
-			case <-node.exited:
-				return fmt.Errorf("gemello serve ended: %s", node.stderr.b)
+			case <-node.Exited():
+				return node.Failure()
 			case <-time.After(5 * time.Millisecond):
 			}
 		}
@@ -142,7 +142,7 @@ func (r *registryRun) readable(ctx context.Context, node *nodeProcess) error {
 func (r *registryRun) count(ctx context.Context, node *nodeProcess) error {
 	var rows []struct{ N int }
 	body := []byte(`{"query":"SELECT COUNT() AS n FROM devices"}`)
-	if err := node.call(ctx, http.MethodPost, "/api/v1/query", body, &rows); err != nil {
+	if err := node.call(ctx, http.MethodPost, "/query", body, &rows); err != nil {
 		return err
 	}
 	if len(rows) != 1 || rows[0].N != r.Devices {
@@ -153,7 +153,7 @@ func (r *registryRun) count(ctx context.Context, node *nodeProcess) error {
 			Reported struct{ Firmware string }
 		}
 	}
-	if err := node.call(ctx, http.MethodGet, "/api/v1/twins/"+r.ids[len(r.ids)-1], nil, &twin); err != nil {
+	if err := node.call(ctx, http.MethodGet, "/twins/"+r.ids[len(r.ids)-1], nil, &twin); err != nil {
 		return err
 	}
 	if twin.Properties.Reported.Firmware == "" {

@@ -159,7 +159,7 @@ func (r *takeoverRun) kill(ctx context.Context, number, victim int, lost []int32
 	}
 	patched, committed := make(times, len(lost)), make(times, len(lost))
 	began := time.Now()
-	r.hub.nodes[victim].kill()
+	r.hub.nodes[victim].Kill()
 	g, ctx := errgroup.WithContext(ctx)
 	for i, p := range lost {
 		g.Go(func() (err error) {
@@ -196,7 +196,7 @@ func (r *takeoverRun) patch(ctx context.Context, others []*nodeProcess, id strin
 	defer t.Stop()
 	for i := 0; ; i++ {
 		all.TryGo(func() error {
-			err := others[i%len(others)].call(ctx, http.MethodPatch, "/api/v1/twins/"+id, body, nil)
+			err := others[i%len(others)].call(ctx, http.MethodPatch, "/twins/"+id, body, nil)
 			if err != nil {
 				last.Store(&err)
 				return nil
@@ -212,7 +212,7 @@ func (r *takeoverRun) patch(ctx context.Context, others []*nodeProcess, id strin
 			return after, nil
 		case <-t.C:
 			for _, n := range others {
-				if err := n.running(); err != nil {
+				if err := n.Failure(); err != nil {
 					return 0, err
 				}
 			}

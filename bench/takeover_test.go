@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -20,11 +22,21 @@ func answeringFrom(t *testing.T, n int64) *nodeProcess {
 			t.Errorf("%s %s", r.Method, r.URL)
 		}
 		if asked.Add(1) < n {
-			http.Error(w, "partition 3 moves to another process", http.StatusServiceUnavailable)
+			http.Error(w, `{"error":{"code":"ServiceUnavailable","message":"partition 3 moves to another process"}}`, http.StatusServiceUnavailable)
 		}
 	}))
 	t.Cleanup(s.Close)
-	return &nodeProcess{process: &process{exited: make(chan struct{}), stderr: &tail{}}, admin: s.URL, http: s.Client()}
+	admin, err := client.New(client.Options{URL: s.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := child.Start(child.Options{HoldStdin: true, Name: "gemello serve"}, "cat") // stands in for the node
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Kill)
+	t.Cleanup(admin.Close)
+	return &nodeProcess{process: &process{p}, admin: admin, timeout: time.Minute}
 }
 
 func TestTheFirstAnswerOfAnyNodeEndsATakeover(t *testing.T) {
@@ -52,9 +64,8 @@ func TestATakeoverThatDoesNotEndSaysWhy(t *testing.T) {
 func TestATakeoverEndsWithANodeThatShouldRun(t *testing.T) {
 	r := &takeoverRun{}
 	node := answeringFrom(t, 1<<40)
-	node.stderr.b = []byte("panic: oh")
-	close(node.exited)
-	if _, err := r.patch(t.Context(), []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "panic: oh") {
+	node.Kill()
+	if _, err := r.patch(t.Context(), []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "gemello serve exited") {
 		t.Errorf("got %v", err)
 	}
 }

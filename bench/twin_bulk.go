@@ -201,7 +201,7 @@ func (b *twinBulk) verify(ctx context.Context) error {
 				}
 			}
 		}
-		if err := b.node.call(ctx, http.MethodGet, "/api/v1/twins/"+b.ids[i], nil, &twin); err != nil {
+		if err := b.node.call(ctx, http.MethodGet, "/twins/"+b.ids[i], nil, &twin); err != nil {
 			return err
 		}
 		last, patches := 0, int64(0)
@@ -234,7 +234,7 @@ func (n *nodeProcess) caughtUp(ctx context.Context, topic string, ends map[int32
 				Offset      int64
 			}
 		}
-		if err := n.call(ctx, http.MethodGet, "/api/v1/status", nil, &status); err != nil {
+		if err := n.call(ctx, http.MethodGet, "/status", nil, &status); err != nil {
 			return err
 		}
 		behind := len(ends)
@@ -249,8 +249,8 @@ func (n *nodeProcess) caughtUp(ctx context.Context, topic string, ends map[int32
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%d partitions have not applied all: %w", behind, ctx.Err())
-		case <-n.exited:
-			return fmt.Errorf("gemello serve ended: %s", n.stderr.b)
+		case <-n.Exited():
+			return n.Failure()
 		case <-t.C:
 		}
 	}
@@ -273,7 +273,7 @@ func (n *nodeProcess) importDevices(ctx context.Context, ids []string, line func
 		}
 		ids = ids[k:]
 		var answer []byte
-		if err := n.call(ctx, http.MethodPost, "/api/v1/import", body, &answer); err != nil {
+		if err := n.call(ctx, http.MethodPost, "/import", body, &answer); err != nil {
 			return err
 		}
 		var r struct {

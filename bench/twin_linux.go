@@ -266,7 +266,7 @@ func (l *patchLoad) answered(client int, kind byte, body []byte) (int, error) {
 }
 
 func readTwins(ctx context.Context, node *nodeProcess, clients []mqttClient, o *TwinOptions, rate float64, out io.Writer) (*loadResult, error) {
-	load, err := openREST(node.admin, o.Readers)
+	load, err := openREST(node.info.Admin, o.Readers)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -32,6 +33,8 @@ type Options struct {
 	TLS *tls.Config
 	// PID is the node's process ID if the node runs on this machine. Errors mention it.
 	PID int
+	// Connections is how many idle connections are kept for reuse. The default is 4.
+	Connections int
 	// TokenHint is appended to the error message when the node rejects the token.
 	TokenHint string
 	// OnRequest may add headers to each API request.
@@ -55,7 +58,7 @@ func New(opts Options) (*Client, error) {
 	return &Client{opts: opts, transport: &http.Transport{
 		TLSClientConfig:       opts.TLS,
 		ResponseHeaderTimeout: Timeout,
-		MaxIdleConnsPerHost:   4,
+		MaxIdleConnsPerHost:   cmp.Or(opts.Connections, 4),
 	}}, nil
 }
 

@@ -2,6 +2,7 @@ package client
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -22,6 +23,14 @@ type Error struct {
 func (e *Error) Error() string {
 	lines := strings.FieldsFunc(e.Message, func(r rune) bool { return r == '\n' || r == '\r' || r == '\t' })
 	return printable.Text(fmt.Sprintf("%s (%s)", strings.Join(lines, " "), e.Code))
+}
+
+// StatusOf returns the HTTP status if err is or wraps an *Error, and 0 otherwise.
+func StatusOf(err error) int {
+	if e := (*Error)(nil); errors.As(err, &e) {
+		return e.Status
+	}
+	return 0
 }
 
 // ReadError reads the body of a failed response. The caller closes the body.

@@ -3,6 +3,7 @@ package devices
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,7 +60,7 @@ func (f *fleet) prepare(ctx context.Context) error {
 	}
 	ids := make([]string, f.o.Devices)
 	for i := range ids {
-		ids[i] = f.o.IDOf(i)
+		ids[i] = fmt.Sprintf("%s-%04d", f.o.Prefix, i+1)
 	}
 	r := newRegistry(f.o)
 	defer r.close()
@@ -90,7 +91,14 @@ func (f *fleet) run(ctx context.Context) (Stats, error) {
 	connect, connectCtx := errgroup.WithContext(ctx)
 	connect.SetLimit(parallel)
 	for _, d := range f.devices {
-		connect.Go(func() error { return d.connect(connectCtx) })
+		connect.Go(func() error {
+			if f.o.Prepare != nil {
+				if err := f.o.Prepare(connectCtx, d.id, d.sky.site); err != nil {
+					return fmt.Errorf("prepare %s: %w", d.id, err)
+				}
+			}
+			return d.connect(connectCtx)
+		})
 	}
 	err := connect.Wait()
 	f.started = f.o.Now()

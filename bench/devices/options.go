@@ -53,6 +53,8 @@ type Options struct {
 	Rate float64
 	// Sites, if set, are assigned to the devices in turn. Each reading names its device's site.
 	Sites []string
+	// Prepare, if set, is called for each device after it was created and before it connects.
+	Prepare func(ctx context.Context, id, site string) error
 	// Thermostats makes the devices follow their desired properties and report them back, and
 	// delays a few readings. It requires MQTT.
 	Thermostats bool
@@ -132,17 +134,12 @@ func (o *Options) ensureDefaults() error {
 	return nil
 }
 
-// SiteOf returns the site of the device with the given index, or "" without Sites.
-func (o *Options) SiteOf(index int) string {
+// siteOf returns the site of the device with the given index, or "" without Sites.
+func (o *Options) siteOf(index int) string {
 	if len(o.Sites) == 0 {
 		return ""
 	}
 	return o.Sites[index%len(o.Sites)]
-}
-
-// IDOf returns the id of the device with the given index, which starts at 0.
-func (o *Options) IDOf(index int) string {
-	return fmt.Sprintf("%s-%04d", o.Prefix, index+1)
 }
 
 // peer is the host that is dialled and that the certificate must name.

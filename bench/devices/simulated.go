@@ -49,7 +49,7 @@ type simulated struct {
 
 func newSimulated(f *fleet, number int, id string, key credential.Key, policy string) *simulated {
 	d := &simulated{fleet: f, id: id, key: key, policy: policy, due: make(chan struct{}, maxDue), sky: newWeather(number)}
-	d.sky.site = f.o.SiteOf(number)
+	d.sky.site = f.o.siteOf(number)
 	if f.o.Thermostats {
 		d.delay, d.firmware = newDelayer(number), "1.4.2"
 		if number%7 == 0 {

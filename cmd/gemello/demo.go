@@ -3,13 +3,14 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,28 +19,46 @@ import (
 	"github.com/gemello/gemello/bench/devices"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
 const (
-	demoPipeline = "temperature"
-	demoDevices  = 50
-	demoRate     = 50 // messages a second of all devices
-	// demoConnections need no more files than any user may have open.
+	demoPipeline     = "temperature"
+	demoSitePipeline = "temperature-by-site"
+	// demoConnections stays within the limit of open files that every user has.
 	demoConnections = 1000
-	// demoRows are shown of each window; the rest is counted.
+	// demoRows is how many rows of each window are printed.
 	demoRows = 5
+
+	// demoQuery closes every five seconds, which is soon enough to wait for.
+	demoQuery = "HoppingWindow(second, 60, 5)"
 )
 
-// demoQuery closes a window every five seconds, soon enough to wait for.
-const demoQuery = `SELECT deviceId, COUNT(*) AS n, AVG(temperature) AS avgTemperature, System.Timestamp() AS windowEnd
-INTO temperature FROM devices GROUP BY deviceId, HoppingWindow(second, 60, 5)`
+// demoPipelines returns the demo's pipelines: one per device and one per site. Both use the time
+// that a device put into its message. A device that the user connects may send no time, so the
+// arrival time is the fallback.
+func demoPipelines(window string) []pipeline.Definition {
+	define := func(name, key, filter string) pipeline.Definition {
+		p := pipeline.Default()
+		p.Name, p.OutOfOrder, p.OnLate = name, 2*windows.Second, "side_output"
+		p.Query = fmt.Sprintf(`SELECT %[2]s, COUNT(*) AS n, AVG(temperature) AS avgTemperature, System.Timestamp() AS windowEnd
+INTO [%[1]s]
+FROM devices TIMESTAMP BY COALESCE(time, EventEnqueuedUtcTime)
+%[3]sGROUP BY %[2]s, %[4]s`, name, key, filter, window)
+		return p
+	}
+	return []pipeline.Definition{
+		define(demoPipeline, "deviceId", ""),
+		define(demoSitePipeline, "site", "WHERE site IS NOT NULL\n"),
+	}
+}
 
-// demoConfig makes a configuration a demo's: loopback only, with a sample
-// pipeline unless there are others, and quiet unless asked. Ports that are taken
-// are replaced at bind.
-func demoConfig(c *config.Config, query string) error {
+// demoConfig adapts a configuration to the demo: it must be loopback only, it gets the demo's
+// pipelines unless it has others, and it logs only warnings by default. Ports that are in use are
+// replaced later, when the listeners open.
+func demoConfig(c *config.Config, window string) error {
 	if !c.LoopbackOnly() {
 		return c.Bad("hostnames", c.Hostnames[0], "localhost and loopback addresses with --demo", "run gemello serve without --demo")
 	}
@@ -49,11 +68,7 @@ func demoConfig(c *config.Config, query string) error {
 		}
 	}
 	if len(c.Pipelines) == 0 {
-		p := pipeline.Default()
-		p.Name, p.Query = demoPipeline, query
-		// The devices of the demo are never late; results come sooner.
-		p.Late = windows.Second
-		c.Pipelines = []pipeline.Definition{p}
+		c.Pipelines = demoPipelines(window)
 	}
 	if _, given := c.Origin["logging.level"]; !given {
 		c.Logging.Level = "warn" // results share the terminal
@@ -68,7 +83,7 @@ func demoConfig(c *config.Config, query string) error {
 // ends. It is a client of the node like any other.
 func runDemo(ctx context.Context, info *hub.RunInfo, stdout io.Writer, logger *slog.Logger) error {
 	if info.Admin == "" {
-		return config.Usagef("listeners.admin: \"\" is not allowed with --demo; allowed: an address")
+		return config.Usagef("listeners.admin: the demo needs the admin listener; remove the empty setting or set an address")
 	}
 	f := &adminFlags{app: &app{stdout: stdout}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA}
 	c, err := f.client()
@@ -104,36 +119,30 @@ func selfCommand() string {
 	return shellQuote(os.Args[0])
 }
 
-// printDemo says in five lines what can be done now.
+// printDemo prints what the user can try next.
 func printDemo(w io.Writer, info *hub.RunInfo, self string) {
-	data := " --data " + shellQuote(dirOf(info.TokenFile))
-	fmt.Fprintf(w, `gemello is running with %d simulated devices. In another shell:
-  watch results     %s tail %s%s
-  explain them      %s pipeline explain %s%s
-  connect yours     %s device create mine%s && %s connection-string --device mine%s
-  trust the CA      %s trust%s
-  see its metrics   %s/metrics
-Kafka clients read results at %s; MQTT is on port %s, HTTPS on %s. Ctrl-C stops and removes the demo.
-`,
-		demoDevices, self, demoPipeline, data, self, demoPipeline, data, self, data, self, data, self, data,
+	fmt.Fprintf(w, `gemello is running with %d simulated devices at %d sites. Try these commands in another terminal:
+%sMetrics are at %s/metrics, and Kafka clients read results at %s.
+MQTT is on port %s and HTTPS on port %s. Press Ctrl-C to stop the demo.
+`, demoDevices, len(demoSites()), demoSuggestions(self, dirOf(info.TokenFile)),
 		info.Admin, first(info.Kafka), info.Port("mqtts"), info.Port("https"))
 }
 
-// simulateDemo makes the devices through one node. through is where they connect then; nil:
-// to the same.
-func simulateDemo(ctx context.Context, c *adminClient, info *hub.RunInfo, through func() []string, logger *slog.Logger) error {
-	o := devices.Options{Devices: demoDevices, Rate: demoRate, Prefix: "demo", Through: through, Logger: logger}
-	f := &adminFlags{app: &app{}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA, data: dirOf(info.TokenFile)}
-	o.Registry = c.devicesOf
-	text, err := c.connectionString(ctx, credentialOf{policy: simulatePolicy})
-	if err != nil {
-		return err
+// demoSuggestions lists commands that work against the demo node with the given data directory.
+func demoSuggestions(self, data string) string {
+	var b strings.Builder
+	for _, s := range [][2]string{
+		{"results per device", "tail " + demoPipeline + " --values"},
+		{"results per site", "tail " + demoSitePipeline + " --values"},
+		{"explain a pipeline", "pipeline explain " + demoPipeline},
+		{"heat up a device", `twin patch demo-0001 '{"properties":{"desired":{"` + devices.TargetTemperature + `":30}}}'`},
+		{"create your device", "device create mine"},
+		{"get its credentials", "connection-string --device mine"},
+		{"trust the hub's CA", "trust"},
+	} {
+		fmt.Fprintf(&b, "  %-21s%s %s --data %s\n", s[0], self, s[1], shellQuote(data))
 	}
-	if err := f.simulateTarget(ctx, text, &o); err != nil {
-		return err
-	}
-	_, err = devices.Run(ctx, o)
-	return err
+	return b.String()
 }
 
 // followDemo prints result rows as windows close.
@@ -142,15 +151,11 @@ func followDemo(ctx context.Context, c *adminClient, stdout io.Writer) error {
 	for {
 		err := c.tail(ctx, demoPipeline, tailOptions{from: "start", follow: true}, rows.add)
 		// Until the first window closes the topic may not be there.
-		if missing := (*client.Error)(nil); !errors.As(err, &missing) || missing.Status != 404 {
+		if client.StatusOf(err) != http.StatusNotFound {
 			return err
 		}
-		timer := time.NewTimer(time.Second)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if !pause.For(ctx, time.Second) {
 			return ctx.Err()
-		case <-timer.C:
 		}
 	}
 }
@@ -165,7 +170,7 @@ type demoTable struct {
 func (t *demoTable) add(line []byte) error {
 	var record struct{ Value json.RawMessage }
 	if err := json.Unmarshal(line, &record); err != nil {
-		return fmt.Errorf("read result: %w", err)
+		return fmt.Errorf("cannot read a result row: %w", err)
 	}
 	var row struct{ WindowEnd string }
 	if err := json.Unmarshal(record.Value, &row); err != nil {

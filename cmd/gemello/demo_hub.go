@@ -20,14 +20,14 @@ import (
 
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// demoHubQuery closes a window every second, so that a gap in the results shows.
-const demoHubQuery = `SELECT deviceId, COUNT(*) AS n, AVG(temperature) AS avgTemperature, System.Timestamp() AS windowEnd
-INTO temperature FROM devices GROUP BY deviceId, HoppingWindow(second, 10, 1)`
+// demoHubQuery closes every second, so that a gap in the results is visible.
+const demoHubQuery = "HoppingWindow(second, 10, 1)"
 
 const (
 	minDemoNodes, maxDemoNodes = 2, 5
@@ -61,19 +61,24 @@ func runDemoHub(ctx context.Context, d *demoHub, nodes int) error {
 	if err := d.prepare(nodes); err != nil {
 		return err
 	}
-	log, err := d.startLog()
+	log, seed, err := child.StartLog(ctx, d.childOptions("log"), d.binary,
+		"--data", filepath.Join(d.dir, "log"), "--listen", "127.0.0.1:0", "--log-level", "warn", "--"+parentFlagName)
 	if err != nil {
-		return fmt.Errorf("demo: gemello log: %w", err)
+		if ctx.Err() != nil {
+			return nil
+		}
+		return fmt.Errorf("demo: %w", err)
 	}
-	defer log.kill()
+	defer log.Kill()
+	d.seed = seed
 	outer := ctx
 	g, ctx := errgroup.WithContext(outer)
 	g.Go(func() error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-log.ended:
-			return fmt.Errorf("gemello log has ended: %w", log.complaint())
+		case <-log.Exited():
+			return log.Failure()
 		}
 	})
 	for _, n := range d.nodes {
@@ -96,7 +101,7 @@ func (d *demoHub) prepare(nodes int) error {
 	known := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == hub.HubKeyFile }) &&
 		!slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == hub.FormatFile })
 	if len(entries) > 0 && !known {
-		return config.Usagef("data: %q holds files that are not of a demo with --nodes; choose an empty or a new directory with --data", d.dir)
+		return config.Usagef("data: %q contains files that do not belong to a demo with --nodes; choose an empty or new directory with --data", d.dir)
 	}
 	for i := range nodes {
 		name := string(rune('a' + i))
@@ -119,19 +124,10 @@ func (d *demoHub) prepare(nodes int) error {
 	return wholefile.Write(key, b, 0o600)
 }
 
-func (d *demoHub) startLog() (*child, error) {
-	c, err := startChild(d.binary, filepath.Join(d.dir, "log.log"), "log", "--data", filepath.Join(d.dir, "log"), "--listen", "127.0.0.1:0", "--log-level", "warn")
-	if err != nil {
-		return nil, err
-	}
-	line, _ := c.stdout.ReadString('\n') // it is said below that none came
-	addr, ok := strings.CutPrefix(strings.TrimSpace(line), "listening on ")
-	if !ok {
-		c.kill()
-		return nil, c.complaint()
-	}
-	d.seed = addr
-	return c, nil
+// childOptions are those of the log and of each node. With --end-with-stdin, they make the child
+// exit when this process exits.
+func (d *demoHub) childOptions(name string) child.Options {
+	return child.Options{Name: "node " + name, Log: filepath.Join(d.dir, name+".log"), HoldStdin: true}
 }
 
 // say prints a line for people.
@@ -172,27 +168,19 @@ func (d *demoHub) show(ctx context.Context) error {
 // print says which process is which node, and what can be typed.
 func (d *demoHub) print(self string) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "gemello is running a hub on %d nodes with %d simulated devices. Kill any of them in another shell:\n", len(d.nodes), demoDevices)
+	fmt.Fprintf(&b, "gemello is running a hub on %d nodes with %d simulated devices. Kill any node in another terminal:\n", len(d.nodes), demoDevices)
 	var data, mqtt []string
 	for _, n := range d.nodes {
 		info := d.infoOf(n)
 		if info == nil {
 			continue // it was killed already
 		}
-		fmt.Fprintf(&b, "  node %s            %s\n", n.name, killCommand(info.PID))
-		data, mqtt = append(data, shellQuote(n.data)), append(mqtt, info.Port("mqtts"))
+		fmt.Fprintf(&b, "  node %s               %s\n", n.name, killCommand(info.PID))
+		data, mqtt = append(data, n.data), append(mqtt, info.Port("mqtts"))
 	}
-	at := ""
-	if len(data) > 0 {
-		at = " --data " + data[0]
-	}
-	fmt.Fprintf(&b, `It is started again after %v. What else can be typed there, with the directory of any node:
-  watch results     %s tail %s%s
-  explain them      %s pipeline explain %s%s
-  connect yours     %s device create mine%s && %s connection-string --device mine%s
-  trust the CA      %s trust%s
-Kafka clients read results at %s; MQTT is on the ports %s. Ctrl-C stops and removes the demo.
-`, d.restart, self, demoPipeline, at, self, demoPipeline, at, self, at, self, at, self, at, d.seed, strings.Join(mqtt, ", "))
+	fmt.Fprintf(&b, "A killed node restarts after %v. You can also try these commands, with the data directory of any node:\n", d.restart)
+	fmt.Fprintf(&b, "%sKafka clients read results at %s. MQTT is on the ports %s. Press Ctrl-C to stop the demo.\n",
+		demoSuggestions(self, first(data)), d.seed, strings.Join(mqtt, ", "))
 	d.say("%s", strings.TrimSuffix(b.String(), "\n"))
 }
 
@@ -209,7 +197,7 @@ func (d *demoHub) simulate(ctx context.Context) error {
 		return all
 	}
 	for start := time.Now(); ; {
-		err := errors.New("no node is there")
+		err := errors.New("no node is running")
 		if infos := d.infos(); len(infos) > 0 {
 			err = d.simulateBy(ctx, infos[0], through)
 		}

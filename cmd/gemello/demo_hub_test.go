@@ -86,7 +86,7 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 	}
 	openLink(t, await(`^(http://.*)\n`))
 	await(`(\d+) rows  \{"deviceId":"demo-`)
-	owner := await(`Node (\w) has taken partitions 0, 1\.`)
+	owner := await(`Node (\w) now owns partitions 0, 1\.`)
 	pid, err := strconv.Atoi(await(`node ` + owner + ` +kill -9 (\d+)`))
 	if err != nil {
 		t.Fatal(err)
@@ -98,11 +98,11 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 	if err := p.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	await(`Node ` + owner + ` \(process (` + strconv.Itoa(pid) + `)\) has ended\. Others`)
+	await(`Node ` + owner + ` \(process (` + strconv.Itoa(pid) + `)\) has exited\. The other nodes`)
 	other := map[string]string{"a": "b", "b": "a"}[owner]
-	await(`Node (` + other + `) has taken partition`)
-	await(`no device was without new results for longer than ([\d.]+) s`)
-	if again := await(`Node ` + owner + ` is back: kill -9 (\d+)`); again == strconv.Itoa(pid) {
+	await(`Node (` + other + `) now owns partition`)
+	await(`the longest gap between the results of any device was ([\d.]+) s`)
+	if again := await(`Node ` + owner + ` is back\. To kill it again: kill -9 (\d+)`); again == strconv.Itoa(pid) {
 		t.Errorf("process %s is back", again)
 	}
 }
@@ -163,15 +163,15 @@ func TestOwnersAreToldInWords(t *testing.T) {
 	for _, core := range []string{"gemello.d.2", "gemello.d.0", "gemello.d.10", "gemello.p.gemello.device-log.1", "gemello.d.0"} {
 		commit(core, "a-01")
 	}
-	tell("Node a has taken partitions 0, 2, 10.")
+	tell("Node a now owns partitions 0, 2, 10.")
 	commit("gemello.d.2", "a-01")
 	tell()
 	commit("gemello.d.2", "b-01")
 	commit("gemello.d.0", "b-01")
 	commit("gemello.d.0", "c-01")
-	tell("Node b has taken partition 2.", "Node c has taken partition 0.")
+	tell("Node b now owns partition 2.", "Node c now owns partition 0.")
 	commit("gemello.d.0", "c-02") // another process of the same node
-	tell("Node c has taken partition 0.")
+	tell("Node c now owns partition 0.")
 	o.committed(&eventlog.Record{Value: []byte("x")})
 	tell()
 }

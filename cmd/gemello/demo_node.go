@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -37,20 +38,20 @@ func (d *demoHub) keepRunning(ctx context.Context, n *demoNode) error {
 			return nil
 		case was == nil:
 			if failed++; failed == demoStarts {
-				return fmt.Errorf("node %s: %w", n.name, err)
+				return err
 			}
 			continue
 		}
 		failed = 0
 		silence := d.silence.begin()
-		others := "Others take its partitions"
+		others := "The other nodes take over its partitions"
 		if len(d.infos()) == 0 {
-			others = "There is no other to take its partitions"
+			others = "No other node is running to take over its partitions"
 		}
-		d.say("Node %s (process %d) has ended. %s; it is started again in %v.", n.name, was.PID, others, d.restart)
+		d.say("Node %s (process %d) has exited. %s. It restarts in %v.", n.name, was.PID, others, d.restart)
 		pause.For(ctx, d.restart)
 		if longest, devices := silence.end(time.Now()); ctx.Err() == nil && devices > 0 {
-			d.say("Since then no device was without new results for longer than %.1f s.", longest.Seconds())
+			d.say("Since then, the longest gap between the results of any device was %.1f s.", longest.Seconds())
 		}
 	}
 	return nil
@@ -63,28 +64,27 @@ func (d *demoHub) runOnce(ctx context.Context, n *demoNode) (*hub.RunInfo, error
 	if err != nil {
 		return nil, err
 	}
-	c, err := startChild(d.binary, filepath.Join(d.dir, n.name+".log"), args...)
+	c, err := child.Start(d.childOptions(n.name), d.binary, args...)
 	if err != nil {
 		return nil, err
 	}
-	defer c.kill()
-	info := awaitChild(ctx, c, n.data)
-	if info == nil {
-		c.kill()
-		return nil, c.complaint()
+	defer c.Kill()
+	info, err := c.AwaitNode(ctx, n.data)
+	if err != nil {
+		return nil, err
 	}
 	d.mu.Lock()
 	back := n.ports != nil
 	n.info, n.ports = info, info.Ports
 	d.mu.Unlock()
 	if back {
-		d.say("Node %s is back: %s", n.name, killCommand(info.PID))
+		d.say("Node %s is back. To kill it again: %s", n.name, killCommand(info.PID))
 	} else {
 		close(n.ready)
 	}
 	select {
 	case <-ctx.Done():
-	case <-c.ended:
+	case <-c.Exited():
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -98,7 +98,7 @@ func (d *demoHub) nodeArgs(n *demoNode) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	args := append([]string{"serve", "--demo"}, d.args...)
+	args := append([]string{"serve", "--demo", "--" + parentFlagName}, d.args...)
 	args = append(args, "--data", n.data, "--log.kafka", d.seed, "--cluster.listen", gossip, "--secrets.key_file", filepath.Join(d.dir, hub.HubKeyFile))
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -111,26 +111,6 @@ func (d *demoHub) nodeArgs(n *demoNode) ([]string, error) {
 		args = append(args, "--listeners.admin", "127.0.0.1:"+strconv.Itoa(port))
 	}
 	return args, nil
-}
-
-// awaitChild returns the run.json that a process writes when it is ready; nil: it has
-// ended, or ctx has.
-func awaitChild(ctx context.Context, c *child, data string) *hub.RunInfo {
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		// One that was killed has left its own.
-		if info, err := hub.ReadRunInfo(data); err == nil && info.PID == c.pid() {
-			return info
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-c.ended:
-			return nil
-		case <-tick.C:
-		}
-	}
 }
 
 // infoOf returns where a node is; nil: nowhere for now.
@@ -167,7 +147,7 @@ func freePair() (string, error) {
 			return addr.String(), nil
 		}
 	}
-	return "", fmt.Errorf("find two free ports in a row: %w", err)
+	return "", fmt.Errorf("cannot find two consecutive free ports: %w", err)
 }
 
 // killCommand ends a process without giving it a chance to prepare.

@@ -98,7 +98,7 @@ func (o *demoOwners) tell() (lines []string) {
 		if len(all) > 1 {
 			what = "partitions"
 		}
-		lines = append(lines, fmt.Sprintf("Node %s has taken %s %s.", node, what, strings.Join(texts, ", ")))
+		lines = append(lines, fmt.Sprintf("Node %s now owns %s %s.", node, what, strings.Join(texts, ", ")))
 	}
 	clear(o.taken)
 	slices.Sort(lines)

@@ -22,10 +22,10 @@ func (d *demoHub) remind() {
 	var all []string
 	for _, n := range d.nodes {
 		if info := d.infoOf(n); info != nil {
-			all = append(all, n.name+": "+killCommand(info.PID))
+			all = append(all, killCommand(info.PID)+" (node "+n.name+")")
 		}
 	}
-	d.say("To kill a node, %s", strings.Join(all, ", "))
+	d.say("To kill a node: %s", strings.Join(all, ", "))
 }
 
 // followRows prints each second how many results came, and one of them.

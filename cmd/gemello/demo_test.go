@@ -16,7 +16,7 @@ func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	if err := demoConfig(c, demoQuery); err != nil {
 		t.Fatal(err)
 	}
-	if len(c.Pipelines) != 1 || c.Pipelines[0].Name != demoPipeline {
+	if len(c.Pipelines) != 2 || c.Pipelines[0].Name != demoPipeline || c.Pipelines[1].Name != demoSitePipeline {
 		t.Errorf("pipelines %+v", c.Pipelines)
 	}
 	if err := c.Validate(); err != nil {
@@ -51,7 +51,7 @@ func TestDemoSaysWhatToTypeWithRealPortsAndPaths(t *testing.T) {
 		Kafka: []string{"127.0.0.1:19092"}, Ports: map[string]int{"mqtts": 18883, "https": 1443},
 	}, "gemello")
 	for _, part := range []string{
-		"gemello tail temperature --data '/tmp/my demo'\n", "gemello pipeline explain temperature --data '/tmp/my demo'\n",
+		"gemello tail temperature --values --data '/tmp/my demo'\n", "gemello pipeline explain temperature --data '/tmp/my demo'\n",
 		"gemello device create mine", "gemello connection-string --device mine", "gemello trust",
 		"http://127.0.0.1:17080/metrics", "127.0.0.1:19092", "18883", "1443",
 	} {

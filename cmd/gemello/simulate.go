@@ -29,8 +29,8 @@ const simulatePolicy = "iothubowner"
 func newSimulateCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate",
-		Short: "Send telemetry and answer methods as simulated devices, over MQTT or AMQP",
-		Long:  "Send telemetry as simulated devices until interrupted. They answer every direct method with its own payload.\n\nWithout --hub the node is found like every command finds it and the devices are created in it.",
+		Short: "Run simulated devices that send telemetry and answer direct methods",
+		Long:  "Run simulated devices until you press Ctrl-C. They send temperature and humidity readings over MQTT\nor AMQP, and answer every direct method by echoing its payload.\n\nDevices that do not exist yet are created. By default they connect to the node that --data or\n--admin selects; use --hub to connect them to any hub by its connection string.",
 		Args:  cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -39,16 +39,16 @@ func newSimulateCmd(a *app) *cobra.Command {
 	var duration time.Duration
 	fs := cmd.Flags()
 	fs.IntVar(&o.Devices, "devices", 10, "number of devices")
-	fs.Float64Var(&o.Rate, "rate", 10, "messages a second of all devices together")
-	fs.StringVar(&o.Prefix, "prefix", "sim", "what device ids begin with")
+	fs.Float64Var(&o.Rate, "rate", 10, "messages per second from all devices together")
+	fs.StringVar(&o.Prefix, "prefix", "sim", "prefix of the device IDs")
 	secrets := a.secretFlags("simulate")
-	secrets.add(fs, &hub, "hub", "connection string of a policy, or of the device with --devices 1")
-	fs.StringVar(&o.MQTT, "mqtt", "", "host:port of MQTT over TLS, in place of the hub's host name and 8883")
-	fs.StringVar(&o.Protocol, "protocol", devices.MQTT, "of the devices: mqtt or amqp")
-	fs.StringVar(&o.AMQP, "amqp", "", "host:port of AMQP over TLS, in place of the hub's host name and 5671")
-	fs.StringVar(&o.HTTPS, "https", "", "host:port of the service REST, in place of the hub's host name and 443")
-	fs.DurationVar(&duration, "duration", 0, "stop after this long; 0: when interrupted")
-	fs.DurationVar(&o.ReportEvery, "report", 5*time.Second, "how often figures are printed")
+	secrets.add(fs, &hub, "hub", "connection string of a shared access policy, or of a single device with --devices 1")
+	fs.StringVar(&o.MQTT, "mqtt", "", "host:port for MQTT over TLS (default: the hub's host name and port 8883)")
+	fs.StringVar(&o.Protocol, "protocol", devices.MQTT, "protocol that the devices use: mqtt or amqp")
+	fs.StringVar(&o.AMQP, "amqp", "", "host:port for AMQP over TLS (default: the hub's host name and port 5671)")
+	fs.StringVar(&o.HTTPS, "https", "", "host:port of the service REST API (default: the hub's host name and port 443)")
+	fs.DurationVar(&duration, "duration", 0, "stop after this long (default: run until interrupted)")
+	fs.DurationVar(&o.ReportEvery, "report", 5*time.Second, "how often to print statistics")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := secrets.read(); err != nil {
 			return err
@@ -69,7 +69,7 @@ func newSimulateCmd(a *app) *cobra.Command {
 			return config.Usagef("%v", err)
 		}
 		if errors.Is(err, devices.ErrUnauthorized) {
-			return fmt.Errorf("%w; check that the device exists and is enabled and that the key is its own", err)
+			return fmt.Errorf("%w; check that the device exists and is enabled and that the key belongs to this device", err)
 		}
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func (f *adminFlags) simulateTarget(ctx context.Context, target string, o *devic
 	}
 	cs, err := credential.ParseConnectionString(target)
 	if err != nil {
-		return config.Usagef("simulate: --hub: %v; copy it from: gemello connection-string --policy %s", err, simulatePolicy)
+		return config.Usagef("simulate: --hub: %v; print a valid connection string with: gemello connection-string --policy %s", err, simulatePolicy)
 	}
 	o.Connection = cs
 	if run != nil && slices.Contains(run.Hostnames, cs.HostName) {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -23,9 +24,9 @@ type clusterRun struct {
 	run
 	o          ClusterOptions
 	seeds      []string
-	ownLog     *process // nil with a Kafka
-	nodes      []*node  // those that there should be, by position
-	made       int      // nodes that ever were
+	ownLog     *child.Process // nil with a Kafka
+	nodes      []*node        // those that there should be, by position
+	made       int            // nodes that ever were
 	front      *front
 	units      []*unit
 	methods    methods

@@ -93,7 +93,7 @@ func (r *clusterRun) killAll() {
 		}
 	}
 	if r.ownLog != nil {
-		_ = r.ownLog.stop(stopWithin) // its files are looked at no more
+		_ = r.ownLog.Stop(stopWithin) // its files are looked at no more
 	}
 }
 

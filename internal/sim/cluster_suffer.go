@@ -29,12 +29,12 @@ func (r *clusterRun) suffer(ctx context.Context, p plan) error {
 		return r.startAll(ctx, r.nodes)
 	case Freeze:
 		r.history.add(one.name, "stands still for %s", shown(p.lasts))
-		if err := freeze(one.process.cmd.Process); err != nil {
+		if err := one.process.Freeze(); err != nil {
 			return err
 		}
 		pause.For(ctx, p.lasts)
 		r.history.add(one.name, "goes on")
-		return thaw(one.process.cmd.Process)
+		return one.process.Thaw()
 	case Cut:
 		return r.cut(ctx, p)
 	case Slow:
@@ -69,7 +69,7 @@ func (r *clusterRun) kill(n *node) {
 func (r *clusterRun) drain(n *node) error {
 	start := time.Now()
 	r.history.add(n.name, "is asked to end")
-	if err := n.process.stop(stopWithin); err != nil {
+	if err := n.process.Stop(stopWithin); err != nil {
 		return err
 	}
 	r.history.add(n.name, "has ended after %s", shown(time.Since(start)))

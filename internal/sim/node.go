@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -14,7 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/internal/child"
 )
 
 // node is one gemello serve with a data directory of its own.
@@ -24,7 +24,7 @@ type node struct {
 	data    string
 	address string
 	args    []string
-	process *process
+	process *child.Process
 	admin   string
 	token   string
 	http    http.Client
@@ -73,13 +73,8 @@ func (n *node) start(ctx context.Context, flush int64) (*endpoint, error) {
 	return n.ready(ctx)
 }
 
-func (n *node) runFile() string { return filepath.Join(n.data, "run.json") }
-
 // launch runs the node and does not wait for it.
 func (n *node) launch(flush int64) (err error) {
-	if err := os.Remove(n.runFile()); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
 	amqps := "" // an earlier version may have none
 	if n.o.Protocol == AMQP {
 		amqps = n.address + ":0"
@@ -91,7 +86,7 @@ func (n *node) launch(flush int64) (err error) {
 	if n.o.Fault != "" {
 		args = append(args, "--break", n.o.Fault)
 	}
-	n.process, err = startProcess(n.o, n.name, nil, args...)
+	n.process, err = child.Start(processOptions(n.o, n.name), n.o.Binary, args...)
 	return err
 }
 
@@ -99,31 +94,14 @@ func (n *node) launch(flush int64) (err error) {
 func (n *node) ready(ctx context.Context) (*endpoint, error) {
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()
-	for {
-		b, err := os.ReadFile(n.runFile())
-		if err == nil {
-			return n.endpoint(b)
-		}
-		select {
-		case <-n.process.exit:
-			return nil, fmt.Errorf("node %s ended by itself: %w; see %s", n.name, errors.Join(n.process.err), n.process.log.Name())
-		default:
-		}
-		if !pause.For(ctx, lookEvery) {
-			return nil, fmt.Errorf("node %s is not ready: %w; see %s", n.name, ctx.Err(), n.process.log.Name())
-		}
+	info, err := n.process.AwaitNode(ctx, n.data)
+	if err != nil {
+		return nil, fmt.Errorf("%w; see %s", err, processOptions(n.o, n.name).Log)
 	}
+	return n.endpoint(info)
 }
 
-func (n *node) endpoint(run []byte) (*endpoint, error) {
-	var info struct {
-		Admin, TokenFile, CA string
-		Hostnames            []string
-		Listen               map[string][]string
-	}
-	if err := json.Unmarshal(run, &info); err != nil {
-		return nil, fmt.Errorf("run.json of node %s: %w", n.name, err)
-	}
+func (n *node) endpoint(info *hub.RunInfo) (*endpoint, error) {
 	e := &endpoint{node: n.name, protocol: n.o.Protocol}
 	listeners := []string{"mqtt", "mqtts"}
 	if e.protocol == AMQP {
@@ -156,10 +134,10 @@ func (n *node) endpoint(run []byte) (*endpoint, error) {
 }
 
 // kill ends the node at once.
-func (n *node) kill() { n.process.kill() }
+func (n *node) kill() { n.process.Kill() }
 
 // running reports whether there is a process.
-func (n *node) running() bool { return n.process != nil && !n.process.ended() }
+func (n *node) running() bool { return n.process != nil && n.process.Running() }
 
 // lose removes the stores of a node that does not run.
 func (n *node) lose() error { return os.RemoveAll(filepath.Join(n.data, "cores")) }

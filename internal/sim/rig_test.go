@@ -25,6 +25,6 @@ func buildAndStartLog(t *testing.T, ctx context.Context) (o *Options, address st
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(log.kill)
+	t.Cleanup(log.Kill)
 	return o, address
 }

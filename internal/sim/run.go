@@ -111,7 +111,7 @@ func (r *run) startLogs(ctx context.Context) (stop func(), err error) {
 		if err != nil {
 			return stop, err
 		}
-		closers = append(closers, func() { _ = p.stop(stopWithin) })
+		closers = append(closers, func() { _ = p.Stop(stopWithin) })
 		seeds = []string{addr}
 	}
 	if !r.o.OneProcess {
@@ -255,7 +255,7 @@ func (r *run) suffer(ctx context.Context, incident Incident) error {
 		pause.For(ctx, upTo(r.rng, 200*time.Millisecond))
 		r.kill(r.active)
 	case Stop:
-		if err := r.active.process.stop(stopWithin); err != nil {
+		if err := r.active.process.Stop(stopWithin); err != nil {
 			return err
 		}
 	case Lose:
@@ -301,12 +301,12 @@ func (r *run) suffer(ctx context.Context, incident Incident) error {
 
 // stall freezes node and log for a while, so that everybody's time-outs pass.
 func (r *run) stall(ctx context.Context) error {
-	p := r.active.process.cmd.Process
-	if err := freeze(p); err != nil {
+	p := r.active.process
+	if err := p.Freeze(); err != nil {
 		return err
 	}
 	pause.For(ctx, upTo(r.rng, 10*r.o.Spread))
-	return thaw(p)
+	return p.Thaw()
 }
 
 // replan applies, changes or deletes one more pipeline beside those that are
@@ -340,7 +340,7 @@ func (r *run) count(ctx context.Context) {
 func (r *run) takeOver(ctx context.Context, frozen bool) error {
 	first := r.active
 	if frozen {
-		if err := freeze(first.process.cmd.Process); err != nil {
+		if err := first.process.Freeze(); err != nil {
 			return err
 		}
 	}
@@ -354,7 +354,7 @@ func (r *run) takeOver(ctx context.Context, frozen bool) error {
 	}
 	if frozen {
 		pause.For(ctx, upTo(r.rng, r.o.Spread))
-		if err := thaw(first.process.cmd.Process); err != nil {
+		if err := first.process.Thaw(); err != nil {
 			return err
 		}
 	}
@@ -411,7 +411,7 @@ func (r *run) judge(ctx context.Context) error {
 			if !r.active.running() {
 				return nil
 			}
-			return r.active.process.stop(stopWithin)
+			return r.active.process.Stop(stopWithin)
 		}
 		if !r.active.running() {
 			if err := r.start(ctx, r.active); err != nil {
@@ -438,7 +438,7 @@ func (r *run) audit(ctx context.Context, read func(*eventlog.Log) error) error {
 		return read(r.log)
 	}
 	r.count(ctx)
-	if err := r.active.process.stop(stopWithin); err != nil {
+	if err := r.active.process.Stop(stopWithin); err != nil {
 		return err
 	}
 	p, addr, err := startLog(ctx, r.o, filepath.Join(r.active.data, "log"))
@@ -450,7 +450,7 @@ func (r *run) audit(ctx context.Context, read func(*eventlog.Log) error) error {
 		err = read(log)
 		log.Close()
 	}
-	return errors.Join(err, p.stop(stopWithin))
+	return errors.Join(err, p.Stop(stopWithin))
 }
 
 // close sends what moves every watermark past the last window: first a reading

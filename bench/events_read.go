@@ -1,10 +1,11 @@
-package main
+package bench
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 
 // eventSource reads the events of a node, by either of its doors.
 type eventSource struct {
-	node        *benchNode
+	node        *nodeProcess
 	log         *eventlog.Log
 	hub, topic  string
 	ends        []int64 // offsets behind the last events, by partition
@@ -24,21 +25,21 @@ type eventSource struct {
 	user, token string
 }
 
-func newEventSource(ctx context.Context, n *benchNode) (*eventSource, error) {
+func newEventSource(ctx context.Context, n *nodeProcess) (*eventSource, error) {
 	var status struct{ Hub string }
 	if err := n.admin.Call(ctx, "GET", "/status", nil, nil, nil, &status); err != nil {
 		return nil, err
 	}
-	text, err := n.admin.connectionString(ctx, credentialOf{policy: "service"})
-	if err != nil {
+	var service struct{ ConnectionString string }
+	if err := n.admin.Call(ctx, "GET", "/connection-string", url.Values{"policy": {"service"}}, nil, nil, &service); err != nil {
 		return nil, err
 	}
-	policy, err := credential.ParseConnectionString(text)
+	policy, err := credential.ParseConnectionString(service.ConnectionString)
 	if err != nil {
 		return nil, err
 	}
 	s := &eventSource{node: n, hub: status.Hub, topic: eventlog.HubTopic(status.Hub, eventlog.TopicEvents)}
-	s.user, s.token = "service@sas.root."+n.host, credential.Sign(n.host, time.Now().Add(24*time.Hour), policy.Key, "service")
+	s.user, s.token = "service@sas.root."+n.hostname, credential.Sign(n.hostname, time.Now().Add(24*time.Hour), policy.Key, "service")
 	if s.log, err = eventlog.Open(ctx, eventlog.Options{Seeds: n.info.Kafka}); err != nil {
 		return nil, err
 	}

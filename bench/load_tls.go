@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"bufio"
@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-
-	"github.com/gemello/gemello/bench"
 )
 
 // loadWire is what a protocol is to the generator.
@@ -22,17 +20,33 @@ type loadWire interface {
 	listener() string
 	// signIn leads a connection to where telemetry can be sent; with listen it also takes
 	// commands.
-	signIn(c *loadConn, d loadDevice, listen bool) error
+	signIn(c *loadConn, d mqttClient, listen bool) error
 	// messages makes telemetry of payloads once for all devices; number writes the n-th one of
 	// a device.
-	messages(payloads [][]byte) func(d loadDevice) (number func(b []byte, n uint32) []byte)
+	messages(payloads [][]byte) func(d mqttClient) (number func(b []byte, n uint32) []byte)
 	// acked reads one packet and returns how many messages it acknowledges.
 	acked(c *loadConn) (int, error)
 }
 
-type loadOptions struct {
-	connections, window, payload int
-	warm, measured               time.Duration
+// LoadOptions describe the node and the load of the workloads that connect over TLS.
+type LoadOptions struct {
+	Binary    string
+	Dir       string // parent of the node's data directory; empty: the system's temporary directory
+	Host      string
+	ServeArgs []string
+
+	Connections int
+	Window      int           // messages in flight per connection
+	Payload     int           // bytes per message
+	Warm        time.Duration // the part of a round that is not measured
+	Measured    time.Duration
+}
+
+// start starts a node that also listens for AMQP.
+func (o *LoadOptions) start(ctx context.Context) (n *nodeProcess, end func(), err error) {
+	args := append([]string{"--listeners.amqps", net.JoinHostPort(o.Host, "0")}, o.ServeArgs...)
+	n, _, end, err = freshNode(ctx, o.Binary, o.Dir, o.Host, args...)
+	return n, end, err
 }
 
 // loadConn is a connection of the generator, with what is read and not yet acted on.
@@ -41,15 +55,15 @@ type loadConn struct {
 	r *bufio.Reader
 }
 
-// loadResult is what one round measured.
-type loadResult struct {
+// roundResult is what one round measured.
+type roundResult struct {
 	acked     int64
 	elapsed   time.Duration
 	serverCPU float64         // processors in use
 	times     []time.Duration // of some messages, sorted
 }
 
-func (r *loadResult) quantile(q float64) time.Duration {
+func (r *roundResult) quantile(q float64) time.Duration {
 	if len(r.times) == 0 {
 		return 0
 	}
@@ -57,25 +71,23 @@ func (r *loadResult) quantile(q float64) time.Duration {
 }
 
 // connectAll signs all devices in. On an error it returns those that were.
-func connectAll(ctx context.Context, n *benchNode, wire loadWire, devices []loadDevice, listen bool) ([]*loadConn, error) {
+func connectAll(ctx context.Context, n *nodeProcess, wire loadWire, devices []mqttClient, listen bool) ([]*loadConn, error) {
 	addrs := n.info.Listen[wire.listener()]
 	if len(addrs) == 0 {
 		return nil, fmt.Errorf("the node has no listener %s", wire.listener())
 	}
-	config := n.tls.Clone()
-	config.ServerName = n.host
 	conns := make([]*loadConn, len(devices))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(32)
 	for i, d := range devices {
 		g.Go(func() error {
-			nc, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", addrs[0])
+			nc, err := (&tls.Dialer{Config: n.tls}).DialContext(ctx, "tcp", addrs[0])
 			if err != nil {
 				return fmt.Errorf("connect %s: %w", d.id, err)
 			}
 			c := &loadConn{Conn: nc, r: bufio.NewReader(nc)}
 			conns[i] = c
-			if err = nc.SetDeadline(time.Now().Add(loadPatience)); err == nil {
+			if err = nc.SetDeadline(time.Now().Add(loadTimeout)); err == nil {
 				err = wire.signIn(c, d, listen)
 			}
 			if err != nil {
@@ -95,8 +107,8 @@ func closeAll(conns []*loadConn) {
 	}
 }
 
-// loadPatience is how long nothing may come while something is awaited.
-const loadPatience = 30 * time.Second
+// loadTimeout is how long nothing may come while something is awaited.
+const loadTimeout = 30 * time.Second
 
 // The phases of a round.
 const (
@@ -105,32 +117,32 @@ const (
 	stopping
 )
 
-// runLoad keeps the window of each connection full and counts acknowledgements.
-func runLoad(ctx context.Context, n *benchNode, wire loadWire, devices []loadDevice, o *loadOptions) (*loadResult, error) {
+// runRound keeps the window of each connection full and counts acknowledgements.
+func runRound(ctx context.Context, n *nodeProcess, wire loadWire, devices []mqttClient, o *LoadOptions) (*roundResult, error) {
 	conns, err := connectAll(ctx, n, wire, devices, false)
 	defer closeAll(conns)
 	if err != nil {
 		return nil, err
 	}
 	var phase atomic.Int32
-	parts := make([]loadResult, len(conns))
-	messages := wire.messages(bench.Telemetry(o.payload))
+	parts := make([]roundResult, len(conns))
+	messages := wire.messages(telemetry(o.Payload))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, c := range conns {
 		g.Go(func() error {
-			return parts[i].send(c, wire, messages(devices[i]), o.window, &phase)
+			return parts[i].send(c, wire, messages(devices[i]), o.Window, &phase)
 		})
 	}
-	r := &loadResult{}
+	r := &roundResult{}
 	g.Go(func() error {
 		defer phase.Store(stopping)
-		before, err := n.footprint(ctx, o.warm)
+		before, err := n.footprint(ctx, o.Warm)
 		if err != nil {
 			return err
 		}
 		phase.Store(measuring)
 		began := time.Now()
-		after, err := n.footprint(ctx, o.measured)
+		after, err := n.footprint(ctx, o.Measured)
 		if err != nil {
 			return err
 		}
@@ -151,7 +163,7 @@ func runLoad(ctx context.Context, n *benchNode, wire loadWire, devices []loadDev
 
 // send publishes until the round stops and all is acknowledged. It times one message after
 // the other, not all of them.
-func (r *loadResult) send(c *loadConn, wire loadWire, number func([]byte, uint32) []byte, window int, phase *atomic.Int32) error {
+func (r *roundResult) send(c *loadConn, wire loadWire, number func([]byte, uint32) []byte, window int, phase *atomic.Int32) error {
 	var b []byte
 	var sent, acked, timed int
 	var since time.Time
@@ -163,7 +175,7 @@ func (r *loadResult) send(c *loadConn, wire loadWire, number func([]byte, uint32
 		if sent == acked {
 			return nil
 		}
-		if err := c.SetDeadline(time.Now().Add(loadPatience)); err != nil {
+		if err := c.SetDeadline(time.Now().Add(loadTimeout)); err != nil {
 			return err
 		}
 		if timed <= acked {
@@ -197,6 +209,6 @@ func (r *loadResult) send(c *loadConn, wire loadWire, number func([]byte, uint32
 const loadVariants = 64
 
 // variant is which of several messages is the n-th one of a device.
-func (d loadDevice) variant(n uint32, of int) int {
+func (d mqttClient) variant(n uint32, of int) int {
 	return int((crc32.ChecksumIEEE([]byte(d.id)) + n) % uint32(of))
 }

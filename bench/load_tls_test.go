@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"bufio"
@@ -10,7 +10,7 @@ import (
 
 func TestLoadOverAMQPNumbersMessagesAndBatches(t *testing.T) {
 	for _, batch := range []int{1, 100} {
-		number := amqpLoad{batch: batch}.messages([][]byte{[]byte("reading")})(loadDevice{})
+		number := amqpWire{batch: batch}.messages([][]byte{[]byte("reading")})(mqttClient{})
 		var b []byte
 		for n := range uint32(3) {
 			b = number(b, n)
@@ -44,16 +44,16 @@ func TestLoadCountsWhatADispositionAccepts(t *testing.T) {
 		b := amqpFrame(codec.FrameAMQP, &codec.Disposition{Receiver: true, First: 7, Last: 16, Settled: true, State: s})
 		return &loadConn{r: bufio.NewReader(bytes.NewReader(b))}
 	}
-	if n, err := (amqpLoad{}).acked(frame(codec.State{Outcome: codec.Accepted})); n != 10 || err != nil {
+	if n, err := (amqpWire{}).acked(frame(codec.State{Outcome: codec.Accepted})); n != 10 || err != nil {
 		t.Errorf("%d, %v", n, err)
 	}
-	if n, err := (amqpLoad{}).acked(frame(codec.State{Outcome: codec.Rejected, Error: &codec.Error{Condition: "full"}})); err == nil {
+	if n, err := (amqpWire{}).acked(frame(codec.State{Outcome: codec.Rejected, Error: &codec.Error{Condition: "full"}})); err == nil {
 		t.Errorf("%d refused messages count as accepted", n)
 	}
 }
 
 func TestLoadOverMQTTNumbersMessages(t *testing.T) {
-	number := mqttLoad{}.messages([][]byte{[]byte("reading")})(loadDevice{id: "d"})
+	number := mqttWire{}.messages([][]byte{[]byte("reading")})(mqttClient{id: "d", topic: "devices/d/messages/events/"})
 	want := "\x32\x25\x00\x1adevices/d/messages/events/"
 	for n, id := range map[uint32]string{0: "\x00\x01", 65534: "\xff\xff", 65535: "\x00\x01"} {
 		if got := string(number(nil, n)); got != want+id+"reading" {

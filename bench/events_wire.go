@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"bufio"
@@ -34,9 +34,7 @@ const (
 
 // reader signs in with a token of the policy service and attaches a link for each partition.
 func (s *eventSource) reader(ctx context.Context, offset string, partitions ...int) (*eventReader, error) {
-	config := s.node.tls.Clone()
-	config.ServerName = s.node.host
-	nc, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", s.node.info.Listen["amqps"][0])
+	nc, err := (&tls.Dialer{Config: s.node.tls}).DialContext(ctx, "tcp", s.node.info.Listen["amqps"][0])
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +47,7 @@ func (s *eventSource) reader(ctx context.Context, offset string, partitions ...i
 }
 
 func (r *eventReader) attach(s *eventSource, offset string, partitions []int) error {
-	b := openAMQP(s.node.host, s.user, s.token, readWindow)
+	b := openAMQP(s.node.hostname, s.user, s.token, readWindow)
 	for handle, p := range partitions {
 		address := fmt.Sprintf("%s/ConsumerGroups/$Default/Partitions/%d", s.hub, p)
 		selector := &codec.Described{Descriptor: codec.Symbol("apache.org:selector-filter:string"), Value: "amqp.annotation.x-opt-offset > '" + offset + "'"}
@@ -116,7 +114,7 @@ func (r *eventReader) next() error {
 		}
 		r.total++
 		if r.got[handle]++; r.got[handle]%(readCredit/2) == 0 {
-			if err := r.SetDeadline(time.Now().Add(loadPatience)); err != nil {
+			if err := r.SetDeadline(time.Now().Add(loadTimeout)); err != nil {
 				return err
 			}
 			return r.credit(handle)

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"bytes"
@@ -9,11 +9,11 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
 
-// amqpLoad sends messages, or batches of them, as frames that are made once: the generator
+// amqpWire sends messages, or batches of them, as frames that are made once: the generator
 // shares the machine with the node.
-type amqpLoad struct{ batch int }
+type amqpWire struct{ batch int }
 
-func (amqpLoad) listener() string { return "amqps" }
+func (amqpWire) listener() string { return "amqps" }
 
 // Handles of the links of a connection.
 const (
@@ -24,8 +24,8 @@ const (
 var errLinkEnded = errors.New("the node has ended a link")
 
 // signIn speaks SASL, opens the connection and attaches its links.
-func (amqpLoad) signIn(c *loadConn, d loadDevice, listen bool) error {
-	b := openAMQP(d.host, d.id+"@sas."+d.host, d.token, 2048)
+func (amqpWire) signIn(c *loadConn, d mqttClient, listen bool) error {
+	b := openAMQP(d.host, d.id+"@sas."+d.host, d.password, 2048)
 	b = append(b, amqpFrame(codec.FrameAMQP, &codec.Attach{Name: "events", Handle: eventsHandle, Source: &codec.Source{}, Target: &codec.Target{Address: "/devices/" + d.id + "/messages/events"}})...)
 	if listen {
 		handle, next := uint32(commandsHandle), uint32(0)
@@ -99,7 +99,7 @@ func amqpFrame(kind byte, body codec.Body) []byte {
 	return codec.EndFrame(body.Append(b), at)
 }
 
-func (l amqpLoad) messages(payloads [][]byte) func(loadDevice) func([]byte, uint32) []byte {
+func (l amqpWire) messages(payloads [][]byte) func(mqttClient) func([]byte, uint32) []byte {
 	frames := make([]numberedFrame, loadVariants)
 	for i := range frames {
 		part := make([][]byte, l.batch)
@@ -108,7 +108,7 @@ func (l amqpLoad) messages(payloads [][]byte) func(loadDevice) func([]byte, uint
 		}
 		frames[i] = l.frame(part)
 	}
-	return func(d loadDevice) func([]byte, uint32) []byte {
+	return func(d mqttClient) func([]byte, uint32) []byte {
 		return func(b []byte, n uint32) []byte { return frames[d.variant(n, len(frames))].append(b, n) }
 	}
 }
@@ -130,7 +130,7 @@ func (f *numberedFrame) append(b []byte, n uint32) []byte {
 }
 
 // frame is a message, or a batch of several.
-func (l amqpLoad) frame(payloads [][]byte) numberedFrame {
+func (l amqpWire) frame(payloads [][]byte) numberedFrame {
 	id := uint32(0xA1B2C3D4)
 	mark := binary.BigEndian.AppendUint32(nil, id)
 	m, format := codec.Message{Data: payloads}, uint32(codec.FormatMessage)
@@ -146,7 +146,7 @@ func (l amqpLoad) frame(payloads [][]byte) numberedFrame {
 	return numberedFrame{frame, at, at + 4 + bytes.Index(frame[at+4:], mark)}
 }
 
-func (amqpLoad) acked(c *loadConn) (int, error) {
+func (amqpWire) acked(c *loadConn) (int, error) {
 	body, err := codec.ReadFrame(c.r)
 	if err != nil {
 		return 0, err

@@ -1,13 +1,13 @@
-package sim
+package child
 
 import (
 	"errors"
 	"os"
 )
 
-var errNoSignal = errors.New("not on this system")
+var errNoSignal = errors.New("processes cannot be frozen on Windows")
 
-// terminate kills the process: one without a console can't be asked to stop.
+// terminate kills the process: a process without a console cannot be asked to stop.
 func terminate(p *os.Process) error { return p.Kill() }
 func freeze(*os.Process) error      { return errNoSignal }
 func thaw(*os.Process) error        { return errNoSignal }

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"slices"
+
+	"github.com/gemello/gemello/bench/devices"
+	"github.com/gemello/gemello/hub"
+)
+
+const (
+	demoDevices = 50
+	demoRate    = 50 // messages per second of all devices together
+)
+
+func demoSites() []string { return []string{"milan", "turin", "rome", "naples", "palermo"} }
+
+// simulateDemo creates the demo's devices through one node and runs them until ctx ends. They
+// connect to the addresses that through returns, or to the same node if through is nil.
+func simulateDemo(ctx context.Context, c *adminClient, info *hub.RunInfo, through func() []string, logger *slog.Logger) error {
+	o := devices.Options{
+		Devices: demoDevices, Rate: demoRate, Prefix: "demo", Sites: demoSites(), Thermostats: true,
+		Registry: c.devicesOf, Through: through, Logger: logger,
+	}
+	o.Prepare = func(ctx context.Context, id, site string) error { return installDemoDevice(ctx, c, id, site) }
+	f := &adminFlags{app: &app{}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA, data: dirOf(info.TokenFile)}
+	text, err := c.connectionString(ctx, credentialOf{policy: simulatePolicy})
+	if err != nil {
+		return err
+	}
+	if err := f.simulateTarget(ctx, text, &o); err != nil {
+		return err
+	}
+	_, err = devices.Run(ctx, o)
+	return err
+}
+
+// installDemoDevice tags a device with its site and sets the site's target temperature. A device
+// that already has a site is left alone, so a demo with --data keeps the user's changes.
+func installDemoDevice(ctx context.Context, c *adminClient, id, site string) error {
+	var twin struct{ Tags struct{ Site any } }
+	if err := c.Call(ctx, http.MethodGet, "/twins/"+id, nil, nil, nil, &twin); err != nil || twin.Tags.Site != nil {
+		return err
+	}
+	target := 19 + 1.5*float64(slices.Index(demoSites(), site)) // warmer in the south
+	return c.Call(ctx, http.MethodPatch, "/twins/"+id, nil, nil, map[string]any{
+		"tags":       map[string]any{"site": site},
+		"properties": map[string]any{"desired": map[string]any{devices.TargetTemperature: target}},
+	}, nil)
+}

@@ -1,0 +1,6 @@
+// Package child runs gemello nodes, logs and other servers as child processes. The demo, the
+// benchmarks and `gemello verify` use it to start a process, wait until the process is ready,
+// and then stop, freeze or kill it.
+//
+// A process is always signalled by its own id, never by its name.
+package child

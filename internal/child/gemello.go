@@ -1,0 +1,63 @@
+package child
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/gemello/gemello/hub"
+)
+
+// AwaitNode waits until a `gemello serve` process is ready, and returns the run.json that it
+// wrote to its data directory. A run.json that a killed node left behind is ignored.
+func (p *Process) AwaitNode(ctx context.Context, data string) (*hub.RunInfo, error) {
+	var info *hub.RunInfo
+	err := p.Await(ctx, func() bool {
+		var err error
+		info, err = hub.ReadRunInfo(data)
+		return err == nil && info.PID == p.PID()
+	})
+	if err != nil {
+		return nil, err
+	}
+	return info, nil
+}
+
+// StartLog runs `gemello log` with the given flags, and returns its address once it listens.
+func StartLog(ctx context.Context, o Options, binary string, flags ...string) (*Process, string, error) {
+	stdout, w, err := os.Pipe()
+	if err != nil {
+		return nil, "", err
+	}
+	o.Name, o.stdout = "gemello log", w
+	p, err := Start(o, binary, append([]string{"log"}, flags...)...)
+	w.Close()
+	if err != nil {
+		stdout.Close()
+		return nil, "", err
+	}
+	firstLine := make(chan string, 1)
+	go func() {
+		defer stdout.Close()
+		line, _ := bufio.NewReader(stdout).ReadString('\n') // empty if the process failed
+		firstLine <- line
+		_, _ = io.Copy(io.Discard, stdout) // until the process exits
+	}()
+	select {
+	case line := <-firstLine:
+		if addr, ok := strings.CutPrefix(strings.TrimSpace(line), "listening on "); ok {
+			return p, addr, nil
+		}
+		p.Kill()
+		if line != "" {
+			return nil, "", fmt.Errorf("gemello log printed %q instead of its address", line)
+		}
+		return nil, "", p.Failure()
+	case <-ctx.Done():
+		p.Kill()
+		return nil, "", ctx.Err()
+	}
+}
