@@ -42,10 +42,12 @@ func TestTheLogWarnsOnceAboutAStoredPipelineAtStartup(t *testing.T) {
 	var log queryWarnings
 	h.startWith(func(o *actors.Options) { o.Logger = slog.New(&log) })
 	for _, name := range []string{"a", "b"} { // each makes the node look at all pipelines again
-		h.applyAndAwait(name, "SELECT n INTO o FROM devices")
+		h.applyAndAwait(name, "SELECT n INTO o FROM devices TIMESTAMP BY t")
 	}
 	h.stop()
-	if got := log.text.String(); got != "long\na window of more than 7 days holds its state that long\n" {
+	got := strings.Split(log.text.String(), "\n") // the harness sets late
+	if len(got) != 5 || got[0] != "long" || !strings.HasPrefix(got[1], "line 1, column 71: the window is longer than 7 days") ||
+		got[2] != "long" || !strings.HasPrefix(got[3], "line 1, column 44: the setting late has no effect") {
 		t.Errorf("the log has %q", got)
 	}
 }

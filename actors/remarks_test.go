@@ -44,7 +44,7 @@ func TestRecordsWithoutAKeyAreSpokenOf(t *testing.T) {
 	plain(3, 5) // a topic is read from its start
 	r.eventually("the count", func() bool {
 		s, _, err := n.Pipeline(t.Context(), "sums")
-		got := s.Remarks()
+		got := s.RecordRemarks()
 		return err == nil && len(got) == 1 && strings.HasPrefix(got[0], "5 records of topic tele have no key") && strings.Contains(got[0], "deviceId")
 	})
 }

@@ -33,6 +33,7 @@ func (a *Admin) pipelineRoutes() []adminRoute {
 		{"pipelines/{pipeline}/time", noPipelines, methods{"GET": {"pipeline_time", a.pipelineTime}}},
 		{"pipelines/{pipeline}/try", noPipelines, methods{"POST": {"try_pipeline", a.tryPipeline}}},
 		{"pipelines/{pipeline}/why", noPipelines, methods{"GET": {"why_pipeline", a.whyPipeline}}},
+		{"topics/{topic}/fields", noPipelines, methods{"GET": {"list_fields", a.sourceFields}}},
 	}
 }
 

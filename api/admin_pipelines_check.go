@@ -18,6 +18,31 @@ type PipelineCheck struct {
 	Into     []string          `json:"into"`
 	// KeepsWindows says that a pipeline of the name runs, and its open windows would go on.
 	KeepsWindows bool `json:"keepsWindows"`
+	// WarningDetails has the same entries as Warnings, with their kinds and positions.
+	WarningDetails []PipelineWarning `json:"warningDetails"`
+}
+
+// PipelineWarning is a pipeline.Warning in an answer.
+type PipelineWarning struct {
+	Kind       string `json:"kind"`
+	Line       int    `json:"line,omitempty"`
+	Column     int    `json:"column,omitempty"`
+	Length     int    `json:"length,omitempty"`
+	Message    string `json:"message"`
+	Field      string `json:"field,omitempty"`
+	Suggestion string `json:"suggestion,omitempty"`
+}
+
+// String returns the message after its position.
+func (w PipelineWarning) String() string { return pipeline.Warning(w).String() }
+
+// WarningsOf converts warnings for an answer. The result is never nil.
+func WarningsOf(warnings []pipeline.Warning) []PipelineWarning {
+	list := make([]PipelineWarning, len(warnings))
+	for i, w := range warnings {
+		list[i] = PipelineWarning(w)
+	}
+	return list
 }
 
 // PipelineMistake is one thing that keeps a pipeline from running. Line and column count from
@@ -36,7 +61,9 @@ func (a *Admin) checkPipeline(ctx context.Context, c *call) error {
 	}
 	defs, err := definitions([]pipelineBody{body})
 	if errors.Is(err, pipeline.ErrDefinition) {
-		return c.reply(http.StatusOK, marshal(PipelineCheck{Errors: []PipelineMistake{{Message: err.Error()}}, Warnings: []string{}, Into: []string{}}))
+		return c.reply(http.StatusOK, marshal(PipelineCheck{
+			Errors: []PipelineMistake{{Message: err.Error()}}, Warnings: []string{}, WarningDetails: []PipelineWarning{}, Into: []string{},
+		}))
 	}
 	if err != nil {
 		return err

@@ -8,13 +8,13 @@ func TestCheckOfAPipeline(t *testing.T) {
 	b := newAdminBench(t)
 	b.pipelines.check = PipelineCheck{
 		Errors:   []PipelineMistake{{Line: 3, Column: 8, Message: "x instead of y", Expected: "y"}},
-		Warnings: []string{}, Source: "gemello.device-log", Into: []string{"o"}, KeepsWindows: true,
+		Warnings: []string{}, WarningDetails: []PipelineWarning{}, Source: "gemello.device-log", Into: []string{"o"}, KeepsWindows: true,
 	}
-	want := `{"errors":[{"line":3,"column":8,"message":"x instead of y","expected":"y"}],"warnings":[],"source":"gemello.device-log","into":["o"],"keepsWindows":true}`
+	want := `{"errors":[{"line":3,"column":8,"message":"x instead of y","expected":"y"}],"warnings":[],"source":"gemello.device-log","into":["o"],"keepsWindows":true,"warningDetails":[]}`
 	if w := b.call("POST", "/api/v1/pipelines/temp/check", `{"query":"SELECT 1"}`); w.Code != 200 || w.Body.String() != want || b.pipelines.def.Name != "temp" {
 		t.Errorf("%d %s, of %+v", w.Code, w.Body, b.pipelines.def)
 	}
-	want = `{"errors":[{"message":"pipeline \"temp\": late: \"soon\" is not allowed; allowed: a duration such as 500ms, 5s, 2m or 7d"}],"warnings":[],"source":"","into":[],"keepsWindows":false}`
+	want = `{"errors":[{"message":"pipeline \"temp\": late: \"soon\" is not allowed; allowed: a duration such as 500ms, 5s, 2m or 7d"}],"warnings":[],"source":"","into":[],"keepsWindows":false,"warningDetails":[]}`
 	if w := b.call("POST", "/api/v1/pipelines/temp/check", `{"query":"SELECT 1","late":"soon"}`); w.Body.String() != want {
 		t.Errorf("%s\nwant %s", w.Body, want)
 	}
@@ -23,7 +23,7 @@ func TestCheckOfAPipeline(t *testing.T) {
 // What applies, checks and tries a pipeline reads name and body alike.
 func TestBodiesOfAnotherPipelineAreRefused(t *testing.T) {
 	b := newAdminBench(t)
-	b.pipelines.check = PipelineCheck{Errors: []PipelineMistake{}, Warnings: []string{}, Into: []string{}}
+	b.pipelines.check = PipelineCheck{Errors: []PipelineMistake{}, Warnings: []string{}, WarningDetails: []PipelineWarning{}, Into: []string{}}
 	for _, r := range [][2]string{{"PUT", "temp"}, {"POST", "temp/check"}, {"POST", "temp/try?since=2026-01-02T03:04:05Z"}} {
 		wantAdminError(t, b.call(r[0], "/api/v1/pipelines/"+r[1], `{"name":"other","query":"SELECT 1"}`), 400, "ArgumentInvalid")
 		if w := b.call(r[0], "/api/v1/pipelines/"+r[1], `{"name":"temp","query":"SELECT 1"}`); w.Code != 200 {

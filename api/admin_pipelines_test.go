@@ -92,6 +92,12 @@ func (f *fakePipelines) Check(_ context.Context, d pipeline.Definition) (Pipelin
 	return f.check, nil
 }
 
+func (f *fakePipelines) Fields(_ context.Context, source string) (SourceFields, error) {
+	lat := SourceField{Name: "gps.lat", Path: []string{"gps", "lat"}, Types: []string{"float"}, Records: 2}
+	id := SourceField{Name: "deviceId", Path: []string{"deviceId"}, Types: []string{"nvarchar(max)"}}
+	return SourceFields{Source: source, Records: 3, Fields: []SourceField{lat}, Builtins: []SourceField{id}}, f.err
+}
+
 func (f *fakePipelines) Why(_ context.Context, name, key string, end time.Time) (Explanation, error) {
 	f.end = end
 	return Explanation{Text: name + " " + key}, nil

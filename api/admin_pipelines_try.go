@@ -34,6 +34,8 @@ type TrialEnd struct {
 	Records int     `json:"records"`
 	Rows    int     `json:"rows"`
 	Cut     *string `json:"cut"` // what there was too much of: records, memory or time
+
+	WarningDetails []PipelineWarning `json:"warningDetails,omitempty"`
 }
 
 // trialBody is a pipeline with the time from which on records are tried.

@@ -23,6 +23,8 @@ type Pipelines interface {
 	Delete(ctx context.Context, name string, a device.Audit) error
 	// Check says what Apply would do. It changes nothing.
 	Check(ctx context.Context, d pipeline.Definition) (PipelineCheck, error)
+	// Fields lists the fields of the recent records of a source: "devices" or a topic.
+	Fields(ctx context.Context, source string) (SourceFields, error)
 	// Explain says how the pipeline is computed and where it stands.
 	Explain(ctx context.Context, name string) (Explanation, error)
 	// Try runs a definition over the records of its sources since a time. It changes nothing.
@@ -48,8 +50,9 @@ type Pipeline struct {
 	Partitions []PipelinePartition `json:"partitions,omitempty"`
 	// Skipped is the sum over the partitions.
 	Skipped int64 `json:"skipped,omitempty"`
-	// Starts is only in the answer of Apply.
-	Starts []PipelineStart `json:"starts,omitempty"`
+	// Starts and WarningDetails are only in the answer of Apply. Remarks has the warnings as text.
+	Starts         []PipelineStart   `json:"starts,omitempty"`
+	WarningDetails []PipelineWarning `json:"warningDetails,omitempty"`
 }
 
 // PipelineStart says where a pipeline that was just applied begins to read one of its sources.
@@ -64,6 +67,8 @@ type Trial struct {
 	Outputs []TrialOutput `json:"outputs"`
 	Refused []Refusal     `json:"refused"` // records that would be dead letters
 	Late    []Refusal     `json:"late"`    // records that a policy would put aside
+
+	WarningDetails []PipelineWarning `json:"warningDetails,omitempty"`
 }
 
 // TrialOutput has the rows of one output in their order.

@@ -51,12 +51,15 @@ func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition,
 	out := make([]api.Pipeline, 0, len(applied))
 	look, cancel := context.WithTimeout(ctx, remarksWithin)
 	defer cancel()
+	samples := streams.Samples{}
 	for i := range applied {
 		s := &applied[i]
 		one := apiPipeline(&s.Status)
+		found := p.node.UnknownFields(look, s.Definition, samples)
 		if len(s.RecordRemarks()) == 0 {
-			one.Remarks = append(one.Remarks, p.node.Remarks(look, s.Definition)...)
+			found = append(found, streams.SourceWarnings(p.node.Remarks(look, s.Definition))...)
 		}
+		one.Remarks, one.WarningDetails = append(one.Remarks, pipeline.Texts(found)...), api.WarningsOf(slices.Concat(s.Warnings, found))
 		for _, start := range s.Starts {
 			one.Starts = append(one.Starts, api.PipelineStart{Source: start.Source, At: start.Kind, Text: start.Text})
 		}
@@ -69,7 +72,7 @@ func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition,
 }
 
 // remarksWithin bounds the look at what pipelines will read, for all of a change.
-const remarksWithin = time.Second
+const remarksWithin = 3 * time.Second
 
 func (p pipelinesAdapter) Try(ctx context.Context, d pipeline.Definition, since time.Time) (api.Trial, error) {
 	r, err := p.node.Try(ctx, d, since)
@@ -79,7 +82,7 @@ func (p pipelinesAdapter) Try(ctx context.Context, d pipeline.Definition, since 
 	if err != nil {
 		return api.Trial{}, err
 	}
-	t := api.Trial{Outputs: []api.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late)}
+	t := api.Trial{Outputs: []api.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late), WarningDetails: api.WarningsOf(r.Warnings)}
 	for _, topic := range slices.Sorted(maps.Keys(r.Outputs)) {
 		o := api.TrialOutput{Topic: topic, Rows: make([]api.TrialRow, 0, len(r.Outputs[topic])), More: r.More[topic]}
 		for _, row := range r.Outputs[topic] {
@@ -122,8 +125,10 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 	if st.Cause != "" {
 		fmt.Fprintf(&b, ": %s", st.Cause)
 	}
-	for _, r := range st.Remarks()[len(st.Warnings):] { // the plans above have the warnings
-		fmt.Fprintf(&b, "\nremark: %s", r)
+	for _, r := range st.Remarks() {
+		if !strings.Contains(b.String(), r) { // the plans above have the compiler's warnings
+			fmt.Fprintf(&b, "\nwarning: %s", r)
+		}
 	}
 	d := &st.Definition
 	fmt.Fprintf(&b, "\npolicies: late %s, out of order %s, early %s",

@@ -14,7 +14,10 @@ func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api
 	if err != nil {
 		return api.PipelineCheck{}, err
 	}
-	out := api.PipelineCheck{Errors: []api.PipelineMistake{}, Warnings: append([]string{}, c.Remarks...), Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows}
+	out := api.PipelineCheck{
+		Errors: []api.PipelineMistake{}, Warnings: pipeline.Texts(c.Warnings), WarningDetails: api.WarningsOf(c.Warnings),
+		Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows,
+	}
 	if len(c.Sources) > 0 {
 		out.Source = c.Sources[0]
 	}

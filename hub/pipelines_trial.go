@@ -47,7 +47,7 @@ func (p pipelinesAdapter) TryEvents(ctx context.Context, d pipeline.Definition, 
 	if bad := (*sql.Error)(nil); errors.As(err, &bad) {
 		return api.TrialEnd{}, fmt.Errorf("%w: %w", api.ErrSQL, err)
 	}
-	out := api.TrialEnd{Records: end.Records, Rows: end.Rows}
+	out := api.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: api.WarningsOf(end.Warnings)}
 	if end.Cut != "" {
 		out.Cut = &end.Cut
 	}

@@ -6,12 +6,13 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Checked is what would happen if a definition were applied.
 type Checked struct {
-	Err           error    // why it can't; several as errors.Join has them
-	Remarks       []string // what is probably not meant
+	Err           error // why it can't; several as errors.Join has them
+	Warnings      []pipeline.Warning
 	Sources, Into []string
 	// KeepsWindows says that a pipeline of the name runs, and its open windows go on.
 	KeepsWindows bool
@@ -47,7 +48,7 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if c.Err != nil {
 		return c, nil
 	}
-	c.Remarks = slices.Concat(list[0].warnings, rn.Remarks(ctx, d))
+	c.Warnings = slices.Concat(list[0].warnings, rn.UnknownFields(ctx, d, Samples{}), SourceWarnings(rn.Remarks(ctx, d)))
 	if err := ctx.Err(); err != nil {
 		return Checked{}, err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Bounds of the sample that Runner.Remarks reads of a source: the newest sampleRecords
@@ -63,6 +63,14 @@ func (rn *Runner) Remarks(ctx context.Context, d pipelines.Definition) []string 
 	return []string{strayText(fmt.Sprintf("%d of the newest %d records", check.Strays(), seen), topic, d.Key)}
 }
 
+// SourceWarnings returns the result of Runner.Remarks as warnings.
+func SourceWarnings(remarks []string) (list []pipeline.Warning) {
+	for _, text := range remarks {
+		list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: text})
+	}
+	return list
+}
+
 // missingSource returns a warning when the source topic does not exist, with the name that
 // was probably meant, else "".
 func (rn *Runner) missingSource(ctx context.Context, d *pipelines.Definition) string {
@@ -96,10 +104,10 @@ func strayText(records, topic, key string) string {
 		"set the pipeline's key to none, or produce them with %s as the key", records, topic, key, key)
 }
 
-// Remarks returns what a user should know about a pipeline beside its state: the compiler's
-// warnings, what the pipeline has skipped, and its RecordRemarks.
+// Remarks returns what a user should know about a pipeline beside its state: the warnings
+// about its definition, what the pipeline has skipped, and its RecordRemarks.
 func (s *Status) Remarks() []string {
-	list := slices.Clone(s.Warnings)
+	list := pipeline.Texts(s.Warnings)
 	if text := s.skippedText(); text != "" {
 		list = append(list, text)
 	}

@@ -50,6 +50,7 @@ type Runner struct {
 	ctx      context.Context // ends when hosts must stop
 	trying   chan struct{}   // holds a token while a trial runs: one at a time
 	watched  chan struct{}   // the same of trials that somebody watches
+	sampling chan struct{}   // holds a token for each sample of fields that is being taken
 
 	reconciled atomic.Uint64                 // version of the settings that the sources have been given
 	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
@@ -68,7 +69,7 @@ func New(ctx context.Context, o Options) *Runner {
 	return &Runner{
 		Options: o, log: o.Group.Log, topics: o.Group.Topics, budget: windows.NewBudget(o.StateBudget),
 		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx, trying: make(chan struct{}, 1), watched: make(chan struct{}, maxWatched),
-		sources: map[string]*source{}, setupErrors: map[string]string{},
+		sampling: make(chan struct{}, maxSampling), sources: map[string]*source{}, setupErrors: map[string]string{},
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -22,8 +23,8 @@ type Status struct {
 	Into       []string // and writes
 	State      string   // "running", "starting", "suspended", "waiting"
 	Cause      string
-	Warnings   []string // of the compiler
-	Upgrade    string   // names the nodes that run an earlier build; "": there are none
+	Warnings   []pipeline.Warning // about the definition
+	Upgrade    string             // names the nodes that run an earlier build; "": there are none
 	Partitions []Partition
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -20,7 +21,7 @@ type pipelineTopics struct {
 	several error
 	// refused says why a hub can't run the queries although they compile: see refuseTopics.
 	refused  error
-	warnings []string // of the compiler
+	warnings []pipeline.Warning // about the definition
 
 	plans [2][]*sql.Query // for a source with one partition, and with several
 }
@@ -59,7 +60,7 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 	}
 	several, err := pipelines.Compile(d, false)
 	t = pipelineTopics{several: err, plans: [2][]*sql.Query{queries, several}}
-	t.refused, t.warnings = rn.refuseTopics(d, queries), pipelines.Warnings(queries)
+	t.refused, t.warnings = rn.refuseTopics(d, queries), pipelines.Warnings(d, queries)
 	for i, q := range queries {
 		of := queryTopics{source: q.Source, into: q.Into, twoStages: err == nil && several[i].Shuffles(), united: q.Shuffles()}
 		if q.FromDevices {

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Bounds of one trial, which is held in memory.
@@ -41,6 +42,7 @@ type Tried struct {
 	Outputs       map[string][]trial.Row // the first rows of each output
 	More          map[string]int         // how many rows of an output follow those
 	Refused, Late []trial.Refusal        // the first of each kind
+	Warnings      []pipeline.Warning
 
 	bytes int // of the rows in Outputs
 }
@@ -105,6 +107,7 @@ func (rn *Runner) try(ctx context.Context, d pipelines.Definition, since time.Ti
 	if _, err := trial.RunContext(ctx, o); err != nil {
 		return nil, err
 	}
+	t.Warnings = rn.dryRunWarnings(ctx, d)
 	return t, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Bounds of trials that are watched. What is beyond them is cut, not refused.
@@ -31,6 +32,7 @@ const (
 type TrialEnd struct {
 	Records, Rows int
 	Cut           string // why there could be more: records, memory or time; "": there is nothing more
+	Warnings      []pipeline.Warning
 }
 
 // TryWatched is Try for who looks on: tell gets what is written as it comes. Where there are
@@ -50,6 +52,7 @@ func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since 
 	if err != nil {
 		return end, err
 	}
+	end.Warnings = rn.dryRunWarnings(running, d)
 	reading, cancel := context.WithTimeout(ctx, tryReading)
 	defer cancel()
 	for i, s := range sources {

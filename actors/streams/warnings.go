@@ -1,9 +1,17 @@
 package streams
 
-import "github.com/gemello/gemello/actors/partition/pipelines"
+import (
+	"context"
+	"slices"
 
-// logWarnings logs the compiler's warnings about each pipeline once: when this node first sees the
-// pipeline, at startup or later, and again when its definition changes.
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/windows/fields"
+	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// logWarnings logs the warnings about the definition of each pipeline once: when this node first
+// sees the pipeline, at startup or later, and again when its definition changes.
 func (rn *Runner) logWarnings(defs []pipelines.Definition, list []prepared) {
 	logged := map[pipelines.Definition]bool{}
 	for i, d := range defs {
@@ -14,8 +22,43 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []prepared) {
 			continue
 		}
 		for _, w := range list[i].warnings {
-			rn.Group.Logger.Warn("the query of a pipeline may not do what was intended", "pipeline", d.Name, "warning", w)
+			rn.Group.Logger.Warn("the query of a pipeline may not do what was intended", "pipeline", d.Name, "warning", w.String())
 		}
 	}
 	rn.warned = logged
+}
+
+// Samples has the fields of the sources that were sampled for one request, so that many pipelines
+// over one source need one sample. A source that could not be read has nil.
+type Samples map[string]*fields.Sample
+
+// UnknownFields returns warnings about the fields that a pipeline reads and that the recent records
+// of its sources lack. It gives none for a source that can't be read in time.
+func (rn *Runner) UnknownFields(ctx context.Context, d pipelines.Definition, samples Samples) []pipeline.Warning {
+	queries, err := rn.compile(&d, true)
+	if err != nil {
+		return nil
+	}
+	return rn.unknownFields(ctx, d.Query, queries, samples)
+}
+
+func (rn *Runner) unknownFields(ctx context.Context, script string, queries []*sql.Query, samples Samples) []pipeline.Warning {
+	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
+	defer cancel()
+	for _, q := range queries {
+		if _, sampled := samples[q.Source]; !sampled {
+			samples[q.Source], _ = rn.Fields(ctx, q.Source) // a warning is not worth failing the request
+		}
+	}
+	return fields.Unknown(script, queries, samples)
+}
+
+// dryRunWarnings returns the warnings about a definition that is tried and not applied.
+func (rn *Runner) dryRunWarnings(ctx context.Context, d pipelines.Definition) []pipeline.Warning {
+	d = d.EnsureDefaults()
+	queries, err := pipelines.Compile(&d, true)
+	if err != nil {
+		return nil
+	}
+	return slices.Concat(pipelines.Warnings(&d, queries), rn.unknownFields(ctx, d.Query, queries, Samples{}))
 }

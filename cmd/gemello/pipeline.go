@@ -50,31 +50,42 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if f.json {
-				return f.printJSON(applied)
-			}
 			for i, out := range applied {
-				if _, err := fmt.Fprintf(a.stdout, "applied %s\n", pipelines[i].Name); err != nil {
-					return err
-				}
 				var p api.Pipeline
 				if err := json.Unmarshal(out, &p); err != nil {
-					return fmt.Errorf("read pipeline: %w", err)
+					return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 				}
-				for _, start := range p.Starts {
-					fmt.Fprintf(a.stderr, "%s: %s\n", pipelines[i].Name, config.OneLine(start.Text))
-				}
-				for _, into := range p.Into {
-					fmt.Fprintf(a.stderr, "%s: its rows go to topic %s; see them: gemello tail %s\n", pipelines[i].Name, printable.Text(into), shellOperand(into))
+				name := pipelines[i].Name
+				if !f.json {
+					if err := a.printApplied(name, &p); err != nil {
+						return err
+					}
 				}
 				for _, r := range p.Remarks {
-					fmt.Fprintf(a.stderr, "%s: %s\n", pipelines[i].Name, config.OneLine(r))
+					fmt.Fprintf(a.stderr, "%s: warning: %s\n", name, config.OneLine(r))
 				}
+			}
+			if f.json {
+				return f.printJSON(applied)
 			}
 			return nil
 		})
 	}
 	return cmd
+}
+
+// printApplied confirms a change, and says where the pipeline starts and where its results go.
+func (a *app) printApplied(name string, p *api.Pipeline) error {
+	if _, err := fmt.Fprintf(a.stdout, "applied %s\n", name); err != nil {
+		return err
+	}
+	for _, start := range p.Starts {
+		fmt.Fprintf(a.stderr, "%s: %s\n", name, config.OneLine(start.Text))
+	}
+	for _, into := range p.Into {
+		fmt.Fprintf(a.stderr, "%s: writes its results to the topic %s; to read them, run: gemello tail %s\n", name, printable.Text(into), shellOperand(into))
+	}
+	return nil
 }
 
 // applyPipelines applies a file of pipelines as one change, or not at all.

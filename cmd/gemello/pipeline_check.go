@@ -76,7 +76,7 @@ func checkScript(name, text string) checkedScript {
 		err = pipelines.CheckLimits(&d, queries)
 	}
 	s := checkedScript{File: name, Runs: err == nil, Findings: cases.Findings(err)}
-	s.Warnings = append([]string{}, pipelines.Warnings(queries)...)
+	s.Warnings = pipeline.Texts(pipelines.Warnings(&d, queries))
 	if s.Findings == nil {
 		s.Findings = []cases.Finding{} // in JSON a list
 	}

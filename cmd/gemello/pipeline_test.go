@@ -35,7 +35,7 @@ func TestPipelineApplyForms(t *testing.T) {
 
 func TestPipelineApplySaysWhatIsProbablyNotMeant(t *testing.T) {
 	code, stdout, stderr := newFakeAdmin(t).run(t, "", "pipeline", "apply", "split", "--query", "SELECT 1")
-	if code != exitDone || stdout != "applied split\n" || stderr != "split: 5 records have no key\n" {
+	if code != exitDone || stdout != "applied split\n" || stderr != "split: warning: 5 records have no key\n" {
 		t.Errorf("code %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
 }
@@ -45,15 +45,15 @@ func TestPipelineApplyNamesTheMistake(t *testing.T) {
 	for stdin, part := range map[string]string{
 		"":                               "no pipelines in it",
 		"pipelines: []\n":                "no pipelines in it",
-		"- {name: a, qery: q}\n":         "did you mean query?",
-		"name: x\nquerry: q\n":           "did you mean query?",
-		"nmae: x\nquerry: q\n":           "did you mean name?",
-		"pipeline:\n- name: x\n":         "did you mean pipelines?",
-		"pipelnes: []\n":                 "did you mean pipelines?",
+		"- {name: a, qery: q}\n":         `did you mean "query"?`,
+		"name: x\nquerry: q\n":           `did you mean "query"?`,
+		"nmae: x\nquerry: q\n":           `did you mean "name"?`,
+		"pipeline:\n- name: x\n":         `did you mean "pipelines"?`,
+		"pipelnes: []\n":                 `did you mean "pipelines"?`,
 		"- {name: a}\n":                  "pipelines[0].query",
-		"- name: a\n\tquery: q\n":        "line 2 begins with a tab",
-		"- name: a\n  query:\u00a0q\n":   "line 2 has a no-break space",
-		"hub: gemello\n":                 "hub: unknown key",
+		"- name: a\n\tquery: q\n":        "line 2 is indented with a tab",
+		"- name: a\n  query:\u00a0q\n":   "line 2 contains a non-breaking space",
+		"hub: gemello\n":                 `unknown key "hub"`,
 		"- {name: a, query: q, late: x}": `"x"`,
 	} {
 		code, stdout, stderr := f.run(t, stdin, "pipeline", "apply")

@@ -49,12 +49,17 @@ func newPipelineTryCmd(a *app) *cobra.Command {
 			if err := c.Call(ctx, "POST", pipelinePath(spec.Name)+"/try", q, nil, &spec, &raw); err != nil {
 				return fmt.Errorf("try: %w", err)
 			}
-			if f.json {
-				return f.printJSON(raw)
-			}
 			var t api.Trial
 			if err := json.Unmarshal(raw, &t); err != nil {
-				return fmt.Errorf("read rows: %w", err)
+				return fmt.Errorf("cannot decode the rows in the node's response: %w", err)
+			}
+			defer func() { // after the rows, which may be many
+				for _, w := range t.WarningDetails {
+					fmt.Fprintf(a.stderr, "warning: %s\n", config.OneLine(w.String()))
+				}
+			}()
+			if f.json {
+				return f.printJSON(raw)
 			}
 			return a.printTrial(&t)
 		})

@@ -58,7 +58,7 @@ func TestMistakesInACaseNameTheirLine(t *testing.T) {
 		"- a":                                   "case.yaml:1: a mapping",
 		"query: SELECT 1 FROM s\nexpects: x":    "case.yaml:2: expects: unknown key; did you mean expect?",
 		"late: 5s\nlate: 6s":                    "case.yaml:2: late: given twice",
-		"late: soon":                            `case.yaml:1: late: "soon" is not allowed; allowed: a duration`,
+		"late: soon":                            `case.yaml:1: late: invalid value "soon"; expected a duration`,
 		"partitions: x":                         "partitions",
 		"ordered: maybe":                        "true or false",
 		"inputs:":                               "a file, or a list",

@@ -21,8 +21,10 @@ type direction struct {
 var directions = []direction{
 	{from: []string{"device", "windows", "console", "internal/duration", "internal/invariants", "persistence", "persistence/pace"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows"},
+	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "internal/spelling"},
 		why: "text to plan is a pure function"},
+	{from: []string{"windows/fields"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/spelling"},
+		why: "it compares a script with payloads, and its caller reads those from the log"},
 	{from: []string{"windows/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration"},
 		why: "the configuration, the API and the core share it"},
 	{from: []string{"device/query"}, not: []string{"..."}, but: []string{"device"},
@@ -129,7 +131,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/pipeline", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
+var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/fields", "windows/pipeline", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {

@@ -94,7 +94,7 @@ type compilation struct {
 	steps
 	spellings
 	faults     faults
-	warnings   []string     // of the script as a whole
+	warnings   []Warning    // of the script as a whole
 	checked    map[use]bool // expressions whose faults are known
 	work       int
 	tooComplex *Error

@@ -92,7 +92,7 @@ func (c *compiler) call(x *call) (code, error) {
 	}
 	f := functionOf(name)
 	if f == nil {
-		return code{}, errorAt(x.Pos, insteadOf(x.name), "unknown function %s", clip(x.name))
+		return code{}, unknownFunction(x)
 	}
 	if err := checkArgs(x, f.name, f.min, f.max); err != nil {
 		return code{}, err
@@ -235,9 +235,7 @@ func (c *compiler) argument(x expr) (int, error) {
 // special compiles functions that need more than the values of their
 // arguments.
 func (c *compiler) special(x *call, name string) (result code, known bool, err error) {
-	switch name {
-	case "COALESCE", "IIF", "NULLIF", "REGEXMATCH", "PATINDEX", "DATEADD", "DATEDIFF", "DATEPART", "DATENAME":
-	default:
+	if !slices.Contains(specialFunctions, name) {
 		return code{}, false, nil
 	}
 	least, most := 2, 2

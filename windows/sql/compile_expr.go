@@ -172,6 +172,9 @@ func (c *compiler) columnRef(x *columnRef) (code, error) {
 	if err != nil {
 		return code{}, err
 	}
+	if f.builtin == noBuiltin && len(f.path) > 0 && !x.orRecord {
+		c.q.uses = append(c.q.uses, fieldUse{x.Pos, f.path})
+	}
 	i := c.field(f)
 	column := code{eval: func(e *Env) windows.Value { return e.values[e.index[i]] }, column: i + 1}
 	if x.orRecord {

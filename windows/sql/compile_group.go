@@ -38,6 +38,8 @@ func (c *compiler) group(s *selectStmt) error {
 	c.windowed = len(s.group) > 0 // also where the window is wrong, or all columns would be, too
 	switch {
 	case window != nil:
+	case slices.ContainsFunc(s.group, func(g groupItem) bool { return isUnknown(g.expr) }):
+		return nil // the call has its own error, and may be a misspelled window
 	case len(s.group) > 0:
 		return errorAt(s.group[0].pos, "TumblingWindow(…) or HoppingWindow(…)", "GROUP BY without a window: a window must be specified")
 	case s.grace != nil:
@@ -141,7 +143,7 @@ func (c *compiler) window(s *selectStmt, w *windowDef) error {
 		}
 	}
 	if size > recommendedSpan {
-		c.q.Warnings = append(c.q.Warnings, "a window of more than 7 days holds its state that long")
+		c.warn(w.pos, "the window is longer than 7 days, and the hub has to keep its state for all of that time")
 	}
 	def := &windows.Window{
 		Size: size, Hop: hop,

@@ -25,7 +25,7 @@ func (u *compilation) newCompiler(s *selectStmt, checking bool) *compiler {
 	return &compiler{
 		compilation: u,
 		q: &Query{
-			Source: s.from.name, Into: defaultOutput, partitionKey: u.o.PartitionKey, partitionKeyAt: -1,
+			Source: s.from.name, SourcePos: s.from.pos, Into: defaultOutput, partitionKey: u.o.PartitionKey, partitionKeyAt: -1,
 			limits: limits{shares: 1, key: maxKey},
 		},
 		source: s.from, checking: checking, united: s.parts > 0,
@@ -36,12 +36,10 @@ func (u *compilation) newCompiler(s *selectStmt, checking bool) *compiler {
 
 // warn notes something that is legal and probably not meant.
 func (c *compiler) warn(at Pos, text string) {
-	if w := warningAt(at, text); !slices.Contains(c.q.Warnings, w) {
+	if w := (Warning{at, text}); !slices.Contains(c.q.Warnings, w) {
 		c.q.Warnings = append(c.q.Warnings, w)
 	}
 }
-
-func warningAt(at Pos, text string) string { return errorAt(at, "", "%s", text).Error() }
 
 // query compiles the clauses of a query.
 func (c *compiler) query(s *selectStmt) {

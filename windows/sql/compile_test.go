@@ -77,7 +77,11 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT a FROM s WINDOW BOUNDS START", "line 1, column 17: WINDOW BOUNDS without a window, expected GROUP BY"},
 		{"SELECT SUM(a)" + manyAggregates(64) + g, "line 1, column 700: more than 64 aggregates"},
 		// functions
-		{"SELECT foo(1) FROM s", "line 1, column 8: unknown function foo, expected a function of the language"},
+		{"SELECT foo(1) FROM s", "line 1, column 8: unknown function foo; docs/reference/sql-functions.md lists all functions"},
+		{"SELECT MAXX(v) FROM s GROUP BY TumblingWindow(second, 1)", "line 1, column 8: unknown function MAXX; did you mean MAX?"},
+		{"SELECT getarraylenght(v) FROM s", "line 1, column 8: unknown function getarraylenght; did you mean GetArrayLength?"},
+		{"SELECT COUNT(*) FROM s GROUP BY TumblingWindw(second, 1)", "line 1, column 33: unknown function TumblingWindw; did you mean TumblingWindow?"},
+		{"SELECT TumblingWindow(second, 1) FROM s", "line 1, column 8: the window TumblingWindow is allowed only as an item of GROUP BY"},
 		{"SELECT udf.foo(1) FROM s", "line 1, column 8: not supported yet: function udf.foo"},
 		{"SELECT ST_DISTANCE(a, b) FROM s", "line 1, column 8: not supported yet: function ST_DISTANCE"},
 		{"SELECT ABS() FROM s", "line 1, column 8: ABS with 0 arguments, expected 1 argument"},

@@ -1,6 +1,10 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"slices"
+
+	"github.com/gemello/gemello/windows"
+)
 
 // corrected is an expression that the builds up to f558cfa9 misread, such as true, which they
 // took for a column. It has both readings.
@@ -49,7 +53,9 @@ func firstOfAll(xs ...expr) expr {
 
 // corrected compiles both readings with the same function.
 func (c *compiler) corrected(x *corrected, compile func(expr) (code, error)) (code, error) {
+	before := len(c.q.uses)
 	old, oldErr := compile(x.old)
+	after := len(c.q.uses)
 	if oldErr == nil && !c.differ(x) {
 		return old, nil
 	}
@@ -62,6 +68,7 @@ func (c *compiler) corrected(x *corrected, compile func(expr) (code, error)) (co
 	case err != nil:
 		return old, nil // a script that ran must go on running
 	}
+	c.q.uses = slices.Delete(c.q.uses, before, after) // the old reading has columns that nobody meant, such as true
 	return byRules(old, now), nil
 }
 

@@ -209,7 +209,7 @@ func TestWarnings(t *testing.T) {
 		"SELECT v * 10 AS v, * FROM s":                                                      "",
 	} {
 		got := compileOne(t, script).Warnings
-		if want == "" && len(got) > 0 || want != "" && !slices.ContainsFunc(got, func(w string) bool { return strings.HasPrefix(w, want) }) {
+		if want == "" && len(got) > 0 || want != "" && !slices.ContainsFunc(got, func(w Warning) bool { return strings.HasPrefix(w.String(), want) }) {
 			t.Errorf("%s: warnings %q, want %q", script, got, want)
 		}
 	}

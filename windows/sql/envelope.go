@@ -70,6 +70,32 @@ var builtinNames = map[builtin]string{
 	builtinHubStream:      "StreamId",
 }
 
+// Builtin is a column that the hub supplies beside the fields of the payload.
+type Builtin struct {
+	Path []string
+	Type windows.Kind
+}
+
+// Builtins returns the built-in columns of the devices, or those of a topic.
+func Builtins(devices bool) (list []Builtin) {
+	first, last := builtinEnqueued, builtinPartition
+	if devices {
+		first, last = builtinDevice, builtinHubStream
+	}
+	for b := first; b <= last; b++ {
+		v := (&Envelope{}).column(b)
+		path, kind := []string{builtinNames[b]}, v.Kind()
+		if b > builtinHub {
+			path = []string{builtinNames[builtinHub], builtinNames[b]}
+		}
+		if kind == windows.Null { // an empty text
+			kind = windows.String
+		}
+		list = append(list, Builtin{path, kind})
+	}
+	return list
+}
+
 // builtinOf finds the built-in column of a name in any case: those of every
 // source, and of devices those of the session too.
 func builtinOf(name string, devices bool) builtin {

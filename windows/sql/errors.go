@@ -26,6 +26,15 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s, expected %s", e.Line, e.Column, e.Msg, e.Expected)
 }
 
+// Warning describes something in a script that is valid but probably a mistake.
+type Warning struct {
+	Pos
+	Msg string
+}
+
+// String formats the warning as Error formats an error.
+func (w Warning) String() string { return errorAt(w.Pos, "", "%s", w.Msg).Error() }
+
 func errorAt(p Pos, expected, format string, args ...any) *Error {
 	return &Error{Line: p.Line, Column: p.Column, Msg: fmt.Sprintf(format, args...), Expected: expected}
 }

@@ -1,6 +1,10 @@
 package sql
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/gemello/gemello/internal/spelling"
+)
 
 // foreignFunctions are functions of other dialects that people write from habit, with what
 // stands for them here.
@@ -15,10 +19,17 @@ var foreignFunctions = map[string]string{
 	"TO_TIMESTAMP": "CAST(value AS datetime)", "TRUNC": "FLOOR or ROUND", "TRY_CONVERT": "TRY_CAST(value AS type)", "VARIANCE": "VAR",
 }
 
-// insteadOf says what to write in place of an unknown function.
-func insteadOf(name string) string {
-	if instead := foreignFunctions[strings.ToUpper(name)]; instead != "" {
-		return instead
+// unknownFunction returns the error of a call of an unknown function, with what to write instead.
+func unknownFunction(x *call) *Error {
+	name := clip(x.name)
+	if instead := foreignFunctions[strings.ToUpper(x.name)]; instead != "" {
+		return errorAt(x.Pos, instead, "unknown function %s", name)
 	}
-	return "a function of the language"
+	if _, ok := windowWord(strings.ToUpper(x.name)); ok {
+		return errorAt(x.Pos, "", "the window %s is allowed only as an item of GROUP BY", name)
+	}
+	if meant := spelling.DidYouMean(name, append(FunctionNames(), tumbling.String(), hopping.String())); meant != "" {
+		return errorAt(x.Pos, "", "unknown function %s%s", name, meant)
+	}
+	return errorAt(x.Pos, "", "unknown function %s; docs/reference/sql-functions.md lists all functions", name)
 }

@@ -17,11 +17,15 @@ type function struct {
 	eval     func(e *Env, expr expr, args []windows.Value) windows.Value
 }
 
+func scalarFunctions() [4][]function {
+	return [...][]function{mathFunctions, textFunctions, timeFunctions, valueFunctions}
+}
+
 // functionOf finds a function by its name in any case. Functions that need
 // more than values of their arguments (a date part, a pattern known in
 // advance, lazy branches) are compiled by compiler.special.
 func functionOf(name string) *function {
-	for _, list := range [...][]function{mathFunctions, textFunctions, timeFunctions, valueFunctions} {
+	for _, list := range scalarFunctions() {
 		for i := range list {
 			if strings.EqualFold(list[i].name, name) {
 				return &list[i]

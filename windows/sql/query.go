@@ -35,6 +35,8 @@ type Query struct {
 	// Source names the topic, or the devices when FromDevices is set.
 	Source      string
 	FromDevices bool
+	// SourcePos is where the text names the source.
+	SourcePos Pos
 	// Into names the output, "output" if the text names none.
 	Into string
 
@@ -69,7 +71,7 @@ type Query struct {
 	// EmitFinal is set by EMIT FINAL, which is also what happens without it.
 	EmitFinal bool
 	// Warnings are remarks about what is legal and probably not meant.
-	Warnings []string
+	Warnings []Warning
 
 	// TwoStages is set where the records of a group lie in several partitions of the
 	// source: each gives partials, which are merged elsewhere (semantics 11).
@@ -86,6 +88,7 @@ type Query struct {
 	equality       equality
 	bound          bool // the source is bound by the options
 	fields         []field
+	uses           []fieldUse
 	outputs        []output
 	text           string
 	hash           func() string

@@ -94,7 +94,7 @@ func (u *compilation) markHidden(q *selectStmt) {
 			return x, nil
 		})
 		if item.hidden {
-			u.warnings = append(u.warnings, warningAt(item.pos, "the column "+clip(item.alias)+" of * comes first and hides this expression: write the expression before * to replace that column"))
+			u.warnings = append(u.warnings, Warning{item.pos, "the column " + clip(item.alias) + " of * comes first and hides this expression; to replace that column, write the expression before *"})
 		}
 	}
 }

@@ -71,19 +71,3 @@ func RefuseTopics(d *Definition, queries []*sql.Query, rule TopicRule) error {
 	slices.SortStableFunc(faults, func(a, b *sql.Error) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
 	return fmt.Errorf("pipeline %q: %w", d.Name, faults)
 }
-
-// Warnings returns the compiler's warnings about a script's queries and the steps that they
-// read, each warning once.
-func Warnings(queries []*sql.Query) (list []string) {
-	seen := map[string]bool{}
-	for _, q := range queries {
-		for ; q != nil; q = q.Input {
-			for _, w := range q.Warnings {
-				if !seen[w] {
-					seen[w], list = true, append(list, w)
-				}
-			}
-		}
-	}
-	return list
-}

@@ -1,0 +1,35 @@
+package pipelines
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/windows"
+	spec "github.com/gemello/gemello/windows/pipeline"
+)
+
+func TestTimePoliciesWithoutTimestampByAreReported(t *testing.T) {
+	early := func(d *Definition) { d.Early = windows.Hour }
+	for _, c := range []struct {
+		query string
+		set   func(*Definition)
+		want  string
+	}{
+		{"SELECT v FROM devices", func(*Definition) {}, ""},
+		{"SELECT v\nFROM devices", early, "line 2, column 6: the setting early has no effect"},
+		{"SELECT v FROM topic", early, ""},
+		{"SELECT v FROM topic", func(d *Definition) { d.Late, d.OutOfOrder, d.OnEarly = 0, windows.Second, "drop" },
+			"line 1, column 15: the settings late, out_of_order and on_early have no effect"},
+		{"SELECT v INTO a FROM devices SELECT v INTO b FROM devices TIMESTAMP BY t", early, ""},
+		{"WITH m AS (SELECT MAX(v) AS v FROM devices TIMESTAMP BY t GROUP BY TumblingWindow(second, 1)) SELECT MIN(v) FROM m GROUP BY TumblingWindow(hour, 1)", early, ""},
+	} {
+		d := spec.Default()
+		d.Name, d.Query = "p", c.query
+		c.set(&d)
+		queries, err := Compile(&d, false)
+		got := strings.Join(spec.Texts(Warnings(&d, queries)), "\n")
+		if err != nil || !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: %q, %v; want %q", c.query, got, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package streams
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows/fields"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Limits of the records that are read to find the fields of a source. The partitions that have
+// records share them equally.
+const (
+	fieldRecords     = 1000
+	fieldBytes       = 4 << 20 // each partition may exceed its share by one record
+	fieldPartitions  = 32
+	fieldConcurrency = 4 // partitions that are read at a time
+	fieldTimeout     = 3 * time.Second
+	maxSampling      = 2 // samples that a node takes at a time
+)
+
+// Fields returns the fields of the newest records of a source, which is sql.DevicesSource or a
+// topic. It reads the log, so it works on any node. The error wraps device.ErrNoObject if there is
+// no such topic that a pipeline may read.
+func (rn *Runner) Fields(ctx context.Context, source string) (*fields.Sample, error) {
+	topic := source
+	if strings.EqualFold(source, sql.DevicesSource) {
+		topic = rn.topics.DeviceLog
+	} else if cause, _ := rn.unreadable(topic, false); cause != "" {
+		return nil, fmt.Errorf("%w: the source %.80q %s", device.ErrNoObject, source, cause)
+	}
+	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
+	defer cancel()
+	select {
+	case rn.sampling <- struct{}{}:
+		defer func() { <-rn.sampling }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	sample, err := rn.sampleFields(ctx, topic)
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		return nil, fmt.Errorf("%w: topic %q does not exist", device.ErrNoObject, topic)
+	}
+	return sample, err
+}
+
+func (rn *Runner) sampleFields(ctx context.Context, topic string) (*fields.Sample, error) {
+	offsets, err := rn.log.Offsets(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(offsets, func(_ int32, r eventlog.Range) bool { return r.Stable <= r.Start })
+	partitions := slices.Sorted(maps.Keys(offsets))
+	partitions = partitions[:min(len(partitions), fieldPartitions)]
+	sample := fields.NewSample()
+	var mu sync.Mutex // guards sample
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(fieldConcurrency)
+	for _, p := range partitions {
+		g.Go(func() error {
+			r, bytes := offsets[p], fieldBytes/len(partitions)
+			from := max(r.Start, r.Stable-int64(fieldRecords/len(partitions)))
+			err := rn.log.ScanRange(ctx, topic, p, from, r.Stable, func(rec *eventlog.Record) error {
+				if topic != rn.topics.DeviceLog || isTelemetry(rec) {
+					mu.Lock()
+					sample.Add(rec.Value)
+					mu.Unlock()
+				}
+				if bytes -= eventlog.RecordBytes(rec); bytes < 0 {
+					return errCut
+				}
+				return nil
+			})
+			if errors.Is(err, errCut) {
+				return nil
+			}
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	return sample, nil
+}
+
+// isTelemetry reports whether a record of the device log is a message that pipelines read.
+func isTelemetry(r *eventlog.Record) bool {
+	for _, h := range r.Headers {
+		if h.Key == device.HeaderKind {
+			return len(h.Value) == 0 || string(h.Value) == device.KindTelemetry
+		}
+	}
+	return true
+}

@@ -1,0 +1,22 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/device"
+)
+
+func TestTheFieldsOfASourceAreListed(t *testing.T) {
+	f := &fakePipelines{}
+	b := newAdminBench(t, func(o *AdminOptions) { o.Pipelines = f })
+	const want = `{"source":"devices","records":3,"truncated":false,"fields":[{"name":"gps.lat","path":["gps","lat"],"types":["float"],"records":2}],`
+	if w := b.call("GET", "/api/v1/topics/devices/fields", ""); w.Code != 200 || !strings.HasPrefix(w.Body.String(), want) {
+		t.Errorf("%d %s", w.Code, w.Body)
+	}
+	f.err = fmt.Errorf("%w: topic", device.ErrNoObject)
+	if w := b.call("GET", "/api/v1/topics/nothing/fields", ""); w.Code != 404 {
+		t.Errorf("unknown topic: %d %s", w.Code, w.Body)
+	}
+}

@@ -1,0 +1,33 @@
+package hub
+
+import (
+	"context"
+	"strings"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+func (p pipelinesAdapter) Fields(ctx context.Context, source string) (api.SourceFields, error) {
+	sample, err := p.node.Fields(ctx, source)
+	if err != nil {
+		return api.SourceFields{}, err
+	}
+	out := api.SourceFields{Source: source, Records: sample.Records(), Truncated: sample.Truncated(), Fields: []api.SourceField{}}
+	for _, f := range sample.Fields() {
+		out.Fields = append(out.Fields, apiField(f.Path, f.Records, f.Types...))
+	}
+	for _, b := range sql.Builtins(strings.EqualFold(source, sql.DevicesSource)) {
+		out.Builtins = append(out.Builtins, apiField(b.Path, 0, b.Type))
+	}
+	return out, nil
+}
+
+func apiField(path []string, records int, types ...windows.Kind) api.SourceField {
+	f := api.SourceField{Name: sql.PathText(path), Path: path, Records: records}
+	for _, k := range types {
+		f.Types = append(f.Types, k.String())
+	}
+	return f
+}

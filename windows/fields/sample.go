@@ -1,0 +1,178 @@
+package fields
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Limits of a Sample, because devices choose the names in their payloads.
+const (
+	// MaxFields is how many fields a sample keeps.
+	MaxFields = 1000
+	// maxMembers limits the members of a nested record, so that an object that is used as a map
+	// leaves room for the other fields.
+	maxMembers = 200
+	maxDepth   = 8
+	maxName    = 128 // bytes
+	// maxEvents limits the events that are read from one payload.
+	maxEvents = 100
+)
+
+// Field is a field that some records of a sample have.
+type Field struct {
+	Path    []string
+	Types   []windows.Kind // in ascending order
+	Records int            // how many records have the field
+}
+
+// A Sample collects the fields of records. It reads payloads as a pipeline does, and each event of
+// a payload with several events counts as a record. A Sample is not safe for concurrent use.
+type Sample struct {
+	scanner   *sql.Scanner
+	root      node
+	fields    int
+	truncated bool
+}
+
+// node is a field, with the members that were seen in it.
+type node struct {
+	members map[string]*node
+	kinds   uint16 // a bit for each windows.Kind
+	records int
+	// partial is set when members were left out because of a limit. Nothing is then known about
+	// a name that is not in members.
+	partial bool
+}
+
+// wholePayload is a query whose only column is the payload.
+var wholePayload = sync.OnceValue(func() *sql.Query {
+	queries, err := sql.Compile("SELECT payload FROM devices", sql.Options{})
+	if err != nil {
+		panic(err) // the text is constant
+	}
+	return queries[0]
+})
+
+// NewSample returns a sample without records.
+func NewSample() *Sample { return &Sample{scanner: sql.NewScanner(wholePayload())} }
+
+// Add reads a payload. It ignores a payload that no pipeline could read.
+func (s *Sample) Add(payload []byte) {
+	text := device.JSONText(payload)
+	if len(text) > sql.MaxPayload || s.addEvent(text) {
+		return
+	}
+	events, _, err := s.scanner.Events(text)
+	if err != nil {
+		return
+	}
+	for _, event := range events[:min(len(events), maxEvents)] {
+		s.addEvent(event)
+	}
+	if len(events) > maxEvents {
+		s.root.partial, s.truncated = true, true
+	}
+}
+
+// addEvent reports whether the text is one JSON object.
+func (s *Sample) addEvent(text []byte) bool {
+	if s.scanner.Scan(text, &sql.Envelope{}) != nil {
+		return false
+	}
+	s.add(&s.root, &wholePayload().AppendValues(nil, s.scanner.Env(0))[0], 0)
+	return true
+}
+
+func (s *Sample) add(n *node, v *windows.Value, depth int) {
+	n.kinds |= 1 << v.Kind()
+	n.records++
+	if v.Kind() != windows.Record {
+		return
+	}
+	members := v.Record().Fields
+	for i := range members {
+		m := n.members[members[i].Name]
+		if m == nil {
+			m = s.newMember(n, members[i].Name, depth)
+		}
+		if m != nil {
+			s.add(m, &members[i].Value, depth+1)
+		}
+	}
+}
+
+// newMember adds a member to a field, or returns nil if the sample can't keep the member.
+func (s *Sample) newMember(n *node, name string, depth int) *node {
+	if name == "" {
+		return nil // no query can name it
+	}
+	if s.fields == MaxFields || depth == maxDepth || depth > 0 && len(n.members) == maxMembers || len(name) > maxName {
+		n.partial, s.truncated = true, true
+		return nil
+	}
+	if n.members == nil {
+		n.members = map[string]*node{}
+	}
+	m := &node{}
+	n.members[strings.Clone(name)] = m
+	s.fields++
+	return m
+}
+
+// Records returns how many records the sample has read.
+func (s *Sample) Records() int { return s.root.records }
+
+// Truncated reports whether the records may have fields that Fields leaves out.
+func (s *Sample) Truncated() bool { return s.truncated }
+
+// Fields returns the fields in the order of their paths. A nested record comes before its members.
+func (s *Sample) Fields() []Field { return s.root.appendMembers(nil, nil) }
+
+func (n *node) appendMembers(list []Field, path []string) []Field {
+	for _, name := range slices.Sorted(maps.Keys(n.members)) {
+		m := n.members[name]
+		f := Field{Path: append(slices.Clone(path), name), Records: m.records}
+		for k := windows.Kind(0); m.kinds>>k != 0; k++ {
+			if m.kinds&(1<<k) != 0 {
+				f.Types = append(f.Types, k)
+			}
+		}
+		list = m.appendMembers(append(list, f), f.Path)
+	}
+	return list
+}
+
+// find follows a path, ignoring case as queries do. It returns how many names of the path some
+// record has, or may have, and the members that stand in place of the first missing name.
+func (s *Sample) find(path []string) (found int, others []string) {
+	level := []*node{&s.root}
+	for i, name := range path {
+		var next []*node
+		for _, n := range level {
+			for other, m := range n.members {
+				if strings.EqualFold(other, name) {
+					next = append(next, m)
+				}
+			}
+		}
+		if len(next) > 0 {
+			level = next
+			continue
+		}
+		for _, n := range level {
+			if n.partial {
+				return len(path), nil
+			}
+			others = slices.AppendSeq(others, maps.Keys(n.members))
+		}
+		slices.Sort(others)
+		return i, others
+	}
+	return len(path), nil
+}

@@ -1,0 +1,40 @@
+package pipeline
+
+import "fmt"
+
+// Kinds of warnings.
+const (
+	QueryWarning     = "query"              // found by the compiler
+	UnusedTimePolicy = "unused_time_policy" // a setting needs TIMESTAMP BY
+	UnknownField     = "unknown_field"      // no recent record has a field that the query reads
+	SourceWarning    = "source"             // a source is missing, or its records have the wrong keys
+)
+
+// Warning describes something in a pipeline that can run but is probably a mistake.
+type Warning struct {
+	Kind string
+	// Line and Column count from 1, and are 0 if the warning has no position in the query. Length
+	// is the number of characters that the warning is about, or 0 if that is not known.
+	Line, Column, Length int
+	Message              string
+	// Field is the path of an unknown field. Suggestion, if there is one, can replace the Length
+	// characters at the position.
+	Field, Suggestion string
+}
+
+// String returns the message after its position.
+func (w Warning) String() string {
+	if w.Line == 0 {
+		return w.Message
+	}
+	return fmt.Sprintf("line %d, column %d: %s", w.Line, w.Column, w.Message)
+}
+
+// Texts returns the warnings as text. The result is never nil.
+func Texts(warnings []Warning) []string {
+	texts := make([]string, len(warnings))
+	for i, w := range warnings {
+		texts[i] = w.String()
+	}
+	return texts
+}

@@ -1,0 +1,85 @@
+package sql
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// fieldUse is a place in the text where a query reads a member of the payload.
+type fieldUse struct {
+	at   Pos
+	path []string
+}
+
+// SourceField is a member of the payloads of a source.
+type SourceField struct {
+	Source      string
+	FromDevices bool
+	Path        []string
+}
+
+// FieldReference is a column in the text of a script that reads from the payload. Built-in columns
+// and the columns that steps or APPLY define are no such references.
+type FieldReference struct {
+	Pos
+	// Fields are the members that the column stands for: one, or several behind a UNION or *.
+	Fields []SourceField
+
+	names []writtenName // of the column as it is written, such as d, gps and lat
+}
+
+// writtenName is a name in the text. end is the position after it.
+type writtenName struct {
+	name       string
+	start, end Pos
+}
+
+// FieldReferences returns the references of the queries that were compiled from a script, in the
+// order of the text.
+func FieldReferences(script string, queries []*Query) []FieldReference {
+	refs := map[Pos]*FieldReference{}
+	for _, q := range queries {
+		q = q.First()
+		for _, use := range q.uses {
+			if refs[use.at] == nil {
+				refs[use.at] = &FieldReference{Pos: use.at}
+			}
+			r := refs[use.at]
+			if !slices.ContainsFunc(r.Fields, func(f SourceField) bool { return f.Source == q.Source && slices.Equal(f.Path, use.path) }) {
+				r.Fields = append(r.Fields, SourceField{q.Source, q.FromDevices, use.path})
+			}
+		}
+	}
+	var open *FieldReference // whose path is being read
+	dotted := false
+	l := &lexer{text: script, line: 1, column: 1}
+	for t := l.next(); t.kind != tokEnd; t = l.next() {
+		if !dotted && !t.is(".") {
+			open = refs[t.pos]
+		}
+		if dotted = t.is("."); open != nil && !dotted {
+			open.names = append(open.names, writtenName{t.text, t.pos, l.pos()})
+		}
+	}
+	list := make([]FieldReference, 0, len(refs))
+	for _, at := range slices.SortedFunc(maps.Keys(refs), func(a, b Pos) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) }) {
+		list = append(list, *refs[at])
+	}
+	return list
+}
+
+// Span returns where the text has the names path[from:to] of one of the reference's fields, with
+// their length in characters. It reports false if they are not written there on one line, as when
+// a step has renamed them.
+func (r *FieldReference) Span(path []string, from, to int) (at Pos, length int, ok bool) {
+	shift := len(r.names) - len(path) // the paths end alike, but may start with an alias
+	if from+shift < 0 || !slices.EqualFunc(r.names[from+shift:to+shift], path[from:to], func(w writtenName, name string) bool { return equalNames(w.name, name) }) {
+		return Pos{}, 0, false
+	}
+	start, end := r.names[from+shift].start, r.names[to+shift-1].end
+	return start, end.Column - start.Column, start.Line == end.Line
+}
+
+// PathText writes the path of a field as a query has to, with brackets where a name needs them.
+func PathText(path []string) string { return pathText(path) }
