@@ -39,7 +39,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 		ID string `json:"id"`
 	}
 	if err := json.Unmarshal(values[settings.Hub], &hub); err != nil {
-		return backup.Summary{}, fmt.Errorf("setting %s: %w", settings.Hub, err)
+		return backup.Summary{}, fmt.Errorf("cannot parse the stored setting %s: %w", settings.Hub, err)
 	}
 	header.HubID = hub.ID
 	out, err := backup.NewWriter(w, header, hubKey)
@@ -122,13 +122,13 @@ func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*eventlog.Ch
 			return c, nil
 		}
 		if !pause.For(ctx, backupPollInterval) {
-			return nil, fmt.Errorf("backup: %s has committed up to %d of %d: %w", n.CoreName(p), c.Offset, at, device.ErrUnavailable)
+			return nil, fmt.Errorf("cannot start the backup: %s has committed only up to offset %d of %d: %w", n.CoreName(p), c.Offset, at, device.ErrUnavailable)
 		}
 	}
 }
 
 // errCompacted says that records which were to be read have gone.
-var errCompacted = errors.New("the state topic was compacted meanwhile; try again")
+var errCompacted = errors.New("the device state topic was compacted during the backup; try again")
 
 // backupState writes the newest record of each key below the end: first it
 // learns which those are, one partition at a time, then it copies them.
@@ -143,7 +143,7 @@ func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r e
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("backup: %w", err)
+		return fmt.Errorf("cannot back up the device state: %w", err)
 	}
 	copied := 0
 	err = n.log.ReadRange(ctx, n.topics.State, p, r.Start, r.Stable, func(rec *eventlog.Record) error {
@@ -154,10 +154,10 @@ func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r e
 		return out.Add(&backup.Entry{Kind: backup.KindState, Partition: p, Key: string(rec.Key), Value: rec.Value})
 	})
 	if err != nil {
-		return fmt.Errorf("backup: %w", err)
+		return fmt.Errorf("cannot back up the device state: %w", err)
 	}
 	if copied != len(newest) {
-		return fmt.Errorf("backup of partition %d: %w: %w", p, errCompacted, device.ErrUnavailable)
+		return fmt.Errorf("cannot back up partition %d: %w: %w", p, errCompacted, device.ErrUnavailable)
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func TestANodeRefusesAHubWithNewerRules(t *testing.T) {
 	h.putSetting(settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)})
 	h.putSetting(settings.RulesEntry(uint32(partition.NewestRules) + 1))
 	_, err := actors.Start(t.Context(), actors.Options{Log: h.log, Cluster: joinCluster, Hub: "hub", Data: h.dir, Partitions: 4}, true)
-	if want := fmt.Sprintf("version %d of the rules", partition.NewestRules+1); err == nil || !strings.Contains(err.Error(), want) {
+	if want := fmt.Sprintf("version %d of the processing rules", partition.NewestRules+1); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error about %s", err, want)
 	}
 }

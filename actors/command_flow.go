@@ -100,7 +100,7 @@ func (d *deviceActor) commandsReceived(m *commandsReceived) {
 	}
 	f.fetching = false
 	if err := d.node.codec.Unpack(m.Err); err != nil {
-		d.node.logger.Warn("receive commands", "device", d.ref.String(), "err", err)
+		d.node.logger.Warn("cannot fetch a device's cloud-to-device messages", "device", d.ref.String(), "err", err)
 		return
 	}
 	f.unsettled += len(m.Commands)

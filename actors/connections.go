@@ -191,7 +191,7 @@ func (n *Node) record(id string, k *connection) <-chan error {
 	switch {
 	case over:
 		// The log would have it behind the one that has taken its place.
-		done <- fmt.Errorf("%s was taken over by another connection: %w", id, device.ErrBusy)
+		done <- fmt.Errorf("a newer connection of %s has replaced this connection: %w", id, device.ErrBusy)
 		return done
 	case k.record == nil:
 		done <- nil
@@ -222,7 +222,7 @@ func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Begin
 		})
 		if err != nil {
 			n.Detach(ref, a.ID) // the actor may have taken the session all the same
-			return Beginning{}, fmt.Errorf("attach %s: %w", ref, err)
+			return Beginning{}, fmt.Errorf("cannot register the connection of %s: %w", ref, err)
 		}
 		if !r.Outdated {
 			n.connections.change(a.ID, func(s *sessionAt) {
@@ -232,7 +232,7 @@ func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Begin
 			return r.Beginning, n.codec.Unpack(r.Err)
 		}
 	}
-	return Beginning{}, fmt.Errorf("attach %s, whose identity changes all the time: %w", ref, device.ErrBusy)
+	return Beginning{}, fmt.Errorf("cannot register the connection of %s because its identity keeps changing: %w", ref, device.ErrBusy)
 }
 
 // Detach ends a session; it does nothing when a newer one has taken its place.
@@ -267,6 +267,6 @@ func (n *Node) sent(m any) any {
 		return m
 	}
 	out, err := n.codec.Copy(m)
-	invariants.Check(err == nil, "a message can't be sent to another process: %v", err)
+	invariants.Check(err == nil, "cannot send a message to another node: %v", err)
 	return out
 }

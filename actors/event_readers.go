@@ -93,7 +93,7 @@ func (n *Node) showReaders(ctx context.Context, process string, readers []ingest
 			continue
 		}
 		if err != nil {
-			n.logger.Debug("a process was not told who reads events here", "process", process, "err", err)
+			n.logger.Debug("cannot notify another node of this node's event readers", "process", process, "err", err)
 		}
 		if a, ok := answer.(*eventReaders); ok {
 			return a.Readers

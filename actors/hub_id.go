@@ -22,7 +22,7 @@ func (n *Node) hubFile() string { return filepath.Join(n.options.Data, "hub.id")
 func (n *Node) hubIDs() (remote, local string, err error) {
 	raw, err := os.ReadFile(n.hubFile())
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return "", "", fmt.Errorf("read hub id: %w", err)
+		return "", "", fmt.Errorf("cannot read the hub ID: %w", err)
 	}
 	var s hubSetting
 	if v := n.settings.Get(settings.Hub); v != nil {
@@ -44,11 +44,11 @@ func (n *Node) checkHub(remote, local string, adopt bool) error {
 	}
 	switch {
 	case remote == "" && local != "":
-		return fmt.Errorf("%w: data directory %s belongs to hub %s and the log at prefix %q is empty; use the log it was made with or another data directory", settings.ErrForeignHub, n.options.Data, local, n.options.Hub)
+		return fmt.Errorf("%w: data directory %s belongs to hub %s, but the log has no data for the prefix %q; use the directory's original log, or another data directory", settings.ErrForeignHub, n.options.Data, local, n.options.Hub)
 	case remote != "" && local != "" && local != remote:
-		return fmt.Errorf("%w: data directory %s belongs to hub %s, the log to hub %s; choose another --hub prefix or data directory", settings.ErrForeignHub, n.options.Data, local, remote)
+		return fmt.Errorf("%w: data directory %s belongs to hub %s, but the log belongs to hub %s; choose another --hub prefix or data directory", settings.ErrForeignHub, n.options.Data, local, remote)
 	case remote != "" && local == "" && !adopt:
-		return fmt.Errorf("%w: the log carries hub %s and data directory %s is new; start with --adopt to join it", settings.ErrForeignHub, remote, n.options.Data)
+		return fmt.Errorf("%w: the log already contains hub %s, but data directory %s is new; start with --adopt to use the existing hub", settings.ErrForeignHub, remote, n.options.Data)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (n *Node) writeHubIDs(ctx context.Context, remote, local string) error {
 	}
 	if local == "" {
 		if err := os.WriteFile(n.hubFile(), []byte(remote+"\n"), 0o600); err != nil {
-			return fmt.Errorf("write hub id: %w", err)
+			return fmt.Errorf("cannot write the hub ID: %w", err)
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 
 func parseHub(v []byte, hub *hubSetting) error {
 	if err := json.Unmarshal(v, hub); err != nil {
-		return fmt.Errorf("setting %s: %w", settings.Hub, err)
+		return fmt.Errorf("cannot parse the stored setting %s: %w", settings.Hub, err)
 	}
 	return nil
 }

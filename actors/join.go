@@ -58,7 +58,7 @@ func (n *Node) advertise(ctx context.Context) error {
 		self, _ := n.peers.View().Member(n.life)
 		wait := advertiseEvery
 		if err := n.settings.Advertise(ctx, n.life, self.Gossip, n.now()); err != nil && ctx.Err() == nil {
-			n.logger.Warn("tell the settings where this process is", "err", err)
+			n.logger.Warn("cannot publish this node's cluster address to the other nodes", "err", err)
 			wait = time.Second
 		}
 		pause.For(ctx, wait)

@@ -16,7 +16,7 @@ import (
 type Busy struct{}
 
 // Error implements error.
-func (Busy) Error() string { return "busy: the actor's mailbox is full" }
+func (Busy) Error() string { return "the device or partition has too many pending requests" }
 
 // Unwrap lets errors.Is find device.ErrBusy.
 func (Busy) Unwrap() error { return device.ErrBusy }

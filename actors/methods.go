@@ -66,12 +66,12 @@ func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 	}}
 	q := &d.methods
 	if len(q.calls) >= methodsPerDevice {
-		c.reply(methodEnd{err: fmt.Errorf("%w: %s has %d calls of methods under way", device.ErrBusy, d.ref, methodsPerDevice)})
+		c.reply(methodEnd{err: fmt.Errorf("%w: %s already has %d direct method calls in progress", device.ErrBusy, d.ref, methodsPerDevice)})
 		return
 	}
 	p := d.node.PartitionOf(d.ref.Device)
 	if !d.node.MayAnswer(p) {
-		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the owner of partition %d cannot commit to the log; the method was not sent", device.ErrUnavailable, p)})
+		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the direct method was not sent because the node that owns partition %d cannot commit to the log", device.ErrUnavailable, p)})
 		return
 	}
 	if d.sendMethod(c) {
@@ -209,7 +209,7 @@ func (n *Node) InvokeMethod(ctx context.Context, ref device.Ref, c device.Method
 	n.metrics.inFlight.Dec()
 	n.metrics.calls.WithLabelValues(methodResult(err)).Inc()
 	if err != nil {
-		return device.MethodResult{}, fmt.Errorf("method of %s: %w", ref, err)
+		return device.MethodResult{}, fmt.Errorf("direct method call to %s: %w", ref, err)
 	}
 	n.metrics.seconds.Observe(n.now().Sub(start).Seconds())
 	return r, nil
@@ -223,7 +223,7 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 	size := int64(len(c.Payload) + methodOverhead)
 	if n.methodBytes.Add(size) > methodBytes {
 		n.methodBytes.Add(-size)
-		return none, fmt.Errorf("%w: too many calls of methods under way on this node", device.ErrBusy)
+		return none, fmt.Errorf("%w: this node has too many direct method calls in progress", device.ErrBusy)
 	}
 	defer n.methodBytes.Add(-size)
 	if c.ConnectTimeout > 0 {
@@ -265,7 +265,7 @@ func (n *Node) askToInvoke(ctx context.Context, ref device.Ref, c device.MethodC
 	case errors.Is(err, context.DeadlineExceeded):
 		return nil, device.ErrNoAnswer
 	case isBusy(err):
-		return nil, fmt.Errorf("%w: the device's actor has too much to do", device.ErrBusy)
+		return nil, fmt.Errorf("%w: the device has too many pending operations", device.ErrBusy)
 	}
 	return nil, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrNodeName: another process has the name of this node.
-var ErrNodeName = errors.New("another process has this node's name")
+var ErrNodeName = errors.New("another running node has the same name as this node")
 
 // nameWithin is how long the process before this one may still answer.
 const nameWithin = 10 * time.Second
@@ -29,7 +29,7 @@ func (o *owners) checkName() error {
 		if o.since()-o.twice < nameWithin {
 			return nil
 		}
-		return fmt.Errorf("%w: %s runs as well; stop it, or if its data directory was copied here, delete node.name from this one", ErrNodeName, other)
+		return fmt.Errorf("%w: %s is also running; stop it, or if this data directory is a copy of that node's, delete the file node.name here", ErrNodeName, other)
 	}
 	o.twice = 0
 	return nil

@@ -22,7 +22,7 @@ func (o *owners) step() {
 	o.mu.Unlock()
 	for _, s := range due {
 		if s.AskFrom == "" {
-			o.node.logger.Info("taking partition", "partition", s.Partition)
+			o.node.logger.Info("taking over a partition", "partition", s.Partition)
 			o.gather(s.Partition)
 			o.tellAll(s.Partition, &takePartition{})
 			o.node.group.Take(s.Partition)
@@ -47,7 +47,7 @@ func (o *owners) tellAll(p int32, m any) {
 	for _, other := range members {
 		if other.Process != o.node.life {
 			if err := o.node.tellProcess(other.Process, p, 0, m); err != nil {
-				o.node.logger.Debug("tell a process about a partition", "partition", p, "process", other.Process, "err", err)
+				o.node.logger.Debug("cannot notify another node of a partition change", "partition", p, "process", other.Process, "err", err)
 			}
 		}
 	}
@@ -91,7 +91,7 @@ func (o *owners) askFor(s placement.Step) {
 	ctx, cancel := context.WithTimeout(o.node.ctx, moveWithin)
 	defer cancel()
 	if _, err := o.node.askProcess(ctx, s.AskFrom, s.Partition, 0, &releasePartition{}); err != nil {
-		o.node.logger.Debug("ask for a partition", "partition", s.Partition, "process", s.AskFrom, "err", err)
+		o.node.logger.Debug("cannot request a partition from its current owner", "partition", s.Partition, "process", s.AskFrom, "err", err)
 		if errors.Is(err, device.ErrBusy) {
 			o.change(func() { o.table.Refused(s.Partition, o.since()) })
 		}
@@ -104,12 +104,12 @@ func (o *owners) release(p int32) error {
 	refused := !o.table.Taken(p) || len(o.leaving) >= maxReleases
 	o.mu.Unlock()
 	if refused {
-		return fmt.Errorf("partition %d: %w", p, device.ErrBusy)
+		return fmt.Errorf("cannot hand over partition %d at the moment: %w", p, device.ErrBusy)
 	}
 	if err := o.node.underWay.mayMove(p, o.node.now()); err != nil {
 		return err
 	}
-	o.node.logger.Info("releasing partition to the process that should have it", "partition", p)
+	o.node.logger.Info("handing over a partition to its assigned node", "partition", p)
 	o.leave(p)
 	return nil
 }

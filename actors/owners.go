@@ -138,7 +138,7 @@ func (o *owners) followJournal(ctx context.Context) error {
 	}
 	return o.node.log.FollowCommits(ctx, o.node.topics.Journal, from, func(r *eventlog.Record) {
 		if err := o.node.group.Journaled(string(r.Key), r.Value); err != nil {
-			o.node.logger.Error("a record of the journal can't be read", "core", string(r.Key), "offset", r.Offset, "err", err)
+			o.node.logger.Error("cannot decode a record of the journal topic", "core", string(r.Key), "offset", r.Offset, "err", err)
 		}
 	}, nil)
 }
@@ -150,12 +150,12 @@ func (o *owners) newest(ctx context.Context) (from map[int32]int64, err error) {
 		core := o.node.CoreName(p)
 		r, next, found, err := o.node.log.LastCommitted(ctx, o.node.topics.Checkpoints, p, []byte(core))
 		if err != nil {
-			return nil, fmt.Errorf("read who has partition %d: %w", p, err)
+			return nil, fmt.Errorf("cannot determine which node owns partition %d: %w", p, err)
 		}
 		if found {
 			c, err := eventlog.DecodeCheckpoint(r.Value)
 			if err != nil {
-				return nil, fmt.Errorf("checkpoint of %s at offset %d: %w", core, r.Offset, err)
+				return nil, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", core, r.Offset, err)
 			}
 			o.change(func() { o.table.Committed(p, commitOf(c, r.Offset), 0) })
 		}
@@ -178,7 +178,7 @@ func (o *owners) committed(r *eventlog.Record) {
 	}
 	c, err := eventlog.DecodeCheckpoint(r.Value)
 	if err != nil {
-		o.node.logger.Error("a checkpoint can't be read; who has its partition is not known", "core", core, "offset", r.Offset, "err", err)
+		o.node.logger.Error("cannot decode a checkpoint, so the owner of its partition is unknown", "core", core, "offset", r.Offset, "err", err)
 		return
 	}
 	o.mu.Lock()
@@ -197,11 +197,11 @@ func (o *owners) committed(r *eventlog.Record) {
 		}
 	}
 	if lost {
-		o.node.logger.Warn("another process has taken a partition", "partition", p, "process", c.Node)
+		o.node.logger.Warn("another node has taken over a partition", "partition", p, "process", c.Node)
 		o.leave(p)
 	}
 	if moved {
-		o.node.logger.Debug("partition has another owner", "partition", p, "process", c.Node)
+		o.node.logger.Debug("a partition has a new owner", "partition", p, "process", c.Node)
 		o.node.PartitionMoved(p, c.Offset)
 		o.node.connections.announce(p)
 	}

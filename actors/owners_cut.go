@@ -13,7 +13,7 @@ import (
 )
 
 // errSteppedAside refuses a device's connection.
-var errSteppedAside = fmt.Errorf("this node is cut off from the rest of the hub; connect to another node: %w", device.ErrUnavailable)
+var errSteppedAside = fmt.Errorf("this node cannot reach the rest of the cluster; connect to another node: %w", device.ErrUnavailable)
 
 // Reach is what is known of the connections of a live process.
 type Reach = placement.Reach
@@ -50,9 +50,9 @@ func (n *Node) SteppedAside() (Aside, bool) {
 	if !aside {
 		return Aside{}, false
 	}
-	cause := "this node is cut off from " + strings.Join(why.Unreached, ", ")
+	cause := "this node cannot reach " + strings.Join(why.Unreached, ", ")
 	if why.NoLog {
-		cause = "this node is cut off from the log, which other nodes reach"
+		cause = "this node cannot reach the log, but other nodes can"
 	}
 	return Aside{Since: o.start.Add(why.Since), Cause: cause, NoLog: why.NoLog}, true
 }
@@ -64,16 +64,16 @@ func (o *owners) followCut() {
 	n := o.node
 	if noLog := n.LogSilent(); noLog != o.hadNoLog {
 		if err := o.peers.Update(func(m *peers.Member) { m.NoLog = noLog }); err != nil {
-			n.logger.Warn("cannot tell the other nodes whether the log answers", "err", err)
+			n.logger.Warn("cannot notify the other nodes whether this node can reach the log", "err", err)
 		}
 		o.hadNoLog = noLog
 	}
 	why, aside := n.SteppedAside()
 	switch {
 	case aside && !o.wasAside:
-		n.logger.Warn("stepping aside: releasing partitions and closing device connections", "cause", why.Cause)
+		n.logger.Warn("this node is isolated from the cluster; releasing its partitions and closing device connections", "cause", why.Cause)
 	case !aside && o.wasAside:
-		n.logger.Info("no longer cut off: serving devices again")
+		n.logger.Info("this node is no longer isolated and is serving devices again")
 	}
 	if o.wasAside = aside; !aside {
 		return

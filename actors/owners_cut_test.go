@@ -85,7 +85,7 @@ func TestTheLighterSideOfACutGivesUpPartitionsAndDevices(t *testing.T) {
 	if reason := <-connected.closed; reason != actors.ClosedAside {
 		t.Errorf("the session was closed as %q", reason)
 	}
-	if why, aside := light.SteppedAside(); !aside || why.Cause != "this node is cut off from heavy" {
+	if why, aside := light.SteppedAside(); !aside || why.Cause != "this node cannot reach heavy" {
 		t.Errorf("stepped aside: %v, %+v", aside, why)
 	}
 	if err := attach(light, "s2", newPhone()); !errors.Is(err, device.ErrUnavailable) {

@@ -19,7 +19,7 @@ func (o *owners) publishReports(ctx context.Context) error {
 	// The node's appender blocks when devices send too much, which must not look like a lost log.
 	appender, err := o.node.log.NewAppender(eventlog.AppenderOptions{})
 	if err != nil {
-		return fmt.Errorf("publish reports: %w", err)
+		return fmt.Errorf("cannot publish this node's connectivity reports: %w", err)
 	}
 	defer appender.Close()
 	var last []byte
@@ -28,7 +28,7 @@ func (o *owners) publishReports(ctx context.Context) error {
 	for pause.For(ctx, placementTick) {
 		report, err := json.Marshal(o.report())
 		if err != nil {
-			return fmt.Errorf("encode report: %w", err)
+			return fmt.Errorf("cannot encode this node's connectivity report: %w", err)
 		}
 		// Half a tick early, or the ticks would stretch the interval.
 		if bytes.Equal(report, last) && o.since()-sent < heartbeat-placementTick/2 {
@@ -43,7 +43,7 @@ func (o *owners) publishReports(ctx context.Context) error {
 			return nil
 		}
 		if err != nil && !failing && ctx.Err() == nil {
-			o.node.logger.Warn("cannot publish which nodes this node reaches; the others treat it as a node without the log", "err", err)
+			o.node.logger.Warn("cannot publish which nodes this node can reach; other nodes will assume that it cannot reach the log", "err", err)
 		}
 		failing = err != nil
 	}
@@ -61,7 +61,7 @@ func (o *owners) report() placement.Report {
 func (o *owners) reported(r *eventlog.Record) {
 	var report placement.Report
 	if err := json.Unmarshal(eventlog.ReportOf(r), &report); err != nil || report.Process == "" {
-		o.node.logger.Warn("skipping a node's report that cannot be read", "partition", r.Partition, "offset", r.Offset, "err", err)
+		o.node.logger.Warn("skipping another node's connectivity report that cannot be decoded", "partition", r.Partition, "offset", r.Offset, "err", err)
 		return
 	}
 	o.change(func() { o.table.Reported(report, o.since()) })

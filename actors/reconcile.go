@@ -19,7 +19,7 @@ func (n *Node) reconcileLoop(ctx context.Context) error {
 		n.reconcile(ctx)
 		n.reconciled.reach(version)
 		if err := n.followUpgrade(ctx, &u); err != nil && ctx.Err() == nil {
-			n.logger.Warn("check whether all nodes are upgraded", "err", err)
+			n.logger.Warn("cannot check whether all nodes are upgraded", "err", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -32,10 +32,10 @@ func (n *Node) reconcileLoop(ctx context.Context) error {
 
 func (n *Node) reconcile(ctx context.Context) {
 	if err := n.Router.Reconcile(ctx); err != nil && ctx.Err() == nil {
-		n.logger.Warn("apply the routing of the settings", "err", err)
+		n.logger.Warn("cannot apply the hub's routing configuration", "err", err)
 	}
 	if err := n.Runner.Reconcile(ctx); err != nil && ctx.Err() == nil {
-		n.logger.Warn("apply the pipelines of the settings", "err", err)
+		n.logger.Warn("cannot apply the hub's pipeline definitions", "err", err)
 	}
 }
 

@@ -98,7 +98,7 @@ func (r *restore) begin(ctx context.Context) (err error) {
 		}
 	}
 	if err := r.o.Log.EnsureTopics(ctx, specs...); err != nil {
-		return fmt.Errorf("set up the hub's topics: %w", err)
+		return fmt.Errorf("cannot set up the hub's topics: %w", err)
 	}
 	if r.appender == nil {
 		if r.appender, err = r.o.Log.NewAppender(eventlog.AppenderOptions{}); err != nil {
@@ -126,7 +126,7 @@ func (r *restore) beginBesideNodes(ctx context.Context, specs []eventlog.TopicSp
 		return s.Name != r.topics.Settings && s.Name != r.topics.DeviceLog
 	})
 	if err := r.o.Log.EnsureTopics(ctx, first...); err != nil {
-		return fmt.Errorf("set up the hub's topics: %w", err)
+		return fmt.Errorf("cannot set up the hub's topics: %w", err)
 	}
 	r.o.Log.Continue(r.topics.DeviceLog, r.first)
 	if r.appender, err = r.o.Log.NewAppender(eventlog.AppenderOptions{}); err != nil {
@@ -156,14 +156,14 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 
 func (r *restore) state(ctx context.Context, e *backup.Entry) error {
 	if e.Partition < r.partition {
-		return fmt.Errorf("%w: partition %d after %d", backup.ErrCorrupt, e.Partition, r.partition)
+		return fmt.Errorf("%w: the backup lists partition %d after partition %d", backup.ErrCorrupt, e.Partition, r.partition)
 	}
 	if err := r.finishPartitions(ctx, e.Partition); err != nil {
 		return err
 	}
 	state, view, entity, err := devices.Restored(e.Key, e.Value, r.first)
 	if err != nil {
-		return fmt.Errorf("%w: state of %q: %w", backup.ErrCorrupt, e.Key, err)
+		return fmt.Errorf("%w: cannot decode the backed-up state of %q: %w", backup.ErrCorrupt, e.Key, err)
 	}
 	key := []byte(e.Key)
 	r.batch = append(r.batch, eventlog.Record{Topic: r.topics.State, Partition: e.Partition, Key: key, Value: state})
@@ -201,7 +201,7 @@ func (r *restore) flushRestored(ctx context.Context) error {
 		err = *failed
 	}
 	if err != nil {
-		return fmt.Errorf("restore the histories of partition %d: %w", r.partition, err)
+		return fmt.Errorf("cannot restore the device histories of partition %d: %w", r.partition, err)
 	}
 	return nil
 }
@@ -241,7 +241,7 @@ func (r *restore) commit(ctx context.Context) (err error) {
 		}
 	}
 	if err := r.term.Commit(ctx, r.batch); err != nil {
-		return fmt.Errorf("restore partition %d: %w", r.partition, err)
+		return fmt.Errorf("cannot restore partition %d: %w", r.partition, err)
 	}
 	r.batch, r.bytes = nil, 0
 	return nil
@@ -257,7 +257,7 @@ func (r *restore) closeTerm() {
 // writeSettings writes the settings last: a hub whose settings are there is whole.
 func (r *restore) writeSettings(ctx context.Context) error {
 	if len(r.settings) == 0 {
-		return fmt.Errorf("%w: it has no settings", backup.ErrCorrupt)
+		return fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
 	}
 	if r.o.Begin == nil {
 		for _, e := range settings.RestoredEntries(r.first) {
@@ -274,7 +274,7 @@ func (r *restore) putSettings(ctx context.Context, all []eventlog.Record) error 
 	}
 	defer term.Close()
 	if err := term.Commit(ctx, all); err != nil {
-		return fmt.Errorf("restore settings: %w", err)
+		return fmt.Errorf("cannot restore the hub settings: %w", err)
 	}
 	return nil
 }

@@ -38,16 +38,16 @@ func (n *Node) continueOffsets() error {
 	}
 	of, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("tell which log the stores are of: %w", err)
+		return fmt.Errorf("cannot determine which log the local state stores belong to: %w", err)
 	}
 	if string(of) == text {
 		return nil
 	}
 	if err := os.RemoveAll(n.options.coresDir()); err != nil {
-		return fmt.Errorf("remove stores of another log: %w", err)
+		return fmt.Errorf("cannot remove local state stores that belong to another log: %w", err)
 	}
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		return fmt.Errorf("note which log the stores are of: %w", err)
+		return fmt.Errorf("cannot record which log the local state stores belong to: %w", err)
 	}
 	return nil
 }
@@ -57,6 +57,6 @@ func (n *Node) checkRestored() error {
 	if n.settings.Get(settings.Restoring) == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: a restore of hub %q is under way or was cut short; wait for its end, or delete the topics that begin with %q and restore again",
+	return fmt.Errorf("%w: a restore of hub %q is in progress or was interrupted; wait for it to finish, or delete the topics that start with %q and restore again",
 		settings.ErrRestoring, n.options.Hub, n.options.Hub+".")
 }

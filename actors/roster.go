@@ -26,7 +26,7 @@ func (n *Node) Resign(ctx context.Context) error {
 		return nil
 	}
 	if n.LogSilent() {
-		return errors.New("the log does not answer")
+		return errors.New("the log is not responding")
 	}
 	return n.settings.Withdraw(ctx, n.life, nil)
 }
@@ -39,7 +39,7 @@ func (n *Node) ForgetNode(ctx context.Context, node string, a device.Audit) erro
 		return name == n.options.Node || slices.ContainsFunc(live, func(r Reach) bool { return r.Node == name })
 	}
 	if runs(node) {
-		return fmt.Errorf("%w: %s cannot be forgotten; to remove it from the hub, run gemello node drain against it", ErrNodeRuns, node)
+		return fmt.Errorf("%w: cannot forget node %s; to remove a running node from the cluster, run gemello node drain on it", ErrNodeRuns, node)
 	}
 	var gone []string
 	for _, p := range n.settings.Expected() {
@@ -51,7 +51,7 @@ func (n *Node) ForgetNode(ctx context.Context, node string, a device.Audit) erro
 		}
 	}
 	if len(gone) == 0 {
-		return fmt.Errorf("%w: node %.70q; no node of this hub is gone", device.ErrNoObject, node)
+		return fmt.Errorf("%w: cannot forget node %.70q because no node of this hub is listed as gone", device.ErrNoObject, node)
 	}
-	return fmt.Errorf("%w: node %.70q; the nodes that are gone: %s", device.ErrNoObject, node, strings.Join(gone, ", "))
+	return fmt.Errorf("%w: node %.70q is not listed as gone; the nodes that are gone are: %s", device.ErrNoObject, node, strings.Join(gone, ", "))
 }

@@ -24,7 +24,7 @@ func (n *Node) startRules(ctx context.Context) error {
 	case err != nil:
 		return err
 	case rules > partition.NewestRules:
-		return fmt.Errorf("the hub's pipelines follow version %d of the rules, and this build knows versions up to %d: start this node with the build that the hub ran last", rules, partition.NewestRules)
+		return fmt.Errorf("the hub's pipelines use version %d of the processing rules, but this build supports only versions up to %d; start this node with the newer build that the hub last ran", rules, partition.NewestRules)
 	case rules == partition.NewestRules || n.options.Peers != nil:
 		return nil
 	}
@@ -33,9 +33,9 @@ func (n *Node) startRules(ctx context.Context) error {
 
 func (n *Node) raiseRules(ctx context.Context) error {
 	if err := n.settings.RaiseRules(ctx, uint32(partition.NewestRules)); err != nil {
-		return fmt.Errorf("raise the version of the rules: %w", err)
+		return fmt.Errorf("cannot upgrade the hub to the new pipeline processing rules: %w", err)
 	}
-	n.logger.Info("all nodes run this build; pipelines follow its rules from now on", "rules", partition.NewestRules)
+	n.logger.Info("all nodes are upgraded; pipelines now use this build's processing rules", "rules", partition.NewestRules)
 	return nil
 }
 
@@ -113,10 +113,10 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	var notice string
 	if rules := partition.Rules(version); rules >= partition.NewestRules {
 		if nodes := v.older(rules); len(nodes) > 0 {
-			notice = "nodes run a build that is too old for this hub and cannot run its pipelines; upgrade or stop them: " + strings.Join(nodes, ", ")
+			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
 		}
 	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 {
-		notice = "pipelines follow the rules of the earlier build until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
+		notice = "pipelines use the previous build's processing rules until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
 	} else if err := n.raiseRules(ctx); err != nil {
 		return err
 	}

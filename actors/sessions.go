@@ -85,7 +85,7 @@ func (n *Node) KeepSubscriptions(ctx context.Context, ref device.Ref, session, s
 		err = n.codec.Unpack(r.Err)
 	}
 	if err != nil {
-		return fmt.Errorf("subscriptions of %s: %w", ref, err)
+		return fmt.Errorf("cannot save the MQTT subscriptions of %s: %w", ref, err)
 	}
 	h := append(devices.ControlHeaders(ref, device.Audit{Actor: "device:" + ref.String()}),
 		partition.Header{Key: device.HeaderSession, Value: []byte(session)})

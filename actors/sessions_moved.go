@@ -64,7 +64,7 @@ func (c *connections) announce(p int32) {
 			if err == nil {
 				return
 			}
-			n.logger.Debug("tell the owner of a partition about sessions", "partition", p, "err", err)
+			n.logger.Debug("cannot report device connections to a partition's owner", "partition", p, "err", err)
 			pause.For(ctx, 200*time.Millisecond)
 		}
 	}()
@@ -144,7 +144,7 @@ func (n *Node) resumeSessions(ctx context.Context, p int32, m *sessionsAt) error
 		return err
 	}
 	if len(known.Devices) != len(refs) {
-		return fmt.Errorf("%d devices for %d sessions: %w", len(known.Devices), len(refs), device.ErrUnavailable)
+		return fmt.Errorf("the partition returned %d devices for %d connections: %w", len(known.Devices), len(refs), device.ErrUnavailable)
 	}
 	for i, s := range m.Sessions {
 		r := &resume{sessionAt: s, known: known.Devices[i], applied: s.Offset > 0 && s.Offset < known.Next, missed: n.owners.held(p, s.Ref)}
@@ -201,7 +201,7 @@ func (d *deviceActor) tellMissed(m *resume) {
 		}
 	}
 	if at < m.known.Desired {
-		d.node.logger.Debug("a client has missed changes of its twin and has to connect again", "device", d.ref.String(), "has", m.Desired, "newest", m.known.Desired)
+		d.node.logger.Debug("a client missed changes to its twin and must reconnect", "device", d.ref.String(), "has", m.Desired, "newest", m.known.Desired)
 		d.tell(&closeSession{ClosedMoved})
 	}
 }
@@ -245,7 +245,7 @@ func (c *connections) announceOne(id string) {
 		ctx, cancel := context.WithTimeout(c.node.ctx, moveWithin)
 		defer cancel()
 		if _, err := c.node.owners.Ask(ctx, c.node.PartitionOf(k.ref.Device), &sessionsAt{Process: c.node.life, Sessions: []sessionAt{s}}); err != nil {
-			c.node.logger.Debug("tell the owner of a partition about a session", "device", k.ref.String(), "err", err)
+			c.node.logger.Debug("cannot report a device connection to a partition's owner", "device", k.ref.String(), "err", err)
 		}
 	}()
 }

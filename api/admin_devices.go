@@ -30,7 +30,7 @@ func (a *Admin) listDevices(ctx context.Context, c *call) error {
 	if v := q.Get("limit"); v != "" {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 || n > maxTop {
-			return fmt.Errorf("%w: limit %.20q, allowed is 1 to %d", device.ErrArgument, v, maxTop)
+			return fmt.Errorf("%w: limit must be a number from 1 to %d, not %.20q", device.ErrArgument, maxTop, v)
 		}
 		limit = n
 	}
@@ -88,7 +88,7 @@ func (a *Admin) putDevice(ctx context.Context, c *call) error {
 	match := ifMatch(c.r.Header)
 	create := bareETag(c.r.Header.Get("If-None-Match")) == "*"
 	if create && match != "" {
-		return fmt.Errorf("%w: If-Match and If-None-Match exclude each other", device.ErrArgument)
+		return fmt.Errorf("%w: If-Match and If-None-Match cannot be used together", device.ErrArgument)
 	}
 	change, err := in.change(ref, match, a.o.Sealer, a.random, c.audit)
 	if err != nil {
@@ -164,7 +164,7 @@ func (a *Admin) filesConnectionString(c *call) error {
 	if err != nil {
 		return err
 	}
-	a.log.Info("connection string shown", "name", "files", "address", c.r.RemoteAddr, "request", c.requestID)
+	a.log.Info("returned a connection string to a client", "name", "files", "address", c.r.RemoteAddr, "request", c.requestID)
 	return c.reply(http.StatusOK, marshal(struct {
 		ConnectionString string `json:"connectionString"`
 	}{text}))
@@ -175,7 +175,7 @@ func (a *Admin) filesConnectionString(c *call) error {
 func (a *Admin) connectionString(ctx context.Context, c *call) error {
 	q := c.r.URL.Query()
 	if len(a.o.Hostnames) == 0 {
-		return fmt.Errorf("%w: this node has no host name", device.ErrNoObject)
+		return fmt.Errorf("%w: cannot build a connection string because this node has no host name", device.ErrNoObject)
 	}
 	cs := credential.ConnectionString{HostName: a.o.Hostnames[0]}
 	if h := q.Get("hostname"); h != "" {
@@ -197,15 +197,15 @@ func (a *Admin) connectionString(ctx context.Context, c *call) error {
 	}
 	switch {
 	case slot != credential.Primary && slot != credential.Secondary:
-		return fmt.Errorf("%w: key %.20q, allowed are %s and %s", device.ErrArgument, slot, credential.Primary, credential.Secondary)
+		return fmt.Errorf("%w: key must be %s or %s, not %.20q", device.ErrArgument, credential.Primary, credential.Secondary, slot)
 	case (name == "") == (id == ""):
-		return fmt.Errorf("%w: one of policy and device is needed", device.ErrArgument)
+		return fmt.Errorf("%w: exactly one of the parameters policy and device is required", device.ErrArgument)
 	case id == "" && module != "":
-		return fmt.Errorf("%w: module needs device", device.ErrArgument)
+		return fmt.Errorf("%w: the module parameter requires the device parameter", device.ErrArgument)
 	case name != "":
 		p, ok := a.o.Policies.Policy(name)
 		if !ok {
-			return fmt.Errorf("%w: policy %.70q", device.ErrNoObject, name)
+			return fmt.Errorf("%w: shared access policy %.70q does not exist", device.ErrNoObject, name)
 		}
 		cs.KeyName, cs.Key = p.Name, pick(p.Keys)
 	default:
@@ -224,7 +224,7 @@ func (a *Admin) connectionString(ctx context.Context, c *call) error {
 		cs.DeviceID, cs.ModuleID, cs.Key = id, module, pick(keys)
 		cs.X509 = e.Identity.Auth.Type != device.AuthSAS
 	}
-	a.log.Info("connection string shown", "policy", name, "device", id, "module", module, "address", c.r.RemoteAddr, "request", c.requestID)
+	a.log.Info("returned a connection string to a client", "policy", name, "device", id, "module", module, "address", c.r.RemoteAddr, "request", c.requestID)
 	return c.reply(http.StatusOK, marshal(struct {
 		ConnectionString string `json:"connectionString"`
 	}{cs.Reveal()}))

@@ -45,7 +45,7 @@ func (a *Admin) putIPFilter(ctx context.Context, c *call) error {
 	configured, _ := a.o.IPFilters.Rules()
 	all := append(append(ipfilter.Filter{}, configured...), next...)
 	if from := c.remote(); c.r.URL.Query().Get("force") != "true" && !all.Accepts(ipfilter.Service, from) {
-		return fmt.Errorf("%w: these rules shut out %s, where they come from; put \"accept %s service\" first, or repeat with force=true", ErrConflict, from, from)
+		return fmt.Errorf(`%w: these rules would block your own address %s; put "accept %s service" first, or repeat the request with force=true`, ErrConflict, from, from)
 	}
 	if err := a.o.IPFilters.Replace(ctx, next, c.audit); err != nil {
 		return err

@@ -61,7 +61,7 @@ func (a *Admin) getPolicy(_ context.Context, c *call) error {
 			return c.reply(http.StatusOK, marshal(policyOf(p)))
 		}
 	}
-	return fmt.Errorf("%w: policy %.70q", device.ErrNoObject, c.path[3])
+	return fmt.Errorf("%w: shared access policy %.70q does not exist", device.ErrNoObject, c.path[3])
 }
 
 // putPolicy creates or changes; with If-None-Match: * it only creates.
@@ -110,7 +110,7 @@ func (a *Admin) rotatePolicy(ctx context.Context, c *call) error {
 	}
 	slot := strings.ToLower(in.Key)
 	if slot != credential.Primary && slot != credential.Secondary {
-		return fmt.Errorf("%w: key %.20q, allowed are %s and %s", device.ErrArgument, in.Key, credential.Primary, credential.Secondary)
+		return fmt.Errorf("%w: key must be %s or %s, not %.20q", device.ErrArgument, credential.Primary, credential.Secondary, in.Key)
 	}
 	p, err := a.o.PolicyStore.Rotate(ctx, c.path[3], slot, c.audit)
 	if err != nil {

@@ -80,12 +80,12 @@ func (a *Admin) auditRequest(c *call) (r auditRequest, err error) {
 	case "start":
 	default:
 		if r.since, err = time.Parse(time.RFC3339Nano, v); err != nil {
-			return r, fmt.Errorf("%w: since %.40q is neither start nor a time like 2026-01-02T03:04:05Z", device.ErrArgument, v)
+			return r, fmt.Errorf(`%w: since must be "start" or a time such as 2026-01-02T03:04:05Z, not %.40q`, device.ErrArgument, v)
 		}
 	}
 	if v := q.Get("limit"); v != "" {
 		if r.limit, err = strconv.Atoi(v); err != nil || r.limit < 1 || r.limit > maxAuditPage {
-			return r, fmt.Errorf("%w: limit %.20q, allowed is 1 to %d", device.ErrArgument, v, maxAuditPage)
+			return r, fmt.Errorf("%w: limit must be a number from 1 to %d, not %.20q", device.ErrArgument, maxAuditPage, v)
 		}
 	}
 	positions, err := device.ParsePositions(q.Get("after"))

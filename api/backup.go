@@ -27,7 +27,7 @@ func (a *Admin) backup(_ context.Context, c *call) error {
 	if v := c.r.URL.Query().Get("key"); v != "" {
 		var err error
 		if withKey, err = strconv.ParseBool(v); err != nil {
-			return fmt.Errorf("%w: key %.20q, allowed are true and false", device.ErrArgument, v)
+			return fmt.Errorf("%w: key must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
 	done, err := a.beginMove()
@@ -35,13 +35,13 @@ func (a *Admin) backup(_ context.Context, c *call) error {
 		return err
 	}
 	defer done()
-	a.log.Info("backup begun", "key", withKey, "address", c.r.RemoteAddr, "request", c.requestID)
+	a.log.Info("backup started", "key", withKey, "address", c.r.RemoteAddr, "request", c.requestID)
 	w := &binaryStream{c: c, control: http.NewResponseController(c.w)}
 	err = a.o.Backups.Backup(c.r.Context(), w, withKey)
 	if err == nil || c.status == 0 {
 		return err
 	}
-	a.log.Error("backup broke off", "request", c.requestID, "err", err)
+	a.log.Error("backup was interrupted", "request", c.requestID, "err", err)
 	panic(http.ErrAbortHandler)
 }
 

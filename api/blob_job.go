@@ -65,7 +65,7 @@ func (j *BlobJob) Over() bool {
 }
 
 // errContainer: the address of a container can't be used.
-var errContainer = errors.New("blob container")
+var errContainer = errors.New("invalid blob container")
 
 // parseBlobJob reads the request for a job. The error wraps device.ErrFormat, ErrArgument
 // or errContainer.
@@ -85,7 +85,7 @@ func parseBlobJob(body []byte) (BlobJob, error) {
 		return BlobJob{}, err
 	}
 	if a := text(in.Authentication); a != "" && !strings.EqualFold(a, "keyBased") {
-		return BlobJob{}, fmt.Errorf("%w: storageAuthenticationType %.40q: this hub has no identity of its own at a storage account; give container addresses with a SAS, and keyBased", device.ErrArgument, a)
+		return BlobJob{}, fmt.Errorf("%w: storageAuthenticationType %.40q is not supported because the hub has no managed identity; use keyBased, with container URLs that include a SAS token", device.ErrArgument, a)
 	}
 	j := BlobJob{
 		Type: strings.ToLower(in.Type), Output: text(in.Output), OutputBlob: text(in.OutputBlob),
@@ -103,10 +103,10 @@ func parseBlobJob(body []byte) (BlobJob, error) {
 			return BlobJob{}, err
 		}
 		if j.Input == j.Output && j.InputBlob == j.OutputBlob {
-			return BlobJob{}, fmt.Errorf("%w: the refused lines would overwrite %.80q, which is to be imported; give another outputBlobName", device.ErrArgument, j.InputBlob)
+			return BlobJob{}, fmt.Errorf("%w: the import's error log would overwrite the input blob %.80q; choose another outputBlobName", device.ErrArgument, j.InputBlob)
 		}
 	default:
-		return BlobJob{}, fmt.Errorf("%w: type %.40q, allowed are %s and %s", device.ErrArgument, in.Type, BlobJobImport, BlobJobExport)
+		return BlobJob{}, fmt.Errorf("%w: type must be %s or %s, not %.40q", device.ErrArgument, BlobJobImport, BlobJobExport, in.Type)
 	}
 	if err := checkContainer("outputBlobContainerUri", j.Output); err != nil {
 		return BlobJob{}, err
@@ -115,12 +115,12 @@ func parseBlobJob(body []byte) (BlobJob, error) {
 		j.ConfigurationsBlob = cmp.Or(text(in.ConfigsBlob), ConfigurationsBlob)
 		named["configurationsBlobName"] = &j.ConfigurationsBlob
 		if j.ConfigurationsBlob == j.OutputBlob {
-			return BlobJob{}, fmt.Errorf("%w: outputBlobName and configurationsBlobName are both %.80q", device.ErrArgument, j.OutputBlob)
+			return BlobJob{}, fmt.Errorf("%w: outputBlobName and configurationsBlobName must differ, but both are %.80q", device.ErrArgument, j.OutputBlob)
 		}
 	}
 	for member, name := range named {
 		if len(*name) > maxBlobName || strings.ContainsFunc(*name, func(r rune) bool { return r < ' ' }) {
-			return BlobJob{}, fmt.Errorf("%w: %s has 1 to %d characters and no control characters", device.ErrArgument, member, maxBlobName)
+			return BlobJob{}, fmt.Errorf("%w: %s must have 1 to %d characters and no control characters", device.ErrArgument, member, maxBlobName)
 		}
 	}
 	return j, nil
@@ -134,9 +134,9 @@ func checkContainer(member, address string) error {
 	case address == "":
 		return fmt.Errorf("%w: %s is missing", errContainer, member)
 	case err != nil, u.Scheme != "https" && u.Scheme != "http", u.Host == "", strings.Trim(u.Path, "/") == "":
-		return fmt.Errorf("%w: %s is no address of a container, such as https://HOST/CONTAINER?SAS", errContainer, member)
+		return fmt.Errorf("%w: %s must be a container URL such as https://HOST/CONTAINER?SAS", errContainer, member)
 	case u.User != nil, u.Fragment != "":
-		return fmt.Errorf("%w: %s has a user or a fragment; leave them out", errContainer, member)
+		return fmt.Errorf("%w: the URL in %s must not contain a user name or a fragment", errContainer, member)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (s *Service) blobJobRoutes(c *call) map[string]operation {
 
 func (s *Service) createBlobJob(ctx context.Context, c *call) error {
 	if s.blobJobs == nil {
-		return fmt.Errorf("%w: jobs that import from or export to blob storage; use gemello device import and gemello device export, which work with files", ErrNotYet)
+		return fmt.Errorf("%w: import and export jobs that use blob storage are not enabled on this node; use gemello device import and gemello device export with local files", ErrNotYet)
 	}
 	body, err := c.body(maxBlobJobBody)
 	if err != nil {

@@ -157,7 +157,7 @@ func (s *importer) importOne(ctx context.Context, r *importRecord, a device.Audi
 	case "updatetwinifmatchetag":
 		return s.importTwin(ctx, r, given(r.TwinETag), a), nil
 	}
-	return fmt.Errorf("%w: import mode %.40q; allowed: create, createOrUpdate, update, updateTwin, delete, the last four also with IfMatchETag", device.ErrArgument, r.ImportMode), nil
+	return fmt.Errorf("%w: unknown import mode %.40q; use create, createOrUpdate, update, updateTwin or delete (all except create also accept the suffix IfMatchETag)", device.ErrArgument, r.ImportMode), nil
 }
 
 // given is an etag from a body; a missing one must not turn into "no condition".

@@ -125,7 +125,7 @@ func (c *call) body(limit int64) ([]byte, error) {
 	b, err := io.ReadAll(http.MaxBytesReader(c.w, c.r.Body, limit))
 	var tooLong *http.MaxBytesError
 	if err != nil && !errors.As(err, &tooLong) {
-		return nil, fmt.Errorf("%w: the body broke off", device.ErrFormat)
+		return nil, fmt.Errorf("%w: the request body is incomplete", device.ErrFormat)
 	}
 	return bytes.TrimPrefix(b, []byte("\ufeff")), err
 }
@@ -167,7 +167,7 @@ func decodeJSON(b []byte, into any) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &kind):
-		return fmt.Errorf("%w: the member %q can't hold a JSON %s", device.ErrArgument, kind.Field, kind.Value)
+		return fmt.Errorf("%w: the field %q cannot be a JSON %s", device.ErrArgument, kind.Field, kind.Value)
 	}
 	return fmt.Errorf("%w: %w", device.ErrFormat, err)
 }

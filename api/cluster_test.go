@@ -36,7 +36,7 @@ func TestTheClusterIsShown(t *testing.T) {
 	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || w.Code != 200 || !reflect.DeepEqual(got, f.status) {
 		t.Errorf("%d %s, %v", w.Code, w.Body, err)
 	}
-	f.err = errors.New("the log does not answer")
+	f.err = errors.New("the log is not responding")
 	wantAdminError(t, b.call("GET", "/api/v1/cluster", ""), 500, "ServerError")
 	wantAdminError(t, newAdminBench(t).call("GET", "/api/v1/cluster", ""), 501, "NotImplemented")
 }

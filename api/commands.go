@@ -53,10 +53,10 @@ func (in *commandInput) command(ref device.Ref) (device.NewCommand, error) {
 	var err error
 	if in.BodyBase64 != "" {
 		if in.Body != "" {
-			return c, fmt.Errorf("%w: body and bodyBase64 exclude each other", device.ErrArgument)
+			return c, fmt.Errorf("%w: body and bodyBase64 cannot be used together", device.ErrArgument)
 		}
 		if c.Body, err = base64.StdEncoding.DecodeString(in.BodyBase64); err != nil {
-			return c, fmt.Errorf("%w: bodyBase64 is not base64", device.ErrArgument)
+			return c, fmt.Errorf("%w: bodyBase64 is not valid base64", device.ErrArgument)
 		}
 	}
 	if c.Ack, err = device.ParseAck(in.Ack); err != nil {
@@ -85,13 +85,13 @@ func (in *commandInput) command(ref device.Ref) (device.NewCommand, error) {
 	}
 	for _, k := range slices.Sorted(maps.Keys(in.Properties)) {
 		if k == "" || strings.HasPrefix(k, "$.") || strings.EqualFold(k, "iothub-ack") {
-			return c, fmt.Errorf("%w: %.40q is not the name of an application property", device.ErrArgument, k)
+			return c, fmt.Errorf("%w: %.40q is not a valid application property name", device.ErrArgument, k)
 		}
 		add(k, in.Properties[k], len(k))
 	}
 	c.Bag = strings.Join(bag, "&")
 	if len(c.Bag) > maxCommandBag {
-		return c, fmt.Errorf("%w: the properties have %d bytes when encoded, %d are allowed", device.ErrTooLarge, len(c.Bag), maxCommandBag)
+		return c, fmt.Errorf("%w: the properties have %d bytes when encoded; at most %d are allowed", device.ErrTooLarge, len(c.Bag), maxCommandBag)
 	}
 	return c, c.Validate()
 }

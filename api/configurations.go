@@ -43,7 +43,7 @@ func (s *Service) configurationRoutes(c *call) map[string]operation {
 	return nil
 }
 
-var errNoConfigurations = fmt.Errorf("%w: configurations", ErrNotYet)
+var errNoConfigurations = fmt.Errorf("%w: this node does not serve automatic device configurations", ErrNotYet)
 
 func (s *Service) putConfiguration(ctx context.Context, c *call) error {
 	return putConfiguration(ctx, c, s.configurations, c.path[1])
@@ -116,7 +116,7 @@ func listConfigurations(ctx context.Context, c *call, from Configurations) error
 	if text := c.r.URL.Query().Get("top"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%w: top %.20q is not a number above 0", device.ErrArgument, text)
+			return fmt.Errorf("%w: top must be a positive number, not %.20q", device.ErrArgument, text)
 		}
 		limit = n
 	}
@@ -187,7 +187,7 @@ func (s *Service) applyContent(ctx context.Context, c *call) error {
 		return err
 	}
 	if !json.Valid(body) {
-		return fmt.Errorf("%w: the content is not JSON", device.ErrFormat)
+		return fmt.Errorf("%w: the configuration content is not valid JSON", device.ErrFormat)
 	}
 	if err := s.configurations.ApplyContent(ctx, id, body, c.audit); err != nil {
 		return err

@@ -127,10 +127,10 @@ func deviceOf(s *credential.Sealer, e device.Entry) (deviceJSON, error) {
 func (in *deviceInput) change(ref device.Ref, ifMatch string, s *credential.Sealer, random io.Reader, a device.Audit) (device.Change, error) {
 	c := device.Change{IfMatch: ifMatch, Audit: a}
 	if in.DeviceID != "" && in.DeviceID != ref.Device {
-		return c, fmt.Errorf("%w: the body is of device %.140q, the path of %q", device.ErrArgument, in.DeviceID, ref.Device)
+		return c, fmt.Errorf("%w: the request body is for device %.140q, but the URL is for device %q", device.ErrArgument, in.DeviceID, ref.Device)
 	}
 	if in.ModuleID != "" && in.ModuleID != ref.Module {
-		return c, fmt.Errorf("%w: the body is of module %.140q, the path of %q", device.ErrArgument, in.ModuleID, ref)
+		return c, fmt.Errorf("%w: the request body is for module %.140q, but the URL is for %q", device.ErrArgument, in.ModuleID, ref)
 	}
 	w := &c.Wanted
 	w.DeviceID, w.ModuleID = ref.Device, ref.Module

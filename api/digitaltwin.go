@@ -20,8 +20,8 @@ import (
 
 // Errors of a patch of a digital twin.
 var (
-	errJSONPatch = errors.New("not a JSON Patch of a digital twin")
-	errPatchPath = errors.New("the path names no property of a digital twin")
+	errJSONPatch = errors.New("invalid JSON Patch for a digital twin")
+	errPatchPath = errors.New("invalid digital twin property path")
 )
 
 // digitalTwins are the operations below /digitaltwins.
@@ -117,7 +117,7 @@ func (s *Service) digitalTwinCommand(_ context.Context, c *call) error {
 		if v := c.r.URL.Query().Get(name); v != "" {
 			n, err := strconv.Atoi(v)
 			if err != nil {
-				return fmt.Errorf("%w: %s is %.20q, want seconds", device.ErrArgument, name, v)
+				return fmt.Errorf("%w: %s must be a number of seconds, not %.20q", device.ErrArgument, name, v)
 			}
 			seconds[i] = n
 		}
@@ -166,11 +166,11 @@ func isComponent(v any) bool {
 func digitalTwin(d *device.Document) ([]byte, error) {
 	desired, err := parseObject(d.Twin.Desired.AppendJSON(nil))
 	if err != nil {
-		return nil, fmt.Errorf("read desired properties: %w", err)
+		return nil, fmt.Errorf("cannot read the desired properties: %w", err)
 	}
 	reported, err := parseObject(d.Twin.Reported.AppendJSON(nil))
 	if err != nil {
-		return nil, fmt.Errorf("read reported properties: %w", err)
+		return nil, fmt.Errorf("cannot read the reported properties: %w", err)
 	}
 	version := desired["$version"]
 	wanted, said := member(desired, "$metadata"), member(reported, "$metadata")

@@ -33,12 +33,12 @@ func parsePatch(body []byte) ([]patchOp, error) {
 		return nil, err
 	}
 	if len(raw) == 0 || len(raw) > maxPatchOps {
-		return nil, fmt.Errorf("%w: it has %d operations, allowed is 1 to %d", errJSONPatch, len(raw), maxPatchOps)
+		return nil, fmt.Errorf("%w: the patch has %d operations; it must have 1 to %d", errJSONPatch, len(raw), maxPatchOps)
 	}
 	ops := make([]patchOp, len(raw))
 	for i, r := range raw {
 		if r.Path == nil {
-			return nil, fmt.Errorf("%w: operation %d has no path", errJSONPatch, i)
+			return nil, fmt.Errorf("%w: patch operation %d has no path", errJSONPatch, i)
 		}
 		var err error
 		if ops[i].path, err = patchPath(*r.Path); err != nil {
@@ -49,12 +49,12 @@ func parsePatch(body []byte) ([]patchOp, error) {
 			continue
 		case "add", "replace":
 		default:
-			return nil, fmt.Errorf("%w: operation %d is %.20q, allowed are add, replace and remove", errJSONPatch, i, r.Op)
+			return nil, fmt.Errorf("%w: patch operation %d has the op %.20q; use add, replace or remove", errJSONPatch, i, r.Op)
 		}
 		d := json.NewDecoder(bytes.NewReader(r.Value))
 		d.UseNumber()
 		if err := d.Decode(&ops[i].value); err != nil || ops[i].value == nil {
-			return nil, fmt.Errorf("%w: operation %d has no value; use remove to take a property away", errJSONPatch, i)
+			return nil, fmt.Errorf("%w: patch operation %d has no value; use the op remove to delete a property", errJSONPatch, i)
 		}
 	}
 	return ops, nil
@@ -64,7 +64,7 @@ func parsePatch(body []byte) ([]patchOp, error) {
 func patchPath(p string) ([]string, error) {
 	rest, ok := strings.CutPrefix(p, "/")
 	if !ok {
-		return nil, fmt.Errorf("%w: %.100q, want /PROPERTY or /COMPONENT/PROPERTY", errPatchPath, p)
+		return nil, fmt.Errorf("%w: the path must be /PROPERTY or /COMPONENT/PROPERTY, not %.100q", errPatchPath, p)
 	}
 	path := strings.Split(rest, "/")
 	for i, s := range path {
@@ -80,15 +80,15 @@ func patchPath(p string) ([]string, error) {
 func mergePatch(d *device.Document, ops []patchOp) ([]byte, error) {
 	desired, err := parseObject(d.Twin.Desired.AppendDocument(nil))
 	if err != nil {
-		return nil, fmt.Errorf("read desired properties: %w", err)
+		return nil, fmt.Errorf("cannot read the desired properties: %w", err)
 	}
 	reported, err := parseObject(d.Twin.Reported.AppendDocument(nil))
 	if err != nil {
-		return nil, fmt.Errorf("read reported properties: %w", err)
+		return nil, fmt.Errorf("cannot read the reported properties: %w", err)
 	}
 	after, err := parseObject(d.Twin.Desired.AppendDocument(nil))
 	if err != nil {
-		return nil, fmt.Errorf("read desired properties: %w", err)
+		return nil, fmt.Errorf("cannot read the desired properties: %w", err)
 	}
 	for _, op := range ops {
 		first := op.path[0]
@@ -120,7 +120,7 @@ func apply(o object, path []string, value any) error {
 		next, ok := o[name].(object)
 		if !ok {
 			if o[name] != nil {
-				return fmt.Errorf("%w: /%.100s: %q is not an object", errPatchPath, strings.Join(path, "/"), name)
+				return fmt.Errorf("%w: cannot follow the path /%.100s because %q is not an object", errPatchPath, strings.Join(path, "/"), name)
 			}
 			if value == nil {
 				return nil // nothing to remove

@@ -53,8 +53,8 @@ var (
 	errRoute      = errors.New("no such resource")
 	errMethod     = errors.New("method not allowed")
 	errTooMany    = fmt.Errorf("more than %d devices in one request", maxBulk)
-	errTwice      = errors.New("the device is in the request twice")
-	errHost       = errors.New("the Host header names no host of this node")
+	errTwice      = errors.New("the request lists the same device twice")
+	errHost       = errors.New("the Host header does not match any host name of this node")
 )
 
 // classify finds the row of an error, and the place that it names.
@@ -90,7 +90,7 @@ func rowOf(err error) failure {
 		return failure{status: 405, number: 405000, name: "MethodNotAllowed"}
 	case errors.As(err, &tooLong):
 		return failure{status: 413, number: 413001, name: "MessageTooLarge", hide: true,
-			text: fmt.Sprintf("the body is longer than the %d bytes allowed", tooLong.Limit)}
+			text: fmt.Sprintf("the request body exceeds the limit of %d bytes", tooLong.Limit)}
 	case errors.Is(err, errContainer):
 		return failure{status: 400, number: 400000, name: "BlobContainerValidationError"}
 	case errors.Is(err, device.ErrJobExists):
@@ -164,9 +164,9 @@ func rowOf(err error) failure {
 	case errors.Is(err, device.ErrUnavailable), errors.Is(err, context.DeadlineExceeded):
 		return failure{status: 503, number: 503001, name: "ServiceUnavailable"}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return failure{status: 503, number: 503001, name: "ServiceUnavailable", hide: true, text: "the hub did not answer in time"}
+		return failure{status: 503, number: 503001, name: "ServiceUnavailable", hide: true, text: "the request timed out in the hub"}
 	}
-	return failure{status: 500, number: 500001, name: "ServerError", hide: true, text: "unexpected error; the node's log has it under the tracking id"}
+	return failure{status: 500, number: 500001, name: "ServerError", hide: true, text: "internal error; search the node's log for the tracking ID to find the cause"}
 }
 
 // maxErrorText bounds what an answer repeats of an error.

@@ -84,7 +84,7 @@ func (a *Admin) exportDevices(_ context.Context, c *call) error {
 	if v := c.r.URL.Query().Get("keys"); v != "" {
 		var err error
 		if keys, err = strconv.ParseBool(v); err != nil {
-			return fmt.Errorf("%w: keys %.20q, allowed are true and false", device.ErrArgument, v)
+			return fmt.Errorf("%w: keys must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
 	done, err := a.beginMove()
@@ -103,6 +103,6 @@ func (a *Admin) beginMove() (done func(), err error) {
 	case a.moves <- struct{}{}:
 		return func() { <-a.moves }, nil
 	default:
-		return nil, fmt.Errorf("%w: %d exports, imports and backups are under way", device.ErrBusy, maxMoves)
+		return nil, fmt.Errorf("%w: %d exports, imports and backups are already in progress; retry when one has finished", device.ErrBusy, maxMoves)
 	}
 }

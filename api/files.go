@@ -88,7 +88,7 @@ func (a *Admin) getFile(_ context.Context, c *call) error {
 		return err
 	}
 	if _, err := io.Copy(w, f); err != nil && !errors.Is(err, errGone) {
-		a.log.Error("a file broke off", "request", c.requestID, "err", err)
+		a.log.Error("a file download was interrupted", "request", c.requestID, "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil
@@ -115,7 +115,7 @@ func (a *Admin) fileURL(_ context.Context, c *call) error {
 		n, err := strconv.Atoi(text)
 		expires = time.Duration(n) * time.Second
 		if err != nil || n < 1 || expires > maxFileURLTime {
-			return fmt.Errorf("%w: seconds %.20q, allowed is 1 to %d", device.ErrArgument, text, int(maxFileURLTime.Seconds()))
+			return fmt.Errorf("%w: seconds must be a number from 1 to %d, not %.20q", device.ErrArgument, int(maxFileURLTime.Seconds()), text)
 		}
 	}
 	until := a.now().Add(expires)
@@ -133,7 +133,7 @@ func (a *Admin) rotateFilesKey(ctx context.Context, c *call) error {
 	if err := a.o.Files.RotateFilesKey(ctx, c.audit); err != nil {
 		return err
 	}
-	a.log.Info("key of the storage account rotated", "address", c.r.RemoteAddr, "request", c.requestID)
+	a.log.Info("storage account key rotated", "address", c.r.RemoteAddr, "request", c.requestID)
 	return c.empty(http.StatusNoContent)
 }
 

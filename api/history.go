@@ -84,7 +84,7 @@ func requiredTimeOf(q url.Values, name string) (time.Time, error) {
 	v := q.Get(name)
 	t, err := time.Parse(time.RFC3339Nano, v)
 	if err != nil {
-		return t, fmt.Errorf("%w: %s %.40q is no time like 2026-01-02T03:04:05Z", device.ErrArgument, name, v)
+		return t, fmt.Errorf("%w: %s must be a time such as 2026-01-02T03:04:05Z, not %.40q", device.ErrArgument, name, v)
 	}
 	return t, nil
 }
@@ -136,7 +136,7 @@ func (a *Admin) past(c *call, id string, conditions ...func(*device.TwinStep) bo
 		return nil
 	})
 	if err == nil && !whole && slices.Contains(known, false) {
-		err = fmt.Errorf("%w: the log begins later", device.ErrNoHistory)
+		err = fmt.Errorf("%w: the requested point in the device's history is older than the oldest record in the log", device.ErrNoHistory)
 	}
 	return found, err
 }
@@ -153,13 +153,13 @@ func (a *Admin) pastTwin(c *call, ref device.Ref) error {
 	id := ref.Device
 	q := c.r.URL.Query()
 	if q.Has("at") && q.Has("version") {
-		return fmt.Errorf("%w: at and version exclude each other", device.ErrArgument)
+		return fmt.Errorf("%w: the parameters at and version cannot be used together", device.ErrArgument)
 	}
 	var condition func(*device.TwinStep) bool
 	if v := q.Get("version"); v != "" {
 		n, err := strconv.ParseInt(v, 10, 64)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%w: version %.20q is no positive number", device.ErrArgument, v)
+			return fmt.Errorf("%w: version must be a positive number, not %.20q", device.ErrArgument, v)
 		}
 		condition = func(s *device.TwinStep) bool { return s.Document != nil && s.Document.Twin.Version == n }
 	} else {
@@ -174,7 +174,7 @@ func (a *Admin) pastTwin(c *call, ref device.Ref) error {
 		return err
 	}
 	if found[0] == nil {
-		return fmt.Errorf("%w: %s, then", device.ErrNotFound, id)
+		return fmt.Errorf("%w: %s did not exist at the requested time or version", device.ErrNotFound, id)
 	}
 	return c.replyTwin(*found[0])
 }
@@ -197,7 +197,7 @@ func (a *Admin) twinDiff(_ context.Context, c *call) error {
 		return err
 	}
 	if s.from.IsZero() {
-		return fmt.Errorf("%w: from is needed", device.ErrArgument)
+		return fmt.Errorf("%w: the from parameter is required", device.ErrArgument)
 	}
 	found, err := a.past(c, id, until(s.from), until(s.to))
 	if err != nil {

@@ -77,7 +77,7 @@ func TestPastTwinsAreTold(t *testing.T) {
 		"a version before the log":  {"?version=1", func(f *fakeHistories) { f.whole = false }, 410, "HistoryGone"},
 		"a log that is gone":        {"?at=" + minute(1), func(f *fakeHistories) { f.fail = fmt.Errorf("%w: retention", device.ErrNoHistory) }, 410, "HistoryGone"},
 		"a core that is gone":       {"?at=" + minute(1), func(f *fakeHistories) { f.fail = device.ErrUnavailable }, 503, "ServiceUnavailable"},
-		"both a time and a version": {"?at=" + minute(1) + "&version=3", nil, 400, "exclude each other"},
+		"both a time and a version": {"?at=" + minute(1) + "&version=3", nil, 400, "cannot be used together"},
 		"no time":                   {"?at=noon", nil, 400, "noon"},
 		"no version":                {"?version=0", nil, 400, "version"},
 	} {

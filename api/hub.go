@@ -12,10 +12,10 @@ import (
 // Errors that a Hub and the other parties answer with, beside those of package
 // device. Any other error is answered as a server error (500001).
 var (
-	ErrUnauthorized = errors.New("unauthorized")                  // 401002
-	ErrConflict     = errors.New("conflict")                      // 409, admin only
-	ErrSQL          = errors.New("invalid query")                 // 400, admin only: the text says where
-	ErrNotYet       = errors.New("not available in this version") // 501
+	ErrUnauthorized = errors.New("unauthorized")  // 401002
+	ErrConflict     = errors.New("conflict")      // 409, admin only
+	ErrSQL          = errors.New("invalid query") // 400, admin only: the text says where
+	ErrNotYet       = errors.New("not supported") // 501
 )
 
 // Hub is the device hub as the API needs it. Its methods may be called from any

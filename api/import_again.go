@@ -28,7 +28,7 @@ func (r *importRun) again(ctx context.Context, record *importRecord, exists erro
 	}
 	if d.Twin.Untouched() && (len(record.Tags) > 0 || record.Properties != nil && len(record.Properties.Desired) > 0) {
 		if err := r.records.importTwin(ctx, record, "*", r.o.Audit); err != nil {
-			return false, fmt.Errorf("the identity was imported, its twin was not: %w", err)
+			return false, fmt.Errorf("the device identity was imported, but its twin was not: %w", err)
 		}
 	}
 	if d.Twin.Reported.Version == 1 {

@@ -210,7 +210,7 @@ func (r *importRun) split(ctx context.Context, in io.Reader, lanes []chan import
 		return fmt.Errorf("%w: line %d is longer than %d bytes", device.ErrArgument, r.report.Next, MaxImportLine)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: the body broke off in line %d", device.ErrFormat, r.report.Next)
+		return fmt.Errorf("%w: the request body ended unexpectedly in line %d", device.ErrFormat, r.report.Next)
 	}
 	return nil
 }
@@ -293,7 +293,7 @@ func (r *importRun) one(ctx context.Context, l *importLine) (unchanged bool, err
 		return false, err
 	}
 	if twin != nil {
-		return false, fmt.Errorf("the identity was imported, its twin was not: %w", twin)
+		return false, fmt.Errorf("the device identity was imported, but its twin was not: %w", twin)
 	}
 	if strings.HasPrefix(mode, "delete") {
 		return false, nil

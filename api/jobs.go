@@ -54,7 +54,7 @@ func (a *Admin) createJob(ctx context.Context, c *call) error {
 
 func createJob(ctx context.Context, c *call, jobs Jobs, id string) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
 	}
 	body, err := c.body(device.MaxJobBody)
 	if err != nil {
@@ -78,7 +78,7 @@ func (a *Admin) getJob(ctx context.Context, c *call) error {
 
 func getJob(ctx context.Context, c *call, jobs Jobs, id string) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
 	}
 	v, err := jobs.Job(ctx, id)
 	return c.replyJob(&v, err)
@@ -94,7 +94,7 @@ func (a *Admin) cancelJob(ctx context.Context, c *call) error {
 
 func cancelJob(ctx context.Context, c *call, jobs Jobs, id string) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
 	}
 	v, err := jobs.CancelJob(ctx, id, c.audit)
 	return c.replyJob(&v, err)
@@ -119,7 +119,7 @@ func (a *Admin) listJobs(ctx context.Context, c *call) error { return listJobs(c
 // or, from older clients, in the query string.
 func listJobs(ctx context.Context, c *call, jobs Jobs) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
 	}
 	v := c.r.URL.Query()
 	first := func(header, parameter string) string {
@@ -136,7 +136,7 @@ func listJobs(ctx context.Context, c *call, jobs Jobs) error {
 	if text := first("x-ms-continuation", "continuationToken"); text != "" {
 		b, err := base64.RawURLEncoding.DecodeString(text)
 		if err != nil || device.ValidID(string(b)) != nil {
-			return fmt.Errorf("%w: not a continuation of a listing of jobs", device.ErrArgument)
+			return fmt.Errorf("%w: the continuation token does not belong to a job listing", device.ErrArgument)
 		}
 		after = string(b)
 	}
@@ -174,7 +174,7 @@ func jobFilter(kind, status string) (t device.JobType, s device.JobStatus, err e
 		}
 	}
 	if kind != "" && t == "" && !strings.EqualFold(kind, "unknown") {
-		return "", "", fmt.Errorf("%w: jobType %.40q, allowed are %s and %s", device.ErrArgument, kind, device.JobTwin, device.JobMethod)
+		return "", "", fmt.Errorf("%w: jobType must be %s or %s, not %.40q", device.ErrArgument, device.JobTwin, device.JobMethod, kind)
 	}
 	switch status = strings.ToLower(status); status {
 	case "finished":
@@ -189,7 +189,7 @@ func jobFilter(kind, status string) (t device.JobType, s device.JobStatus, err e
 		switch s {
 		case device.JobQueued, device.JobScheduled, device.JobRunning, device.JobCompleted, device.JobFailed, device.JobCancelled:
 		default:
-			return "", "", fmt.Errorf("%w: jobStatus %.40q, allowed are queued, scheduled, running, completed, failed and cancelled", device.ErrArgument, status)
+			return "", "", fmt.Errorf("%w: jobStatus must be queued, scheduled, running, completed, failed or cancelled, not %.40q", device.ErrArgument, status)
 		}
 	}
 	return t, s, nil

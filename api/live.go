@@ -66,10 +66,10 @@ func wantsEvents(r *http.Request) bool {
 func followQuery(ctx context.Context, c *call, live LiveQueries, heartbeat time.Duration, q *query.Query, allowed func() error) error {
 	c.operation = "live_query"
 	if live == nil {
-		return fmt.Errorf("%w: live queries", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve live queries", ErrNotYet)
 	}
 	if c.r.Header.Get(headerContinuation) != "" {
-		return fmt.Errorf("%w: a live query has no pages; leave %s out, or Accept: %s", device.ErrArgument, headerContinuation, eventStream)
+		return fmt.Errorf("%w: a live query cannot be paged; omit either the %s header or Accept: %s", device.ErrArgument, headerContinuation, eventStream)
 	}
 	after, err := device.ParsePositions(c.r.Header.Get(headerLastID))
 	if err != nil {
@@ -165,17 +165,17 @@ func liveData(e *query.Event) []byte {
 func cutMessage(reason string) string {
 	switch reason {
 	case "slow":
-		return "events came faster than they were read; read faster or narrow the query, and resume with " + headerLastID
+		return "the client did not read events fast enough; read faster or narrow the query, and resume with " + headerLastID
 	case "rows":
-		return "the answers of this node's live queries hold too many rows; narrow the condition"
+		return "the results of this node's live queries have too many rows in total; narrow the WHERE condition"
 	case "stopping":
-		return "the node stops; resume with " + headerLastID + " when it is back"
+		return "the node is shutting down; resume with " + headerLastID + " after it restarts"
 	case "missed":
-		return "changes were missed while the query was resumed; resume it again with " + headerLastID
+		return "changes were missed while the query was being resumed; resume it again with " + headerLastID
 	case cutUnauthorized:
-		return "the token has expired or its policy was changed; resume with " + headerLastID + " and a new one"
+		return "the token has expired or its shared access policy has changed; resume with " + headerLastID + " and a new token"
 	}
-	return "the query can't be followed further; the node's log says why"
+	return "the live query failed; see the node's log for the cause"
 }
 
 // id ends what was appended with the position to resume from, if it is a new one.

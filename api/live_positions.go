@@ -66,7 +66,7 @@ func parseLivePositions(text string) (map[string]taggedPosition, error) {
 		left, position, ok := strings.Cut(part, "=")
 		name, tag, tagged := strings.Cut(left, ".")
 		if _, err := device.ParsePositions(position); !ok || !tagged || err != nil || !followName.MatchString(name) {
-			return nil, fmt.Errorf("%w: %s %.40q is no id of this stream; leave it out to begin anew", device.ErrArgument, headerLastID, text)
+			return nil, fmt.Errorf("%w: %s %.40q is not an event ID from this stream; omit the header to start a new stream", device.ErrArgument, headerLastID, text)
 		}
 		by[name] = taggedPosition{tag, position}
 	}

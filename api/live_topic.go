@@ -61,7 +61,7 @@ func (a *Admin) followTopics(ctx context.Context, c *call, q *topicQuery, f *liv
 	}
 }
 
-var errFound = errors.New("the topic is there")
+var errFound = errors.New("the topic exists")
 
 // topicEvery is how often a page looks for a topic that is missing.
 const topicEvery = 2 * time.Second

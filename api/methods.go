@@ -54,12 +54,12 @@ func (in *methodInput) call() (device.MethodCall, error) {
 func methodTimes(connect, response int) (time.Duration, time.Duration, error) {
 	c, r := time.Duration(connect)*time.Second, device.DefaultMethodResponse
 	if limit := int(device.MaxConnectTimeout / time.Second); connect < 0 || connect > limit {
-		return 0, 0, fmt.Errorf("%w: connectTimeoutInSeconds %d, allowed is 0 to %d", device.ErrArgument, connect, limit)
+		return 0, 0, fmt.Errorf("%w: connectTimeoutInSeconds is %d; it must be from 0 to %d", device.ErrArgument, connect, limit)
 	}
 	if response != 0 {
 		least, limit := int(device.MinResponseTimeout/time.Second), int(device.MaxResponseTimeout/time.Second)
 		if response < least || response > limit {
-			return 0, 0, fmt.Errorf("%w: responseTimeoutInSeconds %d, allowed is %d to %d", device.ErrArgument, response, least, limit)
+			return 0, 0, fmt.Errorf("%w: responseTimeoutInSeconds is %d; it must be from %d to %d", device.ErrArgument, response, least, limit)
 		}
 		r = time.Duration(response) * time.Second
 	}

@@ -66,7 +66,7 @@ func (m *Mover) ImportConfiguration(ctx context.Context, line []byte, a device.A
 	case "createorupdateifmatchetag":
 		match = given(in.ETag)
 	default:
-		return in.ID, fmt.Errorf("%w: import mode %.40q of a configuration; allowed: create, createOrUpdate, createOrUpdateIfMatchETag", device.ErrArgument, in.Mode)
+		return in.ID, fmt.Errorf("%w: unknown import mode %.40q for a configuration; use create, createOrUpdate or createOrUpdateIfMatchETag", device.ErrArgument, in.Mode)
 	}
 	return in.ID, m.patiently(ctx, func(ctx context.Context) error {
 		_, _, err := m.o.Configurations.PutConfiguration(ctx, c, "", a)

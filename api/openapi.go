@@ -49,7 +49,7 @@ func joinObjects(into, from map[string]any) error {
 		a, ok := old.(map[string]any)
 		b, too := value.(map[string]any)
 		if !ok || !too {
-			return fmt.Errorf("%q is there twice", name)
+			return fmt.Errorf("%q is defined twice in the OpenAPI description", name)
 		}
 		if err := joinObjects(a, b); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

@@ -18,7 +18,7 @@ func pageSize(text string, otherwise, most int) (int, error) {
 	}
 	n, err := strconv.Atoi(text) // at the end of its range where the text is beyond
 	if err != nil && !errors.Is(err, strconv.ErrRange) {
-		return 0, fmt.Errorf("%w: page size %.20q, allowed is 1 to %d", device.ErrArgument, text, most)
+		return 0, fmt.Errorf("%w: the page size must be a number from 1 to %d, not %.20q", device.ErrArgument, most, text)
 	}
 	if n < 1 {
 		return otherwise, nil

@@ -79,7 +79,7 @@ func (a *Admin) query(ctx context.Context, c *call) error {
 // answerQuery answers with a page, or by follow when the client asks for events.
 func answerQuery(ctx context.Context, c *call, queries Queries, sealer *credential.Sealer, follow func(*query.Query) error) error {
 	if queries == nil {
-		return fmt.Errorf("%w: queries", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve device queries", ErrNotYet)
 	}
 	var in struct {
 		Query string `json:"query"`

@@ -50,7 +50,7 @@ func (r *renewal) keys() (primary, secondary bool, err error) {
 	case "both":
 		return true, true, nil
 	}
-	return false, false, fmt.Errorf("%w: policyKey %.40q, allowed are primaryKey, secondaryKey and both", device.ErrArgument, r.PolicyKey)
+	return false, false, fmt.Errorf("%w: policyKey must be primaryKey, secondaryKey or both, not %.40q", device.ErrArgument, r.PolicyKey)
 }
 
 // renewKeys gives devices and modules new keys, each independently of the others:
@@ -134,7 +134,7 @@ func (s *Service) renewKeysOf(ctx context.Context, ref device.Ref, primary, seco
 			return credential.Keys{}, err
 		}
 		if t := e.Identity.Auth.Type; t != device.AuthSAS {
-			return credential.Keys{}, fmt.Errorf("%w: %s has no keys: its authentication is %s", device.ErrArgument, ref, t)
+			return credential.Keys{}, fmt.Errorf("%w: %s has no keys to renew because its authentication type is %s", device.ErrArgument, ref, t)
 		}
 		keys, err := s.sealer.OpenDevice(&e.Identity)
 		if err != nil {

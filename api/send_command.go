@@ -16,7 +16,7 @@ const applicationHeader = "iothub-app-"
 // Azure's IoT Explorer posts it: the body as it is, all else in headers.
 func (s *Service) sendCommand(ctx context.Context, c *call) error {
 	if s.commands == nil {
-		return fmt.Errorf("%w: commands", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve cloud-to-device messages", ErrNotYet)
 	}
 	body, err := c.body(device.MaxCommandBytes)
 	if err != nil {

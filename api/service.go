@@ -73,13 +73,13 @@ type Service struct {
 func NewService(o ServiceOptions) (*Service, error) {
 	switch {
 	case o.Hub == nil || o.Policies == nil || o.Sealer == nil:
-		return nil, errors.New("api: a service needs Hub, Policies and Sealer")
+		return nil, errors.New("api: the service API requires the options Hub, Policies and Sealer")
 	case len(o.Hostnames) == 0:
-		return nil, errors.New("api: a service needs a host name, or no token can be for it")
+		return nil, errors.New("api: the service API requires a host name to validate SAS tokens against")
 	}
 	m, err := newMetrics(o.Registerer, "service")
 	if err != nil {
-		return nil, fmt.Errorf("api: service metrics: %w", err)
+		return nil, fmt.Errorf("api: cannot register the service API's metrics: %w", err)
 	}
 	s := &Service{
 		surface: newSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
@@ -255,9 +255,9 @@ func apiVersion(v string) error {
 	case device.KnownAPIVersion(v):
 		return nil
 	case v == "":
-		return fmt.Errorf("%w: add ?api-version=2021-04-12", errAPIVersion)
+		return fmt.Errorf("%w: add ?api-version=2021-04-12 to the URL", errAPIVersion)
 	}
-	return fmt.Errorf("%w: %.32q, use 2021-04-12", errAPIVersion, v)
+	return fmt.Errorf("%w: version %.32q is not supported; use 2021-04-12", errAPIVersion, v)
 }
 
 // authorize checks the SAS token of a policy: signature, expiry, audience and

@@ -106,7 +106,7 @@ func (a *Admin) expiry(until time.Duration) time.Time {
 // got into a page would carry the code away, and sign in elsewhere.
 func (a *Admin) createSignInCode(_ context.Context, c *call) error {
 	if c.audit.Credential != credentialToken {
-		return a.refuse("code_by_session", forbidden("codes are made with the admin token alone; type gemello console"))
+		return a.refuse("code_by_session", forbidden("creating a sign-in link requires the admin token; run gemello console"))
 	}
 	code, err := a.newSecret()
 	if err != nil {
@@ -127,7 +127,7 @@ func (a *Admin) signIn(_ context.Context, c *call) error {
 		return err
 	}
 	if (in.Code == "") == (in.Token == "") {
-		return fmt.Errorf(`%w: {"code":"…"} of the link that gemello console prints, or {"token":"…"} is needed`, device.ErrArgument)
+		return fmt.Errorf(`%w: the request body must be {"code":"…"} with the code from the link that gemello console prints, or {"token":"…"} with the admin token`, device.ErrArgument)
 	}
 	cookie, err := a.newSecret()
 	if err != nil {
@@ -147,7 +147,7 @@ func (a *Admin) signIn(_ context.Context, c *call) error {
 	if in.Token != "" {
 		by = credentialToken
 		if !a.isToken(in.Token) {
-			return a.refuse("sign_in_token", unauthorized("this is not the admin token; it is in the file admin.token of the node's data directory"))
+			return a.refuse("sign_in_token", unauthorized("the admin token is incorrect; copy it from the file admin.token in the node's data directory"))
 		}
 	} else if err := a.redeem(in.Code, at); err != nil {
 		return err
@@ -170,11 +170,11 @@ func (a *Admin) redeem(code string, at time.Duration) error {
 	case codeGood:
 		return nil
 	case codeUsed:
-		return a.refuse("code_used", unauthorized("the link was used before, and is good once; type gemello console for another one"))
+		return a.refuse("code_used", unauthorized("this sign-in link has already been used; run gemello console to get a new link"))
 	case codeOld:
-		return a.refuse("code_old", unauthorized(fmt.Sprintf("the link is older than %d minutes; type gemello console for another one", codeFor/time.Minute)))
+		return a.refuse("code_old", unauthorized(fmt.Sprintf("this sign-in link has expired after %d minutes; run gemello console to get a new link", codeFor/time.Minute)))
 	}
-	return a.refuse("code_unknown", unauthorized("the node doesn't know the code of this link, perhaps because it was started again since; type gemello console for another one"))
+	return a.refuse("code_unknown", unauthorized("this sign-in link is not valid, possibly because the node has restarted; run gemello console to get a new link"))
 }
 
 // getSession says who is signed in until when. The admin token has no end.

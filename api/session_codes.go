@@ -25,7 +25,7 @@ const (
 func (s *surface) newSecret() (string, error) {
 	var b [secretBytes]byte
 	if _, err := io.ReadFull(s.random, b[:]); err != nil {
-		return "", fmt.Errorf("make a secret: %w", err)
+		return "", fmt.Errorf("cannot generate a random secret: %w", err)
 	}
 	return hex.EncodeToString(b[:]), nil
 }

@@ -119,7 +119,7 @@ func TestALinkSignsInOnce(t *testing.T) {
 
 	old := b.code()
 	b.clock.passed += 10 * time.Minute
-	wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "older than 10 minutes", "gemello console")
+	wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "expired after 10 minutes", "gemello console")
 	wantRefusal(t, b.open(`{"code":"0123456789abcdef"}`), 401, "doesn't know", "gemello console")
 	for reason, want := range map[string]float64{"code_used": 1, "code_old": 1, "code_unknown": 1} {
 		if got := testutil.ToFloat64(b.admin.metrics.denied.WithLabelValues(reason)); got != want {

@@ -77,10 +77,10 @@ func (a *Admin) endless(c *call) (context.Context, context.CancelFunc) {
 }
 
 // errEnough ends a stream before the topic does.
-var errEnough = errors.New("enough")
+var errEnough = errors.New("the record limit was reached")
 
 // errTails refuses to read one topic more.
-var errTails = fmt.Errorf("%w: %d topics are being read already, which is the limit of a node; end a gemello tail or close a page", device.ErrBusy, maxTails)
+var errTails = fmt.Errorf("%w: this node has reached its limit of %d topic readers; stop a gemello tail command or close a console page", device.ErrBusy, maxTails)
 
 // stream lets write send the lines that records become. ctx bounds the search for the
 // topic alone.
@@ -121,7 +121,7 @@ func (a *Admin) stream(ctx context.Context, c *call, request TailRequest, write 
 }
 
 // errGone says that the client no longer listens.
-var errGone = errors.New("the client has gone")
+var errGone = errors.New("the client has disconnected")
 
 // lineWriter gathers lines and sends them when there are many or they are old.
 type lineWriter struct {

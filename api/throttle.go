@@ -24,7 +24,7 @@ type throttled struct {
 }
 
 func (t *throttled) Error() string {
-	return fmt.Sprintf("%v: the rate of %s is used up, try again in %v", device.ErrBusy, t.class, t.wait.Round(time.Millisecond))
+	return fmt.Sprintf("%v: the rate limit for %s was exceeded; try again in %v", device.ErrBusy, t.class, t.wait.Round(time.Millisecond))
 }
 
 func (t *throttled) Unwrap() error { return device.ErrBusy }

@@ -112,7 +112,7 @@ func (c *Cluster) activate(a *activation) {
 	pid, err := c.spawn(a)
 	if err != nil {
 		c.metrics.failed.Inc()
-		c.log.Error("device actor could not be made", "device", a.id, "err", err)
+		c.log.Error("cannot create a device actor", "device", a.id, "err", err)
 		c.mu.Lock()
 		a.failed = true
 		c.mu.Unlock()
@@ -140,7 +140,7 @@ func (c *Cluster) activate(a *activation) {
 func (c *Cluster) spawn(a *activation) (pid *actor.PID, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("making the actor panicked: %v", r)
+			err = fmt.Errorf("creating the device actor panicked: %v", r)
 		}
 	}()
 	props := c.opts.DeviceProps(a.id).Clone(

@@ -46,11 +46,11 @@ func Start(o Options) (c *Cluster, err error) {
 	}
 	m, err := newMetrics(o.Registerer, o.Members)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: registering metrics: %w", err)
+		return nil, fmt.Errorf("cluster: cannot register metrics: %w", err)
 	}
 	defer func() {
 		if r := recover(); r != nil {
-			c, err = nil, fmt.Errorf("cluster: starting the actor system: %v", r)
+			c, err = nil, fmt.Errorf("cluster: cannot start the actor system: %v", r)
 		}
 	}()
 	c = &Cluster{
@@ -83,7 +83,7 @@ func (c *Cluster) Stop(ctx context.Context) error {
 		case <-c.ended:
 			return nil
 		case <-ctx.Done():
-			return fmt.Errorf("cluster: waiting for stop: %w", ctx.Err())
+			return fmt.Errorf("cluster: shutdown did not finish in time: %w", ctx.Err())
 		}
 	}
 	c.stopping = true
@@ -111,7 +111,7 @@ func (c *Cluster) Stop(ctx context.Context) error {
 			}
 		}
 		c.mu.Unlock()
-		err = fmt.Errorf("cluster: %d device actors still busy: %w", n, ctx.Err())
+		err = fmt.Errorf("cluster: %d device actors were still busy at shutdown: %w", n, ctx.Err())
 	}
 	close(c.ended)
 	c.system.Shutdown()

@@ -13,14 +13,14 @@ var (
 	ErrStopped = errors.New("cluster is stopped")
 	// ErrFailed: the device actor ended before it answered, most often because it
 	// panicked. Whether the message took effect is not known.
-	ErrFailed = errors.New("device actor ended before it answered")
+	ErrFailed = errors.New("the device actor stopped before it responded")
 	// ErrNoPartition: Options.Partitions knows no partition for the device id.
-	ErrNoPartition = errors.New("device id belongs to no partition")
+	ErrNoPartition = errors.New("the device ID does not map to any partition")
 )
 
 // errUndelivered: the actor had stopped when the message reached it, so nobody
 // has seen the message and it may be sent again.
-var errUndelivered = errors.New("device actor had stopped")
+var errUndelivered = errors.New("the device actor had already stopped")
 
 type busy struct{}
 

@@ -57,13 +57,13 @@ type Options struct {
 func (o Options) withDefaults() (Options, error) {
 	var missing []error
 	if o.Partitions == nil {
-		missing = append(missing, errors.New("no Partitions; give the log's partitioner"))
+		missing = append(missing, errors.New("the option Partitions is required; set it to the log's partitioner"))
 	}
 	if o.DeviceProps == nil {
-		missing = append(missing, errors.New("DeviceProps is nil; give the maker of device actors"))
+		missing = append(missing, errors.New("the option DeviceProps is required; set it to the function that creates device actors"))
 	}
 	if o.IdleTimeout < 0 || o.RequestTimeout < 0 || o.MaxActivations < 0 || o.MaxHeld < 0 {
-		missing = append(missing, errors.New("limits and time-outs can't be negative; 0 takes the default"))
+		missing = append(missing, errors.New("limits and timeouts must not be negative; use 0 for the default"))
 	}
 	o.IdleTimeout = cmp.Or(o.IdleTimeout, 5*time.Minute)
 	o.RequestTimeout = cmp.Or(o.RequestTimeout, 30*time.Second)

@@ -57,7 +57,7 @@ type bundler struct {
 func (b *bundler) add(name string) error {
 	switch b.state[name] {
 	case 1:
-		return fmt.Errorf("%s imports itself over others", name)
+		return fmt.Errorf("the JavaScript module %s is part of an import cycle", name)
 	case 2:
 		return nil
 	}
@@ -77,7 +77,7 @@ func (b *bundler) add(name string) error {
 	}
 	text = exportLine.ReplaceAllFunc(text, func(m []byte) []byte { return m[len("export "):] })
 	if left := leftOver.Find(text); left != nil {
-		return fmt.Errorf("%s: %q is not in a form that can be joined", name, left)
+		return fmt.Errorf("cannot bundle %s: unsupported import or export syntax in %q", name, left)
 	}
 	fmt.Fprintf(&b.out, "$m['%s']=(()=>{\n%sreturn{%s}})();\n", name, text, strings.Join(exported, ","))
 	b.state[name] = 2
@@ -88,7 +88,7 @@ func (b *bundler) add(name string) error {
 func (b *bundler) body(name string) ([]byte, error) {
 	text, ok := b.modules[name]
 	if !ok {
-		return nil, fmt.Errorf("there is no module %s", name)
+		return nil, fmt.Errorf("the JavaScript module %s does not exist", name)
 	}
 	return importLine.ReplaceAllFunc(text, func(line []byte) []byte {
 		m := importLine.FindSubmatch(line)

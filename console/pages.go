@@ -122,7 +122,7 @@ func (p pages) join() error {
 func complete(page []byte, names []string) ([]byte, error) {
 	head, rest, ok := bytes.Cut(page, []byte("</head>"))
 	if !ok {
-		return nil, errors.New(index + " has no </head>, before which its links go")
+		return nil, errors.New(index + " has no </head> tag to insert the links before")
 	}
 	var links strings.Builder
 	for _, name := range names {

@@ -138,7 +138,7 @@ func (id *Identity) UnmarshalBinary(b []byte) error {
 	d := decoder{in: string(b)}
 	got := d.identity()
 	if d.bad || d.in != "" {
-		return fmt.Errorf("identity of %d bytes: %w", len(b), ErrCorrupt)
+		return fmt.Errorf("cannot decode a stored device identity (%d bytes): %w", len(b), ErrCorrupt)
 	}
 	*id = got
 	return nil
@@ -201,7 +201,7 @@ func (c *Change) UnmarshalBinary(b []byte) error {
 	version, flags := d.byte(), d.byte()
 	match, wanted := d.string(), d.identity()
 	if d.bad || d.in != "" || version != changeFormat || flags > 7 {
-		return fmt.Errorf("identity change of %d bytes: %w", len(b), ErrCorrupt)
+		return fmt.Errorf("cannot decode a stored change to a device identity (%d bytes): %w", len(b), ErrCorrupt)
 	}
 	c.Wanted, c.IfMatch = wanted, match
 	c.KeepPrimary, c.KeepSecondary, c.KeepScope = flags&1 != 0, flags&2 != 0, flags&4 != 0
@@ -244,7 +244,7 @@ func (t *Twin) UnmarshalBinary(b []byte) error {
 		}
 	}
 	if d.bad || d.in != "" {
-		return fmt.Errorf("twin of %d bytes: %w", len(b), ErrCorrupt)
+		return fmt.Errorf("cannot decode a stored device twin (%d bytes): %w", len(b), ErrCorrupt)
 	}
 	*t = got
 	return nil

@@ -48,15 +48,15 @@ func (r CommandRules) Validate() error {
 		from, to time.Duration
 	}{
 		{"time to live", r.TTL, time.Minute, MaxCommandTTL},
-		{"lock time", r.Lock, 5 * time.Second, 300 * time.Second},
-		{"time to live of feedback", r.FeedbackTTL, time.Minute, MaxCommandTTL},
+		{"lock duration", r.Lock, 5 * time.Second, 300 * time.Second},
+		{"feedback time to live", r.FeedbackTTL, time.Minute, MaxCommandTTL},
 	} {
 		if d.v != 0 && (d.v < d.from || d.v > d.to) {
-			return fmt.Errorf("%w: %s of %v, allowed are %v to %v", ErrArgument, d.what, d.v, d.from, d.to)
+			return fmt.Errorf("%w: the %s is %v; it must be from %v to %v", ErrArgument, d.what, d.v, d.from, d.to)
 		}
 	}
 	if n := r.MaxDeliveries; n < 0 || n > maxDeliveries {
-		return fmt.Errorf("%w: %d deliveries, allowed are 1 to %d", ErrArgument, n, maxDeliveries)
+		return fmt.Errorf("%w: the maximum delivery count is %d; it must be from 1 to %d", ErrArgument, n, maxDeliveries)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func ParseAck(s string) (Ack, error) {
 			return Ack(i), nil
 		}
 	}
-	return 0, fmt.Errorf("%w: ack %.20q, allowed are none, positive, negative and full", ErrArgument, s)
+	return 0, fmt.Errorf("%w: ack must be none, positive, negative or full, not %.20q", ErrArgument, s)
 }
 
 // Outcome is what a device does with a command that it was given.
@@ -122,7 +122,7 @@ func ParseOutcome(s string) (Outcome, error) {
 			return Outcome(i), nil
 		}
 	}
-	return 0, fmt.Errorf("%w: outcome %.20q, allowed are complete, abandon and reject", ErrArgument, s)
+	return 0, fmt.Errorf("%w: outcome must be complete, abandon or reject, not %.20q", ErrArgument, s)
 }
 
 // CommandEnd is how a command ended, by the name that feedback has for it.
@@ -210,9 +210,9 @@ type NewCommand struct {
 func (n *NewCommand) Validate() error {
 	switch {
 	case n.Size > MaxCommandBytes:
-		return fmt.Errorf("%w: the command has %d bytes of body and properties, %d are allowed", ErrTooLarge, n.Size, MaxCommandBytes)
+		return fmt.Errorf("%w: the cloud-to-device message has %d bytes of body and properties; at most %d are allowed", ErrTooLarge, n.Size, MaxCommandBytes)
 	case len(n.MessageID) > MaxMessageID:
-		return fmt.Errorf("%w: the message id has %d bytes, %d are allowed", ErrArgument, len(n.MessageID), MaxMessageID)
+		return fmt.Errorf("%w: the message id has %d bytes; at most %d are allowed", ErrArgument, len(n.MessageID), MaxMessageID)
 	}
 	return n.Ref().Valid()
 }

@@ -74,7 +74,7 @@ func (q *CommandQueue) UnmarshalBinary(b []byte) error {
 		items = append(items, c)
 	}
 	if d.bad || d.in != "" {
-		return fmt.Errorf("command queue of %d bytes: %w", len(b), ErrCorrupt)
+		return fmt.Errorf("cannot decode a stored cloud-to-device message queue (%d bytes): %w", len(b), ErrCorrupt)
 	}
 	q.items, q.packet = items, last
 	return nil
@@ -104,7 +104,7 @@ func (c *Content) UnmarshalBinary(b []byte) error {
 	}
 	bag := d.string()
 	if d.bad {
-		return fmt.Errorf("content of a command of %d bytes: %w", len(b), ErrCorrupt)
+		return fmt.Errorf("cannot decode a stored cloud-to-device message (%d bytes): %w", len(b), ErrCorrupt)
 	}
 	c.Bag, c.Body = bag, []byte(d.in)
 	return nil

@@ -62,7 +62,7 @@ func (q *CommandQueue) Next() time.Time {
 // Send adds a command that arrived at now; ErrQueueFull when there is no room.
 func (q *CommandQueue) Send(c Command, now time.Time) error {
 	if len(q.items) >= MaxCommands {
-		return fmt.Errorf("%w: %d commands wait for the device", ErrQueueFull, len(q.items))
+		return fmt.Errorf("%w: the device already has %d pending messages", ErrQueueFull, len(q.items))
 	}
 	c.Enqueued = now
 	switch latest := now.Add(MaxCommandTTL); {

@@ -20,12 +20,12 @@ const (
 
 // Errors of configurations.
 var (
-	ErrConfigurationExists   = errors.New("configuration already exists")              // 409, ConfigurationAlreadyExists
-	ErrConfigurationNotFound = errors.New("configuration not found")                   // 404, ConfigurationNotFound
-	ErrConfigurationQuota    = errors.New("too many configurations")                   // 403, ConfigurationCountLimitExceeded
-	ErrConfigurationContent  = fmt.Errorf("%w: configuration content", ErrArgument)    // 400, InvalidConfigurationContent
-	ErrTargetCondition       = fmt.Errorf("%w: target condition", ErrArgument)         // 400, InvalidConfigurationTargetCondition
-	ErrMetricQuery           = fmt.Errorf("%w: query of a custom metric", ErrArgument) // 400, InvalidConfigurationCustomMetricsQuery
+	ErrConfigurationExists   = errors.New("configuration already exists")                   // 409, ConfigurationAlreadyExists
+	ErrConfigurationNotFound = errors.New("configuration not found")                        // 404, ConfigurationNotFound
+	ErrConfigurationQuota    = errors.New("too many configurations")                        // 403, ConfigurationCountLimitExceeded
+	ErrConfigurationContent  = fmt.Errorf("%w: invalid configuration content", ErrArgument) // 400, InvalidConfigurationContent
+	ErrTargetCondition       = fmt.Errorf("%w: invalid target condition", ErrArgument)      // 400, InvalidConfigurationTargetCondition
+	ErrMetricQuery           = fmt.Errorf("%w: invalid custom metric query", ErrArgument)   // 400, InvalidConfigurationCustomMetricsQuery
 )
 
 // Configuration is desired properties for all devices, or modules, that a
@@ -72,25 +72,25 @@ func ParseConfiguration(id string, body []byte) (Configuration, error) {
 		} `json:"metrics"`
 	}
 	if len(body) > MaxConfigurationBody {
-		return Configuration{}, fmt.Errorf("%w: the configuration has %d bytes, %d are allowed", ErrTooLarge, len(body), MaxConfigurationBody)
+		return Configuration{}, fmt.Errorf("%w: the configuration has %d bytes; at most %d are allowed", ErrTooLarge, len(body), MaxConfigurationBody)
 	}
 	if err := json.Unmarshal(body, &in); err != nil {
 		var kind *json.UnmarshalTypeError
 		if errors.As(err, &kind) {
-			return Configuration{}, fmt.Errorf("%w: the member %q can't hold a JSON %s", ErrArgument, kind.Field, kind.Value)
+			return Configuration{}, fmt.Errorf("%w: the field %q cannot be a JSON %s", ErrArgument, kind.Field, kind.Value)
 		}
 		return Configuration{}, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 	c := Configuration{ID: id, Condition: in.Condition, Priority: int(in.Priority), Schema: in.Schema, Queries: in.Metrics.Queries}
 	switch {
 	case ValidID(id) != nil || id != strings.ToLower(id):
-		return c, fmt.Errorf("%w: a configuration's id has 1 to %d lower-case letters, digits and punctuation, not %q", ErrArgument, MaxConfigurationID, clipText(id))
+		return c, fmt.Errorf("%w: a configuration ID must consist of 1 to %d lower-case letters, digits and punctuation marks, not %q", ErrArgument, MaxConfigurationID, clipText(id))
 	case in.ID != nil && *in.ID != "" && *in.ID != id:
-		return c, fmt.Errorf("%w: the body's id %q is not the path's %q", ErrArgument, clipText(*in.ID), id)
+		return c, fmt.Errorf("%w: the id %q in the request body does not match %q in the URL", ErrArgument, clipText(*in.ID), id)
 	case in.Priority < 0:
-		return c, fmt.Errorf("%w: priority %d is below 0", ErrArgument, in.Priority)
+		return c, fmt.Errorf("%w: priority must not be negative, but is %d", ErrArgument, in.Priority)
 	case len(in.Metrics.Queries) > MaxConfigurationMetrics:
-		return c, fmt.Errorf("%w: %d custom metrics, %d are allowed", ErrArgument, len(in.Metrics.Queries), MaxConfigurationMetrics)
+		return c, fmt.Errorf("%w: the configuration has %d custom metrics; at most %d are allowed", ErrArgument, len(in.Metrics.Queries), MaxConfigurationMetrics)
 	}
 	if isObject(in.Content) {
 		c.Content = compactJSON(in.Content)
@@ -122,7 +122,7 @@ func (c *Configuration) Desired(modules bool) (map[string]any, error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(c.Content, &in); err != nil {
-		return nil, fmt.Errorf("%w: deviceContent and moduleContent are objects", ErrConfigurationContent)
+		return nil, fmt.Errorf("%w: deviceContent and moduleContent must be JSON objects", ErrConfigurationContent)
 	}
 	from := in.Device
 	if modules {
@@ -142,7 +142,7 @@ func DesiredOf(members map[string]json.RawMessage) (map[string]any, error) {
 	for _, key := range sortedKeys(members) {
 		rest, ok := strings.CutPrefix(key, desiredPath)
 		if !ok || rest != "" && (rest[0] != '.' || len(rest) == 1) {
-			return nil, fmt.Errorf("%w: the key %q is not %s or a path below", ErrConfigurationContent, clipText(key), desiredPath)
+			return nil, fmt.Errorf("%w: the key %q must be %s or a path below it", ErrConfigurationContent, clipText(key), desiredPath)
 		}
 		value, err := decodeAny(members[key])
 		if err != nil {
@@ -156,7 +156,7 @@ func DesiredOf(members map[string]json.RawMessage) (map[string]any, error) {
 		}
 		patch, ok := value.(map[string]any)
 		if !ok {
-			return nil, fmt.Errorf("%w: %s is an object", ErrConfigurationContent, desiredPath)
+			return nil, fmt.Errorf("%w: %s must be a JSON object", ErrConfigurationContent, desiredPath)
 		}
 		OverlayPatch(all, patch)
 	}
@@ -190,13 +190,13 @@ func (c *Configuration) Deployment() (map[string]ModuleContent, error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(c.Content, &in); err != nil {
-		return nil, fmt.Errorf("%w: modulesContent is an object of objects", ErrConfigurationContent)
+		return nil, fmt.Errorf("%w: modulesContent must be a JSON object whose values are objects", ErrConfigurationContent)
 	}
 	if len(in.Modules) == 0 {
 		return nil, nil
 	}
 	if len(in.Modules) > MaxModules {
-		return nil, fmt.Errorf("%w: %d modules, %d are allowed", ErrConfigurationContent, len(in.Modules), MaxModules)
+		return nil, fmt.Errorf("%w: modulesContent has %d modules; at most %d are allowed", ErrConfigurationContent, len(in.Modules), MaxModules)
 	}
 	all := map[string]ModuleContent{}
 	for _, id := range sortedKeys(in.Modules) {

@@ -35,7 +35,7 @@ func (n *FileNotice) AppendBinary(dst []byte) ([]byte, error) {
 // UnmarshalBinary reads the JSON of a notice. The error wraps ErrArgument.
 func (n *FileNotice) UnmarshalBinary(b []byte) error {
 	if err := json.Unmarshal(b, n); err != nil || n.BlobName == "" || n.Size < 0 {
-		return fmt.Errorf("%w: notice of a file %.80q: %w", ErrArgument, b, err)
+		return fmt.Errorf("%w: cannot parse the file upload notification %.80q: %w", ErrArgument, b, err)
 	}
 	return nil
 }

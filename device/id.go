@@ -17,12 +17,12 @@ func ValidID(id string) error {
 	}
 	if len(id) > MaxIDLength {
 		if n := utf8.RuneCountInString(id); n > MaxIDLength {
-			return fmt.Errorf("%w: the id has %d characters, %d are allowed", ErrArgument, n, MaxIDLength)
+			return fmt.Errorf("%w: the id has %d characters; at most %d are allowed", ErrArgument, n, MaxIDLength)
 		}
 	}
 	for i := 0; i < len(id); i++ {
 		if !idByte(id[i]) {
-			return fmt.Errorf("%w: the id has %s at %d; letters, digits and - : . + %% _ # * ? ! ( ) , = @ ; $ ' are allowed", ErrArgument, firstCharacter(id[i:]), i)
+			return fmt.Errorf("%w: the id contains %s at position %d; only letters, digits and - : . + %% _ # * ? ! ( ) , = @ ; $ ' are allowed", ErrArgument, firstCharacter(id[i:]), i)
 		}
 	}
 	return nil

@@ -34,7 +34,7 @@ func ParseStatus(s string) (Status, error) {
 	case "disabled":
 		return Disabled, nil
 	}
-	return 0, fmt.Errorf("%w: status %q, allowed are enabled and disabled", ErrArgument, s)
+	return 0, fmt.Errorf("%w: status must be enabled or disabled, not %q", ErrArgument, s)
 }
 
 // AuthType says how a device proves who it is (azure-iot-wire 1.4, 5.2).
@@ -65,7 +65,7 @@ func ParseAuthType(s string) (AuthType, error) {
 			return AuthType(i), nil
 		}
 	}
-	return 0, fmt.Errorf("%w: authentication type %q, allowed are sas, selfSigned, certificateAuthority and none", ErrArgument, s)
+	return 0, fmt.Errorf("%w: the authentication type must be sas, selfSigned, certificateAuthority or none, not %q", ErrArgument, s)
 }
 
 // Auth is how an identity authenticates. Primary and Secondary are sealed keys,
@@ -170,7 +170,7 @@ func (c *Change) Apply(current *Identity, p Position) (Identity, error) {
 		return Identity{}, err
 	}
 	if next.Auth.Type == AuthSAS && (len(next.Auth.Primary) == 0 || len(next.Auth.Secondary) == 0) {
-		return Identity{}, fmt.Errorf("%w: %s needs two keys", ErrArgument, w.Ref())
+		return Identity{}, fmt.Errorf("%w: %s uses SAS authentication and requires a primary and a secondary key", ErrArgument, w.Ref())
 	}
 	return next, nil
 }
@@ -184,7 +184,7 @@ func (id *Identity) Match(ifMatch string) error {
 	if ifMatch == "" || ifMatch == "*" || ifMatch == id.ETag {
 		return nil
 	}
-	return fmt.Errorf("%w: %s has etag %s, not %q", ErrPrecondition, id.Ref(), id.ETag, ifMatch)
+	return fmt.Errorf("%w: the current etag of %s is %s, not %q", ErrPrecondition, id.Ref(), id.ETag, ifMatch)
 }
 
 // Validate checks what a client may set. The error wraps ErrArgument.
@@ -195,34 +195,34 @@ func (id *Identity) Validate() error {
 	a := &id.Auth
 	switch {
 	case id.Status > Disabled:
-		return fmt.Errorf("%w: status %d", ErrArgument, id.Status)
+		return fmt.Errorf("%w: unknown device status %d", ErrArgument, id.Status)
 	case a.Type > AuthNone:
-		return fmt.Errorf("%w: authentication type %d", ErrArgument, a.Type)
+		return fmt.Errorf("%w: unknown authentication type %d", ErrArgument, a.Type)
 	case len(id.StatusReason) > MaxStatusReason:
-		return fmt.Errorf("%w: the status reason has %d bytes, %d are allowed", ErrArgument, len(id.StatusReason), MaxStatusReason)
+		return fmt.Errorf("%w: the status reason has %d bytes; at most %d are allowed", ErrArgument, len(id.StatusReason), MaxStatusReason)
 	case len(id.ManagedBy) > MaxManagedBy:
-		return fmt.Errorf("%w: managedBy has %d bytes, %d are allowed", ErrArgument, len(id.ManagedBy), MaxManagedBy)
+		return fmt.Errorf("%w: managedBy has %d bytes; at most %d are allowed", ErrArgument, len(id.ManagedBy), MaxManagedBy)
 	case len(id.DeviceScope) > MaxScope:
-		return fmt.Errorf("%w: the device scope has %d bytes, %d are allowed", ErrArgument, len(id.DeviceScope), MaxScope)
+		return fmt.Errorf("%w: the device scope has %d bytes; at most %d are allowed", ErrArgument, len(id.DeviceScope), MaxScope)
 	case len(id.ParentScopes) > MaxParentScopes:
-		return fmt.Errorf("%w: %d parent scopes, %d are allowed", ErrArgument, len(id.ParentScopes), MaxParentScopes)
+		return fmt.Errorf("%w: the device has %d parent scopes; at most %d are allowed", ErrArgument, len(id.ParentScopes), MaxParentScopes)
 	case len(a.Primary) > maxSealedKey || len(a.Secondary) > maxSealedKey:
-		return fmt.Errorf("%w: a sealed key is longer than %d bytes", ErrArgument, maxSealedKey)
+		return fmt.Errorf("%w: an encrypted device key is longer than %d bytes", ErrArgument, maxSealedKey)
 	}
 	for _, s := range id.ParentScopes {
 		if len(s) > MaxScope {
-			return fmt.Errorf("%w: a parent scope has %d bytes, %d are allowed", ErrArgument, len(s), MaxScope)
+			return fmt.Errorf("%w: a parent scope has %d bytes; at most %d are allowed", ErrArgument, len(s), MaxScope)
 		}
 	}
 	if a.Type != AuthSelfSigned {
 		return nil
 	}
 	if a.PrimaryThumbprint == "" && a.SecondaryThumbprint == "" {
-		return fmt.Errorf("%w: selfSigned needs a thumbprint", ErrArgument)
+		return fmt.Errorf("%w: the authentication type selfSigned requires a certificate thumbprint", ErrArgument)
 	}
 	for _, t := range []string{a.PrimaryThumbprint, a.SecondaryThumbprint} {
 		if t != "" && !validThumbprint(t) {
-			return fmt.Errorf("%w: a thumbprint has 40 (SHA-1) or 64 (SHA-256) hex digits", ErrArgument)
+			return fmt.Errorf("%w: a certificate thumbprint must have 40 (SHA-1) or 64 (SHA-256) hex digits", ErrArgument)
 		}
 	}
 	return nil

@@ -22,10 +22,10 @@ const (
 
 // Errors of jobs.
 var (
-	ErrJobExists   = errors.New("job already exists") // 409, JobAlreadyExists
-	ErrJobNotFound = errors.New("job not found")      // 404002
-	ErrJobEnded    = errors.New("the job has ended")  // 400003
-	ErrJobQuota    = errors.New("too many jobs")      // 403, JobQuotaExceeded
+	ErrJobExists   = errors.New("job already exists")        // 409, JobAlreadyExists
+	ErrJobNotFound = errors.New("job not found")             // 404002
+	ErrJobEnded    = errors.New("the job has already ended") // 400003
+	ErrJobQuota    = errors.New("too many jobs")             // 403, JobQuotaExceeded
 )
 
 // JobType is what a job does to each of its devices.
@@ -101,17 +101,17 @@ func ParseJob(id string, body []byte) (Job, error) {
 		Halt      Number          `json:"haltAboveFailedPercent"`
 	}
 	if len(body) > MaxJobBody {
-		return Job{}, fmt.Errorf("%w: the job has %d bytes, %d are allowed", ErrTooLarge, len(body), MaxJobBody)
+		return Job{}, fmt.Errorf("%w: the job has %d bytes; at most %d are allowed", ErrTooLarge, len(body), MaxJobBody)
 	}
 	if err := json.Unmarshal(body, &in); err != nil {
 		var kind *json.UnmarshalTypeError
 		if errors.As(err, &kind) {
-			return Job{}, fmt.Errorf("%w: the member %q can't hold a JSON %s", ErrArgument, kind.Field, kind.Value)
+			return Job{}, fmt.Errorf("%w: the field %q cannot be a JSON %s", ErrArgument, kind.Field, kind.Value)
 		}
 		return Job{}, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 	if err := ValidID(id); err != nil {
-		return Job{}, fmt.Errorf("job: %w", err)
+		return Job{}, fmt.Errorf("invalid job ID: %w", err)
 	}
 	j := Job{ID: id, Type: in.Type, Seconds: int(DefaultJobTime / time.Second), Rate: int(in.Rate), Halt: int(in.Halt)}
 	if in.Condition != nil {
@@ -129,29 +129,29 @@ func ParseJob(id string, body []byte) (Job, error) {
 	}
 	switch {
 	case in.ID != nil && *in.ID != "" && *in.ID != id:
-		return Job{}, fmt.Errorf("%w: the body's jobId %q is not the path's %q", ErrArgument, clipText(*in.ID), id)
+		return Job{}, fmt.Errorf("%w: the jobId %q in the request body does not match %q in the URL", ErrArgument, clipText(*in.ID), id)
 	case j.Seconds < 1 || time.Duration(j.Seconds) > MaxJobExecution/time.Second:
-		return Job{}, fmt.Errorf("%w: maxExecutionTimeInSeconds is %d, 1 to %d are allowed", ErrArgument, j.Seconds, MaxJobExecution/time.Second)
+		return Job{}, fmt.Errorf("%w: maxExecutionTimeInSeconds is %d; it must be from 1 to %d", ErrArgument, j.Seconds, MaxJobExecution/time.Second)
 	case j.Rate < 0 || j.Halt < 0 || j.Halt > 100:
-		return Job{}, fmt.Errorf("%w: maxDevicesPerSecond is at least 0, haltAboveFailedPercent 0 to 100", ErrArgument)
+		return Job{}, fmt.Errorf("%w: maxDevicesPerSecond must not be negative, and haltAboveFailedPercent must be from 0 to 100", ErrArgument)
 	}
 	switch j.Type {
 	case JobTwin:
 		if !isObject(in.Twin) {
-			return Job{}, fmt.Errorf("%w: %s needs updateTwin", ErrArgument, j.Type)
+			return Job{}, fmt.Errorf("%w: a job of type %s requires updateTwin", ErrArgument, j.Type)
 		}
 		j.Twin = compactJSON(in.Twin)
 		_, _, err := j.TwinChange()
 		return j, err
 	case JobMethod:
 		if !isObject(in.Method) {
-			return Job{}, fmt.Errorf("%w: %s needs cloudToDeviceMethod", ErrArgument, j.Type)
+			return Job{}, fmt.Errorf("%w: a job of type %s requires cloudToDeviceMethod", ErrArgument, j.Type)
 		}
 		j.Method = compactJSON(in.Method)
 		_, err := j.MethodCall()
 		return j, err
 	}
-	return Job{}, fmt.Errorf("%w: type %q, allowed are %s and %s", ErrArgument, clipText(string(j.Type)), JobTwin, JobMethod)
+	return Job{}, fmt.Errorf("%w: the job type must be %s or %s, not %q", ErrArgument, JobTwin, JobMethod, clipText(string(j.Type)))
 }
 
 func isObject(b json.RawMessage) bool { b = bytes.TrimSpace(b); return len(b) > 0 && b[0] == '{' }
@@ -194,7 +194,7 @@ func (j *Job) MethodCall() (MethodCall, error) {
 		response = int(in.Response)
 	}
 	if response < int(MinResponseTimeout/time.Second) || response > maxResponseTimeout || in.Connect < 0 || int(in.Connect) > maxConnectTimeout {
-		return MethodCall{}, fmt.Errorf("%w: responseTimeoutInSeconds is 5 to %d, connectTimeoutInSeconds 0 to %d", ErrArgument, maxResponseTimeout, maxConnectTimeout)
+		return MethodCall{}, fmt.Errorf("%w: responseTimeoutInSeconds must be from 5 to %d, and connectTimeoutInSeconds from 0 to %d", ErrArgument, maxResponseTimeout, maxConnectTimeout)
 	}
 	c := MethodCall{
 		Name: in.Name, Payload: in.Payload,
@@ -257,7 +257,7 @@ func (j *Job) Step(action, reason string, at time.Time) error {
 		}
 	case JobActionCancel:
 		if j.Status.Ended() {
-			return fmt.Errorf("%w: %s is %s", ErrJobEnded, j.ID, j.Status)
+			return fmt.Errorf("%w: job %s has the status %s", ErrJobEnded, j.ID, j.Status)
 		}
 		j.Status, j.Ended = JobCancelled, at
 	case JobActionSettled:
@@ -265,7 +265,7 @@ func (j *Job) Step(action, reason string, at time.Time) error {
 			j.Settled = true
 		}
 	default:
-		return fmt.Errorf("%w: action %q of a job", ErrArgument, clipText(action))
+		return fmt.Errorf("%w: unknown job action %q", ErrArgument, clipText(action))
 	}
 	return nil
 }

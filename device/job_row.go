@@ -184,7 +184,7 @@ func (r *JobRow) Step(action, driver string, body []byte, at time.Time) (bool, e
 	case StepDone:
 		var res JobResult
 		if err := json.Unmarshal(body, &res); err != nil {
-			return false, fmt.Errorf("%w: answer of a job's device: %w", ErrFormat, err)
+			return false, fmt.Errorf("%w: cannot parse a device's result in a job: %w", ErrFormat, err)
 		}
 		if !mine {
 			return false, nil
@@ -194,14 +194,14 @@ func (r *JobRow) Step(action, driver string, body []byte, at time.Time) (bool, e
 	case StepFail:
 		var f JobRowFailure
 		if err := json.Unmarshal(body, &f); err != nil {
-			return false, fmt.Errorf("%w: failure of a job's device: %w", ErrFormat, err)
+			return false, fmt.Errorf("%w: cannot parse a device's error details in a job: %w", ErrFormat, err)
 		}
 		if r.Status.Ended() || r.Status == JobRunning && r.Driver != driver {
 			return false, nil
 		}
 		r.End(JobFailed, &f, at)
 	default:
-		return false, fmt.Errorf("%w: action %q on a device of a job", ErrArgument, clipText(action))
+		return false, fmt.Errorf("%w: unknown action %q for a device in a job", ErrArgument, clipText(action))
 	}
 	return true, nil
 }

@@ -21,10 +21,10 @@ const (
 
 // Errors of direct methods. The numbers are those of azure-iot-wire 12.
 var (
-	ErrNotOnline  = errors.New("the device is not online")               // 404103
-	ErrConnection = errors.New("the device's connection was closed")     // 404104
-	ErrNoAnswer   = errors.New("the device did not answer in time")      // 504101
-	ErrBadAnswer  = errors.New("the device's answer can't be passed on") // 502
+	ErrNotOnline  = errors.New("the device is not online")                          // 404103
+	ErrConnection = errors.New("the device's connection was closed")                // 404104
+	ErrNoAnswer   = errors.New("timed out waiting for the device to respond")       // 504101
+	ErrBadAnswer  = errors.New("the device sent an invalid direct method response") // 502
 )
 
 // MethodCall asks a device to run a method.
@@ -44,15 +44,15 @@ type MethodCall struct {
 func (c *MethodCall) Check() error {
 	switch {
 	case c.Name == "":
-		return fmt.Errorf("%w: the method's name", ErrNull)
+		return fmt.Errorf("%w: the direct method name is required", ErrNull)
 	case len(c.Name) > MaxMethodName:
-		return fmt.Errorf("%w: the method's name has %d bytes, %d are allowed", ErrArgument, len(c.Name), MaxMethodName)
+		return fmt.Errorf("%w: the direct method name has %d bytes; at most %d are allowed", ErrArgument, len(c.Name), MaxMethodName)
 	case !utf8.ValidString(c.Name):
-		return fmt.Errorf("%w: the method's name is not UTF-8", ErrArgument)
+		return fmt.Errorf("%w: the direct method name is not valid UTF-8", ErrArgument)
 	case len(c.Payload) > MaxMethodPayload:
-		return fmt.Errorf("%w: the method's payload has %d bytes, %d are allowed", ErrTooLarge, len(c.Payload), MaxMethodPayload)
+		return fmt.Errorf("%w: the direct method payload has %d bytes; at most %d are allowed", ErrTooLarge, len(c.Payload), MaxMethodPayload)
 	case len(c.Payload) > 0 && !json.Valid(c.Payload):
-		return fmt.Errorf("%w: the method's payload is not JSON", ErrFormat)
+		return fmt.Errorf("%w: the direct method payload is not valid JSON", ErrFormat)
 	}
 	return nil
 }
@@ -69,11 +69,11 @@ func ReadMethodResult(status int, payload []byte) (MethodResult, error) {
 	payload = bytes.TrimSpace(JSONText(payload))
 	switch {
 	case len(payload) > MaxMethodPayload:
-		return MethodResult{}, fmt.Errorf("%w: it has %d bytes, %d are allowed", ErrBadAnswer, len(payload), MaxMethodPayload)
+		return MethodResult{}, fmt.Errorf("%w: the response has %d bytes; at most %d are allowed", ErrBadAnswer, len(payload), MaxMethodPayload)
 	case len(payload) == 0:
 		payload = []byte("null")
 	case !json.Valid(payload):
-		return MethodResult{}, fmt.Errorf("%w: it is not JSON", ErrBadAnswer)
+		return MethodResult{}, fmt.Errorf("%w: the response is not valid JSON", ErrBadAnswer)
 	}
 	return MethodResult{status, payload}, nil
 }

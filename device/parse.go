@@ -23,7 +23,7 @@ type parser struct {
 // $ are ignored at every level. The nodes refer to a copy of b.
 func parsePatch(b []byte) (*node, error) {
 	if len(b) > MaxPatchBytes {
-		return nil, fmt.Errorf("%w: the patch has %d bytes, %d are allowed", ErrTooLarge, len(b), MaxPatchBytes)
+		return nil, fmt.Errorf("%w: the patch has %d bytes; at most %d are allowed", ErrTooLarge, len(b), MaxPatchBytes)
 	}
 	p := parser{in: string(b)}
 	p.space()
@@ -31,7 +31,7 @@ func parsePatch(b []byte) (*node, error) {
 		if _, err := p.skip(0); err != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%w: a patch is a JSON object", ErrArgument)
+		return nil, fmt.Errorf("%w: a twin patch must be a JSON object", ErrArgument)
 	}
 	n, err := p.object(0)
 	if err != nil {
@@ -57,7 +57,7 @@ func parseSection(b []byte) (*node, error) {
 func parseServicePatch(b []byte) (servicePatch, error) {
 	var out servicePatch
 	if len(b) > MaxPatchBytes {
-		return out, fmt.Errorf("%w: the patch has %d bytes, %d are allowed", ErrTooLarge, len(b), MaxPatchBytes)
+		return out, fmt.Errorf("%w: the patch has %d bytes; at most %d are allowed", ErrTooLarge, len(b), MaxPatchBytes)
 	}
 	p := parser{in: string(b)}
 	p.space()
@@ -65,7 +65,7 @@ func parseServicePatch(b []byte) (servicePatch, error) {
 		if _, err := p.skip(0); err != nil {
 			return out, err
 		}
-		return out, fmt.Errorf("%w: a twin patch is a JSON object", ErrArgument)
+		return out, fmt.Errorf("%w: a twin patch must be a JSON object", ErrArgument)
 	}
 	err := p.members(func(key string) error {
 		switch key {
@@ -105,7 +105,7 @@ func (p *parser) members(value func(key string) error) error {
 	}
 	for {
 		if p.peek() != '"' {
-			return p.malformed("a member name is missing")
+			return p.malformed("expected a property name")
 		}
 		s, err := p.str()
 		if err != nil {
@@ -113,7 +113,7 @@ func (p *parser) members(value func(key string) error) error {
 		}
 		p.space()
 		if p.peek() != ':' {
-			return p.malformed("a colon is missing")
+			return p.malformed("expected a colon")
 		}
 		p.at++
 		p.space()
@@ -129,7 +129,7 @@ func (p *parser) members(value func(key string) error) error {
 			p.at++
 			return nil
 		default:
-			return p.malformed("a comma or the end of the object is missing")
+			return p.malformed("expected a comma or }")
 		}
 	}
 }
@@ -216,7 +216,7 @@ func (p *parser) leaf(v *leaf, depth int) error {
 			return err
 		}
 		if s.length > MaxTwinString {
-			return fmt.Errorf("%w: a string has %d bytes, %d are allowed", ErrArgument, s.length, MaxTwinString)
+			return fmt.Errorf("%w: a string has %d bytes; at most %d are allowed", ErrArgument, s.length, MaxTwinString)
 		}
 		v.size += s.length - s.controls
 		return nil
@@ -241,7 +241,7 @@ func (p *parser) leaf(v *leaf, depth int) error {
 			return nil
 		}
 	}
-	return p.malformed("a value is missing")
+	return p.malformed("expected a value")
 }
 
 func (p *parser) blank(v *leaf) {
@@ -273,7 +273,7 @@ func (p *parser) array(v *leaf, depth int) error {
 			p.at++
 			return nil
 		default:
-			return p.malformed("a comma or the end of the array is missing")
+			return p.malformed("expected a comma or ]")
 		}
 	}
 }
@@ -296,14 +296,14 @@ func (p *parser) inner(v *leaf, depth int) error {
 // validKey applies the rules for member names.
 func validKey(key string) error {
 	if key == "" {
-		return fmt.Errorf("%w: a member name is empty", ErrArgument)
+		return fmt.Errorf("%w: a property name is empty", ErrArgument)
 	}
 	if len(key) > MaxTwinKey {
-		return fmt.Errorf("%w: a member name has %d bytes, %d are allowed", ErrArgument, len(key), MaxTwinKey)
+		return fmt.Errorf("%w: a property name has %d bytes; at most %d are allowed", ErrArgument, len(key), MaxTwinKey)
 	}
 	for _, r := range key {
 		if control(r) || r == '.' || r == '$' || r == ' ' {
-			return fmt.Errorf("%w: the member name %.64q has a character %q; control characters, '.', '$' and blanks are not allowed", ErrArgument, key, r)
+			return fmt.Errorf("%w: the property name %.64q contains the character %q; control characters, '.', '$' and spaces are not allowed", ErrArgument, key, r)
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func ParsePositions(text string) ([]LogPosition, error) {
 		p, err := strconv.ParseInt(left, 10, 32)
 		next, err2 := strconv.ParseInt(right, 10, 64)
 		if !ok || err != nil || err2 != nil || p < 0 || next < 0 || len(out) == maxPositions {
-			return nil, fmt.Errorf("%w: log position %.40q, a position is PARTITION:OFFSET[,…]", ErrArgument, text)
+			return nil, fmt.Errorf("%w: invalid log position %.40q; expected PARTITION:OFFSET[,…]", ErrArgument, text)
 		}
 		out = append(out, LogPosition{int32(p), next})
 	}

@@ -37,7 +37,7 @@ func (p *parser) space() {
 func (p *parser) end() error {
 	p.space()
 	if p.at != len(p.in) {
-		return p.malformed("text after the document")
+		return p.malformed("unexpected text after the JSON document")
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func (p *parser) skipArray(depth int) error {
 			p.at++
 			return nil
 		default:
-			return p.malformed("a comma or the end of the array is missing")
+			return p.malformed("expected a comma or ]")
 		}
 	}
 }
@@ -110,14 +110,14 @@ func (p *parser) number() (text string, integer bool, err error) {
 	zero := p.peek() == '0'
 	first := p.at
 	if !digits() || zero && p.at > first+1 {
-		return "", false, p.malformed("an invalid number")
+		return "", false, p.malformed("invalid number")
 	}
 	integer = true
 	if p.peek() == '.' {
 		integer = false
 		p.at++
 		if !digits() {
-			return "", false, p.malformed("an invalid number")
+			return "", false, p.malformed("invalid number")
 		}
 	}
 	if c := p.peek(); c == 'e' || c == 'E' {
@@ -127,7 +127,7 @@ func (p *parser) number() (text string, integer bool, err error) {
 			p.at++
 		}
 		if !digits() {
-			return "", false, p.malformed("an invalid number")
+			return "", false, p.malformed("invalid number")
 		}
 	}
 	return p.in[start:p.at], integer, nil
@@ -135,7 +135,7 @@ func (p *parser) number() (text string, integer bool, err error) {
 
 func validNumber(text string, integer bool) error {
 	if len(text) > maxNumberText {
-		return fmt.Errorf("%w: a number has %d characters, %d are allowed", ErrArgument, len(text), maxNumberText)
+		return fmt.Errorf("%w: a number has %d characters; at most %d are allowed", ErrArgument, len(text), maxNumberText)
 	}
 	digits := strings.TrimPrefix(text, "-")
 	limit := maxInteger
@@ -143,7 +143,7 @@ func validNumber(text string, integer bool) error {
 		limit = "4503599627370495"
 	}
 	if integer && (len(digits) > len(limit) || len(digits) == len(limit) && digits > limit) {
-		return fmt.Errorf("%w: the integer %s is outside -4503599627370496 to 4503599627370495", ErrArgument, text)
+		return fmt.Errorf("%w: the integer %s is outside the range -4503599627370496 to 4503599627370495", ErrArgument, text)
 	}
 	return nil
 }
@@ -168,12 +168,12 @@ func (p *parser) str() (str, error) {
 			p.at++
 			return s, nil
 		case c < 0x20:
-			return s, p.malformed("a control character in a string")
+			return s, p.malformed("unescaped control character in a string")
 		case c == '\\':
 			s.escaped = true
 			r, n := Unescape(p.in[p.at:])
 			if n == 0 {
-				return s, p.malformed("an invalid escape")
+				return s, p.malformed("invalid escape sequence")
 			}
 			p.at += n
 			s.count(r)
@@ -192,7 +192,7 @@ func (p *parser) str() (str, error) {
 			s.count(r)
 		}
 	}
-	return s, p.malformed("a string without end")
+	return s, p.malformed("unterminated string")
 }
 
 func (s *str) count(r rune) {

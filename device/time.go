@@ -29,5 +29,5 @@ func ParseTime(s string) (time.Time, error) {
 			return t.UTC(), nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%w: %q is no time like 2026-01-02T03:04:05Z", ErrArgument, clipText(s))
+	return time.Time{}, fmt.Errorf("%w: %q is not a time such as 2026-01-02T03:04:05Z", ErrArgument, clipText(s))
 }

@@ -77,7 +77,7 @@ func (t *Twin) Match(ifMatch string) error {
 	if ifMatch == "" || ifMatch == "*" || ifMatch == t.ETag() {
 		return nil
 	}
-	return fmt.Errorf("%w: the twin has etag %s, not %q", ErrPrecondition, t.ETag(), ifMatch)
+	return fmt.Errorf("%w: the current etag of the twin is %s, not %q", ErrPrecondition, t.ETag(), ifMatch)
 }
 
 // MatchReported reports whether a patch of the reported properties that depends on
@@ -87,7 +87,7 @@ func (t *Twin) MatchReported(version []byte) error {
 	if len(version) == 0 || string(version) == strconv.FormatInt(t.Reported.Version, 10) {
 		return nil
 	}
-	return fmt.Errorf("%w: the reported properties have version %d, not %.20q", ErrPrecondition, t.Reported.Version, version)
+	return fmt.Errorf("%w: the current version of the reported properties is %d, not %.20q", ErrPrecondition, t.Reported.Version, version)
 }
 
 // ApplyReported merges a JSON patch into the reported properties and returns
@@ -261,10 +261,10 @@ func (s *Section) replace(doc *node, at int64, versions bool, limit int, what st
 
 func (s *Section) set(root node, held, limit int, what string) error {
 	if int(root.size) > limit {
-		return fmt.Errorf("%w: %s would have %d bytes, %d are allowed", ErrTooLarge, what, root.size, limit)
+		return fmt.Errorf("%w: %s would have %d bytes; at most %d are allowed", ErrTooLarge, what, root.size, limit)
 	}
 	if int(root.text) > limit*maxTextFactor {
-		return fmt.Errorf("%w: the text of the %s would have %d bytes, %d are allowed", ErrTooLarge, what, root.text, limit*maxTextFactor)
+		return fmt.Errorf("%w: the JSON text of the %s would have %d bytes; at most %d are allowed", ErrTooLarge, what, root.text, limit*maxTextFactor)
 	}
 	s.root = root
 	s.Version++

@@ -61,7 +61,7 @@ func (c Containers) find(container, letters string) (own string, elsewhere *acco
 	f := c.files
 	u, err := url.Parse(container)
 	if err != nil || u.Scheme != "https" || u.Host == "" {
-		return "", nil, fmt.Errorf("%w: a container's address is https://HOST/CONTAINER?SIGNATURE", store.ErrName)
+		return "", nil, fmt.Errorf("%w: a container URL must have the form https://HOST/CONTAINER?SIGNATURE", store.ErrName)
 	}
 	is := func(host string) bool {
 		return strings.EqualFold(host, u.Host) || strings.EqualFold(host, u.Hostname())
@@ -73,5 +73,5 @@ func (c Containers) find(container, letters string) (own string, elsewhere *acco
 	case slices.ContainsFunc(f.o.Hosts, is), f.remote != nil && strings.EqualFold(f.remote.URL.Host, u.Host):
 		return "", &account.Container{URL: u, Client: f.client}, nil
 	}
-	return "", nil, fmt.Errorf("%w: the hub may not use blobs at %.100q; add the host to files.hosts", store.ErrName, u.Host)
+	return "", nil, fmt.Errorf("%w: the hub is not allowed to access blobs on %.100q; add the host to files.hosts", store.ErrName, u.Host)
 }

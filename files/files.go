@@ -98,7 +98,7 @@ func (f *Files) currentKey() (sas.Key, error) {
 	}
 	secret, err := f.o.Secret()
 	if err != nil {
-		return sas.Key{}, fmt.Errorf("read the key of the storage account: %w", err)
+		return sas.Key{}, fmt.Errorf("cannot read the storage account key: %w", err)
 	}
 	if secret == nil {
 		return f.key, nil
@@ -126,13 +126,13 @@ func accountName(hub string) string {
 func ParseAccount(text string) (u *url.URL, name string, err error) {
 	u, err = url.Parse(strings.TrimSuffix(text, "/"))
 	if err != nil || u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.User != nil {
-		return nil, "", fmt.Errorf("%.80q is not the address of an account, such as https://NAME.blob.core.windows.net: devices upload by HTTPS alone", text)
+		return nil, "", fmt.Errorf("%.80q is not an HTTPS storage account URL such as https://NAME.blob.core.windows.net; devices can upload only over HTTPS", text)
 	}
 	if name = strings.TrimPrefix(u.Path, "/"); name == "" {
 		name, _, _ = strings.Cut(u.Hostname(), ".")
 	}
 	if strings.Contains(name, "/") {
-		return nil, "", fmt.Errorf("%.80q has more than the account's name in its path", text)
+		return nil, "", fmt.Errorf("the path of the storage account URL %.80q must contain nothing but the account name", text)
 	}
 	return u, name, nil
 }
@@ -170,7 +170,7 @@ func (f *Files) Run(ctx context.Context) {
 		if err == nil || !pause.For(ctx, time.Minute) {
 			break
 		}
-		f.o.Logger.Warn("make the container that devices upload to; it is tried again in a minute", "err", err)
+		f.o.Logger.Warn("cannot create the container for device uploads; retrying in a minute", "err", err)
 	}
 	<-ctx.Done()
 }

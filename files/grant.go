@@ -52,7 +52,7 @@ func (f *Files) sign(host string, g sas.Grant) (Grant, error) {
 	// Without a name the signature would be for the whole container. A line feed would end the
 	// name's line in the signed text, and an account elsewhere accepts whatever fits that text.
 	if g.Blob == "" || strings.Contains(g.Blob, "\n") {
-		return Grant{}, fmt.Errorf("%w: cannot sign %.200q, which is empty or contains a line feed", store.ErrName, g.Blob)
+		return Grant{}, fmt.Errorf("%w: cannot sign the blob name %.200q because it is empty or contains a line feed", store.ErrName, g.Blob)
 	}
 	key, err := f.currentKey()
 	if err != nil {

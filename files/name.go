@@ -18,11 +18,11 @@ var dotSegment = regexp.MustCompile(`(?i)(^|[/\\]|%2f|%5c)(\.|%2e){1,2}([/\\?#]|
 // error wraps store.ErrName.
 func (f *Files) CheckName(name string) error {
 	if strings.ContainsFunc(name, unicode.IsControl) {
-		return fmt.Errorf("%w: %.200q contains a control character; choose a name without any", store.ErrName, name)
+		return fmt.Errorf("%w: the file name %.200q must not contain control characters", store.ErrName, name)
 	}
 	// A service that follows the notice of d1/../d2/x would get the file of d2.
 	if dotSegment.MatchString(name) {
-		return fmt.Errorf(`%w: %.200q has the segment "." or "..", which leads elsewhere in a URL; choose a name without it`, store.ErrName, name)
+		return fmt.Errorf(`%w: the file name %.200q must not contain the path segment "." or ".."`, store.ErrName, name)
 	}
 	if f.remote != nil {
 		return f.ref(name).Check()

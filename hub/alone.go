@@ -27,7 +27,8 @@ func checkAlone(ctx context.Context, log *eventlog.Log, cfg *config.Config, adop
 	if s.Get(settings.Clustered) == nil {
 		return nil
 	}
-	return config.Usagef("cluster.listen: hub %q has several nodes; name an address for them with --cluster.listen HOST:PORT, or, to go on with this node alone, stop the others and add --adopt", cfg.Hub)
+	return config.Usagef("cluster.listen: hub %q is a cluster of several nodes; give this node a cluster address with --cluster.listen HOST:PORT, "+
+		"or stop the other nodes and add --adopt to run this node alone", cfg.Hub)
 }
 
 // dissolve notes that a hub of several nodes has one that is alone.

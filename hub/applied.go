@@ -48,7 +48,7 @@ func applySections(ctx context.Context, cfg *config.Config, env *Env, node *acto
 		err = json.Unmarshal(b, &s.sums)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) || s.sums == nil {
-		return config.Usagef("data: %s can't be read (%v); remove it, and the node applies its configuration again", s.data.Join(appliedFile), err)
+		return config.Usagef("data: cannot read %s (%v); remove the file, and the node will apply its configuration again", s.data.Join(appliedFile), err)
 	}
 	if err := s.pipelines(ctx, node, cfg.Pipelines); err != nil {
 		return err
@@ -75,7 +75,7 @@ func (s *sections) apply(name string, section any, f func(whole bool) error) err
 		err = wholefile.Write(s.data.Join(appliedFile), append(b, '\n'), 0o600)
 	}
 	if err != nil {
-		s.logger.Warn("the configuration was applied, and will be again at the next start", "section", name, "err", err)
+		s.logger.Warn("cannot record that the configuration was applied; the node will apply it again at the next start", "section", name, "err", err)
 	}
 	return nil
 }

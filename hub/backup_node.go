@@ -23,7 +23,7 @@ func (b backupAdapter) Backup(ctx context.Context, w io.Writer, withKey bool) er
 		files = append(files, actors.BackupFile{Name: HubKeyFile, Value: b.n.Env.HubKey})
 		entries, err := os.ReadDir(b.n.Env.Data.Join(PkiDir))
 		if err != nil && !os.IsNotExist(err) {
-			return fmt.Errorf("backup: %w", err)
+			return fmt.Errorf("cannot write the backup: %w", err)
 		}
 		for _, e := range entries {
 			if !e.Type().IsRegular() {
@@ -31,7 +31,7 @@ func (b backupAdapter) Backup(ctx context.Context, w io.Writer, withKey bool) er
 			}
 			v, err := textfile.Read(b.n.Env.Data.Join(PkiDir, e.Name()))
 			if err != nil {
-				return fmt.Errorf("backup: %w", err)
+				return fmt.Errorf("cannot write the backup: %w", err)
 			}
 			files = append(files, actors.BackupFile{Name: path.Join(PkiDir, e.Name()), Value: v})
 		}

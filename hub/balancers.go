@@ -26,7 +26,7 @@ func (b *balancers) wrap(l net.Listener) net.Listener {
 	}
 	return proxyproto.NewListener(l, proxyproto.Options{Balancers: b.ranges, Refused: func(balancer net.Addr, err error) {
 		b.refused.Add(1)
-		b.logger.Warn("connection of a load balancer refused", "balancer", balancer.String(), "err", err)
+		b.logger.Warn("rejected a connection from a load balancer", "balancer", balancer.String(), "err", err)
 	}})
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // noLogCause is given wherever something is missing because of the log.
-const noLogCause = "the log does not answer"
+const noLogCause = "the log is not responding"
 
 func (r *clusterReport) noLog() bool { return !r.noLogSince.IsZero() }
 
@@ -29,8 +29,8 @@ func (r *clusterReport) components() []api.Component {
 	if r.noLog() {
 		list = append(list, api.Component{
 			Name: "log", State: api.Unavailable, Critical: true, Since: r.noLogSince, Cause: noLogCause,
-			Impact: "this node acknowledges nothing, and nodes that reach the log take its partitions",
-			Next:   "see that the brokers of log.kafka run and that this node reaches them",
+			Impact: "this node cannot acknowledge messages, and nodes that can reach the log take over its partitions",
+			Next:   "check that the brokers in log.kafka are running and that this node can reach them",
 		})
 	}
 	for i := range r.nodes {
@@ -41,8 +41,8 @@ func (r *clusterReport) components() []api.Component {
 	}
 	c := api.Component{
 		Name: "partitions", State: api.Unavailable, Cause: r.partitionsCause(),
-		Impact: "through this node, the devices of these partitions cannot connect, and their twins and methods fail",
-		Next:   "see which nodes run and reach each other: gemello cluster",
+		Impact: "devices in these partitions cannot connect through this node, and their twin requests and direct methods fail",
+		Next:   "run gemello cluster to see which nodes are running and can reach each other",
 	}
 	for _, p := range r.partitions {
 		if c.Since.IsZero() || p.since.Before(c.Since) {
@@ -53,21 +53,21 @@ func (r *clusterReport) components() []api.Component {
 }
 
 func (r *clusterReport) nodeComponent(n *api.AbsentNode) api.Component {
-	c := api.Component{Name: "node " + n.Node, State: api.Unavailable, Since: n.Since, Impact: "the other nodes do its work"}
-	const openPorts = "let both ports of cluster.listen through between the nodes, in both directions"
+	c := api.Component{Name: "node " + n.Node, State: api.Unavailable, Since: n.Since, Impact: "the other nodes take over this node's work"}
+	const openPorts = "open both ports of cluster.listen between the nodes, in both directions"
 	switch {
 	case n.State == api.NodeGone && r.noLog():
-		c.State, c.Cause, c.Impact = api.Unknown, "gone, or cut off from this node: without the log this node cannot tell", ""
+		c.State, c.Cause, c.Impact = api.Unknown, "the node is down or unreachable; this node cannot determine which while the log is unavailable", ""
 	case n.State == api.NodeGone:
-		c.Cause, c.Next = "gone without having been drained", forgetAdvice(n.Node)
+		c.Cause, c.Next = "the node went down without being drained", forgetAdvice(n.Node)
 	case n.State == api.NodeCutOff:
-		c.Cause, c.Impact, c.Next = "it is running, but cut off from this node", "one side of the cut steps aside", openPorts
+		c.Cause, c.Impact, c.Next = "the node is running, but this node cannot reach it", "the nodes on one side of the network split stop serving devices", openPorts
 	case n.State == nodeAside:
-		c.Cause, c.Next = "it has stepped aside because of a network cut", openPorts
+		c.Cause, c.Next = "the node has stopped serving devices because of a network split", openPorts
 	case r.noLog():
-		c.Cause, c.Impact = "it has lost the log, too", "it acknowledges nothing"
+		c.Cause, c.Impact = "that node cannot reach the log either", "the node cannot acknowledge messages"
 	default:
-		c.Cause, c.Next = "it has lost the log", "see that it reaches the brokers of log.kafka"
+		c.Cause, c.Next = "the node cannot reach the log", "check that the node can reach the brokers in log.kafka"
 	}
 	return c
 }
@@ -105,9 +105,9 @@ func troubleText(p actors.PartitionOutlook, numbers []int32) string {
 	case actors.PartitionUnreachable:
 		return fmt.Sprintf("node %s, the owner of %s, is unreachable", node, which)
 	case actors.PartitionNoLog:
-		return fmt.Sprintf("node %s, the owner of %s, has lost the log", node, which)
+		return fmt.Sprintf("node %s, the owner of %s, cannot reach the log", node, which)
 	}
-	return fmt.Sprintf("node %s, the owner of %s, commits nothing", node, which)
+	return fmt.Sprintf("node %s, the owner of %s, has stopped committing to the log", node, which)
 }
 
 // maxNumbers bounds the partitions that a text names.

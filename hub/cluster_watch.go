@@ -72,9 +72,9 @@ func (w *clusterWatch) observe(o *actors.Outlook, now time.Time) {
 	switch lost := !w.noLogSince.IsZero(); {
 	case o.LogSilent && !lost:
 		w.noLogSince = now
-		w.logger.Error("the log does not answer; this node acknowledges nothing")
+		w.logger.Error("the log is not responding; this node cannot acknowledge messages")
 	case !o.LogSilent && lost:
-		w.logger.Info("the log answers again", "after", now.Sub(w.noLogSince).Round(time.Second))
+		w.logger.Info("the log is responding again", "after", now.Sub(w.noLogSince).Round(time.Second))
 		w.noLogSince = time.Time{}
 	}
 	w.observeNodes(o, now)
@@ -104,7 +104,7 @@ func (w *clusterWatch) observeNodes(o *actors.Outlook, now time.Time) {
 		}
 		delete(w.nodes, name)
 		if n.State == api.NodeGone {
-			w.logger.Info("node was forgotten or replaced", "node", name)
+			w.logger.Info("node was removed from the cluster or replaced", "node", name)
 		} else if n.State != "" {
 			w.logger.Info("node left the hub", "node", name)
 		}
@@ -159,13 +159,13 @@ func (w *clusterWatch) logChange(n *watchedNode, state string, restarted bool) {
 	logger := w.logger.With("node", n.Node, "process", n.Process)
 	switch {
 	case state == api.NodeGone:
-		logger.Warn("node is gone without having been drained", "address", n.Address, "next", forgetAdvice(n.Node))
+		logger.Warn("node went down without being drained", "address", n.Address, "next", forgetAdvice(n.Node))
 	case state == api.NodeCutOff:
-		logger.Warn("node is running, but cut off from this node", "address", n.Address)
+		logger.Warn("node is running, but this node cannot reach it", "address", n.Address)
 	case state == nodeNoLog:
-		logger.Warn("node has lost the log")
+		logger.Warn("node cannot reach the log")
 	case state == nodeAside:
-		logger.Warn("node has stepped aside because of a network cut")
+		logger.Warn("node has stopped serving devices because of a network split")
 	case n.State == "":
 		logger.Info("node joined the hub")
 	case restarted:
@@ -176,7 +176,7 @@ func (w *clusterWatch) logChange(n *watchedNode, state string, restarted bool) {
 }
 
 func forgetAdvice(node string) string {
-	return fmt.Sprintf("start the node again, or if it is gone for good, run: gemello node forget %s", node)
+	return fmt.Sprintf("start the node again, or if it is permanently gone, run: gemello node forget %s", node)
 }
 
 func (w *clusterWatch) observePartitions(o *actors.Outlook, now time.Time) {
@@ -220,7 +220,7 @@ func (w *clusterWatch) forget(node string) {
 	defer w.mu.Unlock()
 	if w.nodes[node] != nil {
 		delete(w.nodes, node)
-		w.logger.Info("node was forgotten", "node", node)
+		w.logger.Info("node was removed from the cluster", "node", node)
 	}
 }
 

@@ -61,7 +61,7 @@ func (n *nodeServers) resign(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), resignWithin)
 	defer cancel()
 	if err := n.node.Resign(ctx); err != nil {
-		n.Env.Logger.Warn("cannot record that this node stops cleanly; other nodes will report it as gone", "err", err, "next", forgetAdvice(n.Env.Node))
+		n.Env.Logger.Warn("cannot record that this node is shutting down cleanly; other nodes will report it as gone", "err", err, "next", forgetAdvice(n.Env.Node))
 	}
 }
 

@@ -62,7 +62,7 @@ func TestADeadNodeIsGoneUntilItReturns(t *testing.T) {
 	w.Live[1].Member = false // its last reports are still heard through the log
 	w.after(3*time.Second, "", "")
 	w.Live = w.Live[:1]
-	w.after(time.Hour, "node b: gone without having been drained", "gemello node forget b")
+	w.after(time.Hour, "node b: the node went down without being drained", "gemello node forget b")
 	if absent := w.watch.report().absent(); len(absent) != 1 || absent[0].State != api.NodeGone || absent[0].Address != "10.0.0.2:7946" {
 		t.Errorf("absent: %+v", absent)
 	}
@@ -86,9 +86,9 @@ func TestANodeThatStartsWaitsToMeetTheOthers(t *testing.T) {
 	w := newWatched(t)
 	w.Live = w.Live[:1]
 	w.after(cutOffAfter, "", "")
-	w.after(time.Second, "node b: gone without having been drained", "node is gone")
+	w.after(time.Second, "node b: the node went down without being drained", "node went down")
 	w.Expected = w.Expected[:1]
-	w.after(time.Second, "", "node was forgotten")
+	w.after(time.Second, "", "node was removed from the cluster")
 }
 
 func TestTheWatchBlamesThePartThatIsBroken(t *testing.T) {
@@ -107,20 +107,20 @@ func TestTheWatchBlamesThePartThatIsBroken(t *testing.T) {
 	trouble("b-1", actors.PartitionUnreachable)
 	const unreachable = "partitions: node b, the owner of partitions 1, 2, is unreachable"
 	w.after(4*time.Second, unreachable, "partitions are unavailable")
-	w.after(time.Minute, "node b: it is running, but cut off from this node | "+unreachable, "cut off from this node")
+	w.after(time.Minute, "node b: the node is running, but this node cannot reach it | "+unreachable, "this node cannot reach it")
 
 	w.Live[1].Member, w.Live[1].NoLog = true, true
 	trouble("", actors.PartitionNoOwner)
-	w.after(time.Second, "node b: it has lost the log | partitions: no owner for partitions 1, 2", "node has lost the log")
+	w.after(time.Second, "node b: the node cannot reach the log | partitions: no owner for partitions 1, 2", "node cannot reach the log")
 	trouble("a-1", "")
-	w.after(time.Second, "node b: it has lost the log", `available again" partitions="1, 2"`)
+	w.after(time.Second, "node b: the node cannot reach the log", `available again" partitions="1, 2"`)
 
 	w.LogSilent = true
 	trouble("a-1", actors.PartitionNoLog)
-	w.after(time.Minute, "log: the log does not answer | node b: it has lost the log, too", "the log does not answer")
+	w.after(time.Minute, "log: the log is not responding | node b: that node cannot reach the log either", "the log is not responding")
 	w.LogSilent = false
 	trouble("a-1", "")
-	w.after(time.Second, "node b: it has lost the log", "the log answers again")
+	w.after(time.Second, "node b: the node cannot reach the log", "the log is responding again")
 }
 
 func TestTheLastNodeStaysReadyWhileItTakesOver(t *testing.T) {

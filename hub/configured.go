@@ -38,7 +38,7 @@ func ConfiguredRouting(c *config.Config) (api.RoutingChange, error) {
 		if w.AuthorizationFile != "" {
 			text, err := textfile.Secret(w.AuthorizationFile)
 			if err != nil {
-				return change, config.Usagef("webhooks: authorization_file of %s: %v", w.Name, err)
+				return change, config.Usagef("webhooks: cannot read the authorization_file of webhook %s: %v", w.Name, err)
 			}
 			x.Authorization = &text
 		}

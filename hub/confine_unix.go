@@ -14,9 +14,9 @@ import (
 func ConfineProcess(logger *slog.Logger) {
 	unix.Umask(0o077)
 	if err := unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}); err != nil {
-		logger.Warn("a crash may leave a core file with keys in it; run the node with ulimit -c 0", "err", err)
+		logger.Warn("cannot disable core dumps, so a crash may write keys to a core file; run the node with ulimit -c 0", "err", err)
 	}
 	if err := refuseNewRights(); err != nil {
-		logger.Debug("the process could gain rights by starting another program", "err", err)
+		logger.Debug("cannot prevent the process from gaining privileges through other programs", "err", err)
 	}
 }

@@ -21,13 +21,13 @@ func (h cutHealth) Components() []api.Component {
 	if !aside {
 		return list
 	}
-	next := "let both ports of cluster.listen through between these nodes, in both directions"
+	next := "open both ports of cluster.listen between these nodes, in both directions"
 	if why.NoLog {
-		next = "see that the node reaches the brokers of log.kafka"
+		next = "check that this node can reach the brokers in log.kafka"
 	}
 	return slices.Insert(list, min(1, len(list)), api.Component{
 		Name: "network", State: api.Unavailable, Critical: true, Since: why.Since, Cause: why.Cause,
-		Impact: "this node has stepped aside: other nodes take its partitions and its devices",
-		Next:   next + "; the node then serves again by itself",
+		Impact: "this node has stopped serving devices; other nodes take over its partitions and devices",
+		Next:   next + "; the node then resumes automatically",
 	})
 }

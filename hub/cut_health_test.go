@@ -15,7 +15,7 @@ func (healthyProcess) Components() []api.Component {
 }
 
 func TestANodeThatHasSteppedAsideIsNotReadyAndSaysWhy(t *testing.T) {
-	why, aside := actors.Aside{Cause: "this node is cut off from b"}, false
+	why, aside := actors.Aside{Cause: "this node cannot reach b"}, false
 	h := cutHealth{healthyProcess{}, func() (actors.Aside, bool) { return why, aside }}
 	if list := h.Components(); len(list) != 1 {
 		t.Errorf("without a cut: %+v", list)

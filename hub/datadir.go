@@ -42,13 +42,13 @@ type DataDir struct {
 func openDataDir(path string) (*DataDir, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil {
-		return nil, config.Usagef("data: %q: %v; choose another with --data", path, err)
+		return nil, config.Usagef("data: cannot use the data directory %q: %v; choose another directory with --data", path, err)
 	}
 	fail := func(err error) error {
 		if errors.Is(err, fs.ErrPermission) {
-			return config.Usagef("data: %q: %v; choose a directory that this user may write, with --data", path, err)
+			return config.Usagef("data: cannot use the data directory %q: %v; use --data to choose a directory that this user can write to", path, err)
 		}
-		return config.Usagef("data: %q: %v; choose another directory with --data", path, err)
+		return config.Usagef("data: cannot use the data directory %q: %v; choose another directory with --data", path, err)
 	}
 	if err := os.MkdirAll(abs, 0o700); err != nil {
 		return nil, fail(err)
@@ -68,7 +68,7 @@ func openDataDir(path string) (*DataDir, error) {
 	}
 	lock, err := lockDataDir(filepath.Join(abs, lockFile))
 	if held := (*lockHeldError)(nil); errors.As(err, &held) {
-		return nil, config.Usagef("data: %q is in use by process %s; stop it, or choose another directory with --data", path, held.pid)
+		return nil, config.Usagef("data: %q is in use by process %s; stop that process, or choose another directory with --data", path, held.pid)
 	}
 	if err != nil {
 		return nil, fail(err)
@@ -96,15 +96,15 @@ func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error
 	case err == nil:
 		n, err := strconv.Atoi(strings.TrimSpace(string(b)))
 		if err != nil || n != DataFormat {
-			return false, config.Usagef("data: %q has format %s, this binary reads %d; use the version that wrote it, or another directory with --data",
+			return false, config.Usagef("data: %q has data format %s, but this version of gemello reads format %d; use the version that wrote the directory, or choose another directory with --data",
 				shown, config.QuoteValue(strings.TrimSpace(string(b))), DataFormat)
 		}
 		return true, nil
 	case !errors.Is(err, fs.ErrNotExist):
-		return false, config.Usagef("data: %q: %v; give this user the right to read it", shown, err)
+		return false, config.Usagef("data: cannot read %q: %v; give this user read permission", shown, err)
 	}
 	if cutShort(entries) {
-		return false, config.Usagef("data: a restore into %q was cut short; remove the directory and run gemello restore again", shown)
+		return false, config.Usagef("data: a restore into %q was interrupted; remove the directory and run gemello restore again", shown)
 	}
 	strange := slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		// The first is there on every freshly made file system, the second when
@@ -112,7 +112,7 @@ func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error
 		return e.Name() != "lost+found" && e.Name() != lockFile
 	})
 	if strange {
-		return false, config.Usagef("data: %q holds files that are not gemello's; choose an empty or a new directory with --data", shown)
+		return false, config.Usagef("data: %q contains files that do not belong to gemello; choose an empty or a new directory with --data", shown)
 	}
 	return false, nil
 }
@@ -153,7 +153,7 @@ func (d *DataDir) AdminToken() (string, error) {
 	}
 	token := strings.TrimSpace(string(b))
 	if len(token) < 20 {
-		return "", config.Usagef("data: %s holds no token of 20 characters or more; remove the file to have one made", d.Join(TokenFile))
+		return "", config.Usagef("data: the admin token in %s must have at least 20 characters; remove the file, and the node will create a new token", d.Join(TokenFile))
 	}
 	return token, nil
 }
@@ -182,7 +182,7 @@ func (d *DataDir) HubKey(c *config.Config) ([]byte, error) {
 	}
 	key, err := config.ParseHubKey(b)
 	if err != nil {
-		return nil, c.Bad("secrets.key_file", file, err.Error(), "restore the key that sealed this hub's secrets")
+		return nil, c.Bad("secrets.key_file", file, err.Error(), "restore the hub key that encrypted this hub's secrets")
 	}
 	return key, nil
 }

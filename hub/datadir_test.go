@@ -184,7 +184,7 @@ func TestRunFileOfAKilledProcessIsRemoved(t *testing.T) {
 	}
 	defer d.Close()
 	_, err = ReadRunInfo(dir)
-	configtest.WantUsage(t, err, "no node runs", "gemello serve")
+	configtest.WantUsage(t, err, "no node is running", "gemello serve")
 }
 
 func TestARestoreThatWasCutShortIsSaidToBeOne(t *testing.T) {

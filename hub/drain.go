@@ -110,12 +110,12 @@ func (d *Drain) serving(ctx context.Context, node leaver, logger *slog.Logger) *
 		now := time.Now()
 		d.going.Store(&now)
 		if d.HasOthers() {
-			logger.Info("leaving the hub; other nodes take over")
+			logger.Info("leaving the cluster; other nodes are taking over")
 			if err := node.Leave(); err != nil {
-				logger.Error("tell the other nodes that this one leaves", "err", err)
+				logger.Error("cannot notify the other nodes that this node is leaving", "err", err)
 			}
 		} else {
-			logger.Info("the node was told to drain, and stops", "in", drainNotice)
+			logger.Info("received a drain request; the node is shutting down", "in", drainNotice)
 		}
 		end := d.after(drainWithin)
 		if d.wait(ctx, s, d.after(drainNotice)) {
@@ -151,7 +151,7 @@ func (d *Drain) component(started time.Time) api.Component {
 	c := api.Component{Name: "process", State: api.Available, Since: started}
 	if since := d.going.Load(); since != nil {
 		c.State, c.Since, c.Critical = api.Degraded, *since, true
-		c.Cause, c.Impact = "the node is being drained", "load balancers lead clients to other nodes, then it stops"
+		c.Cause, c.Impact = "the node is being drained", "load balancers send clients to other nodes, and then this node stops"
 	}
 	return c
 }
@@ -184,7 +184,7 @@ func (n *nodeServers) vacate(s *service, gates ...gate) error {
 	}
 	all.Go(func() error { return n.node.AwaitMoved(s) })
 	if err := all.Wait(); err != nil {
-		n.Env.Logger.Warn("the node stops before all devices and partitions have moved", "err", err)
+		n.Env.Logger.Warn("the node is stopping before all devices and partitions have moved to other nodes", "err", err)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (f *fileLimit) short() bool { return f.most > 0 && f.most < f.need() }
 // Warn logs what the process can't hold.
 func (f *fileLimit) Warn(logger *slog.Logger) {
 	if f.short() {
-		logger.Warn("the process may have fewer files open than limits.connections needs; devices beyond can't connect",
+		logger.Warn("the open file limit is too low for limits.connections; devices beyond the limit cannot connect",
 			"files", f.most, "needed", f.need(), "limits.connections", f.Connections, "next", f.remedy())
 	}
 }
@@ -57,7 +57,7 @@ func (f *fileLimit) note(err error, now time.Time) error {
 func (f *fileLimit) Component(now time.Time) api.Component {
 	c := api.Component{Name: "files", State: api.Available}
 	if f.short() {
-		c.Cause = fmt.Sprintf("the process may have %d files open, limits.connections of %d needs %d", f.most, f.Connections, f.need())
+		c.Cause = fmt.Sprintf("the open file limit is %d, but limits.connections is %d, which requires %d", f.most, f.Connections, f.need())
 		c.Next = f.remedy()
 	}
 	file, err := os.Open(os.DevNull)
@@ -66,16 +66,16 @@ func (f *fileLimit) Component(now time.Time) api.Component {
 	}
 	at := f.reached.Load()
 	if isFileLimit(err) || at != nil && now.Sub(*at) < reachedFor {
-		c.State, c.Cause = api.Degraded, fmt.Sprintf("too many open files; the process may have %d", f.most)
-		c.Impact, c.Next = "new connections wait or are refused", f.remedy()
+		c.State, c.Cause = api.Degraded, fmt.Sprintf("too many open files; the limit of this process is %d", f.most)
+		c.Impact, c.Next = "new connections are delayed or rejected", f.remedy()
 	}
 	return c
 }
 
 func (f *fileLimit) remedy() string {
-	allow := fmt.Sprintf("allow %d files: ulimit -n %[1]d in the shell that starts the node", f.need())
+	allow := fmt.Sprintf("raise the open file limit to %d: run ulimit -n %[1]d in the shell that starts the node", f.need())
 	if runtime.GOOS == "linux" {
-		allow += fmt.Sprintf(", LimitNOFILE=%d in its systemd unit, --ulimit nofile=%[1]d for its container", f.need())
+		allow += fmt.Sprintf(", set LimitNOFILE=%d in its systemd unit, or pass --ulimit nofile=%[1]d to its container", f.need())
 	}
 	if f.short() && f.most > 2*filesBeside {
 		allow += fmt.Sprintf("; or set limits.connections to %d", f.most-filesBeside)

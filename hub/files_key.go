@@ -26,7 +26,7 @@ func (n *nodeServers) filesSecret() ([]byte, error) {
 // RotateFilesKey implements api.Files.
 func (a filesAdapter) RotateFilesKey(ctx context.Context, audit device.Audit) error {
 	if account := a.cfg.Files.Account; account != "" {
-		return fmt.Errorf("%w: the files are in the external account %s; rotate its key there, put the new key into files.account_key_file and restart the nodes", api.ErrConflict, account)
+		return fmt.Errorf("%w: files are stored in the external storage account %s; rotate the key in that account, save the new key in files.account_key_file and restart the nodes", api.ErrConflict, account)
 	}
 	secret := make([]byte, filesKeyBytes)
 	rand.Read(secret)

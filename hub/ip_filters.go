@@ -48,12 +48,12 @@ func (f *ipFilters) reload() error {
 	var texts []string
 	if len(stored) > 0 {
 		if err := json.Unmarshal(stored, &texts); err != nil {
-			return fmt.Errorf("read the IP filter of the settings: %w", err)
+			return fmt.Errorf("cannot read the IP filter from the hub's settings: %w", err)
 		}
 	}
 	hub, err := ipfilter.Parse(texts)
 	if err != nil {
-		return fmt.Errorf("read the IP filter of the settings: %w", err)
+		return fmt.Errorf("cannot read the IP filter from the hub's settings: %w", err)
 	}
 	f.hub, f.stored = hub, stored
 	f.all = append(append(ipfilter.Filter{}, f.configured...), hub...)
@@ -67,7 +67,7 @@ func (f *ipFilters) follow(ctx context.Context, changed func()) {
 	for {
 		moved := f.node.SettingsMoved()
 		if err := f.reload(); err != nil {
-			f.logger.Error("the hub's IP filter stays as it was", "err", err)
+			f.logger.Error("cannot reload the IP filter; the previous rules stay in effect", "err", err)
 		}
 		if _, rules := f.Rules(); !slices.Equal(rules, checked) {
 			checked = rules

@@ -75,7 +75,7 @@ func remoteLog(cfg *config.Config, env *Env) (eventlog.Options, error) {
 	var err error
 	o.TLS, err = kafkaTLS(&cfg.Log.TLS)
 	if o.DialContext = env.Net.Named("log"); o.DialContext != nil && o.TLS != nil {
-		return o, config.Usagef("--net-cut-by: not with log.tls")
+		return o, config.Usagef("--net-cut-by cannot be used together with log.tls")
 	}
 	return o, err
 }

@@ -17,7 +17,7 @@ import (
 func ReadUsers(key, file string) ([]broker.User, map[string][]access.Grant, error) {
 	b, err := textfile.SecretText(file, textfile.HashComments)
 	if err != nil {
-		return nil, nil, config.Usagef("%s: %v; name a readable file with one USER:PASSWORD [GRANT …] a line", key, err)
+		return nil, nil, config.Usagef("%s: %v; specify a readable file with one USER:PASSWORD [GRANT …] per line", key, err)
 	}
 	var users []broker.User
 	grants := make(map[string][]access.Grant)
@@ -32,9 +32,9 @@ func ReadUsers(key, file string) ([]broker.User, map[string][]access.Grant, erro
 		name, password, ok := strings.Cut(words[0], ":")
 		switch {
 		case !ok || name == "" || password == "":
-			return nil, nil, config.Usagef("%s: %s:%d: not allowed; allowed: USER:PASSWORD [GRANT …]", key, file, n)
+			return nil, nil, config.Usagef("%s: %s:%d: invalid line; expected USER:PASSWORD [GRANT …]", key, file, n)
 		case seen[name]:
-			return nil, nil, config.Usagef("%s: %s:%d: user %q is given twice; remove one", key, file, n, name)
+			return nil, nil, config.Usagef("%s: %s:%d: user %q is listed twice; remove one of the lines", key, file, n, name)
 		}
 		seen[name] = true
 		users = append(users, broker.User{Name: name, Password: password})
@@ -42,13 +42,13 @@ func ReadUsers(key, file string) ([]broker.User, map[string][]access.Grant, erro
 			g, err := access.ParseGrant(word)
 			if err != nil {
 				// Not the word: who puts a blank into a password would read it here.
-				return nil, nil, config.Usagef("%s: %s:%d: not a grant after user %q; allowed: read:PREFIX, write:PREFIX, admin:PREFIX, with * for all topics", key, file, n, name)
+				return nil, nil, config.Usagef("%s: %s:%d: invalid grant for user %q; use read:PREFIX, write:PREFIX or admin:PREFIX, with * for all topics", key, file, n, name)
 			}
 			grants[name] = append(grants[name], g)
 		}
 	}
 	if len(users) == 0 {
-		return nil, nil, config.Usagef("%s: %s names no user; allowed: one USER:PASSWORD [GRANT …] a line", key, file)
+		return nil, nil, config.Usagef("%s: %s contains no users; add one USER:PASSWORD [GRANT …] per line", key, file)
 	}
 	return users, grants, lines.Err()
 }

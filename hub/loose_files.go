@@ -37,7 +37,7 @@ func warnLooseFiles(logger *slog.Logger, files []string) {
 			continue // its user says so
 		}
 		if what := loose(st, os.Geteuid()); what != "" {
-			logger.Warn("a secret is not safe from other users of this machine", "file", name, "cause", what)
+			logger.Warn("other users of this machine can access a secret file", "file", name, "cause", what)
 		}
 	}
 }
@@ -50,10 +50,10 @@ func loose(st fs.FileInfo, user int) string {
 	}
 	perm := st.Mode().Perm()
 	if owner, ok := ownerOf(st); ok && owner != 0 && owner != user {
-		return fmt.Sprintf("it belongs to user %d, who can change it; give it to the node's user with chown", owner)
+		return fmt.Sprintf("the file is owned by user %d, who can change it; use chown to give it to the user that runs the node", owner)
 	}
 	if perm&0o027 != 0 {
-		return fmt.Sprintf("its mode is %04o; take the rights of others away with chmod %s", perm, tight(st))
+		return fmt.Sprintf("the file has mode %04o; remove access for other users with chmod %s", perm, tight(st))
 	}
 	return ""
 }

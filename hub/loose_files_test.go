@@ -84,7 +84,7 @@ func TestANodeTellsOfItsLooseSecrets(t *testing.T) {
 	c.TLS.Cert = configtest.File(t, "wrong.pem", "no certificate") // ends the start afterwards
 	c.TLS.Key = c.TLS.Cert
 	err = Serve(t.Context(), Options{Config: c, Logger: slog.New(slog.NewTextHandler(&out, nil))})
-	if got := out.String(); err == nil || !strings.Contains(got, "not safe from other users") || !strings.Contains(got, d.Join(TokenFile)) {
+	if got := out.String(); err == nil || !strings.Contains(got, "can access a secret file") || !strings.Contains(got, d.Join(TokenFile)) {
 		t.Errorf("%v: %s", err, got)
 	}
 }

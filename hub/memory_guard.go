@@ -82,11 +82,11 @@ func (g *MemoryGuard) look(now time.Time) {
 		g.collected = now
 		if now.Sub(g.said) > time.Minute {
 			g.said = now
-			g.logger.Warn("memory is short: pipelines and new connections wait; "+memoryRemedy,
+			g.logger.Warn("memory is low, so pipelines and new connections are paused; "+memoryRemedy,
 				"in_use", megabytes(used), "room", megabytes(room), "total", megabytes(g.Shares.Total))
 		}
 	}
 }
 
 // memoryRemedy is what to do when memory is short.
-const memoryRemedy = "give the node more (limits.total_memory or its control group), or have fewer devices or pipelines, or shorter windows"
+const memoryRemedy = "give the node more memory (limits.total_memory or its cgroup limit), or use fewer devices, fewer pipelines or shorter windows"

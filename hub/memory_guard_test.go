@@ -43,7 +43,7 @@ func TestMemoryGuardStopsSourcesUntilThereIsRoom(t *testing.T) {
 		t.Errorf("%d collections, want one a second", collections)
 	}
 	look(memoryLook, room+1, room+1, true)
-	if n := strings.Count(said.String(), "memory is short"); n != 1 || !strings.Contains(said.String(), "limits.total_memory") {
+	if n := strings.Count(said.String(), "memory is low"); n != 1 || !strings.Contains(said.String(), "limits.total_memory") {
 		t.Errorf("said %d times within a minute, want once with the remedy: %s", n, &said)
 	}
 }

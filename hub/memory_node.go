@@ -24,10 +24,10 @@ func budgetMemory(ctx context.Context, c *config.Config, logger *slog.Logger, r 
 	}
 	if total == 0 {
 		// Without a number nothing is divided: each part has its most.
-		total, from = 1<<40, "nothing: set limits.total_memory"
+		total, from = 1<<40, "unknown; set limits.total_memory"
 	}
 	s := shareMemory(total, c)
-	logger.Info("memory of the node", "total", megabytes(total), "from", from, "windows", megabytes(s.Windows), "in_use_at_most", megabytes(s.Live()))
+	logger.Info("memory budget of the node", "total", megabytes(total), "from", from, "windows", megabytes(s.Windows), "in_use_at_most", megabytes(s.Live()))
 	ceiling := s.ceiling()
 	if c.Origin["limits.memory"] != "" {
 		ceiling = max(ceiling, int64(c.Limits.Memory))
@@ -63,10 +63,10 @@ func (g *MemoryGuard) component(started time.Time) api.Component {
 	c := api.Component{Name: "memory", State: api.Available, Since: started}
 	if since := g.Since.Load(); since != 0 {
 		c.State, c.Since = api.Degraded, time.Unix(0, since)
-		c.Cause = megabytes(g.inUse()) + " are in use, of " + megabytes(g.Shares.Total) + " there is room for " + megabytes(g.Shares.Live())
-		c.Impact, c.Next = "pipelines read nothing and new connections wait until there is room", memoryRemedy
+		c.Cause = megabytes(g.inUse()) + " of memory are in use; with a total of " + megabytes(g.Shares.Total) + ", the node should use at most " + megabytes(g.Shares.Live())
+		c.Impact, c.Next = "pipelines and new connections are paused until memory is available", memoryRemedy
 	} else if g.misfit != nil {
-		c.State, c.Cause, c.Impact = api.Degraded, g.misfit.Error(), "pipelines and new connections may have to wait"
+		c.State, c.Cause, c.Impact = api.Degraded, g.misfit.Error(), "pipelines and new connections may be delayed"
 	}
 	return c
 }

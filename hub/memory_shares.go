@@ -49,10 +49,10 @@ func shareMemory(total int64, c *config.Config) memoryShares {
 // fits returns an error in words when nothing is left for devices.
 func (s memoryShares) fits() error {
 	if s.Total < config.LeastMemory {
-		return fmt.Errorf("the node has %s of memory and needs %s; give it more", megabytes(s.Total), megabytes(config.LeastMemory))
+		return fmt.Errorf("the node has %s of memory but needs at least %s; give it more memory", megabytes(s.Total), megabytes(config.LeastMemory))
 	}
 	if s.Sessions <= 0 {
-		return fmt.Errorf("limits.window_memory and limits.append_bytes leave nothing of %s for devices; lower them or raise limits.total_memory", megabytes(s.Total))
+		return fmt.Errorf("limits.window_memory and limits.append_bytes use up all %s of memory and leave none for devices; lower them or raise limits.total_memory", megabytes(s.Total))
 	}
 	return nil
 }

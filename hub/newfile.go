@@ -17,12 +17,12 @@ import (
 // of another: secrets are in it, and the file that is there may be the only copy.
 func WriteNewFile(what, name string, fill func(io.Writer) error) error {
 	if _, err := os.Lstat(name); err == nil {
-		return config.Usagef("%s: %q exists; name a new file", what, name)
+		return config.Usagef("%s: %q already exists; choose a new file name", what, name)
 	}
 	removeLeftovers(name)
 	tmp, err := os.CreateTemp(filepath.Dir(name), unfinishedPrefix(name)+"*")
 	if err != nil {
-		return config.Usagef("%s: %v; name a file in a directory that can be written", what, err)
+		return config.Usagef("%s: %v; choose a file in a writable directory", what, err)
 	}
 	defer os.Remove(tmp.Name())
 	claimFile(tmp)
@@ -38,7 +38,7 @@ func WriteNewFile(what, name string, fill func(io.Writer) error) error {
 	}
 	// A link, unlike a renaming, fails when somebody made the file meanwhile.
 	if err := os.Link(tmp.Name(), name); errors.Is(err, fs.ErrExist) {
-		return config.Usagef("%s: %q exists; name a new file", what, name)
+		return config.Usagef("%s: %q already exists; choose a new file name", what, name)
 	} else if err != nil {
 		if err := os.Rename(tmp.Name(), name); err != nil { // a file system without links
 			return fmt.Errorf("%s: %w", what, err)

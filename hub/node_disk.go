@@ -59,7 +59,7 @@ func (d *nodeDisk) Trouble() error {
 		return d.log.Trouble()
 	}
 	if free, ok := d.free(); ok && free < storeRoom {
-		return &disk.FullError{Dir: d.dir, Free: free, Need: storeRoom, For: "the state of the cores"}
+		return &disk.FullError{Dir: d.dir, Free: free, Need: storeRoom, For: "device and pipeline state"}
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func (d *nodeDisk) ready(tell func() error, logger *slog.Logger) error {
 	if !disk.IsFull(err) {
 		return err
 	}
-	logger.Error("commands find this node by --admin and --token-file alone until there is room on the disk", "err", err.Error())
+	logger.Error("the disk is full, so run.json cannot be written; until space is freed, commands need --admin and --token-file to find this node", "err", err.Error())
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.begin = tell
@@ -129,7 +129,7 @@ func (d *nodeDisk) tellChange(logger *slog.Logger) {
 		return
 	}
 	if err := d.tell(d.wrong); err != nil {
-		logger.Warn("tell the other nodes about the disk", "err", err)
+		logger.Warn("cannot notify the other nodes of this node's disk status", "err", err)
 		return
 	}
 	d.told = d.wrong
@@ -158,10 +158,10 @@ func (d *nodeDisk) watch(log *broker.Server, logger *slog.Logger) (stop func()) 
 			d.tellChange(logger)
 			switch {
 			case err != nil && said.IsZero():
-				logger.Error("nothing can be written: devices get no acknowledgement", "why", err.Error())
+				logger.Error("cannot write to the disk; device messages are not acknowledged", "why", err.Error())
 				said = since
 			case err == nil && !said.IsZero():
-				logger.Info("the disk takes what is written again", "after", time.Since(said).Round(time.Second))
+				logger.Info("the disk is writable again", "after", time.Since(said).Round(time.Second))
 				said = time.Time{}
 			}
 		}
@@ -180,10 +180,10 @@ func (d *nodeDisk) components(others bool) []api.Component {
 	switch {
 	case err != nil && others:
 		c.State, c.Cause = api.Degraded, err.Error()
-		c.Impact = "other nodes take over the partitions of this one"
+		c.Impact = "other nodes take over this node's partitions"
 	case err != nil:
 		c.State, c.Cause = api.Unavailable, err.Error()
-		c.Impact = "devices get no acknowledgement, and nothing can be changed"
+		c.Impact = "device messages are not acknowledged, and all changes are rejected"
 	}
 	list := []api.Component{c}
 	if d.log == nil {
@@ -192,7 +192,7 @@ func (d *nodeDisk) components(others bool) []api.Component {
 	if err := d.log.Damage(); err != nil {
 		list = append(list, api.Component{
 			Name: "log", State: api.Degraded, Cause: err.Error(),
-			Impact: "records in the damaged place can't be read",
+			Impact: "records in the damaged part of the log cannot be read",
 		})
 	}
 	return list

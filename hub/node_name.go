@@ -38,7 +38,7 @@ func (d *DataDir) NodeName() (string, error) {
 	}
 	name := strings.TrimSpace(string(b))
 	if !nodeNamePattern.MatchString(name) {
-		return "", config.Usagef("data: %s holds %s, which is no name of a node; write one of up to 64 letters, digits, '-', '_' and '.' that no other node has",
+		return "", config.Usagef("data: %s contains %s, which is not a valid node name; use a unique name of at most 64 letters, digits, '-', '_' and '.'",
 			d.Join(NodeNameFile), config.QuoteValue(name))
 	}
 	return name, nil

@@ -51,7 +51,7 @@ func TestANodeNameMayBeWrittenByHand(t *testing.T) {
 			t.Errorf("%q: %q, %v", text, name, err)
 		}
 		if !good {
-			configtest.WantUsage(t, err, d.Join(NodeNameFile), "no name of a node")
+			configtest.WantUsage(t, err, d.Join(NodeNameFile), "not a valid node name")
 		}
 	}
 }

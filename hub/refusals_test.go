@@ -38,7 +38,7 @@ func TestEqualRefusalsAreOneEntry(t *testing.T) {
 	if len(got) != 3 || got[0].Device != "a" || got[0].Count != 1 || got[1].Device != "b/m" || got[1].Count != 5 || got[2].Count != 5 {
 		t.Fatalf("%+v", got)
 	}
-	if r := got[2]; !r.Time.Equal(now.Add(-2*time.Second)) || r.Address != "192.0.2.1:5000" || !strings.HasPrefix(r.Reason, "the SAS token's signature matches no key: the 5. time; compare ") {
+	if r := got[2]; !r.Time.Equal(now.Add(-2*time.Second)) || r.Address != "192.0.2.1:5000" || !strings.HasPrefix(r.Reason, "the SAS token was not signed with the primary or the secondary key: the 5. time; compare ") {
 		t.Errorf("%+v, now is %v", r, now)
 	}
 	for device, want := range map[string]int{"a": 2, "b": 1, "b/m": 1, "c": 0, "b/": 0} {
@@ -115,20 +115,20 @@ func TestRefusedDevicesFindOutWhy(t *testing.T) {
 	}
 	other := n.deviceToken("d2")
 	refused(hello{id: "d1", password: other})
-	want("d1", "mqtts", "make the token for HOSTNAME/devices/ID")
+	want("d1", "mqtts", "create the SAS token for HOSTNAME/devices/ID")
 	refused(hello{id: "d3"})
 	want("d3", "mqtts", "gemello device create")
 	refused(hello{id: "d2", socket: "/$iothub/websocket"})
 	want("d2", "https", "is disabled; enable it")
 	refused(hello{id: "d1", user: "127.0.0.1"})
-	want("d1", "mqtts", "the user name 127.0.0.1 is not HOST/d1/")
+	want("d1", "mqtts", "the MQTT user name 127.0.0.1 must have the form HOST/d1/")
 
 	n.want(http.StatusUnauthorized, "POST", "/devices/d1/messages/events?api-version=2020-09-30", "x", "Authorization", other)
-	want("d1", "https", "make the token for HOSTNAME/devices/ID")
+	want("d1", "https", "create the SAS token for HOSTNAME/devices/ID")
 	n.want(http.StatusBadRequest, "POST", "/devices/d1/messages/events?api-version=1999-01-01", "x", "Authorization", n.deviceToken("d1"))
 	want("d1", "https", "api-version")
 	n.want(http.StatusUpgradeRequired, "GET", "/$iothub/websocket", "")
-	want("", "https", "this path is for WebSockets")
+	want("", "https", "this path accepts only WebSocket connections")
 
 	for _, listener := range []string{"mqtts", "https"} {
 		stranger := &tls.Config{ServerName: wireHost, MinVersion: tls.VersionTLS12} // that trusts the system's CAs

@@ -38,7 +38,7 @@ func retentionChangeOf(cfg *config.Config, data *DataDir) (retentionChange, erro
 	case errors.Is(err, fs.ErrNotExist):
 		return retentionUnknown, nil
 	case err != nil:
-		return 0, config.Usagef("data: %v; remove the file, and the node writes it again", err)
+		return 0, config.Usagef("data: %v; remove the file, and the node will create it again", err)
 	}
 	ms, err := strconv.ParseInt(strings.TrimSpace(string(last)), 10, 64)
 	switch {
@@ -58,7 +58,7 @@ func retentionChangeOf(cfg *config.Config, data *DataDir) (retentionChange, erro
 // it was set by hand, and the next start tries again.
 func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, cfg *config.Config, env *Env) error {
 	if len(cfg.Log.Kafka) > 0 && cfg.Origin["log.retention_bytes"] != "" {
-		env.Logger.Warn("log.retention_bytes bounds only the embedded log and has no effect with log.kafka; set retention.bytes on the topics, or --retention-bytes of gemello log")
+		env.Logger.Warn("log.retention_bytes limits only the embedded log and has no effect with log.kafka; set retention.bytes on the topics, or use gemello log --retention-bytes")
 	}
 	change, err := retentionChangeOf(cfg, env.Data)
 	if err != nil {
@@ -70,7 +70,7 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 	}
 	topics, err := describeTopics(ctx, log, allHubTopics(cfg, TopicOptions(cfg)))
 	if err != nil {
-		env.Logger.Debug("log.retention is not applied", "err", err) // checkTopics has warned
+		env.Logger.Debug("cannot apply log.retention", "err", err) // checkTopics has warned
 		return ctx.Err()
 	}
 	plan := planRetention(cfg, topics, stored, change)
@@ -85,7 +85,7 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 		cancel()
 		if err != nil {
 			complete = false
-			env.Logger.Warn("cannot apply log.retention to a topic; allow the node's user AlterConfigs on it, or run "+alterCommand(cfg, s.topic, s.name, value),
+			env.Logger.Warn("cannot apply log.retention to a topic; give the node's Kafka user the AlterConfigs permission on the topic, or run "+alterCommand(cfg, s.topic, s.name, value),
 				append(s.attrs(), "err", err)...)
 			continue
 		}
@@ -104,7 +104,7 @@ func parseGivenRetention(value []byte) (given givenRetention, err error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(value, &given); err != nil {
-		return nil, fmt.Errorf("setting %s: %w", settings.Retention, err)
+		return nil, fmt.Errorf("cannot parse the stored setting %s: %w", settings.Retention, err)
 	}
 	return given, nil
 }
@@ -142,7 +142,7 @@ func (p *retentionPlan) report(logger *slog.Logger) {
 		if s.have >= 0 && s.have < s.want {
 			level = slog.LevelWarn
 		}
-		logger.Log(context.Background(), level, "a topic keeps the retention that was set on it by hand; delete that setting of the topic to have it follow log.retention", s.attrs()...)
+		logger.Log(context.Background(), level, "a topic has a manually set retention, so log.retention does not apply to it; delete the topic's retention setting to use log.retention", s.attrs()...)
 	}
 	if len(p.kept) == 0 {
 		return
@@ -151,8 +151,8 @@ func (p *retentionPlan) report(logger *slog.Logger) {
 	for _, s := range p.kept {
 		topics = append(topics, s.topic)
 	}
-	logger.Warn("the hub's topics keep a retention that differs from this node's log.retention, which is applied when it changes; "+
-		"set log.retention to what the topics have, and start the node again before you change it to another value",
+	logger.Warn("the retention of the hub's topics differs from this node's log.retention, which is applied only when its value changes; "+
+		"to change the retention, first restart the node with log.retention set to the topics' current value, then restart it with the new value",
 		"topics", topics, "topics_have", retentionWords(p.kept[0].have), "configured", retentionWords(p.kept[0].want))
 }
 

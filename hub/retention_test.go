@@ -227,7 +227,7 @@ func TestTheSizeLimitTrimsTheDeviceLogAndKeepsTheNewestEvents(t *testing.T) {
 	for _, topic := range []string{"gemello.events", "gemello.device-log"} {
 		hubtest.Eventually(t, "a warning that "+topic+" is trimmed", func() bool {
 			for line := range strings.Lines(said.String()) {
-				if strings.Contains(line, "at its size limit") && strings.Contains(line, "topic="+topic) {
+				if strings.Contains(line, "reached its size limit") && strings.Contains(line, "topic="+topic) {
 					return true
 				}
 			}

@@ -113,7 +113,7 @@ func (a routingAdapter) putWebhook(r *devices.Routing, w *api.Webhook) error {
 			x.Authorization = r.Webhooks[i].Authorization
 		}
 	case strings.ContainsAny(*w.Authorization, "\r\n") || len(*w.Authorization) > 8<<10:
-		return fmt.Errorf("%w: webhook %.70q: the authorization is one line of at most 8 KiB", devices.ErrRouting, w.Name)
+		return fmt.Errorf("%w: webhook %.70q: the authorization value must be a single line of at most 8 KiB", devices.ErrRouting, w.Name)
 	case *w.Authorization != "":
 		if old, err := a.authorization(r, i); err == nil && same && old == *w.Authorization {
 			x.Authorization = r.Webhooks[i].Authorization // sealing again would be another setting

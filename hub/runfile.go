@@ -46,7 +46,7 @@ func (d *DataDir) WriteRunInfo(r *RunInfo) error {
 	r.Directory = directoryID(d.Path)
 	b, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write %s: %w", RunFile, err)
+		return fmt.Errorf("cannot write %s: %w", RunFile, err)
 	}
 	return wholefile.Write(d.Join(RunFile), append(b, '\n'), 0o600)
 }
@@ -106,17 +106,18 @@ func ReadRunInfo(data string) (*RunInfo, error) {
 	name := filepath.Join(data, RunFile)
 	b, err := textfile.Read(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, config.Usagef("no node runs on the data directory %q (no %s there); start one with gemello serve, or name one with --data, or with --admin and --token-file", data, RunFile)
+		return nil, config.Usagef("no node is running on the data directory %q (it has no %s); start a node with gemello serve, or select a running node with --data, or with --admin and --token-file", data, RunFile)
 	}
 	if err != nil {
-		return nil, config.Usagef("%v; give this user the right to read it, or use --admin and --token-file", err)
+		return nil, config.Usagef("%v; give this user permission to read the file, or use --admin and --token-file", err)
 	}
 	r := new(RunInfo)
 	if err := json.Unmarshal(b, r); err != nil {
-		return nil, fmt.Errorf("read %s: %w", name, err)
+		return nil, fmt.Errorf("cannot read %s: %w", name, err)
 	}
 	if !r.speaksFor(data) {
-		return nil, config.Usagef("no node runs on the data directory %q: its %s is a copy and leads to the node on %q; name that directory with --data, or start a node on this one with gemello serve, or use --admin and --token-file", data, RunFile, r.home())
+		return nil, config.Usagef("no node is running on the data directory %q: its %s was copied from the node on %q; "+
+			"pass that directory with --data, start a node here with gemello serve, or use --admin and --token-file", data, RunFile, r.home())
 	}
 	r.seenAt(data)
 	return r, nil

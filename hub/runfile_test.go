@@ -54,7 +54,7 @@ func TestACopiedRunFileLeadsNowhere(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := ReadRunInfo(dir)
-			configtest.WantUsage(t, err, dir, "is a copy", "--data", "gemello serve", "--admin")
+			configtest.WantUsage(t, err, dir, "was copied from", "--data", "gemello serve", "--admin")
 		})
 	}
 }

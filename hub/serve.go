@@ -95,7 +95,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	ports.Balancers.logger = logger
 	for _, m := range ports.Missing {
 		protocol := map[string]string{"https": "HTTPS", "amqps": "AMQP"}[m.Name]
-		logger.Warn(fmt.Sprintf("no %s: %s; --listeners.%s= keeps it off without this line", protocol, m.Impact(), m.Name), "err", m.Err)
+		logger.Warn(fmt.Sprintf("the %s listener is off, so %s; set --listeners.%s= to turn it off without this warning", protocol, m.Impact(), m.Name), "err", m.Err)
 	}
 	ports.Devices.Files.Warn(logger)
 

@@ -96,7 +96,7 @@ func (e *Env) openSharedCredentials(ctx context.Context, cfg *config.Config) err
 			return err
 		}
 	}
-	return errors.New("other nodes change the hub's CA all the time; give all nodes the same hostnames")
+	return errors.New("cannot update the hub's CA because other nodes keep changing it; give all nodes the same hostnames setting")
 }
 
 // take writes what the settings hold into the data directory.
@@ -112,7 +112,7 @@ func (c *sharedCredentials) take() error {
 		}
 		err = pki.Import(c.env.Data.Join(PkiDir), all, c.cfg.Hostnames)
 		if errors.Is(err, pki.ErrNames) {
-			return config.Usagef("hostnames: %v; start this node with the hostnames of the others, or give the new ones to a node that ran before, restart it, and then start this one", err)
+			return config.Usagef("hostnames: %v; start this node with the same hostnames as the other nodes, or first add the new names to an existing node and restart that node", err)
 		}
 		if err != nil {
 			return config.Usagef("tls: %v", err)
@@ -183,7 +183,7 @@ func (c *sharedCredentials) syncClock(ctx context.Context) error {
 // unsealed is the error of a node that can't open the hub's secrets.
 func (c *sharedCredentials) unsealed(err error) error {
 	if errors.Is(err, credential.ErrOtherHubKey) {
-		return config.Usagef("secrets: the log holds hub %q, which has another hub key; start this node with --secrets.key_file and the key of the other nodes (hub.key in the data directory of the first)", c.cfg.Hub)
+		return config.Usagef("secrets: the log contains hub %q, which uses a different hub key; start this node with --secrets.key_file set to a copy of hub.key from the first node's data directory", c.cfg.Hub)
 	}
 	return config.Usagef("secrets: %v", err)
 }

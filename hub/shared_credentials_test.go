@@ -175,7 +175,7 @@ func TestANodeThatDoesNotBelongToTheHubIsRefused(t *testing.T) {
 		node  func() *member
 		parts []string
 	}{
-		{"another hub key", func() *member { return newMember(t, log, 'x') }, []string{"another hub key", "--secrets.key_file"}},
+		{"a different hub key", func() *member { return newMember(t, log, 'x') }, []string{"a different hub key", "--secrets.key_file"}},
 		{"the directory of another hub", func() *member {
 			m := newMember(t, log, 'k')
 			m.ran(t, "h2")
@@ -214,7 +214,7 @@ func TestANodeAloneLeavesAHubOfSeveralNodesAlone(t *testing.T) {
 	if err := m.join(t); err != nil {
 		t.Fatal(err)
 	}
-	configtest.WantUsage(t, checkAlone(t.Context(), log, &alone, false), "has several nodes", "--cluster.listen", "--adopt")
+	configtest.WantUsage(t, checkAlone(t.Context(), log, &alone, false), "is a cluster of several nodes", "--cluster.listen", "--adopt")
 	if err := errors.Join(checkAlone(t.Context(), log, &alone, true), checkAlone(t.Context(), log, m.cfg, false)); err != nil {
 		t.Errorf("one that may: %v", err)
 	}
@@ -224,5 +224,5 @@ func TestAnEndedStartDoesNotWaitForTheLog(t *testing.T) {
 	m := newMember(t, "127.0.0.1:1", 'k')
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	configtest.WantUsage(t, m.env.openSharedCredentials(ctx, m.cfg), "log", "no broker answers")
+	configtest.WantUsage(t, m.env.openSharedCredentials(ctx, m.cfg), "log", "no broker is responding")
 }

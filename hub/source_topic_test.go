@@ -106,7 +106,7 @@ func TestPipelinesWhoseInputWasDeletedStopUntilTheyAreAppliedAgain(t *testing.T)
 		t.Fatal(err)
 	}
 	n = s.start()
-	s.until(n, "/pipelines/rows", "apply all pipelines over it again")
+	s.until(n, "/pipelines/rows", "apply all pipelines that read it again")
 	n.must("PUT", "/pipelines/rows", query)
 	s.rows("rows", `{"n":0}{"n":1}{"n":2}{"n":5}{"n":6}`)
 }

@@ -28,7 +28,7 @@ func (h healthAdapter) Components() []api.Component {
 	if err := h.n.node.IntakeError(); err != nil {
 		list = append(list, api.Component{
 			Name: "intake", State: api.Unavailable, Critical: true, Cause: err.Error(),
-			Impact: "devices get no acknowledgement", Next: "see that the log can write: disk space, broker, rights",
+			Impact: "device messages are not acknowledged", Next: "check the log's disk space, its brokers and the node's permissions",
 		})
 	}
 	report := h.n.watch.report()
@@ -38,7 +38,7 @@ func (h healthAdapter) Components() []api.Component {
 	for _, m := range h.n.Env.Listeners.Missing {
 		list = append(list, api.Component{
 			Name: m.Name, State: api.Degraded, Cause: m.Err.Error(),
-			Impact: m.Impact(), Next: "follow the cause, or start the node with --listeners." + m.Name + "=",
+			Impact: m.Impact(), Next: "fix the cause, or turn the listener off with --listeners." + m.Name + "=",
 		})
 	}
 	list = append(list, clockComponent(h.n.Env.Clock))
@@ -80,14 +80,14 @@ func coreComponent(s *host.Status, others, hadOthers bool) api.Component {
 	case "running":
 	case "starting", "recovering", "catching up":
 		c.State, c.Cause, c.Critical = api.Degraded, s.State, c.Critical && !hadOthers
-		c.Impact = fmt.Sprintf("partition %d answers no requests yet", s.Partition)
+		c.Impact = fmt.Sprintf("partition %d is not serving requests yet", s.Partition)
 	default:
 		c.State, c.Cause = api.Unavailable, s.State
 		if s.Cause != "" {
 			c.Cause = s.State + ": " + s.Cause
 		}
-		c.Impact = fmt.Sprintf("partition %d of %s is not processed", s.Partition, s.Source)
-		c.Next = "it is tried again by itself; correct the cause"
+		c.Impact = fmt.Sprintf("partition %d of %s is not being processed", s.Partition, s.Source)
+		c.Next = "fix the cause; the node retries automatically"
 	}
 	return c
 }
@@ -154,7 +154,7 @@ func (a statusAdapter) devices(ctx context.Context, report *clusterReport) (*api
 	d, err := a.n.node.Statistics(ctx)
 	if err != nil {
 		// The watch may have found the cause meanwhile.
-		return nil, cmp.Or(why(a.n.watch.report()), errors.New("a partition is recovering or moving, and did not answer"))
+		return nil, cmp.Or(why(a.n.watch.report()), errors.New("a partition did not respond because it is recovering or moving to another node"))
 	}
 	return &api.DeviceCounts{Total: d.Total, Disabled: d.Disabled, Connected: d.Connected}, nil
 }

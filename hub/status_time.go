@@ -34,19 +34,19 @@ func clockComponent(c *nodetime.Clock) api.Component {
 	}
 	out.State = api.Degraded
 	if c.Follows() {
-		out.Cause = fmt.Sprintf("the log's clock and this machine's differ by %v", off.Abs())
-		out.Impact = "records are stamped by the log's; tokens, certificates and the start of jobs go by this machine's"
-		out.Next = "have a time server set the clocks of both machines"
+		out.Cause = fmt.Sprintf("the log's clock and this machine's clock differ by %v", off.Abs())
+		out.Impact = "record timestamps use the log's clock, while tokens, certificates and job start times use this machine's clock"
+		out.Next = "synchronize the clocks of both machines with a time server (NTP)"
 		return out
 	}
 	if off > 0 {
-		out.Cause = fmt.Sprintf("the machine's clock was set back: records are stamped %v ahead of it", off)
-		out.Impact = "windows by arrival are dated ahead, and event times count as late by as much"
-		out.Next = fmt.Sprintf("nothing, if the clock is right: stamps go a tenth slower, for %v more", off*10)
+		out.Cause = fmt.Sprintf("the machine's clock was set back, so record timestamps are %v ahead of it", off)
+		out.Impact = "windows based on arrival time are ahead by that amount, and events appear late by the same amount"
+		out.Next = fmt.Sprintf("no action is needed if the clock is correct; record timestamps advance 10%% slower for another %v until they match it", off*10)
 	} else {
-		out.Cause = fmt.Sprintf("the machine's clock was set ahead by %v: records are not stamped by it yet", -off)
-		out.Impact = "event times count as early by as much"
-		out.Next = "nothing, if the clock is right: stamps follow within a minute; else set it back before"
+		out.Cause = fmt.Sprintf("the machine's clock was set ahead by %v, and record timestamps do not follow it yet", -off)
+		out.Impact = "events appear early by the same amount"
+		out.Next = "if the clock is wrong, set it back now; otherwise no action is needed, and record timestamps follow it within a minute"
 	}
 	return out
 }

@@ -87,7 +87,7 @@ func TestANodeHeedsTheFilesOfItsCertificates(t *testing.T) {
 			DeviceRevoked: configtest.File(t, "revoked", fmt.Sprintf("%x", sha256.Sum256(stolen.Cert.Raw))),
 		}
 	})
-	for _, name := range []string{"server certificate", "CA of devices"} {
+	for _, name := range []string{"server certificate", "device CA"} {
 		if c := n.component(name); !strings.Contains(c.Cause, "ends on") || c.Next == "" {
 			t.Errorf("%s: %+v", name, c)
 		}

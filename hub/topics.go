@@ -31,11 +31,11 @@ func (t topicsAdapter) Find(ctx context.Context, topic string) error {
 // offsets are those of a topic that may be read.
 func (t topicsAdapter) offsets(ctx context.Context, topic string) (map[int32]eventlog.Range, error) {
 	if eventlog.ClosedTopic(t.hub, topic) {
-		return nil, fmt.Errorf("%w: topic %q holds internal state", device.ErrNoObject, topic)
+		return nil, fmt.Errorf("%w: topic %q contains internal state and cannot be read", device.ErrNoObject, topic)
 	}
 	offsets, err := t.log.Offsets(ctx, topic)
 	if errors.Is(err, eventlog.ErrNoTopic) {
-		return nil, fmt.Errorf("%w: topic %q%s", device.ErrNoObject, topic, t.meant(ctx, topic))
+		return nil, fmt.Errorf("%w: topic %q does not exist%s", device.ErrNoObject, topic, t.meant(ctx, topic))
 	}
 	return offsets, err
 }

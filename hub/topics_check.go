@@ -38,7 +38,7 @@ func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, log
 	specs := allHubTopics(cfg, TopicOptions(cfg))
 	described, err := describeTopics(ctx, log, specs)
 	if err != nil {
-		logger.Warn("cannot check the settings of the hub's topics or apply log.retention to them; allow the node's user DescribeConfigs on the topics", "err", err)
+		logger.Warn("cannot check the settings of the hub's topics or apply log.retention to them; give the node's Kafka user the DescribeConfigs permission on the topics", "err", err)
 	}
 	var wrong []string
 	for _, s := range specs {
@@ -52,11 +52,11 @@ func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, log
 		switch compacts := have.HasPolicy("compact"); {
 		case !known:
 		case s.Compacted && (!compacts || have.Deletes()):
-			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s and needs compact alone, or retention deletes the hub's state; run %s", s.Name, policy.Value, remedy))
+			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s but requires cleanup.policy=compact, or retention would delete the hub's state; run %s", s.Name, policy.Value, remedy))
 		case !s.Compacted && compacts && s.Internal:
-			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s and needs delete alone, or compaction removes records that a recovery replays; run %s", s.Name, policy.Value, remedy))
+			wrong = append(wrong, fmt.Sprintf("topic %s has cleanup.policy=%s but requires cleanup.policy=delete, or compaction would remove records needed for recovery; run %s", s.Name, policy.Value, remedy))
 		case !s.Compacted && compacts:
-			logger.Warn("a topic of the hub is compacted, so its readers miss all but the newest record of each key; run "+remedy, "topic", s.Name, "cleanup.policy", policy.Value)
+			logger.Warn("one of the hub's topics is compacted, so its consumers see only the newest record of each key; run "+remedy, "topic", s.Name, "cleanup.policy", policy.Value)
 		}
 	}
 	if len(wrong) > 0 {

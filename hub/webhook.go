@@ -26,13 +26,13 @@ var _ routing.WebhookSender = webhookSender{}
 func (s webhookSender) Post(ctx context.Context, w devices.Webhook, batch []routing.Message) error {
 	address, err := webhookAddress(s.sealer, &w)
 	if err != nil {
-		return fmt.Errorf("address: %w", err)
+		return fmt.Errorf("cannot read the webhook's URL: %w", err)
 	}
 	authorization := ""
 	if w.Authorization != nil {
 		b, err := s.sealer.Open(w.Authorization, webhookScope(w.Name))
 		if err != nil {
-			return fmt.Errorf("authorization: %w", err)
+			return fmt.Errorf("cannot read the webhook's authorization value: %w", err)
 		}
 		authorization = string(b)
 	}

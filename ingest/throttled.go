@@ -14,7 +14,7 @@ type Throttled struct {
 }
 
 func (t *Throttled) Error() string {
-	return fmt.Sprintf("the rate of %s is used up, try again in %v", t.What, t.Wait.Round(time.Millisecond))
+	return fmt.Sprintf("the rate limit for %s was exceeded; try again in %v", t.What, t.Wait.Round(time.Millisecond))
 }
 
 // Unwrap makes it device.ErrBusy for those to whom all reasons are one.

@@ -64,4 +64,4 @@ func (w *run) stream(ctx context.Context, blob string, lines func(line func([]by
 }
 
 // errReader ends the making of lines that nobody reads any more.
-var errReader = errors.New("the blob is not written any more")
+var errReader = errors.New("writing the export blob has stopped")

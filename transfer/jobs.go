@@ -64,7 +64,7 @@ func (js *Jobs) CreateBlobJob(ctx context.Context, j api.BlobJob, a device.Audit
 	j.Status = api.BlobJobEnqueued
 	err := js.ledger.audited(ctx, "create", j.ID, a, func(all []record) ([]record, error) {
 		if i := slices.IndexFunc(all, func(r record) bool { return !r.Over() }); i >= 0 {
-			return nil, fmt.Errorf("%w: %s %s has not ended, and there is one import or export at a time; wait for it or cancel it", device.ErrJobQuota, all[i].Type, all[i].ID)
+			return nil, fmt.Errorf("%w: the %s job %s is still running, and only one import or export can run at a time; wait for the job or cancel it", device.ErrJobQuota, all[i].Type, all[i].ID)
 		}
 		return slices.Insert(forget(all, js.Now()), 0, record{BlobJob: j, Audit: a}), nil
 	})
@@ -86,7 +86,7 @@ func (js *Jobs) CancelBlobJob(ctx context.Context, id string, a device.Audit) er
 			return nil, err
 		}
 		if r.Over() {
-			return nil, fmt.Errorf("%w: %s is %s", device.ErrJobEnded, id, r.Status)
+			return nil, fmt.Errorf("%w: job %s has the status %s", device.ErrJobEnded, id, r.Status)
 		}
 		r.end(api.BlobJobCancelled, "", js.Now())
 		return all, nil
@@ -133,7 +133,7 @@ func (js *Jobs) Run(ctx context.Context) error {
 	defer tick.Stop()
 	for {
 		if r, err := js.due(); err != nil {
-			js.Logger.Warn("look for imports and exports", "err", err)
+			js.Logger.Warn("cannot check for pending import and export jobs", "err", err)
 		} else if r != nil {
 			js.run(ctx, r)
 		}

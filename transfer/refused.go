@@ -46,7 +46,7 @@ func (l *refusedLog) add(p *place, line *refusedLine) error {
 	l.pending.Write(text)
 	l.pending.WriteString("\r\n")
 	if p.Log+int64(l.pending.Len()) > maxRefusedLog {
-		text, err = json.Marshal(&refusedLine{ErrorStatus: fmt.Sprintf("lines that were refused after %d others are not listed", p.Refused)})
+		text, err = json.Marshal(&refusedLine{ErrorStatus: fmt.Sprintf("only the first %d rejected lines are listed", p.Refused)})
 		l.pending.Write(append(text, "\r\n"...))
 	}
 	return err
@@ -79,7 +79,7 @@ func (w *run) writeLog(ctx context.Context) error {
 
 func (w *run) write(ctx context.Context, blob string, content io.Reader) error {
 	if err := w.Containers.Write(ctx, w.record.Output, blob, content); err != nil {
-		return &blobError{fmt.Sprintf("write blob %q of %s", blob, api.WithoutSAS(w.record.Output)), err}
+		return &blobError{fmt.Sprintf("cannot write blob %q to %s", blob, api.WithoutSAS(w.record.Output)), err}
 	}
 	return nil
 }

@@ -50,11 +50,11 @@ func (js *Jobs) run(ctx context.Context, r *record) {
 	w := &run{Jobs: js, name: rand.Text()}
 	if err := w.claim(ctx, r.ID); err != nil {
 		if ctx.Err() == nil && !errors.Is(err, errOutrun) {
-			js.Logger.Warn("begin an import or export", "job", r.ID, "err", err)
+			js.Logger.Warn("cannot start an import or export job", "job", r.ID, "err", err)
 		}
 		return
 	}
-	js.Logger.Info("import or export runs", "job", r.ID, "type", r.Type, "progress", r.Progress)
+	js.Logger.Info("import or export job started", "job", r.ID, "type", r.Type, "progress", r.Progress)
 	from := 0 // where the last attempt began
 	for attempt := 1; ; attempt++ {
 		err := w.attempt(ctx)
@@ -75,7 +75,7 @@ func (js *Jobs) run(ctx context.Context, r *record) {
 				return
 			}
 		}
-		js.Logger.Warn("import or export is tried again", "job", r.ID, "err", w.reason(err))
+		js.Logger.Warn("retrying an import or export job", "job", r.ID, "err", w.reason(err))
 		if !pause.For(ctx, min(js.retry<<min(attempt, 10), maxRetry)) {
 			return
 		}
@@ -137,7 +137,7 @@ func (w *run) end(ctx context.Context, status, reason string) error {
 		}
 	})
 	if err == nil {
-		w.Logger.Info("import or export has ended", "job", w.record.ID, "status", status, "refused", w.record.Place.Refused, "reason", reason)
+		w.Logger.Info("import or export job ended", "job", w.record.ID, "status", status, "refused", w.record.Place.Refused, "reason", reason)
 	}
 	return err
 }
@@ -185,5 +185,5 @@ func (w *run) reason(err error) string {
 }
 
 func notThere(container, blob string) string {
-	return fmt.Sprintf("read blob %q of %s", blob, api.WithoutSAS(container))
+	return fmt.Sprintf("cannot read blob %q from %s", blob, api.WithoutSAS(container))
 }

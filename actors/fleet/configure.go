@@ -25,7 +25,7 @@ func (cf *Configurator) Run(ctx context.Context) error {
 				continue
 			}
 			if err := cf.configure(ctx, p); err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
-				cf.logger.Warn("bring configurations to a partition", "partition", p, "err", err)
+				cf.logger.Warn("cannot apply automatic device configurations to a partition", "partition", p, "err", err)
 			}
 		}
 		select {

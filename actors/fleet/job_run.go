@@ -120,7 +120,7 @@ func (r *jobRun) run(ctx context.Context) error {
 		r.counts = sum
 		r.mu.Unlock()
 		if r.halted() && r.job.Reason == "" && !r.job.Status.Ended() {
-			reason := fmt.Sprintf("halted: %d of %d devices failed, more than %d %%", sum.Failed, sum.Failed+sum.Succeeded, r.job.Halt)
+			reason := fmt.Sprintf("the job was halted because %d of %d devices failed, which is more than %d%%", sum.Failed, sum.Failed+sum.Succeeded, r.job.Halt)
 			if err := r.appendAction(ctx, device.JobActionHalt, reason); err != nil {
 				return err
 			}

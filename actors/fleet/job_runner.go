@@ -86,7 +86,7 @@ func (js *JobRunner) Run(ctx context.Context) error {
 	defer tick.Stop()
 	for {
 		if err := js.begin(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
-			js.Logger.Warn("look for jobs", "err", err)
+			js.Logger.Warn("cannot check for pending jobs", "err", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -154,7 +154,7 @@ func (js *JobRunner) run(ctx context.Context, r *jobRun, over bool) {
 	err := work(ctx)
 	r.group.Wait()
 	if err != nil && ctx.Err() == nil {
-		js.Logger.Warn("job stopped for now", "job", r.job.ID, "err", err)
+		js.Logger.Warn("a job was interrupted by an error and will be retried", "job", r.job.ID, "err", err)
 	}
 	js.mu.Lock()
 	delete(js.running, r.job.ID)

@@ -176,7 +176,7 @@ func (r *jobRun) patchTwin(ctx context.Context, row *devices.JobDevice) {
 	}
 	var h []partition.Header
 	if _, err := r.appendStep(ctx, row, device.StepApply, body, devices.IfMatch(h, ifMatch)...); err != nil && ctx.Err() == nil {
-		r.jobs.Logger.Warn("step of a job", "job", job.ID, "err", err)
+		r.jobs.Logger.Warn("cannot write a job's twin update to the log", "job", job.ID, "err", err)
 	}
 }
 
@@ -250,7 +250,7 @@ func (r *jobRun) endOrphan(ctx context.Context, row *devices.JobDevice) {
 		return
 	}
 	r.fail(ctx, row, row.Row.Driver, device.JobCodeUnknown,
-		fmt.Sprintf("the node stopped while the method was being called, at %s; whether the device has run it is not known, and it was not called again", device.FormatTime(row.Row.Started)))
+		fmt.Sprintf("the node stopped during the direct method call that started at %s; the device may or may not have run the method, and the call was not repeated", device.FormatTime(row.Row.Started)))
 }
 
 func (r *jobRun) fail(ctx context.Context, row *devices.JobDevice, token, code, description string) {

@@ -40,7 +40,7 @@ func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit
 		}
 	}
 	if active >= device.MaxActiveJobs {
-		return device.JobView{}, fmt.Errorf("%w: %d have not ended; wait for one or cancel it", device.ErrJobQuota, active)
+		return device.JobView{}, fmt.Errorf("%w: %d jobs are still active; wait for one to finish or cancel one", device.ErrJobQuota, active)
 	}
 	body, err := json.Marshal(&j)
 	if err != nil {

@@ -19,7 +19,7 @@ const (
 )
 
 // errMoved: another process has the partition by now, or is about to.
-var errMoved = errors.New("another process has taken the partition")
+var errMoved = errors.New("another node has taken over the partition")
 
 // claim tells all processes that the partition is this one's: it commits the newest
 // checkpoint again, under the name of this process, and so on every Heartbeat until end is
@@ -41,7 +41,7 @@ func (t *term) claim(ctx context.Context, newest *eventlog.Checkpoint) (end func
 			return part
 		})
 		if err != nil {
-			return fmt.Errorf("claim partition %d: %w", t.Partition, err)
+			return fmt.Errorf("cannot take ownership of partition %d: %w", t.Partition, err)
 		}
 		t.signed.Store(&now.At)
 		return nil

@@ -174,7 +174,7 @@ func (t *term) flush(ctx context.Context, release bool) error {
 func (t *term) save(checkpoint *eventlog.Checkpoint) error {
 	b := t.store.NewBatch()
 	if err := t.core.Save(b); err != nil {
-		return fmt.Errorf("save %s at %d: %w", t.Name, checkpoint.Offset, err)
+		return fmt.Errorf("cannot save the state of %s at offset %d: %w", t.Name, checkpoint.Offset, err)
 	}
 	applied := store.Applied{
 		Offset:          checkpoint.Offset,
@@ -184,7 +184,7 @@ func (t *term) save(checkpoint *eventlog.Checkpoint) error {
 		Extra:           eventlog.AppendCheckpoint(nil, checkpoint),
 	}
 	if err := t.store.Flush(b, applied); err != nil {
-		return fmt.Errorf("flush %s at %d: %w", t.Name, checkpoint.Offset, err)
+		return fmt.Errorf("cannot flush the state of %s to disk at offset %d: %w", t.Name, checkpoint.Offset, err)
 	}
 	t.Host.flushed.Store(applied.Offset)
 	t.noteStore(&applied)

@@ -25,14 +25,14 @@ func (h *Host) ReadCommitted(ctx context.Context) error {
 	g := h.group
 	rec, _, found, err := g.Log.LastCommitted(ctx, g.Topics.Checkpoints, g.BookPartition(h.Partition), []byte(h.Name))
 	if err != nil {
-		return fmt.Errorf("read checkpoint of %s: %w", h.Name, err)
+		return fmt.Errorf("cannot read the checkpoint of %s: %w", h.Name, err)
 	}
 	if !found {
 		return nil
 	}
 	c, err := eventlog.DecodeCheckpoint(rec.Value)
 	if err != nil {
-		return fmt.Errorf("checkpoint of %s at offset %d: %w", h.Name, rec.Offset, err)
+		return fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", h.Name, rec.Offset, err)
 	}
 	h.news.newest.CompareAndSwap(nil, c)
 	return nil

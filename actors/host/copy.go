@@ -40,7 +40,7 @@ type warm struct {
 
 // errPlans: the owner runs other pipelines or routes since a checkpoint; the copy begins
 // anew from its store.
-var errPlans = errors.New("the owner has changed its plans")
+var errPlans = errors.New("the partition's owner has switched to different pipelines or routes")
 
 // minCopyPause is the first pause between attempts to read the state of a core whose owner
 // commits all the time.
@@ -67,7 +67,7 @@ func (h *Host) copy(ctx context.Context) *warm {
 			w.close(&err)
 		}
 		if !errors.Is(err, errPlans) {
-			h.logger.Warn("a copy begins anew", "err", err)
+			h.logger.Warn("restarting the standby copy of a partition", "err", err)
 			pause.For(ctx, time.Second)
 		}
 	}
@@ -144,7 +144,7 @@ func (w *warm) follow(ctx context.Context) error {
 		for {
 			c, entries, ok := w.news.next(w.journalSeq)
 			if !ok {
-				return errors.New("the journal has a gap")
+				return errors.New("the standby copy cannot continue because entries are missing from the partition's journal topic")
 			}
 			if c == nil || c.Offset == w.at.Offset && c.JournalSeq == w.at.JournalSeq {
 				w.lagging.Store(false)
@@ -176,7 +176,7 @@ func (w *warm) fetch() error {
 	case b.Err != nil:
 		return b.Err
 	case b.First > w.next:
-		return fmt.Errorf("the input goes on at %d, not at %d", b.First, w.next)
+		return fmt.Errorf("the input topic continues at offset %d instead of the expected offset %d", b.First, w.next)
 	}
 	held, err := b.Take(new(eventlog.Piece), math.MaxInt)
 	if err != nil {
@@ -222,7 +222,7 @@ func (w *warm) reach(c *eventlog.Checkpoint, entries []partition.Entry) (bool, e
 	}
 	w.group.buffers.giveEffects(w.core.Take(w.group.buffers.effects()), w.group.keptEffects())
 	if err := w.core.Check(c); err != nil {
-		return false, fmt.Errorf("the copy does not match the owner's checkpoint at %d: %w", c.Offset, err)
+		return false, fmt.Errorf("the standby copy does not match the partition owner's checkpoint at offset %d: %w", c.Offset, err)
 	}
 	w.at, w.journalSeq = c, c.JournalSeq
 	w.rewind.Store(c.RewindOffset)

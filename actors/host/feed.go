@@ -147,7 +147,7 @@ func (f *Feed) poll(ctx context.Context, reader *eventlog.Reader) {
 		case ctx.Err() != nil, errors.Is(err, context.Canceled):
 			return
 		case err != nil:
-			f.group.Logger.Warn("poll the log", "err", err)
+			f.group.Logger.Warn("cannot read records from the log", "err", err)
 			if !pause.For(ctx, 200*time.Millisecond) {
 				return
 			}
@@ -177,7 +177,7 @@ func (f *Feed) Watch(ctx context.Context) error {
 			asked := f.group.Clocks()
 			stable, err := f.group.Log.Stable(ctx, topic)
 			if err != nil {
-				f.group.Logger.Debug("ask for the end of a topic", "topic", topic, "err", err)
+				f.group.Logger.Debug("cannot get the end offset of a topic", "topic", topic, "err", err)
 				continue
 			}
 			f.known(topic, stable, asked)

@@ -52,14 +52,14 @@ func (h *Host) lookAtStore() {
 	}
 	s, err := store.Open(o)
 	if err != nil {
-		h.logger.Debug("look at the store", "err", err)
+		h.logger.Debug("cannot inspect a partition's local state store", "err", err)
 		return
 	}
 	if a, ok := s.Applied(); ok {
 		h.noteStore(&a)
 	}
 	if err := s.Close(); err != nil {
-		h.logger.Debug("close the store", "err", err)
+		h.logger.Debug("cannot close a partition's local state store", "err", err)
 	}
 }
 

@@ -171,8 +171,8 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 		switch class {
 		case eventlog.Fenced:
 			h.group.metrics.fences.WithLabelValues(h.Kind).Inc()
-			h.setStatus("fenced", "another process owns this partition; stop one of the two nodes")
-			h.logger.Warn("fenced by another owner", "err", err)
+			h.setStatus("fenced", "another node also claims this partition; stop one of the two nodes")
+			h.logger.Warn("another node has taken over this partition; this node has stopped writing to it", "err", err)
 			if tenure != nil {
 				// Its first checkpoint ends this tenure. If there is none, it was gone before it
 				// could write one.
@@ -193,9 +193,9 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 		default:
 			var sink *eventlog.SinkError
 			if errors.As(err, &sink) && h.Hooks.Refused(ctx, sink) {
-				h.logger.Error("topic refused rows; the pipelines or routes that write to it are suspended", "topic", sink.Topic, "err", err)
+				h.logger.Error("a topic rejected rows; the pipelines or routes that write to it are suspended", "topic", sink.Topic, "err", err)
 			} else {
-				h.logger.Warn("term ended", "err", err, "again_in", wait)
+				h.logger.Warn("partition processing stopped and will restart from the last checkpoint", "err", err, "again_in", wait)
 			}
 			h.setStatus("waiting", err.Error())
 			if !pause.For(ctx, wait/2+rand.N(wait)) {
@@ -211,7 +211,7 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 func (h *Host) guarded(ctx context.Context, tenure *tenure, w *warm) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			h.logger.Error("core panicked", "panic", r, "stack", string(debug.Stack()))
+			h.logger.Error("partition processing panicked", "panic", r, "stack", string(debug.Stack()))
 			err = fmt.Errorf("%s panicked: %v", h.Name, r)
 		}
 	}()

@@ -48,7 +48,7 @@ func (t *term) findInput(ctx context.Context, r *Restoring) error {
 			return inputDeleted(t.Source, t.Partition, from, there)
 		}
 	}
-	t.logger.Warn("the input before was deleted; the core begins anew with what is there", "topic", t.Source, "partition", t.Partition, "was_at", c.Offset)
+	t.logger.Warn("unread input was deleted from the topic; processing restarts with the records that remain", "topic", t.Source, "partition", t.Partition, "was_at", c.Offset)
 	// The journal so far is about offsets that mean nothing now.
 	t.marks = []journalMark{{-1, t.journalNext}}
 	t.rewind.Store(-1)
@@ -87,7 +87,8 @@ func (t *term) checkStore(r *Restoring) error {
 }
 
 func inputDeleted(topic string, partition int32, from int64, there eventlog.Range) error {
-	return fmt.Errorf("input from offset %d on was deleted, the log of %s/%d has %d to %d: raise the topic's retention and apply all pipelines over it again, which begin anew then: %w",
+	return fmt.Errorf("the input needed from offset %d was deleted, and %s/%d now has only offsets %d to %d; "+
+		"raise the topic's retention, then apply all pipelines that read it again to restart them: %w",
 		from, topic, partition, there.Start, there.High, eventlog.ErrOffsetOutOfRange)
 }
 

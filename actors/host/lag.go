@@ -36,7 +36,7 @@ func (g *Group) PublishOffsets(ctx context.Context, name string) error {
 		g.checkRetention(ctx)
 		if len(offsets) > 0 {
 			if err := g.Log.CommitGroupOffsets(ctx, name, offsets); err != nil {
-				g.Logger.Debug("commit offsets to the group", "group", name, "err", err)
+				g.Logger.Debug("cannot commit offsets to the hub's consumer group", "group", name, "err", err)
 			}
 		}
 	}

@@ -122,7 +122,7 @@ func (t *term) drain(ctx context.Context) error {
 	}
 	if b.Err != nil {
 		if errors.Is(b.Err, eventlog.ErrOffsetOutOfRange) {
-			return fmt.Errorf("%s/%d at offset %d: the log no longer holds it: %w", t.Source, t.Partition, t.core.Position(), b.Err)
+			return fmt.Errorf("cannot read %s/%d at offset %d because the log no longer contains that record: %w", t.Source, t.Partition, t.core.Position(), b.Err)
 		}
 		return b.Err
 	}

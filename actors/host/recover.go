@@ -38,7 +38,7 @@ func (t *term) restore(ctx context.Context, r Restoring) error {
 	}
 	c, from, err := t.Hooks.Restore(ctx, r)
 	if err != nil {
-		return fmt.Errorf("restore %s: %w", t.Name, err)
+		return fmt.Errorf("cannot restore the state of %s: %w", t.Name, err)
 	}
 	t.core = c
 	t.lastFlush, t.lastCommit = g.Now(), g.Now().Add(t.phase()-g.CommitEvery)
@@ -70,7 +70,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 	g := t.group
 	rec, found, err := g.Log.LastByKey(ctx, g.Topics.Checkpoints, g.BookPartition(t.Partition), []byte(t.Name))
 	if err != nil {
-		return Restoring{}, fmt.Errorf("read checkpoint of %s: %w", t.Name, err)
+		return Restoring{}, fmt.Errorf("cannot read the checkpoint of %s: %w", t.Name, err)
 	}
 	r := Restoring{Store: t.store}
 	t.rewind.Store(-1)
@@ -78,7 +78,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 		t.begun = rec.Offset
 		c, err := eventlog.DecodeCheckpoint(rec.Value)
 		if err != nil {
-			return r, fmt.Errorf("checkpoint of %s at offset %d: %w", t.Name, rec.Offset, err)
+			return r, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
 		r.Checkpoint = c
 		t.noteCommitted(c)
@@ -93,7 +93,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 	r.Usable = has && found && r.Applied.Offset <= r.Checkpoint.Offset
 	if has && !r.Usable {
 		// A store beyond the newest commit belongs to another log.
-		t.logger.Warn("store is not of this log; it is set aside and rebuilt")
+		t.logger.Warn("the local state store does not match the log; moving it aside and rebuilding it from the log")
 		if err := t.replaceStore(&r); err != nil {
 			return r, err
 		}
@@ -153,7 +153,7 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 			return t.apply(rec)
 		})
 		if err != nil {
-			return fmt.Errorf("replay %s/%d from %d to %d: %w", t.Source, t.Partition, from, c.Offset, err)
+			return fmt.Errorf("cannot replay %s/%d from offset %d to %d: %w", t.Source, t.Partition, from, c.Offset, err)
 		}
 	}
 	t.core.Skip(c.Offset)
@@ -166,7 +166,7 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 	t.group.metrics.replayed.WithLabelValues(t.Kind).Add(float64(replayed))
 	t.logger.Debug("recovered", "position", c.Offset, "from", from, "replayed", replayed)
 	if err := t.core.Check(c); err != nil {
-		return fmt.Errorf("%s does not match its checkpoint at %d (move %s aside to rebuild it from the log): %w", t.Name, c.Offset, t.group.storeOptions(t.Name).Dir, err)
+		return fmt.Errorf("the local state of %s does not match its checkpoint at offset %d (move %s aside to rebuild the state from the log): %w", t.Name, c.Offset, t.group.storeOptions(t.Name).Dir, err)
 	}
 	return nil
 }
@@ -208,19 +208,20 @@ func (t *term) journalEntries(ctx context.Context, r Restoring, from int64) ([]p
 			return nil
 		})
 		if err != nil {
-			return fmt.Errorf("journal of %s at offset %d: %w", t.Name, rec.Offset, err)
+			return fmt.Errorf("cannot decode the journal entry of %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
 		return nil
 	})
 	switch {
 	case err != nil || start <= journalFrom:
 	case r.Usable && oldest.Seq > r.Applied.JournalSeq+1:
-		err = fmt.Errorf("retention has deleted entries %d to %d of %s from topic %s, which its store lacks; move %s aside to rebuild the store from the log: %w",
+		err = fmt.Errorf("retention has deleted journal entries %d to %d of %s from topic %s before the local state store applied them; move %s aside to rebuild the store from the log: %w",
 			r.Applied.JournalSeq+1, oldest.Seq-1, t.Name, topic, t.group.storeOptions(t.Name).Dir, eventlog.ErrOffsetOutOfRange)
 	case !r.Usable && oldest.Seq > 1 && oldest.Position >= from && from < c.Offset:
 		// The deleted entries are older than the input if the journal is kept longer than the
 		// input, as the hub sets it up. The replay is compared with the checkpoint at its end.
-		t.logger.Warn("the store is rebuilt without the journal entries that retention has deleted; open windows are not affected if the journal is kept longer than the input",
+		t.logger.Warn("rebuilding the local state store without the journal entries that retention has deleted; "+
+			"open windows are not affected if the journal topic has a longer retention than the input topic",
 			"topic", topic, "deleted_up_to_entry", oldest.Seq-1)
 	}
 	return entries, err

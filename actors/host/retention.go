@@ -51,7 +51,7 @@ func (h *Host) checkRetention(start int64) {
 		lost = false
 	}
 	if !h.alarm.Swap(lost) && lost {
-		h.logger.Error("the log no longer holds the input that open windows depend on; raise the topic's retention above the longest window",
+		h.logger.Error("the log no longer contains the input that open windows depend on; set the topic's retention to more than the longest window",
 			"topic", h.Source, "partition", h.Partition, "needed_from", need, "log_starts_at", start)
 	}
 }

@@ -109,7 +109,7 @@ func (h *Host) tenure(ctx context.Context) (*tenure, *warm) {
 		if w != nil {
 			var err error
 			if w.close(&err); err != nil {
-				h.logger.Warn("close the store of a copy", "err", err)
+				h.logger.Warn("cannot close the state store of a standby copy", "err", err)
 			}
 			w = nil
 		}

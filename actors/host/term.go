@@ -206,11 +206,11 @@ func (h *Host) openStore() (*store.Store, error) {
 		if e != nil {
 			return nil, errors.Join(err, e)
 		}
-		h.logger.Error("store is damaged; it is set aside and rebuilt from the log", "moved_to", moved, "err", err)
+		h.logger.Error("the local state store is damaged; moving it aside and rebuilding it from the log", "moved_to", moved, "err", err)
 		s, err = store.Open(o)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open store of %s: %w", h.Name, err)
+		return nil, fmt.Errorf("cannot open the local state store of %s: %w", h.Name, err)
 	}
 	return s, nil
 }

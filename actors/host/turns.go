@@ -91,7 +91,7 @@ func (p *copyPace) rest(ctx context.Context) {
 func (h *Host) recoverInTurn(ctx context.Context, f func() error) error {
 	s := h.group.turns.heavy[h.Kind]
 	if !s.TryAcquire(1) {
-		h.setStatus("starting", "waits until other partitions have recovered")
+		h.setStatus("starting", "waiting for other partitions to finish recovering")
 		if err := s.Acquire(ctx, 1); err != nil {
 			return err
 		}

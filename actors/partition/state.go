@@ -7,7 +7,7 @@ var ErrCorrupt = errors.New("corrupt state")
 
 // ErrPlans: the record belongs to a pipeline that this core does not have yet. It has not been
 // applied: the host switches the core to newer settings first.
-var ErrPlans = errors.New("record of a pipeline that starts")
+var ErrPlans = errors.New("the record belongs to a pipeline that has not started on this partition yet")
 
 // PrefixEnd returns the first key after all that begin with k; nil: there is none.
 func PrefixEnd(k []byte) []byte {

@@ -21,7 +21,7 @@ const (
 var errEnough = errors.New("the response is full")
 
 // errNoQuery: another process has sent a request that lacks what it is about.
-var errNoQuery = fmt.Errorf("%w: a request without a query", device.ErrArgument)
+var errNoQuery = fmt.Errorf("%w: the request contains no query", device.ErrArgument)
 
 // findRows reads the next rows of a query in a partition, a slice at a time. Rows come in
 // the order of their keys.

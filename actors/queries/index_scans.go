@@ -78,7 +78,7 @@ func (x *Indexer) addAutoIndexes(ctx context.Context) {
 			return nil
 		})
 		if err != nil && !errors.Is(err, errUnchanged) && ctx.Err() == nil {
-			x.Logger.Warn("make an index for queries", "path", p, "err", err)
+			x.Logger.Warn("cannot create an automatic index for device queries", "path", p, "err", err)
 		}
 	}
 }

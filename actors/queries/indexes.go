@@ -78,7 +78,7 @@ func (x *Indexer) indexSetting() (s indexSetting, err error) {
 		err = json.Unmarshal(v, &s)
 	}
 	if err != nil {
-		err = fmt.Errorf("setting %s: %w", settingIndexes, err)
+		err = fmt.Errorf("cannot parse the stored setting %s: %w", settingIndexes, err)
 	}
 	return s, err
 }
@@ -132,7 +132,7 @@ func (x *Indexer) CreateIndex(ctx context.Context, path string, a device.Audit) 
 			return errUnchanged
 		}
 		if len(s.Paths) == maxOwnIndexes {
-			return fmt.Errorf("%w: there are %d indexes, as many as are allowed; drop one first", device.ErrArgument, maxOwnIndexes)
+			return fmt.Errorf("%w: the hub already has the maximum of %d indexes; drop an index first", device.ErrArgument, maxOwnIndexes)
 		}
 		without(&s.Never, text)
 		without(&s.Queries, text)
@@ -163,7 +163,7 @@ func (x *Indexer) DropIndex(ctx context.Context, path string, a device.Audit) er
 		}
 		wanted, err := x.wantedIndexes()
 		if err == nil && wanted[text] != nil {
-			return fmt.Errorf("%w: the index on %s is there for the target condition of a configuration and goes with it", device.ErrArgument, text)
+			return fmt.Errorf("%w: cannot drop the index on %s because a configuration's target condition uses it; the index is removed with that configuration", device.ErrArgument, text)
 		}
 		return fmt.Errorf("%w: %s", query.ErrNoIndex, text)
 	})
@@ -179,7 +179,7 @@ func without(list *[]string, text string) bool {
 }
 
 // errUnchanged ends a change that would change nothing.
-var errUnchanged = errors.New("as it is")
+var errUnchanged = errors.New("the list of indexes is unchanged")
 
 func (x *Indexer) changeIndexes(ctx context.Context, action, path string, a device.Audit, change func(*indexSetting) error) error {
 	c := device.SettingChange{Setting: settingIndexes, Action: action, Object: "indexes/" + path, Audit: a}
@@ -187,7 +187,7 @@ func (x *Indexer) changeIndexes(ctx context.Context, action, path string, a devi
 		var s indexSetting
 		if old != nil {
 			if err := json.Unmarshal(old, &s); err != nil {
-				return nil, fmt.Errorf("setting %s: %w", settingIndexes, err)
+				return nil, fmt.Errorf("cannot parse the stored setting %s: %w", settingIndexes, err)
 			}
 		}
 		if err := change(&s); err != nil {
@@ -222,7 +222,7 @@ func (x *Indexer) Indexes(ctx context.Context) ([]query.Index, error) {
 	for p := range x.Registry.Partitions() {
 		states, err := registry.Ask(ctx, x.Registry, p, getIndexes{})
 		if err != nil {
-			return nil, fmt.Errorf("indexes of partition %d: %w", p, err)
+			return nil, fmt.Errorf("cannot list the indexes of partition %d: %w", p, err)
 		}
 		for _, s := range states {
 			if v := views[s.Path]; v != nil && s.Ready {

@@ -47,7 +47,7 @@ func (qs *Queries) queryJobs(ctx context.Context, q *query.Query, from query.Cur
 			did, mid := rows[i].Ref()
 			text, err := rows[i].Job.AppendRow(nil, did, mid, &rows[i].Row)
 			if err != nil {
-				return query.Page{}, fmt.Errorf("row of job %s: %w", at.job, err)
+				return query.Page{}, fmt.Errorf("cannot read a device's status in job %s: %w", at.job, err)
 			}
 			if !q.Match(query.JobRow{Text: string(text)}) {
 				continue

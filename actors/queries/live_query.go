@@ -55,9 +55,9 @@ func (l *Live) add(s *LiveQuery) error {
 	defer l.mu.Unlock()
 	switch {
 	case l.stopped:
-		return fmt.Errorf("the node stops: %w", device.ErrUnavailable)
+		return fmt.Errorf("the node is shutting down: %w", device.ErrUnavailable)
 	case len(l.queries) >= l.Queries:
-		return fmt.Errorf("%d live queries are followed already: %w", l.Queries, device.ErrBusy)
+		return fmt.Errorf("this node has reached its limit of %d live queries: %w", l.Queries, device.ErrBusy)
 	}
 	l.queries[s] = struct{}{}
 	return nil

@@ -54,7 +54,7 @@ func (f *liveFeed) slice(ctx context.Context, p *livePart) bool {
 		return true // resync has started the scan again
 	}
 	if found.unreadable != nil {
-		f.live.logger.Error("a live query can't read a twin; repair or delete it", "partition", f.partition, "err", found.unreadable)
+		f.live.logger.Error("a live query cannot read a device twin; repair the twin or delete the device", "partition", f.partition, "err", found.unreadable)
 		p.query.cut(CutFailed)
 		return true
 	}

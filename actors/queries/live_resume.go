@@ -28,20 +28,20 @@ func (l *Live) resumable(ctx context.Context, after []device.LogPosition) (reaso
 		r, ok := ranges[at.Partition]
 		switch {
 		case !ok:
-			return "", fmt.Errorf("%w: partition %d of %d", device.ErrArgument, at.Partition, len(ranges))
+			return "", fmt.Errorf("%w: partition %d does not exist; the hub has %d partitions", device.ErrArgument, at.Partition, len(ranges))
 		case at.Next < r.Start:
-			return "the log no longer holds all that has changed since", nil
+			return "the log no longer contains all changes since the resume position", nil
 		case at.Next > r.High:
-			return "the position is beyond the end of the log", nil
+			return "the resume position is beyond the end of the log", nil
 		}
 		named[at.Partition] = true
 		records += r.High - at.Next
 	}
 	if len(named) < len(ranges) {
-		return "the position does not name every partition", nil
+		return "the resume position does not include every partition", nil
 	}
 	if records > maxResumeRecords {
-		return fmt.Sprintf("more than %d records have come since", maxResumeRecords), nil
+		return fmt.Sprintf("more than %d records were written after the resume position", maxResumeRecords), nil
 	}
 	return "", l.registry.Await(ctx, after)
 }
@@ -65,9 +65,9 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 		select {
 		case <-p.attached:
 		case <-ctx.Done():
-			return fmt.Errorf("%w: a partition has no core to follow it", device.ErrUnavailable)
+			return fmt.Errorf("%w: cannot resume the live query because a partition is not running", device.ErrUnavailable)
 		case <-l.ctx.Done():
-			return fmt.Errorf("the node stops: %w", device.ErrUnavailable)
+			return fmt.Errorf("the node is shutting down: %w", device.ErrUnavailable)
 		}
 	}
 	ranges, err := l.log.Offsets(ctx, l.deviceLog)
@@ -78,14 +78,14 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 	for p := range parts {
 		changed[p], err = l.changedSince(ctx, int32(p), from[p], ranges[int32(p)].High, parts[p].modules)
 		if errors.Is(err, errUnknownChange) || errors.Is(err, eventlog.ErrOffsetOutOfRange) {
-			lq.reset("the log can't tell all that has changed since")
+			lq.reset("cannot determine all changes since the resume position from the log")
 			for i, f := range l.feeds {
 				f.release(parts[i], nil, false)
 			}
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("read what has changed since %d:%d: %w: %w", p, from[p], device.ErrUnavailable, err)
+			return fmt.Errorf("cannot read the changes in partition %d since offset %d: %w: %w", p, from[p], device.ErrUnavailable, err)
 		}
 	}
 	for p, f := range l.feeds {
@@ -95,7 +95,7 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 }
 
 // errUnknownChange ends a read of the log that can't tell which documents have changed.
-var errUnknownChange = errors.New("the records do not name what they change")
+var errUnknownChange = errors.New("the log records do not identify which devices they change")
 
 // changedSince returns the keys of the documents that records of a range of the
 // log may have changed. For a query of modules, the id of a device stands for all

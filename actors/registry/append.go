@@ -20,7 +20,7 @@ func (reg *Registry) Submit(ctx context.Context, kind, deviceID string, body []b
 	request, err := reg.pending.add(done, bounded)
 	if err != nil {
 		reg.metrics.busy.Inc()
-		done(partition.Reply{Err: fmt.Errorf("%d requests wait for their answer: %w", maxPendingRequests, err)})
+		done(partition.Reply{Err: fmt.Errorf("this node already has %d pending requests: %w", maxPendingRequests, err)})
 		return func() {}
 	}
 	r := ControlRecord(reg.topics.DeviceLog, kind, deviceID, body, headers)
@@ -53,7 +53,7 @@ func (reg *Registry) Call(ctx context.Context, kind, deviceID string, body []byt
 		return r, r.Err
 	case <-ctx.Done():
 		cancel()
-		return partition.Reply{}, fmt.Errorf("%s of device %s: partition %d did not answer: %w", kind, deviceID, reg.PartitionOf(deviceID), device.ErrUnavailable)
+		return partition.Reply{}, fmt.Errorf("the %s request for device %s got no response from partition %d: %w", kind, deviceID, reg.PartitionOf(deviceID), device.ErrUnavailable)
 	}
 }
 

@@ -35,7 +35,7 @@ func (reg *Registry) AuditSettings(ctx context.Context, changes ...device.Settin
 		}
 		reg.append(ctx, r, func(err error) {
 			if err != nil {
-				err = fmt.Errorf("note %s of %s: %w", c.Action, c.Object, err)
+				err = fmt.Errorf("cannot record the action %s on %s in the audit log: %w", c.Action, c.Object, err)
 			}
 			done <- err
 		})
@@ -47,7 +47,7 @@ func (reg *Registry) AuditSettings(ctx context.Context, changes ...device.Settin
 				return err
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("note changes of settings: %w", ctx.Err())
+			return fmt.Errorf("cannot record settings changes in the audit log: %w", ctx.Err())
 		}
 	}
 	return nil

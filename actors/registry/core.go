@@ -159,7 +159,7 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 		return d.Restore(string(rec.Key), rec.Value)
 	})
 	if err != nil {
-		return nil, 0, fmt.Errorf("rebuild from %s: %w", reg.topics.State, err)
+		return nil, 0, fmt.Errorf("cannot rebuild the device state from topic %s: %w", reg.topics.State, err)
 	}
 	d.Skip(r.Checkpoint.Offset)
 	return c, r.Checkpoint.Offset, nil

@@ -58,7 +58,7 @@ func (reg *Registry) TwinHistory(ctx context.Context, id string, visit func(*dev
 		err = tooOld(id, p, start)
 	}
 	if errors.Is(err, eventlog.ErrOffsetOutOfRange) {
-		return false, fmt.Errorf("%w: the log no longer holds this part of the device's history: retention has passed its beginning while it was read", device.ErrNoHistory)
+		return false, fmt.Errorf("%w: log retention deleted the start of the device's history while it was being read", device.ErrNoHistory)
 	}
 	return from == 0, err
 }
@@ -85,7 +85,7 @@ func (reg *Registry) historyStart(ctx context.Context, id string, p int32, start
 }
 
 func tooOld(id string, p int32, start int64) error {
-	return fmt.Errorf("%w: the log no longer holds this part of the device's history: device %s is older than the log, which starts at offset %d of partition %d; its history can be told once it was deleted and made again, or with a longer log.retention", device.ErrNoHistory, id, start, p)
+	return fmt.Errorf("%w: device %s was created before the oldest record in the log (offset %d of partition %d); history is available only for devices created within log.retention", device.ErrNoHistory, id, start, p)
 }
 
 // followRecord applies a record; nil when it changes no twin.

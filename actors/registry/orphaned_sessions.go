@@ -97,7 +97,7 @@ func (o *orphanedSessions) scan(c *devices.Core) {
 		}
 	})
 	if err != nil {
-		o.registry.logger.Warn("look for connections of a process that is gone", "partition", o.partition, "err", err)
+		o.registry.logger.Warn("cannot check for devices that were connected to a node that is gone", "partition", o.partition, "err", err)
 		o.nextScan = since + time.Minute
 		o.resetScan()
 		return
@@ -117,7 +117,7 @@ func (o *orphanedSessions) scan(c *devices.Core) {
 // finishScan ends a scan and sets the time of the next one.
 func (o *orphanedSessions) finishScan(since time.Duration) {
 	if o.disconnected > 0 {
-		o.registry.logger.Info("devices have not come back after the process that they were connected to ended; they count as disconnected", "partition", o.partition, "connections", o.disconnected)
+		o.registry.logger.Info("marked devices as disconnected because they did not reconnect after their node stopped", "partition", o.partition, "connections", o.disconnected)
 	}
 	o.done = o.found == 0
 	o.nextScan = max(o.nextTimeout, since+since/8+minScanInterval)

@@ -153,5 +153,5 @@ func (p *pendingRequests) expire() {
 	}
 	p.expireBelow = p.next
 	p.mu.Unlock()
-	p.fail(late, fmt.Errorf("the partition did not answer: %w", device.ErrUnavailable))
+	p.fail(late, fmt.Errorf("the partition did not respond in time: %w", device.ErrUnavailable))
 }

@@ -184,7 +184,7 @@ const (
 func (reg *Registry) Await(ctx context.Context, positions []device.LogPosition) error {
 	for _, want := range positions {
 		if want.Partition < 0 || want.Partition >= reg.Partitions() {
-			return fmt.Errorf("%w: partition %d of %d", device.ErrArgument, want.Partition, reg.Partitions())
+			return fmt.Errorf("%w: partition %d does not exist; the hub has %d partitions", device.ErrArgument, want.Partition, reg.Partitions())
 		}
 		for wait := minAwaitPoll; ; wait = min(2*wait, maxAwaitPoll) {
 			at, err := Ask(ctx, reg, want.Partition, getPosition{})
@@ -192,7 +192,7 @@ func (reg *Registry) Await(ctx context.Context, positions []device.LogPosition) 
 				break
 			}
 			if !pause.For(ctx, wait) {
-				return fmt.Errorf("partition %d is at %d, not yet at %d: %w", want.Partition, at, want.Next, device.ErrUnavailable)
+				return fmt.Errorf("partition %d has processed the log only up to offset %d, not yet up to %d: %w", want.Partition, at, want.Next, device.ErrUnavailable)
 			}
 		}
 	}

@@ -97,7 +97,7 @@ const replyWithin = time.Second
 // of the device log. It answers again what comes after that. What lies before was applied
 // by the earlier owner: its replies are here by now, or lost.
 func (reg *Registry) PartitionMoved(p int32, offset int64) {
-	reg.endUnanswered(p, offset, "has moved to another process")
+	reg.endUnanswered(p, offset, "has moved to another node")
 }
 
 // LinkMade is told that there is a new link to the owner of a partition. Replies may have
@@ -108,7 +108,7 @@ func (reg *Registry) LinkMade(ctx context.Context, p int32) {
 		return
 	}
 	if next, err := Ask(ctx, reg, p, getPosition{}); err == nil {
-		reg.endUnanswered(p, next, "was out of reach")
+		reg.endUnanswered(p, next, "was unreachable")
 	}
 }
 
@@ -119,6 +119,6 @@ func (reg *Registry) endUnanswered(p int32, offset int64, why string) {
 		return
 	}
 	time.AfterFunc(replyWithin, func() {
-		reg.pending.fail(lost, fmt.Errorf("partition %d %s; the change may have been made: %w", p, why, device.ErrUnavailable))
+		reg.pending.fail(lost, fmt.Errorf("partition %d %s; the change may or may not have been applied: %w", p, why, device.ErrUnavailable))
 	})
 }

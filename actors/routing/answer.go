@@ -54,7 +54,7 @@ func (rt *Router) Answer(ctx context.Context, m RouterMessage) (any, error) {
 		yes, err := rt.isRoutingHere(ctx, m)
 		return &isRoutingReply{yes}, err
 	}
-	return nil, fmt.Errorf("%w: a %T to the router", device.ErrArgument, m)
+	return nil, fmt.Errorf("%w: unexpected request type %T for the message router", device.ErrArgument, m)
 }
 
 func (rt *Router) ownEndpoints() *endpoints {

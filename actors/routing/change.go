@@ -31,7 +31,7 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 		var r devices.Routing
 		if old != nil {
 			if err := json.Unmarshal(old, &r); err != nil {
-				return nil, fmt.Errorf("setting %s: %w", Setting, err)
+				return nil, fmt.Errorf("cannot parse the stored setting %s: %w", Setting, err)
 			}
 		}
 		if err := change(&r); err != nil {

@@ -132,7 +132,7 @@ func (rt *Router) routingSetting() (*devices.RoutingPlan, error) {
 		return p, nil
 	}
 	if err := json.Unmarshal(v, &p.Routing); err != nil {
-		return nil, fmt.Errorf("setting %s: %w", Setting, err)
+		return nil, fmt.Errorf("cannot parse the stored setting %s: %w", Setting, err)
 	}
 	return p, nil
 }
@@ -196,7 +196,7 @@ func (rt *Router) ensureEndpoints(ctx context.Context, p *devices.RoutingPlan) (
 		}
 		spec.Partitions = rt.Registry.Partitions()
 		if err := rt.Log.EnsureTopics(ctx, spec); err != nil {
-			setupErrors[endpoint] = fmt.Sprintf("topic %s can't be made: %v", spec.Name, err)
+			setupErrors[endpoint] = fmt.Sprintf("cannot create topic %s: %v", spec.Name, err)
 		}
 		return nil
 	}

@@ -103,7 +103,7 @@ func (w *webhook) post(ctx context.Context, recs []*eventlog.Record) error {
 			// The receiver may be down for long. What it accepted before must not be
 			// posted again when the node ends meanwhile.
 			if err := w.commit(ctx); err != nil {
-				w.router.Logger.Warn("webhook: save progress", "webhook", w.name, "err", err)
+				w.router.Logger.Warn("cannot save a webhook's delivery position", "webhook", w.name, "err", err)
 			}
 		}
 		wait = min(2*wait, o.MaxWait)
@@ -115,7 +115,7 @@ func (w *webhook) attempt(ctx context.Context, batch []Message) error {
 	hooks := w.router.plan.Load().Routing.Webhooks
 	i := slices.IndexFunc(hooks, func(h devices.Webhook) bool { return h.Name == w.name })
 	if i < 0 {
-		return fmt.Errorf("webhook %s is gone", w.name)
+		return fmt.Errorf("webhook %s no longer exists", w.name)
 	}
 	ctx, cancel := context.WithTimeout(ctx, webhookTimeout)
 	defer cancel()
@@ -143,7 +143,7 @@ func (w *webhook) deadLetter(ctx context.Context, r *eventlog.Record, cause erro
 	select {
 	case err := <-done:
 		if err != nil {
-			return fmt.Errorf("write a dead letter: %w", err)
+			return fmt.Errorf("cannot write to the dead-letter topic: %w", err)
 		}
 	case <-ctx.Done():
 		return ctx.Err()

@@ -22,7 +22,7 @@ type WebhookSender interface {
 }
 
 // ErrRefused: the receiver of a webhook will not take a batch.
-var ErrRefused = errors.New("the receiver refused it")
+var ErrRefused = errors.New("the webhook receiver rejected the request")
 
 // Message is a message for a webhook; its headers are those of the
 // built-in endpoint (docs/internals/formats/messages.md) and the message's place in the
@@ -139,7 +139,7 @@ func (rt *Router) webhookStatus() []WebhookStatus {
 }
 
 // errTopicGone: the topic was deleted, and perhaps created again.
-var errTopicGone = errors.New("its topic was deleted; it goes on when the node has made it again")
+var errTopicGone = errors.New("the webhook's queue topic was deleted; delivery continues when the node has created the topic again")
 
 // run posts until ctx ends. When the log can't be reached it waits.
 //
@@ -214,7 +214,7 @@ func (w *webhook) setReadError(err error) {
 	switch {
 	case err != nil:
 		if !w.unreadable {
-			w.router.Logger.Warn("webhook: read its topic", "webhook", w.name, "topic", w.topic, "err", err)
+			w.router.Logger.Warn("cannot read a webhook's queue topic", "webhook", w.name, "topic", w.topic, "err", err)
 		}
 		w.setState("retrying", err)
 	case w.unreadable:

@@ -24,7 +24,7 @@ const (
 const Retention = "retention"
 
 // ErrRestoring: the log holds a part of a backup.
-var ErrRestoring = errors.New("the log holds a part of a backup")
+var ErrRestoring = errors.New("the log contains a partially restored backup")
 
 // OfTheLog reports whether a setting is true of one log alone, and so is neither backed up
 // nor restored.
@@ -39,7 +39,7 @@ func (s *Settings) Offset(key string) (first int64, err error) {
 		return 0, nil
 	}
 	if err := json.Unmarshal(v, &first); err != nil || first <= 0 {
-		return 0, fmt.Errorf("setting %s: %.40q is no offset", key, v)
+		return 0, fmt.Errorf("the stored setting %s has the value %.40q, which is not an offset", key, v)
 	}
 	return first, nil
 }

@@ -30,7 +30,7 @@ func parseRules(v []byte) (uint32, error) {
 	}
 	var r rulesSetting
 	if err := json.Unmarshal(v, &r); err != nil || r.Version == 0 {
-		return 0, fmt.Errorf("setting %s: %.40q names no version", Rules, v)
+		return 0, fmt.Errorf("the stored setting %s has the value %.40q, which is not a version number", Rules, v)
 	}
 	return r.Version, nil
 }

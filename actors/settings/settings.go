@@ -88,7 +88,7 @@ func (s *Settings) read(ctx context.Context, to int64) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("read settings: %w", err)
+		return fmt.Errorf("cannot read the hub settings: %w", err)
 	}
 	s.apply(records, to)
 	return nil
@@ -152,7 +152,7 @@ func (s *Settings) Follow(ctx context.Context, reader *eventlog.Reader) error {
 		}
 		for _, b := range batches {
 			if b.Err != nil {
-				return fmt.Errorf("follow settings: %w", b.Err)
+				return fmt.Errorf("cannot watch the hub settings for changes: %w", b.Err)
 			}
 			s.apply(b.Records, b.Next)
 		}
@@ -215,7 +215,7 @@ func (s *Settings) Pipelines() ([]pipeline.Definition, uint64, error) {
 		}
 		var d pipeline.Definition
 		if err := json.Unmarshal(s.values[k], &d); err != nil {
-			return nil, 0, fmt.Errorf("setting %s: %w", k, err)
+			return nil, 0, fmt.Errorf("cannot parse the stored setting %s: %w", k, err)
 		}
 		list = append(list, d)
 	}
@@ -235,7 +235,7 @@ func (s *Settings) Configurations() (map[string]device.Configuration, error) {
 		}
 		var c device.Configuration
 		if err := json.Unmarshal(v, &c); err != nil {
-			return nil, fmt.Errorf("setting %s: %w", k, err)
+			return nil, fmt.Errorf("cannot parse the stored setting %s: %w", k, err)
 		}
 		all[id] = c
 	}

@@ -65,7 +65,7 @@ func (s *Settings) Transact(ctx context.Context, change func(values map[string][
 	case s.changing <- struct{}{}:
 		defer func() { <-s.changing }()
 	case <-ctx.Done():
-		return fmt.Errorf("change settings: an earlier change is under way: %w", ctx.Err())
+		return fmt.Errorf("cannot change the hub settings while an earlier change is still in progress: %w", ctx.Err())
 	}
 	t := transaction{Settings: s, id: rand.Text(), change: change}
 	s.expect(t.id)
@@ -77,9 +77,10 @@ func (s *Settings) Transact(ctx context.Context, change func(values map[string][
 		}
 		if attempt == transactAttempts || !s.takeTurn(ctx, attempt) {
 			if caller.Err() != nil {
-				return fmt.Errorf("change settings: %w (%w)", caller.Err(), err)
+				return fmt.Errorf("cannot change the hub settings: %w (%w)", caller.Err(), err)
 			}
-			return fmt.Errorf("%w: the log confirmed none of %d attempts to change settings; see what they are and try again; if that does not help, look at the health of the log, and in the audit trail for who changes settings all the time: %w",
+			return fmt.Errorf("%w: the log confirmed none of %d attempts to change the hub settings; check the current settings and try again; "+
+				"if this continues, check the log's health, and check the audit log for a client that keeps changing settings: %w",
 				device.ErrUnavailable, attempt, err)
 		}
 	}
@@ -169,7 +170,7 @@ func (t *transaction) failed(err error) error {
 	case eventlog.Fenced:
 		return fmt.Errorf("%w: %w", errContended, err)
 	}
-	return fmt.Errorf("write settings: %w", err)
+	return fmt.Errorf("cannot write the hub settings: %w", err)
 }
 
 // expect names the transaction whose records came looks for.

@@ -75,11 +75,11 @@ func readEnvelope(b []byte) (envelope, error) {
 	r := reader{rest: b}
 	var e envelope
 	if v := r.byte(); r.err == nil && v != envelopeVersion {
-		return e, fmt.Errorf("message of version %d, which this binary can't read", v)
+		return e, fmt.Errorf("this build cannot read cluster messages of version %d", v)
 	}
 	e.kind = kind(r.byte())
 	if e.kind >= kinds {
-		return e, fmt.Errorf("message of unknown kind %d", e.kind)
+		return e, fmt.Errorf("cluster message of unknown kind %d", e.kind)
 	}
 	e.more = r.byte()&flagMore != 0
 	e.to, e.from = r.string(maxProcess), r.string(maxProcess)
@@ -90,16 +90,16 @@ func readEnvelope(b []byte) (envelope, error) {
 		e.id = r.uvarint(math.MaxUint64)
 		partition := r.varint()
 		if partition < math.MinInt32 || partition > math.MaxInt32 {
-			return e, fmt.Errorf("partition %d in a message", partition)
+			return e, fmt.Errorf("cluster message with the invalid partition number %d", partition)
 		}
 		e.Partition, e.Claim = int32(partition), r.varint()
 		e.Body = r.rest
 	}
 	if r.err != nil {
-		return e, fmt.Errorf("message: %w", r.err)
+		return e, fmt.Errorf("cannot decode a cluster message: %w", r.err)
 	}
 	if e.from == "" || e.to == "" || e.epoch == 0 || e.seq == 0 {
-		return e, errors.New("message without sender, addressee or number")
+		return e, errors.New("cluster message without a sender, recipient or sequence number")
 	}
 	return e, nil
 }

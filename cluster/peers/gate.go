@@ -90,7 +90,7 @@ func (g *gate) refuse(from net.Addr, err error) {
 	}
 	g.mu.Unlock()
 	if !quiet {
-		g.log.Warn("refused who is no process of this hub; more are counted in gemello_cluster_strangers_total",
+		g.log.Warn("rejected a cluster connection from a client that is not a node of this hub; further rejections are counted in gemello_cluster_strangers_total",
 			"port", g.port, "from", from, "err", err)
 	}
 }

@@ -66,7 +66,7 @@ func startGossip(o *Options, v *views, t *transport, linksPort int) (*gossip, er
 	c.Delegate, c.Events, c.Alive = memberData{g}, memberEvents{g}, memberEvents{g}
 	list, err := memberlist.Create(c)
 	if err != nil {
-		return nil, fmt.Errorf("start the gossip: %w", err)
+		return nil, fmt.Errorf("cannot start the cluster membership protocol: %w", err)
 	}
 	g.list = list
 	return g, nil
@@ -83,7 +83,7 @@ func (g *gossip) update(f func(*Member)) error {
 	allowed := g.self
 	allowed.Weight, allowed.Leaving, allowed.Full, allowed.NoLog = m.Weight, m.Leaving, m.Full, m.NoLog
 	if m != allowed {
-		return errors.New("of a running process only Weight, Leaving, Full and NoLog can change")
+		return errors.New("only Weight, Leaving, Full and NoLog can be changed while a cluster member is running")
 	}
 	if err := m.check(); err != nil {
 		return err
@@ -148,7 +148,7 @@ func (g *gossip) joinRound(ctx context.Context, known bool) {
 		joins.Go(func() {
 			defer func() { <-places }()
 			if _, err := g.list.Join([]string{address}); err != nil {
-				g.opts.Logger.Debug("no process of the hub joined", "address", address, "err", err)
+				g.opts.Logger.Debug("cannot join the cluster through this address", "address", address, "err", err)
 			}
 		})
 	}
@@ -160,7 +160,7 @@ func (g *gossip) joinRound(ctx context.Context, known bool) {
 func (g *gossip) resolve(ctx context.Context, address string) []string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		g.opts.Logger.Debug("known address is no host:port", "address", address)
+		g.opts.Logger.Debug("a cluster address is not of the form host:port", "address", address)
 		return nil
 	}
 	if ip := net.ParseIP(host); ip != nil {
@@ -170,7 +170,7 @@ func (g *gossip) resolve(ctx context.Context, address string) []string {
 	defer cancel()
 	ips, err := net.DefaultResolver.LookupIPAddr(ctx, host)
 	if err != nil {
-		g.opts.Logger.Debug("known address can't be resolved", "address", address, "err", err)
+		g.opts.Logger.Debug("cannot resolve a cluster address", "address", address, "err", err)
 		return nil
 	}
 	var out []string
@@ -188,7 +188,7 @@ func (g *gossip) leave(ctx context.Context) {
 		timeout = max(min(timeout, time.Until(d)), time.Millisecond)
 	}
 	if err := g.list.Leave(timeout); err != nil {
-		g.opts.Logger.Debug("left without a word", "err", err)
+		g.opts.Logger.Debug("cannot notify the other nodes that this node is leaving", "err", err)
 	}
 }
 

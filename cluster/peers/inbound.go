@@ -55,13 +55,13 @@ type receiver struct {
 
 // call refuses all calls that are no streams: the library panics at them.
 func (r *receiver) call(_ context.Context, _ any, info *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
-	return nil, status.Errorf(codes.Unimplemented, "no method %s", info.FullMethod)
+	return nil, status.Errorf(codes.Unimplemented, "unknown gRPC method %s", info.FullMethod)
 }
 
 func (r *receiver) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 	from, ok := peer.FromContext(s.Context())
 	if !ok || info.FullMethod != receiveMethod {
-		return status.Errorf(codes.Unimplemented, "no method %s", info.FullMethod)
+		return status.Errorf(codes.Unimplemented, "unknown gRPC method %s", info.FullMethod)
 	}
 	c, ok := from.AuthInfo.(connection)
 	if !ok {
@@ -100,19 +100,19 @@ func (s *inStream) RecvMsg(m any) error {
 		}
 		return nil
 	}
-	return status.Error(codes.InvalidArgument, "neither a greeting nor messages")
+	return status.Error(codes.InvalidArgument, "the cluster frame is neither a connection request nor a message batch")
 }
 
 func (s *inStream) check(b *remote.MessageBatch) error {
 	for _, name := range b.TypeNames {
 		if name != bytesValue {
-			return fmt.Errorf("a message of type %q where only %s is taken", name, bytesValue)
+			return fmt.Errorf("cluster message of type %q; only %s is accepted", name, bytesValue)
 		}
 	}
 	size := 0
 	for _, e := range b.Envelopes {
 		if e.TypeId < 0 || int(e.TypeId) >= len(b.TypeNames) || e.SerializerId != 0 || e.Sender != 0 || e.MessageHeader != nil {
-			return errors.New("a message that is not bytes alone")
+			return errors.New("cluster message with an invalid type, or with unexpected sender, header or serializer fields")
 		}
 		e.Target, e.TargetRequestId, e.SenderRequestId = 0, 0, 0
 		size += len(e.MessageData)
@@ -127,7 +127,7 @@ func (s *inStream) check(b *remote.MessageBatch) error {
 		}
 	}
 	if s.in.waiting.Add(int64(len(b.Envelopes))) > maxWaiting || s.in.waitingBytes.Add(int64(size)) > maxWaitingBytes {
-		return errors.New("more messages than the link has credit for")
+		return errors.New("the other node sent more messages than flow control allows")
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (s *inStream) introduce(data []byte) error {
 		return err
 	}
 	if e.to != s.receiver.self {
-		return fmt.Errorf("a message for %s, which is not the process at this address", e.to)
+		return fmt.Errorf("the cluster message is addressed to %s, which is not the node at this address", e.to)
 	}
 	s.in.process, s.in.epoch = e.from, e.epoch
 	return s.receiver.opened(s.in)

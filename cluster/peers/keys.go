@@ -21,8 +21,8 @@ import (
 const keyPeriod = 7 * 24 * time.Hour
 
 var (
-	errNoKey = errors.New("it does not have the key of this hub")
-	errClock = errors.New("it has the key of this hub, but of another week: set its clock and start it again")
+	errNoKey = errors.New("the other node does not have this hub's key")
+	errClock = errors.New("the other node's cluster key is for a different week; check both clocks, then restart the node whose clock is wrong")
 )
 
 // keys are what both ports speak with: one for the packets of the gossip and one
@@ -92,7 +92,7 @@ func (k *keys) of(period int64) (*periodKeys, error) {
 	}
 	d, err := k.derive(period)
 	if err != nil {
-		return nil, fmt.Errorf("derive the keys of the cluster: %w", err)
+		return nil, fmt.Errorf("cannot derive the cluster keys from the hub key: %w", err)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()

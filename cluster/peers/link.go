@@ -111,7 +111,7 @@ func (l *link) tick() {
 	if l.out != nil {
 		l.out.ticks++
 		if l.session == nil && l.out.ticks > openBeats {
-			l.breakLocked(errors.New("the other process does not answer"))
+			l.breakLocked(errors.New("the other node is not responding"))
 		}
 	}
 	if l.in != nil {
@@ -120,7 +120,7 @@ func (l *link) tick() {
 			l.heard, l.silent = heard, 0
 		}
 		if l.silent > silentBeats {
-			l.breakLocked(errors.New("the other process is silent"))
+			l.breakLocked(errors.New("the other node has stopped sending"))
 			if l.in != nil {
 				l.in.cut()
 				l.in = nil
@@ -158,7 +158,7 @@ func (l *link) attach(in *inbound) {
 		return
 	}
 	if l.in != nil {
-		l.breakLocked(errors.New("the other process has opened a new link"))
+		l.breakLocked(errors.New("the other node has opened a new connection"))
 		if l.in != nil {
 			l.in.cut()
 		}
@@ -175,7 +175,7 @@ func (l *link) inEnded(in *inbound) {
 	}
 	l.in = nil
 	if l.session != nil {
-		l.breakLocked(errors.New("the other process has closed it"))
+		l.breakLocked(errors.New("the other node has closed the connection"))
 	}
 }
 
@@ -204,7 +204,7 @@ func (l *link) breakLocked(why error) {
 		if l.failures == warnAfter && !l.closed {
 			level = slog.LevelWarn
 		}
-		l.p.opts.Logger.Log(l.p.ctx, level, "no link to a process that is alive; let its port through, both ways",
+		l.p.opts.Logger.Log(l.p.ctx, level, "cannot connect to a node that is running; open its cluster ports in both directions",
 			"process", l.process, "address", l.address, "err", why)
 		return
 	}
@@ -216,7 +216,7 @@ func (l *link) breakLocked(why error) {
 	s.failLocked()
 	l.p.metrics.links.Dec()
 	l.p.metrics.breaks.Inc()
-	l.p.opts.Logger.Log(l.p.ctx, l.level(), "link to process broke", "process", l.process, "err", why)
+	l.p.opts.Logger.Log(l.p.ctx, l.level(), "lost the connection to another node", "process", l.process, "err", why)
 	l.p.pipe.post(linkBroke(l.process))
 }
 
@@ -237,7 +237,7 @@ func (l *link) close() {
 	}
 	l.closed = true
 	close(l.quit)
-	l.breakLocked(errors.New("the process is gone"))
+	l.breakLocked(errors.New("the other node has left the cluster"))
 	if l.in != nil {
 		l.in.cut()
 		l.in = nil
@@ -254,7 +254,7 @@ func (l *link) hear(in *inbound, e *envelope) (s *session, begun bool) {
 	}
 	if e.hearing != l.out.epoch {
 		if l.session != nil {
-			l.breakLocked(errors.New("the other process hears nothing from this one"))
+			l.breakLocked(errors.New("the other node is not receiving messages from this node"))
 		}
 		return nil, false
 	}
@@ -271,7 +271,7 @@ func (l *link) lose(in *inbound) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.in == in {
-		l.breakLocked(errors.New("messages were lost"))
+		l.breakLocked(errors.New("messages between the nodes were lost"))
 		if l.in == in {
 			in.cut()
 			l.in = nil

@@ -38,11 +38,11 @@ const maxNumber = 1 << 30
 func (m Member) check() error {
 	switch {
 	case m.Process == "":
-		return errors.New("no name of this process; give one that no other ever had")
+		return errors.New("the cluster member has no process name; set a name that was never used before")
 	case len(m.Process) > maxProcess || len(m.Node) > maxNode || len(m.Zone) > maxZone:
-		return fmt.Errorf("names of process, node and zone may have %d, %d and %d bytes; shorten them", maxProcess, maxNode, maxZone)
+		return fmt.Errorf("the process, node and zone names can have at most %d, %d and %d bytes; shorten them", maxProcess, maxNode, maxZone)
 	case m.Weight < 0 || m.Weight > maxNumber || m.Formats < 0 || m.Formats > maxNumber:
-		return fmt.Errorf("weight %d and formats %d: give numbers from 0 to %d", m.Weight, m.Formats, maxNumber)
+		return fmt.Errorf("the cluster member's weight (%d) and formats (%d) must be from 0 to %d", m.Weight, m.Formats, maxNumber)
 	}
 	return nil
 }
@@ -89,13 +89,13 @@ func (m Member) meta(linksPort int) []byte {
 func memberOf(n *memberlist.Node) (Member, error) {
 	r := reader{rest: n.Meta}
 	if v := r.byte(); r.err == nil && v != metaVersion {
-		return Member{}, fmt.Errorf("metadata of version %d, which this binary can't read", v)
+		return Member{}, fmt.Errorf("this build cannot read cluster member metadata of version %d", v)
 	}
 	flags := r.byte()
 	port, weight, formats := r.uvarint(65535), r.uvarint(maxNumber), r.uvarint(maxNumber)
 	node, zone := r.string(maxNode), r.string(maxZone)
 	if r.err != nil {
-		return Member{}, fmt.Errorf("metadata: %w", r.err)
+		return Member{}, fmt.Errorf("cannot decode a cluster member's metadata: %w", r.err)
 	}
 	m := Member{
 		Process: n.Name,

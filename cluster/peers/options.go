@@ -59,13 +59,13 @@ func (o Options) withDefaults() (Options, error) {
 	var wrong []error
 	say := func(format string, args ...any) { wrong = append(wrong, fmt.Errorf(format, args...)) }
 	if o.Hub == "" {
-		say("no Hub; give the hub's id")
+		say("the option Hub is required; set it to the hub ID")
 	}
 	if len(o.Key) < 16 {
-		say("a Key of %d bytes; give the hub's key, which has 16 or more", len(o.Key))
+		say("the option Key has %d bytes; set it to the hub key, which has at least 16", len(o.Key))
 	}
 	if o.Handle == nil {
-		say("Handle is nil; give what handles messages")
+		say("the option Handle is required; set it to the message handler")
 	}
 	if err := o.Self.check(); err != nil {
 		wrong = append(wrong, err)
@@ -77,7 +77,7 @@ func (o Options) withDefaults() (Options, error) {
 		if host, port, err := splitAddress(o.Advertise); err != nil {
 			say("advertised address %q: %w", o.Advertise, err)
 		} else if host == "" || port == 0 {
-			say("advertised address %q: give the host and the port that others reach", o.Advertise)
+			say("advertised address %q: specify a host and port that other nodes can reach", o.Advertise)
 		}
 	}
 	if o.Known == nil {
@@ -105,11 +105,11 @@ func (o Options) withDefaults() (Options, error) {
 func splitAddress(address string) (host string, port int, err error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
-		return "", 0, errors.New("write it as host:port")
+		return "", 0, errors.New("the address must have the form host:port")
 	}
 	port, err = strconv.Atoi(text)
 	if err != nil || port < 0 || port > 65534 {
-		return "", 0, errors.New("the port is a number up to 65534, as links use the one after it")
+		return "", 0, errors.New("the port must be a number up to 65534, because the cluster also uses the next port")
 	}
 	return host, port, nil
 }

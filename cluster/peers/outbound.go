@@ -81,7 +81,7 @@ type outStream struct {
 	greeted           bool
 }
 
-var errEnded = errors.New("link ended")
+var errEnded = errors.New("the connection to the other node has ended")
 
 func (s *outStream) SendMsg(m any) error {
 	if s.ClientStream == nil || s.outbound.ctx.Err() != nil {

@@ -53,7 +53,7 @@ func Start(o Options) (*Peers, error) {
 	}
 	m, err := newMetrics(o.Registerer)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: registering metrics: %w", err)
+		return nil, fmt.Errorf("cluster: cannot register metrics: %w", err)
 	}
 	p := &Peers{opts: o, metrics: m, views: newViews(), links: map[string]*link{}, streams: map[string]*inbound{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
@@ -162,12 +162,12 @@ func (p *Peers) Request(ctx context.Context, process string, m Message) ([]byte,
 	select {
 	case r := <-c.done:
 		if r.err != nil {
-			return nil, fmt.Errorf("process %s: %w", process, r.err)
+			return nil, fmt.Errorf("node %s: %w", process, r.err)
 		}
 		return r.body, nil
 	case <-ctx.Done():
 		s.giveUp(id)
-		return nil, fmt.Errorf("process %s: no answer: %w", process, ctx.Err())
+		return nil, fmt.Errorf("node %s did not respond: %w", process, ctx.Err())
 	}
 }
 
@@ -181,7 +181,7 @@ func (p *Peers) Send(process string, m Message) error {
 // with calls f with the session of the link to a process.
 func (p *Peers) with(process string, m Message, f func(*session) error) (s *session, err error) {
 	if len(m.Body) > maxRequest {
-		return nil, fmt.Errorf("process %s: a message of %d bytes, where %d are the most", process, len(m.Body), maxRequest)
+		return nil, fmt.Errorf("cannot send a message of %d bytes to node %s; at most %d are allowed", len(m.Body), process, maxRequest)
 	}
 	p.mu.Lock()
 	l := p.links[process]
@@ -195,7 +195,7 @@ func (p *Peers) with(process string, m Message, f func(*session) error) (s *sess
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("process %s: %w", process, err)
+		return nil, fmt.Errorf("node %s: %w", process, err)
 	}
 	return s, nil
 }
@@ -232,7 +232,7 @@ func (p *Peers) streamOpened(in *inbound) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if last := p.streams[in.process]; last != nil && last.epoch >= in.epoch {
-		return errors.New("a stream that comes after its successor")
+		return errors.New("the other node has already opened a newer connection")
 	}
 	p.streams[in.process] = in
 	if l := p.links[in.process]; l != nil {
@@ -265,7 +265,7 @@ func (p *Peers) receive(m any) {
 func (p *Peers) receiveFrame(frame []byte) {
 	e, err := readEnvelope(frame)
 	if err != nil {
-		p.opts.Logger.Debug("dropped a frame", "err", err) // the next one will miss it
+		p.opts.Logger.Debug("dropped a cluster message", "err", err) // the next one will miss it
 		return
 	}
 	p.mu.Lock()
@@ -300,7 +300,7 @@ func (p *Peers) receiveFrame(frame []byte) {
 	p.metrics.messages.WithLabelValues(received).Inc()
 	p.metrics.bytes.WithLabelValues(received).Add(float64(len(frame)))
 	if err := p.dispatch(s, &e); err != nil {
-		p.opts.Logger.Warn("cut a link", "process", e.from, "err", err)
+		p.opts.Logger.Warn("closed the connection to another node after an invalid message", "process", e.from, "err", err)
 		in.cut()
 		return
 	}
@@ -323,7 +323,7 @@ func (p *Peers) dispatch(s *session, e *envelope) error {
 		}
 	}
 	if !p.guard(func() { p.opts.Handle(in) }) {
-		in.reply(failure, []byte("handling it panicked"))
+		in.reply(failure, []byte("the other node panicked while handling the request"))
 	}
 	return nil
 }
@@ -332,7 +332,7 @@ func (p *Peers) dispatch(s *session, e *envelope) error {
 func (p *Peers) guard(f func()) (ok bool) {
 	defer func() {
 		if r := recover(); r != nil {
-			p.opts.Logger.Error("handling a message of another process panicked", "err", r, "stack", string(debug.Stack()))
+			p.opts.Logger.Error("panic while handling a message from another node", "err", r, "stack", string(debug.Stack()))
 			ok = false
 		}
 	}()

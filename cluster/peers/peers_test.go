@@ -109,13 +109,13 @@ func TestStartSaysWhatIsWrong(t *testing.T) {
 		change func(*Options)
 		want   string
 	}{
-		"gossip port in use": {func(o *Options) { o.Listen = taken.Addr().String() }, "address already in use; end the process that has the port"},
+		"gossip port in use": {func(o *Options) { o.Listen = taken.Addr().String() }, "address already in use; stop the process that uses the port"},
 		"links port in use":  {func(o *Options) { o.Listen = (&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port - 1}).String() }, "in use"},
-		"no name":            {func(o *Options) { o.Self.Process = "" }, "give one that no other ever had"},
+		"no name":            {func(o *Options) { o.Self.Process = "" }, "set a name that was never used before"},
 		"long zone":          {func(o *Options) { o.Self.Zone = strings.Repeat("z", 200) }, "shorten"},
-		"short key":          {func(o *Options) { o.Key = []byte("short") }, "a Key of 5 bytes"},
+		"short key":          {func(o *Options) { o.Key = []byte("short") }, "Key has 5 bytes"},
 		"no port":            {func(o *Options) { o.Listen = "127.0.0.1" }, "host:port"},
-		"last port":          {func(o *Options) { o.Listen = "127.0.0.1:65535" }, "links use the one after it"},
+		"last port":          {func(o *Options) { o.Listen = "127.0.0.1:65535" }, "the cluster also uses the next port"},
 	} {
 		o := good
 		test.change(&o)

@@ -64,9 +64,9 @@ func startPipe(o *Options, host string, port int, g *gate, server, client *tls.C
 	defer func() {
 		if r := recover(); r != nil {
 			p.system.Shutdown()
-			p, err = nil, fmt.Errorf("start the links: %v", r)
+			p, err = nil, fmt.Errorf("cannot start the listener for connections between nodes: %v", r)
 			if strings.Contains(err.Error(), "failed to listen") {
-				err = inUse(net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(port))+" for links", fmt.Errorf("%v", r))
+				err = inUse(net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(port))+" for connections between nodes", fmt.Errorf("%v", r))
 			}
 		}
 	}()
@@ -80,7 +80,7 @@ func startPipe(o *Options, host string, port int, g *gate, server, client *tls.C
 		}
 	}), "courier")
 	if err != nil {
-		return nil, fmt.Errorf("start the courier: %w", err)
+		return nil, fmt.Errorf("cannot start the receiver of cluster messages: %w", err)
 	}
 	if ip := net.ParseIP(host); ip != nil && ip.To4() == nil {
 		host = "[" + host + "]"
@@ -130,7 +130,7 @@ func startPipe(o *Options, host string, port int, g *gate, server, client *tls.C
 func splitLinks(address string) (host string, port int, err error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
-		return "", 0, fmt.Errorf("address of the links: %w", err)
+		return "", 0, fmt.Errorf("invalid address for connections between nodes: %w", err)
 	}
 	port, err = strconv.Atoi(text)
 	return host, port, err
@@ -254,7 +254,7 @@ func (p *pipe) close(ctx context.Context) error {
 		select {
 		case <-p.gone:
 		case <-ctx.Done():
-			return fmt.Errorf("%d links still closing: %w", n, ctx.Err())
+			return fmt.Errorf("%d connections to other nodes were still closing at shutdown: %w", n, ctx.Err())
 		}
 	}
 	for _, id := range []string{"EndpointSupervisor", "activator"} {
@@ -264,7 +264,7 @@ func (p *pipe) close(ctx context.Context) error {
 	err := p.system.Root.PoisonFuture(p.courier).Wait()
 	p.system.Shutdown()
 	if err != nil {
-		return errors.New("a call of Handle or Link does not return")
+		return errors.New("a cluster callback (Handle or Link) did not return before shutdown")
 	}
 	return nil
 }

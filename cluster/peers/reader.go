@@ -12,7 +12,7 @@ type reader struct {
 	err  error
 }
 
-var errTruncated = errors.New("it ends too early")
+var errTruncated = errors.New("unexpected end of data")
 
 func (r *reader) take(n uint64) []byte {
 	if r.err == nil && n > uint64(len(r.rest)) {
@@ -43,7 +43,7 @@ func (r *reader) uvarint(most uint64) uint64 {
 		r.err = errTruncated
 		return 0
 	case v > most:
-		r.err = fmt.Errorf("a number of %d where %d is the most", v, most)
+		r.err = fmt.Errorf("the number %d exceeds the maximum of %d", v, most)
 		return 0
 	}
 	r.rest = r.rest[n:]

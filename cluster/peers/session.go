@@ -154,7 +154,7 @@ func (s *session) answered(e *envelope) error {
 	c.size += len(e.Body)
 	s.arriving += len(e.Body)
 	if c.size > maxAnswer || s.arriving > maxAnswers+maxRequest {
-		return fmt.Errorf("answers of %d bytes are more than was agreed on", s.arriving)
+		return fmt.Errorf("the other node's responses (%d bytes) exceed the size limit", s.arriving)
 	}
 	if e.more {
 		return nil
@@ -192,9 +192,9 @@ func (s *session) answer(id uint64, k kind, body []byte) {
 	}
 	s.unanswered--
 	if len(body) > maxAnswer {
-		k, body = failure, fmt.Appendf(nil, "the answer has %d bytes, where %d are the most", len(body), maxAnswer)
+		k, body = failure, fmt.Appendf(nil, "the response has %d bytes; at most %d are allowed", len(body), maxAnswer)
 	} else if s.waiting+len(body) > maxAnswers {
-		k, body = failure, []byte("too many long answers are under way; ask again later")
+		k, body = failure, []byte("too many large responses are in progress; try again later")
 	}
 	s.waiting += len(body)
 	s.answers = append(s.answers, &waitingAnswer{id, k, body})
@@ -229,12 +229,12 @@ func (s *session) pumpLocked() {
 func (s *session) whole(e *envelope) (bool, error) {
 	if e.more || s.pages != nil {
 		if s.pages != nil && (e.id != s.partial.id || e.kind != s.partial.kind) {
-			return false, fmt.Errorf("page of message %d where one of %d was due", e.id, s.partial.id)
+			return false, fmt.Errorf("received a part of cluster message %d while message %d was incomplete", e.id, s.partial.id)
 		}
 		s.partial = *e
 		s.pages = append(s.pages, e.Body)
 		if s.size += len(e.Body); s.size > maxRequest {
-			return false, fmt.Errorf("a message of more than %d bytes", maxRequest)
+			return false, fmt.Errorf("the cluster message is larger than %d bytes", maxRequest)
 		}
 		if e.more {
 			return false, nil

@@ -79,7 +79,7 @@ func (t *transport) bind() error {
 }
 
 func inUse(address string, err error) error {
-	return fmt.Errorf("can't listen on %s: %w; end the process that has the port, or choose another", address, err)
+	return fmt.Errorf("cannot listen on %s: %w; stop the process that uses the port, or choose another port", address, err)
 }
 
 // advertised is the address that others are told.
@@ -87,7 +87,7 @@ func advertised(o *Options, bound *net.TCPAddr) (*net.TCPAddr, error) {
 	if o.Advertise != "" {
 		a, err := net.ResolveTCPAddr("tcp", o.Advertise)
 		if err != nil {
-			return nil, fmt.Errorf("advertised address %s: %w; give one that others reach", o.Advertise, err)
+			return nil, fmt.Errorf("advertised address %s: %w; specify an address that other nodes can reach", o.Advertise, err)
 		}
 		return a, nil
 	}
@@ -96,14 +96,14 @@ func advertised(o *Options, bound *net.TCPAddr) (*net.TCPAddr, error) {
 	}
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {
-		return nil, fmt.Errorf("find the address of this machine: %w; give the one to advertise", err)
+		return nil, fmt.Errorf("cannot determine this machine's IP address: %w; set cluster.advertise", err)
 	}
 	for _, a := range addresses {
 		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && n.IP.To4() != nil {
 			return &net.TCPAddr{IP: n.IP, Port: bound.Port}, nil
 		}
 	}
-	return nil, errors.New("this machine has no address but loopback ones; give the one to advertise")
+	return nil, errors.New("this machine has only loopback addresses; set cluster.advertise")
 }
 
 func (t *transport) readPackets() {
@@ -209,7 +209,7 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 	stream := tls.Client(c, t.client)
 	if err := stream.HandshakeContext(ctx); err != nil {
 		c.Close()
-		return nil, fmt.Errorf("connect to %s: %w", address, err)
+		return nil, fmt.Errorf("cannot connect to %s: %w", address, err)
 	}
 	return stream, nil
 }

@@ -96,7 +96,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 	if a.output.find(`(node is gone).*`+b.name) == "" {
 		t.Error("the log of the node has no line about the dead one")
 	}
-	for name, want := range map[string]string{c.name: "the node is running", "nobody": "the nodes that are gone: " + b.name} {
+	for name, want := range map[string]string{c.name: "the node is running", "nobody": "the nodes that are gone are: " + b.name} {
 		if code, _, stderr := a.run(t, "", "node", "forget", name); code == exitDone || !strings.Contains(stderr, want) {
 			t.Errorf("forget %s: code %d, %s; want an error with %q", name, code, stderr, want)
 		}
@@ -110,7 +110,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 
 	log.kill()
 	for _, p := range []*program{a, alone} {
-		code, out := p.says(t, `^unavailable(?s:.*)devices: unknown: the log does not answer(?s:.*)log is unavailable`, "status")
+		code, out := p.says(t, `^unavailable(?s:.*)devices: unknown: the log is not responding(?s:.*)log is unavailable`, "status")
 		if code != exitFailed || strings.Contains(out, "partition 0") {
 			t.Errorf("without the log, status exits with %d and says:\n%s", code, out)
 		}

@@ -113,7 +113,7 @@ func TestConsolePrintsALinkThatSignsIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, stderr := n.run(t, "", "console")
-	wantOneLine(t, code, exitUsage, stdout, stderr, "no node runs", "gemello serve")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "no node is running", "gemello serve")
 	http.DefaultClient.CloseIdleConnections()
 	startTestNode(t, n.data, "--listeners.admin", net.JoinHostPort("127.0.0.1", at.Port()))
 	if status, answer := p.ask("GET", "/api/v1/session", ""); status != 401 || !strings.Contains(answer, "gemello console") {

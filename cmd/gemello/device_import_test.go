@@ -130,7 +130,7 @@ func TestImportTellsWhichLinesWereRefused(t *testing.T) {
 		t.Errorf("code %d", code)
 	}
 	for _, part := range []string{
-		"line 2: ", "(400006 IotHubFormatError)", "line 3: ", "(400004 ArgumentInvalid)", `line 5: "big": the identity was imported, its twin was not`,
+		"line 2: ", "(400006 IotHubFormatError)", "line 3: ", "(400004 ArgumentInvalid)", `line 5: "big": the device identity was imported, but its twin was not`,
 		`line 6: "old": `, "(409001 DeviceAlreadyExists)", `line 7: "gone": `, "(404001 DeviceNotFound)", `line 8: "w": `, "6 devices failed",
 	} {
 		if !strings.Contains(stderr, part) {
@@ -274,7 +274,7 @@ func TestImportGoesOnBehindALineThatIsNoText(t *testing.T) {
 	if code != exitFailed || stdout != "imported 2 devices, 0 unchanged, 3 failed\n" {
 		t.Errorf("code %d, stdout %q", code, stdout)
 	}
-	for _, part := range []string{"line 2: ", "the line has more than", "line 3: ", "Windows-1252", "line 4, column 11: it ends too early"} {
+	for _, part := range []string{"line 2: ", "the line has more than", "line 3: ", "Windows-1252", "line 4, column 11: unexpected end of JSON"} {
 		if !strings.Contains(stderr, part) {
 			t.Errorf("stderr %.600q lacks %q", stderr, part)
 		}

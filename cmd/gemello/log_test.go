@@ -124,7 +124,7 @@ func TestLogNamesWhatIsWrong(t *testing.T) {
 		{"retention", []string{"--data", "d", "--retention", "long"}, []string{"--retention", `"long"`, "a duration"}},
 		{"size", []string{"--data", "d", "--retention-bytes", "much"}, []string{"--retention-bytes", `"much"`, "a size"}},
 		{"busy port", []string{"--data", "d", "--listen", taken.Addr().String()}, []string{"--listen: port", "in use", "choose another port with --listen"}},
-		{"log of an earlier version", []string{"--data", old, "--listen", "127.0.0.1:0"}, []string{old, "earlier version", "gemello device export", "new data directory"}},
+		{"log of an earlier version", []string{"--data", old, "--listen", "127.0.0.1:0"}, []string{old, "older version", "gemello device export", "new data directory"}},
 		{"busy metrics", []string{"--data", "d", "--listen", "127.0.0.1:0", "--metrics", taken.Addr().String()}, []string{"--metrics", "choose another"}},
 		{"a file as data", []string{"--data", users, "--listen", "127.0.0.1:0"}, []string{users}},
 	} {

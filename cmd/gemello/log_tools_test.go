@@ -66,7 +66,7 @@ func TestLogToolsNameWhatIsWrong(t *testing.T) {
 		parts []string
 	}{
 		{"no data", []string{"verify"}, exitUsage, []string{"log verify", "--data is needed"}},
-		{"no log", []string{"verify", "--data", empty}, exitFailed, []string{empty, "holds no log"}},
+		{"no log", []string{"verify", "--data", empty}, exitFailed, []string{empty, "does not contain a log"}},
 		{"offset below zero", []string{"dump", "--data", empty, "--from", "-1"}, exitUsage, []string{"--from"}},
 		{"argument", []string{"repair", "x"}, exitUsage, []string{"x"}},
 	} {

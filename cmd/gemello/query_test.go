@@ -71,7 +71,7 @@ func TestQueryAndIndexCommands(t *testing.T) {
 		t.Errorf("dropped: %q", got)
 	}
 	for _, c := range []struct{ args, want string }{
-		{"index drop tags.site", "no such index"}, {"index create tags", "can't be indexed"}, {"query SELECT", "line 1, column 7"},
+		{"index drop tags.site", "no such index"}, {"index create tags", "cannot index"}, {"query SELECT", "line 1, column 7"},
 	} {
 		code, _, stderr := n.run(t, "", strings.Fields(c.args)...)
 		if code != exitFailed || !strings.Contains(stderr, c.want) {

@@ -96,8 +96,8 @@ func TestABackupIsCheckedAgainstTheHubsKey(t *testing.T) {
 		says             string
 	}{
 		{own, key, exitDone, exitDone, ""}, {with, key, exitDone, exitDone, ""},
-		{own, other, exitFailed, exitFailed, "another hub key"}, {with, other, exitFailed, exitFailed, "another hub key"},
-		{first, key, exitFailed, exitDone, "without a seal"},
+		{own, other, exitFailed, exitFailed, "a different hub key"}, {with, other, exitFailed, exitFailed, "a different hub key"},
+		{first, key, exitFailed, exitDone, "unsigned format"},
 	} {
 		if code, _, stderr := (shell{}).run(t, "backup", "verify", c.file, "--key-file", c.key); code != c.verify || !strings.Contains(stderr, c.says) {
 			t.Errorf("%d: verify: %d %s", i, code, stderr)

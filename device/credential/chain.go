@@ -14,7 +14,7 @@ const maxChain = 10
 var oidCommonName = asn1.ObjectIdentifier{2, 5, 4, 3}
 
 // ErrCertificate says that a certificate does not prove the name it was shown for.
-var ErrCertificate = errors.New("certificate does not prove the name")
+var ErrCertificate = errors.New("invalid client certificate")
 
 // VerifyChain checks that a client's certificate, the first of the chain, has
 // name as its common name and leads over the rest of the chain, in any order, to
@@ -23,15 +23,15 @@ var ErrCertificate = errors.New("certificate does not prove the name")
 func VerifyChain(chain []*x509.Certificate, roots *x509.CertPool, name string, now time.Time) (until time.Time, err error) {
 	switch {
 	case len(chain) == 0 || len(chain) > maxChain:
-		return until, fmt.Errorf("%w: a chain of %d certificates, allowed are 1 to %d", ErrCertificate, len(chain), maxChain)
+		return until, fmt.Errorf("%w: the certificate chain has %d certificates; it must have 1 to %d", ErrCertificate, len(chain), maxChain)
 	case roots == nil:
-		return until, fmt.Errorf("%w: the hub trusts no CA for devices; name one with tls.device_ca", ErrCertificate)
+		return until, fmt.Errorf("%w: the hub has no trusted CA for device certificates; set tls.device_ca", ErrCertificate)
 	case chain[0].Subject.CommonName != name:
-		return until, fmt.Errorf("%w: the common name is %.140q, not %q", ErrCertificate, chain[0].Subject.CommonName, name)
+		return until, fmt.Errorf("%w: the certificate's common name is %.140q, but must be %q", ErrCertificate, chain[0].Subject.CommonName, name)
 	case commonNames(chain[0]) > 1:
-		return until, fmt.Errorf("%w: it has several common names, so a CA may have checked another than %q", ErrCertificate, name)
+		return until, fmt.Errorf("%w: the certificate has several common names; it must have only the name %q", ErrCertificate, name)
 	case chain[0].IsCA:
-		return until, fmt.Errorf("%w: it is that of a CA", ErrCertificate)
+		return until, fmt.Errorf("%w: a CA certificate cannot be used as a device certificate", ErrCertificate)
 	}
 	between := x509.NewCertPool()
 	for _, c := range chain[1:] {

@@ -37,7 +37,7 @@ func ParseConnectionString(s string) (ConnectionString, error) {
 		name, value, ok := strings.Cut(pair, "=")
 		name = strings.TrimSpace(name)
 		if !ok {
-			return c, fmt.Errorf("%w: a part has no \"=\"", ErrConnectionString)
+			return c, fmt.Errorf("%w: every part between semicolons must have the form NAME=VALUE", ErrConnectionString)
 		}
 		if seen[name] {
 			return c, fmt.Errorf("%w: %.32q is given twice", ErrConnectionString, name)

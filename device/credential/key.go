@@ -18,7 +18,7 @@ const (
 )
 
 // ErrKey is returned for text that is not a key.
-var ErrKey = errors.New("a key is base64 text of 16 to 64 bytes")
+var ErrKey = errors.New("a key must be 16 to 64 bytes, encoded as base64")
 
 const redacted = "[redacted]"
 
@@ -40,7 +40,7 @@ func ParseKey(text string) (Key, error) {
 func NewKey(random io.Reader) (Key, error) {
 	b := make([]byte, keyBytes)
 	if _, err := io.ReadFull(random, b); err != nil {
-		return Key{}, fmt.Errorf("make a key: %w", err)
+		return Key{}, fmt.Errorf("cannot generate a key: %w", err)
 	}
 	return Key{b}, nil
 }

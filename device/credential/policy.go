@@ -49,7 +49,7 @@ next:
 				continue next
 			}
 		}
-		return 0, fmt.Errorf("permission %q, allowed are %s", name, AllPermissions)
+		return 0, fmt.Errorf("unknown permission %q; the permissions are %s", name, AllPermissions)
 	}
 	return p, nil
 }
@@ -63,9 +63,9 @@ const (
 
 // Errors of policies.
 var (
-	ErrPolicy = errors.New("invalid policy")
+	ErrPolicy = errors.New("invalid shared access policy")
 	// ErrLastOwner refuses a change that would leave nobody with all rights.
-	ErrLastOwner = errors.New("the last policy with all rights stays")
+	ErrLastOwner = errors.New("at least one shared access policy must have all permissions")
 )
 
 // Policy is a shared access policy: who holds one of its keys has its rights.
@@ -96,30 +96,30 @@ func BuiltinPolicies(random io.Reader) ([]Policy, error) {
 // ValidatePolicies checks a set of policies. The error wraps ErrPolicy.
 func ValidatePolicies(policies []Policy) error {
 	if len(policies) > MaxPolicies {
-		return fmt.Errorf("%w: %d policies, %d are allowed", ErrPolicy, len(policies), MaxPolicies)
+		return fmt.Errorf("%w: the hub would have %d policies; at most %d are allowed", ErrPolicy, len(policies), MaxPolicies)
 	}
 	names := map[string]bool{}
 	service := 0
 	for _, p := range policies {
 		if p.Name == "" || len(p.Name) > maxPolicyName || strings.ContainsAny(p.Name, "&=; \t\r\n/") {
-			return fmt.Errorf("%w: the name %.70q has 1 to %d characters without blanks and & = ; /", ErrPolicy, p.Name, maxPolicyName)
+			return fmt.Errorf("%w: the policy name %.70q must have 1 to %d characters and must not contain spaces or any of & = ; /", ErrPolicy, p.Name, maxPolicyName)
 		}
 		if names[p.Name] {
-			return fmt.Errorf("%w: %s is given twice", ErrPolicy, p.Name)
+			return fmt.Errorf("%w: policy %s is defined twice", ErrPolicy, p.Name)
 		}
 		names[p.Name] = true
 		if p.Permissions == 0 || p.Permissions > AllPermissions {
-			return fmt.Errorf("%w: %s has no permissions", ErrPolicy, p.Name)
+			return fmt.Errorf("%w: policy %s has no permissions", ErrPolicy, p.Name)
 		}
 		if p.Keys.Primary.IsZero() || p.Keys.Secondary.IsZero() {
-			return fmt.Errorf("%w: %s needs two keys", ErrPolicy, p.Name)
+			return fmt.Errorf("%w: policy %s requires a primary and a secondary key", ErrPolicy, p.Name)
 		}
 		if p.Permissions.Has(ServiceConnect) {
 			service++
 		}
 	}
 	if service > MaxServicePolicies {
-		return fmt.Errorf("%w: %d with ServiceConnect, %d are allowed", ErrPolicy, service, MaxServicePolicies)
+		return fmt.Errorf("%w: %d policies would have the ServiceConnect permission; at most %d are allowed", ErrPolicy, service, MaxServicePolicies)
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (s *Sealer) SealPolicy(p Policy) ([]byte, error) {
 func (s *Sealer) OpenPolicy(b []byte) (Policy, error) {
 	var in storedPolicy
 	if err := json.Unmarshal(b, &in); err != nil || in.Format != policyFormat {
-		return Policy{}, fmt.Errorf("%w: stored form of %d bytes", ErrPolicy, len(b))
+		return Policy{}, fmt.Errorf("%w: cannot decode the stored policy (%d bytes)", ErrPolicy, len(b))
 	}
 	perm, err := ParsePermission(in.Permissions)
 	if err != nil {

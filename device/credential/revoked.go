@@ -35,10 +35,10 @@ func ParseRevoked(text []byte) (Revoked, error) {
 		}
 		b, err := hex.DecodeString(line)
 		if err != nil || len(b) != sha1.Size && len(b) != sha256.Size {
-			return Revoked{}, fmt.Errorf("line %d is no fingerprint: %.80q; write the SHA-256 or SHA-1 of the certificate in hex", n, lines.Text())
+			return Revoked{}, fmt.Errorf("line %d is not a certificate fingerprint: %.80q; write the certificate's SHA-256 or SHA-1 hash in hex", n, lines.Text())
 		}
 		if len(r.prints) == maxRevoked {
-			return Revoked{}, fmt.Errorf("it holds more than %d fingerprints; give these devices another CA", maxRevoked)
+			return Revoked{}, fmt.Errorf("the file lists more than %d revoked certificates; move the remaining devices to a new CA instead", maxRevoked)
 		}
 		r.prints[string(b)] = struct{}{}
 	}

@@ -16,8 +16,8 @@ import (
 var (
 	ErrToken     = errors.New("malformed SAS token")
 	ErrExpired   = errors.New("the SAS token has expired")
-	ErrSignature = errors.New("the SAS token's signature matches no key")
-	ErrAudience  = errors.New("the SAS token is for another resource")
+	ErrSignature = errors.New("the SAS token was not signed with the primary or the secondary key")
+	ErrAudience  = errors.New("the SAS token is for a different resource")
 )
 
 const (
@@ -64,15 +64,15 @@ func (t Token) Format(f fmt.State, _ rune) { io.WriteString(f, t.String()) }
 func ParseToken(text string) (Token, error) {
 	var t Token
 	if len(text) > maxToken {
-		return t, fmt.Errorf("%w: longer than %d bytes", ErrToken, maxToken)
+		return t, fmt.Errorf("%w: the token is longer than %d bytes", ErrToken, maxToken)
 	}
 	text = strings.TrimSpace(text) // of a file that ends with its line
 	if len(text) <= len(scheme) || !strings.EqualFold(text[:len(scheme)], scheme) {
-		return t, fmt.Errorf("%w: it begins with %s", ErrToken, scheme)
+		return t, fmt.Errorf("%w: the token must start with %s", ErrToken, scheme)
 	}
 	text = text[len(scheme):]
 	if text[0] != ' ' && text[0] != '\t' {
-		return t, fmt.Errorf("%w: a blank after %s is missing", ErrToken, scheme)
+		return t, fmt.Errorf("%w: a space is missing after %s", ErrToken, scheme)
 	}
 	var sig string
 	var seen [4]bool
@@ -92,25 +92,25 @@ func ParseToken(text string) (Token, error) {
 			continue
 		}
 		if seen[i] {
-			return Token{}, fmt.Errorf("%w: %s is given twice", ErrToken, name)
+			return Token{}, fmt.Errorf("%w: the field %s appears twice in the token", ErrToken, name)
 		}
 		seen[i] = true
 	}
 	if t.resource == "" || sig == "" || t.expiry == "" {
-		return Token{}, fmt.Errorf("%w: sr, sig and se are needed", ErrToken)
+		return Token{}, fmt.Errorf("%w: the token must have the fields sr, sig and se", ErrToken)
 	}
 	var err error
 	if t.Policy, err = url.PathUnescape(t.Policy); err != nil {
-		return Token{}, fmt.Errorf("%w: skn", ErrToken)
+		return Token{}, fmt.Errorf("%w: the policy name (skn) has invalid URL encoding", ErrToken)
 	}
 	if t.Expires, err = parseExpiry(t.expiry); err != nil {
 		return Token{}, err
 	}
 	if sig, err = url.PathUnescape(sig); err != nil {
-		return Token{}, fmt.Errorf("%w: sig", ErrToken)
+		return Token{}, fmt.Errorf("%w: the signature (sig) has invalid URL encoding", ErrToken)
 	}
 	if t.mac, err = base64.StdEncoding.DecodeString(sig); err != nil {
-		return Token{}, fmt.Errorf("%w: sig", ErrToken)
+		return Token{}, fmt.Errorf("%w: the signature (sig) is not valid base64", ErrToken)
 	}
 	return t, nil
 }
@@ -120,16 +120,16 @@ const maxExpiryDigits = 18
 
 func parseExpiry(s string) (time.Time, error) {
 	if len(s) > maxExpiryDigits {
-		return time.Time{}, fmt.Errorf("%w: se has more than %d digits", ErrToken, maxExpiryDigits)
+		return time.Time{}, fmt.Errorf("%w: the expiry time (se) has more than %d digits", ErrToken, maxExpiryDigits)
 	}
 	for i := 0; i < len(s); i++ {
 		if s[i] < '0' || s[i] > '9' {
-			return time.Time{}, fmt.Errorf("%w: se is the expiry in seconds since 1970", ErrToken)
+			return time.Time{}, fmt.Errorf("%w: the expiry time (se) must be a number of seconds since 1970", ErrToken)
 		}
 	}
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("%w: se", ErrToken)
+		return time.Time{}, fmt.Errorf("%w: the expiry time (se) is not a valid number", ErrToken)
 	}
 	return time.Unix(min(n, maxUnix), 0).UTC(), nil
 }
@@ -186,7 +186,7 @@ func (t Token) Covers(hosts []string, path ...string) error {
 	if strings.Contains(t.resource, "/") && covers(t.resource, hosts, path) {
 		return nil
 	}
-	return fmt.Errorf("%w than %s: sr is %.*q", ErrAudience, strings.Join(path, "/"), maxShown, t.resource)
+	return fmt.Errorf("%w: expected a token for %s, but its resource (sr) is %.*q", ErrAudience, strings.Join(path, "/"), maxShown, t.resource)
 }
 
 func covers(resource string, hosts, path []string) bool {

@@ -16,11 +16,11 @@ const HubKeyBytes = 32
 
 // Errors of sealing.
 var (
-	ErrHubKey = errors.New("the hub key has 32 bytes")
+	ErrHubKey = errors.New("the hub key must be 32 bytes long")
 	// ErrSealed is returned for bytes that don't open.
-	ErrSealed = errors.New("sealed secret does not open")
+	ErrSealed = errors.New("cannot decrypt a stored secret")
 	// ErrOtherHubKey says that the bytes were sealed under another hub key.
-	ErrOtherHubKey = errors.New("secret was sealed under another hub key; give this node the hub.key of the nodes that wrote it")
+	ErrOtherHubKey = errors.New("the secret was encrypted with a different hub key; give this node the same hub.key as the other nodes")
 )
 
 // Sealed bytes (docs/internals/formats/sealed.md): version, key id, nonce, ciphertext with
@@ -44,7 +44,7 @@ type Sealer struct {
 // must be cryptographically strong.
 func NewSealer(hubKey []byte, random io.Reader) (*Sealer, error) {
 	if len(hubKey) != HubKeyBytes {
-		return nil, fmt.Errorf("%w, this one has %d", ErrHubKey, len(hubKey))
+		return nil, fmt.Errorf("%w, but this key has %d bytes", ErrHubKey, len(hubKey))
 	}
 	block, err := aes.NewCipher(hubKey)
 	if err != nil {
@@ -68,7 +68,7 @@ func (s *Sealer) Seal(secret []byte, context string) ([]byte, error) {
 	copy(out[1:], s.keyID[:])
 	nonce := out[1+keyIDBytes : sealHeader]
 	if _, err := io.ReadFull(s.random, nonce); err != nil {
-		return nil, fmt.Errorf("seal: %w", err)
+		return nil, fmt.Errorf("cannot encrypt a secret: %w", err)
 	}
 	return s.aead.Seal(out, nonce, secret, []byte(context)), nil
 }

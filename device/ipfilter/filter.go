@@ -35,7 +35,7 @@ type Rule struct {
 func ParseRule(text string) (Rule, error) {
 	words := strings.Fields(text)
 	bad := func() (Rule, error) {
-		return Rule{}, fmt.Errorf("%w: %.80q; allowed: accept|reject CIDR [devices|service]", ErrRule, text)
+		return Rule{}, fmt.Errorf("%w: cannot parse %.80q; expected accept|reject CIDR [devices|service]", ErrRule, text)
 	}
 	if len(words) < 2 || len(words) > 3 || words[0] != "accept" && words[0] != "reject" {
 		return bad()
@@ -71,7 +71,7 @@ type Filter []Rule
 // Parse reads a list of rules.
 func Parse(texts []string) (Filter, error) {
 	if len(texts) > MaxRules {
-		return nil, fmt.Errorf("%w: %d of them, %d are allowed", ErrRule, len(texts), MaxRules)
+		return nil, fmt.Errorf("%w: the IP filter has %d rules; at most %d are allowed", ErrRule, len(texts), MaxRules)
 	}
 	f := make(Filter, len(texts))
 	for i, t := range texts {

@@ -23,7 +23,7 @@ func (e *Error) Error() string {
 
 // Expected says what may stand there, where the message tells it; else it is empty.
 func (e *Error) Expected() string {
-	const before = " instead of "
+	const before = "; expected "
 	if i := strings.LastIndex(e.Message, before); i >= 0 {
 		return e.Message[i+len(before):]
 	}

@@ -99,7 +99,7 @@ func (q *Query) DecodeGroups(b []byte) (*Groups, error) {
 		}
 	}
 	if d.bad || len(d.in) > 0 {
-		return nil, fmt.Errorf("groups of %d bytes: %w", size, device.ErrCorrupt)
+		return nil, fmt.Errorf("cannot decode the GROUP BY results of a query (%d bytes): %w", size, device.ErrCorrupt)
 	}
 	return g, nil
 }

@@ -73,7 +73,7 @@ func ParseIndexPath(text string) (*Path, error) {
 		return nil, err
 	}
 	if _, ok := path.IndexText(); !ok {
-		return nil, fmt.Errorf("%w: %s can't be indexed; a path below tags, properties.desired or properties.reported can, and so can members such as status or modelId",
+		return nil, fmt.Errorf("%w: cannot index %s; an index requires a path below tags, properties.desired or properties.reported, or a field such as status or modelId",
 			device.ErrArgument, clip(strings.TrimSpace(text)))
 	}
 	return path, nil

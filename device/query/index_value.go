@@ -23,7 +23,7 @@ const (
 const maxIndexText = 128
 
 // ErrIndexValue means bytes that begin with no index value.
-var ErrIndexValue = errors.New("not an index value")
+var ErrIndexValue = errors.New("cannot decode a value stored in a device query index")
 
 // IndexValues visits what an index holds of a value, in bytes whose order is that
 // of comparisons: nothing of what can't be compared, and of a string that is a

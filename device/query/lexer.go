@@ -117,7 +117,7 @@ func (l *lexer) scan() (token, *Error) {
 	case strings.HasPrefix(l.in[start:], "[["):
 		end := strings.Index(l.in[start:], "]]")
 		if end < 0 {
-			return token{}, errorAt(l.in, start, "[[ without ]]")
+			return token{}, errorAt(l.in, start, "[[ has no closing ]]")
 		}
 		l.at = start + end + 2
 		return token{kind: tokenQuoted, text: l.in[start+2 : start+end], at: start, end: l.at}, nil
@@ -131,7 +131,7 @@ func (l *lexer) scan() (token, *Error) {
 		return symbol(1)
 	}
 	_, n := utf8.DecodeRuneInString(l.in[start:])
-	return token{}, errorAt(l.in, start, "the character %q has no meaning here", l.in[start:start+n])
+	return token{}, errorAt(l.in, start, "unexpected character %q", l.in[start:start+n])
 }
 
 func digit(c byte) bool { return '0' <= c && c <= '9' }
@@ -151,7 +151,7 @@ func nameLen(s string) int {
 
 func (l *lexer) number() (token, *Error) {
 	start := l.at
-	bad := func() (token, *Error) { return token{}, errorAt(l.in, start, "a malformed number") }
+	bad := func() (token, *Error) { return token{}, errorAt(l.in, start, "invalid number") }
 	if strings.HasPrefix(l.in[start:], "0x") || strings.HasPrefix(l.in[start:], "0X") {
 		l.at += 2
 		v, n := 0.0, 0
@@ -199,7 +199,7 @@ func (l *lexer) str(quote byte) (token, *Error) {
 		case '\\':
 			r, n := unescape(l.in[i:])
 			if n == 0 {
-				return token{}, errorAt(l.in, i, `an unknown escape; allowed are \' \" \\ \/ \b \f \n \r \t \uXXXX`)
+				return token{}, errorAt(l.in, i, `unknown escape sequence; use one of \' \" \\ \/ \b \f \n \r \t \uXXXX`)
 			}
 			b.WriteRune(r)
 			i += n
@@ -212,5 +212,5 @@ func (l *lexer) str(quote byte) (token, *Error) {
 			i += n
 		}
 	}
-	return token{}, errorAt(l.in, start, "a string without end")
+	return token{}, errorAt(l.in, start, "the string has no closing quotation mark")
 }

@@ -38,13 +38,13 @@ type Event struct {
 func (q *Query) CanFollow() error {
 	switch {
 	case q.From == Jobs:
-		return fmt.Errorf("%w: a live query reads devices or devices.modules, not %s", device.ErrArgument, q.From)
+		return fmt.Errorf("%w: a live query must select from devices or devices.modules, not %s", device.ErrArgument, q.From)
 	case q.GroupBy != nil:
-		return fmt.Errorf("%w: a live query can't have GROUP BY: its rows are devices or modules; leave it out and group what comes", device.ErrArgument)
+		return fmt.Errorf("%w: a live query cannot use GROUP BY; remove it and group the rows in the client", device.ErrArgument)
 	case q.Aggregates():
-		return fmt.Errorf("%w: a live query can't have aggregates: its rows are devices or modules; leave them out and sum up what comes", device.ErrArgument)
+		return fmt.Errorf("%w: a live query cannot use aggregate functions; remove them and aggregate the rows in the client", device.ErrArgument)
 	case q.Top > 0:
-		return fmt.Errorf("%w: a live query can't have TOP: which rows those are would change with every other row; narrow the condition", device.ErrArgument)
+		return fmt.Errorf("%w: a live query cannot use TOP; remove it and narrow the WHERE condition instead", device.ErrArgument)
 	}
 	return nil
 }

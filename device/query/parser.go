@@ -44,7 +44,7 @@ func ParseCondition(text string) (*Query, error) {
 			return nil, err
 		}
 		if q.From == Jobs {
-			return nil, p.fail("a condition is over devices or devices.modules")
+			return nil, p.fail("a condition must select from devices or devices.modules")
 		}
 		if p.tok.kind != tokenEnd {
 			if err := p.expect("WHERE"); err != nil {
@@ -79,7 +79,7 @@ func newParser(text string, route bool) (*parser, error) { return newParserOf(te
 
 func newParserOf(text string, route bool, limit int) (*parser, error) {
 	if len(text) > limit {
-		return nil, errorAt(text, 0, "the text has %d bytes, %d are allowed", len(text), limit)
+		return nil, errorAt(text, 0, "the query has %d bytes; at most %d are allowed", len(text), limit)
 	}
 	p := &parser{lexer: lexer{in: text}, route: route}
 	if err := p.advance(); err != nil {
@@ -113,7 +113,7 @@ func (p *parser) accept(word string) (bool, error) {
 
 func (p *parser) expect(word string) error {
 	if !p.tok.is(word) {
-		return p.fail("%s instead of %s", &p.tok, word)
+		return p.fail("found %s; expected %s", &p.tok, word)
 	}
 	return p.advance()
 }
@@ -123,9 +123,9 @@ func (p *parser) end() error {
 	case p.tok.kind == tokenEnd:
 		return nil
 	case p.tok.is("ORDER"), p.tok.is("JOIN"), p.tok.is("LIKE"), p.tok.is("HAVING"), p.tok.is("LIMIT"), p.tok.is("OFFSET"):
-		return p.fail("%s is not part of this language", strings.ToUpper(p.tok.text))
+		return p.fail("%s is not supported in device queries", strings.ToUpper(p.tok.text))
 	}
-	return p.fail("%s after what is a whole query", &p.tok)
+	return p.fail("found %s after the end of a complete query", &p.tok)
 }
 
 func (p *parser) query() (*Query, error) {
@@ -137,7 +137,7 @@ func (p *parser) query() (*Query, error) {
 		return nil, err
 	} else if ok {
 		if p.tok.kind != tokenNumber || p.tok.num < 1 || p.tok.num > maxTop || p.tok.num != float64(int(p.tok.num)) {
-			return nil, p.fail("TOP needs a whole number from 1 to %d", maxTop)
+			return nil, p.fail("TOP requires a whole number from 1 to %d", maxTop)
 		}
 		q.Top = int(p.tok.num)
 		if err := p.advance(); err != nil {
@@ -145,7 +145,7 @@ func (p *parser) query() (*Query, error) {
 		}
 	}
 	if p.tok.is("DISTINCT") {
-		return nil, p.fail("DISTINCT is not part of this language; use GROUP BY")
+		return nil, p.fail("DISTINCT is not supported in device queries; use GROUP BY")
 	}
 	// The collection may stand before every path, and is known after FROM only:
 	// the columns are read twice.
@@ -181,7 +181,7 @@ func (p *parser) query() (*Query, error) {
 			return nil, err
 		}
 		if p.tok.is(",") {
-			return nil, p.fail("GROUP BY takes one path")
+			return nil, p.fail("GROUP BY accepts only one property path")
 		}
 	}
 	if err := p.end(); err != nil {
@@ -196,7 +196,7 @@ func (p *parser) items(q *Query) error {
 	}
 	for {
 		if len(q.Items) == maxItems {
-			return p.fail("more than %d columns", maxItems)
+			return p.fail("the query selects more than %d columns", maxItems)
 		}
 		item, err := p.item()
 		if err != nil {
@@ -220,7 +220,7 @@ func (p *parser) items(q *Query) error {
 func (p *parser) item() (item Item, err error) {
 	start := p.tok
 	if p.tok.kind != tokenName && p.tok.kind != tokenQuoted || p.tok.is("FROM") {
-		return item, p.fail("%s instead of a column: a path, COUNT(), AVG, SUM, MIN or MAX", &p.tok)
+		return item, p.fail("found %s; expected a column: a path, COUNT(), AVG, SUM, MIN or MAX", &p.tok)
 	}
 	if err := p.advance(); err != nil {
 		return item, err
@@ -232,7 +232,7 @@ func (p *parser) item() (item Item, err error) {
 			}
 		}
 		if item.Aggregate == NoAggregate {
-			return item, p.failAt(start.at, "%s is no aggregate; there are COUNT(), AVG, SUM, MIN and MAX", clip(start.text))
+			return item, p.failAt(start.at, "%s is not an aggregate function; use COUNT(), AVG, SUM, MIN or MAX", clip(start.text))
 		}
 		if err := p.advance(); err != nil {
 			return item, err
@@ -254,7 +254,7 @@ func (p *parser) item() (item Item, err error) {
 		return item, err
 	}
 	if p.tok.kind != tokenName && p.tok.kind != tokenQuoted || p.tok.text == "" {
-		return item, p.fail("%s instead of a name after AS", &p.tok)
+		return item, p.fail("found %s; expected a name after AS", &p.tok)
 	}
 	item.Alias = p.tok.text
 	return item, p.advance()
@@ -266,7 +266,7 @@ func (p *parser) from(q *Query) error {
 		return err
 	}
 	if !p.tok.is("devices") || p.tok.kind != tokenName {
-		return p.fail("%s instead of devices, devices.modules or devices.jobs", &p.tok)
+		return p.fail("found %s; expected devices, devices.modules or devices.jobs", &p.tok)
 	}
 	if err := p.advance(); err != nil {
 		return err
@@ -280,7 +280,7 @@ func (p *parser) from(q *Query) error {
 		case p.tok.is("jobs"):
 			q.From = Jobs
 		default:
-			return p.fail("%s instead of modules or jobs", &p.tok)
+			return p.fail("found %s; expected modules or jobs", &p.tok)
 		}
 		if err := p.advance(); err != nil {
 			return err
@@ -294,11 +294,11 @@ func (p *parser) from(q *Query) error {
 func (p *parser) check(q *Query, items, group int) error {
 	switch {
 	case q.From == Jobs && (q.Items != nil || q.GroupBy != nil):
-		return p.failAt(items, "devices.jobs answers SELECT * only")
+		return p.failAt(items, "devices.jobs supports only SELECT *")
 	case q.GroupBy != nil && q.From != Devices:
-		return p.failAt(group, "GROUP BY works on devices only")
+		return p.failAt(group, "GROUP BY is supported only with FROM devices")
 	case q.GroupBy != nil && q.Items == nil:
-		return p.failAt(items, "SELECT * can't be grouped; name the columns")
+		return p.failAt(items, "SELECT * cannot be used with GROUP BY; list the columns")
 	}
 	if !q.Aggregates() {
 		return p.distinct(q, items)
@@ -306,7 +306,7 @@ func (p *parser) check(q *Query, items, group int) error {
 	for i := range q.Items {
 		it := &q.Items[i]
 		if it.Aggregate == NoAggregate && (q.GroupBy == nil || !it.Path.equal(q.GroupBy)) {
-			return p.failAt(items, "column %d is neither an aggregate nor the path of GROUP BY", i+1)
+			return p.failAt(items, "column %d must be an aggregate function or the GROUP BY property", i+1)
 		}
 	}
 	return p.distinct(q, items)
@@ -316,7 +316,7 @@ func (p *parser) distinct(q *Query, items int) error {
 	seen := map[string]bool{}
 	for i := range q.Items {
 		if name := q.Items[i].Name; seen[name] {
-			return p.failAt(items, "two columns are named %s; name one with AS", clip(name))
+			return p.failAt(items, "two columns are named %s; rename one with AS", clip(name))
 		}
 		seen[q.Items[i].Name] = true
 	}

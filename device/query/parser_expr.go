@@ -94,7 +94,7 @@ func (p *parser) list() ([]Value, error) {
 	var out []Value
 	for {
 		if len(out) == maxList {
-			return nil, p.fail("more than %d values in a list", maxList)
+			return nil, p.fail("the list has more than %d values", maxList)
 		}
 		at := p.tok.at
 		x, err := p.unary()
@@ -103,7 +103,7 @@ func (p *parser) list() ([]Value, error) {
 		}
 		c, ok := x.(*Const)
 		if !ok {
-			return nil, p.failAt(at, "a list holds constants only")
+			return nil, p.failAt(at, "a list can contain only constants")
 		}
 		out = append(out, c.Value)
 		if ok, err := p.accept(","); err != nil {
@@ -217,13 +217,13 @@ func (p *parser) primary() (Expr, error) {
 		}
 		return p.pathFrom(t)
 	}
-	return nil, p.fail("%s instead of a path, a constant, a function or (", &t)
+	return nil, p.fail("found %s; expected a path, a constant, a function or (", &t)
 }
 
 func (p *parser) call(name token) (Expr, error) {
 	f := functionNamed(name.text)
 	if f == nil {
-		return nil, p.failAt(name.at, "there is no function %s", clip(name.text))
+		return nil, p.failAt(name.at, "unknown function %s", clip(name.text))
 	}
 	if err := p.advance(); err != nil { // (
 		return nil, err
@@ -253,7 +253,7 @@ func (p *parser) call(name token) (Expr, error) {
 func (p *parser) path() (*Path, error) {
 	t := p.tok
 	if t.kind != tokenName && t.kind != tokenQuoted {
-		return nil, p.fail("%s instead of a path", &t)
+		return nil, p.fail("found %s; expected a path", &t)
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
@@ -272,13 +272,13 @@ func (p *parser) pathFrom(first token) (*Path, error) {
 	for {
 		switch {
 		case len(out.Steps) > maxSteps:
-			return nil, p.fail("a path has more than %d steps", maxSteps)
+			return nil, p.fail("the property path has more than %d parts", maxSteps)
 		case p.tok.is("."):
 			if err := p.advance(); err != nil {
 				return nil, err
 			}
 			if p.tok.kind != tokenName && p.tok.kind != tokenQuoted {
-				return nil, p.fail("%s instead of a name after the dot", &p.tok)
+				return nil, p.fail("found %s; expected a name after the dot", &p.tok)
 			}
 			p.hyphenated(document)
 			out.Steps = append(out.Steps, Step{Name: p.tok.text})
@@ -294,7 +294,7 @@ func (p *parser) pathFrom(first token) (*Path, error) {
 			step := Step{Name: p.tok.text} // tags['a b']
 			if p.tok.kind != tokenString {
 				if p.tok.kind != tokenNumber || p.tok.num != float64(int32(p.tok.num)) {
-					return nil, p.fail("%s instead of an index", &p.tok)
+					return nil, p.fail("found %s; expected an index", &p.tok)
 				}
 				step = Step{Index: int(p.tok.num), IsIndex: true}
 			}
@@ -324,7 +324,7 @@ func (p *parser) pathFrom(first token) (*Path, error) {
 	}
 	out.Steps = p.withoutCollection(out.Steps, plain)
 	if out.Steps[0].IsIndex {
-		return nil, p.failAt(first.at, "a path begins with a name")
+		return nil, p.failAt(first.at, "a property path must start with a name")
 	}
 	out.field = fieldOf(strings.ToLower(out.Steps[0].Name))
 	return out, nil

@@ -45,9 +45,9 @@ func Preset(tier string, units int) (Rates, error) {
 	case tier == "":
 		return Rates{}, nil
 	case column < 0:
-		return nil, fmt.Errorf("preset %.20q: allowed are s1, s2, s3", tier)
+		return nil, fmt.Errorf("unknown throttle preset %.20q; use s1, s2 or s3", tier)
 	case units < 1 || units > MaxUnits:
-		return nil, fmt.Errorf("%d units: allowed are 1 to %d", units, MaxUnits)
+		return nil, fmt.Errorf("the number of throttle units is %d; it must be from 1 to %d", units, MaxUnits)
 	}
 	pick := func(s1, s2, s3 int) int { return [...]int{s1, s2, s3}[column] }
 	return Rates{

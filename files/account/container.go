@@ -62,7 +62,7 @@ const attempts = 4
 // do sends a request, more than once if need be. The caller closes the body.
 func (c *Container) do(ctx context.Context, method, blob string, q url.Values, h http.Header, body []byte) (*http.Response, error) {
 	if blob == "." || blob == ".." { // the URL would name the container or the account
-		return nil, &Error{http.StatusBadRequest, "InvalidResourceName", fmt.Sprintf("%s of the blob %q", method, blob)}
+		return nil, &Error{http.StatusBadRequest, "InvalidResourceName", fmt.Sprintf("%s request for blob %q", method, blob)}
 	}
 	u := *c.URL
 	if blob != "" {
@@ -179,13 +179,13 @@ func (c *Container) List(ctx context.Context, prefix, marker string, most int) (
 		NextMarker string
 	}
 	if err := xml.NewDecoder(io.LimitReader(a.Body, maxList)).Decode(&list); err != nil {
-		return nil, "", fmt.Errorf("list of blobs: %w", err)
+		return nil, "", fmt.Errorf("cannot list blobs: %w", err)
 	}
 	for _, b := range list.Blobs {
 		name := b.Name.Text
 		if b.Name.Encoded {
 			if name, err = url.PathUnescape(name); err != nil {
-				return nil, "", fmt.Errorf("list of blobs: %w", err)
+				return nil, "", fmt.Errorf("cannot list blobs: %w", err)
 			}
 		}
 		at, _ := http.ParseTime(b.Properties.Modified) // zero: not said

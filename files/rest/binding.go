@@ -26,7 +26,7 @@ func (x *exchange) checkBound() (since time.Time, err error) {
 		return since, nil
 	}
 	if x.checkBinding == nil {
-		return since, fmt.Errorf("%w: this endpoint takes no upload URLs of devices", sas.ErrRefused)
+		return since, fmt.Errorf("%w: this endpoint does not accept device upload URLs", sas.ErrRefused)
 	}
 	// Not the request's context: store.Commit may finish after its client has gone.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), bindingTimeout)
@@ -34,8 +34,8 @@ func (x *exchange) checkBound() (since time.Time, err error) {
 	folder, _, _ := strings.Cut(x.ref.Blob, "/")
 	since, err = x.checkBinding(ctx, folder, x.grant.Binding, x.from)
 	if err != nil && classify(err).status >= 500 {
-		x.log.Debug("cannot check the device of an upload URL", "request", x.id, "err", err)
-		return since, &failure{503, "ServerBusy", "the hub cannot look up the device of this URL at the moment; try again"}
+		x.log.Debug("cannot look up the device that an upload URL belongs to", "request", x.id, "err", err)
+		return since, &failure{503, "ServerBusy", "the hub cannot look up the device for this upload URL at the moment; try again"}
 	}
 	return since, err
 }

@@ -37,7 +37,7 @@ func (x *exchange) putBlockList() error {
 		return err
 	}
 	if n > maxBlockList {
-		return &failure{413, "RequestBodyTooLarge", "a block list may have 8 MiB"}
+		return &failure{413, "RequestBodyTooLarge", "a block list must not exceed 8 MiB"}
 	}
 	p := store.Properties{}
 	if p.Headers, err = x.headers(false); err != nil {

@@ -24,7 +24,7 @@ const (
 var listedFrom = map[string]store.From{"Latest": store.Latest, "Committed": store.Committed, "Uncommitted": store.Waiting}
 
 func badList(format string, args ...any) error {
-	return &failure{400, "InvalidXmlDocument", "the block list: " + fmt.Sprintf(format, args...)}
+	return &failure{400, "InvalidXmlDocument", "invalid block list: " + fmt.Sprintf(format, args...)}
 }
 
 // entryReader fails when it is asked for more than left bytes.
@@ -55,7 +55,7 @@ func readBlockList(r io.Reader) ([]store.Listed, error) {
 		token, err := d.Token()
 		if errors.Is(err, io.EOF) {
 			if !found {
-				return nil, badList("there is no BlockList")
+				return nil, badList("the BlockList element is missing")
 			}
 			return list, nil
 		}
@@ -76,9 +76,9 @@ func readBlockList(r io.Reader) ([]store.Listed, error) {
 			case depth > 2:
 				return nil, badList("entry %d contains the element %.40q; it may contain only a block id", len(list), t.Name.Local)
 			case !isEntry:
-				return nil, badList("%.40q is none of Latest, Committed and Uncommitted", t.Name.Local)
+				return nil, badList("unknown element %.40q; expected Latest, Committed or Uncommitted", t.Name.Local)
 			case len(list) == store.MaxBlocks:
-				return nil, fmt.Errorf("%w: a list may have %d; send larger blocks", store.ErrTooManyBlocks, store.MaxBlocks)
+				return nil, fmt.Errorf("%w: a block list can have at most %d blocks; send larger blocks", store.ErrTooManyBlocks, store.MaxBlocks)
 			default:
 				list, id = append(list, store.Listed{From: from}), id[:0]
 			}

@@ -71,10 +71,10 @@ func compare(r *http.Request, header, code string, is []byte) error {
 	}
 	want, err := base64.StdEncoding.DecodeString(said)
 	if err != nil || len(want) != len(is) {
-		return &failure{400, "InvalidHeaderValue", header + " is no such checksum in base64"}
+		return &failure{400, "InvalidHeaderValue", header + " is not a valid base64 checksum"}
 	}
 	if !bytes.Equal(want, is) {
-		return &failure{400, code, "the body that came is another than " + header + " says"}
+		return &failure{400, code, "the request body does not match the checksum in " + header}
 	}
 	return nil
 }

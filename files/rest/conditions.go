@@ -12,8 +12,8 @@ import (
 // nobody has sends If-None-Match: *, who takes one over sends the tag that it has seen.
 
 var (
-	errCondition = &failure{http.StatusPreconditionFailed, "ConditionNotMet", "the condition of the request's headers is not met"}
-	errExists    = &failure{http.StatusConflict, "BlobAlreadyExists", "the blob exists"}
+	errCondition = &failure{http.StatusPreconditionFailed, "ConditionNotMet", "the condition in the request's conditional headers is not met"}
+	errExists    = &failure{http.StatusConflict, "BlobAlreadyExists", "the blob already exists"}
 )
 
 // sameTag compares a header with a tag; quotes and a star are fine.

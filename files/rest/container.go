@@ -23,10 +23,10 @@ func (x *exchange) describeContainer(c store.Container) {
 
 func (x *exchange) createContainer() error {
 	if x.r.Header.Get("x-ms-blob-public-access") != "" {
-		return &failure{409, "PublicAccessNotPermitted", "containers are never public here"}
+		return &failure{409, "PublicAccessNotPermitted", "public access to containers is not supported"}
 	}
 	if x.ref.Container == x.key.Account {
-		return &failure{400, "InvalidResourceName", "a container can't have the name of the account"}
+		return &failure{400, "InvalidResourceName", "a container cannot have the same name as the storage account"}
 	}
 	if err := x.store.Create(x.ref.Container); err != nil {
 		return err

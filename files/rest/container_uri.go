@@ -18,14 +18,14 @@ func (h *Handler) Allowed(u *url.URL, letters string) (container string, err err
 	}
 	t := targetOf(&http.Request{URL: u}, key.Account)
 	if t.container == "" || len(t.blobs) > 0 {
-		return "", fmt.Errorf("%w: %s names no container", sas.ErrRefused, u.Path)
+		return "", fmt.Errorf("%w: the URL path %s does not name a container", sas.ErrRefused, u.Path)
 	}
 	g, err := key.Verify(u.Query(), t.container, nil, netip.Addr{}, h.now())
 	if err != nil {
 		return "", err
 	}
 	if !g.May(letters, "o") {
-		return "", fmt.Errorf("%w: the signature permits %q, one of %q is needed", sas.ErrRefused, g.Permissions, letters)
+		return "", fmt.Errorf("%w: the SAS token has the permissions %q, but one of %q is required", sas.ErrRefused, g.Permissions, letters)
 	}
 	return t.container, nil
 }

@@ -23,7 +23,7 @@ type failure struct {
 func (f *failure) Error() string { return f.text }
 
 // errNotModified answers a condition with a status alone.
-var errNotModified = &failure{http.StatusNotModified, "ConditionNotMet", "the blob is as the client has it"}
+var errNotModified = &failure{http.StatusNotModified, "ConditionNotMet", "the blob has not been modified"}
 
 // classify gives an error its status and code.
 func classify(err error) failure {
@@ -54,11 +54,11 @@ func classify(err error) failure {
 	}
 	switch {
 	case isFull(err): // clients try a 503 again; the error itself has the node's path
-		return failure{503, "ServerBusy", "the hub has no room for files at the moment; try again later"}
+		return failure{503, "ServerBusy", "the hub has no disk space for files at the moment; try again later"}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return failure{503, "OperationTimedOut", "the request ended before it was done"}
+		return failure{503, "OperationTimedOut", "the request was canceled or timed out before it completed"}
 	}
-	return failure{500, "InternalError", "unexpected error; the node's log has it under the request id"}
+	return failure{500, "InternalError", "internal error; search the node's log for the request ID to find the cause"}
 }
 
 func isFull(err error) bool { return errors.Is(err, disk.ErrFull) || disk.IsFull(err) }
@@ -70,7 +70,7 @@ func (x *exchange) fail(operation string, err error) {
 		x.log.Error("file request failed", "operation", operation, "request", x.id, "err", err)
 	}
 	if last, now := x.fullLogged.Load(), x.now().Unix(); isFull(err) && now-last >= 60 && x.fullLogged.CompareAndSwap(last, now) {
-		x.log.Warn("files are refused because the disk is full; this is logged once a minute", "err", err)
+		x.log.Warn("file uploads are rejected because the disk is full (logged once per minute)", "err", err)
 	}
 	h := x.w.Header()
 	h.Set("x-ms-error-code", f.code)

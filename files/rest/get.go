@@ -118,7 +118,7 @@ func readRange(text string, size int64) (first, n int64, part bool, err error) {
 		last = min(last, l)
 	}
 	if first >= size {
-		return 0, 0, false, &failure{http.StatusRequestedRangeNotSatisfiable, "InvalidRange", fmt.Sprintf("the blob has %d bytes", size)}
+		return 0, 0, false, &failure{http.StatusRequestedRangeNotSatisfiable, "InvalidRange", fmt.Sprintf("the requested range is outside the blob, which has %d bytes", size)}
 	}
 	return first, last - first + 1, true, nil
 }

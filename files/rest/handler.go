@@ -116,7 +116,7 @@ func (x *exchange) serve() (operation, error) {
 	}
 	for _, name := range unsupported {
 		if x.r.Header.Get(name) != "" {
-			return op, &failure{400, "UnsupportedHeader", name + " is not supported here"}
+			return op, &failure{400, "UnsupportedHeader", name + " is not supported by the hub's blob storage"}
 		}
 	}
 	return op, op.do(x)
@@ -133,7 +133,7 @@ func (x *exchange) admit(op operation) error {
 	from, _ := netip.ParseAddrPort(x.r.RemoteAddr) // zero under test
 	x.from = from.Addr()
 	if x.accepts != nil && !x.accepts(from.Addr()) {
-		return &failure{403, "AuthorizationFailure", "the hub's ip_filter has no clients at " + from.Addr().String()}
+		return &failure{403, "AuthorizationFailure", "the hub's ip_filter does not allow clients from " + from.Addr().String()}
 	}
 	x.ref.Container = x.target.container
 	if len(x.target.blobs) > 0 {
@@ -147,7 +147,7 @@ func (x *exchange) admit(op operation) error {
 		return err
 	}
 	if op.account && g.Container != "" || !g.May(op.letters, op.kind) {
-		return &failure{403, "AuthorizationPermissionMismatch", fmt.Sprintf("the signature permits %q, %s needs one of %q", g.Permissions, op.name, op.letters)}
+		return &failure{403, "AuthorizationPermissionMismatch", fmt.Sprintf("the SAS token has the permissions %q, but %s requires one of %q", g.Permissions, op.name, op.letters)}
 	}
 	x.ref.Blob = cmp.Or(g.Blob, x.ref.Blob)
 	x.grant = g

@@ -99,7 +99,7 @@ func (x *exchange) results() (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, &failure{400, "OutOfRangeQueryParameterValue", "maxresults is a number from 1 on"}
+		return 0, &failure{400, "OutOfRangeQueryParameterValue", "maxresults must be a positive number"}
 	}
 	return min(n, maxResults), nil
 }
@@ -112,7 +112,7 @@ func (x *exchange) listBlobs() error {
 	}
 	from, err := base64.RawURLEncoding.DecodeString(q.Get("marker"))
 	if err != nil {
-		return &failure{400, "InvalidQueryParameterValue", "marker is not one that a list gave"}
+		return &failure{400, "InvalidQueryParameterValue", "marker must be a value returned by a previous listing"}
 	}
 	list := store.Query{Container: x.ref.Container, Prefix: q.Get("prefix"), Delimiter: q.Get("delimiter"), From: string(from), Max: most}
 	entries, next, err := x.store.List(x.r.Context(), list)

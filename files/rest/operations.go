@@ -56,7 +56,7 @@ func (x *exchange) operation() (operation, error) {
 	}
 	op, ok := rows[x.r.Method+" "+comp]
 	if !ok || q.Has("snapshot") || q.Has("versionid") {
-		return operation{name: "unknown"}, &failure{http.StatusNotImplemented, "NotImplemented", "this endpoint has no such operation"}
+		return operation{name: "unknown"}, &failure{http.StatusNotImplemented, "NotImplemented", "the hub's blob storage does not support this operation"}
 	}
 	return op, nil
 }

@@ -25,7 +25,7 @@ func (x *exchange) metadata() (map[string]string, error) {
 	for name, values := range x.r.Header {
 		if name, ok := strings.CutPrefix(strings.ToLower(name), "x-ms-meta-"); ok {
 			if name == "" {
-				return nil, &failure{400, "EmptyMetadataKey", "a name of the metadata is empty"}
+				return nil, &failure{400, "EmptyMetadataKey", "a metadata name is empty"}
 			}
 			if !metadataName.MatchString(name) {
 				return nil, &failure{400, "InvalidMetadata", fmt.Sprintf("the metadata name %.80q is not allowed; use letters, digits and underscores, and do not begin with a digit", name)}
@@ -35,7 +35,7 @@ func (x *exchange) metadata() (map[string]string, error) {
 		}
 	}
 	if size > maxMetadata {
-		return nil, &failure{400, "MetadataTooLarge", "names and values of the metadata may have 8 KiB"}
+		return nil, &failure{400, "MetadataTooLarge", "metadata names and values must not exceed 8 KiB in total"}
 	}
 	return m, nil
 }
@@ -67,7 +67,7 @@ func (x *exchange) headers(own bool) (store.Headers, error) {
 	if v := x.r.Header.Get("x-ms-blob-content-md5"); v != "" {
 		b, err := base64.StdEncoding.DecodeString(v)
 		if err != nil || len(b) != 16 {
-			return h, &failure{400, "InvalidHeaderValue", "x-ms-blob-content-md5 is no MD5 in base64"}
+			return h, &failure{400, "InvalidHeaderValue", "x-ms-blob-content-md5 is not a base64-encoded MD5 hash"}
 		}
 		h.ContentMD5 = b
 	}

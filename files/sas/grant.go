@@ -10,7 +10,7 @@ import (
 )
 
 // ErrRefused is what every error of this package is that a client caused.
-var ErrRefused = errors.New("refused")
+var ErrRefused = errors.New("access denied")
 
 // Grant is what a signature permits.
 type Grant struct {
@@ -72,7 +72,7 @@ func (k Key) Verify(q url.Values, container string, blobs []string, from netip.A
 	g := &Grant{Container: container, Permissions: q.Get("sp")}
 	switch {
 	case q.Has("skoid"), q.Has("si"):
-		return nil, fmt.Errorf("%w: signatures of users and stored policies are not known here; sign with the account key", ErrRefused)
+		return nil, fmt.Errorf("%w: user delegation signatures and stored access policies are not supported; sign with the account key", ErrRefused)
 	case q.Has("ss"):
 		if !k.verify(accountText(q, k.Account), signature) || !strings.Contains(q.Get("ss"), "b") {
 			return nil, errSignature
@@ -96,7 +96,7 @@ func (k Key) Verify(q url.Values, container string, blobs []string, from netip.A
 			return nil, errSignature
 		}
 	default:
-		return nil, fmt.Errorf("%w: sr=%.10q is not known here; b and c are", ErrRefused, q.Get("sr"))
+		return nil, fmt.Errorf("%w: the signed resource sr=%.10q is not supported; use b (blob) or c (container)", ErrRefused, q.Get("sr"))
 	}
 	g.Headers = answerHeaders(q)
 	if binding, ok := strings.CutPrefix(q.Get("rscc"), bindingPrefix); ok {
@@ -106,7 +106,7 @@ func (k Key) Verify(q url.Values, container string, blobs []string, from netip.A
 	return g, g.limits(q, from, now)
 }
 
-var errSignature = fmt.Errorf("%w: the signature is wrong, or for something else", ErrRefused)
+var errSignature = fmt.Errorf("%w: the signature is invalid or was created for a different resource", ErrRefused)
 
 // startSkew is how far the clock may be ahead on which a signature was made.
 const startSkew = 5 * time.Minute
@@ -115,7 +115,7 @@ const startSkew = 5 * time.Minute
 func (g *Grant) limits(q url.Values, from netip.Addr, now time.Time) error {
 	var err error
 	if g.Expires, err = parseTime(q.Get("se")); err != nil {
-		return fmt.Errorf("%w: se: %w", ErrRefused, err)
+		return fmt.Errorf("%w: invalid expiry time (se): %w", ErrRefused, err)
 	}
 	if !now.Before(g.Expires) {
 		return fmt.Errorf("%w: the signature expired at %s", ErrRefused, g.Expires.Format(time.RFC3339))
@@ -123,14 +123,14 @@ func (g *Grant) limits(q url.Values, from netip.Addr, now time.Time) error {
 	if st := q.Get("st"); st != "" {
 		start, err := parseTime(st)
 		if err != nil {
-			return fmt.Errorf("%w: st: %w", ErrRefused, err)
+			return fmt.Errorf("%w: invalid start time (st): %w", ErrRefused, err)
 		}
 		if now.Add(startSkew).Before(start) {
-			return fmt.Errorf("%w: the signature begins at %s", ErrRefused, start.Format(time.RFC3339))
+			return fmt.Errorf("%w: the signature is not valid until %s", ErrRefused, start.Format(time.RFC3339))
 		}
 	}
 	if ip := q.Get("sip"); ip != "" && !inRange(ip, from) {
-		return fmt.Errorf("%w: the signature is not for clients at %s", ErrRefused, from)
+		return fmt.Errorf("%w: the signature does not allow requests from %s", ErrRefused, from)
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func parseTime(s string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%.40q is no time such as 2026-01-02T03:04:05Z", s)
+	return time.Time{}, fmt.Errorf("%.40q is not a time such as 2026-01-02T03:04:05Z", s)
 }
 
 func answerHeaders(q url.Values) map[string]string {

@@ -17,7 +17,7 @@ type Key struct {
 // NewKey returns a key with a secret of at least 16 bytes.
 func NewKey(account string, secret []byte) (Key, error) {
 	if account == "" || len(secret) < 16 {
-		return Key{}, errors.New("an account key has a name and 16 bytes or more")
+		return Key{}, errors.New("a storage account key requires an account name and at least 16 bytes")
 	}
 	return Key{account, secret}, nil
 }
@@ -26,7 +26,7 @@ func NewKey(account string, secret []byte) (Key, error) {
 func ParseKey(account, secret string) (Key, error) {
 	b, err := base64.StdEncoding.DecodeString(secret)
 	if err != nil {
-		return Key{}, fmt.Errorf("the key of account %.40q is not base64 text", account)
+		return Key{}, fmt.Errorf("the key of storage account %.40q is not valid base64", account)
 	}
 	return NewKey(account, b)
 }

@@ -26,12 +26,12 @@ const requestAge = 15 * time.Minute
 func (k Key) VerifyRequest(r *http.Request, now time.Time) error {
 	account, signature, _ := strings.Cut(strings.TrimPrefix(r.Header.Get("Authorization"), scheme), ":")
 	if account != k.Account {
-		return fmt.Errorf("%w: the account here is %s, not %.40q", ErrRefused, k.Account, account)
+		return fmt.Errorf("%w: the storage account name is %s, not %.40q", ErrRefused, k.Account, account)
 	}
 	date := cmp.Or(r.Header.Get("x-ms-date"), r.Header.Get("Date"))
 	at, err := http.ParseTime(date)
 	if err != nil || now.Sub(at).Abs() > requestAge {
-		return fmt.Errorf("%w: the request says it is %.40q; set the client's clock", ErrRefused, date)
+		return fmt.Errorf("%w: the request date %.40q is invalid or too far from the hub's time; check the client's clock", ErrRefused, date)
 	}
 	// Parameters are signed as lines of name:value, so these characters could hide one in another.
 	for name, values := range r.URL.Query() {

@@ -38,7 +38,7 @@ func checkFields(q url.Values, container string) error {
 		return fmt.Errorf("%w: the container name %.80q contains a line feed or a slash", ErrRefused, container)
 	}
 	if sp := q.Get("sp"); strings.Trim(sp, permissionLetters) != "" {
-		return fmt.Errorf("%w: sp=%.40q is not a list of permissions; use letters of %q", ErrRefused, sp, permissionLetters)
+		return fmt.Errorf("%w: sp=%.40q is not a valid list of permissions; use letters from %q", ErrRefused, sp, permissionLetters)
 	}
 	return nil
 }

@@ -88,10 +88,10 @@ func (s *Store) check(ref Ref, at string, check Check) (*Properties, error) {
 		// Another blob's file, where upper and lower case are the same, is not to be replaced.
 		if info, err := s.root.Lstat(at); err == nil {
 			if info.IsDir() && s.unlink(at) != nil {
-				return nil, fmt.Errorf("%w: %s has others below it", ErrFolder, ref)
+				return nil, fmt.Errorf("%w: %s is a folder that contains other blobs", ErrFolder, ref)
 			}
 			if !info.IsDir() {
-				return nil, fmt.Errorf("%w: %s: this file system has a file whose name differs in case alone", ErrFolder, ref)
+				return nil, fmt.Errorf("%w: %s differs only in case from an existing file, and this file system is case-insensitive", ErrFolder, ref)
 			}
 		}
 	}

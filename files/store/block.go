@@ -44,7 +44,7 @@ func (r Ref) waiting(at string) string {
 func blockFile(id string) (string, error) {
 	b, err := base64.StdEncoding.DecodeString(id)
 	if err != nil || len(b) == 0 || len(b) > maxBlockID {
-		return "", fmt.Errorf("%w: %.100q is not the base64 text of 1 to %d bytes", ErrBlockID, id, maxBlockID)
+		return "", fmt.Errorf("%w: the block ID %.100q must be 1 to %d bytes, encoded as base64", ErrBlockID, id, maxBlockID)
 	}
 	return hex.EncodeToString(b), nil
 }
@@ -113,7 +113,7 @@ func (s *Store) addWaiting(ctx context.Context, dir string) error {
 		return err
 	}
 	if n >= s.maxWaiting {
-		return fmt.Errorf("%w: %d uncommitted blocks wait for this blob; commit them, or send larger blocks", ErrTooManyBlocks, n)
+		return fmt.Errorf("%w: this blob already has %d uncommitted blocks; commit them, or send larger blocks", ErrTooManyBlocks, n)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -139,7 +139,7 @@ func (s *Store) checkBlockID(dir, name string) error {
 		return err
 	}
 	if len(names) > 0 && len(names[0]) != len(name) {
-		return fmt.Errorf("%w: it has %d bytes, those of the blocks that wait have %d", ErrBlockID, len(name)/2, len(names[0])/2)
+		return fmt.Errorf("%w: the block ID has %d bytes, but the IDs of the blob's other uncommitted blocks have %d", ErrBlockID, len(name)/2, len(names[0])/2)
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 		return p, err
 	}
 	if len(list) > MaxBlocks {
-		return p, fmt.Errorf("%w: a list may have %d", ErrTooManyBlocks, MaxBlocks)
+		return p, fmt.Errorf("%w: a block list can have at most %d blocks; send larger blocks", ErrTooManyBlocks, MaxBlocks)
 	}
 	dir := ref.waiting(at)
 	unlock, err := s.lock(ctx, lockBlocks, dir, true)
@@ -272,7 +272,7 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 	}
 	p, err = s.put(ctx, ref, content, p, blocks, freed, func(is *Properties) error {
 		if reused && (is == nil || is.ETag != was.ETag) {
-			return fmt.Errorf("%w: the blob was changed by another while its blocks were put together", ErrBlockMissing)
+			return fmt.Errorf("%w: another request changed the blob while its blocks were being committed", ErrBlockMissing)
 		}
 		if check == nil {
 			return nil

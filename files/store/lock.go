@@ -32,7 +32,7 @@ func (s *Store) lock(ctx context.Context, kind, key string, exclusive bool) (unl
 		ok, err := tryLock(f, exclusive)
 		if err != nil {
 			f.Close()
-			return nil, fmt.Errorf("lock %s: %w", key, err)
+			return nil, fmt.Errorf("cannot lock %s: %w", key, err)
 		}
 		if ok {
 			return func() { f.Close() }, nil

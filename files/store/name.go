@@ -33,7 +33,7 @@ func CheckContainer(name string) error {
 		ok = c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-'
 	}
 	if !ok {
-		return fmt.Errorf("%w: container %.80q: 3 to 63 lower-case letters, digits and single hyphens are allowed", ErrName, name)
+		return fmt.Errorf("%w: the container name %.80q must consist of 3 to 63 lower-case letters, digits and single hyphens", ErrName, name)
 	}
 	return nil
 }
@@ -48,7 +48,7 @@ func (r Ref) Check() error {
 // can still be read and deleted.
 func (r Ref) CheckNew() error {
 	if n := strings.Count(r.Blob, "/"); n > maxFolders {
-		return fmt.Errorf("%w: %.60q… has %d slashes, at most %d are allowed; use fewer folders", ErrName, r.Blob, n, maxFolders)
+		return fmt.Errorf("%w: %.60q… has %d slashes; at most %d are allowed; use fewer folders", ErrName, r.Blob, n, maxFolders)
 	}
 	return r.Check()
 }
@@ -63,7 +63,7 @@ func (r Ref) path() (string, error) {
 		return "", err
 	}
 	if r.Blob == "" || len(r.Blob) > maxName && utf8.RuneCountInString(r.Blob) > maxName {
-		return "", fmt.Errorf("%w: a blob's has 1 to %d characters", ErrName, maxName)
+		return "", fmt.Errorf("%w: a blob name must have 1 to %d characters", ErrName, maxName)
 	}
 	var b strings.Builder
 	b.Grow(len(r.Container) + 1 + len(r.Blob))
@@ -73,7 +73,7 @@ func (r Ref) path() (string, error) {
 		from := b.Len()
 		writeSegment(&b, s)
 		if b.Len()-from > maxSegment {
-			return "", fmt.Errorf("%w: %.40q… is longer than %d bytes between two slashes", ErrName, s, maxSegment)
+			return "", fmt.Errorf("%w: the path segment %.40q… is longer than %d bytes", ErrName, s, maxSegment)
 		}
 	}
 	return b.String(), nil

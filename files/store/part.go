@@ -30,7 +30,7 @@ func (p *Part) Discard() {
 	p.once.Do(func() {
 		p.store.release(p.ref, p.reserved)
 		if err := p.store.root.Remove(p.name); err != nil {
-			p.store.log.Warn("remove an unused part; the daily sweep does it again", "err", err)
+			p.store.log.Warn("cannot remove an unused temporary file; the daily cleanup will retry", "err", err)
 		}
 	})
 }
@@ -52,7 +52,7 @@ func (s *Store) Write(ctx context.Context, ref Ref, r io.Reader, size int64) (*P
 	return s.write(ctx, ref, size, 0, func(f *os.File) error {
 		n, err := io.Copy(f, io.LimitReader(r, size))
 		if err == nil && n < size {
-			err = fmt.Errorf("%w: %d of %d bytes came", io.ErrUnexpectedEOF, n, size)
+			err = fmt.Errorf("%w: received only %d of %d bytes", io.ErrUnexpectedEOF, n, size)
 		}
 		return err
 	})
@@ -87,7 +87,7 @@ func (s *Store) grow(ctx context.Context, p *Part, f *os.File, r io.Reader) erro
 			return err
 		}
 		if s.o.MaxFile > 0 && p.Size >= s.o.MaxFile {
-			return fmt.Errorf("%w: one may have %s", ErrTooLarge, disk.Size(s.o.MaxFile))
+			return fmt.Errorf("%w: the maximum file size is %s", ErrTooLarge, disk.Size(s.o.MaxFile))
 		}
 		if err := s.admit(p.ref, chunk, chunk); err != nil {
 			return err
@@ -122,7 +122,7 @@ func (s *Store) admit(ref Ref, size, quota int64) error {
 // for which it needs room on the disk but no quota.
 func (s *Store) write(ctx context.Context, ref Ref, size, freed int64, fill func(*os.File) error) (_ *Part, err error) {
 	if most := cmp.Or(s.o.MaxFile, maxSize); size > most {
-		return nil, fmt.Errorf("%w: %s, and one may have %s", ErrTooLarge, disk.Size(size), disk.Size(most))
+		return nil, fmt.Errorf("%w: the file has %s, but the maximum file size is %s", ErrTooLarge, disk.Size(size), disk.Size(most))
 	}
 	p := &Part{Size: size, store: s, ref: ref, reserved: max(0, cost(size)-freed), name: newPart("")}
 	if err := s.admit(ref, size, p.reserved); err != nil {

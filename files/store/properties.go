@@ -71,7 +71,7 @@ func (r *record) encode(blocks []Block) ([]byte, error) {
 }
 
 // errRecord says that a file of properties can't be read; the content is there all the same.
-var errRecord = errors.New("damaged properties")
+var errRecord = errors.New("the blob's stored properties are corrupt")
 
 func decodeRecord(in io.Reader, withBlocks bool) (*record, []Block, error) {
 	b := bufio.NewReader(in)
@@ -81,7 +81,7 @@ func decodeRecord(in io.Reader, withBlocks bool) (*record, []Block, error) {
 	}
 	r := &record{}
 	if err := json.Unmarshal(line, r); err != nil || r.Format != recordFormat {
-		return nil, nil, fmt.Errorf("%w: format %d, %w", errRecord, r.Format, err)
+		return nil, nil, fmt.Errorf("%w: cannot decode format version %d: %w", errRecord, r.Format, err)
 	}
 	if !withBlocks {
 		return r, nil, nil

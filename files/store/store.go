@@ -28,14 +28,14 @@ const (
 // Errors that callers branch on.
 var (
 	ErrNoContainer     = errors.New("the container does not exist")
-	ErrContainerExists = errors.New("the container exists")
+	ErrContainerExists = errors.New("the container already exists")
 	ErrNotFound        = errors.New("the blob does not exist")
 	// ErrFolder says that a blob would have to be a file and a directory at once.
-	ErrFolder = errors.New("a name can't be a blob and the folder of others")
+	ErrFolder = errors.New("the same name cannot be used for both a blob and a folder")
 	// ErrTooLarge says that a blob may not have so many bytes, ErrQuota that there is no room
 	// for them in what its folder, or all files, may take.
 	ErrTooLarge = errors.New("the file is too large")
-	ErrQuota    = errors.New("the files take all the room that they may")
+	ErrQuota    = errors.New("the storage quota for files is exceeded")
 )
 
 // Options configure a Store. Only Dir is required.
@@ -173,7 +173,7 @@ func (s *Store) mkdirs(dir string) error {
 		return s.syncDir(path.Dir(dir))
 	case errors.Is(err, fs.ErrExist):
 		if info, err := s.root.Lstat(dir); err == nil && !info.IsDir() {
-			return fmt.Errorf("%w: %s is a blob", ErrFolder, dir)
+			return fmt.Errorf("%w: %s is already a blob", ErrFolder, dir)
 		}
 		return nil
 	case !errors.Is(err, fs.ErrNotExist) || path.Dir(dir) == ".":

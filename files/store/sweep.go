@@ -36,7 +36,7 @@ func (s *Store) Run(ctx context.Context) {
 			sweepAt, sweepWait = start.Add(sweepWait), sweepTime
 		}
 		if err != nil && ctx.Err() == nil {
-			s.log.Warn("count and clean up the files' directory; it is tried again later", "err", err)
+			s.log.Warn("cannot measure and clean up the file storage directory; will retry later", "err", err)
 		}
 		if !pause.For(ctx, wait) {
 			return

@@ -120,9 +120,9 @@ func (s *Store) reserve(ref Ref, n int64) error {
 	defer u.mu.Unlock()
 	switch {
 	case s.o.MaxTotal > 0 && n > s.o.MaxTotal-u.stored.total-u.reserved.total:
-		return fmt.Errorf("%w: %s in all, and this needs %s more; delete files", ErrQuota, disk.Size(s.o.MaxTotal), disk.Size(n))
+		return fmt.Errorf("%w: the total limit is %s, and this upload needs another %s; delete some files", ErrQuota, disk.Size(s.o.MaxTotal), disk.Size(n))
 	case folder != "" && s.o.MaxFolder > 0 && n > s.o.MaxFolder-u.stored.folders[folder]-u.reserved.folders[folder]:
-		return fmt.Errorf("%w: %s for %.128q, and this needs %s more; delete files", ErrQuota, disk.Size(s.o.MaxFolder), folder, disk.Size(n))
+		return fmt.Errorf("%w: the limit is %s for %.128q, and this upload needs another %s; delete some files", ErrQuota, disk.Size(s.o.MaxFolder), folder, disk.Size(n))
 	}
 	u.reserved.add(folder, n)
 	return nil
@@ -178,13 +178,13 @@ func (s *Store) Used() int64 {
 func (s *Store) Count(ctx context.Context) error {
 	containers, err := s.Containers()
 	if err != nil {
-		return fmt.Errorf("count files: %w", err)
+		return fmt.Errorf("cannot measure the size of the stored files: %w", err)
 	}
 	var fresh tally
 	for _, c := range containers {
 		for _, dir := range []string{c.Name, blobsDir + c.Name, blocksDir + c.Name} {
 			if err := s.measure(ctx, dir, &fresh); err != nil {
-				return fmt.Errorf("count files: %w", err)
+				return fmt.Errorf("cannot measure the size of the stored files: %w", err)
 			}
 		}
 	}

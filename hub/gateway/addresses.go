@@ -61,6 +61,6 @@ func (g *Hub) RecheckAddresses() {
 		}
 	}
 	if closed > 0 {
-		g.logger.Info("closed the sessions of devices that the IP filter rejects", "sessions", closed)
+		g.logger.Info("disconnected the devices whose addresses the IP filter rejects", "sessions", closed)
 	}
 }

@@ -52,7 +52,7 @@ func (d *DeviceCAs) verify(chain []*x509.Certificate, name string, now time.Time
 	roots, revoked := d.roots, d.revoked
 	d.mu.RUnlock()
 	if revoked.Has(chain) {
-		return until, fmt.Errorf("%w: it is revoked by tls.device_revoked", credential.ErrCertificate)
+		return until, fmt.Errorf("%w: the certificate is revoked in tls.device_revoked", credential.ErrCertificate)
 	}
 	return credential.VerifyChain(chain, roots, name, now)
 }
@@ -102,11 +102,11 @@ func (d *DeviceCAs) Concerns(now time.Time) (out []pki.Concern) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if d.told != "" {
-		out = append(out, pki.Concern{Name: "CAs of devices " + d.file, Cause: d.told, Impact: "those in use stay", Next: "correct the file; it is read again within seconds", Due: true})
+		out = append(out, pki.Concern{Name: "device CA file " + d.file, Cause: d.told, Impact: "the node keeps using the CAs that it loaded before", Next: "fix the file; the node reloads it within seconds", Due: true})
 	}
 	for _, c := range d.certs {
-		ending := pki.Ending("CA of devices "+c.Subject.CommonName+" in "+d.file, "devices whose certificates it signed are refused without a valid one",
-			"add its successor to the file, and give the devices certificates of that", c, now)
+		ending := pki.Ending("device CA "+c.Subject.CommonName+" in "+d.file, "devices with certificates signed by this CA are rejected while the CA is not valid",
+			"add a new CA to the file, and give the devices certificates signed by the new CA", c, now)
 		if ending != nil {
 			out = append(out, *ending)
 		}
@@ -141,8 +141,8 @@ func (d *DeviceCAs) look() {
 	d.mu.Unlock()
 	switch {
 	case err != nil && news:
-		d.logger.Error("CAs of devices or the revoked certificates not reloaded; those in use stay", "err", err)
+		d.logger.Error("cannot reload the device CAs or the list of revoked certificates; the previous ones stay in use", "err", err)
 	case changed:
-		d.logger.Info("CAs of devices or the revoked certificates reloaded", "file", d.file, "revoked", d.revokedFile)
+		d.logger.Info("reloaded the device CAs and the list of revoked certificates", "file", d.file, "revoked", d.revokedFile)
 	}
 }

@@ -86,7 +86,7 @@ func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 				got.audit = device.Audit{Actor: "device:" + l.ref.String(), Credential: got.credential, Address: c.Remote.String(), RequestID: l.id}
 				l.admitted.Store(&got)
 			} else if l.admitted.Load().generation != got.generation {
-				return fmt.Errorf("%w: %s was deleted and made again", ingest.ErrUnauthorized, l.ref)
+				return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
 			}
 			return nil
 		},
@@ -319,7 +319,7 @@ func (l *link) Close(_ ingest.Reason, will *ingest.Message) {
 func (l *link) Will(m ingest.Message) {
 	l.publish(context.WithoutCancel(l.ctx), m, func(err error) {
 		if err != nil {
-			l.logger.Warn("append will", "device", l.ref.String(), "err", err)
+			l.logger.Warn("cannot write a device's MQTT will message to the log", "device", l.ref.String(), "err", err)
 		}
 	})
 }

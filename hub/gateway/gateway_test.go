@@ -32,9 +32,9 @@ func TestARefusedTokenIsNamed(t *testing.T) {
 		{"its own", credential.Sign(audience, time.Now().Add(day), good.Primary, ""), nil},
 		{"with the id encoded twice", credential.Sign("hub.example.org/devices/"+url.QueryEscape(id), time.Now().Add(day), good.Primary, ""), nil},
 		{"expired", credential.Sign(audience, time.Now().Add(-day), good.Primary, ""), []string{"has expired", "hub.example.org%2Fdevices%2F00%3A1A%3A7D", time.Now().Add(-day).UTC().Format("2006-01-02T")}},
-		{"of another key", credential.Sign(audience, time.Now().Add(day), service.Keys.Primary, ""), []string{"matches no key", "00%3A1A%3A7D"}},
-		{"of another device", credential.Sign("hub.example.org/devices/d2", time.Now().Add(day), good.Primary, ""), []string{"for another resource", "hub.example.org%2Fdevices%2Fd2"}},
-		{"of a policy without the right", credential.Sign(audience, time.Now().Add(day), service.Keys.Primary, "service"), []string{`"service"`, "may not connect devices"}},
+		{"of another key", credential.Sign(audience, time.Now().Add(day), service.Keys.Primary, ""), []string{"not signed with the primary or the secondary key", "00%3A1A%3A7D"}},
+		{"of another device", credential.Sign("hub.example.org/devices/d2", time.Now().Add(day), good.Primary, ""), []string{"for a different resource", "hub.example.org%2Fdevices%2Fd2"}},
+		{"of a policy without the right", credential.Sign(audience, time.Now().Add(day), service.Keys.Primary, "service"), []string{`"service"`, "does not exist or lacks the DeviceConnect permission"}},
 	} {
 		s := &fakeSession{closed: make(chan ingest.Reason, 1)}
 		l, err := r.gateway.Connect(t.Context(), ingest.Credentials{Protocol: "mqtt", DeviceID: id, Remote: netip.MustParseAddrPort("192.0.2.7:4000"), Token: tt.token}, s)

@@ -51,7 +51,7 @@ func OpenPolicies(ctx context.Context, node *actors.Node, s *credential.Sealer, 
 			Setting: settings.Policies, Action: "create", Object: "policies",
 			Audit: device.Audit{Actor: "node", Credential: "hub key", Address: "local", RequestID: "first start"},
 		}
-		there := errors.New("another node has made them")
+		there := errors.New("another node has already created the shared access policies")
 		err = node.ChangeSetting(ctx, c, func(stored []byte) ([]byte, error) {
 			if stored != nil {
 				return nil, there
@@ -63,7 +63,7 @@ func OpenPolicies(ctx context.Context, node *actors.Node, s *credential.Sealer, 
 		}
 	}
 	if err := p.reload(); err != nil {
-		return nil, config.Usagef("secrets: the hub key does not open the hub's policies (%v); give every node the same hub.key with secrets.key_file", err)
+		return nil, config.Usagef("secrets: cannot decrypt the shared access policies with this node's hub key (%v); give every node the same hub.key with secrets.key_file", err)
 	}
 	return p, nil
 }
@@ -83,7 +83,7 @@ func (p *Policies) seal(set []credential.Policy) ([]byte, error) {
 	for i := range set {
 		var err error
 		if sealed[i], err = p.sealer.SealPolicy(set[i]); err != nil {
-			return nil, fmt.Errorf("seal policy %s: %w", set[i].Name, err)
+			return nil, fmt.Errorf("cannot encrypt shared access policy %s: %w", set[i].Name, err)
 		}
 	}
 	return json.Marshal(sealed)
@@ -92,7 +92,7 @@ func (p *Policies) seal(set []credential.Policy) ([]byte, error) {
 func (p *Policies) open(stored []byte) ([]credential.Policy, error) {
 	var sealed [][]byte
 	if err := json.Unmarshal(stored, &sealed); err != nil {
-		return nil, fmt.Errorf("read the policies of the settings: %w", err)
+		return nil, fmt.Errorf("cannot read the shared access policies from the hub's settings: %w", err)
 	}
 	set := make([]credential.Policy, len(sealed))
 	for i := range sealed {
@@ -148,7 +148,7 @@ func (p *Policies) Follow(ctx context.Context) {
 	for {
 		moved := p.node.SettingsMoved()
 		if err := p.reload(); err != nil {
-			p.logger.Error("the hub's policies stay as they were", "err", err)
+			p.logger.Error("cannot reload the shared access policies; the previous policies stay in effect", "err", err)
 		}
 		select {
 		case <-moved:
@@ -185,7 +185,7 @@ func (p *Policies) Put(ctx context.Context, c api.PolicyChange, a device.Audit) 
 	err = p.change(ctx, "put", c.Name, a, func(set []credential.Policy) ([]credential.Policy, error) {
 		old, found := find(set, c.Name)
 		if found && c.Create {
-			return nil, fmt.Errorf("%w: policy %s is there", api.ErrConflict, c.Name)
+			return nil, fmt.Errorf("%w: shared access policy %s already exists", api.ErrConflict, c.Name)
 		}
 		created, out = !found, old
 		out.Name = c.Name
@@ -214,7 +214,7 @@ func (p *Policies) Rotate(ctx context.Context, name, slot string, a device.Audit
 	err = p.change(ctx, "rotate "+slot, name, a, func(set []credential.Policy) ([]credential.Policy, error) {
 		var found bool
 		if out, found = find(set, name); !found {
-			return nil, fmt.Errorf("%w: policy %.70q", device.ErrNoObject, name)
+			return nil, fmt.Errorf("%w: shared access policy %.70q does not exist", device.ErrNoObject, name)
 		}
 		k, err := credential.NewKey(p.random)
 		if err != nil {
@@ -235,7 +235,7 @@ func (p *Policies) Delete(ctx context.Context, name string, a device.Audit) erro
 	return p.change(ctx, "delete", name, a, func(set []credential.Policy) ([]credential.Policy, error) {
 		out, found, err := credential.WithoutPolicy(set, name)
 		if !found {
-			return nil, fmt.Errorf("%w: policy %.70q", device.ErrNoObject, name)
+			return nil, fmt.Errorf("%w: shared access policy %.70q does not exist", device.ErrNoObject, name)
 		}
 		return out, err
 	})

@@ -127,7 +127,7 @@ func (g *Hub) recheck(what, group string) {
 	if group == groupDeviceCA {
 		name = g.cas.file
 	}
-	g.logger.Info("credentials that sessions share have changed", "what", what, "name", name, "sessions", len(list), "cut", cut)
+	g.logger.Info("a shared access policy or device CA has changed; rechecked the connections that use it", "what", what, "name", name, "sessions", len(list), "cut", cut)
 }
 
 // VerifyShared reports whether a token is that of a policy for all devices. Each one that connects by

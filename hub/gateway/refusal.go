@@ -14,11 +14,11 @@ import (
 // sentences.
 var (
 	errDisabled    = errors.New("is disabled")
-	errFiltered    = errors.New("the IP filter rejects")
-	errNoProof     = errors.New("neither token nor certificate")
-	errCertificate = errors.New("the certificate is not that of")
-	errNoKeys      = errors.New("does not authenticate with keys")
-	errPolicy      = errors.New("may not connect devices")
+	errFiltered    = errors.New("the IP filter rejects the address")
+	errNoProof     = errors.New("the device sent neither a SAS token nor a client certificate")
+	errCertificate = errors.New("the client certificate does not match the thumbprints of")
+	errNoKeys      = errors.New("is not set up for SAS token authentication")
+	errPolicy      = errors.New("does not exist or lacks the DeviceConnect permission")
 )
 
 // remedies say what to do about an error. The first that fits counts.
@@ -26,29 +26,29 @@ var remedies = []struct {
 	err  error
 	text string
 }{
-	{device.ErrNotFound, "correct the id that the device uses, or create the device with gemello device create ID"},
-	{device.ErrModuleNotFound, "correct the id that the module uses, or create it with gemello device create ID --module M"},
-	{errDisabled, "enable it, or leave it out of service"},
-	{errFiltered, "see gemello ipfilter list, and let the address in if it is yours"},
-	{errNoProof, "give the device its connection string, or a certificate to show"},
-	{errCertificate, "give the device its own certificate, or the hub the thumbprint of this one"},
-	{errNoKeys, "have it show its certificate, or give it keys in the hub"},
-	{errPolicy, "use the device's own key, or a policy with DeviceConnect"},
-	{credential.ErrExpired, "make a new token; if it was new, set the device's clock"},
-	{credential.ErrSignature, "compare the device's key with gemello connection-string --device ID; keys change when a device is created again"},
-	{credential.ErrAudience, "make the token for HOSTNAME/devices/ID, with a host name of this hub and the device's own id"},
-	{credential.ErrToken, "have the device send a whole token as its password: SharedAccessSignature sr=…&sig=…&se=…"},
-	{credential.ErrCertificate, "give the device a certificate for its id, of a CA in tls.device_ca"},
-	{device.ErrBusy, "the device may try again later; if this goes on, see gemello status and the section throttle of the configuration"},
-	{context.DeadlineExceeded, "the device may try again; if this goes on, see gemello status"},
+	{device.ErrNotFound, "fix the device ID that the client uses, or create the device with gemello device create ID"},
+	{device.ErrModuleNotFound, "fix the module ID that the client uses, or create the module with gemello device create ID --module M"},
+	{errDisabled, "enable the device if it should be able to connect"},
+	{errFiltered, "check the rules with gemello ipfilter list, and add an accept rule if the address is yours"},
+	{errNoProof, "configure the device with its connection string or a client certificate"},
+	{errCertificate, "configure the device with its own certificate, or register this certificate's thumbprint in the hub"},
+	{errNoKeys, "configure the device to send its client certificate, or change its authentication type to sas"},
+	{errPolicy, "use the device's own key, or a shared access policy with the DeviceConnect permission"},
+	{credential.ErrExpired, "create a new SAS token; if the token was new, check the device's clock"},
+	{credential.ErrSignature, "compare the device's key with the output of gemello connection-string --device ID; keys change when a device is created again"},
+	{credential.ErrAudience, "create the SAS token for HOSTNAME/devices/ID, using one of this hub's host names and the device's own ID"},
+	{credential.ErrToken, "configure the device to send a complete SAS token as its password: SharedAccessSignature sr=…&sig=…&se=…"},
+	{credential.ErrCertificate, "give the device a certificate whose common name is its device ID, signed by a CA in tls.device_ca"},
+	{device.ErrBusy, "the device can retry later; if this continues, check gemello status and the throttle section of the configuration"},
+	{context.DeadlineExceeded, "the device can retry; if this continues, check gemello status"},
 }
 
 // remediesOfCauses are for errors from before the hub was asked, by Refusal.Cause. Those
 // that are missing say themselves what to do.
 var remediesOfCauses = map[string]string{
-	"user_name_mismatch":       "have both name the same device: the user name is HOSTNAME/ID/?api-version=2021-04-12",
-	"first_packet_not_connect": "have the client speak MQTT on this port; HTTPS and WebSockets have their own",
-	"malformed_packet":         "see whether the client speaks MQTT 3.1.1 or 5",
+	"user_name_mismatch":       "use the same device ID in the MQTT client ID and the user name, which is HOSTNAME/ID/?api-version=2021-04-12",
+	"first_packet_not_connect": "use MQTT on this port; HTTPS and WebSocket clients must connect to the HTTPS port",
+	"malformed_packet":         "check that the client uses MQTT 3.1.1 or 5",
 }
 
 // Explain says why a sign-in was refused and what to do about it; next is "" where the
@@ -56,7 +56,7 @@ var remediesOfCauses = map[string]string{
 func Explain(r *ingest.Refusal) (fact, next string) {
 	fact = strings.TrimPrefix(r.Err.Error(), ingest.ErrUnauthorized.Error()+": ")
 	if fact == r.Cause && fact == "unauthorized" {
-		fact = "the device was disabled, or its token expired, while it signed in"
+		fact = "the device was disabled, or its token expired, while it was connecting"
 	}
 	return fact, remedy(r, fact)
 }
@@ -71,11 +71,11 @@ func remedy(r *ingest.Refusal, fact string) string {
 	case r.Cause != "tls":
 		return remediesOfCauses[r.Cause]
 	case strings.Contains(fact, "first record does not look like a TLS handshake"):
-		return "have the client speak TLS on this port"
+		return "enable TLS in the client; this port requires it"
 	case strings.Contains(fact, "client offered"):
-		return "the line tls client refused in the node's log names the setting that admits it"
+		return `search the node's log for "rejected a TLS client"; that line names the setting that allows this client`
 	case strings.Contains(fact, "remote error"): // the client's own alert
-		return "the client does not trust the hub: give it the CA of gemello trust, and a host name that is among hostnames"
+		return "the client does not trust the hub's certificate; install the CA as gemello trust describes, and connect to a host name listed in hostnames"
 	}
 	return ""
 }

@@ -32,16 +32,16 @@ func TestRefusalsSayWhatToDo(t *testing.T) {
 		err   error
 		want  string
 	}{
-		{"unauthorized", proofless, "neither token nor certificate; give the device its connection string"},
-		{"unauthorized", malformed, "malformed SAS token: it begins with SharedAccessSignature; have the device send a whole token"},
-		{"unauthorized", filtered, "the IP filter rejects 192.0.2.1; see gemello ipfilter list"},
-		{"unauthorized", errors.New("unauthorized"), "the device was disabled, or its token expired, while it signed in"},
-		{"busy", &ingest.Throttled{What: "new connections"}, "the rate of new connections is used up, try again in 0s; the device may try again later"},
-		{"unavailable", fmt.Errorf("ask the device: %w", context.DeadlineExceeded), "; the device may try again"},
-		{"unauthorized", fmt.Errorf("%w: %w", ingest.ErrUnauthorized, device.Ref{Device: "d", Module: "m"}.NotFound()), "module not found: d/m; correct the id that the module uses"},
+		{"unauthorized", proofless, "the device sent neither a SAS token nor a client certificate; configure the device with its connection string"},
+		{"unauthorized", malformed, "malformed SAS token: the token must start with SharedAccessSignature; configure the device to send a complete SAS token"},
+		{"unauthorized", filtered, "the IP filter rejects the address 192.0.2.1; check the rules with gemello ipfilter list"},
+		{"unauthorized", errors.New("unauthorized"), "the device was disabled, or its token expired, while it was connecting"},
+		{"busy", &ingest.Throttled{What: "new connections"}, "the rate limit for new connections was exceeded; try again in 0s; the device can retry later"},
+		{"unavailable", fmt.Errorf("ask the device: %w", context.DeadlineExceeded), "; the device can retry"},
+		{"unauthorized", fmt.Errorf("%w: %w", ingest.ErrUnauthorized, device.Ref{Device: "d", Module: "m"}.NotFound()), "module not found: d/m; fix the module ID that the client uses"},
 		{"tls", errors.New("TLS handshake: remote error: tls: unknown certificate authority"), "; the client does not trust the hub"},
-		{"tls", errors.New("TLS handshake: tls: client offered only unsupported versions: [301]"), "; the line tls client refused"},
-		{"user_name", errors.New("there is no user name, it is HOST/d/?api-version=2021-04-12"), "there is no user name, it is HOST/d/?api-version=2021-04-12"},
+		{"tls", errors.New("TLS handshake: tls: client offered only unsupported versions: [301]"), `; search the node's log for "rejected a TLS client"`},
+		{"user_name", errors.New("the MQTT user name is missing; use HOST/d/?api-version=2021-04-12"), "the MQTT user name is missing; use HOST/d/?api-version=2021-04-12"},
 	} {
 		fact, next := Explain(&ingest.Refusal{Cause: x.cause, Err: x.err})
 		if got := fact + "; " + next; !strings.Contains(got, x.want) {

@@ -31,7 +31,7 @@ func (l *link) Renew(ctx context.Context, token string) error {
 	}
 	old := l.admitted.Load()
 	if got.generation != old.generation {
-		return fmt.Errorf("%w: %s was deleted and made again", ingest.ErrUnauthorized, l.ref)
+		return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
 	}
 	got.audit = old.audit
 	got.audit.Credential = got.credential

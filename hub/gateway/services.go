@@ -57,7 +57,7 @@ func (s Services) verify(t credential.Token, remote netip.AddrPort) (device.Audi
 	return device.Audit{Actor: "policy:" + p.Name, Credential: which, Address: remote.String()}, err
 }
 
-var errServicePolicy = errors.New("is missing or has no ServiceConnect")
+var errServicePolicy = errors.New("does not exist or lacks the ServiceConnect permission")
 
 // service is a back end that was admitted.
 type service struct {

@@ -89,7 +89,7 @@ func (l *Limiter) Take(c throttle.Class, n int) time.Duration {
 func (l *Limiter) Connection(id string) error {
 	if wait := l.connects.Take(id, l.Elapsed(), 1); wait > 0 {
 		l.counted.WithLabelValues(string(throttle.Connections), "device", "refused").Inc()
-		return &ingest.Throttled{What: "connections of device " + id, Wait: wait}
+		return &ingest.Throttled{What: "connections from device " + id, Wait: wait}
 	}
 	if wait := l.Take(throttle.Connections, 1); wait > 0 {
 		return &ingest.Throttled{What: "new connections", Wait: wait}
@@ -140,10 +140,10 @@ const throttlePause = 50 * time.Millisecond
 func (l *Limiter) Request(c throttle.Class, u *Usage) error {
 	if wait := u.requests.Take(l.requests, l.Elapsed(), 1); wait > 0 {
 		l.counted.WithLabelValues(string(c), "device", "refused").Inc()
-		return fmt.Errorf("%w: too many requests of this device", device.ErrBusy)
+		return fmt.Errorf("%w: this device has exceeded its request rate limit", device.ErrBusy)
 	}
 	if l.Take(c, 1) > 0 {
-		return fmt.Errorf("%w: the rate of %s is used up", device.ErrBusy, c)
+		return fmt.Errorf("%w: the rate limit for %s was exceeded", device.ErrBusy, c)
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (l *Limiter) Request(c throttle.Class, u *Usage) error {
 func (l *Limiter) post(id string, n int) error {
 	if wait := l.posts.Take(id, l.Elapsed(), n); wait > 0 {
 		l.counted.WithLabelValues(string(throttle.D2C), "device", "refused").Inc()
-		return &ingest.Throttled{What: "messages of one device", Wait: wait}
+		return &ingest.Throttled{What: "messages from one device", Wait: wait}
 	}
 	if wait := l.Take(throttle.D2C, n); wait > 0 {
 		return &ingest.Throttled{What: "messages", Wait: wait}
@@ -163,7 +163,7 @@ func (l *Limiter) post(id string, n int) error {
 // poll counts a poll for commands.
 func (l *Limiter) poll() error {
 	if wait := l.Take(throttle.C2DReceive, 1); wait > 0 {
-		return &ingest.Throttled{What: "polls for commands", Wait: wait}
+		return &ingest.Throttled{What: "cloud-to-device message polls", Wait: wait}
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func (l *Limiter) idle(ctx context.Context, id string) (waited bool, err error) 
 	l.Sleep(ctx, wait)
 	if wait := l.polls.Take(id, l.Elapsed(), 1); wait > 0 {
 		l.counted.WithLabelValues(string(throttle.C2DReceive), "device", "refused").Inc()
-		return false, &ingest.Throttled{What: "polls of one device", Wait: wait}
+		return false, &ingest.Throttled{What: "polls from one device", Wait: wait}
 	}
 	return true, nil
 }

@@ -70,7 +70,7 @@ func (u *Uploads) read(deviceID, text string) (id [16]byte, name string, expires
 	}
 	expires = time.Unix(int64(binary.BigEndian.Uint64(b[16:])), 0)
 	if !u.Now().Before(expires) {
-		return id, "", expires, fmt.Errorf("%w, at %s", https.ErrCorrelationLate, expires.UTC().Format(time.RFC3339))
+		return id, "", expires, fmt.Errorf("%w (expiry time: %s)", https.ErrCorrelationLate, expires.UTC().Format(time.RFC3339))
 	}
 	return id, string(b[32:]), expires, nil
 }
@@ -136,7 +136,7 @@ func (r *request) tell(ctx context.Context, blob string) error {
 	}
 	i, err := u.Files.Stat(ctx, blob)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %.200q; send it before its notification", https.ErrNoFile, blob)
+		return fmt.Errorf("%w: %.200q; upload the file before sending the upload notification", https.ErrNoFile, blob)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", device.ErrUnavailable, err)

@@ -55,13 +55,13 @@ func (b UploadBindings) of(id *device.Identity, policy string) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(append(h.Sum(nil)[:bindingMAC], policy...)), nil
 }
 
-var errUploadRevoked = fmt.Errorf("%w: the device of this URL was deleted or disabled, or its keys have changed; ask the hub for a new upload URL", sas.ErrRefused)
+var errUploadRevoked = fmt.Errorf("%w: the device that requested this upload URL was deleted or disabled, or its keys have changed; request a new upload URL from the hub", sas.ErrRefused)
 
 // Check is the blob endpoint's rest.CheckBinding. It returns when the device was created: older
 // files belong to an earlier device with the same id.
 func (b UploadBindings) Check(ctx context.Context, deviceID, binding string, from netip.Addr) (since time.Time, err error) {
 	if !b.Accepts(from) {
-		return since, fmt.Errorf("%w: the hub's ip_filter has no devices at %s", sas.ErrRefused, from)
+		return since, fmt.Errorf("%w: the hub's ip_filter does not allow devices from %s", sas.ErrRefused, from)
 	}
 	raw, err := base64.RawURLEncoding.DecodeString(binding)
 	if err != nil || len(raw) < bindingMAC || device.ValidID(deviceID) != nil {

@@ -71,7 +71,7 @@ func countBatch(payload []byte) (count int, err error) {
 		return 0, fmt.Errorf("%w: %w", ingest.ErrInvalid, err)
 	}
 	if count > maxBatch {
-		return 0, fmt.Errorf("%w: the batch has %d messages, %d are allowed; send several batches", ingest.ErrTooLarge, count, maxBatch)
+		return 0, fmt.Errorf("%w: the batch has %d messages; at most %d are allowed; send several batches", ingest.ErrTooLarge, count, maxBatch)
 	}
 	return count, nil
 }

@@ -97,7 +97,7 @@ func (n *connection) Attach(l *peer.Link) {
 	}
 	id, p := parseAddress(address)
 	if p == nowhere {
-		l.Refuse(peer.Errorf(peer.NotFound, "there is no %.200s here", address))
+		l.Refuse(peer.Errorf(peer.NotFound, "unknown AMQP address %.200s", address))
 		return
 	}
 	n.mu.Lock()

@@ -51,7 +51,7 @@ func (d *deviceSession) Close(r ingest.Reason) {
 	case ingest.ReasonBusy:
 		c = peer.DetachForced
 	case ingest.ReasonShutdown:
-		go d.n.conn.Close(peer.Errorf(peer.ConnectionForced, "this node does not serve devices now; connect again"))
+		go d.n.conn.Close(peer.Errorf(peer.ConnectionForced, "this node is not serving devices at the moment; reconnect"))
 		return
 	}
 	go d.end(r, peer.Errorf(c, "the session of %s has ended: %s", d.id, r))
@@ -85,7 +85,7 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 	d.mu.Lock()
 	if d.ended {
 		d.mu.Unlock()
-		l.Refuse(peer.Errorf(peer.Unauthorized, "%s has to sign in again", d.id))
+		l.Refuse(peer.Errorf(peer.Unauthorized, "%s must authenticate again", d.id))
 		return
 	}
 	d.links[l] = p
@@ -105,7 +105,7 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 		l.Give(peer.Outbound{Ready: func() {}, Closed: closed}) // inputs of a module, which the edge alone feeds
 	default:
 		closed()
-		l.Refuse(peer.Errorf(peer.NotAllowed, "no messages go that way at %s", addressOf(l.Attach)))
+		l.Refuse(peer.Errorf(peer.NotAllowed, "the address %s does not support links in this direction", addressOf(l.Attach)))
 	}
 }
 

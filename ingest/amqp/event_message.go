@@ -133,7 +133,7 @@ func noEventHub(name, hub string) *codec.Error {
 }
 
 func noPartition(name string) *codec.Error {
-	return peer.Errorf(outOfRange, "there is no partition %.40s", name)
+	return peer.Errorf(outOfRange, "partition %.40s does not exist", name)
 }
 
 // describeEvents answers a request to the node $management: READ of the hub or of a partition.
@@ -146,7 +146,7 @@ func describeEvents(ctx context.Context, events Events, m *codec.Message) *codec
 	name := property("name")
 	switch {
 	case property("operation") != "READ":
-		return described(400, peer.Errorf(peer.ArgumentError, "the operation is READ"), nil)
+		return described(400, peer.Errorf(peer.ArgumentError, "the management operation must be READ"), nil)
 	case !strings.EqualFold(name, h.Name):
 		return described(404, noEventHub(name, h.Name), nil)
 	case property("type") == "com.microsoft:eventhub":
@@ -179,5 +179,5 @@ func describeEvents(ctx context.Context, events Events, m *codec.Message) *codec
 			{Key: "begin_sequence_number", Value: p.Start}, {Key: "is_partition_empty", Value: empty},
 		}, newestFields[string](p.Newest)...))
 	}
-	return described(400, peer.Errorf(peer.ArgumentError, "the type is com.microsoft:eventhub or com.microsoft:partition"), nil)
+	return described(400, peer.Errorf(peer.ArgumentError, "the entity type must be com.microsoft:eventhub or com.microsoft:partition"), nil)
 }

@@ -62,7 +62,7 @@ func newEventReaders(o *Options) *eventReaders {
 // enter lets a reader in, and ends those that it takes the place of.
 func (e *eventReaders) enter(ctx context.Context, r *eventReader) error {
 	if stronger := e.enterHere(r); len(stronger) > 0 {
-		return peer.Errorf(peer.Stolen, "a reader of epoch %d has the partition", stronger[0].Epoch)
+		return peer.Errorf(peer.Stolen, "another receiver with epoch %d is already reading this partition", stronger[0].Epoch)
 	}
 	if e.others != nil {
 		e.meet(e.others(ctx, []ingest.EventReader{r.EventReader}))
@@ -101,7 +101,7 @@ func (e *eventReaders) meetLocked(other ingest.EventReader) (stronger []ingest.E
 	var left []*eventReader
 	for _, r := range e.all[partitionOf(other)] {
 		if other.Outranks(r.EventReader) {
-			r.lost = peer.Errorf(peer.Stolen, "a reader of epoch %d has taken the partition", other.Epoch)
+			r.lost = peer.Errorf(peer.Stolen, "another receiver with epoch %d has taken over this partition", other.Epoch)
 			r.end(r.lost)
 			continue
 		}

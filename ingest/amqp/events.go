@@ -110,7 +110,7 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 			return
 		}
 	case from > p.End:
-		refuse(peer.Errorf(peer.ArgumentError, "the supplied offset %d is past the end of the partition, %d", from, p.End))
+		refuse(peer.Errorf(peer.ArgumentError, "the supplied offset %d is past the end of the partition, which is at offset %d", from, p.End))
 		return
 	}
 	r := &eventReader{EventReader: ingest.EventReader{Group: strings.ToLower(group), Partition: partition, Epoch: -1}}

@@ -46,7 +46,7 @@ func startOf(s *codec.Source) (position, error) {
 	}
 	m := expression.FindStringSubmatch(text)
 	if m == nil {
-		return position{}, fmt.Errorf("%w: the filter %.100q; it is amqp.annotation.x-opt-offset, x-opt-sequence-number or x-opt-enqueued-time, > or >=, and a value", ingest.ErrInvalid, text)
+		return position{}, fmt.Errorf("%w: invalid filter %.100q; expected amqp.annotation.x-opt-offset, x-opt-sequence-number or x-opt-enqueued-time, then > or >=, then a value", ingest.ErrInvalid, text)
 	}
 	inclusive := m[2] == ">="
 	if m[1] == "x-opt-offset" && m[3] == "@latest" {
@@ -54,7 +54,7 @@ func startOf(s *codec.Source) (position, error) {
 	}
 	n, err := strconv.ParseInt(m[3], 10, 64)
 	if err != nil {
-		return position{}, fmt.Errorf("%w: the filter's value %.40q is no number", ingest.ErrInvalid, m[3])
+		return position{}, fmt.Errorf("%w: the filter value %.40q is not a number", ingest.ErrInvalid, m[3])
 	}
 	if !inclusive && n < math.MaxInt64 {
 		n++

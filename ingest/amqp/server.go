@@ -60,7 +60,7 @@ func New(o Options) *Server {
 
 // tellRefused says that a device was not admitted.
 func (s *Server) tellRefused(c *peer.Conn, protocol string, id identity, err error) {
-	s.log.Info("amqp sign-in refused", "client", id.String(), "remote", c.Remote().String(), "err", err)
+	s.log.Info("amqp authentication failed", "client", id.String(), "remote", c.Remote().String(), "err", err)
 	if s.refused != nil {
 		s.refused(ingest.Refusal{Listener: peer.ListenerOf(protocol), Client: id.String(), Remote: c.Remote(), Cause: "credentials", Err: err})
 	}

@@ -104,13 +104,13 @@ func (s *serviceSession) expire(now time.Time) {
 	}
 	for l, address := range s.links {
 		if s.serviceLocked(address) == nil {
-			go l.End(peer.Errorf(peer.Unauthorized, "the token has expired, or its policy has changed"))
+			go l.End(peer.Errorf(peer.Unauthorized, "the token has expired, or its shared access policy has changed"))
 		}
 	}
 }
 
 // errNoService refuses a link that no token is good for.
-var errNoService = peer.Errorf(peer.Unauthorized, "no token of a policy with ServiceConnect was put to $cbs for this address")
+var errNoService = peer.Errorf(peer.Unauthorized, "this address requires a token with the ServiceConnect permission; send the token to $cbs first")
 
 // isService reports whether an address is one of services.
 func isService(address string) bool {
@@ -152,7 +152,7 @@ func (n *connection) redirect(l *peer.Link) *codec.Error {
 		end = strings.Join(parts[2:], "/")
 	}
 	host, _, _ = strings.Cut(host, ":")
-	e := peer.Errorf(peer.Redirect, "the events are read at %s/%s", host, n.s.name)
+	e := peer.Errorf(peer.Redirect, "read events from %s/%s instead", host, n.s.name)
 	e.Info = codec.Map{
 		{Key: codec.Symbol("hostname"), Value: host}, {Key: codec.Symbol("network-host"), Value: host}, {Key: codec.Symbol("port"), Value: int32(5671)},
 		{Key: codec.Symbol("address"), Value: "amqps://" + host + ":5671/" + n.s.name + "/" + end},
@@ -201,6 +201,6 @@ func (s *serviceSession) attach(l *peer.Link) {
 		}
 	default:
 		closed()
-		l.Refuse(peer.Errorf(peer.NotAllowed, "no messages go that way at %s", addressOf(l.Attach)))
+		l.Refuse(peer.Errorf(peer.NotAllowed, "the address %s does not support links in this direction", addressOf(l.Attach)))
 	}
 }

@@ -93,7 +93,7 @@ func condition(err error) *codec.Error {
 func telemetryMessage(m *codec.Message) (ingest.Message, error) {
 	one, err := message(m)
 	if err == nil && len(one.Bag) > ingest.MaxBag {
-		return ingest.Message{}, fmt.Errorf("%w: the properties have %d bytes when encoded, %d are allowed; send large values in the body", ingest.ErrTooLarge, len(one.Bag), ingest.MaxBag)
+		return ingest.Message{}, fmt.Errorf("%w: the properties have %d bytes when encoded; at most %d are allowed; send large values in the body", ingest.ErrTooLarge, len(one.Bag), ingest.MaxBag)
 	}
 	return one, err
 }
@@ -105,7 +105,7 @@ func message(m *codec.Message) (ingest.Message, error) {
 		text, ok := m.Value.(string)
 		raw, isBytes := m.Value.([]byte)
 		if !ok && !isBytes {
-			return ingest.Message{}, fmt.Errorf("%w: the body is neither data nor text", ingest.ErrInvalid)
+			return ingest.Message{}, fmt.Errorf("%w: the message body must be binary data or a string", ingest.ErrInvalid)
 		}
 		body = append([]byte(text), raw...)
 	}
@@ -114,7 +114,7 @@ func message(m *codec.Message) (ingest.Message, error) {
 		return ingest.Message{}, err
 	}
 	if size := ingest.MessageSize(len(body), props); size > ingest.MaxMessage {
-		return ingest.Message{}, fmt.Errorf("%w: the message has %d bytes of body and properties, %d are allowed", ingest.ErrTooLarge, size, ingest.MaxMessage)
+		return ingest.Message{}, fmt.Errorf("%w: the message has %d bytes of body and properties; at most %d are allowed", ingest.ErrTooLarge, size, ingest.MaxMessage)
 	}
 	return ingest.Message{Body: body, Bag: string(ingest.AppendBag(nil, props...))}, nil
 }
@@ -158,7 +158,7 @@ func properties(m *codec.Message) ([]ingest.Property, error) {
 	for _, a := range m.ApplicationProperties {
 		key, ok := codec.Text(a.Key)
 		if !ok || key == "" || strings.HasPrefix(key, "$.") {
-			return nil, fmt.Errorf("%w: %.40q names no application property", ingest.ErrInvalid, key)
+			return nil, fmt.Errorf("%w: %.40q is not a valid application property name", ingest.ErrInvalid, key)
 		}
 		if system := systemKeys[key]; system != "" {
 			add(system, scalar(a.Value))

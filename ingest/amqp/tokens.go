@@ -13,7 +13,7 @@ import (
 func (n *connection) Plain(ctx context.Context, name, password string) error {
 	id, hub, ok := strings.Cut(name, "@sas.")
 	if !ok || id == "" {
-		return errors.New("the name is DEVICE@sas.HUB or POLICY@sas.root.HUB")
+		return errors.New("the SASL user name must be DEVICE@sas.HUB or POLICY@sas.root.HUB")
 	}
 	if strings.HasPrefix(hub, "root.") {
 		return n.takePolicy(ctx, path(commandsAddress), password)
@@ -140,7 +140,7 @@ func (n *connection) admitService(audience []string, token string) error {
 		n.service = newServiceSession(n)
 	}
 	if !n.service.renew(audience, admitted) {
-		return peer.Errorf(peer.LimitExceeded, "tokens for more than %d audiences", maxAudiences)
+		return peer.Errorf(peer.LimitExceeded, "a connection can have tokens for at most %d audiences", maxAudiences)
 	}
 	return nil
 }

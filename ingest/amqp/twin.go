@@ -56,7 +56,7 @@ func (d *deviceSession) takeTwinRequest(del peer.Delivery) {
 		d.mu.Unlock()
 		answer(200, 0, nil)
 	default:
-		d.refuseTwin(answer, fmt.Errorf("%w: there is no operation %.20q on %.80q", ingest.ErrInvalid, operation, resource))
+		d.refuseTwin(answer, fmt.Errorf("%w: the twin operation %.20q is not supported on %.80q", ingest.ErrInvalid, operation, resource))
 	}
 }
 

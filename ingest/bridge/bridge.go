@@ -72,7 +72,7 @@ func New(o Options) (*Bridge, error) {
 	}
 	m, err := newMetrics(c.Name, c.Registerer)
 	if err != nil {
-		return nil, fmt.Errorf("bridge %s: registering metrics: %w", c.Name, err)
+		return nil, fmt.Errorf("bridge %s: cannot register metrics: %w", c.Name, err)
 	}
 	return &Bridge{
 		config:  c,
@@ -112,14 +112,14 @@ func (b *Bridge) Run(ctx context.Context) error {
 		defer sent.Stop()
 		<-sent.C
 	case <-timeout.C:
-		b.Logger.Warn("bridge stops before the log has acknowledged all; the broker will send the rest again", "messages", len(b.slots))
+		b.Logger.Warn("the bridge is stopping before the log has acknowledged all messages; the broker will resend the rest", "messages", len(b.slots))
 	}
 	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
 	err = manager.Disconnect(bounded)
 	b.metrics.connected.Set(0)
 	if err != nil {
-		return fmt.Errorf("bridge %s: disconnecting: %w", b.Name, err)
+		return fmt.Errorf("bridge %s: cannot disconnect from the broker: %w", b.Name, err)
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func (b *Bridge) clientConfig(ctx context.Context) autopaho.ClientConfig {
 		OnConnectError: func(err error) {
 			b.connectFailures.Add(1)
 			b.metrics.failures.Inc()
-			b.Logger.Warn("broker can't be reached; will try again", "broker", b.address, "err", err)
+			b.Logger.Warn("cannot reach the broker; will retry", "broker", b.address, "err", err)
 		},
 		ClientConfig: paho.ClientConfig{
 			ClientID:                   b.ClientID,
@@ -210,21 +210,21 @@ func (b *Bridge) subscribe(ctx context.Context, m *autopaho.ConnectionManager) {
 		if ctx.Err() != context.Canceled {
 			b.connectFailures.Add(1)
 			b.metrics.failures.Inc()
-			b.Logger.Warn("broker refuses the subscription; will try again", "topic", topic, "err", err)
+			b.Logger.Warn("the broker rejected the subscription; will retry", "topic", topic, "err", err)
 		}
 		b.restart(l)
 		return
 	}
 	b.connectFailures.Store(0)
 	b.metrics.connected.Set(1)
-	b.Logger.Info("bridge takes messages", "broker", b.address, "topic", topic)
+	b.Logger.Info("the bridge is receiving messages", "broker", b.address, "topic", topic)
 }
 
 // restart closes the connection, so that the manager opens the next one.
 func (b *Bridge) restart(l *link) {
 	l.broken.Store(true)
 	if err := l.Close(); err != nil {
-		b.Logger.Debug("closing the connection to the broker", "err", err)
+		b.Logger.Debug("cannot close the connection to the broker", "err", err)
 	}
 }
 
@@ -275,7 +275,7 @@ func (b *Bridge) receive(pr paho.PublishReceived) (bool, error) {
 
 func (b *Bridge) refuse(d delivery, r Refusal) {
 	b.metrics.refused.WithLabelValues(string(r.Reason)).Inc()
-	b.Logger.Debug("message refused", "topic", r.Topic, "reason", r.Reason, "err", r.Err)
+	b.Logger.Debug("the bridge rejected a message", "topic", r.Topic, "reason", r.Reason, "err", r.Err)
 	if b.DeadLetter == nil {
 		b.results <- result{d, nil, true}
 		return
@@ -319,7 +319,7 @@ func (b *Bridge) handleResult(o result) {
 		b.metrics.retried.Inc()
 		if !o.link.broken.Load() {
 			b.appendFailures.Add(1)
-			b.Logger.Warn("message could not be taken; the broker will send it again",
+			b.Logger.Warn("cannot store a bridged message; the broker will resend it",
 				slog.String("device", o.device), slog.Bool("dead_letter", o.deadLetter), slog.Any("err", o.err))
 			b.restart(o.link)
 		}
@@ -332,6 +332,6 @@ func (b *Bridge) handleResult(o result) {
 	}
 	if err := o.client.Ack(o.packet); err != nil {
 		// Its connection is gone, and the broker sends the message again.
-		b.Logger.Debug("acknowledgement came too late", "err", err)
+		b.Logger.Debug("cannot acknowledge a message because the connection to the broker was lost", "err", err)
 	}
 }

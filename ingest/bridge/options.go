@@ -116,10 +116,10 @@ func (o Options) config() (config, error) {
 		errs = append(errs, err)
 	}
 	if o.ClientID == "" {
-		fault("client id is empty; give each node its own")
+		fault("the MQTT client ID is empty; give each node a unique client ID")
 	}
 	if o.Group == "" || strings.ContainsAny(o.Group, "/+#") {
-		fault("group %q: give a name without / + and #", o.Group)
+		fault("the shared subscription group %q must not contain /, + or #", o.Group)
 	}
 	var err error
 	if c.template, err = ParseTemplate(o.Template); err != nil {
@@ -133,19 +133,19 @@ func (o Options) config() (config, error) {
 		}
 	}
 	if o.PasswordFile != "" && o.User == "" {
-		fault("a password file without a user; give the user")
+		fault("a password file is set without a user name; set the user")
 	}
 	if o.MaxInflight < 1 || o.MaxInflight > 65535 {
-		fault("%d messages in flight; 1 to 65535 are allowed", o.MaxInflight)
+		fault("the limit of in-flight messages is %d; it must be from 1 to 65535", o.MaxInflight)
 	}
 	if o.MaxBody < 1 || o.MaxBody > 64<<20 {
-		fault("%d bytes a message; 1 to 64 MiB are allowed", o.MaxBody)
+		fault("the maximum message size is %d bytes; it must be from 1 byte to 64 MiB", o.MaxBody)
 	}
 	if o.SessionExpiry < time.Second || o.RetryMin < 0 {
-		fault("session expiry and pauses must be positive, and a session lasts at least 1 s")
+		fault("the session expiry must be at least 1s, and retry delays must not be negative")
 	}
 	if o.Appender == nil {
-		fault("no appender")
+		fault("the option Appender is required")
 	}
 	return c, errors.Join(errs...)
 }
@@ -154,16 +154,16 @@ func (c *config) parseBroker() error {
 	u, err := url.Parse(c.Broker)
 	if err != nil || u.Hostname() == "" {
 		// The URL itself is not repeated: it may hold a password.
-		return errors.New("broker is not a URL; write mqtts://host:8883 or mqtt://host:1883")
+		return errors.New("the broker address is not a URL; write mqtts://host:8883 or mqtt://host:1883")
 	}
 	if u.User != nil {
-		return fmt.Errorf("broker %s: leave user and password out of the URL; give a user and a password file", u.Redacted())
+		return fmt.Errorf("broker %s: the URL must not contain a user name or password; set a user and a password file instead", u.Redacted())
 	}
 	port := u.Port()
 	switch u.Scheme {
 	case "mqtt", "tcp":
 		if c.CAFile != "" || c.CertFile != "" || c.KeyFile != "" {
-			return fmt.Errorf("broker %s: certificates are given, but the connection would be in clear; write mqtts://", c.Broker)
+			return fmt.Errorf("broker %s: certificates are configured, but the URL is for an unencrypted connection; use mqtts://", c.Broker)
 		}
 		port = cmp.Or(port, "1883")
 	case "mqtts", "ssl", "tls":
@@ -172,7 +172,7 @@ func (c *config) parseBroker() error {
 			return err
 		}
 	default:
-		return fmt.Errorf("broker %s: scheme %q is not known; write mqtts:// or mqtt://", c.Broker, u.Scheme)
+		return fmt.Errorf("broker %s: unknown scheme %q; use mqtts:// or mqtt://", c.Broker, u.Scheme)
 	}
 	c.server = u
 	c.address = net.JoinHostPort(u.Hostname(), port)
@@ -184,7 +184,7 @@ func (c *config) tlsConfig(host string) (*tls.Config, error) {
 	if c.CAFile != "" {
 		pool, err := textfile.LoadPool(c.CAFile)
 		if err != nil {
-			return nil, fmt.Errorf("reading the broker's CA: %w", err)
+			return nil, fmt.Errorf("cannot read the broker's CA certificate: %w", err)
 		}
 		t.RootCAs = pool
 	}
@@ -193,7 +193,7 @@ func (c *config) tlsConfig(host string) (*tls.Config, error) {
 	}
 	pair, err := textfile.LoadKeyPair(c.CertFile, c.KeyFile)
 	if err != nil {
-		return nil, fmt.Errorf("reading the client certificate: %w", err)
+		return nil, fmt.Errorf("cannot read the client certificate: %w", err)
 	}
 	t.Certificates = []tls.Certificate{pair}
 	return t, nil
@@ -205,7 +205,7 @@ func (c *config) password() ([]byte, error) {
 	}
 	b, err := textfile.SecretBytes(c.PasswordFile)
 	if err != nil {
-		return nil, fmt.Errorf("reading the broker's password: %w", err)
+		return nil, fmt.Errorf("cannot read the broker password: %w", err)
 	}
 	return b, nil
 }

@@ -48,7 +48,7 @@ func TestOptionsErrorsNameTheRemedy(t *testing.T) {
 		{"the filter has no group", func(o *Options) { o.Filter = "$share/g/x" }, "$share/"},
 		{"a password has a user", func(o *Options) { o.PasswordFile = "p" }, "user"},
 		{"messages in flight fit MQTT", func(o *Options) { o.MaxInflight = 65536 }, "in flight"},
-		{"sizes are positive", func(o *Options) { o.MaxBody = -1 }, "bytes a message"},
+		{"sizes are positive", func(o *Options) { o.MaxBody = -1 }, "maximum message size"},
 		{"there is an appender", func(o *Options) { o.Appender = nil }, "appender"},
 	} {
 		t.Run(c.rule, func(t *testing.T) {

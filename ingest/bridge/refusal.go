@@ -58,7 +58,7 @@ func (c *config) telemetry(p *paho.Publish) (deviceID string, m ingest.Message, 
 	}
 	deviceID, props, ok := c.template.Match(p.Topic)
 	if !ok {
-		return refuse(ReasonTopic, fmt.Errorf("topic %q does not fit the template %q", p.Topic, c.Template))
+		return refuse(ReasonTopic, fmt.Errorf("topic %q does not match the template %q", p.Topic, c.Template))
 	}
 	if err := device.ValidID(deviceID); err != nil {
 		return refuse(ReasonDeviceID, err)
@@ -72,7 +72,7 @@ func (c *config) telemetry(p *paho.Publish) (deviceID string, m ingest.Message, 
 		return refuse(ReasonProperties, err)
 	}
 	if size += len(p.Payload); size > c.MaxBody {
-		return refuse(ReasonTooLarge, fmt.Errorf("message of %d bytes, %d are allowed: %w", size, c.MaxBody, ingest.ErrTooLarge))
+		return refuse(ReasonTooLarge, fmt.Errorf("the message has %d bytes; at most %d are allowed: %w", size, c.MaxBody, ingest.ErrTooLarge))
 	}
 	return deviceID, ingest.Message{Body: p.Payload, Bag: bag}, nil
 }

@@ -43,7 +43,7 @@ func ParseTemplate(s string) (Template, error) {
 		return Template{}, fmt.Errorf("topic template has %d bytes; MQTT allows 65535", len(s))
 	}
 	if strings.HasPrefix(s, "$share/") {
-		return Template{}, fmt.Errorf("topic template %q: give the group on its own, without $share/", s)
+		return Template{}, fmt.Errorf("topic template %q must not start with $share/; set the group separately", s)
 	}
 	if strings.ContainsRune(s, 0) {
 		return Template{}, fmt.Errorf("topic template %q has a NUL character", s)
@@ -61,21 +61,21 @@ func ParseTemplate(s string) (Template, error) {
 		case len(text) > 1 && text[0] == '{' && text[len(text)-1] == '}':
 			name := text[1 : len(text)-1]
 			if !validName(name) {
-				return Template{}, fmt.Errorf("topic template %q: placeholder %s is not a name; use letters, digits, - and _, a letter first", s, text)
+				return Template{}, fmt.Errorf("topic template %q: invalid placeholder %s; a name must start with a letter and contain only letters, digits, - and _", s, text)
 			}
 			if slices.Contains(names, name) {
-				return Template{}, fmt.Errorf("topic template %q has %s twice; use + for the other", s, text)
+				return Template{}, fmt.Errorf("topic template %q contains %s twice; replace one with +", s, text)
 			}
 			names = append(names, name)
 			t.levels = append(t.levels, level{placeholder, name})
 		case strings.ContainsAny(text, "+#{}"):
-			return Template{}, fmt.Errorf("topic template %q: level %q mixes text with + # { or }, which stand for a whole level", s, text)
+			return Template{}, fmt.Errorf("topic template %q: level %q mixes text with + # { or }; a wildcard or placeholder must be a whole level", s, text)
 		default:
 			t.levels = append(t.levels, level{literal, text})
 		}
 	}
 	if !slices.Contains(names, deviceIDName) {
-		return Template{}, fmt.Errorf("topic template %q does not say where the device id is; write {deviceId} for that level", s)
+		return Template{}, fmt.Errorf("topic template %q has no {deviceId}; write {deviceId} at the level that contains the device ID", s)
 	}
 	return t, nil
 }
@@ -156,7 +156,7 @@ func checkFilter(s string) error {
 	case strings.ContainsRune(s, 0):
 		return errors.New("has a NUL character")
 	case strings.HasPrefix(s, "$share/"):
-		return errors.New("begins with $share/; give the group on its own")
+		return errors.New("must not start with $share/; set the group separately")
 	}
 	levels := strings.Split(s, "/")
 	for i, l := range levels {

@@ -31,7 +31,7 @@ func decodeBatch(b []byte) ([]ingest.Message, error) {
 		return nil, fmt.Errorf("%w: the batch is not a JSON array of messages: %w", ingest.ErrInvalid, err)
 	}
 	if len(items) > maxBatch {
-		return nil, fmt.Errorf("%w: the batch has %d messages, %d are allowed", ingest.ErrTooLarge, len(items), maxBatch)
+		return nil, fmt.Errorf("%w: the batch has %d messages; at most %d are allowed", ingest.ErrTooLarge, len(items), maxBatch)
 	}
 	messages := make([]ingest.Message, 0, len(items))
 	total := 0
@@ -50,13 +50,13 @@ func decodeBatch(b []byte) ([]ingest.Message, error) {
 
 func (it *batchItem) message() (ingest.Message, int, error) {
 	if it.Body == nil {
-		return ingest.Message{}, 0, fmt.Errorf("%w: it has no body", ingest.ErrInvalid)
+		return ingest.Message{}, 0, fmt.Errorf("%w: the message has no body", ingest.ErrInvalid)
 	}
 	body := []byte(*it.Body)
 	if it.Base64 == nil || *it.Base64 {
 		var err error
 		if body, err = base64.StdEncoding.DecodeString(*it.Body); err != nil {
-			return ingest.Message{}, 0, fmt.Errorf("%w: its body is not base64", ingest.ErrInvalid)
+			return ingest.Message{}, 0, fmt.Errorf("%w: the message body is not valid base64", ingest.ErrInvalid)
 		}
 	}
 	props := make([]ingest.Property, 0, len(it.Properties))
@@ -67,7 +67,7 @@ func (it *batchItem) message() (ingest.Message, int, error) {
 				key = name[len(appPrefix):]
 			}
 			if key == "" || strings.HasPrefix(key, "$.") {
-				return ingest.Message{}, 0, fmt.Errorf("%w: %.40q names no property", ingest.ErrInvalid, name)
+				return ingest.Message{}, 0, fmt.Errorf("%w: %.40q is not a valid property name", ingest.ErrInvalid, name)
 			}
 		}
 		value, err := scalar(it.Properties[name])
@@ -93,5 +93,5 @@ func scalar(raw json.RawMessage) (string, error) {
 	case nil:
 		return "", nil
 	}
-	return "", fmt.Errorf("%w: neither text nor number", ingest.ErrInvalid)
+	return "", fmt.Errorf("%w: the value must be a string or a number", ingest.ErrInvalid)
 }

@@ -13,10 +13,10 @@ import (
 
 // Errors of the HTTP layer itself.
 var (
-	errRoute      = errors.New("no such resource of a device")
+	errRoute      = errors.New("unknown device API path")
 	errMethod     = errors.New("method not allowed")
 	errAPIVersion = errors.New("api-version is missing or unknown")
-	errFull       = errors.New("too many requests are under way")
+	errFull       = errors.New("too many requests are in progress")
 )
 
 // failure is a row of azure-iot-wire 12.
@@ -64,9 +64,9 @@ func classify(err error) failure {
 	case errors.Is(err, device.ErrBusy), errors.Is(err, device.ErrUnavailable), errors.Is(err, errFull):
 		return failure{status: 503, name: "ServiceUnavailable", wait: retryAfter}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return failure{status: 503, name: "ServiceUnavailable", text: "the hub did not answer in time", wait: retryAfter}
+		return failure{status: 503, name: "ServiceUnavailable", text: "the request timed out in the hub", wait: retryAfter}
 	}
-	return failure{status: 500, name: "ServerError", text: "unexpected error; the node's log has it under the tracking id"}
+	return failure{status: 500, name: "ServerError", text: "internal error; search the node's log for the tracking ID to find the cause"}
 }
 
 // maxErrorText bounds what an answer repeats of an error, in bytes.

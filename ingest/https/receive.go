@@ -34,7 +34,7 @@ func (x *exchange) receive() (int, error) {
 func writeHeaders(h http.Header, id string, d *device.Delivery) error {
 	props, err := ingest.ParseBag(d.Bag)
 	if err != nil {
-		return fmt.Errorf("command %d: %w", d.Sequence, err)
+		return fmt.Errorf("cannot send cloud-to-device message %d: %w", d.Sequence, err)
 	}
 	h["ETag"] = []string{`"` + d.Lock + `"`}
 	h.Set("Content-Type", "application/octet-stream")
@@ -105,7 +105,7 @@ func escape(s string, fits func(byte) bool) string {
 // settle ends a delivery. If-Match repeats the lock of the path.
 func (x *exchange) settle(o device.Outcome) (int, error) {
 	if m := strings.Trim(x.r.Header.Get("If-Match"), `"`); m != "" && m != "*" && m != x.lock {
-		return 0, fmt.Errorf("%w: If-Match is not the lock of the path", device.ErrLockLost)
+		return 0, fmt.Errorf("%w: the If-Match header does not match the lock token in the URL", device.ErrLockLost)
 	}
 	if err := x.device.Settle(x.ctx, x.lock, o); err != nil {
 		return 0, err

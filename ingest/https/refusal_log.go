@@ -56,7 +56,7 @@ func (x *exchange) logRefusal(f failure, err error) {
 	if suppressed > 0 {
 		args = append(args, "untold", suppressed)
 	}
-	x.log.Info("device request refused", args...)
+	x.log.Info("device request rejected", args...)
 }
 
 // maxShownID bounds what is told of an id that may be none, in bytes.

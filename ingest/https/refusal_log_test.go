@@ -32,7 +32,7 @@ func TestARefusedRequestIsInTheLog(t *testing.T) {
 		{"PATCH", events + version, "good", "PATCH"},
 		{"POST", events + version, "bad", "device=d7"},
 	} {
-		if line := ask(c.method, c.target, c.token); !strings.Contains(line, "device request refused") || !strings.Contains(line, c.want) {
+		if line := ask(c.method, c.target, c.token); !strings.Contains(line, "device request rejected") || !strings.Contains(line, c.want) {
 			t.Errorf("%s %s: no %s in %q", c.method, c.target, c.want, line)
 		}
 	}

@@ -67,11 +67,11 @@ func single(h http.Header, body []byte) ([]ingest.Message, error) {
 // message joins body and properties; size is what the limit counts.
 func message(body []byte, props []ingest.Property) (m ingest.Message, size int, err error) {
 	if size = ingest.MessageSize(len(body), props); size > ingest.MaxMessage {
-		return m, size, fmt.Errorf("%w: the message has %d bytes of body and properties, %d are allowed", ingest.ErrTooLarge, size, ingest.MaxMessage)
+		return m, size, fmt.Errorf("%w: the message has %d bytes of body and properties; at most %d are allowed", ingest.ErrTooLarge, size, ingest.MaxMessage)
 	}
 	bag := ingest.AppendBag(nil, props...)
 	if len(bag) > ingest.MaxBag {
-		return m, size, fmt.Errorf("%w: the properties have %d bytes when encoded, %d are allowed", ingest.ErrTooLarge, len(bag), ingest.MaxBag)
+		return m, size, fmt.Errorf("%w: the properties have %d bytes when encoded; at most %d are allowed", ingest.ErrTooLarge, len(bag), ingest.MaxBag)
 	}
 	return ingest.Message{Body: body, Bag: string(bag)}, size, nil
 }
@@ -120,7 +120,7 @@ func properties(h http.Header) ([]ingest.Property, error) {
 		key := systemKey(name)
 		if app, ok := strings.CutPrefix(name, appPrefix); ok {
 			if key = app; key == "" || strings.HasPrefix(key, "$.") {
-				return nil, fmt.Errorf("%w: the header %.40q names no application property", ingest.ErrInvalid, name)
+				return nil, fmt.Errorf("%w: the header %.40q does not contain a valid application property name", ingest.ErrInvalid, name)
 			}
 		}
 		if key == "" || key == "$.to" {

@@ -147,7 +147,7 @@ func (x *exchange) serve() (status int, err error) {
 		return 0, err
 	}
 	if v := device.APIVersion(x.r.URL.Query()); !device.KnownAPIVersion(v) {
-		err := fmt.Errorf("%w: %.32q, use ?api-version=2021-04-12", errAPIVersion, v)
+		err := fmt.Errorf("%w: version %.32q is not supported; use ?api-version=2021-04-12", errAPIVersion, v)
 		x.tellRefused(err)
 		return 0, err
 	}
@@ -240,7 +240,7 @@ func (x *exchange) admit() error {
 func (x *exchange) body(limit int64) (b []byte, free func(), err error) {
 	size := x.r.ContentLength
 	if size > limit {
-		return nil, nil, fmt.Errorf("%w: the body has %d bytes, %d are allowed", ingest.ErrTooLarge, size, limit)
+		return nil, nil, fmt.Errorf("%w: the body has %d bytes; at most %d are allowed", ingest.ErrTooLarge, size, limit)
 	}
 	if size < 0 {
 		size = limit
@@ -261,7 +261,7 @@ func (x *exchange) body(limit int64) (b []byte, free func(), err error) {
 	free()
 	var tooLong *http.MaxBytesError
 	if errors.As(err, &tooLong) {
-		return nil, nil, fmt.Errorf("%w: the body is longer than the %d bytes allowed", ingest.ErrTooLarge, limit)
+		return nil, nil, fmt.Errorf("%w: the request body exceeds the limit of %d bytes", ingest.ErrTooLarge, limit)
 	}
-	return nil, nil, fmt.Errorf("%w: the body broke off", ingest.ErrInvalid)
+	return nil, nil, fmt.Errorf("%w: the request body is incomplete", ingest.ErrInvalid)
 }

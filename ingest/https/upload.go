@@ -12,13 +12,13 @@ import (
 
 // Errors of uploads.
 var (
-	ErrTooManyUploads  = errors.New("too many uploads are open")
-	ErrCorrelation     = errors.New("the correlation id is none that this device was given, or was used")
-	ErrCorrelationLate = errors.New("the correlation id has expired")
+	ErrTooManyUploads  = errors.New("too many file uploads are in progress")
+	ErrCorrelation     = errors.New("the upload's correlation ID was not issued to this device or has already been used")
+	ErrCorrelationLate = errors.New("the upload's correlation ID has expired")
 	// ErrNoFile says that a device has told of a file that is not there.
-	ErrNoFile = errors.New("the file is not there")
+	ErrNoFile = errors.New("the uploaded file does not exist")
 	// ErrNoEndpoint says that the hub takes no files.
-	ErrNoEndpoint = errors.New("the hub has no place for files")
+	ErrNoEndpoint = errors.New("file upload is not configured on this hub")
 )
 
 // Upload is where a device may put a file (azure-iot-wire 3.1).
@@ -61,7 +61,7 @@ func (x *exchange) decode(v any) error {
 	}
 	defer free()
 	if err := json.Unmarshal(b, v); err != nil {
-		return fmt.Errorf("%w: the body is not the JSON of a file's upload: %w", ingest.ErrInvalid, err)
+		return fmt.Errorf("%w: the body of the file upload request is not valid JSON: %w", ingest.ErrInvalid, err)
 	}
 	return nil
 }

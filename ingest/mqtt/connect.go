@@ -36,7 +36,7 @@ func decodeConnect(b []byte) (c connect, err error) {
 		return c, errMalformed
 	case string(name) == "MQIsdp":
 		c.level, c.clientID = level311, d.clientOfLevel311()
-		return c, refuseLevel.withCause("MQTT 3.1 is not spoken here, use 3.1.1 or 5")
+		return c, refuseLevel.withCause("MQTT 3.1 is not supported; use MQTT 3.1.1 or 5")
 	case string(name) != "MQTT":
 		return c, errMalformed
 	case c.level != level311 && c.level != level5:
@@ -48,7 +48,7 @@ func decodeConnect(b []byte) (c connect, err error) {
 		} else {
 			c.level, c.clientID = level311, d.clientOfLevel311()
 		}
-		return c, refuseLevel.withCause("protocol level %#x is none of 4 (MQTT 3.1.1) and 5", said)
+		return c, refuseLevel.withCause("MQTT protocol level %#x is not supported; use 4 (MQTT 3.1.1) or 5 (MQTT 5)", said)
 	}
 	flags := d.u8()
 	c.keepAlive = d.u16()
@@ -82,7 +82,7 @@ func decodeConnect(b []byte) (c connect, err error) {
 		return c, errMalformed
 	}
 	if c.props.has(propAuthMethod) {
-		return c, refuseAuthMethod.withCause("extended authentication is not offered, use a SAS token or a certificate")
+		return c, refuseAuthMethod.withCause("MQTT 5 enhanced authentication is not supported; use a SAS token or a certificate")
 	}
 	return c, nil
 }
@@ -126,17 +126,17 @@ func (c *connect) identify() (ingest.Credentials, error) {
 	var module bool
 	cred.DeviceID, cred.ModuleID, module = strings.Cut(c.clientID, "/")
 	if !validID(cred.DeviceID) || module && !validID(cred.ModuleID) {
-		return cred, refuseClientID.withCause("the client id is neither DEVICE nor DEVICE/MODULE, each of 1 to 128 letters, digits and -:.+%%_#*?!(),=@;$'")
+		return cred, refuseClientID.withCause("the MQTT client ID must be DEVICE or DEVICE/MODULE, each consisting of 1 to 128 letters, digits and -:.+%%_#*?!(),=@;$'")
 	}
 	if !c.hasUser {
-		return cred, refuseUserName.withCause("there is no user name, it is HOST/%s/?api-version=2021-04-12", c.clientID)
+		return cred, refuseUserName.withCause("the MQTT user name is missing; use HOST/%s/?api-version=2021-04-12", c.clientID)
 	}
 	host, rest, ok := strings.Cut(c.userName, "/")
 	if !ok || host == "" {
-		return cred, refuseUserName.withCause("the user name %s is not HOST/%s/?api-version=2021-04-12", visible(c.userName), c.clientID)
+		return cred, refuseUserName.withCause("the MQTT user name %s must have the form HOST/%s/?api-version=2021-04-12", visible(c.userName), c.clientID)
 	}
 	mismatch := func() error {
-		return refuseMismatch.withCause("the user name %s is not for the client id", visible(c.userName))
+		return refuseMismatch.withCause("the device in the MQTT user name %s does not match the client ID", visible(c.userName))
 	}
 	query, ok := strings.CutPrefix(rest, c.clientID)
 	if !ok {
@@ -178,17 +178,17 @@ func (c *connect) will(id identity) (*ingest.Message, error) {
 	if t.kind != topicTelemetry || len(c.willTopic) > maxTopic {
 		hint := ""
 		if bytes.HasPrefix(c.willTopic, []byte("$SYS/broker/connection/")) {
-			hint = "; set notifications false in the bridge of mosquitto"
+			hint = `; set "notifications false" in the mosquitto bridge configuration`
 		}
-		return nil, refuseWill.withCause("the will's topic %s is not %s%s", visible(c.willTopic), id.telemetryTopic(), hint)
+		return nil, refuseWill.withCause("the MQTT will topic is %s, but must be %s%s", visible(c.willTopic), id.telemetryTopic(), hint)
 	}
 	extra := []ingest.Property{{Key: "iothub-MessageType", Value: "Will"}}
 	bag, size, err := buildBag(string(t.arg), c.willFlags&1 != 0, &c.willProps, extra)
 	if err != nil {
-		return nil, refuseWill.withCause("the will's topic %s: %w", visible(c.willTopic), err)
+		return nil, refuseWill.withCause("invalid MQTT will topic %s: %w", visible(c.willTopic), err)
 	}
 	if size+len(c.willPayload) > ingest.MaxMessage {
-		return nil, refuseWill.withCause("the will of %d bytes is over %d", size+len(c.willPayload), ingest.MaxMessage)
+		return nil, refuseWill.withCause("the MQTT will message has %d bytes; at most %d are allowed", size+len(c.willPayload), ingest.MaxMessage)
 	}
 	return &ingest.Message{Body: append([]byte(nil), c.willPayload...), Bag: bag}, nil
 }

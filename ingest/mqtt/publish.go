@@ -153,7 +153,7 @@ func (c *conn) complete(seq uint64, err error) {
 	c.ackLocked()
 	c.mu.Unlock()
 	if refused != nil {
-		c.logRefusal("mqtt message refused", refused, err.Error())
+		c.logRefusal("mqtt message rejected", refused, err.Error())
 	}
 	c.s.metrics.ack.Observe((c.s.now() - start).Seconds())
 }
@@ -229,10 +229,10 @@ func (c *conn) refuse(b *violation, p publication) error {
 	}
 	c.s.metrics.refuse(b.label)
 	if c.level == level5 {
-		c.logRefusal("mqtt message refused", b, string(p.topic))
+		c.logRefusal("mqtt message rejected", b, string(p.topic))
 		return c.acknowledge(p, b.code)
 	}
-	c.logRefusal("mqtt message refused again and dropped", b, string(p.topic))
+	c.logRefusal("mqtt message rejected again and dropped", b, string(p.topic))
 	return c.acknowledge(p, codeSuccess)
 }
 

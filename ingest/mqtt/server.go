@@ -113,7 +113,7 @@ func (s *Server) serve(l net.Listener, cfg *tls.Config) error {
 		s.mu.Unlock()
 	}()
 	if err := connlimit.Accept(l, s.stop, s.log.With("protocol", "mqtt"), func(nc net.Conn) { s.begin(nc, cfg, "mqtt") }); err != nil {
-		return fmt.Errorf("mqtt: accept: %w", err)
+		return fmt.Errorf("mqtt: cannot accept a connection: %w", err)
 	}
 	return ErrServerClosed
 }
@@ -185,7 +185,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	case <-done:
 		return nil
 	case <-time.After(closeGrace):
-		return errors.Join(errors.New("mqtt: connections still run"), ctx.Err())
+		return errors.Join(errors.New("mqtt: some connections were still open when the shutdown timed out"), ctx.Err())
 	}
 }
 

@@ -58,7 +58,7 @@ func (c *conn) handleSubscribe(flags byte, b []byte) error {
 		}
 	}
 	if refused > 0 {
-		c.logRefusal("mqtt subscription refused", first, about, "filters", refused)
+		c.logRefusal("mqtt subscription rejected", first, about, "filters", refused)
 	}
 	return c.applySubscriptions(next, typeSuback, id, codes)
 }

@@ -114,7 +114,7 @@ func TestEveryFilterOfALongSubscribeIsAnswered(t *testing.T) {
 		if len(text) > device.MaxSubscriptions {
 			t.Errorf("the hub is to keep %d bytes", len(text))
 		}
-		if lines := f.log.lines("mqtt subscription refused"); len(lines) != 1 {
+		if lines := f.log.lines("mqtt subscription rejected"); len(lines) != 1 {
 			t.Errorf("%d lines in the log: %s", len(lines), lines)
 		}
 		c.ping()
@@ -125,7 +125,7 @@ func TestARefusedFilterIsInTheLog(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	c.subscribe(desiredFilter, "devices/e/messages/devicebound/#", "b")
-	if lines := f.log.lines("mqtt subscription refused", "client=d", "foreign_filter", "devices/e/messages/devicebound/#", "filters=2"); len(lines) != 1 {
+	if lines := f.log.lines("mqtt subscription rejected", "client=d", "foreign_filter", "devices/e/messages/devicebound/#", "filters=2"); len(lines) != 1 {
 		t.Errorf("the log has %s", f.log.lines("refused"))
 	}
 }

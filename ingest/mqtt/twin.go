@@ -55,7 +55,7 @@ func (c *conn) twinPatch(rid string, version []byte, p publication) error {
 	if version != nil {
 		var err error
 		if ifVersion, err = strconv.ParseInt(string(version), 10, 64); err != nil || ifVersion < 1 {
-			c.endTwin(rid, fmt.Errorf("%w: $version %.20q is no version", ingest.ErrInvalid, version))
+			c.endTwin(rid, fmt.Errorf("%w: $version must be a version number, not %.20q", ingest.ErrInvalid, version))
 			return c.acknowledge(p, codeSuccess)
 		}
 	}
@@ -111,7 +111,7 @@ type twinError struct {
 
 // endTwin answers with an error.
 func (c *conn) endTwin(rid string, err error) {
-	e := twinError{ErrorCode: 500001, Message: "the hub could not answer, try again"}
+	e := twinError{ErrorCode: 500001, Message: "the hub could not process the twin request; try again"}
 	switch {
 	case errors.Is(err, device.ErrFormat):
 		e.ErrorCode, e.Message = 400006, err.Error()
@@ -126,7 +126,7 @@ func (c *conn) endTwin(rid string, err error) {
 	case errors.Is(err, ingest.ErrTooLarge):
 		e.ErrorCode, e.Message = 413001, err.Error()
 	case errors.Is(err, device.ErrBusy):
-		e.ErrorCode, e.Message = 429001, "too much is on its way to the device or asked of the hub, try again"
+		e.ErrorCode, e.Message = 429001, "too many twin requests or responses are pending; try again"
 	}
 	e.TrackingID = c.link.ID() + "/" + rid
 	e.TimestampUTC = c.s.clock().UTC().Format("2006-01-02T15:04:05.0000000Z")

@@ -48,19 +48,19 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	raw, err := base64.StdEncoding.DecodeString(key)
 	switch {
 	case r.Method != http.MethodGet || !has(r.Header, "Connection", "upgrade") || !has(r.Header, "Upgrade", "websocket"):
-		h.refuse(w, r, http.StatusUpgradeRequired, "this path is for WebSockets")
+		h.refuse(w, r, http.StatusUpgradeRequired, "this path accepts only WebSocket connections")
 		return
 	case r.Header.Get("Sec-WebSocket-Version") != "13":
 		w.Header().Set("Sec-WebSocket-Version", "13")
-		h.refuse(w, r, http.StatusUpgradeRequired, "the version must be 13")
+		h.refuse(w, r, http.StatusUpgradeRequired, "Sec-WebSocket-Version must be 13")
 		return
 	case err != nil || len(raw) != 16:
-		h.refuse(w, r, http.StatusBadRequest, "the key is not 16 bytes in base64")
+		h.refuse(w, r, http.StatusBadRequest, "Sec-WebSocket-Key must be 16 bytes, encoded as base64")
 		return
 	}
 	name, serve := h.choose(r.Header)
 	if serve == nil {
-		h.refuse(w, r, http.StatusBadRequest, "none of the subprotocols is served here; offer mqtt or AMQPWSB10")
+		h.refuse(w, r, http.StatusBadRequest, "none of the requested subprotocols is supported; request mqtt or AMQPWSB10")
 		return
 	}
 	release := func() {}

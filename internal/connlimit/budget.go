@@ -16,7 +16,7 @@ type Budget struct {
 const unlimited = -1 << 62
 
 // ErrBudget ends the reading from a peer that has sent too much.
-var ErrBudget = errors.New("client sent too much before it was admitted")
+var ErrBudget = errors.New("the client sent too much data before it was authenticated")
 
 // Allow lets so many bytes come.
 func (b *Budget) Allow(bytes int64) { b.left.Store(bytes) }

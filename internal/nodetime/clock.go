@@ -125,7 +125,7 @@ func (c *Clock) After(last time.Time) {
 		p.from, p.stamp, p.ahead = elapsed, last.Round(0), max(0, last.Sub(now.Round(0)))
 		c.line.Store(&p)
 		if p.ahead > noStep {
-			c.log.Warn("the clock is behind the newest record of the log, which was stamped when it was ahead; records are stamped after that one until the clock has caught up",
+			c.log.Warn("the system clock is behind the newest record in the log; new records get timestamps after that record until the clock catches up",
 				"clock", now.UTC(), "newest", last.UTC())
 		}
 	}
@@ -163,7 +163,7 @@ func (c *Clock) look(now time.Time, elapsed time.Duration) *piece {
 	p := &piece{from: elapsed, stamp: old.at(elapsed), offset: wall.Sub(c.start.Round(0)) - elapsed, follows: old.follows, skew: old.skew}
 	by := p.offset - old.offset
 	if by.Abs() >= noStep {
-		c.log.Warn("the machine's clock was set; rates, time-outs and the age of records go on without the step", "by", by.Round(time.Millisecond), "to", wall.UTC())
+		c.log.Warn("the system clock jumped; rate limits, timeouts and record ages are not affected", "by", by.Round(time.Millisecond), "to", wall.UTC())
 	}
 	if p.follows {
 		if by.Abs() >= noStep {
@@ -182,7 +182,7 @@ func (c *Clock) look(now time.Time, elapsed time.Duration) *piece {
 		p.lead, p.since = lead, old.since
 	default:
 		p.stamp = wall
-		c.log.Warn("records are stamped by the clock that was set ahead", "by", lead.Round(time.Millisecond))
+		c.log.Warn("record timestamps now follow the system clock, which was set ahead", "by", lead.Round(time.Millisecond))
 	}
 	c.line.Store(p)
 	return p

@@ -29,7 +29,7 @@ func FromFile(ctx context.Context, name string) (now func() time.Time, err error
 		}
 		d, err := time.ParseDuration(text)
 		if err != nil {
-			return fmt.Errorf("%s: %q is no duration such as 8h or -90s", name, text)
+			return fmt.Errorf("%s: %q is not a duration such as 8h or -90s", name, text)
 		}
 		by.Store(int64(d))
 		return nil

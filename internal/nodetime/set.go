@@ -32,7 +32,7 @@ func Set(t time.Time, by time.Duration) time.Time {
 	}
 	i.wall += uint64(int64(by/time.Second)) << secondShift
 	if !out.Round(0).Equal(t.Round(0).Add(by)) || out.Sub(t) != 0 {
-		panic(fmt.Sprintf("nodetime: %v can't be set by %v: it is out of range, or package time keeps times in another way", t, by))
+		panic(fmt.Sprintf("nodetime: cannot shift the time %v by %v: the result is out of range, or this Go version stores times differently", t, by))
 	}
 	return out
 }

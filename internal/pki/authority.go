@@ -69,7 +69,7 @@ func openAuthorities(dir string, names []string, now time.Time) (all []*authorit
 		// any, which are replaced, never a pair that doesn't match.
 		replaced = first.earlierFile(dir)
 		if err := os.Rename(filepath.Join(dir, caFile), replaced); err != nil {
-			return nil, "", fmt.Errorf("replace CA: %w", err)
+			return nil, "", fmt.Errorf("cannot replace the CA: %w", err)
 		}
 	}
 	dns, ips := constraints(names)
@@ -87,7 +87,7 @@ func openAuthorities(dir string, names []string, now time.Time) (all []*authorit
 }
 
 // errAlone says that the first CA has to do without the others.
-var errAlone = errors.New("there is no CA with an RSA key, and devices that take no other are refused")
+var errAlone = errors.New("the hub has no CA with an RSA key, so devices that support only RSA cannot connect")
 
 // accompany loads the CAs beside the first, or makes them where there are none, as in a
 // directory of a version that had one. When they can't be written the error wraps errAlone
@@ -129,7 +129,7 @@ func loadAuthority(dir string, kind *keyKind) (*authority, error) {
 	file := filepath.Join(dir, caFile)
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("read CA: %w", err)
+		return nil, fmt.Errorf("cannot read the CA certificate: %w", err)
 	}
 	cert, err := kind.find(text)
 	if err != nil {
@@ -137,10 +137,10 @@ func loadAuthority(dir string, kind *keyKind) (*authority, error) {
 	}
 	keyPEM, err := os.ReadFile(filepath.Join(dir, kind.caKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is there but %s is missing; restore it, or %s to have a new CA made", file, kind.caKeyFile, kind.anew)
+		return nil, fmt.Errorf("the CA certificate %s exists, but its key %s is missing; restore the key, or %s to have a new CA created", file, kind.caKeyFile, kind.anew)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read CA key: %w", err)
+		return nil, fmt.Errorf("cannot read the CA key: %w", err)
 	}
 	key, err := parseKey(keyPEM)
 	if err != nil {
@@ -148,7 +148,7 @@ func loadAuthority(dir string, kind *keyKind) (*authority, error) {
 	}
 	a := &authority{kind: kind, cert: cert, key: key}
 	if !a.owns(cert) {
-		return nil, fmt.Errorf("%s and %s do not belong together; restore them, or %s to have a new CA made", file, kind.caKeyFile, kind.anew)
+		return nil, fmt.Errorf("the CA certificate %s does not match the key %s; restore both files, or %s to have a new CA created", file, kind.caKeyFile, kind.anew)
 	}
 	return a, nil
 }
@@ -162,7 +162,7 @@ func (a *authority) owns(c *x509.Certificate) bool {
 func makeAuthority(kind *keyKind, dns []string, ips []*net.IPNet, now time.Time) (*authority, error) {
 	key, err := kind.makeKey()
 	if err != nil {
-		return nil, fmt.Errorf("make CA key: %w", err)
+		return nil, fmt.Errorf("cannot generate the CA key: %w", err)
 	}
 	serial := newSerial()
 	template := &x509.Certificate{
@@ -183,11 +183,11 @@ func makeAuthority(kind *keyKind, dns []string, ips []*net.IPNet, now time.Time)
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("make CA: %w", err)
+		return nil, fmt.Errorf("cannot create the CA certificate: %w", err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("make CA: %w", err)
+		return nil, fmt.Errorf("cannot create the CA certificate: %w", err)
 	}
 	return &authority{kind: kind, cert: cert, key: key}, nil
 }
@@ -213,7 +213,7 @@ func saveCertificates(file string, all []*authority) error {
 // issue makes a server certificate for the names.
 func (a *authority) issue(names []string, now time.Time) (leaf *x509.Certificate, key crypto.Signer, err error) {
 	if key, err = a.kind.makeKey(); err != nil {
-		return nil, nil, fmt.Errorf("make server key: %w", err)
+		return nil, nil, fmt.Errorf("cannot generate the server key: %w", err)
 	}
 	notBefore := now.Add(-backdate)
 	notAfter := notBefore.Add(leafLifetime)
@@ -237,7 +237,7 @@ func (a *authority) issue(names []string, now time.Time) (leaf *x509.Certificate
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("sign server certificate: %w", err)
+		return nil, nil, fmt.Errorf("cannot sign the server certificate: %w", err)
 	}
 	leaf, err = x509.ParseCertificate(der)
 	return leaf, key, err

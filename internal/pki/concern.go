@@ -29,11 +29,11 @@ func Ending(name, impact, next string, c *x509.Certificate, now time.Time) *Conc
 	left := c.NotAfter.Sub(now)
 	switch {
 	case now.Before(c.NotBefore):
-		out.Cause = "valid only from " + c.NotBefore.UTC().Format(time.RFC3339) + " on, which is later than this machine's clock"
+		out.Cause = "not valid until " + c.NotBefore.UTC().Format(time.RFC3339) + ", which is in the future according to this machine's clock"
 	case left < 0:
-		out.Cause = "ended on " + until
+		out.Cause = "expired on " + until
 	case left < tellBefore:
-		out.Cause = "ends on " + until
+		out.Cause = "expires on " + until
 		// One that lives for 90 days is renewed in time by whoever made it.
 		out.Due = left < c.NotAfter.Sub(c.NotBefore)/3
 	default:
@@ -59,7 +59,7 @@ func (t *Teller) Tell(concerns []Concern, now time.Time) {
 			if c.Due {
 				level = slog.LevelWarn
 			}
-			t.Logger.Log(context.Background(), level, "certificate needs a look", "certificate", c.Name, "cause", c.Cause, "impact", c.Impact, "next", c.Next)
+			t.Logger.Log(context.Background(), level, "a certificate needs attention", "certificate", c.Name, "cause", c.Cause, "impact", c.Impact, "next", c.Next)
 		}
 		still[c] = at
 	}

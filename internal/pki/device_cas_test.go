@@ -19,7 +19,7 @@ func TestFilesOfCAs(t *testing.T) {
 		{"nothing trusts nobody", "", ""},
 		{"25 CAs", many, ""},
 		{"26 CAs", many + ca.PEM(), "more than 25"},
-		{"a leaf", self.Sign(t, "leaf", false).PEM(), `"leaf" is not that of a CA`},
+		{"a leaf", self.Sign(t, "leaf", false).PEM(), `"leaf" is not a CA certificate`},
 		{"a key", "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", "only certificates"},
 		{"half a certificate", ca.PEM()[:100], "no PEM certificate"},
 		{"bytes that are no certificate", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", "x509"},

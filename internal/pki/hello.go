@@ -83,7 +83,7 @@ func (id *Identity) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 // RFC 8422, and is refused by crypto/tls none the less.
 var curves = [...]tls.CurveID{tls.CurveP256, tls.CurveP384, tls.CurveP521, tls.X25519, tls.X25519MLKEM768}
 
-var errNoCurve = errors.New("the client names no elliptic curve that the hub has")
+var errNoCurve = errors.New("the TLS client offers no elliptic curve that the hub supports")
 
 // fits tells whether a handshake with the certificate can succeed. The client's own
 // doubts are its own: it may call the hub by another name, and many that don't list the
@@ -113,25 +113,25 @@ func (id *Identity) tell(hello *tls.ClientHelloInfo) {
 	var next string
 	switch {
 	case !slices.ContainsFunc(hello.SupportedVersions, func(v uint16) bool { return v == tls.VersionTLS12 || v == tls.VersionTLS13 }):
-		next = "have the client speak TLS 1.2 or 1.3"
+		next = "configure the client to use TLS 1.2 or 1.3"
 	case errors.Is(err, errNoCurve):
-		next = "have the client send the extension supported_groups with P-256"
+		next = "configure the client to send the supported_groups extension with P-256"
 	case onlyECDSA && (slices.ContainsFunc(suites[:], offers) || id.o.LegacySuites && offers(legacySuite)):
-		next = "the client takes certificates with an RSA key alone: set tls.cert and tls.key to one"
+		next = "the client accepts only RSA certificates; set tls.cert and tls.key to a certificate with an RSA key"
 	case !id.o.LegacySuites && offers(legacySuite) && onlyECDSA:
-		next = "set tls.legacy_suites: true, and tls.cert and tls.key to a certificate with an RSA key; docs/guides/move-from-azure.md names the firmware"
+		next = "set tls.legacy_suites: true, and set tls.cert and tls.key to a certificate with an RSA key; docs/guides/move-from-azure.md lists the firmware that needs this"
 	case !id.o.LegacySuites && offers(legacySuite):
-		next = "set tls.legacy_suites: true to admit it; docs/guides/move-from-azure.md names the firmware that needs it"
+		next = "set tls.legacy_suites: true to allow this client; docs/guides/move-from-azure.md lists the firmware that needs this"
 	case slices.ContainsFunc(suites[:], offers):
-		next = "have the client take signatures with SHA-256"
+		next = "configure the client to accept SHA-256 signatures"
 	default:
-		next = "have the client offer ECDHE with AES-GCM or ChaCha20"
+		next = "configure the client to offer ECDHE with AES-GCM or ChaCha20"
 	}
 	remote := ""
 	if hello.Conn != nil {
 		remote = hello.Conn.RemoteAddr().String()
 	}
-	id.o.Logger.Info("tls client refused", "remote", remote, "cause", err.Error(), "suites", suiteNames(hello.CipherSuites), "next", next)
+	id.o.Logger.Info("rejected a TLS client", "remote", remote, "cause", err.Error(), "suites", suiteNames(hello.CipherSuites), "next", next)
 }
 
 // renegotiationInfo stands among a client's suites and is none (RFC 5746).

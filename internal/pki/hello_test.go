@@ -93,9 +93,9 @@ func TestARefusedClientIsToldOfWithWhatHelps(t *testing.T) {
 		config *tls.Config
 		want   []string
 	}{
-		{"the old suite", own, trusting(t, own, legacySuite), []string{"TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "set tls.legacy_suites: true to admit it", "docs/guides/move-from-azure.md"}},
+		{"the old suite", own, trusting(t, own, legacySuite), []string{"TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "set tls.legacy_suites: true to allow this client", "docs/guides/move-from-azure.md"}},
 		{"the old suite, a certificate with an ECDSA key", users, trusting(t, own, legacySuite), []string{"tls.legacy_suites", "with an RSA key"}},
-		{"RSA alone, a certificate with an ECDSA key", users, trusting(t, own, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256), []string{"set tls.cert and tls.key to one"}},
+		{"RSA alone, a certificate with an ECDSA key", users, trusting(t, own, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256), []string{"set tls.cert and tls.key to a certificate with an RSA key"}},
 		{"no forward secrecy", own, trusting(t, own, tls.TLS_RSA_WITH_AES_128_GCM_SHA256), []string{"TLS_RSA_WITH_AES_128_GCM_SHA256", "AES-GCM or ChaCha20"}},
 		{"TLS 1.1", own, &tls.Config{ServerName: "localhost", MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, []string{"TLS 1.2 or 1.3"}},
 	} {
@@ -103,7 +103,7 @@ func TestARefusedClientIsToldOfWithWhatHelps(t *testing.T) {
 		if _, err := shake(t, tt.id, tt.config); err == nil {
 			t.Errorf("%s: admitted", tt.name)
 		}
-		for _, part := range append(tt.want, "tls client refused") {
+		for _, part := range append(tt.want, "rejected a TLS client") {
 			if !strings.Contains(log.String(), part) {
 				t.Errorf("%s: no %q in %s", tt.name, part, log.String())
 			}

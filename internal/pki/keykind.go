@@ -44,7 +44,7 @@ func (k *keyKind) find(text []byte) (*x509.Certificate, error) {
 	for {
 		var block *pem.Block
 		if block, text = pem.Decode(text); block == nil {
-			return nil, fmt.Errorf("no CA with a key of kind %s: %w", k.name, fs.ErrNotExist)
+			return nil, fmt.Errorf("no CA has a key of type %s: %w", k.name, fs.ErrNotExist)
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err == nil && c.PublicKeyAlgorithm.String() == k.name {
@@ -56,7 +56,7 @@ func (k *keyKind) find(text []byte) (*x509.Certificate, error) {
 func parseCertificate(b []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(b)
 	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, errors.New("no PEM certificate")
+		return nil, errors.New("no PEM certificate found")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }
@@ -64,7 +64,7 @@ func parseCertificate(b []byte) (*x509.Certificate, error) {
 func parseKey(b []byte) (crypto.Signer, error) {
 	block, _ := pem.Decode(b)
 	if block == nil {
-		return nil, errors.New("no PEM key")
+		return nil, errors.New("no PEM private key found")
 	}
 	k, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -72,7 +72,7 @@ func parseKey(b []byte) (crypto.Signer, error) {
 	}
 	key, ok := k.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("a key of type %T, which signs nothing", k)
+		return nil, fmt.Errorf("a private key of type %T cannot be used for signing", k)
 	}
 	return key, nil
 }

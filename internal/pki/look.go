@@ -22,18 +22,18 @@ func (id *Identity) look() {
 			out = append(out, *c)
 		}
 	}
-	name, next := "server certificate "+id.o.Cert, "renew it; the files are read again within seconds"
+	name, next := "server certificate "+id.o.Cert, "renew the certificate; the node reloads the files within seconds"
 	if id.cas != nil {
-		name, next = "server certificate "+id.file(kinds[0].serverFile), "it is renewed by itself, if the node can write there"
+		name, next = "server certificate "+id.file(kinds[0].serverFile), "the node renews this certificate automatically if it can write to the directory"
 	}
 	if id.wrong != nil {
-		out = append(out, Concern{Name: name, Cause: id.wrong.Error(), Impact: "the one in use stays, until " + id.NotAfter().UTC().Format(time.RFC3339), Next: "correct the files; they are read again within seconds", Due: true})
+		out = append(out, Concern{Name: name, Cause: id.wrong.Error(), Impact: "the current certificate stays in use until " + id.NotAfter().UTC().Format(time.RFC3339), Next: "fix the files; the node reloads them within seconds", Due: true})
 	}
-	const impact = "clients refuse the hub without a valid one"
+	const impact = "clients cannot connect without a valid certificate"
 	if id.cas == nil {
 		add(Ending(name, impact, next, id.current[0].Load().Leaf, now))
 		for _, c := range id.usersCAs() {
-			add(Ending("CA "+id.o.CA+" of "+c.Subject.CommonName, "clients that trust it refuse the hub without a valid one", "give clients its successor, and the hub a certificate of that", c, now))
+			add(Ending("CA "+id.o.CA+" ("+c.Subject.CommonName+")", "clients that trust only this CA cannot connect while it is not valid", "install a new CA on the clients, and give the hub a certificate signed by the new CA", c, now))
 		}
 	}
 	for i, ca := range id.cas {
@@ -44,8 +44,8 @@ func (id *Identity) look() {
 		add(Ending("CA "+id.CAFile(), impact, next, first.cert, now))
 		earlier := first.earlier(id.o.Dir)
 		for _, file := range slices.Sorted(maps.Keys(earlier)) {
-			add(Ending("earlier CA certificate "+file, "clients that were given this file and not its successor refuse the hub without a valid one",
-				"give clients "+id.CAFile()+", which has the same key; then delete the earlier file", earlier[file], now))
+			add(Ending("previous CA certificate "+file, "clients that trust only this file cannot connect after it expires",
+				"install "+id.CAFile()+", which has the same key, on the clients; then delete the previous file", earlier[file], now))
 		}
 	}
 	id.concerns.Store(&out)

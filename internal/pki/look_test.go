@@ -21,7 +21,7 @@ func TestAUsersCertificateIsToldOfBeforeItsEnd(t *testing.T) {
 		cause  string // empty: nothing is told
 		due    bool
 	}{
-		{61 * day, "", false}, {59 * day, "ends on", true}, {-day, "ended on", true}, {500 * day, "valid only from", true}, {100 * day, "", false},
+		{61 * day, "", false}, {59 * day, "expires on", true}, {-day, "expired on", true}, {500 * day, "not valid until", true}, {100 * day, "", false},
 	} {
 		c.t = end.Add(-tt.before)
 		for range 3 {

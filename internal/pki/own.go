@@ -37,7 +37,7 @@ func (id *Identity) widen() (widened bool, err error) {
 		return false, err
 	}
 	id.cas = wider
-	id.o.Logger.Warn("the CA was renewed under its own key and name; clients that have its earlier certificate go on until that one ends",
+	id.o.Logger.Warn("renewed the CA certificate with the same key and name; clients that trust the previous certificate keep working until it expires",
 		"ca", id.CAFile(), "until", wider[0].cert.NotAfter.UTC(), "earlier", old[0].earlierFile(id.o.Dir), "earlier_until", old[0].cert.NotAfter.UTC())
 	return true, nil
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrNames says that the CAs of other nodes do not sign for the names of this one.
-var ErrNames = errors.New("the hub's CA may not sign for a host name of this node")
+var ErrNames = errors.New("the hub's CA is not permitted to sign certificates for one of this node's host names")
 
 // Export returns the CAs of a directory for the other nodes of its hub, as PEM: each
 // certificate is followed by its key. It is nil when there are none.
@@ -45,13 +45,13 @@ func Export(dir string) ([]byte, error) {
 func Import(dir string, exported []byte, names []string) error {
 	all, err := parseAuthorities(exported)
 	if err != nil {
-		return fmt.Errorf("CAs of the hub: %w", err)
+		return fmt.Errorf("cannot import the hub's CAs: %w", err)
 	}
 	file := filepath.Join(dir, caFile)
 	old, err := loadAuthority(dir, &kinds[0])
 	known := err == nil && old.owns(all[0].cert) && bytes.Equal(old.cert.RawSubject, all[0].cert.RawSubject)
 	if !known && !all[0].permits(names) {
-		return fmt.Errorf("%w: it signs for %s and names below, and for %v", ErrNames, strings.Join(all[0].cert.PermittedDNSDomains, ", "), all[0].cert.PermittedIPRanges)
+		return fmt.Errorf("%w: the CA is limited to the domains %s, their subdomains and the IP ranges %v", ErrNames, strings.Join(all[0].cert.PermittedDNSDomains, ", "), all[0].cert.PermittedIPRanges)
 	}
 	if have, err := Export(dir); err == nil && bytes.Equal(have, exported) {
 		return nil
@@ -83,7 +83,7 @@ func parseAuthorities(text []byte) ([]*authority, error) {
 	for len(all) == 0 || len(text) > 0 {
 		certificate, rest := pem.Decode(text)
 		if certificate == nil {
-			return nil, errors.New("no PEM certificate")
+			return nil, errors.New("no PEM certificate found")
 		}
 		cert, err := x509.ParseCertificate(certificate.Bytes)
 		if err != nil {
@@ -101,7 +101,7 @@ func parseAuthorities(text []byte) ([]*authority, error) {
 			}
 		}
 		if !a.owns(cert) {
-			return nil, errors.New("a certificate and its key do not belong together")
+			return nil, errors.New("a CA certificate does not match its private key")
 		}
 		all = append(all, a)
 	}

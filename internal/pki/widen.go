@@ -29,11 +29,11 @@ func widen(dir string, all []*authority, now time.Time) ([]*authority, error) {
 		}
 		der, err := x509.CreateCertificate(rand.Reader, &template, &template, a.key.Public(), a.key)
 		if err != nil {
-			return nil, fmt.Errorf("renew CA: %w", err)
+			return nil, fmt.Errorf("cannot renew the CA: %w", err)
 		}
 		cert, err := x509.ParseCertificate(der)
 		if err != nil {
-			return nil, fmt.Errorf("renew CA: %w", err)
+			return nil, fmt.Errorf("cannot renew the CA: %w", err)
 		}
 		wider[i] = &authority{kind: a.kind, cert: cert, key: a.key}
 	}

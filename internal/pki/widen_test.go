@@ -92,7 +92,7 @@ func TestTheEarlierFileOfACAIsToldOfUntilItIsDeleted(t *testing.T) {
 	if err != nil || len(earlier) != 1 {
 		t.Fatalf("earlier files: %v %v", earlier, err)
 	}
-	if got := id.Concerns(); len(got) != 1 || got[0].Name != "earlier CA certificate "+earlier[0] || !got[0].Due {
+	if got := id.Concerns(); len(got) != 1 || got[0].Name != "previous CA certificate "+earlier[0] || !got[0].Due {
 		t.Errorf("50 days before its end: %+v", got)
 	}
 	if err := os.Remove(earlier[0]); err != nil {

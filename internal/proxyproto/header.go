@@ -11,7 +11,7 @@ import (
 )
 
 // ErrHeader says that a balancer's connection begins with something else than a header.
-var ErrHeader = errors.New("the connection begins without a header of the PROXY protocol; have the load balancer send one, or remove its address from listeners.proxies")
+var ErrHeader = errors.New("the connection did not start with a PROXY protocol header; configure the load balancer to send the header, or remove its address from listeners.proxies")
 
 const (
 	signature1 = "PROXY "

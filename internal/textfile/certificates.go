@@ -25,7 +25,7 @@ func Certificates(b []byte) ([]*x509.Certificate, error) {
 		}
 		c, err := x509.ParseCertificate(blocks[i].Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("line %d: the certificate that begins here can't be read: %w", blocks[i].Line, err)
+			return nil, fmt.Errorf("line %d: cannot parse the certificate that starts here: %w", blocks[i].Line, err)
 		}
 		certs = append(certs, c)
 	}
@@ -47,7 +47,7 @@ func (b *Block) normalize() error {
 		convert = "openssl pkcs7 -print_certs -in FILE -out FILE.pem"
 	}
 	if convert != "" {
-		return fmt.Errorf("line %d: a %s can't be read; convert the file with: %s", b.Line, b.Type, convert)
+		return fmt.Errorf("line %d: the PEM type %s is not supported; convert the file with: %s", b.Line, b.Type, convert)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func Pool(b []byte) (*x509.CertPool, error) {
 		return nil, err
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("it holds no PEM certificate")
+		return nil, errors.New("the file contains no PEM certificate")
 	}
 	pool := x509.NewCertPool()
 	for _, c := range certs {
@@ -99,7 +99,7 @@ func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 				return tls.Certificate{}, fmt.Errorf("%s: %w", name, err)
 			}
 			if i == 1 && (blocks[j].Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(blocks[j].Headers["Proc-Type"], "ENCRYPTED")) {
-				return tls.Certificate{}, fmt.Errorf("%s: line %d: the key has a password; take it away with: openssl pkey -in FILE -out FILE.key", name, blocks[j].Line)
+				return tls.Certificate{}, fmt.Errorf("%s: line %d: the private key is protected by a password; remove the password with: openssl pkey -in FILE -out FILE.key", name, blocks[j].Line)
 			}
 			texts[i] = append(texts[i], pem.EncodeToMemory(&blocks[j].Block)...)
 		}

@@ -41,7 +41,7 @@ func TestAllCertificatesOfAFileAreTrustedOrNone(t *testing.T) {
 		t.Fatalf("got %d, %v", len(certs), err)
 	}
 	for text, want := range map[string]string{
-		one + block("CERTIFICATE", "no DER"):                                "can't be read",
+		one + block("CERTIFICATE", "no DER"):                                "cannot parse the certificate",
 		one + strings.ReplaceAll(two, "CERTIFICATE", "TRUSTED CERTIFICATE"): "openssl x509",
 		one + block("PKCS7", "x"):                                           "openssl pkcs7",
 		key:                                                                 "no PEM certificate",
@@ -65,7 +65,7 @@ func TestAKeyPairIsReadFromWhatEditorsSave(t *testing.T) {
 		t.Errorf("both in a file: %v", err)
 	}
 	locked := write(t, "locked.key", block("ENCRYPTED PRIVATE KEY", "x"))
-	if _, err := LoadKeyPair(both, locked); err == nil || !strings.Contains(err.Error(), "locked.key: line 1: the key has a password") {
+	if _, err := LoadKeyPair(both, locked); err == nil || !strings.Contains(err.Error(), "locked.key: line 1: the private key is protected by a password") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -70,7 +70,7 @@ func toUTF8(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-var errUTF32 = errors.New("it is in UTF-32; save it as UTF-8")
+var errUTF32 = errors.New("the text is encoded as UTF-32; save it as UTF-8")
 
 type encoding int
 
@@ -151,7 +151,7 @@ func (d *utf16Decoder) decode(out, in []byte) ([]byte, error) {
 }
 
 func (d *utf16Decoder) broken() error {
-	return fmt.Errorf("line %d: half a character in UTF-16; save the text as UTF-8", d.line+1)
+	return fmt.Errorf("line %d: incomplete UTF-16 character; save the text as UTF-8", d.line+1)
 }
 
 // end reports a text that ends within a character.

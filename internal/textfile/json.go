@@ -36,9 +36,9 @@ func CheckJSON(text []byte) error {
 	}
 	switch first := json.NewDecoder(bytes.NewReader(text)).Decode(&value); {
 	case errors.Is(first, io.EOF):
-		return &JSONError{1, 1, "there is nothing in it"}
+		return &JSONError{1, 1, "the JSON text is empty"}
 	case errors.Is(first, io.ErrUnexpectedEOF):
-		return jsonError(text, len(text), "it ends too early: a bracket or quotation mark is not closed")
+		return jsonError(text, len(text), "unexpected end of JSON: a bracket or quotation mark is not closed")
 	}
 	at := int(min(max(wrong.Offset-1, 0), int64(len(text)-1))) // Offset counts the character itself
 	for at > 0 && !utf8.RuneStart(text[at]) {
@@ -46,7 +46,7 @@ func CheckJSON(text []byte) error {
 	}
 	before := bytes.TrimRight(text[:at], " \t\n\r")
 	if comma := len(before) - 1; comma >= 0 && before[comma] == ',' && (text[at] == '}' || text[at] == ']') {
-		return jsonError(text, comma, "a comma too many: nothing follows it")
+		return jsonError(text, comma, "JSON does not allow a trailing comma")
 	}
 	if hint := habit(text[at:]); hint != "" {
 		return jsonError(text, at, hint)
@@ -68,15 +68,15 @@ func habit(text []byte) string {
 	}
 	switch {
 	case first == '`':
-		return "this is of Markdown: leave the lines with ``` out"
+		return "this is a Markdown code fence; remove the lines with ```"
 	case first == '/' || first == '#':
-		return "JSON has no comments: leave it out"
+		return "JSON does not allow comments; remove the comment"
 	case strings.ContainsRune("'’‘“”„«»", first):
-		return "names and texts stand in straight double quotation marks (\")"
+		return `JSON names and strings must be in straight double quotation marks (")`
 	case slices.Contains([]string{"NaN", "Infinity", "None", "undefined", "nil", "NULL"}, string(word)):
-		return string(word) + " is no value of JSON: write null or a text"
+		return string(word) + " is not a JSON value; write null or a string"
 	case slices.Contains([]string{"True", "False", "TRUE", "FALSE"}, string(word)):
-		return string(word) + " is no value of JSON: write " + strings.ToLower(string(word))
+		return string(word) + " is not a JSON value; write " + strings.ToLower(string(word))
 	}
 	return ""
 }

@@ -33,16 +33,16 @@ func Blocks(b []byte) ([]Block, error) {
 		word, named := boundary(line)
 		switch {
 		case word == "BEGIN" && kind != "":
-			return nil, fmt.Errorf("line %d: the %s that begins here has no end; copy it again", begun, kind)
+			return nil, fmt.Errorf("line %d: the %s that starts here has no END line; copy the PEM block again", begun, kind)
 		case word == "BEGIN":
 			kind, begun = named, i+1
 			body.Reset()
 		case word == "END" && kind != named:
-			return nil, fmt.Errorf("line %d: a %s ends here and does not begin; copy it again", i+1, named)
+			return nil, fmt.Errorf("line %d: the %s that ends here has no BEGIN line; copy the PEM block again", i+1, named)
 		case word == "END":
 			block, _ := pem.Decode([]byte("-----BEGIN " + kind + "-----\n" + body.String() + "-----END " + kind + "-----\n"))
 			if block == nil {
-				return nil, fmt.Errorf("line %d: the %s that begins here is damaged; copy it again", begun, kind)
+				return nil, fmt.Errorf("line %d: the %s that starts here is damaged; copy the PEM block again", begun, kind)
 			}
 			blocks = append(blocks, Block{Block: *block, Line: begun})
 			kind = ""
@@ -52,10 +52,10 @@ func Blocks(b []byte) ([]Block, error) {
 		}
 	}
 	if kind != "" {
-		return nil, fmt.Errorf("line %d: the %s that begins here has no end; copy it again", begun, kind)
+		return nil, fmt.Errorf("line %d: the %s that starts here has no END line; copy the PEM block again", begun, kind)
 	}
 	if len(blocks) == 0 && len(b) > 1 && b[0] == 0x30 && b[1] >= 0x80 { // a sequence of ASN.1
-		return nil, errors.New("it is binary, not PEM; convert it with: openssl x509 -inform der -in FILE -out FILE.pem, or a .pfx with: openssl pkcs12 -nodes")
+		return nil, errors.New("the file is binary, not PEM; convert it with: openssl x509 -inform der -in FILE -out FILE.pem, or for a .pfx file with: openssl pkcs12 -nodes")
 	}
 	return blocks, nil
 }

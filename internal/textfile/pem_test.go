@@ -38,10 +38,10 @@ func TestEveryBlockIsReadHoweverTheFileWasSaved(t *testing.T) {
 func TestABlockThatIsLostRefusesTheFile(t *testing.T) {
 	one, two := block("CERTIFICATE", "one"), block("CERTIFICATE", "two")
 	for name, tc := range map[string]struct{ text, want string }{
-		"a damaged letter":   {strings.Replace(one, "b25", "!25", 1) + two, "line 1: the CERTIFICATE that begins here is damaged"},
-		"no end":             {"\n" + strings.Split(one, "-----END")[0] + two, "line 2: the CERTIFICATE that begins here has no end"},
-		"cut short":          {one + two[:40], "line 4: the CERTIFICATE that begins here has no end"},
-		"no beginning":       {one[28:] + two, "line 2: a CERTIFICATE ends here and does not begin"},
+		"a damaged letter":   {strings.Replace(one, "b25", "!25", 1) + two, "line 1: the CERTIFICATE that starts here is damaged"},
+		"no end":             {"\n" + strings.Split(one, "-----END")[0] + two, "line 2: the CERTIFICATE that starts here has no END line"},
+		"cut short":          {one + two[:40], "line 4: the CERTIFICATE that starts here has no END line"},
+		"no beginning":       {one[28:] + two, "line 2: the CERTIFICATE that ends here has no BEGIN line"},
 		"a dash too few":     {one[1:] + two, ""},
 		"dashes of a writer": {strings.ReplaceAll(one, "-----", "–––") + two, ""},
 		"binary":             {"\x30\x82\x01\x0a\x02\x82", "openssl x509 -inform der"},

@@ -17,12 +17,12 @@ const Allowed = "1 to 249 letters (a-z, A-Z), digits, '.', '_' and '-'"
 func Check(name string) error {
 	switch at := strings.IndexFunc(name, forbidden); {
 	case name == "":
-		return errors.New("it is empty")
+		return errors.New("the name is empty")
 	case at >= 0:
 		r, _ := utf8.DecodeRuneInString(name[at:])
-		return fmt.Errorf("it has the character %q", r)
+		return fmt.Errorf("the name contains the character %q", r)
 	case len(name) > MaxLength:
-		return fmt.Errorf("it has %d characters", len(name))
+		return fmt.Errorf("the name has %d characters", len(name))
 	case name == "." || name == "..":
 		return errors.New("the names . and .. are reserved")
 	}

@@ -11,11 +11,11 @@ func TestCheckSaysWhatIsWrong(t *testing.T) {
 		"Hot-rooms_2.a":          "<nil>",
 		"...":                    "<nil>",
 		strings.Repeat("a", 249): "<nil>",
-		strings.Repeat("a", 250): "it has 250 characters",
-		"":                       "it is empty",
-		"hot rooms":              "it has the character ' '",
-		"café":                   "it has the character 'é'",
-		"a\nb":                   `it has the character '\n'`,
+		strings.Repeat("a", 250): "the name has 250 characters",
+		"":                       "the name is empty",
+		"hot rooms":              "the name contains the character ' '",
+		"café":                   "the name contains the character 'é'",
+		"a\nb":                   `the name contains the character '\n'`,
 		"..":                     "the names . and .. are reserved",
 	} {
 		if got := fmt.Sprint(Check(name)); got != want {

@@ -15,9 +15,9 @@ import (
 
 // Errors of a Reader.
 var (
-	ErrFormat  = errors.New("no backup of this version")
+	ErrFormat  = errors.New("the file is not a backup that this version can read")
 	ErrCorrupt = errors.New("the backup is damaged")
-	ErrPartial = errors.New("the backup was cut short")
+	ErrPartial = errors.New("the backup is incomplete")
 )
 
 const (
@@ -139,7 +139,7 @@ func (w *Writer) Close() (Summary, error) {
 
 func (w *Writer) frame(k Kind, payload []byte) error {
 	if len(payload) > maxFrame {
-		return fmt.Errorf("backup: an entry has %d bytes, %d are allowed", len(payload), maxFrame)
+		return fmt.Errorf("backup: an entry has %d bytes; at most %d are allowed", len(payload), maxFrame)
 	}
 	head := binary.BigEndian.AppendUint32([]byte{byte(k)}, uint32(len(payload)))
 	sum := crc32.Update(crc32.Checksum(head, castagnoli()), castagnoli(), payload)
@@ -182,7 +182,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 		return nil, err
 	}
 	if k != KindHeader || json.Unmarshal(payload, &b.Header) != nil || int(b.Header.Partitions) != len(b.Header.Positions) || b.Header.Partitions < 1 {
-		return nil, fmt.Errorf("%w: its header", ErrCorrupt)
+		return nil, fmt.Errorf("%w: the header is invalid", ErrCorrupt)
 	}
 	b.lastKind = k
 	return b, nil
@@ -196,7 +196,7 @@ func (r *Reader) Next() (*Entry, error) {
 		return nil, err
 	}
 	if k < r.lastKind {
-		return nil, fmt.Errorf("%w: a frame of kind %d after one of kind %d", ErrCorrupt, k, r.lastKind)
+		return nil, fmt.Errorf("%w: an entry of type %d follows an entry of type %d, which is out of order", ErrCorrupt, k, r.lastKind)
 	}
 	r.lastKind = k
 	e := &Entry{Kind: k}
@@ -205,18 +205,18 @@ func (r *Reader) Next() (*Entry, error) {
 		return nil, r.finish(p)
 	case KindState:
 		if len(p) < 4 {
-			return nil, fmt.Errorf("%w: a record of state", ErrCorrupt)
+			return nil, fmt.Errorf("%w: a device state entry is truncated", ErrCorrupt)
 		}
 		e.Partition, p = int32(binary.BigEndian.Uint32(p)), p[4:]
 		if e.Partition < 0 || e.Partition >= r.Header.Partitions {
-			return nil, fmt.Errorf("%w: partition %d", ErrCorrupt, e.Partition)
+			return nil, fmt.Errorf("%w: an entry has the invalid partition number %d", ErrCorrupt, e.Partition)
 		}
 	case KindSetting, KindFile:
 	default:
-		return nil, fmt.Errorf("%w: a frame of kind %d", ErrCorrupt, k)
+		return nil, fmt.Errorf("%w: unknown entry type %d", ErrCorrupt, k)
 	}
 	if len(p) < 4 || int64(binary.BigEndian.Uint32(p)) > int64(len(p)-4) {
-		return nil, fmt.Errorf("%w: an entry's key", ErrCorrupt)
+		return nil, fmt.Errorf("%w: cannot decode the key of an entry", ErrCorrupt)
 	}
 	n := int(binary.BigEndian.Uint32(p))
 	e.Key, e.Value = string(p[4:4+n]), p[4+n:]
@@ -233,17 +233,17 @@ func (r *Reader) finish(p []byte) error {
 		want += sha256.Size
 	}
 	if len(p) != want {
-		return fmt.Errorf("%w: its end", ErrCorrupt)
+		return fmt.Errorf("%w: the final entry has the wrong length", ErrCorrupt)
 	}
 	var said Summary
 	for i, n := range [...]*int64{&said.States, &said.Settings, &said.Files} {
 		*n = int64(binary.BigEndian.Uint64(p[8*i:]))
 	}
 	if said != r.summary || string(p[24:sumsBytes]) != string(r.hash.Sum(nil)) {
-		return fmt.Errorf("%w: counts or checksum of the whole", ErrCorrupt)
+		return fmt.Errorf("%w: the entry counts or the file's checksum do not match", ErrCorrupt)
 	}
 	if _, err := r.in.ReadByte(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%w: bytes after its end", ErrCorrupt)
+		return fmt.Errorf("%w: unexpected data after the final entry", ErrCorrupt)
 	}
 	r.end = p
 	return io.EOF
@@ -256,7 +256,7 @@ func (r *Reader) frame() (Kind, []byte, error) {
 	}
 	n := binary.BigEndian.Uint32(head[1:])
 	if n > maxFrame {
-		return 0, nil, fmt.Errorf("%w: a frame of %d bytes", ErrCorrupt, n)
+		return 0, nil, fmt.Errorf("%w: an entry has the invalid length of %d bytes", ErrCorrupt, n)
 	}
 	body, err := readN(r.in, int(n)+4)
 	if err != nil {
@@ -265,7 +265,7 @@ func (r *Reader) frame() (Kind, []byte, error) {
 	payload := body[:n]
 	sum := crc32.Update(crc32.Checksum(head[:], castagnoli()), castagnoli(), payload)
 	if binary.BigEndian.Uint32(body[n:]) != sum {
-		return 0, nil, fmt.Errorf("%w: checksum of a frame", ErrCorrupt)
+		return 0, nil, fmt.Errorf("%w: an entry has a wrong checksum", ErrCorrupt)
 	}
 	if Kind(head[0]) != KindEnd {
 		r.hash.Write(head[:])

@@ -9,9 +9,9 @@ import (
 // Errors of Reader.Verify.
 var (
 	// ErrForeign: the backup was not written under the key, or changed since.
-	ErrForeign = errors.New("the backup was made with another hub key, or somebody has changed it")
+	ErrForeign = errors.New("the backup was created with a different hub key, or it has been modified")
 	// ErrUnsealed: the backup is of the first version, which anybody can change.
-	ErrUnsealed = errors.New("the backup is of a version without a seal, so nobody can tell whether it was changed")
+	ErrUnsealed = errors.New("the backup has an older, unsigned format, so it cannot be checked for modifications")
 )
 
 // sumsBytes is the length of what the end begins with and the seal is of: three

@@ -11,7 +11,7 @@ import (
 )
 
 // Rules are shown and not changed: they follow the options at each start.
-const rulesAreOptions = "access rules follow the server's configuration; change it there and start again"
+const rulesAreOptions = "access rules come from the server's configuration; change the configuration and restart the server"
 
 func (s *Server) describeACLs(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeACLsRequest)
@@ -31,7 +31,7 @@ func (s *Server) describeACLs(r *request) (kmsg.Response, error) {
 	}
 	if !f.valid() {
 		resp.ErrorCode = kerr.InvalidRequest.Code
-		resp.ErrorMessage = kmsg.StringPtr("filter has a value that is not known")
+		resp.ErrorMessage = kmsg.StringPtr("the ACL filter contains an unknown value")
 		return resp, nil
 	}
 	for _, rule := range s.guard.rules.List() {
@@ -167,7 +167,7 @@ func (s *Server) describeUserScram(r *request) (kmsg.Response, error) {
 		switch {
 		case asked[name] > 1:
 			result.ErrorCode = kerr.DuplicateResource.Code
-			result.ErrorMessage = kmsg.StringPtr("user is asked for more than once")
+			result.ErrorMessage = kmsg.StringPtr("the request lists the same user more than once")
 		case name == nodeUser || !s.guard.users.Has(name):
 			result.ErrorCode = kerr.ResourceNotFound.Code
 			result.ErrorMessage = kmsg.StringPtr("there is no such user")

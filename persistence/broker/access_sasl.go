@@ -29,7 +29,7 @@ func (s *Server) saslHandshake(r *request) (kmsg.Response, error) {
 	l := &r.conn.session.login
 	l.exchange, l.bare = nil, false
 	if !slices.Contains(access.Mechanisms(), req.Mechanism) {
-		s.opts.Logger.Warn("log client asks for a way to sign in that is not offered", "remote", r.conn.nc.RemoteAddr().String(),
+		s.opts.Logger.Warn("a Kafka client requested an unsupported SASL mechanism", "remote", r.conn.nc.RemoteAddr().String(),
 			"mechanism", req.Mechanism, "offered", access.Mechanisms())
 		resp.ErrorCode = kerr.UnsupportedSaslMechanism.Code
 		return resp, nil
@@ -53,7 +53,7 @@ func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
 	e := session.login.exchange
 	if e == nil {
 		resp.ErrorCode = kerr.IllegalSaslState.Code
-		resp.ErrorMessage = kmsg.StringPtr("SaslAuthenticate before SaslHandshake; begin with the handshake")
+		resp.ErrorMessage = kmsg.StringPtr("SaslAuthenticate was sent before SaslHandshake; start with the handshake")
 		return resp, nil
 	}
 	answer, done, err := e.Step(req.SASLAuthBytes)
@@ -61,9 +61,9 @@ func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
 		// Rights don't change in the middle of a connection.
 		switch {
 		case session.principal() != e.Principal():
-			err = errors.New("another user than the connection began with; connect anew")
+			err = errors.New("cannot re-authenticate as a different user; open a new connection")
 		case session.login.mechanism != e.Mechanism():
-			err = errors.New("another mechanism than the connection began with; connect anew")
+			err = errors.New("cannot re-authenticate with a different SASL mechanism; open a new connection")
 		}
 	}
 	if err != nil {
@@ -81,10 +81,10 @@ func (s *Server) saslFailed(r *request, resp *kmsg.SASLAuthenticateResponse, e *
 	c := r.conn
 	c.session.admit(access.Principal{}) // nothing more is served
 	c.session.login = login{}
-	s.opts.Logger.Warn("log client not let in", "remote", c.nc.RemoteAddr().String(), "user", e.Name(), "mechanism", e.Mechanism(), "error", err)
+	s.opts.Logger.Warn("a Kafka client failed to authenticate", "remote", c.nc.RemoteAddr().String(), "user", e.Name(), "mechanism", e.Mechanism(), "error", err)
 	text := "Authentication failed: " + err.Error()
 	if errors.Is(err, access.ErrCredentials) {
-		text = "Authentication failed with " + e.Mechanism() + ": name or password is wrong; correct the client's credentials"
+		text = "Authentication failed with " + e.Mechanism() + ": wrong user name or password; correct the client's credentials"
 	}
 	resp.ErrorCode = kerr.SaslAuthenticationFailed.Code
 	resp.ErrorMessage = &text

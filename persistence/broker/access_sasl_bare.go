@@ -35,7 +35,7 @@ func (s *Server) serveBare(c *conn, src *bufio.Reader) error {
 	}
 	size := binary.BigEndian.Uint32(head[:])
 	if size > freeFrame {
-		return fmt.Errorf("message of %d bytes after SaslHandshake version 0; at most %d are taken", size, freeFrame)
+		return fmt.Errorf("the SASL message after SaslHandshake version 0 has %d bytes; at most %d are allowed", size, freeFrame)
 	}
 	c.nc.SetReadDeadline(time.Now().Add(frameTimeout))
 	message := make([]byte, size)

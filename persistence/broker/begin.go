@@ -11,7 +11,7 @@ import (
 // restored hub, before anybody writes to it.
 func (s *Server) Begin(ctx context.Context, topic string, partition int32, at int64) error {
 	if err := s.log.Begin(ctx, storage.TopicPartition{Topic: topic, Partition: partition}, at); err != nil {
-		return fmt.Errorf("begin %s/%d at %d: %w", topic, partition, at, err)
+		return fmt.Errorf("cannot set the first offset of %s/%d to %d: %w", topic, partition, at, err)
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func (s *Server) describedConfigs(c *conn, kind kmsg.ConfigResourceType, name st
 			return nil, kerr.ClusterAuthorizationFailed
 		}
 		if name != "" && name != strconv.Itoa(nodeID) {
-			return nil, refuse(kerr.InvalidRequest, "there is one broker, %d", nodeID)
+			return nil, refuse(kerr.InvalidRequest, "this server has only one broker, with the ID %d", nodeID)
 		}
 		if name == "" || kind == kmsg.ConfigResourceTypeBrokerLogger {
 			// What was set for all brokers at run time, or for their loggers:
@@ -116,10 +116,10 @@ func (s *Server) alterConfigs(r *request) (kmsg.Response, error) {
 			changes := make(map[string]*string)
 			for _, c := range asked.Configs {
 				if _, ok := changes[c.Name]; ok {
-					return nil, refuse(kerr.InvalidConfig, "%s is given more than once", c.Name)
+					return nil, refuse(kerr.InvalidConfig, "the setting %s is specified more than once", c.Name)
 				}
 				if c.Value == nil {
-					return nil, refuse(kerr.InvalidConfig, "%s has no value", c.Name)
+					return nil, refuse(kerr.InvalidConfig, "the setting %s has no value", c.Name)
 				}
 				changes[c.Name] = c.Value
 			}
@@ -157,7 +157,7 @@ func (s *Server) incrementalChanges(t storage.Topic, ops []kmsg.IncrementalAlter
 	changes := make(map[string]*string)
 	for _, c := range ops {
 		if _, ok := changes[c.Name]; ok {
-			return nil, refuse(kerr.InvalidRequest, "%s is given more than once", c.Name)
+			return nil, refuse(kerr.InvalidRequest, "the setting %s is specified more than once", c.Name)
 		}
 		k := s.topicConfig(c.Name)
 		if k == nil {
@@ -168,14 +168,14 @@ func (s *Server) incrementalChanges(t storage.Topic, ops []kmsg.IncrementalAlter
 			continue
 		}
 		if c.Value == nil {
-			return nil, refuse(kerr.InvalidConfig, "%s has no value", c.Name)
+			return nil, refuse(kerr.InvalidConfig, "the setting %s has no value", c.Name)
 		}
 		switch c.Op {
 		case configSet:
 			changes[c.Name] = c.Value
 		case configAppend, configSubtract:
 			if k.kind != kmsg.ConfigTypeList {
-				return nil, refuse(kerr.InvalidConfig, "%s is no list that could be added to", c.Name)
+				return nil, refuse(kerr.InvalidConfig, "cannot append to or subtract from %s because it is not a list setting", c.Name)
 			}
 			list := words(k.of(t, s.opts).value)
 			for _, w := range words(*c.Value) {
@@ -187,7 +187,7 @@ func (s *Server) incrementalChanges(t storage.Topic, ops []kmsg.IncrementalAlter
 			value := strings.Join(list, ",")
 			changes[c.Name] = &value
 		default:
-			return nil, refuse(kerr.InvalidRequest, "operation %d on %s is not known", c.Op, c.Name)
+			return nil, refuse(kerr.InvalidRequest, "unknown operation %d on the setting %s", c.Op, c.Name)
 		}
 	}
 	return changes, nil
@@ -206,9 +206,9 @@ func (s *Server) alter(r *request, kind kmsg.ConfigResourceType, name string, va
 		if !s.allowed(r.conn, kmsg.ACLOperationAlterConfigs, kmsg.ACLResourceTypeCluster, clusterName) {
 			return kerr.ClusterAuthorizationFailed
 		}
-		return refuse(kerr.PolicyViolation, "the broker's configuration is given when it is started; change it there")
+		return refuse(kerr.PolicyViolation, "the broker's configuration cannot be changed at run time; change it and restart the server")
 	default:
-		return refuse(kerr.InvalidRequest, "resources of type %d have no configuration that can be changed", kind)
+		return refuse(kerr.InvalidRequest, "the configuration of resources of type %d cannot be changed", kind)
 	}
 	if !s.allowed(r.conn, kmsg.ACLOperationAlterConfigs, kmsg.ACLResourceTypeTopic, name) {
 		return kerr.TopicAuthorizationFailed

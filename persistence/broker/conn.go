@@ -98,7 +98,7 @@ func (c *conn) run() {
 	}
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) && c.ctx.Err() == nil {
 		c.server.metrics.refused.Inc()
-		c.server.opts.Logger.Debug("log connection ended", "remote", c.nc.RemoteAddr().String(), "error", err)
+		c.server.opts.Logger.Debug("Kafka client connection ended", "remote", c.nc.RemoteAddr().String(), "error", err)
 	}
 	c.abort()
 	writer.Wait()

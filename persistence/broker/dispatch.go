@@ -64,11 +64,11 @@ func (c *conn) decode(f frame) (*request, error) {
 	h := f.handler
 	r := &request{conn: c, handler: h, header: f.header, ctx: c.ctx, body: kmsg.RequestForKey(f.header.key)}
 	if !h.open && !c.server.guard.admits(c) {
-		return nil, fmt.Errorf("%s before authentication", h.key.Name())
+		return nil, fmt.Errorf("the client sent a %s request before it authenticated", h.key.Name())
 	}
 	if f.header.version < h.min || f.header.version > h.max {
 		if h.key != kmsg.ApiVersions {
-			return nil, fmt.Errorf("%s version %d is not served; %d to %d are", h.key.Name(), f.header.version, h.min, h.max)
+			return nil, fmt.Errorf("%s version %d is not supported; use version %d to %d", h.key.Name(), f.header.version, h.min, h.max)
 		}
 		// KIP-511: the client learns from a response of version 0 what to
 		// speak, and asks again.
@@ -97,7 +97,7 @@ func (r *request) serve() (resp kmsg.Response, err error) {
 			if v := recover(); v != nil {
 				s := r.conn.server
 				s.metrics.panics.Inc()
-				s.opts.Logger.Error("log request panicked", "request", r.handler.key.Name(), "version", r.header.version,
+				s.opts.Logger.Error("panic while handling a Kafka request", "request", r.handler.key.Name(), "version", r.header.version,
 					"panic", v, "stack", string(debug.Stack()))
 				err = errPanicked
 			}
@@ -106,7 +106,7 @@ func (r *request) serve() (resp kmsg.Response, err error) {
 	return r.handler.serve(r)
 }
 
-var errPanicked = errors.New("the handler panicked")
+var errPanicked = errors.New("the request handler panicked")
 
 // response returns an empty response of the request's version.
 func (r *request) response() kmsg.Response {
@@ -128,7 +128,7 @@ func (s *Server) handlers() table {
 		s.dataHandlers(), s.adminHandlers(), s.txnHandlers(), s.groupHandlers(), s.accessHandlers(),
 	) {
 		if t[h.key.Int16()] != nil {
-			panic(fmt.Sprintf("broker: two handlers for %s", h.key.Name()))
+			panic(fmt.Sprintf("broker: two handlers are registered for %s requests", h.key.Name()))
 		}
 		h.served = s.metrics.requests.WithLabelValues(h.key.Name())
 		t[h.key.Int16()] = &h

@@ -43,7 +43,7 @@ const (
 	roomTimeout  = 20 * time.Second
 )
 
-var errBusy = errors.New("too many bytes of requests under way")
+var errBusy = errors.New("the server has too many bytes of Kafka requests in progress")
 
 // readFrame reads the next request whole. Only as much memory is taken as has
 // arrived.
@@ -54,7 +54,7 @@ func (s *Server) readFrame(c *conn, src *bufio.Reader) (frame, error) {
 	}
 	c.nc.SetReadDeadline(time.Now().Add(frameTimeout))
 	if size := int32(binary.BigEndian.Uint32(head[:])); size < headerStart {
-		return frame{}, fmt.Errorf("request of %d bytes; none has fewer than %d", size, headerStart)
+		return frame{}, fmt.Errorf("the Kafka request has only %d bytes; the minimum is %d", size, headerStart)
 	}
 	if _, err := io.ReadFull(src, head[4:]); err != nil {
 		return frame{}, err
@@ -62,11 +62,11 @@ func (s *Server) readFrame(c *conn, src *bufio.Reader) (frame, error) {
 	f := frame{header: parseHeaderStart(head[4:])}
 	f.handler = s.table[f.header.key]
 	if f.handler == nil {
-		return frame{}, fmt.Errorf("request key %d is not known", f.header.key)
+		return frame{}, fmt.Errorf("unknown Kafka API key %d", f.header.key)
 	}
 	size := int64(int32(binary.BigEndian.Uint32(head[:])))
 	if limit := s.frameLimit(c, f.handler); size < headerStart || size > limit {
-		return frame{}, fmt.Errorf("%s of %d bytes; %d to %d are served", f.handler.key.Name(), size, headerStart, limit)
+		return frame{}, fmt.Errorf("the %s request has %d bytes; it must have %d to %d", f.handler.key.Name(), size, headerStart, limit)
 	}
 	c.nc.SetReadDeadline(time.Now().Add(frameTimeout))
 	size -= headerStart

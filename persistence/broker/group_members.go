@@ -22,7 +22,7 @@ func (g *groups) restore() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := errors.Join(err, g.c.Restore(time.Now(), saved)); err != nil {
-		g.server.opts.Logger.Warn("members of some groups are not known any more and will join again", "error", err)
+		g.server.opts.Logger.Warn("cannot restore the members of some consumer groups; they will join again", "error", err)
 	}
 	g.arm()
 }

@@ -24,7 +24,7 @@ const headerStart = 2 + 2 + 4
 const maxTags = 16
 
 var (
-	errShortHeader = errors.New("request ends in its header")
+	errShortHeader = errors.New("the Kafka request header is truncated")
 	errHeaderTags  = errors.New("request header has too many tagged fields")
 )
 

@@ -20,7 +20,7 @@ type dirLock struct{ f *os.File }
 func lockDir(dir string) (*dirLock, error) {
 	f, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("log data directory: %w; correct its owner or choose another", err)
+		return nil, fmt.Errorf("cannot lock the log data directory: %w; fix its owner or choose another directory", err)
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		holder, _ := io.ReadAll(io.LimitReader(f, 32))
@@ -28,7 +28,7 @@ func lockDir(dir string) (*dirLock, error) {
 		if errors.Is(err, unix.EWOULDBLOCK) {
 			return nil, fmt.Errorf("log data directory %s is in use by process %s; stop it or choose another directory", dir, strings.TrimSpace(string(holder)))
 		}
-		return nil, fmt.Errorf("lock log data directory %s: %w", dir, err)
+		return nil, fmt.Errorf("cannot lock the log data directory %s: %w", dir, err)
 	}
 	if err := f.Truncate(0); err == nil {
 		fmt.Fprintf(f, "%d\n", os.Getpid())

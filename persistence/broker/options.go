@@ -152,7 +152,7 @@ func (o Options) ensureDefaults() Options {
 
 func (o Options) validate() error {
 	if o.Dir == "" {
-		return errors.New("log: no data directory given; set data")
+		return errors.New("log: a data directory is required; set data")
 	}
 	if err := o.validateEndpoint(o.Listen, o.Advertise); err != nil {
 		return err
@@ -167,7 +167,7 @@ func (o Options) validate() error {
 			return fmt.Errorf("log user %q: name and password must not be empty", u.Name)
 		}
 		if u.Name == nodeUser || u.Name == anonymousUser {
-			return fmt.Errorf("log user %q: the name is taken; choose another", u.Name)
+			return fmt.Errorf("log user %q: the name is reserved; choose another name", u.Name)
 		}
 	}
 	return nil
@@ -176,19 +176,19 @@ func (o Options) validate() error {
 func (o Options) validateEndpoint(listen, advertise string) error {
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {
-		return fmt.Errorf("log.listen %q: want host:port, such as 127.0.0.1:9092", listen)
+		return fmt.Errorf("log.listen %q: expected host:port, such as 127.0.0.1:9092", listen)
 	}
 	if len(o.Users) == 0 && !loopback(host) {
-		return fmt.Errorf("log.listen %q: an open log serves loopback addresses only; listen on 127.0.0.1 or give users with --auth", listen)
+		return fmt.Errorf("log.listen %q: a log without authentication can listen only on loopback addresses; listen on 127.0.0.1, or configure users with --auth", listen)
 	}
 	if host == "" || net.ParseIP(host).IsUnspecified() {
 		if advertise == "" {
-			return fmt.Errorf("log.listen %q: clients must be told a host to connect to; name one or set the advertised address", listen)
+			return fmt.Errorf("log.listen %q: the log needs a host name to advertise to clients; listen on a specific host, or set the advertised address", listen)
 		}
 	}
 	if advertise != "" {
 		if _, _, err := splitHostPort(advertise); err != nil {
-			return fmt.Errorf("log advertised address %q: want host:port", advertise)
+			return fmt.Errorf("log advertised address %q: expected host:port", advertise)
 		}
 	}
 	return nil

@@ -206,7 +206,7 @@ func withoutKey(at []int32) []kmsg.ProduceResponseTopicPartitionErrorRecord {
 	var out []kmsg.ProduceResponseTopicPartitionErrorRecord
 	for _, i := range at {
 		e := kmsg.NewProduceResponseTopicPartitionErrorRecord()
-		e.RelativeOffset, e.ErrorMessage = i, kmsg.StringPtr("a compacted topic takes no record without a key")
+		e.RelativeOffset, e.ErrorMessage = i, kmsg.StringPtr("records in a compacted topic must have a key")
 		out = append(out, e)
 	}
 	return out

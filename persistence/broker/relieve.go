@@ -31,7 +31,7 @@ func (s *Server) awaitRoom(ctx context.Context, l *lease, n int64) error {
 		}
 		if c := s.stalled(patience); c != nil {
 			s.metrics.refused.Inc()
-			s.opts.Logger.Debug("log connection ended: it holds memory that others need", "remote", c.nc.RemoteAddr().String())
+			s.opts.Logger.Debug("closed a stalled Kafka client connection to free memory for other clients", "remote", c.nc.RemoteAddr().String())
 			c.abort()
 		}
 	}

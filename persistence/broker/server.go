@@ -110,7 +110,7 @@ func Start(ctx context.Context, o Options) (server *Server, err error) {
 func (s *Server) start(ctx context.Context) error {
 	if s.opts.FS == nil {
 		if err := os.MkdirAll(s.opts.Dir, 0o700); err != nil {
-			return fmt.Errorf("log data directory: %w; choose another with data or correct its owner", err)
+			return fmt.Errorf("cannot use the log data directory: %w; fix its owner, or set data to another directory", err)
 		}
 		lock, err := lockDir(s.opts.Dir)
 		if err != nil {
@@ -118,7 +118,8 @@ func (s *Server) start(ctx context.Context) error {
 		}
 		s.lock = lock
 		if _, err := os.Stat(filepath.Join(s.opts.Dir, oldFile)); err == nil {
-			return fmt.Errorf("log data directory %s holds the log of an earlier version, which this one can't read; take the devices along (gemello device export with that version) and start with a new data directory", s.opts.Dir)
+			return fmt.Errorf("log data directory %s was written by an older version and cannot be read; "+
+				"export the devices with that version (gemello device export), then start with a new data directory", s.opts.Dir)
 		}
 	}
 	// The port comes first: it is the likeliest to be refused, and nothing has
@@ -143,7 +144,7 @@ func (s *Server) start(ctx context.Context) error {
 	}
 	if s.metrics, err = newMetrics(s.opts.Registerer); err != nil {
 		ln.Close()
-		return fmt.Errorf("log metrics: %w", err)
+		return fmt.Errorf("cannot register the log's metrics: %w", err)
 	}
 	s.groups = newGroups(s)
 	if s.log, err = storage.Open(ctx, s.storageOptions()); err != nil {
@@ -197,7 +198,7 @@ func (s *Server) accept(e *endpoint) {
 				return
 			}
 			// Out of file descriptors, or the client went away at once.
-			s.opts.Logger.Warn("connection not accepted", "error", err)
+			s.opts.Logger.Warn("cannot accept a Kafka client connection", "error", err)
 			if !sleep(s.ctx, acceptPause) {
 				return
 			}
@@ -298,9 +299,9 @@ func listen(ctx context.Context, address string) (net.Listener, error) {
 	case err == nil:
 		return ln, nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("log.listen %s: the port is in use; stop what uses it or choose another", address)
+		return nil, fmt.Errorf("log.listen %s: the port is in use; stop the process that uses it, or choose another port", address)
 	case errors.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("log.listen %s: no right to use the port; choose one above 1023", address)
+		return nil, fmt.Errorf("log.listen %s: this user has no permission to listen on the port; choose a port above 1023", address)
 	}
 	return nil, fmt.Errorf("log.listen %s: %w", address, err)
 }

@@ -27,7 +27,7 @@ func (s *slot) finish(resp kmsg.Response) {
 	c.mu.Lock()
 	if s.finished {
 		c.mu.Unlock()
-		invariants.Check(false, "request %d answered twice", s.correlationID)
+		invariants.Check(false, "Kafka request %d was answered twice", s.correlationID)
 		return
 	}
 	s.resp, s.finished = resp, true

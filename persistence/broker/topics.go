@@ -85,7 +85,7 @@ func (s *Server) createTopic(ctx context.Context, c *conn, t *kmsg.CreateTopicsR
 		return storage.Topic{}, kerr.TopicAuthorizationFailed
 	}
 	if storage.ValidTopicName(t.Topic) != nil {
-		return storage.Topic{}, refuse(kerr.InvalidTopicException, "topic %q: a name has 1 to 249 letters, digits, '.', '_' and '-', and is not '.' or '..'", t.Topic)
+		return storage.Topic{}, refuse(kerr.InvalidTopicException, "invalid topic name %q: a name must consist of 1 to 249 letters, digits, '.', '_' and '-', and must not be '.' or '..'", t.Topic)
 	}
 	if _, ok := s.log.Topic(t.Topic); ok {
 		return storage.Topic{}, refuse(kerr.TopicAlreadyExists, "topic %s already exists", t.Topic)
@@ -93,7 +93,7 @@ func (s *Server) createTopic(ctx context.Context, c *conn, t *kmsg.CreateTopicsR
 	n := t.NumPartitions
 	if len(t.ReplicaAssignment) > 0 {
 		if n != -1 || t.ReplicationFactor != -1 {
-			return storage.Topic{}, refuse(kerr.InvalidRequest, "give either an assignment of replicas, or numbers of partitions and replicas")
+			return storage.Topic{}, refuse(kerr.InvalidRequest, "specify either a replica assignment or a partition count and replication factor, not both")
 		}
 		assigned := make(map[int32]bool)
 		for _, a := range t.ReplicaAssignment {
@@ -105,22 +105,22 @@ func (s *Server) createTopic(ctx context.Context, c *conn, t *kmsg.CreateTopicsR
 		n = int32(len(assigned))
 		for p := range n {
 			if !assigned[p] || len(assigned) != len(t.ReplicaAssignment) {
-				return storage.Topic{}, refuse(kerr.InvalidReplicaAssignment, "partitions must be numbered from 0 on")
+				return storage.Topic{}, refuse(kerr.InvalidReplicaAssignment, "partitions must be numbered consecutively from 0")
 			}
 		}
 	} else if t.ReplicationFactor != -1 && t.ReplicationFactor != 1 {
-		return storage.Topic{}, refuse(kerr.InvalidReplicationFactor, "there is one broker; ask for a replication factor of 1 or -1")
+		return storage.Topic{}, refuse(kerr.InvalidReplicationFactor, "this server has only one broker; use a replication factor of 1 or -1")
 	}
 	if n == -1 {
 		n = s.opts.DefaultPartitions
 	}
 	if n < 1 {
-		return storage.Topic{}, refuse(kerr.InvalidPartitions, "a topic has at least one partition")
+		return storage.Topic{}, refuse(kerr.InvalidPartitions, "a topic must have at least one partition")
 	}
 	configs := make(map[string]string, len(t.Configs))
 	for _, c := range t.Configs {
 		if c.Value == nil {
-			return storage.Topic{}, refuse(kerr.InvalidConfig, "%s has no value", c.Name)
+			return storage.Topic{}, refuse(kerr.InvalidConfig, "the setting %s has no value", c.Name)
 		}
 		configs[c.Name] = *c.Value
 	}
@@ -136,7 +136,7 @@ func (s *Server) createTopic(ctx context.Context, c *conn, t *kmsg.CreateTopicsR
 
 func checkReplicas(replicas []int32) error {
 	if len(replicas) != 1 || replicas[0] != nodeID {
-		return refuse(kerr.InvalidReplicaAssignment, "there is one broker, %d; every partition has its replica there", nodeID)
+		return refuse(kerr.InvalidReplicaAssignment, "this server has only one broker, so every replica must be assigned to broker %d", nodeID)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (s *Server) deleteTopic(ctx context.Context, c *conn, rt *kmsg.DeleteTopics
 	byName := rt.Topic != nil
 	switch {
 	case byName && rt.TopicID != [16]byte{}:
-		return refuse(kerr.InvalidRequest, "name a topic by its name or by its id, not both")
+		return refuse(kerr.InvalidRequest, "specify a topic by its name or by its ID, not both")
 	case byName:
 		t, ok = s.log.Topic(*rt.Topic)
 	default:
@@ -225,9 +225,9 @@ func (s *Server) addPartitions(ctx context.Context, c *conn, t *kmsg.CreateParti
 	case t.Count == topic.Partitions:
 		return refuse(kerr.InvalidPartitions, "the topic already has %d partitions", t.Count)
 	case t.Count < topic.Partitions:
-		return refuse(kerr.InvalidPartitions, "the topic has %d partitions, and none can be taken away", topic.Partitions)
+		return refuse(kerr.InvalidPartitions, "the topic has %d partitions, and the number cannot be reduced", topic.Partitions)
 	case t.Assignment != nil && len(t.Assignment) != int(t.Count-topic.Partitions):
-		return refuse(kerr.InvalidReplicaAssignment, "%d new partitions need as many assignments", t.Count-topic.Partitions)
+		return refuse(kerr.InvalidReplicaAssignment, "the number of replica assignments must equal the number of new partitions (%d)", t.Count-topic.Partitions)
 	}
 	for _, a := range t.Assignment {
 		if err := checkReplicas(a.Replicas); err != nil {

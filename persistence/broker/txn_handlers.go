@@ -64,7 +64,7 @@ func (s *Server) initProducerID(r *request) (kmsg.Response, error) {
 		timeout := time.Duration(req.TransactionTimeoutMillis) * time.Millisecond
 		producer, epoch, err := s.log.InitProducer(r.ctx, id, timeout, producer, epoch)
 		if errors.Is(err, kerr.InvalidTransactionTimeout) {
-			s.opts.Logger.Warn("a producer asks for a longer transaction than it may have; raise the log's transaction time-out or lower the producer's",
+			s.opts.Logger.Warn("a producer requested a transaction timeout above the log's maximum; raise the log's transaction timeout or lower the producer's",
 				"transactional_id", id, "asked", timeout, "allowed", s.opts.MaxTransactionTimeout)
 		}
 		if err != nil {

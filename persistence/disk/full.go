@@ -20,13 +20,13 @@ type FullError struct {
 
 func (e *FullError) Error() string {
 	if e.Free >= e.Need && e.Free > 0 {
-		return fmt.Sprintf("the disk of %s takes no more files, though %s are free: its inodes (df -i) or a quota are used up; remove files, nothing has to be restarted", e.Dir, Size(e.Free))
+		return fmt.Sprintf("the disk that holds %s accepts no more files although %s are free; its inodes (df -i) or a quota are used up; remove files (no restart is needed)", e.Dir, Size(e.Free))
 	}
 	free := "nothing"
 	if e.Free >= 0 {
 		free = Size(e.Free)
 	}
-	return fmt.Sprintf("the disk of %s is full: %s free, %s needed for %s; make room, nothing has to be restarted", e.Dir, free, Size(e.Need), e.For)
+	return fmt.Sprintf("the disk that holds %s is full: %s free, %s needed for %s; free some space (no restart is needed)", e.Dir, free, Size(e.Need), e.For)
 }
 
 // Is implements errors.Is for ErrFull.

@@ -9,14 +9,15 @@ import (
 )
 
 // ErrGone is what a GoneError is.
-var ErrGone = errors.New("the directory is gone")
+var ErrGone = errors.New("the data directory no longer exists")
 
 // GoneError says that a directory which is in use was deleted, emptied, replaced
 // or unmounted: what is written to it would be lost.
 type GoneError struct{ Dir string }
 
 func (e *GoneError) Error() string {
-	return fmt.Sprintf("the directory %s was deleted, replaced or unmounted while it was in use, and nothing is written any more; bring it back, or stop this process, restore a backup and start it again", e.Dir)
+	return fmt.Sprintf("the directory %s was deleted, replaced or unmounted while in use, so writing has stopped; "+
+		"put the directory back, or stop this process, restore a backup and start it again", e.Dir)
 }
 
 // Is implements errors.Is for ErrGone.

@@ -121,7 +121,7 @@ func TestAFullDiskIsToldFromOneWithoutInodes(t *testing.T) {
 	}{
 		{12 << 20, "12 MiB free, 64 MiB needed for new records"},
 		{-1, "nothing free"},
-		{80 << 20, "takes no more files, though 80 MiB are free"},
+		{80 << 20, "accepts no more files although 80 MiB are free"},
 	} {
 		if got := (&FullError{Dir: "/d", Free: c.free, Need: 64 << 20, For: "new records"}).Error(); !strings.Contains(got, c.want) {
 			t.Errorf("%q does not say %q", got, c.want)

@@ -45,7 +45,7 @@ func (l *Log) SyncClock(ctx context.Context, a *Appender, r *Record) error {
 			return err
 		}
 	case <-ctx.Done():
-		return fmt.Errorf("append to topic %s: %w", r.Topic, ctx.Err())
+		return fmt.Errorf("cannot append to topic %s: %w", r.Topic, ctx.Err())
 	}
 	middle := from.Add(l.opts.Clock.Now().Sub(from) / 2)
 	return l.ReadRange(ctx, r.Topic, r.Partition, r.Offset, r.Offset+1, func(r *Record) error {

@@ -75,7 +75,7 @@ func (l *Log) NewAppender(o AppenderOptions) (*Appender, error) {
 	} else {
 		client, err := l.newClientProducer(o)
 		if err != nil {
-			return nil, fmt.Errorf("appender: %w", err)
+			return nil, fmt.Errorf("cannot create the Kafka producer: %w", err)
 		}
 		out = client
 	}
@@ -162,7 +162,7 @@ func (a *Appender) admit(ctx context.Context, topic string, weight int64) (int64
 		a.metrics.appendBlocked.Inc()
 		if err := a.budget.Acquire(ctx, weight); err != nil {
 			a.metrics.appendRefused.Inc()
-			return 0, fmt.Errorf("append to topic %s: no room: %w", topic, err)
+			return 0, fmt.Errorf("cannot append to topic %s because the write buffer is full: %w", topic, err)
 		}
 	}
 	return weight, nil
@@ -173,7 +173,7 @@ func (a *Appender) finish(topic string, weight int64, records, size int, err err
 	a.budget.Release(weight)
 	if err != nil {
 		a.metrics.appendErrors.Inc()
-		return fmt.Errorf("append to topic %s: %w", topic, sinkError(topic, closedError(err)))
+		return fmt.Errorf("cannot append to topic %s: %w", topic, sinkError(topic, closedError(err)))
 	}
 	a.metrics.appendRecords.Add(float64(records))
 	a.metrics.appendBytes.Add(float64(size))
@@ -183,7 +183,7 @@ func (a *Appender) finish(topic string, weight int64, records, size int, err err
 // Flush waits until all that was appended is done, or ctx ends.
 func (a *Appender) Flush(ctx context.Context) error {
 	if err := a.producer.flush(ctx); err != nil {
-		return fmt.Errorf("flush appender: %w", err)
+		return fmt.Errorf("cannot flush pending records to the log: %w", err)
 	}
 	return nil
 }

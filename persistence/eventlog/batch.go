@@ -60,7 +60,7 @@ func (b *Batch) Take(into *Piece, n int) ([]*Record, error) {
 	if b.packed != nil {
 		records, err := b.packed.take(into, b, n)
 		if err != nil {
-			err = fmt.Errorf("read topic %s partition %d: %w: %w", b.Topic, b.Partition, ErrCorrupt, err)
+			err = fmt.Errorf("cannot read topic %s partition %d: %w: %w", b.Topic, b.Partition, ErrCorrupt, err)
 		}
 		return records, err
 	}

@@ -18,11 +18,11 @@ var (
 	// ErrOffsetOutOfRange: the position is not on the log, since retention or
 	// somebody removed it or the topic was made anew. Nothing is skipped; the
 	// caller decides.
-	ErrOffsetOutOfRange = errors.New("offset is not on the log")
+	ErrOffsetOutOfRange = errors.New("the offset is out of range")
 	// ErrFenced: another owner has begun a term on the same transactional id.
-	ErrFenced = errors.New("term was fenced by a newer owner of its transactional id")
+	ErrFenced = errors.New("a newer producer has taken over this transactional ID")
 	// ErrClosed: the Log, Appender, Reader or Term was closed before.
-	ErrClosed = errors.New("closed")
+	ErrClosed = errors.New("the log client is closed")
 )
 
 // SinkError says that the log refuses records for one topic and will refuse
@@ -204,7 +204,7 @@ func sinkError(topic string, err error) error {
 }
 
 // errNoAnswer: nothing is known of what was asked for, and the request may be repeated.
-var errNoAnswer = errors.New("the broker's answer lacks the partition")
+var errNoAnswer = errors.New("the broker's response does not include the requested partition")
 
 // worse picks the error that says most: whoever is fenced must not act on another one.
 func worse(a, b error) error {

@@ -57,7 +57,7 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 		return nil, err
 	}
 	if len(o.Seeds) == 0 {
-		return nil, errors.New("log: no seed brokers given; set log.kafka to host:port addresses")
+		return nil, errors.New("log: no Kafka brokers are configured; set log.kafka to a list of host:port addresses")
 	}
 	cl, err := kgo.NewClient(o.client()...)
 	if err != nil {
@@ -70,7 +70,7 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 	}
 	if l.metrics, err = newMetrics(o.Registerer, l.reads); err != nil {
 		cl.Close()
-		return nil, fmt.Errorf("log: register metrics: %w", err)
+		return nil, fmt.Errorf("log: cannot register metrics: %w", err)
 	}
 	return l, nil
 }
@@ -85,7 +85,7 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 			if last == nil {
 				last = ctx.Err()
 			}
-			return fmt.Errorf("log %s: no broker answers (%w); start it or correct log.kafka, log.tls", strings.Join(l.opts.Seeds, ","), last)
+			return fmt.Errorf("log %s: no broker is responding (%w); start the broker, or check log.kafka and log.tls", strings.Join(l.opts.Seeds, ","), last)
 		case <-pause.C:
 		}
 		err := l.cl.Ping(ctx)
@@ -96,7 +96,7 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 			return signIn
 		}
 		if refusedForGood(err) {
-			return fmt.Errorf("log %s: refuses %s (%w); correct log.sasl or the broker's users", strings.Join(l.opts.Seeds, ","), l.opts.SASL, err)
+			return fmt.Errorf("log %s: the broker rejected the login with %s (%w); check log.sasl and the broker's users", strings.Join(l.opts.Seeds, ","), l.opts.SASL, err)
 		}
 		if eof, ok := errors.AsType[*kgo.ErrFirstReadEOF](err); ok {
 			return fmt.Errorf("log %s: %w", strings.Join(l.opts.Seeds, ","), eof)
@@ -142,7 +142,7 @@ type TopicInfo struct {
 func (l *Log) Topic(ctx context.Context, name string) (TopicInfo, error) {
 	md, err := l.adm.Metadata(ctx, name)
 	if err != nil {
-		return TopicInfo{}, fmt.Errorf("describe topic %s: %w", name, err)
+		return TopicInfo{}, fmt.Errorf("cannot describe topic %s: %w", name, err)
 	}
 	return topicInfo(name, md)
 }
@@ -158,7 +158,7 @@ func (l *Log) Topics(ctx context.Context, names ...string) (Topics, error) {
 	names = slices.Compact(slices.Sorted(slices.Values(names))) // the client takes each once
 	md, err := l.adm.Metadata(ctx, names...)
 	if err != nil {
-		return Topics{}, fmt.Errorf("describe %d topics: %w", len(names), err)
+		return Topics{}, fmt.Errorf("cannot describe %d topics: %w", len(names), err)
 	}
 	return Topics{md}, nil
 }
@@ -172,7 +172,7 @@ func topicInfo(name string, md kadm.Metadata) (TopicInfo, error) {
 	case !ok, errors.Is(t.Err, kerr.UnknownTopicOrPartition):
 		return TopicInfo{}, fmt.Errorf("topic %s: %w", name, ErrNoTopic)
 	case t.Err != nil:
-		return TopicInfo{}, fmt.Errorf("describe topic %s: %w", name, t.Err)
+		return TopicInfo{}, fmt.Errorf("cannot describe topic %s: %w", name, t.Err)
 	}
 	return TopicInfo{
 		Name:        name,
@@ -209,7 +209,7 @@ func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error
 			err = listed.Error()
 		}
 		if err != nil {
-			return nil, fmt.Errorf("list offsets of topic %s: %w", topic, err)
+			return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", topic, err)
 		}
 		listed.Each(func(o kadm.ListedOffset) {
 			r := ranges[o.Partition]
@@ -230,7 +230,7 @@ func (l *Log) OffsetsSince(ctx context.Context, topic string, t time.Time) (map[
 		err = listed.Error()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list offsets of topic %s since %v: %w", topic, t, err)
+		return nil, fmt.Errorf("cannot list the offsets of topic %s since %v: %w", topic, t, err)
 	}
 	since := map[int32]int64{}
 	listed.Each(func(o kadm.ListedOffset) { since[o.Partition] = o.Offset + l.first(topic) })
@@ -245,7 +245,7 @@ func (l *Log) Stable(ctx context.Context, topic string) (map[int32]int64, error)
 		err = listed.Error()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list offsets of topic %s: %w", topic, err)
+		return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", topic, err)
 	}
 	stable := map[int32]int64{}
 	listed.Each(func(o kadm.ListedOffset) { stable[o.Partition] = o.Offset + l.first(topic) })
@@ -263,7 +263,7 @@ func (l *Log) CommitGroupOffsets(ctx context.Context, group string, offsets map[
 		}
 	}
 	if err := l.adm.CommitAllOffsets(ctx, group, os); err != nil {
-		return fmt.Errorf("commit offsets of group %s: %w", group, err)
+		return fmt.Errorf("cannot commit the offsets of consumer group %s: %w", group, err)
 	}
 	return nil
 }
@@ -273,7 +273,7 @@ func (l *Log) CommitGroupOffsets(ctx context.Context, group string, offsets map[
 func (l *Log) GroupOffsets(ctx context.Context, group, topic string) (map[int32]int64, error) {
 	got, err := l.adm.FetchOffsetsForTopics(ctx, group, topic)
 	if err != nil {
-		return nil, fmt.Errorf("offsets of group %s: %w", group, err)
+		return nil, fmt.Errorf("cannot read the offsets of consumer group %s: %w", group, err)
 	}
 	offsets := map[int32]int64{}
 	for _, o := range got.Offsets()[topic] {

@@ -49,7 +49,7 @@ func TestEnsureTopicsMakesWhatIsMissingAndChecksTheRest(t *testing.T) {
 		}
 	}
 	err := u.EnsureTopics(within(t), eventlog.TopicSpec{Name: specs[0].Name, Partitions: 4})
-	if err == nil || !strings.Contains(err.Error(), "has 3 partitions, want 4") {
+	if err == nil || !strings.Contains(err.Error(), "has 3 partitions, but the hub is configured for 4") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := u.Topic(within(t), u.prefix+".missing"); !errors.Is(err, eventlog.ErrNoTopic) {

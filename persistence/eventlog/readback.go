@@ -132,7 +132,7 @@ type fetcher struct {
 func (l *Log) newFetcher(topic string, partition int32) (*fetcher, error) {
 	cl, err := l.client(namedFetches())
 	if err != nil {
-		return nil, fmt.Errorf("read topic %s: %w", topic, err)
+		return nil, fmt.Errorf("cannot read topic %s: %w", topic, err)
 	}
 	return &fetcher{cl: cl, topic: topic, partition: partition, leader: -1, decompress: kgo.DefaultDecompressor(), level: kgo.ReadCommitted(), wireLevel: 1, first: l.first(topic)}, nil
 }
@@ -187,7 +187,7 @@ func (f *fetcher) readRange(ctx context.Context, from, to int64, visit func(*Rec
 	at := from
 	for s := range steps {
 		if s.err != nil {
-			return fmt.Errorf("read topic %s partition %d at offset %d of %d: %w", f.topic, f.partition, at, to, s.err)
+			return fmt.Errorf("cannot read topic %s partition %d at offset %d of %d: %w", f.topic, f.partition, at, to, s.err)
 		}
 		for _, rec := range s.fp.Records {
 			if rec.Offset >= to {
@@ -200,7 +200,7 @@ func (f *fetcher) readRange(ctx context.Context, from, to int64, visit func(*Rec
 		at = s.next
 	}
 	if at < to {
-		return fmt.Errorf("read topic %s partition %d at offset %d of %d: %w", f.topic, f.partition, at, to, ctx.Err())
+		return fmt.Errorf("cannot read topic %s partition %d at offset %d of %d: %w", f.topic, f.partition, at, to, ctx.Err())
 	}
 	return nil
 }
@@ -217,7 +217,7 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 		case <-pause.C:
 		}
 		if at < f.first {
-			return kgo.FetchPartition{}, at, fmt.Errorf("start is %d: %w", f.first, ErrOffsetOutOfRange)
+			return kgo.FetchPartition{}, at, fmt.Errorf("the partition starts at offset %d: %w", f.first, ErrOffsetOutOfRange)
 		}
 		p, err := f.request(ctx, at-f.first, readBackBytes, fetchMaxWait)
 		if err == nil {
@@ -226,7 +226,7 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 		switch {
 		case err == nil:
 			if to-f.first > p.HighWatermark && p.HighWatermark >= 0 {
-				return kgo.FetchPartition{}, at, fmt.Errorf("end is %d: %w", p.HighWatermark+f.first, ErrOffsetOutOfRange)
+				return kgo.FetchPartition{}, at, fmt.Errorf("the partition ends at offset %d: %w", p.HighWatermark+f.first, ErrOffsetOutOfRange)
 			}
 			fp, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 				Offset: at - f.first, IsolationLevel: f.level, Topic: f.topic, Partition: f.partition,

@@ -38,7 +38,7 @@ func (l *Log) newClientSource(o ReaderOptions, more ...kgo.Opt) (*clientSource, 
 		kgo.KeepRetryableFetchErrors(),
 	)...)
 	if err != nil {
-		return nil, fmt.Errorf("reader: %w", err)
+		return nil, fmt.Errorf("cannot create the Kafka consumer: %w", err)
 	}
 	return &clientSource{
 		cl: cl, log: l, control: o.control,
@@ -85,7 +85,7 @@ func (r *clientSource) batches(fetches kgo.Fetches) (batches []Batch, err error)
 			case errors.Is(p.Err, context.Canceled), errors.Is(p.Err, context.DeadlineExceeded):
 				return // the end of the wait
 			case p.Topic == "":
-				err = fmt.Errorf("read: %w", closedError(p.Err))
+				err = fmt.Errorf("cannot read from the log: %w", closedError(p.Err))
 				return
 			case p.Partition < 0:
 				// The whole topic.
@@ -174,7 +174,7 @@ func (r *clientSource) assigned(topic string) (list []topicPartition) {
 func stopped(tp topicPartition, at progress, err error) Batch {
 	return Batch{
 		Topic: tp.topic, Partition: tp.partition, First: at.next, Next: at.next, Assignment: at.assignment,
-		Err: fmt.Errorf("read topic %s partition %d at offset %d: %w", tp.topic, tp.partition, at.next, readError(err)),
+		Err: fmt.Errorf("cannot read topic %s partition %d at offset %d: %w", tp.topic, tp.partition, at.next, readError(err)),
 	}
 }
 

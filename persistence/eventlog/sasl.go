@@ -62,7 +62,7 @@ func (s SASL) GoString() string { return s.String() }
 // SignInError is of credentials that can't be used whichever broker is asked.
 type SignInError struct{ Err error }
 
-func (e *SignInError) Error() string { return "log: sign in: " + e.Err.Error() }
+func (e *SignInError) Error() string { return "log: cannot authenticate: " + e.Err.Error() }
 
 func (e *SignInError) Unwrap() error { return e.Err }
 
@@ -81,5 +81,5 @@ func (s SASL) mechanism() (sasl.Mechanism, error) {
 	case AWSIAM:
 		return aws.ManagedStreamingIAM(s.accessKey), nil
 	}
-	return nil, fmt.Errorf("log.sasl.mechanism %q: want %s", s.Mechanism, mechanisms)
+	return nil, fmt.Errorf("log.sasl.mechanism %q is not supported; use %s", s.Mechanism, mechanisms)
 }

@@ -18,7 +18,7 @@ func (s SASL) accessKey(context.Context) (aws.Auth, error) {
 	}
 	b, err := readSecret(s.CredentialsFile)
 	if err != nil {
-		return aws.Auth{}, &SignInError{fmt.Errorf("log.sasl.credentials_file: %w; name a file with an access key", err)}
+		return aws.Auth{}, &SignInError{fmt.Errorf("log.sasl.credentials_file: %w; specify a file that contains an AWS access key", err)}
 	}
 	key, err := parseCredentials(string(b))
 	if err != nil {
@@ -46,7 +46,7 @@ func parseCredentials(text string) (aws.Auth, error) {
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if !ok || in == nil {
-			return aws.Auth{}, errors.New("not a credentials file; it needs a line [default], then aws_access_key_id = … and aws_secret_access_key = …")
+			return aws.Auth{}, errors.New("not an AWS credentials file; expected a line [default], followed by aws_access_key_id = … and aws_secret_access_key = …")
 		}
 		switch value = strings.TrimSpace(value); strings.ToLower(strings.TrimSpace(name)) {
 		case "aws_access_key_id":
@@ -63,9 +63,9 @@ func parseCredentials(text string) (aws.Auth, error) {
 	}
 	switch {
 	case key == nil:
-		return aws.Auth{}, errors.New("no section [default]; name the one to use so")
+		return aws.Auth{}, errors.New("the AWS credentials file has no [default] section; rename the section to use to [default]")
 	case key.AccessKey == "" || key.SecretKey == "":
-		return aws.Auth{}, errors.New("no access key; give aws_access_key_id and aws_secret_access_key")
+		return aws.Auth{}, errors.New("the AWS credentials file has no access key; set aws_access_key_id and aws_secret_access_key")
 	}
 	return *key, nil
 }

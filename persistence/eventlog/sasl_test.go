@@ -112,8 +112,8 @@ func TestUnusableCredentialsEndTheStartAtOnce(t *testing.T) {
 		sasl  eventlog.SASL
 		parts []string
 	}{
-		"no token file":         {eventlog.SASL{Mechanism: "OAUTHBEARER", TokenFile: "/nonexistent"}, []string{"log.sasl.token_file", "/nonexistent", "name a file"}},
-		"empty token file":      {eventlog.SASL{Mechanism: "OAUTHBEARER", TokenFile: file(t, "\n")}, []string{"log.sasl.token_file", "holds no token"}},
+		"no token file":         {eventlog.SASL{Mechanism: "OAUTHBEARER", TokenFile: "/nonexistent"}, []string{"log.sasl.token_file", "/nonexistent", "specify a file"}},
+		"empty token file":      {eventlog.SASL{Mechanism: "OAUTHBEARER", TokenFile: file(t, "\n")}, []string{"log.sasl.token_file", "does not contain a token"}},
 		"not credentials":       {eventlog.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "hunter2")}, []string{"log.sasl.credentials_file", "aws_access_key_id"}},
 		"half of an access key": {eventlog.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "[default]\naws_secret_access_key=hunter2\n")}, []string{"no access key"}},
 		"several sections":      {eventlog.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "[a]\n[b]\n")}, []string{"[default]"}},

@@ -69,11 +69,11 @@ func (s SASL) givenToken() (string, error) {
 	}
 	b, err := readSecret(s.TokenFile)
 	if err != nil {
-		return "", &SignInError{fmt.Errorf("log.sasl.token_file: %w; name a file that holds the token", err)}
+		return "", &SignInError{fmt.Errorf("log.sasl.token_file: %w; specify a file that contains the token", err)}
 	}
 	token := strings.TrimSpace(string(b))
 	if token == "" || strings.ContainsAny(token, "\x00\x01\r\n") {
-		return "", &SignInError{fmt.Errorf("log.sasl.token_file: %s holds no token; write one into it, on one line", s.TokenFile)}
+		return "", &SignInError{fmt.Errorf("log.sasl.token_file: %s does not contain a token; write the token on a single line", s.TokenFile)}
 	}
 	return token, nil
 }
@@ -102,11 +102,11 @@ func (t *tokenSource) fetch(ctx context.Context) (token string, life time.Durati
 		return "", 0, fmt.Errorf("log.sasl.token_url %s: %w", t.sasl.TokenURL, err)
 	}
 	if resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests {
-		return "", 0, fmt.Errorf("log.sasl.token_url %s answers %s", t.sasl.TokenURL, resp.Status)
+		return "", 0, fmt.Errorf("log.sasl.token_url %s returned %s", t.sasl.TokenURL, resp.Status)
 	}
 	token, life, err = parseToken(body)
 	if err != nil || resp.StatusCode != http.StatusOK {
-		return "", 0, &SignInError{fmt.Errorf("log.sasl.token_url %s answers %s (%w); correct it, log.sasl.user or the secret", t.sasl.TokenURL, resp.Status, err)}
+		return "", 0, &SignInError{fmt.Errorf("log.sasl.token_url %s returned %s (%w); check the URL, log.sasl.user and the client secret", t.sasl.TokenURL, resp.Status, err)}
 	}
 	return token, life, nil
 }
@@ -121,11 +121,11 @@ func parseToken(body []byte) (token string, life time.Duration, err error) {
 	}
 	switch err := json.Unmarshal(body, &answer); {
 	case err != nil:
-		return "", 0, errors.New("not the JSON of a token")
+		return "", 0, errors.New("the response is not a JSON OAuth token response")
 	case answer.Error != "":
 		return "", 0, fmt.Errorf("%.80q", answer.Error)
 	case answer.Token == "" || strings.ContainsAny(answer.Token, "\x00\x01\r\n"):
-		return "", 0, errors.New("no access_token")
+		return "", 0, errors.New("the response has no valid access_token")
 	}
 	const longest = 24 * time.Hour
 	seconds, err := answer.Expires.Float64()

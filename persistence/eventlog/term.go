@@ -83,7 +83,7 @@ func (l *Log) NewTerm(ctx context.Context, transactionalID string, o TermOptions
 	o.Timeout = cmp.Or(o.Timeout, 15*time.Second)
 	log, err := l.transactions(ctx, transactionalID, o.Timeout)
 	if err != nil {
-		return nil, fmt.Errorf("begin term %s: %w", transactionalID, err)
+		return nil, fmt.Errorf("cannot start the transactional producer %s: %w", transactionalID, err)
 	}
 	return l.newTerm(transactionalID, log, o), nil
 }
@@ -161,7 +161,7 @@ func (t *Term) CommitParts(ctx context.Context, next func() []Row) error {
 
 func (t *Term) commit(ctx context.Context, next func() []Row) (n int, err error) {
 	if t.closed.Err() != nil {
-		return 0, fmt.Errorf("commit of term %s: %w", t.id, &termError{cmp.Or[error](t.err, ErrClosed)})
+		return 0, fmt.Errorf("cannot commit a transaction of producer %s: %w", t.id, &termError{cmp.Or[error](t.err, ErrClosed)})
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.options.Timeout)
 	defer cancel()
@@ -177,7 +177,7 @@ func (t *Term) commit(ctx context.Context, next func() []Row) (n int, err error)
 		n += len(part)
 	}
 	if err == nil && n == 0 {
-		err = errors.New("no records")
+		err = errors.New("the transaction has no records")
 	}
 	if err == nil {
 		err = w.end(ctx, last)
@@ -188,7 +188,7 @@ func (t *Term) commit(ctx context.Context, next func() []Row) (n int, err error)
 		if t.closed.Err() != nil {
 			err = ErrClosed
 		}
-		return 0, fmt.Errorf("commit of term %s: %w", t.id, &termError{closedError(err)})
+		return 0, fmt.Errorf("cannot commit a transaction of producer %s: %w", t.id, &termError{closedError(err)})
 	}
 	return n, nil
 }

@@ -197,7 +197,7 @@ func (r *remoteTransactions) write(ctx context.Context, batches []*termBatch, la
 			wait = concurrentPause
 		}
 		if !pause.For(ctx, wait) {
-			return fmt.Errorf("%w; last answer: %w", ctx.Err(), left[0].err)
+			return fmt.Errorf("%w; the broker's last response was: %w", ctx.Err(), left[0].err)
 		}
 	}
 	if last {

@@ -63,13 +63,13 @@ func (l *Log) DescribeConfigs(ctx context.Context, topics ...string) (map[string
 	}
 	resp, err := req.RequestWith(ctx, l.cl)
 	if err != nil {
-		return nil, fmt.Errorf("describe the settings of topics: %w", err)
+		return nil, fmt.Errorf("cannot read the topic settings: %w", err)
 	}
 	all := map[string]TopicConfigs{}
 	for _, r := range resp.Resources {
 		if refused := kerr.ErrorForCode(r.ErrorCode); refused != nil {
 			if err == nil && !errors.Is(refused, kerr.UnknownTopicOrPartition) {
-				err = fmt.Errorf("describe the settings of topic %s: %w", r.ResourceName, refused)
+				err = fmt.Errorf("cannot read the settings of topic %s: %w", r.ResourceName, refused)
 			}
 			continue
 		}
@@ -94,7 +94,7 @@ func (l *Log) AlterConfig(ctx context.Context, topic, name, value string) error 
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("set %s of topic %s: %w", name, topic, err)
+		return fmt.Errorf("cannot set %s on topic %s: %w", name, topic, err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ type Extent struct {
 func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 	all, err := l.adm.ListTopics(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list topics: %w", err)
+		return nil, fmt.Errorf("cannot list topics: %w", err)
 	}
 	by := make(map[string]*Extent, len(all))
 	for name, t := range all {
@@ -45,7 +45,7 @@ func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 	}{{l.adm.ListStartOffsets, -1}, {l.adm.ListEndOffsets, 1}} {
 		listed, err := bound.list(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("list offsets of all topics: %w", err)
+			return nil, fmt.Errorf("cannot list the offsets of all topics: %w", err)
 		}
 		listed.Each(func(o kadm.ListedOffset) {
 			if e := by[o.Topic]; e != nil && o.Err == nil { // else deleted meanwhile

@@ -9,7 +9,7 @@ import (
 func (l *Log) TopicNames(ctx context.Context) ([]string, error) {
 	all, err := l.adm.ListTopics(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list topics: %w", err)
+		return nil, fmt.Errorf("cannot list topics: %w", err)
 	}
 	return all.Names(), nil
 }

@@ -55,7 +55,7 @@ func (l *Log) EnsureTopics(ctx context.Context, specs ...TopicSpec) error {
 	}
 	md, err := l.adm.Metadata(ctx, names...)
 	if err != nil {
-		return fmt.Errorf("describe topics: %w", err)
+		return fmt.Errorf("cannot describe topics: %w", err)
 	}
 	var created []string
 	var missing []TopicSpec
@@ -79,7 +79,7 @@ func (l *Log) EnsureTopics(ctx context.Context, specs ...TopicSpec) error {
 			return err
 		}
 		if info.Partitions != s.Partitions {
-			return fmt.Errorf("topic %s has %d partitions, want %d; set log.partitions to %[2]d or use another hub name", s.Name, info.Partitions, s.Partitions)
+			return fmt.Errorf("topic %s has %d partitions, but the hub is configured for %d; set log.partitions to %[2]d or use another hub name", s.Name, info.Partitions, s.Partitions)
 		}
 	}
 	return nil
@@ -96,7 +96,7 @@ func (l *Log) createTopics(ctx context.Context, specs []TopicSpec) error {
 	for len(specs) > 0 {
 		resp, err := l.requestTopics(ctx, specs, settings)
 		if err != nil {
-			return fmt.Errorf("create topics %s, ...: %w", specs[0].Name, err)
+			return fmt.Errorf("cannot create topics %s, ...: %w", specs[0].Name, err)
 		}
 		refused := make(map[string]bool)
 		for i := range resp.Topics {
@@ -111,13 +111,13 @@ func (l *Log) createTopics(ctx context.Context, specs []TopicSpec) error {
 			}
 			if out := removeRefused(settings[t.Topic], err, why); len(out) > 0 {
 				refused[t.Topic] = true
-				l.opts.Logger.Warn("the log refuses settings of a topic, which gets its own defaults instead", "topic", t.Topic, "settings", out, "answer", cmp.Or(why, err.Error()))
+				l.opts.Logger.Warn("the broker rejected some topic settings; the topic uses the broker's defaults for them", "topic", t.Topic, "settings", out, "answer", cmp.Or(why, err.Error()))
 				continue
 			}
 			if why != "" {
 				err = fmt.Errorf("%w: %s", err, why)
 			}
-			return fmt.Errorf("create topic %s: %w", t.Topic, err)
+			return fmt.Errorf("cannot create topic %s: %w", t.Topic, err)
 		}
 		specs = slices.DeleteFunc(slices.Clone(specs), func(s TopicSpec) bool { return !refused[s.Name] })
 	}
@@ -186,13 +186,13 @@ func (l *Log) DeleteTopics(ctx context.Context, names ...string) error {
 	}
 	resp, err := l.adm.DeleteTopics(ctx, names...)
 	if err != nil {
-		return fmt.Errorf("delete topics %s: %w", strings.Join(names, ", "), err)
+		return fmt.Errorf("cannot delete topics %s: %w", strings.Join(names, ", "), err)
 	}
 	l.cl.PurgeTopicsFromClient(slices.Clone(names)...) // what the client knows of them would count for a while
 	var errs []error
 	for _, t := range resp.Sorted() {
 		if t.Err != nil && !errors.Is(t.Err, kerr.UnknownTopicOrPartition) {
-			errs = append(errs, fmt.Errorf("delete topic %s: %w", t.Topic, t.Err))
+			errs = append(errs, fmt.Errorf("cannot delete topic %s: %w", t.Topic, t.Err))
 		}
 	}
 	return errors.Join(errs...)

@@ -42,16 +42,16 @@ type decoder struct {
 func newDecoder(what string, newest byte, b []byte) *decoder {
 	w := &decoder{what: what, all: b, b: b}
 	if len(b) < 1+crcSize {
-		w.fail("%d bytes are too few", len(b))
+		w.fail("the record is too short (%d bytes)", len(b))
 		return w
 	}
 	if b[0] == 0 || b[0] > newest {
-		w.fail("version %d, this release reads up to %d: written by a newer one", b[0], newest)
+		w.fail("format version %d was written by a newer release; this release reads versions up to %d", b[0], newest)
 		return w
 	}
 	body := b[:len(b)-crcSize]
 	if got, want := crc(body), binary.BigEndian.Uint32(b[len(body):]); got != want {
-		w.fail("checksum is %08x, want %08x", got, want)
+		w.fail("the checksum is %08x, but should be %08x", got, want)
 		return w
 	}
 	w.b = body[1:]
@@ -60,7 +60,7 @@ func newDecoder(what string, newest byte, b []byte) *decoder {
 
 func (d *decoder) fail(format string, args ...any) {
 	if d.err == nil {
-		d.err = fmt.Errorf("%s at byte %d: %s: %w", d.what, len(d.all)-len(d.b), fmt.Sprintf(format, args...), ErrCorrupt)
+		d.err = fmt.Errorf("cannot decode a %s at byte %d: %s: %w", d.what, len(d.all)-len(d.b), fmt.Sprintf(format, args...), ErrCorrupt)
 		d.b = nil
 	}
 }
@@ -68,14 +68,14 @@ func (d *decoder) fail(format string, args ...any) {
 // end returns the first error; bytes that are left are one.
 func (d *decoder) end() error {
 	if d.err == nil && len(d.b) > 0 {
-		d.fail("%d bytes too many", len(d.b))
+		d.fail("%d unexpected bytes at the end of the record", len(d.b))
 	}
 	return d.err
 }
 
 func (d *decoder) byte() byte {
 	if len(d.b) == 0 {
-		d.fail("ends early")
+		d.fail("the record is truncated")
 		return 0
 	}
 	v := d.b[0]
@@ -86,7 +86,7 @@ func (d *decoder) byte() byte {
 func (d *decoder) uvarint() uint64 {
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 || n > 1 && d.b[n-1] == 0 {
-		d.fail("bad varint")
+		d.fail("invalid variable-length integer")
 		return 0
 	}
 	d.b = d.b[n:]
@@ -101,7 +101,7 @@ func (d *decoder) varint() int64 {
 // take returns the next n bytes, shared with the record.
 func (d *decoder) take(n uint64) []byte {
 	if n > uint64(len(d.b)) {
-		d.fail("length %d is beyond the end", n)
+		d.fail("the length %d exceeds the size of the record", n)
 		return nil
 	}
 	v := d.b[:n:n]
@@ -117,7 +117,7 @@ func (d *decoder) str() string { return string(d.take(d.uvarint())) }
 func (d *decoder) count(size int) int {
 	n := d.uvarint()
 	if n > uint64(len(d.b)/size) {
-		d.fail("count %d is beyond the end", n)
+		d.fail("the item count %d exceeds the size of the record", n)
 		return 0
 	}
 	return int(n)

@@ -16,16 +16,16 @@ var (
 	ErrDiskFull = disk.ErrFull
 	// ErrCorrupt means that a file of the store is damaged. The remedy is
 	// Quarantine: an absent store is rebuilt from the log.
-	ErrCorrupt = errors.New("store is damaged")
+	ErrCorrupt = errors.New("the local state store is damaged")
 	// ErrFailed means that the disk failed while the table of contents was
 	// written, so that the outcome is unknown. The store can still be read;
 	// close it and open it again to write.
-	ErrFailed = errors.New("store must be opened again")
+	ErrFailed = errors.New("the local state store has failed and must be reopened")
 	// ErrFormat means that the directory was written by another version or
 	// another program.
-	ErrFormat = errors.New("format of the store is not known to this version")
+	ErrFormat = errors.New("this version cannot read the format of the local state store")
 	// ErrReservedKey means that a batch sets or deletes a key of stage 0.
-	ErrReservedKey = errors.New("key is in the reserved stage 0")
+	ErrReservedKey = errors.New("the key uses the prefix (stage 0) that the state store reserves for itself")
 )
 
 // classify puts err into one of the classes above, where it belongs to one.
@@ -46,7 +46,7 @@ func classify(err error) error {
 func remedy(dir string, err error) error {
 	err = classify(err)
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFormat) {
-		return fmt.Errorf("open store %s: %w; move it away (mv '%s' '%s.bad') and start gemello again: it rebuilds the store from the log", dir, err, dir, dir)
+		return fmt.Errorf("cannot open the state store %s: %w; move it aside (mv '%s' '%s.bad') and restart gemello, which rebuilds the store from the log", dir, err, dir, dir)
 	}
-	return fmt.Errorf("open store %s: %w", dir, err)
+	return fmt.Errorf("cannot open the state store %s: %w", dir, err)
 }

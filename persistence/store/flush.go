@@ -27,7 +27,7 @@ func (s *Store) Flush(b *Batch, a Applied) error {
 	err := s.flush(b, a)
 	s.opts.Metrics.flushed(b.Bytes(), time.Since(start), err)
 	if err != nil {
-		return fmt.Errorf("flush store %s at offset %d: %w", s.opts.Dir, a.Offset, err)
+		return fmt.Errorf("cannot flush the state store %s at offset %d: %w", s.opts.Dir, a.Offset, err)
 	}
 	a.Extra = append([]byte(nil), a.Extra...)
 	s.applied.Store(&a)
@@ -40,7 +40,7 @@ func (s *Store) flush(b *Batch, a Applied) error {
 	}
 	meta := appendApplied(nil, a)
 	if len(meta) > maxAppliedBytes {
-		return fmt.Errorf("applied record has %d bytes, at most %d are allowed", len(meta), maxAppliedBytes)
+		return fmt.Errorf("the store's record of its log position has %d bytes; at most %d are allowed", len(meta), maxAppliedBytes)
 	}
 	points, ranges := b.normalize()
 	if len(points) > 0 && less(points[0].key, minUserKey) {

@@ -13,7 +13,7 @@ import (
 )
 
 // errDetached is the error of all writes after detach.
-var errDetached = errors.New("store was cut off from its disk")
+var errDetached = errors.New("the state store was disconnected from the disk after a failure")
 
 // fullDiskPause slows down whoever meets a full disk: Pebble tries a failed
 // compaction or flush again at once, for as long as it fails.
@@ -88,7 +88,7 @@ func (g *guardedFS) background() error {
 // system that can't tell has room.
 func (g *guardedFS) checkFree(dir string, need int64) error {
 	if free, ok := disk.Free(g, dir); ok && free < need {
-		return &disk.FullError{Dir: dir, Free: free, Need: need, For: "the state of the cores"}
+		return &disk.FullError{Dir: dir, Free: free, Need: need, For: "device and pipeline state"}
 	}
 	return nil
 }

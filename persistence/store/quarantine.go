@@ -21,7 +21,7 @@ func (s *Store) Quarantine() error {
 		return qerr
 	}
 	if err != nil {
-		s.opts.Logger.Warn("closing a store on the way to quarantine", "dir", s.opts.Dir, "err", err)
+		s.opts.Logger.Warn("cannot close a state store before moving it aside", "dir", s.opts.Dir, "err", err)
 	}
 	return nil
 }
@@ -36,7 +36,7 @@ func Quarantine(fs vfs.FS, dir string) (string, error) {
 	parent, base := fs.PathDir(dir), fs.PathBase(dir)
 	names, err := fs.List(parent)
 	if err != nil {
-		return "", fmt.Errorf("quarantine store %s: %w", dir, err)
+		return "", fmt.Errorf("cannot move the state store %s aside: %w", dir, err)
 	}
 	var taken []int
 	last := 0
@@ -50,12 +50,12 @@ func Quarantine(fs vfs.FS, dir string) (string, error) {
 	}
 	to := dir + quarantineMark + strconv.Itoa(last+1)
 	if err := fs.Rename(dir, to); err != nil {
-		return "", fmt.Errorf("quarantine store %s: %w", dir, err)
+		return "", fmt.Errorf("cannot move the state store %s aside: %w", dir, err)
 	}
 	for _, i := range taken {
 		if i <= last+1-keepQuarantined {
 			if err := fs.RemoveAll(dir + quarantineMark + strconv.Itoa(i)); err != nil {
-				return to, fmt.Errorf("remove old quarantined store: %w", err)
+				return to, fmt.Errorf("cannot remove a state store that was moved aside earlier: %w", err)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func (s *Store) Scratch() (*Scratch, error) {
 	e.EventListener.CompactionEnd = func(i pebble.CompactionInfo) { c.fs.backgroundDone(i.Err) }
 	var err error
 	if c.db, err = pebble.Open(c.dir, e); err != nil {
-		return nil, fmt.Errorf("open scratch space %s: %w", c.dir, classify(err))
+		return nil, fmt.Errorf("cannot open the directory for temporary state %s: %w", c.dir, classify(err))
 	}
 	s.scratch = c
 	return c, nil
@@ -115,7 +115,7 @@ func (s *Scratch) reserveMemory(n int) error {
 			if err := s.fs.background(); err != nil {
 				return s.wrap("write", err)
 			}
-			return s.wrap("write", errors.New("disk failed a moment ago; try again"))
+			return s.wrap("write", errors.New("a disk write failed a moment ago; try again"))
 		}
 	}
 	var err error
@@ -130,7 +130,7 @@ func (s *Scratch) wrap(op string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s scratch space %s: %w", op, s.dir, classify(err))
+	return fmt.Errorf("cannot %s temporary state in %s: %w", op, s.dir, classify(err))
 }
 
 // close drops the space. Its files would be removed by the next Open; removing

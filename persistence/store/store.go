@@ -67,7 +67,7 @@ func Open(o Options) (*Store, error) {
 	}
 	s.db, err = pebble.Open(s.path(contentsDir), s.engine)
 	if err = classifyOpen(err); errors.Is(err, ErrCorrupt) && s.isUninitialized() {
-		o.Logger.Warn("making a store anew whose making was cut short", "dir", o.Dir, "err", err)
+		o.Logger.Warn("creating a state store again because its creation was interrupted", "dir", o.Dir, "err", err)
 		if err = s.fs.RemoveAll(s.path(contentsDir)); err == nil {
 			s.db, err = pebble.Open(s.path(contentsDir), s.engine)
 			err = classifyOpen(err)
@@ -181,11 +181,11 @@ func (s *Store) prepare() error {
 			return err
 		}
 		if !empty {
-			return fmt.Errorf("%w: no stamp", ErrFormat)
+			return fmt.Errorf("%w: the format version is missing", ErrFormat)
 		}
 		return nil
 	case string(stamp) != formatStamp:
-		return fmt.Errorf("%w: stamp %q, this version writes %q", ErrFormat, stamp, formatStamp)
+		return fmt.Errorf("%w: found the format version %q, but this build uses %q", ErrFormat, stamp, formatStamp)
 	}
 	s.hasStamp = true
 	b, err := s.get(appliedKey)
@@ -226,7 +226,7 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 	}
 	v, err := s.get(key)
 	if err != nil {
-		return nil, fmt.Errorf("read store %s: %w", s.opts.Dir, classify(err))
+		return nil, fmt.Errorf("cannot read the state store %s: %w", s.opts.Dir, classify(err))
 	}
 	return v, nil
 }
@@ -261,7 +261,7 @@ func (s *Store) Close() error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("close store %s: %w", s.opts.Dir, err)
+		return fmt.Errorf("cannot close the state store %s: %w", s.opts.Dir, err)
 	}
 	return nil
 }
@@ -291,17 +291,17 @@ func scanIn(db *pebble.DB, dir string, lo, hi []byte, visit func(key, value []by
 	}
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: lo, UpperBound: hi})
 	if err != nil {
-		return fmt.Errorf("scan store %s: %w", dir, classify(err))
+		return fmt.Errorf("cannot scan the state store %s: %w", dir, classify(err))
 	}
 	defer func() {
 		if cerr := it.Close(); cerr != nil && err == nil {
-			err = fmt.Errorf("scan store %s: %w", dir, classify(cerr))
+			err = fmt.Errorf("cannot scan the state store %s: %w", dir, classify(cerr))
 		}
 	}()
 	for ok := it.First(); ok; ok = it.Next() {
 		v, err := it.ValueAndErr()
 		if err != nil {
-			return fmt.Errorf("scan store %s: %w", dir, classify(err))
+			return fmt.Errorf("cannot scan the state store %s: %w", dir, classify(err))
 		}
 		if err := visit(it.Key(), v); err != nil {
 			return err

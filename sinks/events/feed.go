@@ -196,7 +196,7 @@ func (f *Feed) follow(reader *eventlog.Reader, done chan<- struct{}) {
 			return
 		}
 		if err != nil {
-			f.logger.Warn("read for those who follow events", "topic", f.topic, "err", err)
+			f.logger.Warn("cannot read the events topic for AMQP event readers", "topic", f.topic, "err", err)
 			time.Sleep(pause)
 			continue
 		}

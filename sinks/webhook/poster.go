@@ -24,8 +24,8 @@ type Options struct {
 
 // Errors of Post.
 var (
-	ErrRefused = errors.New("the receiver refused it")
-	ErrAddress = errors.New("the address is private; routing.private_webhooks allows it")
+	ErrRefused = errors.New("the webhook receiver rejected the request")
+	ErrAddress = errors.New("the webhook's address is private; add it to routing.private_webhooks to allow it")
 )
 
 // Poster posts batches. It may be used from many goroutines.
@@ -71,11 +71,11 @@ func sameHost(r *http.Request, via []*http.Request) error {
 	first := via[0].URL
 	switch {
 	case len(via) > 3:
-		return errors.New("more than 3 redirects")
+		return errors.New("the webhook redirected more than 3 times")
 	case r.Method != http.MethodPost:
-		return fmt.Errorf("a redirect that would not post again")
+		return fmt.Errorf("the webhook sent a redirect that does not keep the POST method; only 307 and 308 redirects are followed")
 	case !strings.EqualFold(r.URL.Host, first.Host) || r.URL.Scheme != first.Scheme:
-		return fmt.Errorf("a redirect to another host, %.100q", r.URL.Host)
+		return fmt.Errorf("the webhook redirected to another host or scheme (%.100q), which is not allowed", r.URL.Host)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func sameHost(r *http.Request, via []*http.Request) error {
 func (p *Poster) Post(ctx context.Context, address, authorization string, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
-		return errors.New("the address can't be read; apply the webhook again")
+		return errors.New("cannot parse the webhook's stored URL; apply the webhook again")
 	}
 	secrets := secretsOf(req.URL, authorization)
 	if err := p.post(req, authorization, secrets); err != nil {

@@ -15,18 +15,18 @@ func CheckURL(text string, private bool) error {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Host == "" || u.Opaque != "" || len(text) > 2048:
-		return errors.New("url can't be used, want https://host/path of at most 2048 bytes")
+		return errors.New("url must have the form https://host/path and at most 2048 bytes")
 	case strings.HasSuffix(text, Rest):
-		return errors.New("url is as it is shown, without its path; give all of it")
+		return errors.New("url is the shortened form that the hub displays, with the path hidden; specify the full URL")
 	case u.User != nil:
-		return errors.New("url holds credentials; give them as authorization")
+		return errors.New("url must not contain a user name or password; put credentials in authorization instead")
 	case u.Fragment != "":
-		return errors.New("url holds a fragment")
+		return errors.New("url must not contain a fragment (#)")
 	case u.Scheme != "https" && !(u.Scheme == "http" && private):
-		return errors.New("url must be https; http is for private addresses that routing.private_webhooks allows")
+		return errors.New("url must use https; http is allowed only for private addresses in routing.private_webhooks")
 	}
 	if addr, err := netip.ParseAddr(strings.Trim(u.Hostname(), "[]")); err == nil && !private && !Public(addr) {
-		return fmt.Errorf("url has the private address %s; routing.private_webhooks allows it", addr)
+		return fmt.Errorf("url has the private address %s; add it to routing.private_webhooks to allow it", addr)
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func (d *Core) command(kind string, r *partition.Record) error {
 }
 
 // errState marks an error of reading state, which ends the term.
-var errState = errors.New("read state")
+var errState = errors.New("cannot read the stored device state")
 
 // send queues the command that a record holds.
 func (d *Core) send(r *partition.Record, n *Device) error {

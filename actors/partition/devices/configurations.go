@@ -143,8 +143,8 @@ func (d *Core) config(r *partition.Record) error {
 	case ConfigPut:
 		var c device.Configuration
 		if err := json.Unmarshal(r.Value, &c); err != nil || c.ID != id || id == "" {
-			d.refuse(r, "the body is not the configuration")
-			d.reply(r, partition.Reply{Err: fmt.Errorf("%w: body of configuration %q", device.ErrFormat, clip([]byte(id)))})
+			d.refuse(r, "the record's body is not a valid configuration with the expected ID")
+			d.reply(r, partition.Reply{Err: fmt.Errorf("%w: cannot parse configuration %q", device.ErrFormat, clip([]byte(id)))})
 			return nil
 		}
 		if found && c.Revision <= known.Revision {
@@ -160,7 +160,7 @@ func (d *Core) config(r *partition.Record) error {
 	case ConfigSweep:
 		err = d.sweepOn(r)
 	default:
-		d.refuse(r, "unknown action on a configuration")
+		d.refuse(r, "the record has an unknown configuration action")
 	}
 	if err != nil {
 		return err
@@ -266,7 +266,7 @@ func isRefusal(err error) bool {
 func (d *Core) applyConfigured(r *partition.Record, n *Device, before string, wanted map[string]any) error {
 	old, err := device.DecodePatch(before)
 	if err != nil {
-		return fmt.Errorf("%w: configurations of %s: %w", partition.ErrCorrupt, n.Identity.Ref(), err)
+		return fmt.Errorf("%w: cannot decode the configurations applied to %s: %w", partition.ErrCorrupt, n.Identity.Ref(), err)
 	}
 	body, err := json.Marshal(map[string]any{"properties": map[string]any{"desired": device.RemovalPatch(old, wanted)}})
 	if err != nil {
@@ -311,7 +311,7 @@ func (n *Device) configured() (c Configured, err error) {
 		return c, nil
 	}
 	if err := json.Unmarshal([]byte(n.Configured), &c); err != nil {
-		return c, fmt.Errorf("%w: configurations of %s: %w", partition.ErrCorrupt, n.Identity.Ref(), err)
+		return c, fmt.Errorf("%w: cannot decode the configurations applied to %s: %w", partition.ErrCorrupt, n.Identity.Ref(), err)
 	}
 	return c, nil
 }

@@ -60,7 +60,7 @@ func (c *contents) get(key string) (device.Content, error) {
 		}
 	}
 	if stored == nil {
-		return content, fmt.Errorf("%w: %w: no content under %q", errState, partition.ErrCorrupt, key)
+		return content, fmt.Errorf("%w: %w: the body of a queued cloud-to-device message is missing (key %q)", errState, partition.ErrCorrupt, key)
 	}
 	if err := content.UnmarshalBinary(stored); err != nil {
 		return content, fmt.Errorf("%w: %w", errState, err)

@@ -134,7 +134,7 @@ func (d *Core) Replay(e partition.Entry) error {
 	if e.Kind == partition.EntryRoutes {
 		return nil
 	}
-	return fmt.Errorf("journal entry of kind %d in a devices core", e.Kind)
+	return fmt.Errorf("cannot replay device state: unexpected journal entry type %d", e.Kind)
 }
 
 // Apply handles the record at the core's position. The error is that of
@@ -190,7 +190,7 @@ func (d *Core) apply(r *partition.Record) error {
 	case device.KindJobStep:
 		return d.jobStep(r)
 	default:
-		d.refuse(r, fmt.Sprintf("unknown kind %q", clip(kind)))
+		d.refuse(r, fmt.Sprintf("unknown record kind %q", clip(kind)))
 		return nil
 	}
 }
@@ -200,7 +200,7 @@ func (d *Core) identity(r *partition.Record) error {
 	var c device.Change
 	err := c.UnmarshalBinary(r.Value)
 	if err == nil && c.Wanted.Ref() != ref {
-		err = fmt.Errorf("%w: the record's key and module header say %q, its body %q", device.ErrArgument, ref, c.Wanted.Ref())
+		err = fmt.Errorf("%w: the record's key and module header refer to %q, but its body refers to %q", device.ErrArgument, ref, c.Wanted.Ref())
 	}
 	if err != nil {
 		d.refuse(r, err.Error())
@@ -487,7 +487,7 @@ func (d *Core) Report(f *partition.Figures) {
 // changelog must have been taken.
 func (d *Core) Save(b windows.Batch) error {
 	if len(d.touched) > 0 {
-		return fmt.Errorf("save of devices at %d: %d changes have not been taken", d.position, len(d.touched))
+		return fmt.Errorf("cannot save the device state at offset %d: %d changes have not been written to the state topic yet", d.position, len(d.touched))
 	}
 	keys := d.cache.dirty()
 	slices.Sort(keys)
@@ -504,7 +504,7 @@ func (d *Core) Save(b windows.Batch) error {
 		}
 		v, err := appendDevice(nil, doc)
 		if err != nil {
-			return fmt.Errorf("encode device %q: %w", key, err)
+			return fmt.Errorf("cannot encode device %q: %w", key, err)
 		}
 		if err := d.indexes.replace(b, key, v); err != nil {
 			return err
@@ -549,7 +549,7 @@ func (d *Core) Restore(key string, value []byte) error {
 	}
 	doc, err := decodeState(value)
 	if err != nil {
-		return fmt.Errorf("state of device %q: %w", key, err)
+		return fmt.Errorf("cannot restore the state of device %q: %w", key, err)
 	}
 	d.count(&doc.Entry, +1)
 	d.countSession(doc, +1)

@@ -59,7 +59,7 @@ func (c *documents) get(id string) (*Device, error) {
 		}
 		if v != nil {
 			if doc, err = decodeDevice(v); err != nil {
-				return nil, fmt.Errorf("stored device %q: %w", id, err)
+				return nil, fmt.Errorf("cannot read stored device %q: %w", id, err)
 			}
 		}
 	}
@@ -189,29 +189,29 @@ type storedDevice struct {
 // split finds the parts without reading what is in them.
 func (s *storedDevice) split(b []byte) error {
 	if len(b) == 0 || b[0] != deviceFormat && b[0] != deviceWithoutSessions {
-		return fmt.Errorf("%w: version of a device", partition.ErrCorrupt)
+		return fmt.Errorf("%w: a stored device has an unknown format version", partition.ErrCorrupt)
 	}
 	s.version, b = b[0], b[1:]
 	for _, part := range [...]*[]byte{&s.identity, &s.twin} {
 		var ok bool
 		if *part, b, ok = cutBytes(b); !ok {
-			return fmt.Errorf("%w: a device is cut off", partition.ErrCorrupt)
+			return fmt.Errorf("%w: a stored device is truncated", partition.ErrCorrupt)
 		}
 	}
 	if len(b) == 0 || b[0] > 1 {
-		return fmt.Errorf("%w: presence of a device", partition.ErrCorrupt)
+		return fmt.Errorf("%w: cannot decode the connection status of a stored device", partition.ErrCorrupt)
 	}
 	s.presence = device.Presence{Connected: b[0] == 1}
 	b = b[1:]
 	for _, t := range [...]*time.Time{&s.presence.Updated, &s.presence.LastActivity} {
 		v, n := binary.Varint(b)
 		if !shortest(b, n) {
-			return fmt.Errorf("%w: presence of a device", partition.ErrCorrupt)
+			return fmt.Errorf("%w: cannot decode the connection status of a stored device", partition.ErrCorrupt)
 		}
 		b = b[n:]
 		var ok bool
 		if *t, ok = timeOrNone(v); !ok {
-			return fmt.Errorf("%w: presence of a device", partition.ErrCorrupt)
+			return fmt.Errorf("%w: cannot decode the connection status of a stored device", partition.ErrCorrupt)
 		}
 	}
 	s.rest = b
@@ -256,20 +256,20 @@ func decodeDevice(b []byte) (*Device, error) {
 	}
 	count, n := binary.Uvarint(b)
 	if !shortest(b, n) || count > device.MaxModules {
-		return nil, fmt.Errorf("%w: modules of a device", partition.ErrCorrupt)
+		return nil, fmt.Errorf("%w: cannot decode the module list of a stored device", partition.ErrCorrupt)
 	}
 	b = b[n:]
 	for i := range count {
 		var m []byte
 		var ok bool
 		if m, b, ok = cutBytes(b); !ok || i > 0 && d.Modules[i-1] >= string(m) {
-			return nil, fmt.Errorf("%w: modules of a device", partition.ErrCorrupt)
+			return nil, fmt.Errorf("%w: cannot decode the module list of a stored device", partition.ErrCorrupt)
 		}
 		d.Modules = append(d.Modules, string(m))
 	}
 	text, b, ok := cutBytes(b)
 	if !ok {
-		return nil, fmt.Errorf("%w: configurations of a device", partition.ErrCorrupt)
+		return nil, fmt.Errorf("%w: cannot decode the configuration list of a stored device", partition.ErrCorrupt)
 	}
 	d.Configured = string(text)
 	configured, err := d.configured()
@@ -294,11 +294,11 @@ func appendState(dst []byte, position int64, d *Device) ([]byte, error) {
 
 func decodeState(b []byte) (*Device, error) {
 	if len(b) == 0 || b[0] != 1 {
-		return nil, fmt.Errorf("%w: version of a state record", partition.ErrCorrupt)
+		return nil, fmt.Errorf("%w: a record in the device state topic has an unknown format version", partition.ErrCorrupt)
 	}
 	_, n := binary.Varint(b[1:])
 	if !shortest(b[1:], n) {
-		return nil, fmt.Errorf("%w: position of a state record", partition.ErrCorrupt)
+		return nil, fmt.Errorf("%w: cannot decode the log offset of a record in the device state topic", partition.ErrCorrupt)
 	}
 	return decodeDevice(b[1+n:])
 }
@@ -313,18 +313,18 @@ func appendCounts(dst []byte, s *device.Statistics) []byte {
 
 func decodeCounts(b []byte) (s device.Statistics, err error) {
 	if len(b) == 0 || b[0] != 1 {
-		return s, fmt.Errorf("%w: version of the counts", partition.ErrCorrupt)
+		return s, fmt.Errorf("%w: the stored device counts have an unknown format version", partition.ErrCorrupt)
 	}
 	b = b[1:]
 	for _, p := range [...]*int64{&s.Total, &s.Enabled, &s.Disabled, &s.Connected} {
 		v, n := binary.Varint(b)
 		if !shortest(b, n) {
-			return s, fmt.Errorf("%w: counts", partition.ErrCorrupt)
+			return s, fmt.Errorf("%w: cannot decode the stored device counts", partition.ErrCorrupt)
 		}
 		*p, b = v, b[n:]
 	}
 	if len(b) > 0 {
-		return s, fmt.Errorf("%w: bytes after the counts", partition.ErrCorrupt)
+		return s, fmt.Errorf("%w: unexpected bytes after the stored device counts", partition.ErrCorrupt)
 	}
 	return s, nil
 }

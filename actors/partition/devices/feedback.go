@@ -61,7 +61,7 @@ func (f *feedbackItem) append(dst []byte) []byte {
 
 func decodeFeedback(seq int64, b []byte) (f feedbackItem, err error) {
 	if len(b) == 0 || b[0] != feedbackFormat {
-		return f, fmt.Errorf("%w: version of feedback", partition.ErrCorrupt)
+		return f, fmt.Errorf("%w: delivery feedback record %d has an unknown format version", partition.ErrCorrupt, seq)
 	}
 	f.seq = seq
 	var end string
@@ -70,7 +70,7 @@ func decodeFeedback(seq int64, b []byte) (f feedbackItem, err error) {
 		f.Ended, b, ok = cutTime(b)
 	}
 	if !ok || !f.readEnd(b) {
-		return f, fmt.Errorf("%w: feedback", partition.ErrCorrupt)
+		return f, fmt.Errorf("%w: cannot decode delivery feedback record %d", partition.ErrCorrupt, seq)
 	}
 	f.End = device.CommandEnd(end)
 	return f, nil

@@ -32,7 +32,7 @@ func (d *Core) file(r *partition.Record) error {
 	if v := r.Header(device.HeaderTTL); len(v) > 0 {
 		ms, err := strconv.ParseUint(string(v), 10, 32)
 		if err != nil || ms == 0 {
-			d.reply(r, partition.Reply{Err: fmt.Errorf("%w: header %s is %q", device.ErrArgument, device.HeaderTTL, clip(v))})
+			d.reply(r, partition.Reply{Err: fmt.Errorf("%w: the header %s has the invalid value %q", device.ErrArgument, device.HeaderTTL, clip(v))})
 			return nil
 		}
 		ttl = time.Duration(ms) * time.Millisecond
@@ -75,9 +75,9 @@ func (f *fileItem) append(dst []byte) []byte {
 
 func decodeFile(seq int64, b []byte) (f fileItem, err error) {
 	if len(b) == 0 || b[0] != fileFormat {
-		return f, fmt.Errorf("%w: version of a file's notice", partition.ErrCorrupt)
+		return f, fmt.Errorf("%w: file upload notification %d has an unknown format version", partition.ErrCorrupt, seq)
 	}
-	bad := fmt.Errorf("%w: notice of a file", partition.ErrCorrupt)
+	bad := fmt.Errorf("%w: cannot decode file upload notification %d", partition.ErrCorrupt, seq)
 	f.seq = seq
 	var notice string
 	if b, ok := cutTexts(b[1:], &notice, &f.lock); !ok || !f.readEnd(b) {

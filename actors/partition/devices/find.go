@@ -178,7 +178,7 @@ func (f *finder) indexed(r *query.Reach, budget int) (*way, error) {
 		}
 		n, err := query.IndexValueLen([]byte(entry[1:]))
 		if err != nil {
-			return fmt.Errorf("%w: index %s: %w", partition.ErrCorrupt, x.text, err)
+			return fmt.Errorf("%w: cannot decode an entry of the index on %s: %w", partition.ErrCorrupt, x.text, err)
 		}
 		if key := entry[1+n:]; key > f.after {
 			w.keys = append(w.keys, key)
@@ -243,7 +243,7 @@ func (d *Core) visitKeys(keys []string, after string, modules bool, limit int, v
 				continue
 			}
 			if err := row.of(key, v); err != nil {
-				return last, false, fmt.Errorf("stored device %q: %w", key, err)
+				return last, false, fmt.Errorf("cannot read stored device %q: %w", key, err)
 			}
 		}
 		if err := row.visited(key, visit); err != nil {

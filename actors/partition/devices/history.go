@@ -36,7 +36,7 @@ func NewHistory(partition int32, id string) (*History, error) {
 func (h *History) Restore(state []byte) error {
 	doc, err := decodeState(state)
 	if err != nil {
-		return fmt.Errorf("restored device %q: %w", h.id, err)
+		return fmt.Errorf("cannot decode device %q from the restored backup: %w", h.id, err)
 	}
 	doc.Queue, doc.Configured, doc.Session = device.CommandQueue{}, "", ""
 	doc.Presence.Queued, doc.Configurations = 0, ""
@@ -55,7 +55,7 @@ func (h *History) Document() (*device.Document, error) {
 }
 
 // errNoAnswer says that a record was no control record with an answer.
-var errNoAnswer = errors.New("no answer")
+var errNoAnswer = errors.New("the log record produced no reply")
 
 // Apply takes the next record of the device and returns why it was refused, nil
 // when it was not. err is a fault of the replay itself.

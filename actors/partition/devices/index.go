@@ -63,7 +63,7 @@ type IndexState struct {
 func newIndex(path *query.Path) (*index, error) {
 	text, ok := path.IndexText()
 	if !ok {
-		return nil, fmt.Errorf("no index over %v", path.Steps)
+		return nil, fmt.Errorf("the property path %v cannot be indexed", path.Steps)
 	}
 	x := &index{path: path, text: text, overlay: newOverlay()}
 	sum := sha256.Sum256([]byte(text))
@@ -253,11 +253,11 @@ func (x *indexes) entries(i *index, row *Row, key string, stored []byte, visit f
 		return nil
 	}
 	if err := row.of(key, stored); err != nil {
-		return fmt.Errorf("stored device %q: %w", key, err)
+		return fmt.Errorf("cannot read stored device %q: %w", key, err)
 	}
 	rowEntries(i, row, key, visit)
 	if row.err != nil {
-		return fmt.Errorf("stored device %q: %w", key, row.err)
+		return fmt.Errorf("cannot read stored device %q: %w", key, row.err)
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (d *Core) load(name string, into any) (bool, error) {
 func (d *Core) keep(name string, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
-		return fmt.Errorf("encode %s: %w", name, err)
+		return fmt.Errorf("cannot encode %s: %w", name, err)
 	}
 	d.values.put(name, b)
 	return nil
@@ -71,14 +71,14 @@ func (d *Core) job(r *partition.Record) error {
 	}
 	switch {
 	case id == "":
-		d.refuse(r, "a job record without a job id")
-		return refused(fmt.Errorf("%w: no job id", device.ErrArgument))
+		d.refuse(r, "the job record has no job ID")
+		return refused(fmt.Errorf("%w: the job ID is missing", device.ErrArgument))
 	case action == device.JobActionCreate && found:
 		return refused(fmt.Errorf("%w: %s", device.ErrJobExists, id))
 	case action == device.JobActionCreate:
 		if err := json.Unmarshal(r.Value, &j); err != nil || j.ID != id {
-			d.refuse(r, "the body is not the job")
-			return refused(fmt.Errorf("%w: body of job %s", device.ErrFormat, id))
+			d.refuse(r, "the record's body is not a valid job with the expected ID")
+			return refused(fmt.Errorf("%w: cannot parse the definition of job %s", device.ErrFormat, id))
 		}
 		j.Create(r.Arrival.Time())
 	case !found:
@@ -117,7 +117,7 @@ func (d *Core) jobPart(r *partition.Record) error {
 			return d.forgetPart(r, id, &part)
 		}
 	default:
-		err = fmt.Errorf("%w: action %q", device.ErrArgument, clip([]byte(action)))
+		err = fmt.Errorf("%w: unknown job action %q", device.ErrArgument, clip([]byte(action)))
 	}
 	if errors.Is(err, device.ErrArgument) || errors.Is(err, device.ErrFormat) {
 		d.refuse(r, err.Error())
@@ -158,14 +158,14 @@ func (d *Core) pick(r *partition.Record, id string, part *device.JobPart) error 
 	if j == nil {
 		j = &device.Job{}
 		if err := json.Unmarshal(r.Value, j); err != nil || j.ID != id {
-			return fmt.Errorf("%w: body of job %s", device.ErrFormat, id)
+			return fmt.Errorf("%w: cannot parse the definition of job %s", device.ErrFormat, id)
 		}
 		d.values.put(nameDef+id, append([]byte(nil), r.Value...))
 		d.remember(j)
 	}
 	q, err := query.ParseCondition(j.Condition)
 	if err != nil {
-		return fmt.Errorf("%w: condition of job %s: %w", device.ErrArgument, id, err)
+		return fmt.Errorf("%w: invalid query condition in job %s: %w", device.ErrArgument, id, err)
 	}
 	page, err := d.page(q.From, part.Cursor, pickPage)
 	if err != nil {
@@ -293,7 +293,7 @@ func (d *Core) jobStep(r *partition.Record) error {
 		return err
 	}
 	if j == nil || !found {
-		d.reply(r, partition.Reply{Err: fmt.Errorf("%w: %s has no device %s", device.ErrJobNotFound, id, entity)})
+		d.reply(r, partition.Reply{Err: fmt.Errorf("%w: job %s does not include device %s", device.ErrJobNotFound, id, entity)})
 		return nil
 	}
 	var part device.JobPart
@@ -402,7 +402,7 @@ func (d *Core) jobEvent(r *partition.Record, j *device.Job, entity string, row *
 	ref := device.ParseRef(entity)
 	text, err := j.AppendRow(nil, ref.Device, ref.Module, row)
 	if err != nil {
-		return fmt.Errorf("row of %s in job %s: %w", entity, j.ID, err)
+		return fmt.Errorf("cannot process the status of device %s in job %s: %w", entity, j.ID, err)
 	}
 	d.event(r, ref, sourceJob, schemaJob, string(j.Type), func(b []byte) []byte { return append(b, text...) })
 	return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-var errEnough = fmt.Errorf("enough")
+var errEnough = fmt.Errorf("the device list has reached its limit")
 
 // walk visits the documents with keys above after that want accepts, in order of
 // their keys: doc is set of one that has changed since the last save, else stored,
@@ -64,7 +64,7 @@ func (c *documents) list(after string, limit int, want func(key string) bool) (o
 		if doc == nil {
 			var err error
 			if doc, err = decodeDevice(stored); err != nil {
-				return fmt.Errorf("stored device %q: %w", key, err)
+				return fmt.Errorf("cannot read stored device %q: %w", key, err)
 			}
 		}
 		out = append(out, *doc)
@@ -87,7 +87,7 @@ func (d *Core) ListEntries(after string, limit int) (out []device.Entry, err err
 		}
 		e, err := decodeEntry(stored)
 		if err != nil {
-			return fmt.Errorf("stored device %q: %w", key, err)
+			return fmt.Errorf("cannot read stored device %q: %w", key, err)
 		}
 		out = append(out, e)
 		return nil
@@ -111,13 +111,13 @@ func decodeEntry(b []byte) (device.Entry, error) {
 	}
 	modules, n := binary.Uvarint(rest)
 	if !shortest(rest, n) || modules > device.MaxModules {
-		return e, fmt.Errorf("%w: modules of a device", partition.ErrCorrupt)
+		return e, fmt.Errorf("%w: cannot decode the module list of a stored device", partition.ErrCorrupt)
 	}
 	rest = rest[n:]
 	for range modules + 1 { // and what configurations have made of it
 		var ok bool
 		if _, rest, ok = cutBytes(rest); !ok {
-			return e, fmt.Errorf("%w: a device is cut off", partition.ErrCorrupt)
+			return e, fmt.Errorf("%w: a stored device is truncated", partition.ErrCorrupt)
 		}
 	}
 	var q device.CommandQueue

@@ -243,7 +243,7 @@ func (q *notices[T, P]) save(b windows.Batch) {
 func (q *notices[T, P]) load(state windows.State) error {
 	return state.Scan([]byte{0, 1, q.letter}, []byte{0, 1, q.letter + 1}, func(k, v []byte) error {
 		if len(k) != 3+8 {
-			return fmt.Errorf("%w: key of a notice", partition.ErrCorrupt)
+			return fmt.Errorf("%w: a stored feedback record or file upload notification has an invalid key", partition.ErrCorrupt)
 		}
 		return q.restore(int64(binary.BigEndian.Uint64(k[3:])), v)
 	})
@@ -255,7 +255,7 @@ func (q *notices[T, P]) restoreTopic(key string, value []byte) (ok bool, err err
 		return false, nil
 	}
 	if len(key) != 2+8 {
-		return true, fmt.Errorf("%w: key of a notice", partition.ErrCorrupt)
+		return true, fmt.Errorf("%w: a stored feedback record or file upload notification has an invalid key", partition.ErrCorrupt)
 	}
 	seq := int64(binary.BigEndian.Uint64([]byte(key[2:])))
 	err = q.restore(seq, value)

@@ -35,7 +35,7 @@ func (d *Core) saveDue(b windows.Batch, id string, doc *Device) {
 func (d *Core) loadQueues() error {
 	err := d.o.State.Scan([]byte{0, 1, 'e'}, []byte{0, 1, 'e' + 1}, func(k, v []byte) error {
 		if len(v) != 8+1 {
-			return fmt.Errorf("%w: time of a queue", partition.ErrCorrupt)
+			return fmt.Errorf("%w: cannot decode the expiry time of a cloud-to-device message queue", partition.ErrCorrupt)
 		}
 		d.due.put(string(k[3:]), windows.Tick(binary.BigEndian.Uint64(v)), int(v[8]))
 		return nil

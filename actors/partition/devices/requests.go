@@ -95,7 +95,7 @@ func expiryOf(r *partition.Record) (uint32, error) {
 	}
 	n, err := strconv.ParseUint(string(v), 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("%w: expiry %q of a session", device.ErrArgument, clip(v))
+		return 0, fmt.Errorf("%w: invalid MQTT session expiry %q", device.ErrArgument, clip(v))
 	}
 	return uint32(n), nil
 }
@@ -130,7 +130,7 @@ func commandOf(r *partition.Record) (c device.Command, err error) {
 	}
 	size, err := strconv.Atoi(string(r.Header(device.HeaderSize)))
 	if err != nil || size < len(r.Value) || size > device.MaxCommandBytes {
-		return c, fmt.Errorf("%w: a command of %d bytes says that it has %q", device.ErrArgument, len(r.Value), clip(r.Header(device.HeaderSize)))
+		return c, fmt.Errorf("%w: a cloud-to-device message with a body of %d bytes has the invalid size header %q", device.ErrArgument, len(r.Value), clip(r.Header(device.HeaderSize)))
 	}
 	rules, err := rulesOf(r)
 	if err != nil {
@@ -143,7 +143,7 @@ func commandOf(r *partition.Record) (c device.Command, err error) {
 	if v := r.Header(device.HeaderExpires); len(v) > 0 {
 		ms, err := strconv.ParseInt(string(v), 10, 64)
 		if err != nil {
-			return c, fmt.Errorf("%w: expiry %q", device.ErrArgument, clip(v))
+			return c, fmt.Errorf("%w: invalid cloud-to-device message expiry %q", device.ErrArgument, clip(v))
 		}
 		c.Expires = time.UnixMilli(ms).UTC()
 	}
@@ -178,7 +178,7 @@ func rulesOf(r *partition.Record) (device.CommandRules, error) {
 		}
 		n, err := strconv.ParseUint(string(v), 10, 32)
 		if err != nil || n == 0 {
-			return rules, fmt.Errorf("%w: header %s is %q", device.ErrArgument, h.name, clip(v))
+			return rules, fmt.Errorf("%w: the header %s has the invalid value %q", device.ErrArgument, h.name, clip(v))
 		}
 		h.set(int64(n))
 	}
@@ -197,7 +197,7 @@ func ReceiveHeaders(ref device.Ref, a device.Audit, most int64, lock time.Durati
 func receiveOf(r *partition.Record) (most int, lock time.Duration, err error) {
 	most, err = strconv.Atoi(string(r.Header(device.HeaderMax)))
 	if err != nil || most < 1 {
-		return 0, 0, fmt.Errorf("%w: max %q", device.ErrArgument, clip(r.Header(device.HeaderMax)))
+		return 0, 0, fmt.Errorf("%w: invalid maximum number of messages to receive: %q", device.ErrArgument, clip(r.Header(device.HeaderMax)))
 	}
 	rules, err := rulesOf(r)
 	return most, rules.Lock, err

@@ -99,17 +99,17 @@ func (d *Core) Try(p *RoutingPlan, t *TrialMessage) (Trial, error) {
 func outcome(f *partition.RoutingFigures, source int) string {
 	switch {
 	case f.TooLarge > 0:
-		return fmt.Sprintf("dropped where it has more than %d bytes with its enrichments", MaxMessage)
+		return fmt.Sprintf("dropped for endpoints where the message and its enrichments exceed %d bytes", MaxMessage)
 	case f.Suspended > 0:
-		return "not copied to an endpoint that is suspended: its topic refused records"
+		return "not delivered to an endpoint that is suspended because its topic rejected records"
 	case f.Fallback > 0:
-		return "no route matched; the fallback takes it to " + EndpointEvents
+		return "no route matched; the fallback route sends the message to " + EndpointEvents
 	case f.Unmatched > 0 && source == 0:
-		return "dropped: no route matched and the fallback is off"
+		return "dropped: no route matched and the fallback route is disabled"
 	case f.Unmatched > 0:
-		return "dropped: no route of its source matched"
+		return "dropped: no route for this message source matched"
 	case f.Routed == 0:
-		return "no route has this source, so it goes to " + EndpointEvents
+		return "no route uses this message source, so the message goes to " + EndpointEvents
 	}
 	return "routed"
 }
@@ -120,7 +120,7 @@ func (r *router) reason(route *Route) (matched bool, why string) {
 		return false, "the route is disabled"
 	}
 	if route.Source != sources[r.message.source] {
-		return false, "the route is for " + route.Source
+		return false, "the route applies only to the source " + route.Source
 	}
 	condition, err := query.ParseRoute(route.Condition)
 	if err != nil {
@@ -132,20 +132,20 @@ func (r *router) reason(route *Route) (matched bool, why string) {
 	case query.No:
 		return false, "the condition is false"
 	}
-	why = "the condition is undefined: a property or path that it names is missing, or has another type"
+	why = "the condition is undefined because a property that it uses is missing or has a different type"
 	lower := strings.ToLower(route.Condition)
 	switch {
 	case strings.Contains(lower, "$body") && r.asked.Body == "":
-		why += "; $body needs the content type application/json, and utf-8, utf-16 or utf-32 as the content encoding or the type's charset"
+		why += "; $body requires the content type application/json, with utf-8, utf-16 or utf-32 as the content encoding or charset"
 	case strings.Contains(lower, "$twin") && r.asked.Twin == nil:
-		why += "; there is no twin of who sends it"
+		why += "; $twin is not available because the message has no device twin"
 	}
 	return false, why
 }
 
 func (m *message) ofTrial(t *TrialMessage) error {
 	if m.source = slices.Index(sources, canonicalSource(t.Source)); m.source < 0 {
-		return fmt.Errorf("%w: source is %.70q, allowed are %s", ErrRouting, t.Source, strings.Join(sources, ", "))
+		return fmt.Errorf("%w: unknown message source %.70q; use one of %s", ErrRouting, t.Source, strings.Join(sources, ", "))
 	}
 	m.category = categories[m.source]
 	m.deviceID, m.moduleID, m.body, m.arrival = t.DeviceID, t.ModuleID, t.Body, t.Arrival
@@ -159,7 +159,7 @@ func (m *message) ofTrial(t *TrialMessage) error {
 		}
 		code, ok := systemNames[strings.ToLower(p.Name)]
 		if !ok {
-			return fmt.Errorf("%w: there is no system property %.70q", ErrRouting, p.Name)
+			return fmt.Errorf("%w: unknown system property %.70q", ErrRouting, p.Name)
 		}
 		switch code {
 		case partition.HeaderModel:

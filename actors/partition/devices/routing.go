@@ -87,7 +87,7 @@ func (l RoutingLimits) orDefaults() RoutingLimits {
 }
 
 // ErrRouting is wrapped by the errors of Routing.Validate.
-var ErrRouting = errors.New("invalid routing")
+var ErrRouting = errors.New("invalid routing configuration")
 
 const (
 	maxRouteName       = 64
@@ -133,10 +133,10 @@ func (r *Routing) Validate(l RoutingLimits, ownTopics string) error {
 		return fmt.Errorf("%w: "+format, append([]any{ErrRouting}, args...)...)
 	}
 	if n := len(r.Routes); n > l.Routes {
-		return bad("%d routes, %d are allowed", n, l.Routes)
+		return bad("%d routes are defined; at most %d are allowed", n, l.Routes)
 	}
 	if n := len(r.Enrichments); n > l.Enrichments {
-		return bad("%d enrichments, %d are allowed", n, l.Enrichments)
+		return bad("%d message enrichments are defined; at most %d are allowed", n, l.Enrichments)
 	}
 	seen := map[string]bool{}
 	for i := range r.Webhooks {
@@ -145,14 +145,14 @@ func (r *Routing) Validate(l RoutingLimits, ownTopics string) error {
 			return err
 		}
 		if seen[w.Name] {
-			return bad("webhook %q is there twice", w.Name)
+			return bad("webhook %q is defined twice", w.Name)
 		}
 		seen[w.Name] = true
 	}
 	used := map[string]bool{}
 	endpoints := func(what string, list []string) error {
 		if len(list) == 0 {
-			return bad("%s has no endpoint; allowed are %s, topic:NAME and webhook:NAME", what, EndpointEvents)
+			return bad("%s has no endpoint; use %s, topic:NAME or webhook:NAME", what, EndpointEvents)
 		}
 		for _, e := range list {
 			if err := r.validEndpoint(e, ownTopics); err != nil {
@@ -172,16 +172,16 @@ func (r *Routing) Validate(l RoutingLimits, ownTopics string) error {
 		}
 		// Azure compares names without case.
 		if name := strings.ToLower(x.Name); seen[name] {
-			return bad("route %q is there twice", x.Name)
+			return bad("route %q is defined twice", x.Name)
 		} else {
 			seen[name] = true
 		}
 		what := fmt.Sprintf("route %q", x.Name)
 		if !slices.Contains(sources, x.Source) {
-			return bad("%s: source is %q, allowed are %s", what, x.Source, strings.Join(sources, ", "))
+			return bad("%s: unknown message source %q; use one of %s", what, x.Source, strings.Join(sources, ", "))
 		}
 		if len(x.Condition) > maxCondition {
-			return bad("%s: the condition has %d bytes, %d are allowed", what, len(x.Condition), maxCondition)
+			return bad("%s: the condition has %d bytes; at most %d are allowed", what, len(x.Condition), maxCondition)
 		}
 		if _, err := query.ParseRoute(x.Condition); err != nil {
 			return fmt.Errorf("%w: %s: condition: %w", ErrRouting, what, err)
@@ -196,11 +196,11 @@ func (r *Routing) Validate(l RoutingLimits, ownTopics string) error {
 		what := fmt.Sprintf("enrichment %q", x.Key)
 		switch {
 		case x.Key == "" || len(x.Key) > maxRouteName || strings.ContainsFunc(x.Key, notInName):
-			return bad("%s: the key has 1 to %d letters, digits, '-', '_' and '.'", what, maxRouteName)
+			return bad("%s: the key must consist of 1 to %d letters, digits, '-', '_' and '.'", what, maxRouteName)
 		case seen[strings.ToLower(x.Key)]:
-			return bad("%s is there twice", what)
+			return bad("%s is defined twice", what)
 		case x.Value == "" || len(x.Value) > maxEnrichmentValue:
-			return bad("%s: the value has 1 to %d bytes", what, maxEnrichmentValue)
+			return bad("%s: the value must have 1 to %d bytes", what, maxEnrichmentValue)
 		}
 		seen[strings.ToLower(x.Key)] = true
 		if err := endpoints(what, x.Endpoints); err != nil {
@@ -208,14 +208,14 @@ func (r *Routing) Validate(l RoutingLimits, ownTopics string) error {
 		}
 	}
 	if len(used) > l.Endpoints {
-		return bad("%d endpoints beside %s, %d are allowed", len(used), EndpointEvents, l.Endpoints)
+		return bad("%d endpoints other than %s are in use; at most %d are allowed", len(used), EndpointEvents, l.Endpoints)
 	}
 	return nil
 }
 
 func validName(what, name string) error {
 	if name == "" || len(name) > maxRouteName || strings.ContainsFunc(name, notInName) || name == EndpointEvents {
-		return fmt.Errorf("%w: the name of %s %.70q has 1 to %d letters, digits, '-', '_' and '.' and is not %q", ErrRouting, what, name, maxRouteName, EndpointEvents)
+		return fmt.Errorf("%w: the %s name %.70q must consist of 1 to %d letters, digits, '-', '_' and '.' and must not be %q", ErrRouting, what, name, maxRouteName, EndpointEvents)
 	}
 	return nil
 }
@@ -230,10 +230,10 @@ func (r *Routing) validEndpoint(name, ownTopics string) error {
 	}
 	if topic, ok := strings.CutPrefix(name, topicEndpoint); ok {
 		if err := topicname.Check(topic); err != nil {
-			return fmt.Errorf("%w: endpoint %.70q names no topic: %w; a topic's name has %s", ErrRouting, name, err, topicname.Allowed)
+			return fmt.Errorf("%w: endpoint %.70q has an invalid topic name: %w; a topic name must have %s", ErrRouting, name, err, topicname.Allowed)
 		}
 		if strings.HasPrefix(topic, ownTopics) {
-			return fmt.Errorf("%w: endpoint %.70q is a topic of the hub's own; choose another name, or the endpoint %s", ErrRouting, name, EndpointEvents)
+			return fmt.Errorf("%w: endpoint %.70q is one of the hub's own topics; choose another topic name, or use the built-in endpoint %s", ErrRouting, name, EndpointEvents)
 		}
 		return nil
 	}
@@ -241,9 +241,9 @@ func (r *Routing) validEndpoint(name, ownTopics string) error {
 		if slices.ContainsFunc(r.Webhooks, func(w Webhook) bool { return w.Name == hook }) {
 			return nil
 		}
-		return fmt.Errorf("%w: there is no webhook %.70q", ErrRouting, hook)
+		return fmt.Errorf("%w: webhook %.70q is not defined", ErrRouting, hook)
 	}
-	return fmt.Errorf("%w: endpoint %.70q, allowed are %s, topic:NAME and webhook:NAME", ErrRouting, name, EndpointEvents)
+	return fmt.Errorf("%w: invalid endpoint %.70q; use %s, topic:NAME or webhook:NAME", ErrRouting, name, EndpointEvents)
 }
 
 // Topics returns the endpoints that are topics of the user's, without the
@@ -359,7 +359,7 @@ func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
 		r := &p.Routing.Routes[i]
 		at := slices.Index(sources, r.Source)
 		if at < 0 {
-			return nil, fmt.Errorf("%w: route %q has the source %q", ErrRouting, r.Name, r.Source)
+			return nil, fmt.Errorf("%w: route %q has the unknown message source %q", ErrRouting, r.Name, r.Source)
 		}
 		if r.Disabled {
 			continue
@@ -373,7 +373,7 @@ func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
 			x.endpoints |= bit(e)
 		}
 		if len(c.endpoints) > MaxRoutingEndpoints+1 {
-			return nil, fmt.Errorf("%w: more than %d endpoints", ErrRouting, MaxRoutingEndpoints)
+			return nil, fmt.Errorf("%w: the routes use more than %d endpoints", ErrRouting, MaxRoutingEndpoints)
 		}
 		c.named[at] = true
 		c.bySource[at] = append(c.bySource[at], x)

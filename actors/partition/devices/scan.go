@@ -137,7 +137,7 @@ func (d *Core) scan(after string, in query.Span, modules bool, limit int, visit 
 		if doc != nil {
 			row.decoded(key, doc)
 		} else if err := row.of(key, stored); err != nil {
-			return fmt.Errorf("stored device %q: %w", key, err)
+			return fmt.Errorf("cannot read stored device %q: %w", key, err)
 		}
 		return row.visited(key, visit)
 	}
@@ -180,7 +180,7 @@ func (r *Row) visited(key string, visit func(*Row) error) error {
 		return err
 	}
 	if r.err != nil {
-		return fmt.Errorf("stored device %q: %w", key, r.err)
+		return fmt.Errorf("cannot read stored device %q: %w", key, r.err)
 	}
 	return nil
 }

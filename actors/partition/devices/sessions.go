@@ -11,7 +11,7 @@ import (
 
 // ErrSession refuses a record of a session that is not the current one, or that
 // ends with its connection.
-var ErrSession = errors.New("not the session of the device")
+var ErrSession = errors.New("the MQTT session is not the device's current persistent session")
 
 // presence notes a connection and what of its session outlives it. A disconnect
 // of a session that is not the current one is ignored.
@@ -98,7 +98,7 @@ func (d *Core) subscribed(r *partition.Record) error {
 	case doc.Persistent == nil || session == "" || doc.Session != session:
 		err = fmt.Errorf("%w: %.64q", ErrSession, session)
 	case len(r.Value) > device.MaxSubscriptions:
-		err = fmt.Errorf("%w: subscriptions of %d bytes, %d are allowed", device.ErrTooLarge, len(r.Value), device.MaxSubscriptions)
+		err = fmt.Errorf("%w: the MQTT subscriptions take %d bytes; at most %d are allowed", device.ErrTooLarge, len(r.Value), device.MaxSubscriptions)
 	}
 	if err != nil {
 		d.reply(r, partition.Reply{Err: err})
@@ -118,7 +118,7 @@ func (s *storedDevice) sessions() (id string, persistent *device.PersistentSessi
 		persistent, rest, ok = cutSession(rest)
 	}
 	if !ok {
-		return "", nil, nil, fmt.Errorf("%w: sessions of a device", partition.ErrCorrupt)
+		return "", nil, nil, fmt.Errorf("%w: cannot decode the MQTT sessions of a stored device", partition.ErrCorrupt)
 	}
 	return string(current), persistent, rest, nil
 }
@@ -157,11 +157,11 @@ func appendSessions(dst []byte, n int64) []byte { return binary.AppendVarint(app
 
 func decodeSessions(b []byte) (int64, error) {
 	if len(b) == 0 || b[0] != 1 {
-		return 0, fmt.Errorf("%w: version of the number of sessions", partition.ErrCorrupt)
+		return 0, fmt.Errorf("%w: the stored MQTT session count has an unknown format version", partition.ErrCorrupt)
 	}
 	v, n := binary.Varint(b[1:])
 	if !shortest(b[1:], n) || len(b) != 1+n {
-		return 0, fmt.Errorf("%w: number of sessions", partition.ErrCorrupt)
+		return 0, fmt.Errorf("%w: cannot decode the stored MQTT session count", partition.ErrCorrupt)
 	}
 	return v, nil
 }

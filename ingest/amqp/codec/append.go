@@ -118,7 +118,7 @@ func appendCompound(b []byte, v any) []byte {
 	case Decimal:
 		code, ok := map[int]byte{4: codeDecimal32, 8: codeDecimal64, 16: codeDecimal128}[len(v)]
 		if !ok {
-			panic(fmt.Sprintf("codec: a decimal of %d bytes", len(v)))
+			panic(fmt.Sprintf("codec: cannot encode an AMQP decimal of %d bytes", len(v)))
 		}
 		return append(append(b, code), v...)
 	case *Described:
@@ -164,7 +164,7 @@ func appendCompound(b []byte, v any) []byte {
 		}
 		return end(b, at, len(v))
 	}
-	panic(fmt.Sprintf("codec: a %T has no AMQP type", v))
+	panic(fmt.Sprintf("codec: cannot encode the Go type %T as AMQP", v))
 }
 
 // begin starts a compound value, whose size and count follow when it is known;

@@ -20,7 +20,7 @@ func (r *Reader) compound(code byte) any {
 	case codeArray8, codeArray32:
 		return r.array(code)
 	}
-	r.fail("there is no type 0x%02x", code)
+	r.fail("unknown AMQP type code 0x%02x", code)
 	return nil
 }
 
@@ -37,7 +37,7 @@ func (r *Reader) enter(code, small byte) (count, behind int) {
 	n := r.uint(width)
 	// Each value takes a byte or more, but for those of an array that have but one value.
 	if n > uint64(len(r.b)) && (small != codeArray8 || n > maxValues) {
-		r.fail("%d values in %d bytes", n, len(r.b))
+		r.fail("a list, map or array declares %d values but has only %d bytes", n, len(r.b))
 		return 0, 0
 	}
 	return int(n), behind

@@ -22,7 +22,7 @@ func (d *Decoder) ReadBody(b []byte) (Body, error) {
 	body := readBody(descriptor, &f)
 	f.end()
 	if r.err == nil && body == nil {
-		r.fail("no frame has the descriptor 0x%02x", descriptor)
+		r.fail("unknown AMQP frame descriptor 0x%02x", descriptor)
 	}
 	return body, r.err
 }

@@ -20,7 +20,7 @@ func (f *Fields) enter() (descriptor uint64, fields Fields, ok bool) {
 		return 0, Fields{}, false
 	}
 	if code != codeDescribed {
-		f.r.fail("type 0x%02x in place of a described list", code)
+		f.r.fail("expected a described list, found type 0x%02x", code)
 		return 0, Fields{}, false
 	}
 	switch d := f.r.Value().(type) {

@@ -45,7 +45,7 @@ func (r *Reader) descriptor() uint64 {
 		return uint64(b[2])
 	}
 	if r.byte() != codeDescribed {
-		r.fail("a described value is missing")
+		r.fail("expected a described value")
 		return 0
 	}
 	switch d := r.Value().(type) {
@@ -74,7 +74,7 @@ func (r *Reader) fields() Fields {
 		count, behind := r.enter(code, codeList8)
 		return Fields{r, count, behind}
 	}
-	r.fail("a list is missing")
+	r.fail("expected a list")
 	return Fields{}
 }
 
@@ -118,7 +118,7 @@ func (f *Fields) number(none uint64) uint64 {
 	case codeUlong:
 		return f.r.uint(8)
 	default:
-		f.r.fail("type 0x%02x in place of a number", code)
+		f.r.fail("expected a number, found type 0x%02x", code)
 		return none
 	}
 }
@@ -145,7 +145,7 @@ func (f *Fields) bool() bool {
 	case codeBoolean:
 		return f.r.uint(1) != 0
 	default:
-		f.r.fail("type 0x%02x in place of a boolean", code)
+		f.r.fail("expected a boolean, found type 0x%02x", code)
 		return false
 	}
 }
@@ -160,7 +160,7 @@ func (f *Fields) bytes() []byte {
 	case codeBinary32, codeString32, codeSymbol32:
 		return f.r.sized(4)
 	default:
-		f.r.fail("type 0x%02x in place of a text", code)
+		f.r.fail("expected a string, found type 0x%02x", code)
 		return nil
 	}
 }

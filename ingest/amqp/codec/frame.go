@@ -31,7 +31,7 @@ type Header struct {
 func ReadHeader(b [HeaderSize]byte) (Header, error) {
 	h := Header{Size: be.Uint32(b[:]), Offset: 4 * int(b[4]), Type: b[5], Channel: be.Uint16(b[6:])}
 	if h.Offset < HeaderSize || uint64(h.Size) < uint64(h.Offset) {
-		return h, fmt.Errorf("%w: a frame of %d bytes whose body begins at %d", ErrMalformed, h.Size, h.Offset)
+		return h, fmt.Errorf("%w: a frame of %d bytes has the invalid body offset %d", ErrMalformed, h.Size, h.Offset)
 	}
 	return h, nil
 }

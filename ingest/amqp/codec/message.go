@@ -73,7 +73,7 @@ func (m *Message) read(b []byte, visit func([]byte) error) error {
 		r.read = 0 // the bound is for a section: a batch has one for each of its messages
 		m.section(&r, r.descriptor())
 		if values += r.read; values > len(b)+spareValues {
-			r.fail("%d values in a message of %d bytes", values, len(b))
+			r.fail("too many values (%d) for a message of %d bytes", values, len(b))
 		}
 		if visit != nil && len(m.Data) > 0 && r.err == nil {
 			r.err, m.Data = visit(m.Data[0]), m.Data[:0]
@@ -114,7 +114,7 @@ func (m *Message) section(r *Reader, descriptor uint64) {
 	case descSequence, descFooter:
 		r.Value()
 	default:
-		r.fail("no section of a message has the descriptor 0x%02x", descriptor)
+		r.fail("unknown message section descriptor 0x%02x", descriptor)
 	}
 }
 
@@ -125,7 +125,7 @@ func (r *Reader) mapSection() Map {
 	case nil:
 		return nil
 	default:
-		r.fail("a %T in place of a map", m)
+		r.fail("expected a map, found %T", m)
 		return nil
 	}
 }

@@ -15,7 +15,7 @@ const (
 )
 
 // ErrMalformed is the cause of all errors of a reader.
-var ErrMalformed = errors.New("malformed AMQP")
+var ErrMalformed = errors.New("malformed AMQP data")
 
 var be = binary.BigEndian
 
@@ -48,7 +48,7 @@ func (r *Reader) fail(format string, args ...any) {
 // take cuts n bytes off.
 func (r *Reader) take(n int) []byte {
 	if n < 0 || n > len(r.b) {
-		r.fail("%d bytes are missing", n-len(r.b))
+		r.fail("the data is truncated: %d bytes are missing", n-len(r.b))
 		return nil
 	}
 	b := r.b[:n:n]
@@ -75,7 +75,7 @@ func (r *Reader) uint(width int) uint64 {
 // byte reads a constructor, or another single byte.
 func (r *Reader) byte() byte {
 	if len(r.b) == 0 {
-		r.fail("a byte is missing")
+		r.fail("the data is truncated: 1 byte is missing")
 		return 0
 	}
 	c := r.b[0]
@@ -87,7 +87,7 @@ func (r *Reader) byte() byte {
 func (r *Reader) length(width int) int {
 	n := r.uint(width)
 	if n > uint64(len(r.b)) {
-		r.fail("a value of %d bytes in the %d that are left", n, len(r.b))
+		r.fail("a value declares %d bytes, but only %d remain", n, len(r.b))
 		return 0
 	}
 	return int(n)
@@ -108,7 +108,7 @@ func (r *Reader) Value() any {
 // count bounds how many values are read.
 func (r *Reader) count() bool {
 	if r.read++; r.read > maxValues {
-		r.fail("more than %d values", maxValues)
+		r.fail("the data contains more than %d values", maxValues)
 		return false
 	}
 	return true
@@ -125,7 +125,7 @@ func (r *Reader) binary() []byte {
 	case code == codeBinary32:
 		return r.sized(4)
 	}
-	r.fail("type 0x%02x in place of bytes", code)
+	r.fail("expected binary data, found type 0x%02x", code)
 	return nil
 }
 
@@ -208,7 +208,7 @@ func (r *Reader) valueOf(code byte) any {
 func (r *Reader) text(width int) string {
 	b := r.sized(width)
 	if !utf8.Valid(b) {
-		r.fail("a string is not UTF-8")
+		r.fail("a string is not valid UTF-8")
 		return ""
 	}
 	return string(b)

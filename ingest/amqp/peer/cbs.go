@@ -22,7 +22,7 @@ func NewCBS(put func(audience, kind, token string, done func(error))) *Requests 
 		}
 		token, ok := m.Value.(string)
 		if operation := property("operation"); operation != "put-token" || !ok {
-			say(400, "the operation is put-token, with the token as the message's value")
+			say(400, "a $cbs request must have the operation put-token and the token as its message body")
 			return
 		}
 		put(property("name"), property("type"), token, func(err error) {

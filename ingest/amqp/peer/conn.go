@@ -170,7 +170,7 @@ func (c *Conn) read() error {
 			return err
 		}
 		if h.Type != codec.FrameAMQP {
-			return Errorf(Framing, "a frame of type %d behind open", h.Type)
+			return Errorf(Framing, "unexpected frame type %d after the AMQP open frame", h.Type)
 		}
 		if len(buf.body) > 0 { // others only show that the peer lives
 			err = c.frame(h.Channel, buf)
@@ -198,7 +198,7 @@ func (c *Conn) readFrame(most uint32) (h codec.Header, buf *frameBuffer, err err
 		return h, nil, err
 	}
 	if h.Size > most {
-		return h, nil, Errorf(Framing, "a frame of %d bytes, %d are allowed", h.Size, most)
+		return h, nil, Errorf(Framing, "the AMQP frame has %d bytes; at most %d are allowed", h.Size, most)
 	}
 	buf = c.s.takeFrame()
 	rest := buf.all[:h.Size-codec.HeaderSize]
@@ -222,7 +222,7 @@ func (c *Conn) frame(channel uint16, buf *frameBuffer) error {
 	case *codec.Close:
 		return errPeerClosed
 	case *codec.Open:
-		return Errorf(NotAllowed, "a second open")
+		return Errorf(NotAllowed, "received a second AMQP open frame on the same connection")
 	}
 	c.mu.Lock()
 	s := c.sessions[channel]
@@ -249,9 +249,9 @@ func (c *Conn) begin(channel uint16, b *codec.Begin) error {
 	}
 	switch {
 	case c.sessions[channel] != nil:
-		return Errorf(NotAllowed, "channel %d has a session already", channel)
+		return Errorf(NotAllowed, "channel %d already has a session", channel)
 	case len(c.sessions) >= most:
-		return Errorf(LimitExceeded, "more than %d sessions", most)
+		return Errorf(LimitExceeded, "a connection can have at most %d sessions", most)
 	}
 	c.sessions[channel] = newSession(c, channel, b)
 	c.frameLocked(channel, &codec.Begin{RemoteChannel: int32(channel), IncomingWindow: incomingWindow, OutgoingWindow: incomingWindow, HandleMax: maxHandle})

@@ -48,7 +48,9 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 		return
 	}
 	deadline := time.Now().Add(s.limits.HandshakeTime)
-	patience := time.AfterFunc(s.limits.HandshakeTime, func() { c.Close(Errorf(ConnectionForced, "nobody signed in within %v", s.limits.HandshakeTime)) })
+	patience := time.AfterFunc(s.limits.HandshakeTime, func() {
+		c.Close(Errorf(ConnectionForced, "the client did not authenticate within %v", s.limits.HandshakeTime))
+	})
 	c.trust = func() {
 		patience.Stop()
 		budget.Lift()
@@ -109,7 +111,7 @@ func (c *Conn) open(ctx context.Context, protocol string, encrypted net.Conn) er
 	}
 	if !bytes.Equal(header[:], headerAMQP) {
 		_, _ = c.nc.Write(headerAMQP) // says what would be understood
-		return fmt.Errorf("the client speaks another protocol: it began with %q", header)
+		return fmt.Errorf("the client is not using a supported AMQP protocol; its first bytes were %q", header)
 	}
 	if _, err := c.nc.Write(headerAMQP); err != nil {
 		return err
@@ -120,7 +122,7 @@ func (c *Conn) open(ctx context.Context, protocol string, encrypted net.Conn) er
 	}
 	o, ok := body.(*codec.Open)
 	if !ok {
-		return Errorf(NotAllowed, "a %T in place of open", body)
+		return Errorf(NotAllowed, "expected an AMQP open frame, found %T", body)
 	}
 	c.opened = o
 	c.maxFrame = int(min(max(o.MaxFrameSize, codec.MinMaxFrame), maxFrame))
@@ -143,7 +145,7 @@ func (c *Conn) first() (codec.Body, error) {
 }
 
 // errSignIn ends a connection whose password was refused.
-var errSignIn = errors.New("the name or password is not valid")
+var errSignIn = errors.New("the user name or password is not valid")
 
 // sasl lets the peer sign in.
 func (c *Conn) sasl(ctx context.Context) error {
@@ -156,11 +158,11 @@ func (c *Conn) sasl(ctx context.Context) error {
 	}
 	init, ok := body.(*codec.SASLInit)
 	if !ok {
-		return Errorf(NotAllowed, "a %T in place of the SASL mechanism", body)
+		return Errorf(NotAllowed, "expected a SASL init frame, found %T", body)
 	}
 	if !slices.Contains(mechanisms, init.Mechanism) {
 		_ = c.writeSASL(nil, &codec.SASLOutcome{Code: codec.SASLAuth})
-		return fmt.Errorf("SASL mechanism %q is not offered", init.Mechanism)
+		return fmt.Errorf("the SASL mechanism %q is not supported", init.Mechanism)
 	}
 	if init.Mechanism == "PLAIN" {
 		part := bytes.Split(init.Response, []byte{0})
@@ -194,7 +196,7 @@ func (s *Server) tellRefused(c *Conn, protocol string, err error) {
 		return
 	}
 	s.metrics.refused.Inc()
-	s.log.Info("amqp connection refused", "remote", c.remote.String(), "err", err)
+	s.log.Info("amqp connection rejected", "remote", c.remote.String(), "err", err)
 	if s.refused != nil {
 		s.refused(ingest.Refusal{Listener: ListenerOf(protocol), Remote: c.remote, Cause: "amqp", Err: err})
 	}

@@ -31,11 +31,11 @@ func (s *session) transfer(t *codec.Transfer) error {
 	l := s.links[t.Handle]
 	switch {
 	case !s.countIncomingLocked():
-		s.failLocked(Errorf(WindowViolation, "more frames than the window has room for"))
+		s.failLocked(Errorf(WindowViolation, "the client sent more transfer frames than the session window allows"))
 		c.unlock()
 		return nil
 	case l == nil || l.Attach.Receiver:
-		s.failLocked(Errorf(UnattachedHandle, "no link on handle %d takes messages", t.Handle))
+		s.failLocked(Errorf(UnattachedHandle, "handle %d is not a link that accepts messages", t.Handle))
 		c.unlock()
 		return nil
 	case l.state != attached: // it does not know yet
@@ -64,10 +64,10 @@ func (l *Link) joinLocked(t *codec.Transfer) (d Delivery, whole bool) {
 	if !begun {
 		switch {
 		case t.DeliveryID == nil:
-			l.detachLocked(Errorf(Framing, "a message without a delivery id"))
+			l.detachLocked(Errorf(Framing, "the AMQP transfer has no delivery ID"))
 			return d, false
 		case l.credit == 0:
-			l.detachLocked(Errorf(TransferLimit, "a message without credit"))
+			l.detachLocked(Errorf(TransferLimit, "the client sent a message without link credit"))
 			return d, false
 		}
 		l.credit--
@@ -80,11 +80,11 @@ func (l *Link) joinLocked(t *codec.Transfer) (d Delivery, whole bool) {
 		l.creditLocked()
 		c.flushLocked()
 	case l.inbound.MaxSize > 0 && size > l.inbound.MaxSize+l.inbound.Slack:
-		l.detachLocked(Errorf(TooLarge, "a message of more than %d bytes", l.inbound.MaxSize))
+		l.detachLocked(Errorf(TooLarge, "the message is larger than the limit of %d bytes", l.inbound.MaxSize))
 	case t.More && c.unfinished+size > c.s.limits.Unfinished:
-		l.detachLocked(Errorf(LimitExceeded, "the unfinished messages of this connection have more than %d bytes: finish some before others begin", c.s.limits.Unfinished))
+		l.detachLocked(Errorf(LimitExceeded, "the partly sent messages on this connection exceed %d bytes; finish sending some messages before starting others", c.s.limits.Unfinished))
 	case !c.hold(c.unfinished + size):
-		l.detachLocked(Errorf(LimitExceeded, "the node holds too many large messages at the moment: send this one again later, or in smaller parts"))
+		l.detachLocked(Errorf(LimitExceeded, "the node is receiving too many large messages at the moment; retry later, or send smaller messages"))
 	case t.More:
 		p.payload = append(p.payload, t.Payload...)
 		l.part = new(p)

@@ -49,15 +49,15 @@ func (s *session) attach(a *codec.Attach) error {
 	}
 	switch {
 	case s.links[a.Handle] != nil:
-		s.failLocked(Errorf(HandleInUse, "handle %d has a link already", a.Handle))
+		s.failLocked(Errorf(HandleInUse, "handle %d is already in use by another link", a.Handle))
 		c.unlock()
 		return nil
 	case a.Handle > maxHandle:
 		c.unlock()
-		return Errorf(Framing, "handle %d, the greatest is %d", a.Handle, maxHandle)
+		return Errorf(Framing, "link handle %d exceeds the maximum of %d", a.Handle, maxHandle)
 	case c.links >= most:
 		c.unlock()
-		return Errorf(LimitExceeded, "more than %d links", most)
+		return Errorf(LimitExceeded, "the limit of %d links is reached", most)
 	}
 	l := &Link{Attach: a, s: s}
 	if s.links == nil {

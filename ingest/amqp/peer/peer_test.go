@@ -257,7 +257,7 @@ func TestWhoIsSentAwayMayComeAgain(t *testing.T) {
 		do     func(*Server)
 	}{
 		"nobody signs in": {Limits{HandshakeTime: time.Second}, func(*Server) {}},
-		"the node stops":  {Limits{}, func(s *Server) { s.each(func(c *Conn) { c.Close(errStops) }) }},
+		"the node is shutting down":  {Limits{}, func(s *Server) { s.each(func(c *Conn) { c.Close(errStops) }) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := open(t, away.limits)

@@ -83,7 +83,7 @@ func (s *Server) ServeTLS(l net.Listener, cfg *tls.Config) error {
 	s.listeners[l] = struct{}{}
 	s.mu.Unlock()
 	if err := connlimit.Accept(l, s.stop, s.log.With("protocol", "amqp"), func(nc net.Conn) { s.begin(nc, cfg, "amqp") }); err != nil {
-		return fmt.Errorf("amqp: accept: %w", err)
+		return fmt.Errorf("amqp: cannot accept a connection: %w", err)
 	}
 	return ErrServerClosed
 }
@@ -176,7 +176,7 @@ func (s *Server) sweep() {
 		}
 		c.handler.Watch(wall)
 		if !c.busy.Load() && now-time.Duration(c.lastSeen.Load()) > s.limits.Idle {
-			c.Close(Errorf(ConnectionForced, "nothing came within %v", s.limits.Idle))
+			c.Close(Errorf(ConnectionForced, "idle timeout: the client sent nothing for %v", s.limits.Idle))
 			return
 		}
 		c.mu.Lock()

@@ -18,7 +18,7 @@ func (s *Server) Vacate(ctx context.Context, over time.Duration) error {
 }
 
 // errStops has peers come again, to another node if there is one.
-var errStops = Errorf(ConnectionForced, "the node stops; connect again")
+var errStops = Errorf(ConnectionForced, "the node is shutting down; reconnect")
 
 // stopAccepting closes the listeners.
 func (s *Server) stopAccepting() {

@@ -18,7 +18,7 @@ func (c *Conn) frameLocked(channel uint16, body codec.Body) {
 	b, at := codec.BeginFrame(c.out, codec.FrameAMQP, channel)
 	c.out = codec.EndFrame(body.Append(b), at)
 	if len(c.out)+c.inWrite > c.s.limits.Outbound+outboundSlack {
-		c.dropLocked(Errorf(LimitExceeded, "the peer does not read what it is sent"))
+		c.dropLocked(Errorf(LimitExceeded, "the client is not reading the data that the hub sends"))
 	}
 }
 

@@ -12,13 +12,13 @@ import (
 
 // ErrCredentials is of a login whose name or password is wrong; which of the
 // two is not said.
-var ErrCredentials = errors.New("name or password is wrong")
+var ErrCredentials = errors.New("wrong user name or password")
 
 // ErrMessage is of a message that is not what SCRAM has at its place.
-var ErrMessage = errors.New("not a SCRAM message")
+var ErrMessage = errors.New("invalid SCRAM message")
 
 // ErrChannelBinding is of a client that insists on channel binding.
-var ErrChannelBinding = errors.New("channel binding is not offered; choose a mechanism without -PLUS")
+var ErrChannelBinding = errors.New("SCRAM channel binding is not supported; choose a mechanism without -PLUS")
 
 // maxMessage bounds a message of a client in bytes. Names and nonces are far
 // shorter.
@@ -70,7 +70,7 @@ func (e *Exchange) Step(message []byte) (answer []byte, done bool, err error) {
 	stage := e.stage
 	e.stage = 2 // until the message is found good
 	if len(message) > maxMessage {
-		return nil, false, fmt.Errorf("message of %d bytes, at most %d: %w", len(message), maxMessage, ErrMessage)
+		return nil, false, fmt.Errorf("the login message has %d bytes; at most %d are allowed: %w", len(message), maxMessage, ErrMessage)
 	}
 	switch stage {
 	case 0:
@@ -83,7 +83,7 @@ func (e *Exchange) Step(message []byte) (answer []byte, done bool, err error) {
 		answer, err = e.final(string(message))
 		return answer, err == nil, err
 	}
-	return nil, false, fmt.Errorf("message after the end of the login: %w", ErrMessage)
+	return nil, false, fmt.Errorf("unexpected message after the login has finished: %w", ErrMessage)
 }
 
 // first reads gs2-header client-first-message-bare (RFC 5802 section 7):
@@ -92,27 +92,27 @@ func (e *Exchange) first(message string) ([]byte, error) {
 	flag, rest, ok1 := strings.Cut(message, ",")
 	authzid, bare, ok2 := strings.Cut(rest, ",")
 	if !ok1 || !ok2 {
-		return nil, fmt.Errorf("client-first has no GS2 header: %w", ErrMessage)
+		return nil, fmt.Errorf("the client-first message has no GS2 header: %w", ErrMessage)
 	}
 	switch {
 	case strings.HasPrefix(flag, "p="):
 		return nil, ErrChannelBinding
 	case flag != "n" && flag != "y":
 		// "y" is a client that could bind the channel but was not offered to.
-		return nil, fmt.Errorf("client-first begins with %.8q: %w", flag, ErrMessage)
+		return nil, fmt.Errorf("the client-first message has the unknown channel binding flag %.8q: %w", flag, ErrMessage)
 	}
 	e.binding = base64.StdEncoding.EncodeToString([]byte(message[:len(message)-len(bare)]))
 
 	attributes := strings.Split(bare, ",")
 	if strings.HasPrefix(bare, "m=") {
-		return nil, fmt.Errorf("client-first asks for an extension that is not known: %w", ErrMessage)
+		return nil, fmt.Errorf("the client-first message requires an unsupported extension: %w", ErrMessage)
 	}
 	if len(attributes) < 2 || !strings.HasPrefix(attributes[0], "n=") || !strings.HasPrefix(attributes[1], "r=") {
-		return nil, fmt.Errorf("client-first is not n=name,r=nonce: %w", ErrMessage)
+		return nil, fmt.Errorf("the client-first message must have the form n=name,r=nonce: %w", ErrMessage)
 	}
 	for _, extension := range attributes[2:] {
 		if extension == "tokenauth=true" {
-			return nil, fmt.Errorf("delegation tokens are not offered; log in with name and password: %w", ErrMessage)
+			return nil, fmt.Errorf("delegation tokens are not supported; log in with a user name and password: %w", ErrMessage)
 		}
 	}
 	name, err := saslname(attributes[0][2:])
@@ -121,24 +121,24 @@ func (e *Exchange) first(message string) ([]byte, error) {
 	}
 	nonce := attributes[1][2:]
 	if !printable(nonce) {
-		return nil, fmt.Errorf("client-first has no proper nonce: %w", ErrMessage)
+		return nil, fmt.Errorf("the client-first message has an invalid nonce: %w", ErrMessage)
 	}
 	if authzid != "" {
 		as, ok := strings.CutPrefix(authzid, "a=")
 		if !ok {
-			return nil, fmt.Errorf("client-first has no proper GS2 header: %w", ErrMessage)
+			return nil, fmt.Errorf("the client-first message has an invalid GS2 header: %w", ErrMessage)
 		}
 		if as, err = saslname(as); err != nil {
 			return nil, err
 		}
 		if as != name {
-			return nil, fmt.Errorf("acting for another user is not offered; leave the authorization id out: %w", ErrMessage)
+			return nil, fmt.Errorf("logging in on behalf of another user is not supported; omit the authorization ID: %w", ErrMessage)
 		}
 	}
 
 	own := make([]byte, nonceBytes)
 	if _, err := io.ReadFull(e.random, own); err != nil {
-		return nil, fmt.Errorf("random bytes for a nonce: %w", err)
+		return nil, fmt.Errorf("cannot generate a random SCRAM nonce: %w", err)
 	}
 	e.name = name
 	e.client = nonce
@@ -153,24 +153,24 @@ func (e *Exchange) first(message string) ([]byte, error) {
 func (e *Exchange) final(message string) ([]byte, error) {
 	i := strings.LastIndex(message, ",p=")
 	if i < 0 {
-		return nil, fmt.Errorf("client-final has no proof: %w", ErrMessage)
+		return nil, fmt.Errorf("the client-final message has no proof: %w", ErrMessage)
 	}
 	unproven, encoded := message[:i], message[i+len(",p="):]
 	attributes := strings.Split(unproven, ",")
 	if len(attributes) < 2 || !strings.HasPrefix(attributes[0], "c=") || !strings.HasPrefix(attributes[1], "r=") {
-		return nil, fmt.Errorf("client-final is not c=binding,r=nonce,p=proof: %w", ErrMessage)
+		return nil, fmt.Errorf("the client-final message must have the form c=binding,r=nonce,p=proof: %w", ErrMessage)
 	}
 	if attributes[0][2:] != e.binding {
-		return nil, fmt.Errorf("client-final repeats another GS2 header: %w", ErrMessage)
+		return nil, fmt.Errorf("the GS2 header in the client-final message differs from the client-first message: %w", ErrMessage)
 	}
 	// Older librdkafka, such as 2.0.2 of kcat in distributions, puts its own
 	// nonce before the whole once more. The proof covers ours all the same.
 	if r := attributes[1][2:]; r != e.nonce && r != e.client+e.nonce {
-		return nil, fmt.Errorf("client-final repeats another nonce: %w", ErrMessage)
+		return nil, fmt.Errorf("the nonce in the client-final message differs from the server's nonce: %w", ErrMessage)
 	}
 	proof, err := base64.StdEncoding.Strict().DecodeString(encoded)
 	if err != nil {
-		return nil, fmt.Errorf("client-final has no proper proof: %w", ErrMessage)
+		return nil, fmt.Errorf("the client-final message has an invalid proof: %w", ErrMessage)
 	}
 	principal, v, known := e.users.find(e.mechanism, e.name)
 	auth := e.auth + "," + unproven
@@ -197,11 +197,11 @@ func saslname(s string) (string, error) {
 			b.WriteByte('=')
 			i += 2
 		default:
-			return "", fmt.Errorf("name has a = that is neither =2C nor =3D: %w", ErrMessage)
+			return "", fmt.Errorf("the user name contains a = that is not part of =2C or =3D: %w", ErrMessage)
 		}
 	}
 	if b.Len() == 0 {
-		return "", fmt.Errorf("name is empty: %w", ErrMessage)
+		return "", fmt.Errorf("the user name is empty: %w", ErrMessage)
 	}
 	return b.String(), nil
 }

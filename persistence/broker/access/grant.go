@@ -39,7 +39,7 @@ func ParseGrant(s string) (Grant, error) {
 			return Grant{May: right, Prefix: prefix}, nil
 		}
 	}
-	return Grant{}, fmt.Errorf("grant %q: allowed: read:PREFIX, write:PREFIX or admin:PREFIX, with * for all topics", s)
+	return Grant{}, fmt.Errorf("invalid grant %q; use read:PREFIX, write:PREFIX or admin:PREFIX, with * for all topics", s)
 }
 
 // String is what ParseGrant reads.

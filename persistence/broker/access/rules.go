@@ -63,12 +63,12 @@ func NewRules(rules []Rule) (*Rules, error) {
 			return nil, fmt.Errorf("access rule %v: principal and name must not be empty", rule)
 		}
 		if rule.Operation < kmsg.ACLOperationAll || rule.Operation > kmsg.ACLOperationIdempotentWrite {
-			return nil, fmt.Errorf("access rule %v: an operation is needed", rule)
+			return nil, fmt.Errorf("access rule %v: an operation is required", rule)
 		}
 		switch rule.Resource {
 		case kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeGroup, kmsg.ACLResourceTypeCluster, kmsg.ACLResourceTypeTransactionalId:
 		default:
-			return nil, fmt.Errorf("access rule %v: want a topic, group, transactional id or cluster", rule)
+			return nil, fmt.Errorf("access rule %v: the resource must be a topic, group, transactional ID or cluster", rule)
 		}
 		x := r.of[rule.Principal]
 		if x == nil {

@@ -43,20 +43,20 @@ func NewUsers(logins []Login, iterations int, random io.Reader) (*Users, error) 
 	}
 	u := &Users{iterations: iterations, known: make(map[string]user, len(logins)), decoy: make([]byte, saltBytes)}
 	if _, err := io.ReadFull(random, u.decoy); err != nil {
-		return nil, fmt.Errorf("random bytes for salts: %w", err)
+		return nil, fmt.Errorf("cannot generate random password salts: %w", err)
 	}
 	for _, l := range logins {
 		if l.Name == "" || l.Password == "" {
 			return nil, fmt.Errorf("user %q: name and password must not be empty", l.Name)
 		}
 		if _, twice := u.known[l.Name]; twice {
-			return nil, fmt.Errorf("user %q is given twice; remove one", l.Name)
+			return nil, fmt.Errorf("user %q is listed twice; remove one entry", l.Name)
 		}
 		entry := user{principal: Principal{Name: l.Name, Super: l.Super}, verifiers: map[string]Verifier{}}
 		for _, mechanism := range Mechanisms() {
 			salt := make([]byte, saltBytes)
 			if _, err := io.ReadFull(random, salt); err != nil {
-				return nil, fmt.Errorf("random bytes for salts: %w", err)
+				return nil, fmt.Errorf("cannot generate random password salts: %w", err)
 			}
 			v, err := NewVerifier(mechanism, l.Password, salt, iterations)
 			if err != nil {

@@ -27,7 +27,7 @@ const MinIterations = 4096
 const MaxIterations = 16384
 
 // ErrMechanism is of a mechanism that is not offered.
-var ErrMechanism = errors.New("mechanism is not offered; use SCRAM-SHA-512 or SCRAM-SHA-256")
+var ErrMechanism = errors.New("the SASL mechanism is not supported; use SCRAM-SHA-512 or SCRAM-SHA-256")
 
 // Verifier lets a server check a password without knowing it: StoredKey is
 // H(ClientKey), ServerKey proves to the client that the server knows it too
@@ -62,10 +62,10 @@ func NewVerifier(mechanism, password string, salt []byte, iterations int) (Verif
 		return Verifier{}, err
 	}
 	if iterations < MinIterations || iterations > MaxIterations {
-		return Verifier{}, fmt.Errorf("%d iterations: allowed: %d to %d", iterations, MinIterations, MaxIterations)
+		return Verifier{}, fmt.Errorf("the SCRAM iteration count is %d; it must be from %d to %d", iterations, MinIterations, MaxIterations)
 	}
 	if len(salt) == 0 {
-		return Verifier{}, errors.New("salt is empty")
+		return Verifier{}, errors.New("the SCRAM salt is empty")
 	}
 	salted, err := pbkdf2.Key(h, password, salt, iterations, h().Size())
 	if err != nil {

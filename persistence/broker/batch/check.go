@@ -36,10 +36,10 @@ func Check(b []byte) (Checked, error) {
 	}
 	c := Checked{Header: h}
 	if h.Count == 0 || h.Count != h.LastDelta+1 {
-		return c, fmt.Errorf("%w: %d records, last delta %d", ErrRecords, h.Count, h.LastDelta)
+		return c, fmt.Errorf("%w: the record count %d does not match the last offset delta %d", ErrRecords, h.Count, h.LastDelta)
 	}
 	if h.ProducerID >= 0 && (h.FirstSequence < 0 || h.Epoch < 0) {
-		return c, fmt.Errorf("%w: producer %d with epoch %d, sequence %d", ErrRecords, h.ProducerID, h.Epoch, h.FirstSequence)
+		return c, fmt.Errorf("%w: producer %d has an invalid epoch (%d) or sequence number (%d)", ErrRecords, h.ProducerID, h.Epoch, h.FirstSequence)
 	}
 	next := int64(0)
 	err = skim(h, b, func(s skimmed) bool {
@@ -58,7 +58,7 @@ func Check(b []byte) (Checked, error) {
 		return true
 	})
 	if err == nil && next != int64(h.Count) {
-		err = fmt.Errorf("%w: offset deltas are not 0, 1, 2", ErrRecords)
+		err = fmt.Errorf("%w: the offset deltas must count up from 0 without gaps", ErrRecords)
 	}
 	return c, err
 }
@@ -85,7 +85,7 @@ func skim(h Header, b []byte, visit func(skimmed) bool) error {
 	block := b[HeaderBytes:h.Size()]
 	if h.Codec() == None {
 		if int64(h.Count)*minRecord > int64(len(block)) {
-			return fmt.Errorf("%w: %d records in %d bytes", ErrRecords, h.Count, len(block))
+			return fmt.Errorf("%w: the header declares %d records, which cannot fit in %d bytes", ErrRecords, h.Count, len(block))
 		}
 		return skimPlain(h, block, visit)
 	}
@@ -110,7 +110,7 @@ func skimPlain(h Header, block []byte, visit func(skimmed) bool) error {
 		}
 	}
 	if len(block) != 0 {
-		return fmt.Errorf("%w: %d bytes after the last", ErrRecords, len(block))
+		return fmt.Errorf("%w: %d unexpected bytes after the last record", ErrRecords, len(block))
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func skimStream(h Header, s *stream, visit func(skimmed) bool) error {
 	// Reading on to the end verifies the checksum of the codec's own.
 	switch _, err := s.r.ReadByte(); {
 	case err == nil:
-		return fmt.Errorf("%w: bytes after the last", ErrRecords)
+		return fmt.Errorf("%w: unexpected bytes after the last record", ErrRecords)
 	case !errors.Is(err, io.EOF):
 		return fmt.Errorf("%w: %w", ErrRecords, err)
 	}
@@ -187,7 +187,7 @@ func (s *stream) fail(cause error) {
 		return
 	}
 	if cause == nil || errors.Is(cause, io.EOF) {
-		s.err = fmt.Errorf("%w: fields of a record", ErrRecords)
+		s.err = fmt.Errorf("%w: cannot decode the fields of a record", ErrRecords)
 		return
 	}
 	s.err = fmt.Errorf("%w: %w", ErrRecords, cause)

@@ -116,7 +116,7 @@ func open(c Codec, block []byte) (r io.Reader, done func(), err error) {
 
 var xerialMagic = []byte{130, 'S', 'N', 'A', 'P', 'P', 'Y', 0}
 
-var errSnappy = errors.New("snappy block is damaged")
+var errSnappy = errors.New("the snappy-compressed data is damaged")
 
 // snappyReader decodes a bare snappy block or the chunks of the xerial framing
 // that Java clients write.

@@ -55,14 +55,14 @@ func MarkerCommits(b []byte) (bool, error) {
 		return false, err
 	}
 	if !h.Control() || h.Count != 1 || h.Codec() != None {
-		return false, fmt.Errorf("%w: not a marker", ErrRecords)
+		return false, fmt.Errorf("%w: the batch is not a transaction marker", ErrRecords)
 	}
 	r, _, err := parseRecord(h, b[HeaderBytes:h.Size()])
 	if err != nil {
 		return false, err
 	}
 	if len(r.Key) < 4 {
-		return false, fmt.Errorf("%w: key of a marker has %d bytes", ErrRecords, len(r.Key))
+		return false, fmt.Errorf("%w: the key of a transaction marker has the wrong length (%d bytes)", ErrRecords, len(r.Key))
 	}
 	switch kind := binary.BigEndian.Uint16(r.Key[2:]); kind {
 	case abortType:
@@ -70,6 +70,6 @@ func MarkerCommits(b []byte) (bool, error) {
 	case commitType:
 		return true, nil
 	default:
-		return false, fmt.Errorf("%w: control record of type %d", ErrRecords, kind)
+		return false, fmt.Errorf("%w: unknown control record type %d", ErrRecords, kind)
 	}
 }

@@ -39,13 +39,13 @@ func Next[H ~struct {
 }](c *Cursor, dst []H, name func([]byte) string) (r Record, headers []H, ok bool, err error) {
 	if c.left == 0 {
 		if len(c.block) != 0 {
-			return r, dst, false, fmt.Errorf("%w: %d bytes after the last", ErrRecords, len(c.block))
+			return r, dst, false, fmt.Errorf("%w: %d unexpected bytes after the last record", ErrRecords, len(c.block))
 		}
 		return r, dst, false, nil
 	}
 	size, n := binary.Varint(c.block)
 	if n <= 0 || size < 0 || size > int64(len(c.block)-n) {
-		return r, dst, false, fmt.Errorf("%w: length of a record", ErrRecords)
+		return r, dst, false, fmt.Errorf("%w: a record has an invalid length", ErrRecords)
 	}
 	end := n + int(size)
 	p := parser{b: c.block[n:end]}
@@ -62,7 +62,7 @@ func Next[H ~struct {
 		dst = append(dst, H{name(key), p.bytes()})
 	}
 	if p.bad || len(p.b) != 0 || delta < 0 || delta > int64(c.LastDelta) {
-		return r, dst, false, fmt.Errorf("%w: fields of a record", ErrRecords)
+		return r, dst, false, fmt.Errorf("%w: cannot decode the fields of a record", ErrRecords)
 	}
 	r.Offset, r.Timestamp = c.Base+delta, c.timeOf(ts)
 	c.block = c.block[end:]

@@ -42,15 +42,15 @@ const (
 // Errors of Peek, Check and Records. What they return wraps one of these.
 var (
 	// ErrTruncated means that the bytes end before the batch does.
-	ErrTruncated = errors.New("batch is truncated")
+	ErrTruncated = errors.New("the record batch is truncated")
 	// ErrMagic means a message format other than v2.
-	ErrMagic = errors.New("batch is not of message format 2")
+	ErrMagic = errors.New("the record batch does not use Kafka message format 2")
 	// ErrCRC means that the checksum does not match.
-	ErrCRC = errors.New("checksum of batch is wrong")
+	ErrCRC = errors.New("the record batch has a wrong checksum")
 	// ErrRecords means that counts, deltas or records do not fit together.
-	ErrRecords = errors.New("records of batch are invalid")
+	ErrRecords = errors.New("invalid record batch")
 	// ErrTooLarge means that a bound on size was passed.
-	ErrTooLarge = errors.New("batch is too large")
+	ErrTooLarge = errors.New("the record batch is too large")
 )
 
 // Header is the decoded header of a batch.
@@ -111,10 +111,10 @@ func AddSequence(seq, n int32) int32 {
 // there; not its checksum or records.
 func Peek(b []byte) (Header, error) {
 	if len(b) < HeaderBytes {
-		return Header{}, fmt.Errorf("%w: %d bytes, the header has %d", ErrTruncated, len(b), HeaderBytes)
+		return Header{}, fmt.Errorf("%w: it has %d bytes, but the header alone needs %d", ErrTruncated, len(b), HeaderBytes)
 	}
 	if m := b[atMagic]; m != 2 {
-		return Header{}, fmt.Errorf("%w but %d", ErrMagic, m)
+		return Header{}, fmt.Errorf("%w: it uses format %d", ErrMagic, m)
 	}
 	be := binary.BigEndian
 	h := Header{
@@ -132,10 +132,10 @@ func Peek(b []byte) (Header, error) {
 		Count:          int32(be.Uint32(b[atCount:])),
 	}
 	if h.Length < HeaderBytes-lengthOverhead {
-		return Header{}, fmt.Errorf("%w: length field says %d", ErrTruncated, h.Length)
+		return Header{}, fmt.Errorf("%w: its length field (%d) is smaller than the header", ErrTruncated, h.Length)
 	}
 	if h.Size() > len(b) {
-		return Header{}, fmt.Errorf("%w: %d bytes of %d", ErrTruncated, len(b), h.Size())
+		return Header{}, fmt.Errorf("%w: only %d of %d bytes are present", ErrTruncated, len(b), h.Size())
 	}
 	return h, nil
 }
@@ -148,13 +148,13 @@ func Intact(b []byte) (Header, error) {
 		return Header{}, err
 	}
 	if h.Size() != len(b) {
-		return Header{}, fmt.Errorf("%w: %d bytes after the batch", ErrRecords, len(b)-h.Size())
+		return Header{}, fmt.Errorf("%w: %d unexpected bytes after the batch", ErrRecords, len(b)-h.Size())
 	}
 	if sum(b) != h.CRC {
 		return Header{}, ErrCRC
 	}
 	if h.LastDelta < 0 || h.Count < 0 || int64(h.Count) > int64(h.LastDelta)+1 {
-		return Header{}, fmt.Errorf("%w: %d records, last delta %d", ErrRecords, h.Count, h.LastDelta)
+		return Header{}, fmt.Errorf("%w: the record count %d does not match the last offset delta %d", ErrRecords, h.Count, h.LastDelta)
 	}
 	return h, nil
 }

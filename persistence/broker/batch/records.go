@@ -59,7 +59,7 @@ func (u *Unpacker) Records(b []byte, limit int) iter.Seq2[Record, error] {
 			}
 		}
 		if len(block) != 0 {
-			yield(Record{}, fmt.Errorf("%w: %d bytes after the last", ErrRecords, len(block)))
+			yield(Record{}, fmt.Errorf("%w: %d unexpected bytes after the last record", ErrRecords, len(block)))
 		}
 	}
 }
@@ -68,7 +68,7 @@ func (u *Unpacker) Records(b []byte, limit int) iter.Seq2[Record, error] {
 func parseRecord(h Header, b []byte) (Record, int, error) {
 	size, n := binary.Varint(b)
 	if n <= 0 || size < 0 || size > int64(len(b)-n) {
-		return Record{}, 0, fmt.Errorf("%w: length of a record", ErrRecords)
+		return Record{}, 0, fmt.Errorf("%w: a record has an invalid length", ErrRecords)
 	}
 	end := n + int(size)
 	r := Record{Raw: b[:end]}
@@ -86,7 +86,7 @@ func parseRecord(h Header, b []byte) (Record, int, error) {
 		p.bytes()
 	}
 	if p.bad || len(p.b) != 0 || delta < 0 || delta > int64(h.LastDelta) {
-		return Record{}, 0, fmt.Errorf("%w: fields of a record", ErrRecords)
+		return Record{}, 0, fmt.Errorf("%w: cannot decode the fields of a record", ErrRecords)
 	}
 	r.Offset = h.Base + delta
 	r.Timestamp = h.timeOf(ts)

@@ -111,7 +111,7 @@ func checkConsumerHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) (regex *reg
 	if p := req.SubscribedTopicRegex; p != nil && *p != "" {
 		re := compile(*p)
 		if re == nil {
-			return nil, kerr.InvalidRegularExpression, "SubscribedTopicRegex is not a regular expression of RE2, or too large."
+			return nil, kerr.InvalidRegularExpression, "SubscribedTopicRegex is not a valid RE2 regular expression, or is too large."
 		}
 		regex = re
 	}

@@ -26,7 +26,7 @@ func (c *Coordinator) upgrade(now time.Time, e *entry) (*consumer, *kerr.Error, 
 		assigned, plain := g.parseAssignment(old.protocolName, m.assignment)
 		side := &classicSide{session: m.session, protocols: m.protocols, protocol: old.protocolName}
 		if !ok || !plain || side.cost() > maxSubscription {
-			return nil, kerr.GroupIDNotFound, "Group " + e.name + " can't move to the new protocol member by member: its assignor is one of its own. Stop all members first, or let them use a standard assignor."
+			return nil, kerr.GroupIDNotFound, "Group " + e.name + " cannot be upgraded to the new consumer protocol while it is running because it uses a custom assignor. Stop all members first, or switch them to a standard assignor."
 		}
 		if len(m.assignment) == 0 {
 			// It is between two generations.

@@ -68,7 +68,7 @@ func (c *Coordinator) Restore(now time.Time, saved map[Key][]byte) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		if err := c.restore(now, name, members[name]); err != nil {
-			errs = append(errs, fmt.Errorf("restore group %q: %w", name, err))
+			errs = append(errs, fmt.Errorf("cannot restore consumer group %q: %w", name, err))
 		}
 	}
 	return errors.Join(errs...)
@@ -80,7 +80,7 @@ func (c *Coordinator) restore(now time.Time, name string, saved map[string][]byt
 		return err
 	}
 	if c.groups[name] != nil {
-		return errors.New("it is there already")
+		return errors.New("the consumer group already exists")
 	}
 	var g group
 	var fill func() error
@@ -92,11 +92,11 @@ func (c *Coordinator) restore(now time.Time, name string, saved map[string][]byt
 		consumer := newConsumer(c, name, now)
 		g, fill = consumer, func() error { return consumer.restore(now, saved) }
 	default:
-		return fmt.Errorf("a group of kind %q is not known", kind.Kind)
+		return fmt.Errorf("unknown consumer group type %q", kind.Kind)
 	}
 	e := c.put(name, g)
 	if e == nil {
-		return fmt.Errorf("there are %d groups already", len(c.groups))
+		return fmt.Errorf("the limit of %d consumer groups is reached", len(c.groups))
 	}
 	if err := fill(); err != nil {
 		delete(c.groups, name)

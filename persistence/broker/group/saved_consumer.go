@@ -107,7 +107,7 @@ func (s savedPartitions) restore() (partitions, error) {
 func parseTopicID(s string) (id [16]byte, err error) {
 	b, err := hex.DecodeString(s)
 	if err != nil || len(b) != len(id) {
-		return id, fmt.Errorf("%q is no id of a topic", s)
+		return id, fmt.Errorf("%q is not a valid topic ID", s)
 	}
 	return [16]byte(b), nil
 }
@@ -176,7 +176,7 @@ func (g *consumer) restore(now time.Time, saved map[string][]byte) error {
 		return err
 	}
 	if len(saved) == 1 {
-		return errors.New("it has no members")
+		return errors.New("the saved consumer group has no members")
 	}
 	g.epoch, g.targetEpoch, g.assignor = v.Epoch, v.TargetEpoch, v.Assignor
 	g.saved, g.savedEpoch, g.savedTarget = true, v.Epoch, v.TargetEpoch

@@ -81,7 +81,7 @@ func (l *Log) write(batch *pebble.Batch) (err error, panicked bool) {
 	defer func() {
 		// Pebble panics when a log file can't be written or made.
 		if r := recover(); r != nil {
-			err, panicked = fmt.Errorf("commit: %v", r), true
+			err, panicked = fmt.Errorf("cannot commit to the log's database: %v", r), true
 		}
 	}()
 	if l.opts.NoSync {
@@ -98,7 +98,7 @@ func (l *Log) write(batch *pebble.Batch) (err error, panicked bool) {
 		err = e.home.Check()
 	}
 	if err != nil {
-		return fmt.Errorf("commit: %w", err), false
+		return fmt.Errorf("cannot commit to the log's database: %w", err), false
 	}
 	return nil, false
 }

@@ -42,7 +42,7 @@ func decodeCompact(b []byte) (compactState, error) {
 	if c.clean < 0 {
 		d.bad = true
 	}
-	return c, d.end("state of compaction")
+	return c, d.end("compaction state")
 }
 
 func readCompact(r pebble.Reader, uid uint32) (compactState, error) {

@@ -131,12 +131,12 @@ func parseConfig(set map[string]string) (*config, error) {
 		known := ConfigKeys()
 		for name := range set {
 			if !slices.ContainsFunc(known, func(k ConfigKey) bool { return k.Name == name }) {
-				return nil, fmt.Errorf("%s is not a configuration of topics", name)
+				return nil, fmt.Errorf("%s is not a topic setting", name)
 			}
 		}
 	}
 	if c.minLag > c.maxLag {
-		return nil, fmt.Errorf("min.compaction.lag.ms is above max.compaction.lag.ms")
+		return nil, fmt.Errorf("min.compaction.lag.ms must not be greater than max.compaction.lag.ms")
 	}
 	return c, nil
 }
@@ -160,7 +160,7 @@ func between(lo, hi int64) func(string) error {
 	return func(v string) error {
 		n, err := strconv.ParseInt(v, 10, 64)
 		if err != nil || n < lo || n > hi {
-			return fmt.Errorf("a whole number from %d to %d is needed", lo, hi)
+			return fmt.Errorf("the value must be a whole number from %d to %d", lo, hi)
 		}
 		return nil
 	}
@@ -169,7 +169,7 @@ func between(lo, hi int64) func(string) error {
 func oneOf(values ...string) func(string) error {
 	return func(v string) error {
 		if !slices.Contains(values, v) {
-			return fmt.Errorf("one of %s is needed", strings.Join(values, ", "))
+			return fmt.Errorf("the value must be one of %s", strings.Join(values, ", "))
 		}
 		return nil
 	}
@@ -178,7 +178,7 @@ func oneOf(values ...string) func(string) error {
 func checkRatio(v string) error {
 	f, err := strconv.ParseFloat(v, 64)
 	if err != nil || !(f >= 0 && f <= 1) {
-		return fmt.Errorf("a number from 0 to 1 is needed")
+		return fmt.Errorf("the value must be a number from 0 to 1")
 	}
 	return nil
 }
@@ -189,7 +189,7 @@ func checkPolicy(v string) error {
 	}
 	for p := range strings.SplitSeq(v, ",") {
 		if p = strings.TrimSpace(p); p != "compact" && p != "delete" {
-			return fmt.Errorf("a list of compact and delete is needed")
+			return fmt.Errorf("the value must be compact, delete or both, separated by a comma")
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 
 // errMoved means that a partition has changed since a step was planned, so that
 // it has to be planned again.
-var errMoved = errors.New("the partition has changed meanwhile")
+var errMoved = errors.New("the partition was changed by another operation in the meantime")
 
 // planAttempts bounds how often a step is planned: the growing run ends while a
 // step is under way once in many megabytes.

@@ -35,7 +35,7 @@ const (
 )
 
 // errCut is what a database that was cut off from its disk gets on writing.
-var errCut = errors.New("the database was cut off from its disk")
+var errCut = errors.New("the log's database was disconnected from the disk after a failure")
 
 // engine is the Pebble database, which is opened anew after a failure.
 type engine struct {
@@ -61,18 +61,18 @@ type engine struct {
 func newEngine(o Options) (*engine, error) {
 	dir := o.FS.PathJoin(o.Dir, contentsDir)
 	if err := makeDir(o.FS, dir); err != nil {
-		return nil, fmt.Errorf("make directory of the log: %w", err)
+		return nil, fmt.Errorf("cannot create the log directory: %w", err)
 	}
 	lock, err := pebble.LockDirectory(dir, o.FS)
 	if err != nil {
-		return nil, fmt.Errorf("lock the log in %s, which another process may have open: %w", o.Dir, err)
+		return nil, fmt.Errorf("cannot lock the log in %s; another process may have it open: %w", o.Dir, err)
 	}
 	home, err := disk.NewHome(o.FS, o.Dir, o.FS.PathJoin(dir, "LOCK"))
 	if errors.Is(err, os.ErrNotExist) { // on a read-only mount none is made
 		home, err = disk.NewHome(o.FS, o.Dir, dir)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("look at the lock of the log in %s: %w", o.Dir, err), lock.Close())
+		return nil, errors.Join(fmt.Errorf("cannot check the lock file of the log in %s: %w", o.Dir, err), lock.Close())
 	}
 	return &engine{opts: o, lock: lock, home: home, failed: make(chan struct{}, 1)}, nil
 }
@@ -137,7 +137,7 @@ func (e *engine) openWith(fs *guardedFS, readOnly bool) (db *pebble.DB, err erro
 		}
 		if err != nil {
 			fs.cut(err)
-			err = fmt.Errorf("open the log in %s: %w", e.opts.Dir, err)
+			err = fmt.Errorf("cannot open the log in %s: %w", e.opts.Dir, err)
 		}
 	}()
 	gate := newCompactionGate(fs.pace)
@@ -198,7 +198,7 @@ func (a *attempt) giveUp(patience time.Duration) error {
 		return nil
 	case <-t.C:
 		a.fs.leave()
-		return fmt.Errorf("close the log: the disk does not let it be opened to be closed")
+		return fmt.Errorf("cannot close the log cleanly: timed out waiting for the disk")
 	}
 }
 
@@ -230,7 +230,7 @@ func (e *engine) shut(abandon bool) error {
 func closeQuietly(db *pebble.DB) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("close database: %v", r)
+			err = fmt.Errorf("cannot close the log's database: %v", r)
 		}
 	}()
 	return db.Close()
@@ -242,7 +242,7 @@ func (e *engine) close() error {
 }
 
 // errNoDatabase means that the database could not be opened again yet.
-var errNoDatabase = errors.New("the database is not open")
+var errNoDatabase = errors.New("the log's database is not open")
 
 // view calls f with the database.
 func (e *engine) view(f func(*pebble.DB) error) error {
@@ -348,7 +348,7 @@ type engineLogger struct {
 func (engineLogger) Infof(string, ...any) {}
 
 func (l engineLogger) Errorf(format string, args ...any) {
-	l.log.Warn("log engine", "msg", fmt.Sprintf(format, args...))
+	l.log.Warn("the log's storage engine reported an error", "msg", fmt.Sprintf(format, args...))
 }
 
 // Fatalf is called when Pebble can't go on. The process can: the database is
@@ -363,5 +363,5 @@ func (l engineLogger) Fatalf(format string, args ...any) {
 		time.Sleep(fullDiskPause)
 		return
 	}
-	l.log.Error("log engine stopped; the log is opened again", "msg", msg)
+	l.log.Error("the log's storage engine failed; reopening the log", "msg", msg)
 }

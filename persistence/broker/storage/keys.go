@@ -40,7 +40,7 @@ const (
 )
 
 // errFormat means that a stored key or value is not what this version writes.
-var errFormat = errors.New("stored bytes are not of a known format")
+var errFormat = errors.New("the log's stored data has an unknown format")
 
 // Keys of tagMeta.
 var (
@@ -77,12 +77,12 @@ func keyAborted(uid uint32, last int64) []byte { return keyNumbered(tagAborted, 
 // splitNumbered is the reverse of keyNumbered.
 func splitNumbered(k []byte) (uid uint32, n int64, err error) {
 	if len(k) != numberedBytes {
-		return 0, 0, fmt.Errorf("%w: key %x", errFormat, k)
+		return 0, 0, fmt.Errorf("%w: cannot decode the key %x", errFormat, k)
 	}
 	uid = binary.BigEndian.Uint32(k[1:])
 	n = int64(binary.BigEndian.Uint64(k[5:]))
 	if n < 0 {
-		return 0, 0, fmt.Errorf("%w: key %x", errFormat, k)
+		return 0, 0, fmt.Errorf("%w: cannot decode the key %x", errFormat, k)
 	}
 	return uid, n, nil
 }
@@ -106,7 +106,7 @@ func splitMember(k []byte) (GroupMember, error) {
 	d := decoder{b: k}
 	d.u8()
 	m := GroupMember{Group: d.name(), Member: d.name()}
-	return m, d.end("key of a member")
+	return m, d.end("consumer group member key")
 }
 
 func appendName(k []byte, s string) []byte {
@@ -124,7 +124,7 @@ func splitPending(k []byte) (txn, group string, tp TopicPartition, err error) {
 	d.u8()
 	txn, group = d.name(), d.name()
 	tp = TopicPartition{Topic: d.name(), Partition: int32(d.u32())}
-	return txn, group, tp, d.end("key of a pending offset")
+	return txn, group, tp, d.end("pending offset key")
 }
 
 func splitOffset(k []byte) (group string, tp TopicPartition, err error) {
@@ -132,7 +132,7 @@ func splitOffset(k []byte) (group string, tp TopicPartition, err error) {
 	d.u8()
 	group = d.name()
 	tp = TopicPartition{Topic: d.name(), Partition: int32(d.u32())}
-	return group, tp, d.end("key of a committed offset")
+	return group, tp, d.end("committed offset key")
 }
 
 // decoder takes fields off the front of b; bad sticks.
@@ -204,7 +204,7 @@ func (d *decoder) version() {
 
 func (d *decoder) end(what string) error {
 	if d.bad || len(d.b) != 0 {
-		return fmt.Errorf("%w: %s", errFormat, what)
+		return fmt.Errorf("%w: cannot decode the stored %s", errFormat, what)
 	}
 	return nil
 }

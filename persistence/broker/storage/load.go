@@ -30,7 +30,7 @@ func load(db *pebble.DB, now int64) (*state, error) {
 		{tagOffset, func(k, v []byte) error { return s.loadOffset(k, v, now) }},
 	} {
 		if err := scan(db, []byte{step.tag}, []byte{step.tag + 1}, step.take); err != nil {
-			return nil, fmt.Errorf("load state: %w", err)
+			return nil, fmt.Errorf("cannot load the log's state: %w", err)
 		}
 	}
 	for _, p := range s.byUID {
@@ -63,12 +63,12 @@ func (s *state) loadTopic(key, value []byte) error {
 func (s *state) loadPartition(key, value []byte) error {
 	d := decoder{b: key[1:]}
 	uid := d.u32()
-	if err := d.end("key of a partition"); err != nil {
+	if err := d.end("partition key"); err != nil {
 		return err
 	}
 	p := s.byUID[uid]
 	if p == nil {
-		return fmt.Errorf("%w: partition %d has no topic", errFormat, uid)
+		return fmt.Errorf("%w: partition %d does not belong to any topic", errFormat, uid)
 	}
 	v, err := decodePartition(value)
 	if err != nil {
@@ -85,11 +85,11 @@ func (s *state) loadProducer(key, value []byte) error {
 	}
 	p := s.byUID[uid]
 	if p == nil {
-		return fmt.Errorf("%w: producer %d is in partition %d, which has no topic", errFormat, id, uid)
+		return fmt.Errorf("%w: producer %d refers to partition %d, which does not belong to any topic", errFormat, id, uid)
 	}
 	v, err := decodeProducer(value)
 	if err != nil {
-		return fmt.Errorf("%w %d in partition %d", err, id, uid)
+		return fmt.Errorf("cannot load producer %d in partition %d: %w", id, uid, err)
 	}
 	p.producers[id] = &producer{id: id, producerValue: v}
 	if v.txnStart >= 0 {
@@ -131,7 +131,7 @@ func (s *state) loadPending(key, value []byte) error {
 	}
 	t := s.txns[id]
 	if t == nil {
-		return fmt.Errorf("%w: an offset waits for %q, which is not known", errFormat, id)
+		return fmt.Errorf("%w: a pending offset commit refers to the unknown transactional ID %q", errFormat, id)
 	}
 	s.hold(t, name, tp, v)
 	return nil

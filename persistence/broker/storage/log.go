@@ -94,7 +94,7 @@ func (l *Log) begin(ctx context.Context) (*state, *attempt, error) {
 		if err == nil || n == openings || !errors.Is(err, errCut) {
 			return st, a, err
 		}
-		l.opts.Logger.Warn("opening the log again", "dir", l.opts.Dir, "err", err.Error())
+		l.opts.Logger.Warn("reopening the log", "dir", l.opts.Dir, "err", err.Error())
 		_ = l.engine.shut(false) // it was cut off, which is known
 	}
 }
@@ -125,9 +125,9 @@ func (l *Log) beginOnce(ctx context.Context) (*state, *attempt, error) {
 		if !e.isUnborn() {
 			return nil, nil, l.remedy(o.err)
 		}
-		l.opts.Logger.Warn("making a log anew whose making was cut short", "dir", l.opts.Dir, "err", o.err.Error())
+		l.opts.Logger.Warn("creating the log again because its creation was interrupted", "dir", l.opts.Dir, "err", o.err.Error())
 		if err := e.clear(); err != nil {
-			return nil, nil, fmt.Errorf("clear %s: %w", e.dir(), err)
+			return nil, nil, fmt.Errorf("cannot empty the directory %s: %w", e.dir(), err)
 		}
 		fs = newGuardedFS(l.opts.FS, e.failed)
 		if o.db, o.err = e.openWith(fs, false); o.err != nil {
@@ -150,7 +150,7 @@ func (l *Log) beginOnce(ctx context.Context) (*state, *attempt, error) {
 		return err
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("open the log in %s: %w", l.opts.Dir, err)
+		return nil, nil, fmt.Errorf("cannot open the log in %s: %w", l.opts.Dir, err)
 	}
 	return st, nil, nil
 }
@@ -167,7 +167,7 @@ func (l *Log) beginReading() (*state, error) {
 			return err
 		}
 		if string(v) != formatStamp {
-			return fmt.Errorf("%w: stamp %q", errFormat, v)
+			return fmt.Errorf("%w: unknown format version %q", errFormat, v)
 		}
 		st, err = l.load(db)
 		return err
@@ -175,7 +175,7 @@ func (l *Log) beginReading() (*state, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.engine.shut(false))
 	}
-	l.opts.Logger.Error("the disk can't be written: the log is open for reading only", "dir", l.opts.Dir)
+	l.opts.Logger.Error("cannot write to the disk; the log is open read-only", "dir", l.opts.Dir)
 	return st, nil
 }
 
@@ -189,7 +189,7 @@ func stamp(db *pebble.DB) error {
 	case string(v) == formatStamp:
 		return nil
 	case v != nil:
-		return fmt.Errorf("%w: stamp %q, this version writes %q", errFormat, v, formatStamp)
+		return fmt.Errorf("%w: found the format version %q, but this build uses %q", errFormat, v, formatStamp)
 	}
 	it, err := db.NewIter(nil)
 	if err != nil {
@@ -200,7 +200,7 @@ func stamp(db *pebble.DB) error {
 		return err
 	}
 	if !empty {
-		return fmt.Errorf("%w: no stamp", errFormat)
+		return fmt.Errorf("%w: the format version is missing", errFormat)
 	}
 	c := counters{uid: 1, producer: 1}
 	// Read never fails.
@@ -257,7 +257,7 @@ func (l *Log) Close() error {
 		}
 		l.undo()
 		if err := l.engine.close(); err != nil && !l.engine.fs.isCut.Load() {
-			l.closeErr = fmt.Errorf("close the log in %s: %w", l.opts.Dir, err)
+			l.closeErr = fmt.Errorf("cannot close the log in %s: %w", l.opts.Dir, err)
 		}
 	})
 	return l.closeErr

@@ -48,7 +48,7 @@ func eachMember(r pebble.Reader, visit func(GroupMember, []byte) error) error {
 		}
 		v, err := decodeMember(value)
 		if err != nil {
-			return fmt.Errorf("%w %q of group %q", err, m.Member, m.Group)
+			return fmt.Errorf("cannot load member %q of consumer group %q: %w", m.Member, m.Group, err)
 		}
 		return visit(m, v)
 	})
@@ -61,7 +61,7 @@ func decodeMember(b []byte) ([]byte, error) {
 	d := decoder{b: b}
 	d.version()
 	if d.bad || !json.Valid(d.b) {
-		return nil, fmt.Errorf("%w: member", errFormat)
+		return nil, fmt.Errorf("%w: cannot decode a consumer group member", errFormat)
 	}
 	return append([]byte{}, d.b...), nil
 }

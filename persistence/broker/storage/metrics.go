@@ -54,7 +54,7 @@ func newMetrics(r prometheus.Registerer, l *Log) (m *metrics, undo func(), err e
 	} {
 		if err := r.Register(c); err != nil {
 			undo()
-			return nil, nil, fmt.Errorf("register metrics of the log: %w", err)
+			return nil, nil, fmt.Errorf("cannot register the log's metrics: %w", err)
 		}
 		done = append(done, c)
 	}

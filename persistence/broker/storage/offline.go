@@ -31,9 +31,9 @@ func (o Offline) open(readOnly bool) (*engine, error) {
 	dir := opts.FS.PathJoin(o.Dir, contentsDir)
 	if _, err := opts.FS.Stat(dir); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s holds no log: there is no directory %s in it", o.Dir, contentsDir)
+			return nil, fmt.Errorf("%s does not contain a log: the subdirectory %s is missing", o.Dir, contentsDir)
 		}
-		return nil, fmt.Errorf("open the log in %s: %w", o.Dir, err)
+		return nil, fmt.Errorf("cannot open the log in %s: %w", o.Dir, err)
 	}
 	e, err := newEngine(opts)
 	if err != nil {
@@ -48,10 +48,10 @@ func (o Offline) open(readOnly bool) (*engine, error) {
 		return err
 	})
 	if err == nil && string(stamp) != formatStamp {
-		err = fmt.Errorf("%w: stamp %q, this version knows %q", errFormat, stamp, formatStamp)
+		err = fmt.Errorf("%w: found the format version %q, but this build uses %q", errFormat, stamp, formatStamp)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open the log in %s: %w", o.Dir, err), e.close())
+		return nil, errors.Join(fmt.Errorf("cannot open the log in %s: %w", o.Dir, err), e.close())
 	}
 	return e, nil
 }

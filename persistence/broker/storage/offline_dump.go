@@ -160,7 +160,7 @@ func (d *dump) batch(tp TopicPartition, base int64, value []byte, to int64) erro
 	}
 	h, err := batch.Intact(value)
 	if err == nil && h.Base != base {
-		err = fmt.Errorf("it says that it begins at %d", h.Base)
+		err = fmt.Errorf("the batch header has the wrong first offset %d", h.Base)
 	}
 	if err != nil {
 		return d.damage(tp, base, err)

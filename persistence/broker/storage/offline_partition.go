@@ -86,9 +86,9 @@ func (c *partitionCheck) load() error {
 			c.v.report.add(WrongIndex, c.p, -1, -1, "key %x: %v", key, err)
 			return nil
 		case a.first >= marker || a.stable > marker+1:
-			c.v.report.add(WrongIndex, c.p, a.first, marker+1, "aborted transaction of producer %d: last stable offset %d", a.producer, a.stable)
+			c.v.report.add(WrongIndex, c.p, a.first, marker+1, "the index entry for an aborted transaction of producer %d is inconsistent (last stable offset %d)", a.producer, a.stable)
 		case a.first < stable:
-			c.v.report.add(WrongIndex, c.p, a.first, marker+1, "aborted transaction of producer %d begins before %d, where it was said that none does", a.producer, stable)
+			c.v.report.add(WrongIndex, c.p, a.first, marker+1, "an aborted transaction of producer %d starts before the last stable offset %d of an earlier index entry", a.producer, stable)
 		}
 		stable = max(stable, a.stable)
 		c.aborted[marker] = a
@@ -171,9 +171,9 @@ func (c *partitionCheck) after(base int64) int64 {
 func (c *partitionCheck) gap(base int64) {
 	switch {
 	case c.next < 0 && base > c.p.start && !c.compacted:
-		c.v.report.add(MissingBatches, c.p, c.p.start, base, "the log begins at %d, its first batch at %d", c.p.start, base)
+		c.v.report.add(MissingBatches, c.p, c.p.start, base, "the partition starts at offset %d, but its first batch is at offset %d", c.p.start, base)
 	case c.next >= 0 && base < c.next:
-		c.v.report.add(WrongState, c.p, base, c.next, "two batches have these offsets")
+		c.v.report.add(WrongState, c.p, base, c.next, "two batches contain these offsets")
 	case c.next >= 0 && base > c.next && !c.compacted:
 		c.v.report.add(MissingBatches, c.p, c.next, base, "nothing is stored for these offsets")
 	}
@@ -187,7 +187,7 @@ func (c *partitionCheck) batch(base int64, value []byte) {
 	c.weigh(base, int64(len(value)), math.MinInt64)
 	h, err := batch.Intact(value)
 	if err == nil && h.Base != base {
-		c.v.report.add(DamagedBatch, c.p, base, c.after(base), "it says that it begins at %d", h.Base)
+		c.v.report.add(DamagedBatch, c.p, base, c.after(base), "the batch header has the wrong first offset %d", h.Base)
 		c.lost = true
 		c.next = c.after(base)
 		return
@@ -217,7 +217,7 @@ func (c *partitionCheck) batch(base int64, value []byte) {
 	c.next = h.Next()
 	c.weigh(base, 0, h.MaxTimestamp)
 	if n < h.LastDelta+1 && !c.compacted {
-		c.v.report.add(MissingBatches, c.p, base, h.Next(), "the batch has %d records of %d", n, h.LastDelta+1)
+		c.v.report.add(MissingBatches, c.p, base, h.Next(), "the batch has only %d of %d records", n, h.LastDelta+1)
 	}
 	if h.Control() {
 		c.marker(h, value)
@@ -244,7 +244,7 @@ func (c *partitionCheck) weigh(base, bytes, ms int64) {
 	})
 	if !ok {
 		if bytes > 0 {
-			c.v.report.add(WrongIndex, c.p, base, base+1, "the batch is in no run")
+			c.v.report.add(WrongIndex, c.p, base, base+1, "the batch is not covered by the partition's size and time index")
 		}
 		return
 	}
@@ -265,11 +265,11 @@ func (c *partitionCheck) marker(h batch.Header, value []byte) {
 	delete(c.aborted, h.Base)
 	switch {
 	case listed && (commits || a.producer != h.ProducerID):
-		c.v.report.add(WrongIndex, c.p, h.Base, h.Next(), "the marker does not abort a transaction of producer %d", a.producer)
+		c.v.report.add(WrongIndex, c.p, h.Base, h.Next(), "the index lists an aborted transaction of producer %d here, but the transaction marker does not abort it", a.producer)
 	case had && !commits && !listed:
-		c.v.report.add(WrongIndex, c.p, first, h.Next(), "the aborted transaction of producer %d is not listed: readers see its records", h.ProducerID)
+		c.v.report.add(WrongIndex, c.p, first, h.Next(), "an aborted transaction of producer %d is missing from the index, so consumers see its records", h.ProducerID)
 	case had && listed && (a.first > first || a.first < first && a.first >= c.p.start && !c.compacted && !c.lost):
-		c.v.report.add(WrongIndex, c.p, first, h.Next(), "the aborted transaction of producer %d is listed from %d on", h.ProducerID, a.first)
+		c.v.report.add(WrongIndex, c.p, first, h.Next(), "the index has the wrong first offset for an aborted transaction of producer %d: %d", h.ProducerID, a.first)
 	}
 }
 
@@ -281,14 +281,14 @@ func (c *partitionCheck) end() {
 	case c.next >= 0 && c.next < c.p.next && c.p.next > c.p.start:
 		c.v.report.add(MissingBatches, c.p, c.next, c.p.next, "nothing is stored for the last offsets")
 	case c.next > c.p.next:
-		c.v.report.add(WrongState, c.p, c.p.next, c.next, "batches go beyond the high watermark %d", c.p.next)
+		c.v.report.add(WrongState, c.p, c.p.next, c.next, "batches exist beyond the high watermark %d", c.p.next)
 	}
 	if c.total != c.p.bytes && !c.lost {
-		c.v.report.add(WrongIndex, c.p, -1, -1, "its batches have %d bytes, its state says %d", c.total, c.p.bytes)
+		c.v.report.add(WrongIndex, c.p, -1, -1, "the partition's batches have %d bytes, but its stored size is %d", c.total, c.p.bytes)
 	}
 	for marker, a := range c.aborted {
 		if !c.lost {
-			c.v.report.add(WrongIndex, c.p, a.first, marker+1, "the aborted transaction of producer %d has no marker", a.producer)
+			c.v.report.add(WrongIndex, c.p, a.first, marker+1, "the aborted transaction of producer %d has no abort marker", a.producer)
 		}
 	}
 }
@@ -298,16 +298,16 @@ func (c *partitionCheck) checkMarks() {
 	for i, m := range c.marks {
 		switch {
 		case m.first < end:
-			c.v.report.add(WrongIndex, c.p, m.first, m.next, "the run overlaps the one before")
+			c.v.report.add(WrongIndex, c.p, m.first, m.next, "this index range overlaps the previous range")
 		case c.bytes[i] != m.bytes && !c.lost:
-			c.v.report.add(WrongIndex, c.p, m.first, m.next, "the run has %d bytes, its mark says %d", c.bytes[i], m.bytes)
+			c.v.report.add(WrongIndex, c.p, m.first, m.next, "this offset range has %d bytes, but the index records %d", c.bytes[i], m.bytes)
 		case c.newest[i] > m.maxTime:
-			c.v.report.add(WrongIndex, c.p, m.first, m.next, "the run has records of %d ms, its mark says at most %d", c.newest[i], m.maxTime)
+			c.v.report.add(WrongIndex, c.p, m.first, m.next, "this offset range has a record with the timestamp %d ms, but the index records a maximum of %d", c.newest[i], m.maxTime)
 		}
 		end = m.next
 	}
 	if c.p.open.first >= 0 && c.p.open.next != c.p.next {
-		c.v.report.add(WrongIndex, c.p, c.p.open.next, c.p.next, "the growing run ends before the high watermark")
+		c.v.report.add(WrongIndex, c.p, c.p.open.next, c.p.next, "the last index range ends before the high watermark")
 	}
 }
 
@@ -315,20 +315,20 @@ func (c *partitionCheck) checkMarks() {
 func (c *partitionCheck) checkProducers() {
 	for id, pr := range c.p.producers {
 		if pr.txnStart >= c.p.next {
-			c.v.report.add(WrongState, c.p, pr.txnStart, pr.txnStart+1, "producer %d has a transaction from an offset that does not exist yet", id)
+			c.v.report.add(WrongState, c.p, pr.txnStart, pr.txnStart+1, "producer %d has an open transaction that starts beyond the end of the partition", id)
 		} else if first, ok := c.open[id]; pr.txnStart >= c.p.start && !c.lost && (!ok || first != pr.txnStart) {
-			c.v.report.add(WrongState, c.p, pr.txnStart, pr.txnStart+1, "producer %d has a transaction from here on, but no such batch", id)
+			c.v.report.add(WrongState, c.p, pr.txnStart, pr.txnStart+1, "producer %d has an open transaction that starts here, but no batch of that transaction is stored at this offset", id)
 		}
 		last, ok := c.last[id]
 		if ok && len(pr.window) > 0 && last.epoch == pr.epoch {
 			if w := pr.window[len(pr.window)-1]; w.base < last.base || w.base == last.base && w.last != last.sequence {
-				c.v.report.add(WrongState, c.p, last.base, last.base+1, "the last batch of producer %d ends with sequence %d, its state says %d at offset %d", id, last.sequence, w.last, w.base)
+				c.v.report.add(WrongState, c.p, last.base, last.base+1, "the last batch of producer %d ends with sequence %d, but the producer's state records sequence %d at offset %d", id, last.sequence, w.last, w.base)
 			}
 		}
 	}
 	for id, first := range c.open {
 		if pr := c.p.producers[id]; (pr == nil || pr.txnStart < 0) && !c.lost {
-			c.v.report.add(WrongState, c.p, first, first+1, "the transaction of producer %d has no end and is not known to be open", id)
+			c.v.report.add(WrongState, c.p, first, first+1, "a transaction of producer %d has no end marker and is not recorded as open", id)
 		}
 	}
 }

@@ -267,7 +267,7 @@ func (x *rebuilding) producers() {
 		if first != pr.txnStart && (pr.txnStart < 0 || pr.txnStart >= x.p.start) {
 			pr.txnStart = first
 			change = true
-			x.r.done("%s-%d: the open transaction of producer %d has its first record at %d (-1: none is left)", x.p.tp.Topic, x.p.tp.Partition, id, first)
+			x.r.done("%s-%d: moved the start of the open transaction of producer %d to offset %d (-1 means that no records are left)", x.p.tp.Topic, x.p.tp.Partition, id, first)
 		}
 		last, ok := x.last[id]
 		if n := len(pr.window); ok && n > 0 && pr.epoch == x.epochs[id] && (pr.window[n-1].base < last.base || pr.window[n-1].base == last.base && pr.window[n-1].last != last.last) {

@@ -124,7 +124,7 @@ func (r *repair) states() error {
 					_, _, tp, err = splitPending(key)
 				}
 				if err == nil && probe.partition(tp) == nil {
-					r.done("removed an offset for %s-%d, which does not exist", tp.Topic, tp.Partition)
+					r.done("removed a committed offset for the partition %s-%d, which does not exist", tp.Topic, tp.Partition)
 					errs = append(errs, b.Delete(key, nil))
 				}
 			}
@@ -160,7 +160,7 @@ func (r *repair) partition(p *partition) error {
 	}
 	found := slices.Clone(r.v.report.Findings[before:])
 	if r.v.report.Omitted > 0 {
-		return fmt.Errorf("too much is wrong for a repair: more than %d findings; restore a copy of the log", maxFindings)
+		return fmt.Errorf("cannot repair the log because it has more than %d problems; restore a copy of the log", maxFindings)
 	}
 	if len(found) == 0 && !known {
 		return nil
@@ -198,7 +198,7 @@ func (r *repair) partition(p *partition) error {
 	if err := x.run(); err != nil {
 		return errors.Join(err, x.b.Close())
 	}
-	r.done("%s-%d: made sizes, marks and the index of aborted transactions anew", p.tp.Topic, p.tp.Partition)
+	r.done("%s-%d: rebuilt the size, the time index and the index of aborted transactions", p.tp.Topic, p.tp.Partition)
 	return r.commit(x.b)
 }
 
@@ -219,7 +219,7 @@ func (r *repair) strangers() error {
 				continue
 			}
 			if r.v.st.byUID[uid] == nil {
-				r.done("removed what was left of partition number %d, which has no topic", uid)
+				r.done("removed leftover data of internal partition number %d, which does not belong to any topic", uid)
 				errs = append(errs, b.DeleteRange(keyUID(tag, uid), keyUID(tag, uid+1), nil))
 			}
 			ok = it.SeekGE(keyUID(tag, uid+1))

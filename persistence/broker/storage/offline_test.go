@@ -228,7 +228,7 @@ func TestOfflineRefusesALogInUseAndADirectoryWithoutOne(t *testing.T) {
 		t.Error(err)
 	}
 	off.Dir = "elsewhere"
-	if _, err := off.Verify(ctx); err == nil || !strings.Contains(err.Error(), "holds no log") {
+	if _, err := off.Verify(ctx); err == nil || !strings.Contains(err.Error(), "does not contain a log") {
 		t.Errorf("no log gives %v", err)
 	}
 	if _, err := o.FS.Stat("elsewhere"); err == nil {

@@ -108,11 +108,11 @@ func checkMember(key, value []byte) error {
 func (v *verifier) loadCompact(key, value []byte) error {
 	d := decoder{b: key[1:]}
 	uid := d.u32()
-	if err := d.end("key of the state of compaction"); err != nil {
+	if err := d.end("compaction state key"); err != nil {
 		return err
 	}
 	if v.st.byUID[uid] == nil {
-		v.report.add(Orphan, nil, -1, -1, "key %x: partition %d has no topic", key, uid)
+		v.report.add(Orphan, nil, -1, -1, "key %x: partition %d does not belong to any topic", key, uid)
 		return nil
 	}
 	c, err := decodeCompact(value)
@@ -127,14 +127,14 @@ func (v *verifier) checkTopics() {
 	for name, t := range v.st.topics {
 		for _, p := range t.partitions {
 			if other, twice := seen[p.uid]; twice {
-				v.report.add(WrongState, p, -1, -1, "has the number %d of a partition of topic %q", p.uid, other)
+				v.report.add(WrongState, p, -1, -1, "the internal partition number %d is also used by topic %q", p.uid, other)
 			}
 			seen[p.uid] = name
 			if p.uid >= v.st.uid {
-				v.report.add(WrongState, p, -1, -1, "has number %d, the next to be given out is %d", p.uid, v.st.uid)
+				v.report.add(WrongState, p, -1, -1, "the internal partition number %d has not been assigned yet; the next number is %d", p.uid, v.st.uid)
 			}
 			if b, err := get(v.db, keyPartition(p.uid)); err == nil && b == nil {
-				v.report.add(WrongState, p, -1, -1, "has no stored state")
+				v.report.add(WrongState, p, -1, -1, "the partition has no stored state")
 			}
 		}
 	}
@@ -144,13 +144,13 @@ func (v *verifier) checkTxns() {
 	open := map[*partition]map[int64]bool{} // producers with an ongoing transaction
 	for id, t := range v.st.txns {
 		if t.producer >= v.st.producer {
-			v.report.add(WrongState, nil, -1, -1, "transactional id %q has producer %d, the next to be given out is %d", id, t.producer, v.st.producer)
+			v.report.add(WrongState, nil, -1, -1, "transactional id %q has the producer ID %d, which has not been assigned yet; the next ID is %d", id, t.producer, v.st.producer)
 		}
 		if t.state != txnOngoing && len(t.open)+len(t.groups)+len(t.pending) > 0 {
-			v.report.add(WrongState, nil, -1, -1, "transactional id %q is %s but has partitions or groups", id, t.state)
+			v.report.add(WrongState, nil, -1, -1, "transactional id %q is in the state %s but still has partitions or groups", id, t.state)
 		}
 		if t.state == txnOngoing && t.started < 0 {
-			v.report.add(WrongState, nil, -1, -1, "transactional id %q is %s since no time", id, t.state)
+			v.report.add(WrongState, nil, -1, -1, "transactional id %q is in the state %s but has no start time", id, t.state)
 		}
 		for p := range t.open {
 			if open[p] == nil {
@@ -160,7 +160,7 @@ func (v *verifier) checkTxns() {
 		}
 		for group, offsets := range t.pending {
 			if _, ok := t.groups[group]; !ok {
-				v.report.add(WrongState, nil, -1, -1, "transactional id %q holds offsets of group %q, which it did not announce", id, group)
+				v.report.add(WrongState, nil, -1, -1, "transactional id %q has offsets for group %q, which was not added to its transaction", id, group)
 			}
 			for tp, o := range offsets {
 				v.checkOffset(group, tp, o)
@@ -170,7 +170,7 @@ func (v *verifier) checkTxns() {
 	for _, p := range v.st.byUID {
 		for id, pr := range p.producers {
 			if pr.txnStart >= 0 && !open[p][id] {
-				v.report.add(WrongState, p, pr.txnStart, pr.txnStart+1, "producer %d has a transaction that no transactional id has: it never ends", id)
+				v.report.add(WrongState, p, pr.txnStart, pr.txnStart+1, "producer %d has an open transaction without a transactional id, so the transaction can never end", id)
 			}
 		}
 	}
@@ -190,7 +190,7 @@ func (v *verifier) checkOffset(group string, tp TopicPartition, o offsetValue) {
 	case p == nil:
 		v.report.add(Orphan, nil, -1, -1, "group %q has an offset for %s-%d, which does not exist", group, tp.Topic, tp.Partition)
 	case o.sequence > v.st.sequence:
-		v.report.add(WrongState, p, -1, -1, "offset of group %q has number %d, the last given out is %d", group, o.sequence, v.st.sequence)
+		v.report.add(WrongState, p, -1, -1, "an offset of group %q has the sequence number %d, but the last assigned number is %d", group, o.sequence, v.st.sequence)
 	}
 }
 
@@ -206,7 +206,7 @@ func (v *verifier) strangers() error {
 		tag := it.Key()[0]
 		switch {
 		case !slices.Contains(known, tag):
-			v.report.add(Orphan, nil, -1, -1, "key %x is of no known kind", it.Key())
+			v.report.add(Orphan, nil, -1, -1, "key %x has an unknown type", it.Key())
 			ok = it.SeekGE([]byte{tag + 1})
 		case tag < tagBatch:
 			ok = it.SeekGE([]byte{tag + 1})
@@ -218,7 +218,7 @@ func (v *verifier) strangers() error {
 				continue
 			}
 			if v.st.byUID[uid] == nil {
-				v.report.add(Orphan, nil, -1, -1, "key %x: partition %d has no topic", it.Key(), uid)
+				v.report.add(Orphan, nil, -1, -1, "key %x: partition %d does not belong to any topic", it.Key(), uid)
 			}
 			if uid+1 == 0 {
 				ok = it.SeekGE([]byte{tag + 1})

@@ -51,7 +51,7 @@ func (o Offline) openSound(readOnly, drop bool) (e *engine, lost *lostWAL, kept 
 	if !drop {
 		o.FS, readOnly = soundFS{fs, lost}, true
 	} else if kept, err = lost.cut(fs, o.Dir); err != nil {
-		return nil, nil, "", fmt.Errorf("cut the damaged write-ahead log: %w", err)
+		return nil, nil, "", fmt.Errorf("cannot truncate the damaged write-ahead log: %w", err)
 	}
 	e, err = o.open(readOnly)
 	return e, lost, kept, err
@@ -123,7 +123,7 @@ func findLostWAL(fs vfs.FS, dir string, opening error) (*lostWAL, error) {
 			l.later = append(l.later, fs.PathBase(path))
 		}
 		if err := l.look(fs, path, uint64(w.Num), from); err != nil {
-			return nil, fmt.Errorf("look through %s: %w", path, err)
+			return nil, fmt.Errorf("cannot scan %s: %w", path, err)
 		}
 	}
 	return l, nil
@@ -217,13 +217,13 @@ func (l *lostWAL) note(commit []byte) {
 // report says what is lost, and has the state reach to the offsets that were given
 // out, so that they are found missing.
 func (l *lostWAL) report(st *state) Finding {
-	detail := fmt.Sprintf("%s can't be read from byte %d on (%s): the log goes back to the commit before it", l.file, l.sound, l.cause)
+	detail := fmt.Sprintf("%s is unreadable from byte %d (%s); the log is rolled back to the last commit before that point", l.file, l.sound, l.cause)
 	if len(l.later) > 0 {
-		detail += "; " + strings.Join(l.later, ", ") + " came after it and is given up, too"
+		detail += "; the later files " + strings.Join(l.later, ", ") + " are discarded too"
 	}
 	for _, name := range l.topics {
 		if st.topics[name] == nil {
-			detail += fmt.Sprintf("; topic %q was made after it", name)
+			detail += fmt.Sprintf("; topic %q was created after that point", name)
 		}
 	}
 	for uid, next := range l.next {

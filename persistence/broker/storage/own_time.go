@@ -108,7 +108,7 @@ func decodeTime(b []byte) (timeValue, error) {
 	d := decoder{b: b}
 	d.version()
 	v := timeValue{own: d.i64(), stamp: d.i64()}
-	return v, d.end("own time")
+	return v, d.end("saved log clock")
 }
 
 func readTime(db pebble.Reader) (*timeValue, error) {

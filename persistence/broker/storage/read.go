@@ -76,14 +76,14 @@ func (l *Log) readError(err error) error {
 	case errors.As(err, &known):
 		return known
 	case pebble.IsCorruptionError(err):
-		l.opts.Logger.Error("reading the log: a file is damaged", "err", err.Error())
+		l.opts.Logger.Error("cannot read the log because a file is damaged", "err", err.Error())
 		l.engine.damaged("a file", err)
 		l.metrics.damaged.Inc()
 		return kerr.CorruptMessage
 	case errors.Is(err, errNoDatabase):
 		return kerr.KafkaStorageError
 	}
-	l.opts.Logger.Error("reading the log", "err", err.Error())
+	l.opts.Logger.Error("cannot read the log", "err", err.Error())
 	return kerr.KafkaStorageError
 }
 
@@ -102,7 +102,7 @@ func (l *Log) readBatches(db pebble.Reader, p *partition, r Read, end int64, f *
 		}
 		if err != nil {
 			l.metrics.damaged.Inc()
-			l.opts.Logger.Error("a stored batch is damaged and was not given out",
+			l.opts.Logger.Error("a stored record batch is damaged and was not sent to the consumer",
 				"topic", p.tp.Topic, "partition", p.tp.Partition, "offset", base, "bytes", len(value), "err", err.Error())
 			l.engine.damaged("a record batch", fmt.Errorf("%s-%d at offset %d: %w", p.tp.Topic, p.tp.Partition, base, err))
 			if len(f.Batches) > begin {
@@ -165,7 +165,7 @@ func eachBatch(db pebble.Reader, uid uint32, from, end int64, visit func(base in
 // abortedIn lists the aborted transactions with records in [from, end).
 func abortedIn(db pebble.Reader, uid uint32, from, end int64) ([]Aborted, error) {
 	var out []Aborted
-	done := errors.New("done")
+	done := errors.New("the scan of aborted transactions is complete")
 	err := scan(db, keyAborted(uid, from), keyUID(tagAborted, uid+1), func(key, value []byte) error {
 		v, err := decodeAborted(value)
 		if err != nil {

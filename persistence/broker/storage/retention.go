@@ -182,7 +182,7 @@ func (l *Log) retain(now int64) error {
 		cerr := l.cutTo(r.p.uid, r.start)
 		l.upkeep.Unlock()
 		if cerr == nil {
-			l.opts.Logger.Debug("deleted by retention", "topic", r.p.tp.Topic, "partition", r.p.tp.Partition, "before", r.start)
+			l.opts.Logger.Debug("deleted records that exceeded the retention", "topic", r.p.tp.Topic, "partition", r.p.tp.Partition, "before", r.start)
 		} else if !errors.Is(cerr, kerr.UnknownTopicOrPartition) {
 			err = cerr
 		}

@@ -20,10 +20,9 @@ type retentionReport struct {
 type retentionWarning struct{ topic, text string }
 
 const (
-	deletedEarlyWarning = "the log is at its size limit and deletes records before their retention has passed; " +
-		"raise log.retention_bytes (gemello log: --retention-bytes) to keep them longer"
-	heldBackWarning = "the log keeps records beyond its retention because a pipeline or the hub still needs them; " +
-		"look for lag or long windows with gemello pipeline list"
+	deletedEarlyWarning = "the log has reached its size limit and is deleting records before their retention time has passed; " +
+		"raise log.retention_bytes (for gemello log: --retention-bytes) to keep them longer"
+	heldBackWarning = "the log is keeping records beyond their retention because a pipeline or the hub still needs them; check for lag or long windows with gemello pipeline list"
 )
 
 // reportRetention calls Options.HeldBack after a round of retention, and warns of the two

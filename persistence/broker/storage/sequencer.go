@@ -37,7 +37,7 @@ func (s *sequencer) run() {
 	defer close(s.l.commits)
 	defer func() {
 		if err := s.attempt.giveUp(closePatience); err != nil {
-			s.l.opts.Logger.Error("closing the log", "err", err.Error())
+			s.l.opts.Logger.Error("cannot close the log", "err", err.Error())
 		}
 	}()
 	s.retry = time.NewTimer(time.Hour)
@@ -154,14 +154,14 @@ func (s *sequencer) recover(r result) {
 	}
 	s.cur = s.newBuild()
 	if err := s.l.engine.shut(r.panicked); err != nil {
-		s.l.opts.Logger.Warn("closing the failed database", "err", err.Error())
+		s.l.opts.Logger.Warn("cannot close the log's failed database", "err", err.Error())
 	}
 	err := s.l.engine.open(true)
 	if err == nil {
 		err = s.reload(true)
 	}
 	if err != nil && !errors.Is(err, disk.ErrGone) {
-		s.l.opts.Logger.Error("the log can't even be read now", "err", err.Error())
+		s.l.opts.Logger.Error("cannot open the log, even read-only", "err", err.Error())
 	}
 	s.attempt = s.l.engine.try()
 	for _, o := range again {
@@ -183,7 +183,7 @@ func (s *sequencer) stop(err error) {
 		return
 	}
 	s.said = kind
-	s.l.opts.Logger.Error("the log can't be written; it is tried again until it can", "why", why.Error(), "err", firstLine(err))
+	s.l.opts.Logger.Error("cannot write to the log; retrying until it succeeds", "why", why.Error(), "err", firstLine(err))
 }
 
 // attempted is where the end of the attempt under way is told.
@@ -219,7 +219,7 @@ func (s *sequencer) again() {
 		s.left++
 	}
 	if s.left >= maxLeft {
-		s.l.opts.Logger.Error("the disk failed too often: the log stays open for reading only until the next start")
+		s.l.opts.Logger.Error("the disk has failed too often; the log stays read-only until the next restart")
 		return
 	}
 	s.attempt = s.l.engine.try()
@@ -233,19 +233,19 @@ func (s *sequencer) replace() {
 	err := o.err
 	if err == nil {
 		if err := s.l.engine.install(o.db, a.fs, false); err != nil {
-			s.l.opts.Logger.Warn("closing what was open for reading", "err", err.Error())
+			s.l.opts.Logger.Warn("cannot close the read-only log", "err", err.Error())
 		}
 		if err = s.reload(false); err == nil {
 			s.refused, s.said = nil, ""
 			s.l.down.Store(nil)
-			s.l.opts.Logger.Info("the log can be written again")
+			s.l.opts.Logger.Info("the log is writable again")
 			return
 		}
 	}
 	if o.err == nil {
 		// It is open for writing: nothing else may be before it is closed.
 		if err := s.l.engine.shut(false); err != nil {
-			s.l.opts.Logger.Warn("closing the log before it is opened again", "err", err.Error())
+			s.l.opts.Logger.Warn("cannot close the log before reopening it", "err", err.Error())
 		}
 	}
 	s.stop(err)
@@ -263,7 +263,7 @@ func (s *sequencer) reload(readOnly bool) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("load the log again: %w", err)
+		return fmt.Errorf("cannot reload the log: %w", err)
 	}
 	s.st = st
 	s.cur.st = st

@@ -397,7 +397,7 @@ func (l *Log) expireTxns(ctx context.Context) error {
 		for id, t := range b.st.txns {
 			switch {
 			case t.late(now):
-				l.opts.Logger.Warn("aborting a transaction that passed its time-out",
+				l.opts.Logger.Warn("aborting a transaction that timed out",
 					"transactional_id", id, "producer", t.producer, "epoch", t.epoch, "timeout", time.Duration(t.timeout)*time.Millisecond)
 				b.endTxn(t, false, t.epoch+1)
 				// With its last epoch the owner may begin anew, if nobody has

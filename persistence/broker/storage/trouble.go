@@ -23,7 +23,7 @@ func (r *Refusal) Unwrap() []error { return []error{kerr.KafkaStorageError, r.Wh
 type DamageError struct{ Dir, File, Detail string }
 
 func (e *DamageError) Error() string {
-	return fmt.Sprintf("%s of the log is damaged (%s); stop what uses it and ask: gemello log verify --data %s", e.File, e.Detail, e.Dir)
+	return fmt.Sprintf("%s of the log is damaged (%s); stop the process that uses the log and run: gemello log verify --data %s", e.File, e.Detail, e.Dir)
 }
 
 // damaged notes damage that Pebble has met.
@@ -76,7 +76,7 @@ func (l *Log) reason(err error) error {
 	if gone := l.engine.home.Check(); gone != nil {
 		return gone
 	}
-	return fmt.Errorf("the disk of %s failed: %s", l.opts.Dir, firstLine(err))
+	return fmt.Errorf("the disk that holds %s failed: %s", l.opts.Dir, firstLine(err))
 }
 
 func firstLine(err error) string {
@@ -94,5 +94,5 @@ func (l *Log) remedy(err error) error {
 	if !pebble.IsCorruptionError(err) {
 		return err
 	}
-	return fmt.Errorf("%w; gemello log verify --data %s says what is lost, gemello log repair --drop-damaged --data %s gives that up and saves the rest (make a copy first)", err, l.opts.Dir, l.opts.Dir)
+	return fmt.Errorf("%w; run gemello log verify --data %s to see what is lost; then copy the directory and run gemello log repair --drop-damaged --data %s to discard the damaged data and keep the rest", err, l.opts.Dir, l.opts.Dir)
 }

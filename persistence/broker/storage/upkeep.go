@@ -37,7 +37,7 @@ func (l *Log) upkeepLoop() {
 		}
 		err := l.keepUp(l.now())
 		if err != nil && !errors.Is(err, ErrClosed) && !errors.Is(err, errStorage) && !errors.Is(err, errNoDatabase) {
-			l.opts.Logger.Error("retention and compaction of the log", "err", err)
+			l.opts.Logger.Error("retention or compaction of the log failed", "err", err)
 		}
 	}
 }
