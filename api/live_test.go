@@ -223,7 +223,7 @@ func TestLiveQueryThatCanNotBeginIsAnError(t *testing.T) {
 		return b.do("POST", "/devices/query", string(body), append([]string{"Accept", "application/json;q=0.5, text/event-stream"}, header...)...)
 	}
 	for _, c := range []struct{ text, says string }{
-		{"SELECT COUNT() AS n FROM devices", "aggregates"},
+		{"SELECT COUNT() AS n FROM devices", "aggregate functions"},
 		{"SELECT tags.site, COUNT() AS n FROM devices GROUP BY tags.site", "GROUP BY"},
 		{"SELECT TOP 3 * FROM devices", "TOP"},
 		{"SELECT * FROM devices.jobs", "devices.jobs"},

@@ -114,13 +114,13 @@ func TestALinkSignsInOnce(t *testing.T) {
 	code := b.code()
 	p := b.begun(b.open(`{"code":"` + code + `"}`))
 	p.wantOpen(true)
-	wantRefusal(t, b.open(`{"code":"`+code+`"}`), 401, "used before", "gemello console")
+	wantRefusal(t, b.open(`{"code":"`+code+`"}`), 401, "already been used", "gemello console")
 	p.wantOpen(true)
 
 	old := b.code()
 	b.clock.passed += 10 * time.Minute
 	wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "expired after 10 minutes", "gemello console")
-	wantRefusal(t, b.open(`{"code":"0123456789abcdef"}`), 401, "doesn't know", "gemello console")
+	wantRefusal(t, b.open(`{"code":"0123456789abcdef"}`), 401, "is not valid", "gemello console")
 	for reason, want := range map[string]float64{"code_used": 1, "code_old": 1, "code_unknown": 1} {
 		if got := testutil.ToFloat64(b.admin.metrics.denied.WithLabelValues(reason)); got != want {
 			t.Errorf("%v refusals for %s are counted, want %v", got, reason, want)
@@ -226,7 +226,7 @@ func TestAClockThatIsSetMattersToNoSession(t *testing.T) {
 		}
 		b.begun(b.open(`{"code":"` + code + `"}`))
 		b.clock.passed += 10 * time.Minute
-		wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "older than")
+		wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "has expired")
 		b.clock.passed += 20 * time.Minute
 		p.wantOpen(false)
 	}

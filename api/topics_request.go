@@ -35,7 +35,7 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 	case "start":
 		t.start = true
 	default:
-		return t, fmt.Errorf("%w: from %.20q, allowed are start and end", device.ErrArgument, from)
+		return t, fmt.Errorf("%w: from must be start or end, not %.20q", device.ErrArgument, from)
 	}
 	for _, n := range []struct {
 		name string
@@ -46,20 +46,20 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 			continue
 		}
 		if *n.to, err = strconv.Atoi(v); err != nil || *n.to < 1 {
-			return t, fmt.Errorf("%w: %s %.20q is no positive number", device.ErrArgument, n.name, v)
+			return t, fmt.Errorf("%w: %s must be a positive number, not %.20q", device.ErrArgument, n.name, v)
 		}
 	}
 	if v := q.Get("partition"); v != "" {
 		n, err := strconv.ParseInt(v, 10, 32)
 		if err != nil || n < 0 {
-			return t, fmt.Errorf("%w: partition %.20q is no number", device.ErrArgument, v)
+			return t, fmt.Errorf("%w: partition must be a number, not %.20q", device.ErrArgument, v)
 		}
 		p := int32(n)
 		t.Partition = &p
 	}
 	if v := q.Get("follow"); v != "" {
 		if t.follow, err = strconv.ParseBool(v); err != nil {
-			return t, fmt.Errorf("%w: follow %.20q, allowed are true and false", device.ErrArgument, v)
+			return t, fmt.Errorf("%w: follow must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
 	if v := q.Get("telemetry"); v != "" {
@@ -79,17 +79,17 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 func (t *topicQuery) request(topics Topics) (r TailRequest, err error) {
 	r = TailRequest{Topic: t.Topic, Partition: -1, FromStart: t.start, Since: t.Since, Last: t.Last, Limit: t.limit, Follow: t.follow, Telemetry: t.telemetry}
 	if err := topicname.Check(t.Topic); err != nil {
-		return r, fmt.Errorf("%w: topic %.40q: %w; a topic's name has %s", device.ErrArgument, t.Topic, err, topicname.Allowed)
+		return r, fmt.Errorf("%w: invalid topic name %.40q: %w; a topic name must have %s", device.ErrArgument, t.Topic, err, topicname.Allowed)
 	}
 	switch {
 	case t.Last < 0 || t.Last > maxLast:
-		return r, fmt.Errorf("%w: last %d, allowed are 1 to %d; use since for more", device.ErrArgument, t.Last, maxLast)
+		return r, fmt.Errorf("%w: last is %d; it must be from 1 to %d (use since to read more records)", device.ErrArgument, t.Last, maxLast)
 	case t.Rate < 0:
-		return r, fmt.Errorf("%w: rate %d is no positive number", device.ErrArgument, t.Rate)
+		return r, fmt.Errorf("%w: rate must be a positive number, not %d", device.ErrArgument, t.Rate)
 	}
 	if t.Partition != nil {
 		if r.Partition = *t.Partition; r.Partition < 0 {
-			return r, fmt.Errorf("%w: partition %d is no number of one", device.ErrArgument, r.Partition)
+			return r, fmt.Errorf("%w: partition must not be negative, but is %d", device.ErrArgument, r.Partition)
 		}
 	}
 	if t.Key != nil {
@@ -97,7 +97,7 @@ func (t *topicQuery) request(topics Topics) (r TailRequest, err error) {
 	}
 	after, err := device.ParsePositions(t.After)
 	if err != nil {
-		return r, fmt.Errorf("after: %w", err)
+		return r, fmt.Errorf("invalid after parameter: %w", err)
 	}
 	if len(after) > 0 {
 		r.From = make(map[int32]int64, len(after))

@@ -86,6 +86,6 @@ func TestDamageToWhatWasAppliedIsNamed(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(cfg.Data, appliedFile), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		configtest.WantUsage(t, Serve(t.Context(), Options{Config: cfg}), appliedFile, "remove it")
+		configtest.WantUsage(t, Serve(t.Context(), Options{Config: cfg}), appliedFile, "remove the file")
 	}
 }

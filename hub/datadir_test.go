@@ -101,8 +101,8 @@ func TestUnusableDataDirIsNamed(t *testing.T) {
 	}{
 		{"a file", file, []string{file, "--data"}},
 		{"below a file", filepath.Join(file, "x"), []string{"--data"}},
-		{"somebody else's files", strangers, []string{strangers, "not gemello's", "--data"}},
-		{"a later format", future, []string{"format", `"99"`, "reads 1"}},
+		{"somebody else's files", strangers, []string{strangers, "do not belong to gemello", "--data"}},
+		{"a later format", future, []string{"format", `"99"`, "reads format 1"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			_, err := openDataDir(tc.dir)
@@ -196,11 +196,11 @@ func TestARestoreThatWasCutShortIsSaidToBeOne(t *testing.T) {
 			}
 		}
 		_, err := openDataDir(dir)
-		configtest.WantUsage(t, err, dir, "restore", "cut short", "remove the directory")
+		configtest.WantUsage(t, err, dir, "restore", "was interrupted", "remove the directory")
 		if err := os.Mkdir(filepath.Join(dir, "photos"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		_, err = openDataDir(dir)
-		configtest.WantUsage(t, err, dir, "not gemello's")
+		configtest.WantUsage(t, err, dir, "do not belong to gemello")
 	}
 }

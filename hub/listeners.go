@@ -271,13 +271,13 @@ func (b *binder) explain(c *config.Config, e config.ListenerEntry, err error) er
 	}
 	switch {
 	case isAddrInUse(err):
-		return config.Usagef("%s: port %d is in use on %s by %s; stop it, or choose another port with --%s", key, port, at, portOwner(host, port), flag)
+		return config.Usagef("%s: port %d is in use on %s by %s; stop that process, or choose another port with --%s", key, port, at, portOwner(host, port), flag)
 	case isNoRight(err):
-		return &portDeniedError{port, config.Usagef("%s: this user may not listen on %s; %s", key, at, rightsRemedy(b.goos, flag))}
+		return &portDeniedError{port, config.Usagef("%s: this user has no permission to listen on %s; %s", key, at, rightsRemedy(b.goos, flag))}
 	case isNoSuchAddress(err):
-		return config.Usagef("%s: %s is not an address of this machine; choose one that is with --%s", key, at, flag)
+		return config.Usagef("%s: %s is not an address of this machine; choose a local address with --%s", key, at, flag)
 	default:
-		return config.Usagef("%s: can't listen on %s: %v; choose another with --%s", key, at, err, flag)
+		return config.Usagef("%s: cannot listen on %s: %v; choose another address with --%s", key, at, err, flag)
 	}
 }
 
@@ -285,13 +285,13 @@ func (b *binder) explain(c *config.Config, e config.ListenerEntry, err error) er
 func rightsRemedy(goos, flag string) string {
 	switch goos {
 	case "linux":
-		return "run: sudo setcap 'cap_net_bind_service=+ep' $(command -v gemello), or set AmbientCapabilities=CAP_NET_BIND_SERVICE in its systemd unit, or publish a higher port as this one from a container (--" + flag + ")"
+		return "run sudo setcap 'cap_net_bind_service=+ep' $(command -v gemello), set AmbientCapabilities=CAP_NET_BIND_SERVICE in the systemd unit, or choose a port above 1023 with --" + flag + " (a container can publish it as this port)"
 	case "darwin":
-		return "listen on all interfaces (macOS refuses low ports on single addresses only), or run it with launchd or sudo, or choose a port above 1023 with --" + flag
+		return "listen on all interfaces (macOS allows low ports only there), run gemello with launchd or sudo, or choose a port above 1023 with --" + flag
 	case "windows":
-		return "a reserved range may hold it (netsh int ipv4 show excludedportrange tcp); choose another with --" + flag
+		return "Windows may have reserved the port (see netsh int ipv4 show excludedportrange tcp); choose another port with --" + flag
 	default:
-		return "run it with the right to open ports below 1024, or choose a higher port with --" + flag
+		return "run gemello with permission to open ports below 1024, or choose a higher port with --" + flag
 	}
 }
 
@@ -302,10 +302,10 @@ func portOwner(host string, port int) string {
 	}
 	switch runtime.GOOS {
 	case "linux":
-		return fmt.Sprintf("another process (ask: sudo ss -ltnp 'sport = :%d')", port)
+		return fmt.Sprintf("another process (find it with: sudo ss -ltnp 'sport = :%d')", port)
 	case "windows":
-		return fmt.Sprintf("another process (ask: netstat -ano | findstr :%d)", port)
+		return fmt.Sprintf("another process (find it with: netstat -ano | findstr :%d)", port)
 	default:
-		return fmt.Sprintf("another process (ask: sudo lsof -nP -iTCP:%d -sTCP:LISTEN)", port)
+		return fmt.Sprintf("another process (find it with: sudo lsof -nP -iTCP:%d -sTCP:LISTEN)", port)
 	}
 }

@@ -150,7 +150,7 @@ func TestRefusedPortHasTheSystemsRemedy(t *testing.T) {
 			c.Listeners.HTTPS = ":443"
 			c.Origin = map[string]string{"listeners.https": "c.yaml:7"}
 			_, err := (&binder{Listen: refuse, goos: goos}).Bind(c)
-			configtest.WantUsage(t, err, append(parts, "c.yaml:7", "listeners.https", "127.0.0.1:443", "may not listen")...)
+			configtest.WantUsage(t, err, append(parts, "c.yaml:7", "listeners.https", "127.0.0.1:443", "has no permission to listen")...)
 		})
 	}
 	t.Run("a node does without HTTPS and AMQP that nobody asked for", func(t *testing.T) {

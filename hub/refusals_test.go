@@ -119,7 +119,7 @@ func TestRefusedDevicesFindOutWhy(t *testing.T) {
 	refused(hello{id: "d3"})
 	want("d3", "mqtts", "gemello device create")
 	refused(hello{id: "d2", socket: "/$iothub/websocket"})
-	want("d2", "https", "is disabled; enable it")
+	want("d2", "https", "is disabled; enable the device")
 	refused(hello{id: "d1", user: "127.0.0.1"})
 	want("d1", "mqtts", "the MQTT user name 127.0.0.1 must have the form HOST/d1/")
 

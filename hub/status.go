@@ -36,10 +36,7 @@ func (h healthAdapter) Components() []api.Component {
 	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.component(h.n.started))
 	list = append(list, h.cores(report)...)
 	for _, m := range h.n.Env.Listeners.Missing {
-		list = append(list, api.Component{
-			Name: m.Name, State: api.Degraded, Cause: m.Err.Error(),
-			Impact: m.Impact(), Next: "fix the cause, or turn the listener off with --listeners." + m.Name + "=",
-		})
+		list = append(list, m.component())
 	}
 	list = append(list, clockComponent(h.n.Env.Clock))
 	list = append(list, certificateComponents(h.n.Env.Identity.Concerns())...)

@@ -33,7 +33,7 @@ func TestHealthTellsOfAClockThatWasSet(t *testing.T) {
 		cause     string // empty: available
 	}{
 		{0, time.Second, ""}, {time.Hour, time.Second, "set ahead by 1h0m0s"}, {0, time.Second, ""},
-		{-time.Hour, time.Second, "stamped 1h0m0s ahead"}, {-time.Hour, 10 * time.Hour, ""},
+		{-time.Hour, time.Second, "timestamps are 1h0m0s ahead"}, {-time.Hour, 10 * time.Hour, ""},
 	} {
 		set = tt.set
 		passed += tt.pass
@@ -88,7 +88,7 @@ func TestANodeHeedsTheFilesOfItsCertificates(t *testing.T) {
 		}
 	})
 	for _, name := range []string{"server certificate", "device CA"} {
-		if c := n.component(name); !strings.Contains(c.Cause, "ends on") || c.Next == "" {
+		if c := n.component(name); !strings.Contains(c.Cause, "expires on") || c.Next == "" {
 			t.Errorf("%s: %+v", name, c)
 		}
 	}

@@ -36,7 +36,7 @@ func TestAMissingTopicIsNotFoundAndTheOneMeantIsNamed(t *testing.T) {
 	for topic, want := range map[string]string{
 		"events":         "did you mean gemello.events?",
 		"gemello.evnets": "did you mean gemello.events?",
-		"orders":         `topic \"orders\""`, // and nothing that was meant
+		"orders":         `topic \"orders\" does not exist"`, // and nothing that was meant
 	} {
 		n.message("d1", "{}")
 		if status, answer := n.admin("GET", "/topics/"+topic+"/records?from=end&follow=false", ""); status != http.StatusNotFound || !strings.Contains(answer, want) {

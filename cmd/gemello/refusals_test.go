@@ -33,7 +33,7 @@ func TestRefusalsAndFiguresArePrinted(t *testing.T) {
 	}
 	resp.Body.Close()
 	for _, args := range [][]string{{"refusals"}, {"refusals", "d1", "--limit", "1"}} {
-		if got := n.must(t, args...); !strings.Contains(got, "neither token nor certificate; give the device its connection string") || strings.Count(got, "\n") != 2 {
+		if got := n.must(t, args...); !strings.Contains(got, "neither a SAS token nor a client certificate; configure the device with its connection string") || strings.Count(got, "\n") != 2 {
 			t.Errorf("%v printed %q", args, got)
 		}
 	}

@@ -40,16 +40,16 @@ func TestOptionsErrorsNameTheRemedy(t *testing.T) {
 		{"the CA file exists", func(o *Options) { o.Broker, o.CAFile = "mqtts://h", "/nowhere/ca.pem" }, "/nowhere/ca.pem"},
 		{"the CA file has a certificate", func(o *Options) { o.Broker, o.CAFile = "mqtts://h", empty }, "no PEM certificate"},
 		{"a certificate has its key", func(o *Options) { o.Broker, o.CertFile = "mqtts://h", empty }, "client certificate"},
-		{"the client has an id", func(o *Options) { o.ClientID = "" }, "client id"},
+		{"the client has an id", func(o *Options) { o.ClientID = "" }, "client ID"},
 		{"the group has a name", func(o *Options) { o.Group = "" }, "group"},
 		{"the group is one level", func(o *Options) { o.Group = "a/b" }, "group"},
 		{"the template names the device", func(o *Options) { o.Template = "plant/#" }, "{deviceId}"},
 		{"the filter is valid", func(o *Options) { o.Filter = "plant/#/x" }, "filter"},
 		{"the filter has no group", func(o *Options) { o.Filter = "$share/g/x" }, "$share/"},
 		{"a password has a user", func(o *Options) { o.PasswordFile = "p" }, "user"},
-		{"messages in flight fit MQTT", func(o *Options) { o.MaxInflight = 65536 }, "in flight"},
+		{"messages in flight fit MQTT", func(o *Options) { o.MaxInflight = 65536 }, "in-flight"},
 		{"sizes are positive", func(o *Options) { o.MaxBody = -1 }, "maximum message size"},
-		{"there is an appender", func(o *Options) { o.Appender = nil }, "appender"},
+		{"there is an appender", func(o *Options) { o.Appender = nil }, "Appender"},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			o := options()

@@ -59,7 +59,7 @@ func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, prot
 		return
 	}
 	s.metrics.rejected(no.label)
-	s.log.Info("mqtt connect refused", "client", c.clientID, "cause", no.label, "remote", c.nc.RemoteAddr().String(), "err", err)
+	s.log.Info("mqtt connect rejected", "client", c.clientID, "cause", no.label, "remote", c.nc.RemoteAddr().String(), "err", err)
 	s.tellRefused(c, no.label, err)
 	s.deny(c, no, s.refusalDelay(c, no, err))
 }
@@ -127,7 +127,7 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	c.link = link
 	if text, ok := link.Resumed(); ok {
 		if c.subs, c.resumed = decodeSubscriptions(text); !c.resumed {
-			s.log.Warn("mqtt session begins anew: its subscriptions can't be read", "client", c.clientID)
+			s.log.Warn("starting a new mqtt session because the stored subscriptions cannot be read", "client", c.clientID)
 		}
 	}
 	if e := link.Expires(); !e.IsZero() {

@@ -106,7 +106,7 @@ func TestARefusalSaysWhatItWasAbout(t *testing.T) {
 		c.write(tt.h.packet())
 		c.expect(typeConnack)
 		c.closed()
-		if lines := f.log.lines(append(tt.parts, "mqtt connect refused")...); len(lines) == 0 {
+		if lines := f.log.lines(append(tt.parts, "mqtt connect rejected")...); len(lines) == 0 {
 			t.Errorf("no line with %q in\n%s", tt.parts, strings.Join(f.log.lines("refused"), ""))
 		}
 	}
@@ -130,7 +130,7 @@ func TestARefusalSaysWhatItWasAbout(t *testing.T) {
 	c, _ := f.connect(hello{level: 5})
 	c.publish(2, events+"c=%zz", 1, "x")
 	c.acked(1)
-	if lines := f.log.lines("mqtt message refused", "bad_properties", "c=%zz"); len(lines) != 1 {
+	if lines := f.log.lines("mqtt message rejected", "bad_properties", "c=%zz"); len(lines) != 1 {
 		t.Errorf("%d lines tell of the message in\n%s", len(lines), strings.Join(f.log.lines("refused"), ""))
 	}
 	if lines := f.log.lines("topsecret"); len(lines) > 0 {
@@ -148,12 +148,12 @@ func TestAClientThatErrsAllTheTimeIsToldOfNowAndThen(t *testing.T) {
 		}
 	}
 	err(maxLoggedRefusals + 5)
-	if n := len(f.log.lines("mqtt message refused")); n != maxLoggedRefusals {
+	if n := len(f.log.lines("mqtt message rejected")); n != maxLoggedRefusals {
 		t.Errorf("%d lines in a minute", n)
 	}
 	f.clock.advance(time.Minute)
 	err(1)
-	if n := len(f.log.lines("mqtt message refused", "untold=5")); n != 1 {
+	if n := len(f.log.lines("mqtt message rejected", "untold=5")); n != 1 {
 		t.Errorf("%d lines tell of those in between", n)
 	}
 }

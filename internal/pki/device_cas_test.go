@@ -21,7 +21,7 @@ func TestFilesOfCAs(t *testing.T) {
 		{"26 CAs", many + ca.PEM(), "more than 25"},
 		{"a leaf", self.Sign(t, "leaf", false).PEM(), `"leaf" is not a CA certificate`},
 		{"a key", "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", "only certificates"},
-		{"half a certificate", ca.PEM()[:100], "no PEM certificate"},
+		{"half a certificate", ca.PEM()[:100], "invalid PEM certificate"},
 		{"bytes that are no certificate", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", "x509"},
 	} {
 		_, err := ParseCAs([]byte(tt.text))
