@@ -7,24 +7,24 @@
 //   node checklist.js   prints the tables of docs/reference/sdk.md
 const device = {
   D1: ['fromConnectionString, fromSharedAccessSignature, open', 'M A H'],
-  D2: ['open with a wrong credential, unknown and disabled devices', 'M A H'],
+  D2: ['open rejects invalid credentials and unknown or disabled devices', 'M A H'],
   D3: ['sendEvent', 'M A H'],
   D4: ['sendEventBatch', 'H'],
   D5: ["on('message'), complete", 'M A H'],
   D6: ['abandon, reject', 'A H'],
-  D7: ['getTwin, listeners of desired properties', 'M A'],
+  D7: ['getTwin, desired property listeners', 'M A'],
   D8: ['reported.update', 'M A'],
   D9: ['desired properties set while offline', 'M A'],
   D10: ['onDeviceMethod and its response', 'M A'],
   D11: ['uploadToBlob', 'M A H'],
   D12: ['getBlobSharedAccessSignature, notifyBlobUploadStatus', 'M A H'],
-  D13: ['updateSharedAccessSignature, renewal of tokens', 'M A H'],
+  D13: ['updateSharedAccessSignature, token renewal', 'M A H'],
   D14: ['setOptions', 'M A H'],
-  D15: ['two clients with one id', 'M A'],
-  D16: ['reconnecting, retry policy, throttle replies', 'M A H'],
+  D15: ['two clients with the same ID', 'M A'],
+  D16: ['reconnecting, retry policy, throttling responses', 'M A H'],
   D17: ['ModuleClient: sendEvent, twin, methods', 'M A'],
   D18: ['ModuleClient: sendOutputEvent, inputMessage', 'M A'],
-  D20: ['components of plug and play', 'M A'],
+  D20: ['IoT Plug and Play components', 'M A'],
 };
 
 const service = {
@@ -45,7 +45,7 @@ const service = {
   S15: ['Client: invokeDeviceMethod', 'HTTPS'],
   S16: ['DigitalTwinClient', 'HTTPS'],
   S17: ['IoTHubRegistryManager', 'HTTPS'],
-  S18: ['tokens in place of connection strings, rights of policies', 'HTTPS'],
+  S18: ['SAS tokens instead of connection strings, policy permissions', 'HTTPS'],
 };
 
 const transports = { M: ['MQTT', 'MQTT-WS'], A: ['AMQP', 'AMQP-WS'], H: ['HTTPS'] };
