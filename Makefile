@@ -15,7 +15,7 @@ LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 export PATH := $(PATH):/usr/local/go/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-all test-go test-sdk test-console test-clients test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package clean
+.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -32,8 +32,8 @@ test: ## the quick suite, which needs only Go: every package, without the slow t
 
 # One part at a time, also with -j, because they need the same ports and the same cores. A part
 # that fails does not hide what the next one finds.
-test-all: ## all tests: test-go, test-sdk and test-console; with STRICT=1 a missing tool or an unlisted skip fails
-	@failed=; for part in test-go test-sdk test-console; do \
+test-all: ## all tests: test-go, test-sdk, test-console and test-docs; with STRICT=1 a missing tool or an unlisted skip fails
+	@failed=; for part in test-go test-sdk test-console test-docs; do \
 	  $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; \
 	done; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
 
@@ -45,6 +45,9 @@ test-sdk: build ## Azure's unmodified SDKs against bin/gemello (needs node and n
 
 test-console: build ## the console's pages in headless Chromium against a node (needs node, npm and chromium)
 	test/console/run.sh
+
+test-docs: build ## run the README, tutorial, guides and examples as printed (needs Python, node, npm, mosquitto and kcat); PAGES=docs/tutorial.md for some
+	test/docs/run.sh $(PAGES)
 
 test-clients: build ## kcat, Python and Java tools against bin/gemello log, az iot hub against a node, our blob tests against Azurite, those that are installed
 	test/clients/run.sh

@@ -13,7 +13,7 @@ npm_install
 tools=$PWD/node_modules/.bin
 cd "$root"
 
-files=$(find . \( -name node_modules -o -name .git -o -path ./bin -o -path ./data \) -prune -o \
+files=$(find . \( -name node_modules -o -name .git -o -path ./bin -o -path ./data -o -path ./venv \) -prune -o \
 	-type f \( -name '*.js' -o -name '*.mjs' -o -name '*.cjs' \) -print |
 	cut -c 2- | grep -vxFf .prettierignore | cut -c 2- | sort)
 

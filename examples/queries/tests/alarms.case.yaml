@@ -1,0 +1,3 @@
+query: ../alarms.asaql
+inputs: {iot-in: in.jsonl}
+expect: {AlarmQueue: out.jsonl}

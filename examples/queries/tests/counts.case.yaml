@@ -1,0 +1,10 @@
+query: ../counts.sql
+inputs:
+  devices: {file: in.csv, arrival_by: received}
+ignore: [windowEnd]
+cases:
+  - name: a late record is counted by default
+    expect: {counts: [{deviceId: d1, n: 3}]}
+  - name: a late record is dropped
+    on_late: drop
+    expect: {counts: [{deviceId: d1, n: 2}]}
