@@ -83,7 +83,7 @@ func TestHaltThresholdEndsAJob(t *testing.T) {
 	h.job("most", option(fmt.Sprintf(body, "tags.a = 1"), `"maxDevicesPerSecond":20,"haltAboveFailedPercent":50`))
 	v := h.ended("most")
 	c := v.Counts
-	if v.Status != device.JobFailed || c.Succeeded != 0 || c.Failed < 10 || c.Cancelled == 0 || c.Failed+c.Cancelled != devices/2 || !strings.Contains(v.Reason, "more than 50 %") {
+	if v.Status != device.JobFailed || c.Succeeded != 0 || c.Failed < 10 || c.Cancelled == 0 || c.Failed+c.Cancelled != devices/2 || !strings.Contains(v.Reason, "more than 50%") {
 		t.Errorf("all fail: %s %q %+v", v.Status, v.Reason, c)
 	}
 	// Half of the devices is not more than half of them.

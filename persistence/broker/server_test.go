@@ -31,15 +31,15 @@ func TestStartRefusesInOneLineWithARemedy(t *testing.T) {
 	}{
 		"no directory":           {Options{}, "set data"},
 		"directory in use":       {Options{Dir: dir}, "in use by"},
-		"a file in its place":    {Options{Dir: file}, "choose another"},
+		"a file in its place":    {Options{Dir: file}, "set data to another directory"},
 		"written by the old log": {Options{Dir: old}, "new data directory"},
 		"port in use":            {Options{Dir: t.TempDir(), Listen: running.Addr()}, "port is in use"},
 		"not an address":         {Options{Dir: t.TempDir(), Listen: "9092"}, "expected host:port"},
 		"open to the world":      {Options{Dir: t.TempDir(), Listen: "192.0.2.1:9092"}, "--auth"},
-		"no host to tell":        {Options{Dir: t.TempDir(), Listen: ":0", Users: []User{{"u", "p"}}}, "name one"},
+		"no host to tell":        {Options{Dir: t.TempDir(), Listen: ":0", Users: []User{{"u", "p"}}}, "listen on a specific host"},
 		"no port to tell":        {Options{Dir: t.TempDir(), Advertise: "log.example:kafka"}, "expected host:port"},
 		"user without password":  {Options{Dir: t.TempDir(), Users: []User{{Name: "u"}}}, "must not be empty"},
-		"user with our name":     {Options{Dir: t.TempDir(), Users: []User{{nodeUser, "p"}}}, "taken"},
+		"user with our name":     {Options{Dir: t.TempDir(), Users: []User{{nodeUser, "p"}}}, "reserved"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Start(bounded(t), c.o)
