@@ -11,10 +11,10 @@ FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /gemello /gemello
 COPY --from=build --chown=65532:65532 --chmod=0700 /empty /data
-# Not root: the ports below 1024 need net.ipv4.ip_unprivileged_port_start=0 in
-# the container, which podman and docker set by default.
+# The node does not run as root. To listen on port 443, it needs the container setting
+# net.ipv4.ip_unprivileged_port_start=0, which Podman and Docker apply by default.
 USER 65532:65532
 VOLUME /data
-# 9092 is for Kafka clients, once log.listen, log.advertise and log.auth_file say so.
+# To use port 9092 for Kafka clients, set log.listen, log.advertise and log.auth_file.
 EXPOSE 443 5671 8883 9092
 ENTRYPOINT ["/gemello", "serve", "--data", "/data"]

@@ -1,12 +1,14 @@
-# Three nodes of one hub, a Kafka and a load balancer, on one machine: to try what happens
-# when a node dies, not to survive the machine.
+# Runs a three-node gemello cluster, a Kafka broker and a load balancer on one machine.
+# Use this setup to try out failover. It is not for production, because it does not survive the
+# loss of the machine. See docs/operate/cluster.md.
 #
 #   podman build -t gemello .                  # or: docker build -f Containerfile -t gemello .
 #   head -c 32 /dev/urandom > deploy/hub.key && chmod 644 deploy/hub.key
 #   podman compose -f deploy/compose.yaml up -d
 #   podman compose -f deploy/compose.yaml exec node1 /gemello cluster --data /data
 #
-# Devices and services find the hub at hub.example.com, ports 8883, 5671 and 443 of this machine.
+# The hub listens on ports 8883, 5671 and 443 of this machine. Its host name is hub.example.com,
+# so that name must resolve to this machine for your devices and services.
 name: gemello
 
 x-node: &node

@@ -1,6 +1,7 @@
-# Three nodes of one hub. The Kafka is yours: set its address in the ConfigMap.
+# Runs a three-node gemello cluster. You need an existing Kafka cluster: set its address, and the
+# hub's host name, in the ConfigMap below. See docs/operate/cluster.md.
 #
-#   head -c 32 /dev/urandom > hub.key          # keep it: it opens all keys of the hub
+#   head -c 32 /dev/urandom > hub.key          # back up this key: it decrypts all device keys
 #   kubectl create secret generic gemello-key --from-file=hub.key
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl exec gemello-0 -- /gemello cluster --data /data
@@ -14,14 +15,14 @@ data:
     log: {kafka: ["kafka:9092"], replication: 3, min_insync: 2}
     secrets: {key_file: /run/secrets/gemello/hub.key}
 ---
-# What devices and services connect to.
+# Devices and back-end services connect to this Service.
 apiVersion: v1
 kind: Service
 metadata:
   name: gemello
 spec:
   type: LoadBalancer
-  externalTrafficPolicy: Local # the nodes see the clients' addresses
+  externalTrafficPolicy: Local # preserves the clients' IP addresses
   selector: {app: gemello}
   ports:
     - {name: mqtts, port: 8883}
@@ -63,7 +64,7 @@ spec:
     metadata:
       labels: {app: gemello}
     spec:
-      # 5 s for the balancer to notice, 20 s to hand partitions and devices over, and some more.
+      # A node needs up to 25 seconds to hand over its partitions and devices before it exits.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsUser: 65532

@@ -1,19 +1,19 @@
-# Settings of the service. After a change: sudo systemctl restart gemello
-# All settings: gemello serve --help
+# Configuration of the gemello service. To list all keys, run: gemello serve --help
+# To apply a change, run: sudo systemctl restart gemello
 
-# Names by which devices and services reach this hub, the first being that of
-# connection strings. With these two it answers on this machine alone. Other names
-# make a new CA, which devices must then trust.
+# The names that devices and services use to reach this hub. Connection strings
+# use the first name. With the two names below, the hub accepts only local
+# connections. Adding another name creates a new CA, which devices must then trust.
 hostnames: [localhost, 127.0.0.1]
 
 data: /var/lib/gemello
 
-# How long, and up to which size, telemetry is kept.
+# How long the hub keeps telemetry and results, and how much disk space they can use.
 log:
   retention: 7d
   retention_bytes: 10GiB
 
-# A certificate that devices trust already, in place of the hub's own.
+# Uncomment these lines to use your own TLS certificate instead of a generated one.
 #tls:
 #  cert: /etc/gemello/tls.pem
 #  key: /etc/gemello/tls.key

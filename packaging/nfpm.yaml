@@ -1,4 +1,4 @@
-# The .deb and the .rpm. ARCH, VERSION and BUILT come from main.go.
+# Defines the .deb and .rpm packages. main.go sets ARCH, VERSION and BUILT.
 name: gemello
 arch: ${ARCH}
 version: ${VERSION}
@@ -7,8 +7,8 @@ priority: optional
 maintainer: gemello maintainers
 description: |
   Self-hosted IoT platform
-  A device hub for unmodified Azure IoT devices with an event-time stream
-  processor inside. Results can be read by any Kafka client.
+  gemello is a device hub for unmodified Azure IoT devices, with a built-in
+  event-time stream processor. Any Kafka client can read the results.
 homepage: https://github.com/gemello/gemello
 license: Apache-2.0
 contents:
