@@ -27,7 +27,7 @@ export type Follow =
     }
   | { pipeline: string; samples?: boolean }
   | { status: true }
-  | { metrics: string[] };
+  | { metrics: string[]; scope?: 'node' | 'cluster' };
 
 export interface FailedFollow { error: { code: string; message: string; trackingId: string } }
 /** Events of `{ query }`. */
@@ -41,7 +41,7 @@ export type TopicEvent = LogRecord | { skipped: number } | { end: true };
 /** Events of `{ status }`: only the members that changed, each whole. */
 export interface StatusEvent { status?: Status; health?: Health; statistics?: Statistics; pipelines?: Pipeline[] }
 /** Events of `{ metrics }`, every 5 s. */
-export interface MetricsEvent { time: string; step: string; series: { name: string; labels: { [label: string]: string }; value: number | null }[] }
+export interface MetricsEvent { time: string; step: string; missingNodes?: string[]; series: { name: string; labels: { [label: string]: string }; value: number | null }[] }
 
 /** GET /topics */
 export interface Topic {
@@ -105,7 +105,7 @@ export interface Sample {
 export interface RefusedSignIn { time: string; device: string; listener: string; address: string; reason: string; count?: number }
 
 /** GET /metrics */
-export interface MetricsOverTime { from: string; step: string; series: { name: string; labels: { [label: string]: string }; values: (number | null)[] }[] }
+export interface MetricsOverTime { from: string; step: string; missingNodes?: string[]; series: { name: string; labels: { [label: string]: string }; values: (number | null)[] }[] }
 
 export type Permission = 'RegistryRead' | 'RegistryWrite' | 'ServiceConnect' | 'DeviceConnect';
 export interface Policy { name: string; permissions: Permission[] }
