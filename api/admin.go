@@ -51,6 +51,7 @@ type AdminOptions struct {
 	Status         NodeStatus
 	Cluster        Cluster
 	Roster         Roster
+	Authority      Authority
 	// Drain has the node hand over what it does, and end. It returns at once.
 	Drain   func()
 	Metrics http.Handler // of /metrics

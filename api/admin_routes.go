@@ -83,6 +83,7 @@ func (a *Admin) allRoutes() []adminRoute {
 	return slices.Concat(a.sessionRoutes(), a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.figureRoutes(), a.fileRoutes(), []adminRoute{
 		{"openapi.json", false, methods{"GET": {"openapi", a.openAPI}}},
 		{"status", a.o.Status == nil, methods{"GET": {"status", a.status}}},
+		{"ca", a.o.Authority == nil, methods{"GET": {"get_ca", a.getCA}}},
 		{"cluster", a.o.Cluster == nil, methods{"GET": {"cluster", a.cluster}}},
 		{"cluster/nodes/{node}", a.o.Roster == nil, methods{"DELETE": {"forget_node", a.forgetNode}}},
 		{"node/drain", a.o.Drain == nil, methods{"POST": {"drain_node", a.drainNode}}},

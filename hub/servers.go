@@ -195,8 +195,9 @@ func (n *nodeServers) service(limiter *gateway.Limiter, filters *ipFilters) (*ap
 // admin is the node's own interface.
 func (n *nodeServers) admin(ctx context.Context, filters *ipFilters) (*api.Admin, error) {
 	return api.NewAdmin(api.AdminOptions{
-		Stopping: ctx.Done(),
-		Token:    n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames,
+		Stopping:  ctx.Done(),
+		Authority: n.Env.Identity,
+		Token:     n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node},

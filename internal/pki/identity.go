@@ -190,6 +190,24 @@ func (id *Identity) CAFile() string {
 	return id.file(caFile)
 }
 
+// CACertificates reads the certificates in CAFile, without any keys that the file also contains.
+// It returns none if there is no CA file.
+func (id *Identity) CACertificates() ([]*x509.Certificate, error) {
+	name := id.CAFile()
+	if name == "" {
+		return nil, nil
+	}
+	b, err := textfile.Read(name)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the CA file: %w", err)
+	}
+	certs, err := textfile.Certificates(b)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the CA file %s: %w", name, err)
+	}
+	return certs, nil
+}
+
 func (id *Identity) file(name string) string { return filepath.Join(id.o.Dir, name) }
 
 // Pool returns what a client of the certificate in use must trust; nil means
