@@ -54,10 +54,28 @@ export interface Topic {
   writers: string[];
 }
 
+export interface PipelineWarning {
+  kind: 'query' | 'unused_time_policy' | 'unknown_field' | 'source';
+  line?: number;
+  column?: number;
+  length?: number;
+  message: string;
+  field?: string;
+  suggestion?: string;
+}
+
+/** GET /topics/{topic}/fields */
+export interface SourceFields { source: string; records: number; truncated: boolean; fields: SourceField[]; builtins: SourceField[] }
+export interface SourceField { name: string; path: string[]; types: string[]; records?: number }
+
+/** GET /files */
+export interface File { name: string; size: number; modified: string }
+
 /** POST /pipelines/{name}/check */
 export interface Check {
   errors: { line?: number; column?: number; message: string; expected?: string }[];
   warnings: string[];
+  warningDetails: PipelineWarning[];
   source: string;
   into: string[];
   keepsWindows: boolean;

@@ -69,13 +69,13 @@ test('the main work is done by keyboard alone', async (t) => {
   await keyboard.insertText(`SELECT deviceId, COUNT(*) AS n INTO [${pipeline}] FROM devices GROUP BY deviceId TumblingWindow(second, 2)`);
   const mark = page.locator('.marks li').first();
   await mark.waitFor();
-  await reach(page, 'line 1');
+  await reach(page, 'Line 1');
   await keyboard.press('Enter'); // goes to the mistake
   await keyboard.type(', ');
-  await page.getByText('no mistakes').waitFor();
-  await reach(page, 'Try on the last hour');
+  await page.getByText('No errors').waitFor();
+  await reach(page, 'Dry run on the last hour');
   await keyboard.press('Enter');
-  await page.getByText(/records gave [\d,]+ rows/).waitFor();
+  await page.getByText(/records and produced [\d,]+ rows/).waitFor();
   await reach(page, 'Apply');
   await keyboard.press('Enter');
   await page.locator('main .title', { hasText: 'running' }).waitFor();

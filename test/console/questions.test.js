@@ -45,8 +45,8 @@ test('why a window is open', async (t) => {
   const { main, click } = await overview();
   await main.getByRole('combobox', { name: 'Pipeline', exact: true }).selectOption(daily);
   await click(main.locator(`a[href*="${daily}"]`, { hasText: 'Why is it open?' }));
-  await main.getByText(/^Open\. It closes when the watermark passes/).waitFor();
-  match(await main.locator('aside').first().innerText(), /held by\s+partition \d[^]*watermark\s+\d\d:\d\d:\d\d/);
+  await main.getByText(/^Open\. This window closes when the watermark passes/).waitFor();
+  match(await main.locator('aside').first().innerText(), /Slowest partition\s+\d[^]*Watermark\s+\d\d:\d\d:\d\d/);
 });
 
 test('which records came late, and by how much', async () => {

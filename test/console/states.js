@@ -77,7 +77,7 @@ export const screens = {
   overview: 'overview', devices: 'devices', device: 'devices/demo-0007', lagging: 'devices/press-7', telemetry: 'telemetry',
   pipelines: 'pipelines', pipeline: 'pipelines/temperature', editor: 'pipelines/temperature?do=edit', suspended: 'pipelines/plant',
   topics: 'topics', topic: 'topics/temperature', jobs: 'jobs', job: 'jobs/reboot-turin', 'new-job': "jobs?do=create&type=twin&where=tags.site = 'turin'",
-  routes: 'hub/routes', partitions: 'hub/partitions', access: 'hub/access', audit: 'hub/audit', figures: 'hub/figures', 'dead-letters': 'hub/dead-letters',
+  routes: 'hub/routes', webhooks: 'hub/webhooks', files: 'hub/files', partitions: 'hub/partitions', access: 'hub/access', audit: 'hub/audit', figures: 'hub/figures', 'dead-letters': 'hub/dead-letters',
 };
 
 /** A hub as its users have it after some weeks: tags, changes, a job, a configuration, routes, and something wrong in each place. */

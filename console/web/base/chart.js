@@ -1,5 +1,5 @@
-// Charts by event time on canvas: gaps are gaps, names stand at the lines' ends, and a table is
-// behind each for those who can't see it.
+// Charts over time, on canvas. Lines break at gaps. Several lines get different colours and a
+// legend. Each chart has a hidden table for screen readers.
 //
 //   const plot = chart({ label: 'temperature', unit: '°C', signal });
 //   page.append(plot.node);
@@ -8,20 +8,23 @@
 // With `bars` a point is a bar from its time on for `step` ms, and series stand on each other.
 
 import { draw, h, keep } from './nodes.js';
-import { clock, count, iso } from './format.js';
+import { clock, count, wall, when } from './format.js';
 import { onceAFrame, still } from './state.js';
 
 /** @typedef {{ name: string, points: [time: number, value: number | null][], chosen?: boolean, tone?: 'ink' | 'water' | 'amber' | 'red' }} Series
  *  points by time; null and longer waits than `gap` break the line. At most five are drawn as lines, the chosen ones first. */
 /** @typedef {{ from: number, to: number, series: Series[], gap?: number, step?: number, low?: number, high?: number }} Picture */
 
-/** Colours as canvas takes them, of the theme at present. @type {Map<string, string>} */
+/** One colour per line. Amber and red are left out, because they mean late and failed. */
+const PALETTE = ['light-dark(#2456c9, #8ab0ff)', 'light-dark(#2d7d1f, #86d46f)', 'light-dark(#b0267f, #f78fd0)', 'light-dark(#7a6a00, #d9cb5a)', 'light-dark(#16201f, #e7edeb)'];
+
+/** CSS colours as canvas takes them, in the current theme. @type {Map<string, string>} */
 const colours = new Map();
-/** @param {HTMLElement} node @param {string} name as --ink without dashes */
-function colour(node, name) {
-  const key = `${document.documentElement.dataset.theme} ${matchMedia('(prefers-color-scheme: dark)').matches} ${name}`;
+/** @param {HTMLElement} node @param {string} css */
+function colour(node, css) {
+  const key = `${document.documentElement.dataset.theme} ${matchMedia('(prefers-color-scheme: dark)').matches} ${css}`;
   if (!colours.has(key)) {
-    node.style.color = `var(--${name})`;
+    node.style.color = css;
     colours.set(key, getComputedStyle(node).color);
     node.style.color = ''; // the table behind has text, too
   }
@@ -48,20 +51,32 @@ export function chart(o) {
   let picture = { from: 0, to: 1, series: [] };
   let pointer = NaN, tableAt = -Infinity, paintedAt = -Infinity, later = 0;
   let width = 0, font = ''; // asked for in a picture, they would have the browser lay the page out
-  const [canvas, table, node] = keep(() => {
+  const [canvas, table, legend, node] = keep(() => {
     /** @type {HTMLCanvasElement} */
     const c = h('canvas', {
       'aria-hidden': 'true', style: { height: `${height}px` },
       pointermove: (e) => { pointer = e.offsetX; redraw(); }, pointerleave: () => { pointer = NaN; redraw(); },
       pointerdown: (e) => o.pick?.(timeAt(e.offsetX)),
     });
-    const t = h('table', {});
-    return [c, t, h('figure', { class: 'chart', 'aria-label': o.label }, c, h('div', { class: 'unseen' }, t))];
+    const t = h('table', {}), l = h('ul', { class: 'legend', 'aria-label': 'Legend', hidden: true });
+    return [c, t, l, h('figure', { class: 'chart', 'aria-label': o.label }, c, l, h('div', { class: 'unseen' }, t))];
   });
-  const names = () => (o.bars || picture.series.length < 2 ? 0 : 90);
+  /** The name of the line that has each colour of the palette. A line keeps its colour while it is shown. @type {(string | undefined)[]} */
+  let owners = [];
+  const several = () => !o.bars && picture.series.length > 1;
+  /** @param {Series} s */
+  const colourOf = (s) => (s.chosen ? 'var(--water)' : several() ? PALETTE[owners.indexOf(s.name)] : `var(--${s.tone && s.tone !== 'ink' ? s.tone : 'ink-2'})`);
+  /** Gives each line a colour, and shows the legend. @param {Series[]} series */
+  function assign(series) {
+    owners = PALETTE.map((_, i) => series.find((s) => s.name === owners[i])?.name);
+    for (const s of series) if (!owners.includes(s.name)) owners[owners.indexOf(undefined)] = s.name;
+    const more = picture.series.length - series.length;
+    legend.hidden = !several();
+    draw(legend, () => several() && [series.map((s) => h('li', { key: s.name, style: { '--colour': colourOf(s) } }, s.name.slice(0, 128))), more > 0 && h('li', {}, `${count(more)} more not shown`)]);
+  }
   let left = 0; // of the picture; what stands before it are values
   /** @param {number} x @returns {number} */
-  const timeAt = (x) => picture.from + ((x - left) / (width - left - names())) * (picture.to - picture.from);
+  const timeAt = (x) => picture.from + ((x - left) / (width - left)) * (picture.to - picture.from);
 
   function paint() {
     const g = canvas.getContext('2d');
@@ -73,8 +88,9 @@ export function chart(o) {
     g.setTransform(dense, 0, 0, dense, 0, 0);
     g.clearRect(0, 0, width, height);
     g.font = `11px ${font ||= getComputedStyle(node).fontFamily}`;
-    const { from, to, gap = Infinity } = picture, right = width - names(), top = 14, bottom = height - 18;
-    const series = [...picture.series].sort((a, b) => Number(b.chosen ?? false) - Number(a.chosen ?? false)).slice(0, o.bars ? 8 : 5);
+    const { from, to, gap = Infinity } = picture, right = width, top = 14, bottom = height - 18;
+    const series = [...picture.series].sort((a, b) => Number(b.chosen ?? false) - Number(a.chosen ?? false)).slice(0, o.bars ? 8 : PALETTE.length);
+    if (!o.bars) assign(series);
     /** @type {Map<number, number>} */
     const sums = new Map();
     let [low, high] = [picture.low ?? (o.bars ? 0 : Infinity), picture.high ?? -Infinity];
@@ -93,13 +109,13 @@ export function chart(o) {
     left = o.bars ? 0 : Math.ceil((Math.max(0, ...words.map((w) => g.measureText(w).width)) + 8) / 8) * 8;
     const x = (/** @type {number} */ t) => left + ((t - from) / (to - from)) * (right - left);
     const y = (/** @type {number} */ v) => bottom - ((v - low) / (high - low)) * (bottom - top);
-    const ink = (/** @type {string} */ name) => colour(node, name);
+    const ink = (/** @type {string} */ name) => colour(node, `var(--${name})`);
 
     g.textBaseline = 'alphabetic';
     g.fillStyle = ink('line');
     for (const v of marks) g.fillRect(0, Math.round(y(v)), right, 1);
     g.fillStyle = ink('ink-2');
-    const long = to - from > 43_200_000, name = (/** @type {number} */ t, digits = 0) => (long ? iso(t).slice(5, 16).replace('T', ' ') : clock(t, digits));
+    const long = to - from > 43_200_000, name = (/** @type {number} */ t, digits = 0) => (long ? wall(t).slice(5, 16).replace('T', ' ') : clock(t, digits));
     const steps = Math.max(1, Math.min(6, Math.floor((right - left) / 110)));
     for (let i = 0; i <= steps; i++) {
       g.textAlign = i === 0 ? 'left' : i === steps ? 'right' : 'center';
@@ -111,15 +127,14 @@ export function chart(o) {
     g.rect(left, 0, right - left, height);
     g.clip();
     sums.clear();
-    /** @type {{ y: number, name: string, colour: string }[]} */
-    const ends = [];
     for (const one of series.reverse()) {
-      const paint = ink(one.tone && one.tone !== 'ink' ? one.tone : one.chosen ? 'water' : o.bars || series.length === 1 ? 'ink-2' : 'ink-3');
-      g.fillStyle = g.strokeStyle = paint;
+      g.fillStyle = g.strokeStyle = colour(node, colourOf(one));
       g.lineWidth = one.chosen ? 2 : 1.25;
       g.beginPath();
-      let before = -Infinity, end = NaN;
-      for (const [t, v] of one.points) {
+      let before = -Infinity;
+      // A reading without neighbours has no line, so it gets a dot, as do all readings of a sparse line.
+      const dots = new Path2D(), sparse = one.points.length * 24 < right - left;
+      for (const [i, [t, v]] of one.points.entries()) {
         if (v === null) { before = -Infinity; continue; }
         if (o.bars) {
           const base = sums.get(t) ?? 0, step = picture.step ?? 1000;
@@ -127,38 +142,41 @@ export function chart(o) {
           g.fillRect(x(t), y(base + v), Math.max(1, x(t + step) - x(t) - 1), y(base) - y(base + v));
           continue;
         }
-        if (t - before > gap) {
-          g.moveTo(x(t), y(v));
-          g.lineTo(x(t) + 0.5, y(v)); // a point between two gaps shows too
-        } else g.lineTo(x(t), y(v));
-        [before, end] = [t, v];
+        if (t - before > gap || !isFinite(before)) g.moveTo(x(t), y(v));
+        else g.lineTo(x(t), y(v));
+        const next = one.points[i + 1], alone = !(t - before <= gap && isFinite(before)) && (!next || next[1] === null || next[0] - t > gap);
+        if (sparse || alone) {
+          dots.moveTo(x(t) + 2.5, y(v));
+          dots.arc(x(t), y(v), 2.5, 0, 2 * Math.PI);
+        }
+        before = t;
       }
       g.stroke();
-      if (isFinite(end)) ends.push({ y: y(end) + 4, name: one.name, colour: paint });
+      g.fill(dots);
     }
     if (isFinite(pointer) && pointer <= right) {
       g.fillStyle = ink('ink');
       g.fillRect(pointer, top, 1, bottom - top);
       const t = timeAt(pointer);
-      const near = series.map((s) => s.points.reduce((/** @type {[number, number | null] | null} */ a, p) => (!a || Math.abs(p[0] - t) < Math.abs(a[0] - t) ? p : a), null));
-      const text = `${name(t, 1)}  ${near.flatMap((p) => (p ? [count(p[1], decimals)] : [])).reverse().join('  ')}`;
-      g.textAlign = pointer > (left + right) / 2 ? 'right' : 'left';
-      g.fillText(text, pointer + (pointer > (left + right) / 2 ? -4 : 4), top + 8);
+      const side = pointer > (left + right) / 2 ? -1 : 1;
+      let at = pointer + 4 * side;
+      /** @param {string} text @param {string} paint */
+      const append = (text, paint) => {
+        g.fillStyle = paint;
+        g.fillText(text, at, top - 4);
+        at += side * (g.measureText(text).width + 10);
+      };
+      g.textAlign = side < 0 ? 'right' : 'left';
+      append(name(t, 1), ink('ink'));
+      for (const s of series.toReversed()) {
+        const near = s.points.reduce((/** @type {[number, number | null] | null} */ a, p) => (!a || Math.abs(p[0] - t) < Math.abs(a[0] - t) ? p : a), null);
+        if (near) append(count(near[1], decimals), colour(node, colourOf(s)));
+      }
       g.textAlign = 'left';
     }
     g.restore();
     g.fillStyle = ink('ink-2');
     for (const [i, v] of marks.entries()) g.fillText(words[i], 0, y(v) - 3);
-    if (names()) {
-      // Each below the one before, and none beside the times.
-      ends.sort((a, b) => a.y - b.y);
-      for (const [i, e] of ends.entries()) e.y = Math.max(e.y, i ? ends[i - 1].y + 12 : 0);
-      for (let i = ends.length - 1, last = bottom + 4; i >= 0; i--, last -= 12) last = ends[i].y = Math.min(ends[i].y, last);
-      for (const e of ends) {
-        g.fillStyle = e.colour;
-        g.fillText(e.name.length > 12 ? `${e.name.slice(0, 11)}…` : e.name, right + 6, e.y);
-      }
-    }
     if (performance.now() - tableAt > 2000) tell();
   }
 
@@ -168,8 +186,8 @@ export function chart(o) {
     const { series } = picture, all = series[0]?.points ?? [], every = Math.max(1, Math.ceil(all.length / 20));
     draw(table, () => [
       h('caption', {}, `${o.label}${unit && `, ${unit}`}`),
-      h('thead', {}, h('tr', {}, h('th', {}, 'time'), series.slice(0, 8).map((s) => h('th', {}, s.name)))),
-      h('tbody', {}, all.filter((_, i) => i % every === 0).map(([t], i) => h('tr', {}, h('td', {}, iso(t)), series.slice(0, 8).map((s) => h('td', {}, count(s.points[i * every]?.[1], decimals)))))),
+      h('thead', {}, h('tr', {}, h('th', {}, 'Time'), series.slice(0, 8).map((s) => h('th', {}, s.name)))),
+      h('tbody', {}, all.filter((_, i) => i % every === 0).map(([t], i) => h('tr', {}, h('td', {}, when(t)), series.slice(0, 8).map((s) => h('td', {}, count(s.points[i * every]?.[1], decimals)))))),
     ]);
   }
 

@@ -3,6 +3,8 @@
 //
 //   const query = editor({ label: 'Query', value, signal, change: check, complete: (word) => fields });
 //   query.mark([{ line: 3, column: 8, message: '…' }]);
+//
+// Suggestions open while typing or with Ctrl+Space. The arrow keys select one; Enter or Tab inserts it.
 
 import { draw, h, keep } from './nodes.js';
 
@@ -13,8 +15,12 @@ const TOKEN = /(--[^\n]*|'(?:[^']|'')*'?|"[^"]*"?|\[[^\]\n]*\]?)|([A-Za-z_$][\w$
 const COLOURED = 10_000;
 let editors = 0;
 
-/** @typedef {{ line?: number, column?: number, message: string, expected?: string, warning?: boolean }} Mark line and column from 1 */
+/** @typedef {{ line?: number, column?: number, length?: number, message: string, expected?: string, warning?: boolean, suggestion?: string }} Mark
+ *  line and column start at 1; column and length count characters; suggestion can replace the marked characters */
 /** @typedef {{ text: string, detail?: string }} Suggestion */
+
+/** Turns a message of the node into a sentence. A first word that is an identifier keeps its case. @param {string} text */
+export const sentence = (text) => text.replace(/^[a-z](?=[a-z]*[ ,:]|[a-z]*$)/, (c) => c.toUpperCase()) + (/[.!?]$/.test(text) ? '' : '.');
 
 /** @param {{ label: string, signal: AbortSignal, value?: string, placeholder?: string, line?: boolean, change?: (text: string) => void, enter?: (text: string) => void,
  *   complete?: (word: string, before: string) => Suggestion[] }} o
@@ -26,10 +32,11 @@ export function editor(o) {
   /** @type {Suggestion[]} */
   let list = [];
   let picked = -1, word = '';
-  const [copy, area, choices, notes, node] = keep(() => {
+  let marked = ''; // the text that the marks refer to
+  const [copy, area, choices, notes, announcement, node] = keep(() => {
     const c = h('pre', { 'aria-hidden': 'true' }), u = h('ul', { id: `${id}-list`, class: 'choices', role: 'listbox', 'aria-label': 'Suggestions', hidden: true }), n = h('ul', { id: `${id}-notes`, class: 'marks', 'aria-live': 'polite' });
     const a = h('textarea', {
-      'aria-label': o.label, 'aria-describedby': `${id}-notes`, 'aria-autocomplete': o.complete && 'list', placeholder: o.placeholder, rows: 1, value: o.value ?? '',
+      'aria-label': o.label, 'aria-describedby': `${id}-notes`, 'aria-autocomplete': o.complete && 'list', 'aria-controls': o.complete && `${id}-list`, placeholder: o.placeholder, rows: 1, value: o.value ?? '',
       spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off', keydown: press, blur: () => offer([]),
       input: () => {
         if (o.line && a.value.includes('\n')) a.value = a.value.replace(/\s*\n\s*/g, ' ');
@@ -38,12 +45,12 @@ export function editor(o) {
         o.change?.(a.value);
       },
     });
-    return [c, a, u, n, h('div', { class: o.line ? 'editor line' : 'editor' }, h('div', { class: 'text' }, c, a, u), n)];
+    const said = h('div', { class: 'unseen', 'aria-live': 'polite' });
+    return [c, a, u, n, said, h('div', { class: o.line ? 'editor line' : 'editor' }, h('div', { class: 'text' }, c, a, u), n, said)];
   });
 
   function paint() {
-    const text = area.value, lines = text.split('\n');
-    const starts = marks.filter((m) => m.line).map((m) => lines.slice(0, /** @type {number} */ (m.line) - 1).join('\n').length + (/** @type {number} */ (m.line) > 1 ? 1 : 0) + (m.column ?? 1) - 1);
+    const text = area.value, spans = marks.filter((m) => m.line).map((m) => ({ ...range(m), warning: m.warning }));
     const caret = list.length ? area.selectionStart - word.length : -1;
     node.classList.toggle('long', text.length > COLOURED);
     draw(copy, () => {
@@ -53,21 +60,24 @@ export function editor(o) {
       let plain = '';
       const flush = () => { parts.push(plain); plain = ''; };
       for (const m of text.matchAll(TOKEN)) {
-        const at = m.index, wrong = starts.some((s) => s >= at && s < at + m[0].length);
+        const at = m.index, here = spans.filter((s) => s.to > at && s.from < at + m[0].length);
+        const wrong = !here.length ? '' : here.every((s) => s.warning) ? 'doubtful' : 'wrong';
         const kind = m[1] ? (m[0].startsWith('--') ? 'comment' : 'string') : m[2] && KEYWORDS.has(m[2].toLowerCase()) ? 'keyword' : '';
         if (at === caret) { flush(); parts.push(h('span', { class: 'caret' })); }
         if (!kind && !wrong) { plain += m[0]; continue; }
         flush();
-        parts.push(h('span', { class: wrong ? `${kind} wrong` : kind }, m[0]));
+        parts.push(h('span', { class: wrong ? `${kind} ${wrong}` : kind }, m[0]));
       }
       flush();
       if (caret === text.length) parts.push(h('span', { class: 'caret' }));
-      if (starts.some((s) => s >= text.length)) parts.push(h('span', { class: 'wrong' }, ' '));
+      if (spans.some((s) => s.from >= text.length)) parts.push(h('span', { class: 'wrong' }, ' '));
       return [parts, '\n']; // the last line has a height even when it is empty
     });
     area.setAttribute('aria-invalid', String(marks.some((m) => !m.warning)));
     draw(notes, () => marks.map((m) => h('li', { class: m.warning ? 'late' : 'bad' },
-      m.line && h('button', { type: 'button', click: () => place(m) }, o.line ? `column ${m.column ?? 1}` : `line ${m.line}, column ${m.column ?? 1}`), ' ', m.message, m.expected && ` Expected: ${m.expected}.`)));
+      m.line && h('button', { type: 'button', click: () => place(m) }, o.line ? `Column ${m.column ?? 1}` : `Line ${m.line}, column ${m.column ?? 1}`), ' ',
+      m.warning && 'Warning: ', sentence(m.message), m.expected && ` Expected ${m.expected}.`, ' ',
+      m.suggestion && m.line && m.length ? h('button', { type: 'button', disabled: text !== marked, click: () => replace(range(m), m.suggestion ?? '') }, `Use ${m.suggestion}`) : null)));
     const mark = copy.querySelector('.caret');
     if (mark instanceof HTMLElement) {
       choices.style.left = `${Math.min(mark.offsetLeft, Math.max(0, node.clientWidth - 240))}px`;
@@ -75,17 +85,27 @@ export function editor(o) {
     }
   }
 
-  /** @param {Mark} m */
-  function place(m) {
-    const at = area.value.split('\n').slice(0, (m.line ?? 1) - 1).reduce((n, l) => n + l.length + 1, 0) + (m.column ?? 1) - 1;
-    area.focus();
-    area.setSelectionRange(at, at);
+  /** The part of the text that a mark refers to, as string indexes. @param {Mark} m */
+  function range({ line = 1, column = 1, length = 1 }) {
+    const start = area.value.split('\n', line - 1).reduce((n, l) => n + l.length + 1, 0);
+    // A character takes one or two indexes.
+    const after = (/** @type {number} */ at, /** @type {number} */ n) => at + Math.max(n, [...area.value.slice(at, at + 2 * n)].slice(0, n).join('').length);
+    const from = after(start, column - 1);
+    return { from, to: after(from, length || 1) };
   }
 
-  function suggest() {
+  /** @param {Mark} m */
+  function place(m) {
+    const { from } = range(m);
+    area.focus();
+    area.setSelectionRange(from, from);
+  }
+
+  /** @param {boolean} [asked] by Ctrl+Space, which needs no started word */
+  function suggest(asked = false) {
     const before = area.value.slice(0, area.selectionStart);
     word = /[\w$.]*$/.exec(before)?.[0] ?? '';
-    const found = word && o.complete ? o.complete(word, before.slice(0, before.length - word.length)) : [];
+    const found = (word || asked) && o.complete ? o.complete(word, before.slice(0, before.length - word.length)) : [];
     offer(found.filter((s) => s.text !== word).slice(0, 8));
   }
 
@@ -93,6 +113,8 @@ export function editor(o) {
   function offer(next, pick = -1) {
     [list, picked] = [next, pick];
     choices.hidden = !list.length;
+    const words = list.length ? `${list.length} ${list.length === 1 ? 'suggestion' : 'suggestions'}. Press the down arrow to select, then Enter to insert.` : '';
+    if (announcement.textContent !== words) announcement.textContent = words;
     draw(choices, () => list.map((s, i) => h('li', { id: `${id}-${i}`, role: 'option', 'aria-selected': i === picked, pointerdown: (e) => { e.preventDefault(); take(s); } }, s.text, s.detail && h('small', {}, s.detail))));
     if (picked >= 0) area.setAttribute('aria-activedescendant', `${id}-${picked}`);
     else area.removeAttribute('aria-activedescendant');
@@ -100,11 +122,17 @@ export function editor(o) {
 
   /** @param {Suggestion} s */
   function take(s) {
-    const end = area.selectionStart;
-    area.setSelectionRange(end - word.length, end);
-    // insertText is the one way that undo knows of.
-    if (!document.execCommand('insertText', false, s.text)) {
-      area.setRangeText(s.text, area.selectionStart, area.selectionEnd, 'end');
+    const to = area.selectionStart, from = to - word.length;
+    replace({ from: s.text.startsWith('[') && area.value[from - 1] === '[' ? from - 1 : from, to }, s.text);
+  }
+
+  /** @param {{ from: number, to: number }} part @param {string} text */
+  function replace({ from, to }, text) {
+    area.focus();
+    area.setSelectionRange(from, to);
+    // Only insertText can be undone with Ctrl+Z.
+    if (!document.execCommand('insertText', false, text)) {
+      area.setRangeText(text, from, to, 'end');
       area.dispatchEvent(new Event('input'));
     }
     offer([]);
@@ -115,7 +143,8 @@ export function editor(o) {
   function press(e) {
     if (e.isComposing) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
-    if (list.length && step) offer(list, (picked + step + list.length + (picked < 0 && step < 0 ? 1 : 0)) % list.length);
+    if (e.ctrlKey && e.key === ' ') { suggest(true); paint(); }
+    else if (list.length && step) offer(list, (picked + step + list.length + (picked < 0 && step < 0 ? 1 : 0)) % list.length);
     else if (list.length && e.key === 'Escape') offer([]);
     else if (list[picked] && (e.key === 'Enter' || e.key === 'Tab')) take(list[picked]);
     else if (e.key === 'Enter' && (o.line || e.ctrlKey || e.metaKey)) { offer([]); o.enter?.(area.value); }
@@ -130,6 +159,8 @@ export function editor(o) {
     get value() { return area.value; },
     set value(text) { if (text !== area.value) { area.value = text; offer([]); paint(); } },
     /** Shows errors and warnings; none takes the last ones away. @param {Mark[]} next */
-    mark(next) { marks = next; paint(); },
+    mark(next) { [marks, marked] = [next, area.value]; paint(); },
+    /** Inserts a text at the cursor. @param {string} text */
+    insert: (text) => replace({ from: area.selectionStart, to: area.selectionEnd }, (/[\w\]]/.test(area.value[area.selectionStart - 1] ?? '') ? ' ' : '') + text),
   };
 }

@@ -2,7 +2,7 @@
 
 import { amend, href } from '../base/address.js';
 import { lines, now } from '../base/api.js';
-import { count, iso, json, ms } from '../base/format.js';
+import { counted, iso, json, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, problem, time } from '../base/parts.js';
 import { rows } from '../base/rows.js';
@@ -15,12 +15,13 @@ import { repeat } from './hub-repeat.js';
 const MOST = 5000;
 /** @type {Record<string, string>} */
 const deeds = {
-  twin: 'changed the twin', identity: 'made or changed', delete: 'deleted', reported: 'reported properties', connected: 'connected', disconnected: 'went away', subscribed: 'subscribed',
-  command: 'sent a message to', receive: 'took messages', settle: 'settled a message', purge: 'purged messages of', due: 'let messages expire', feedback: 'read feedback of', setting: 'set',
-  config: 'applied configuration', job: 'made or ended job', jobpart: 'picked devices of job', jobstep: 'did a step of a job for',
+  twin: 'updated the device twin of', identity: 'created or updated', delete: 'deleted', reported: 'updated the reported properties of', connected: 'connected as', disconnected: 'disconnected as',
+  subscribed: 'changed the subscriptions of', command: 'sent a cloud-to-device message to', receive: 'received cloud-to-device messages for', settle: 'completed, rejected or abandoned a message for',
+  purge: 'purged the cloud-to-device messages of', due: 'expired cloud-to-device messages of', feedback: 'read the delivery feedback of', setting: 'changed the setting',
+  config: 'applied the configuration', job: 'created or ended the job', jobpart: 'selected the devices for the job', jobstep: 'ran a job step on',
 };
-const spans = { '1h': 'last hour', '24h': 'last 24 hours', '168h': 'last 7 days', start: 'as far as the log reaches' };
-const groups = { '': 'people and services', devices: 'devices', all: 'everybody, the hub too' };
+const spans = { '1h': 'Last hour', '24h': 'Last 24 hours', '168h': 'Last 7 days', start: 'All stored changes' };
+const groups = { '': 'By admins and services', devices: 'By devices', all: 'By anyone, including the hub' };
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function audit(page, place, signal) {
@@ -29,7 +30,7 @@ export function audit(page, place, signal) {
   const state = { lines: /** @type {Line[]} */ ([]), cut: false, reading: true, error: /** @type {unknown} */ (null), chosen: /** @type {Line | null} */ (null) };
   const table = rows({
     label: 'Changes', signal, dense: true, key: (/** @type {Line} */ l) => `${l.partition}:${l.offset}`,
-    columns: [{ title: 'when', width: '120px' }, { title: 'who', width: 'minmax(0, 2fr)' }, { title: 'did', width: 'minmax(0, 5fr)' }, { title: 'from', width: 'minmax(0, 2fr)' }],
+    columns: [{ title: 'Time', width: '120px' }, { title: 'Actor', width: 'minmax(0, 2fr)' }, { title: 'Action', width: 'minmax(0, 5fr)' }, { title: 'Client address', width: 'minmax(0, 2fr)' }],
     cells: (l) => [time(l.time), l.actor || h('span', { class: 'words' }, 'the hub'), [h('span', { class: 'words' }, deed(l)), ' ', object(l)], l.address],
     choose: (l) => { state.chosen = l; redraw(); },
   });
@@ -38,14 +39,14 @@ export function audit(page, place, signal) {
   const redraw = view(page, signal, () => {
     const { lines: all, reading, error, chosen } = state;
     return h('div', { class: chosen ? 'split' : '' },
-      h('section', { class: 'sheet three-stay', 'aria-label': 'Audit trail' },
+      h('section', { class: 'sheet three-stay', 'aria-label': 'Audit log' },
         h('form', { class: 'bar', role: 'search', submit: (e) => e.preventDefault() },
-          select('by', 'Changes by', groups), select('since', 'Since', spans),
-          h('label', {}, 'device ', h('input', { value: filter.device, size: 16, autocomplete: 'off', spellcheck: 'false', input: (e) => set('device', e.currentTarget.value) })),
-          h('label', {}, 'who ', h('input', { value: filter.actor, size: 16, placeholder: 'policy:service', autocomplete: 'off', spellcheck: 'false', input: (e) => set('actor', e.currentTarget.value) })),
-          h('small', { role: 'status' }, reading ? 'Reading …' : `${state.cut ? 'the newest ' : ''}${count(all.length)} change${all.length === 1 ? '' : 's'}`)),
+          select('by', 'Changes by', groups), select('since', 'Time range', spans),
+          h('label', {}, 'Device ', h('input', { value: filter.device, size: 16, autocomplete: 'off', spellcheck: 'false', input: (e) => set('device', e.currentTarget.value) })),
+          h('label', {}, 'Actor ', h('input', { value: filter.actor, size: 16, placeholder: 'policy:service', autocomplete: 'off', spellcheck: 'false', input: (e) => set('actor', e.currentTarget.value) })),
+          h('small', { role: 'status' }, reading ? 'Loading …' : `${state.cut ? 'Newest ' : ''}${counted(all.length, 'change')}`)),
         error ? problem(error, read) : null,
-        all.length ? table.node : !reading && !error && h('p', { class: 'empty' }, `Nobody asked for such a change: ${spans[/** @type {'1h'} */ (filter.since)] ?? filter.since}. Changes appear here by themselves.`),
+        all.length ? table.node : !reading && !error && h('p', { class: 'empty' }, 'No changes match these filters. New changes appear here automatically.'),
         command('audit', ...(filter.device ? ['--device', filter.device] : []), ...(filter.actor ? ['--actor', filter.actor] : []), ...(filter.since === '24h' ? [] : ['--since', filter.since]))),
       chosen && detail(chosen));
   });
@@ -62,12 +63,12 @@ export function audit(page, place, signal) {
   }
 
   /** @param {Line} l */
-  const detail = (l) => h('section', { class: 'sheet', 'aria-label': 'The change' }, h('h2', {}, 'The change', h('span', { class: 'end' }, h('button', { type: 'button', click: () => { state.chosen = null; redraw(); } }, 'Close'))),
+  const detail = (l) => h('section', { class: 'sheet', 'aria-label': 'Change details' }, h('h2', {}, 'Change details', h('span', { class: 'end' }, h('button', { type: 'button', click: () => { state.chosen = null; redraw(); } }, 'Close'))),
     h('dl', { class: 'facts' }, [
-      ['when', iso(l.time)], ['who', l.actor || 'the hub'], ['by', l.credential], ['from', l.address], ['kind', l.kind], ['what', l.object], ['module', l.module], ['request', l.requestId], ['in the log', `partition ${l.partition}, offset ${l.offset}`],
+      ['Time', time(l.time)], ['Actor', l.actor || 'the hub'], ['Credential', l.credential], ['Client address', l.address], ['Kind', l.kind], ['Object', l.object], ['Module', l.module], ['Request ID', l.requestId], ['Log position', `partition ${l.partition}, offset ${l.offset}`],
     ].map(([name, value]) => value && [h('dt', {}, name), h('dd', { class: 'm' }, value)])),
     l.detail != null && h('pre', {}, json(l.detail, { indent: 2 })),
-    isDevice(l) && h('p', { class: 'body' }, h('a', { href: href('devices', l.object, { at: l.time }) }, 'The device as it was then')));
+    isDevice(l) && h('p', { class: 'body' }, h('a', { href: href('devices', l.object, { at: l.time }) }, 'Show the device at the time of this change')));
 
   async function read() {
     again.abort();
@@ -128,7 +129,7 @@ const isDevice = (l) => !['setting', 'config', 'job', 'jobpart'].includes(l.kind
 /** What a setting's change says of itself. @param {Line} l */
 const setting = (l) => /** @type {{ action?: string, object?: string }} */ (l.kind === 'setting' && l.detail ? l.detail : {});
 /** @type {Record<string, string>} */
-const actions = { create: 'created', put: 'set', delete: 'deleted' };
+const actions = { create: 'created', put: 'updated', delete: 'deleted' };
 
 /** @param {Line} l */
 function deed(l) {

@@ -2,7 +2,7 @@
 
 import { amend, href } from '../base/address.js';
 import { get } from '../base/api.js';
-import { bytes, count, iso, ms } from '../base/format.js';
+import { bytes, count, counted, duration, ms } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { command, problem, time, waiting } from '../base/parts.js';
@@ -15,21 +15,28 @@ import { hub } from '../frame/hub.js';
 /** Records that are read at first, and kept of each reason: one that is frequent doesn't push out the others. */
 const MOST = 500;
 /** What a reason means, and what to do. @type {Record<string, string>} */
-const meanings = {
-  malformed: 'The value is neither a JSON object nor several. Look at what the device sends.',
-  too_large: 'Larger than what is parsed. Let the device send less at a time.',
-  empty: 'There is no value.',
-  ts_invalid: 'TIMESTAMP BY gave no time. The detail says what was found and what to write.',
-  row_error: 'An expression failed on the record. Mend the query, or use TRY_CAST.',
-  row_too_large: 'The result doesn’t fit into a record. Select fewer columns.',
-  control: 'A record of the device log that can’t be applied.',
+export const meanings = {
+  malformed: 'The payload is not valid JSON, or does not consist of JSON objects. Check what the device sends.',
+  too_large: 'The payload exceeds the size limit. Send smaller messages.',
+  empty: 'The payload is empty.',
+  ts_invalid: 'The TIMESTAMP BY expression did not return a valid time. Check the timestamp that the device sends.',
+  row_error: 'An expression in the query failed for this record. Fix the query, or use TRY_CAST.',
+  row_too_large: 'The result row exceeds the size limit for a record. Select fewer columns.',
+  control: 'The hub could not apply a change that is stored in the device log.',
   device_disabled: 'The message arrived after its device was disabled, so it was not routed.',
   device_deleted: 'The message arrived after its device or module was deleted, so it was not routed.',
-  command: 'A message to a device was rejected, expired, or given up after too many deliveries.',
-  webhook: 'The webhook refused the message. Look at its log with the message’s id.',
-  unknown_device: 'A bridge brought a message of a device that the hub doesn’t know.', not_authorized: 'A bridge brought a message that its device may not send.',
-  topic: 'A bridge couldn’t tell the device by the topic.', device_id: 'A bridge found no valid device id.', properties: 'A bridge found properties that can’t be read.', invalid: 'A bridge found a message that breaks a rule.',
-  late: 'It came later than the pipeline tolerates.', out_of_order: 'Its time lies before the watermark.', early: 'Its time lies too far ahead of its arrival.', past_grace: 'Its windows are gone.',
+  command: 'A cloud-to-device message was rejected, expired or reached the maximum delivery count.',
+  webhook: 'A webhook rejected the message, or all delivery attempts failed. Check the log of the receiving server.',
+  unknown_device: 'An MQTT bridge received a message for a device that is not registered in this hub.',
+  not_authorized: 'An MQTT bridge received a message for a disabled device.',
+  topic: 'An MQTT bridge received a message whose topic does not match the bridge’s topic template.',
+  device_id: 'An MQTT bridge received a message with an invalid device ID.',
+  properties: 'An MQTT bridge received a message with invalid properties.',
+  invalid: 'An MQTT bridge received a message that the hub rejected as invalid.',
+  late: 'The record arrived later than the pipeline’s late tolerance allows.',
+  out_of_order: 'The watermark had already passed the record’s event time.',
+  early: 'The record’s event time is too far in the future. Check the device’s clock.',
+  past_grace: 'The record arrived after the grace period of its windows had ended.',
 };
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
@@ -40,8 +47,8 @@ export function deadLetters(page, place, signal) {
   const reasonOf = (/** @type {LogRecord} */ r) => String(of(r).reason ?? 'unknown');
   const table = rows({
     label: 'Records', signal, dense: true, key: (/** @type {LogRecord} */ r) => `${r.partition}:${r.offset}`,
-    columns: [{ title: 'when', width: '120px' }, { title: 'key', width: 'minmax(0, 1fr)' }, { title: 'detail', width: 'minmax(0, 5fr)' }, { title: 'pipeline', width: 'minmax(0, 1fr)' }],
-    cells: (r) => [time(r.timestamp), r.key ?? 'none', String(of(r).detail ?? reasonOf(r)).slice(0, 500), String(of(r).pipeline ?? 'the hub')],
+    columns: [{ title: 'Time', width: '120px' }, { title: 'Key', width: 'minmax(0, 1fr)' }, { title: 'Detail', width: 'minmax(0, 5fr)' }, { title: 'Pipeline', width: 'minmax(0, 1fr)' }],
+    cells: (r) => [time(r.timestamp), r.key ?? '–', String(of(r).detail ?? reasonOf(r)).slice(0, 500), String(of(r).pipeline ?? '–')],
     choose: (r) => { state.chosen = r; redraw(); },
   });
   const newestFirst = (/** @type {LogRecord} */ a, /** @type {LogRecord} */ b) => ms(b.timestamp) - ms(a.timestamp);
@@ -56,34 +63,34 @@ export function deadLetters(page, place, signal) {
 
   const redraw = view(page, signal, () => {
     const { reasons, ready, error, reason, chosen, topic } = state, seen = [...reasons.values()].reduce((n, r) => n + r.seen, 0);
-    const all = hub.value.status?.topics?.find((t) => t.topic === topic)?.records;
     return h('div', { class: chosen ? 'split' : '' }, h('div', { class: 'stack' },
-      h('section', { class: 'sheet', 'aria-label': 'By reason' },
-        h('h2', {}, kind === 'late' ? 'Late records' : 'Dead letters', h('small', {}, seen >= MOST && all !== undefined && all > seen ? `the newest ${count(seen)} of ${count(all)}` : ready ? `${count(seen)} ${seen === 1 ? 'record' : 'records'}` : ''),
-          h('a', { href: href('hub', 'dead-letters', { topic: kind === 'late' ? '' : 'late' }) }, kind === 'late' ? 'Dead letters' : 'Late records')),
+      h('section', { class: 'sheet', 'aria-label': 'Counts by reason' },
+        h('h2', {}, kind === 'late' ? 'Late records' : 'Dead letters', h('small', {}, seen >= MOST ? `Newest ${count(seen)} records` : ready ? counted(seen, 'record') : ''),
+          h('a', { href: href('hub', 'dead-letters', { topic: kind === 'late' ? '' : 'late' }) }, kind === 'late' ? 'Show dead letters' : 'Show late records')),
         error ? problem(error) : null,
         seen ? h('table', { class: 'whole reasons' }, h('tbody', {}, [...reasons].sort((a, b) => b[1].seen - a[1].seen).map(([name, { seen: n, records: found }]) => h('tr', { key: name, class: name === reason ? 'hit' : '' },
           h('td', { class: 'n m' }, count(n)),
           h('td', {}, h('button', { type: 'button', class: 'link m', 'aria-pressed': name === reason, click: () => { state.reason = name === reason ? '' : name; amend({ reason: state.reason }); show(); } }, name)),
           h('td', { class: 'wide' }, Object.hasOwn(meanings, name) ? meanings[name] : String(of(found[0]).detail ?? '')), h('td', { class: 'n newest' }, time(found[0].timestamp))))))
-          : !error && (ready ? h('p', { class: 'empty' }, kind === 'late' ? 'No record came too late. Those that do appear here with the bound that they missed.' : 'Nothing was put aside: each record could be read, processed and delivered. What can’t be appears here with its reason.') : waiting('Reading the records')),
+          : !error && (ready ? h('p', { class: 'empty' }, kind === 'late' ? 'There are no late records. A pipeline sends late records here if its policy is side_output.' : 'There are no dead letters. A record that the hub cannot parse, process or deliver appears here with the reason.') : waiting('Loading records')),
         command('tail', topic || `HUB.${kind}`, '--from', 'start')),
-      seen > 0 && h('section', { class: 'sheet records letters three-stay', key: 'records' }, h('h2', {}, 'Records', h('small', {}, reason || 'of all reasons'),
-        state.newer > 0 && h('span', { class: 'end' }, h('button', { type: 'button', click: show }, `${count(state.newer)} newer`))), table.node)),
+      seen > 0 && h('section', { class: 'sheet records letters three-stay', key: 'records' }, h('h2', {}, 'Records', h('small', {}, reason ? `Reason: ${reason}` : 'All reasons'),
+        state.newer > 0 && h('span', { class: 'end' }, h('button', { type: 'button', click: show }, `Show ${counted(state.newer, 'new record')}`))), table.node)),
     chosen && detail(chosen));
   });
 
   /** @param {LogRecord} r */
   function detail(r) {
-    const v = of(r), size = Number(v.payloadSize);
-    return h('section', { class: 'sheet', 'aria-label': 'The record' }, h('h2', { class: 'm' }, r.key ?? 'without a key', h('span', { class: 'end' }, h('button', { type: 'button', click: () => { state.chosen = null; redraw(); } }, 'Close'))),
+    const v = of(r), size = Number(v.payloadSize), delay = ms(v.arrivalTime) - ms(v.eventTime);
+    const instant = (/** @type {string | undefined} */ t) => isFinite(ms(t)) && time(t);
+    return h('section', { class: 'sheet', 'aria-label': 'Record details' }, h('h2', { class: 'm' }, r.key ?? 'No key', h('span', { class: 'end' }, h('button', { type: 'button', click: () => { state.chosen = null; redraw(); } }, 'Close'))),
       h('p', { class: 'body' }, String(v.detail ?? reasonOf(r))),
       h('dl', { class: 'facts' }, [
-        ['reason', v.reason], ['pipeline', v.pipeline], ['from', v.source && `${v.source}${v.partition === undefined ? '' : `, partition ${v.partition}, offset ${v.offset}`}`], ['arrived', iso(v.arrivalTime)],
-        ['event time', iso(v.eventTime)], ['watermark then', iso(v.watermark)], ['late by', isFinite(ms(v.arrivalTime) - ms(v.eventTime)) && `${count((ms(v.arrivalTime) - ms(v.eventTime)) / 1000, 1)} s`], ['size', isFinite(size) && bytes(size)],
-      ].map(([name, value]) => value && [h('dt', {}, name), h('dd', { class: name === 'late by' ? 'm late' : 'm' }, String(value))])),
+        ['Reason', v.reason], ['Pipeline', v.pipeline], ['Source', v.source && `${v.source}${v.partition === undefined ? '' : `, partition ${v.partition}, offset ${v.offset}`}`], ['Arrival time', instant(v.arrivalTime)],
+        ['Event time', instant(v.eventTime)], ['Watermark at arrival', instant(v.watermark)], [v.reason === 'late' ? 'Late by' : 'Arrival delay', isFinite(delay) && duration(delay)], ['Payload size', isFinite(size) && bytes(size)],
+      ].map(([name, value]) => value && [h('dt', {}, name), h('dd', { class: name === 'Late by' ? 'm late' : 'm' }, value instanceof Node ? value : String(value))])),
       h('pre', {}, String(v.payload ?? v.payloadBase64 ?? '')),
-      v.pipeline && h('p', { class: 'body' }, h('a', { href: href('pipelines', String(v.pipeline)) }, `Pipeline ${v.pipeline}`)));
+      v.pipeline && h('p', { class: 'body' }, h('a', { href: href('pipelines', String(v.pipeline)) }, `Open pipeline ${v.pipeline}`)));
   }
 
   async function begin() {

@@ -1,4 +1,4 @@
-// Figures of the last two days, from the node itself: no Prometheus is needed to see since when something is as it is.
+// Metrics of the last two days, from the node itself: no Prometheus is needed to see since when something is as it is.
 
 import { amend } from '../base/address.js';
 import { get, now } from '../base/api.js';
@@ -16,17 +16,17 @@ import { repeat } from './hub-repeat.js';
 const MIB = 2 ** 20;
 /** @type {Panel[]} */
 const panels = [
-  { name: 'messages', title: 'messages', unit: 'a second', decimals: 1 },
-  { name: 'connections', title: 'connections', unit: '' },
-  { name: 'rows', title: 'rows of results', unit: 'a second', decimals: 1, sum: true },
-  { name: 'late', title: 'late records', unit: 'a second', decimals: 2, tone: 'amber', sum: true },
-  { name: 'dead_letters', title: 'dead letters', unit: 'a second', decimals: 2, tone: 'red', sum: true },
-  { name: 'lag', title: 'event time behind the clock', unit: 's', decimals: 1 },
-  { name: 'cpu', title: 'processor', unit: 'cores', decimals: 2, high: 0.1 },
-  { name: 'memory', title: 'memory', unit: 'MiB', per: MIB },
-  { name: 'disk', title: 'disk', unit: 'MiB', per: MIB, decimals: 1 },
+  { name: 'messages', title: 'Messages received', unit: 'per second', decimals: 1 },
+  { name: 'connections', title: 'MQTT connections', unit: '' },
+  { name: 'rows', title: 'Result rows', unit: 'per second', decimals: 1, sum: true },
+  { name: 'late', title: 'Late records', unit: 'per second', decimals: 2, tone: 'amber', sum: true },
+  { name: 'dead_letters', title: 'Dead letters', unit: 'per second', decimals: 2, tone: 'red', sum: true },
+  { name: 'lag', title: 'Watermark delay', unit: 's', decimals: 1 },
+  { name: 'cpu', title: 'CPU', unit: 'cores', decimals: 2, high: 0.1 },
+  { name: 'memory', title: 'Memory', unit: 'MiB', per: MIB },
+  { name: 'disk', title: 'Disk', unit: 'MiB', per: MIB, decimals: 1 },
 ];
-const spans = { '15m': '15 min', '2h': '2 h', '12h': '12 h', '48h': '2 days' };
+const spans = { '15m': '15 minutes', '2h': '2 hours', '12h': '12 hours', '48h': '2 days' };
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function figures(page, place, signal) {
@@ -40,18 +40,18 @@ export function figures(page, place, signal) {
 
   const redraw = view(page, signal, () => {
     const pipelines = [...all.get('rows')?.keys() ?? []];
-    return h('section', { class: 'sheet', 'aria-label': 'Figures' },
+    return h('section', { class: 'sheet', 'aria-label': 'Metrics' },
       h('div', { class: 'bar' },
-        h('span', { role: 'group', 'aria-label': 'How far back' }, Object.entries(spans).map(([s, words]) => h('button', { key: s, type: 'button', class: 'pick', 'aria-pressed': s === state.span, click: () => { state.span = s; amend({ span: s }); read(); } }, words))),
+        h('span', { role: 'group', 'aria-label': 'Time range' }, Object.entries(spans).map(([s, words]) => h('button', { key: s, type: 'button', class: 'pick', 'aria-pressed': s === state.span, click: () => { state.span = s; amend({ span: s }); read(); } }, words))),
         pipelines.length > 1 && h('select', { 'aria-label': 'Pipeline', value: state.pipeline, change: (e) => { state.pipeline = e.currentTarget.value; amend({ pipeline: state.pipeline }); show(); } },
-          h('option', { value: '' }, 'all pipelines'), pipelines.map((p) => h('option', { value: p }, p))),
-        state.step > 0 && h('small', {}, 'since ', time(now() - span(state.span)), state.step < 60_000 ? ', a value every 5 s' : ', a value a minute')),
+          h('option', { value: '' }, 'All pipelines'), pipelines.map((p) => h('option', { value: p }, p))),
+        state.step > 0 && h('small', {}, 'Metrics of this node since ', time(now() - span(state.span)), state.step < 60_000 ? ', one value every 5 seconds' : ', one value per minute')),
       state.error ? problem(state.error) : null,
       large && h('div', { key: large.panel.name, class: 'large' }, large.chart.node),
-      !all.size ? !state.error && waiting('Reading the figures') : h('div', { class: 'panels' }, panels.map((p, i) => {
+      !all.size ? !state.error && waiting('Loading metrics') : h('div', { class: 'panels' }, panels.map((p, i) => {
         const last = latest(p);
         return h('div', { key: p.name, class: 'panel' },
-          h('div', { class: 'm' }, h('button', { type: 'button', class: 'link m', 'aria-pressed': large?.panel === p, click: () => choose(large?.panel === p ? null : p) }, p.title), h('span', { class: p.tone && last ? (p.tone === 'red' ? 'bad' : 'late') : '' }, count(last, p.decimals ?? 0), p.unit && h('small', {}, ` ${p.unit}`))), plots[i].node);
+          h('div', { class: 'm' }, h('button', { type: 'button', class: 'link m', title: 'Show or hide a larger chart', 'aria-pressed': large?.panel === p, click: () => choose(large?.panel === p ? null : p) }, p.title), h('span', { class: p.tone && last ? (p.tone === 'red' ? 'bad' : 'late') : '' }, count(last, p.decimals ?? 0), p.unit && h('small', {}, ` ${p.unit}`))), plots[i].node);
       })),
       command('metrics', large?.panel.name ?? 'messages', '--since', state.span));
   });

@@ -16,17 +16,17 @@ export function ipFilter(signal) {
   const redraw = view(node, signal, () => {
     const { filter, error } = state, changed = filter !== null && rules().join('\n') !== filter.rules.join('\n');
     return [
-      h('h2', {}, 'IP filter', h('small', {}, 'the first rule that has the address decides')),
+      h('h2', {}, 'IP filter', h('small', {}, 'The first rule that matches a client’s address applies.')),
       error ? problem(error, filter ? undefined : read) : null,
-      !filter ? !error && waiting('Reading the rules') : [
-        filter.configured.length > 0 && h('ol', { class: 'rules m' }, filter.configured.map((r) => h('li', {}, r, h('small', {}, ' by the configuration, first')))),
+      !filter ? !error && waiting('Loading IP filter rules') : [
+        filter.configured.length > 0 && h('ol', { class: 'rules m' }, filter.configured.map((r) => h('li', {}, r, h('small', {}, ' (from the node’s configuration, checked first)')))),
         h('form', { class: 'call', submit: (e) => { e.preventDefault(); apply(); } },
-          h('label', {}, 'rules, one a line', h('textarea', {
+          h('label', {}, 'Rules, one per line', h('textarea', {
             rows: 6, value: state.text, spellcheck: 'false', placeholder: 'accept 10.0.0.0/8\nreject 0.0.0.0/0 devices', input: (e) => { state.text = e.currentTarget.value; redraw(); },
           })),
-          h('p', {}, h('small', {}, filter.rules.length + filter.configured.length ? 'Who is in no rule is accepted.' : 'Without a rule every address may reach the hub.')),
+          h('p', {}, h('small', {}, filter.rules.length + filter.configured.length ? 'An address that matches no rule is accepted.' : 'There are no rules, so all addresses are accepted.')),
           h('div', { class: 'end' }, changed && h('button', { type: 'button', click: () => { state.text = filter.rules.join('\n'); state.error = null; redraw(); } }, 'Discard'),
-            h('button', { class: 'go', type: 'submit', disabled: !changed }, 'Set rules')))],
+            h('button', { class: 'go', type: 'submit', disabled: !changed }, 'Save rules')))],
       command('ipfilter', ...(changed ? ['set', ...rules().map(operand)] : ['list'])),
     ];
   });
@@ -48,12 +48,12 @@ export function ipFilter(signal) {
     const body = { rules: rules() };
     try {
       take(await call('PUT', 'ip-filter', { body, query: force ? { force: 'true' } : {} }));
-      said.set(body.rules.length ? 'The rules are in force' : 'The hub has no rules of its own');
+      said.set(body.rules.length ? 'Saved the IP filter rules' : 'Removed the IP filter rules');
     } catch (e) {
       state.error = e;
       redraw();
       if (force || !(e instanceof Failure) || e.status !== 409) return;
-      const sure = await confirm({ title: 'These rules shut you out', words: e.message, type: 'shut me out', action: 'Set them all the same', command: ['ipfilter', 'set', ...body.rules.map(operand), '--force'] });
+      const sure = await confirm({ title: 'These rules block your own address', words: e.message, type: 'block me', action: 'Save anyway', command: ['ipfilter', 'set', ...body.rules.map(operand), '--force'] });
       if (sure) await apply(true);
       return;
     }

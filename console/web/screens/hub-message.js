@@ -42,4 +42,4 @@ export function testOf(record) {
 }
 
 /** The body in a few words. @param {LogRecord} record */
-export const summary = (record) => (record.encoding === 'base64' ? 'no text' : typeof record.value === 'string' ? record.value.slice(0, 200) : json(record.value, { longest: 200 }));
+export const summary = (record) => (record.encoding === 'base64' ? 'Binary data' : typeof record.value === 'string' ? record.value.slice(0, 200) : json(record.value, { longest: 200 }));

@@ -2,9 +2,11 @@
 
 import { call, path } from '../base/api.js';
 import { editor } from '../base/editor.js';
+import { counted } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { command, confirm, operand, problem, said } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
+import { CONTENT_TYPE_ADVICE, bodyHints, hasJSONBody, readsBody } from './hub-route-hints.js';
 
 /** @typedef {import('../api').Route} Route */
 
@@ -19,7 +21,7 @@ export function routeForm({ signal, tests, done }) {
   const state = { there: false, error: /** @type {any} */ (null) };
   let asked = new AbortController();
   const condition = editor({
-    label: 'Condition', line: true, signal, placeholder: '$body.temperature > 30, or nothing for all messages', change: () => change(), enter: () => apply(),
+    label: 'Condition', line: true, signal, placeholder: 'For example $body.temperature > 30. Leave empty to match all messages.', change: () => change(), enter: () => apply(),
     complete: (word, before) => { const begun = before.endsWith('$') ? `$${word}` : word; return names.filter((n) => n.toLowerCase().startsWith(begun.toLowerCase())).map((n) => ({ text: before.endsWith('$') ? n.slice(1) : n })); },
   });
 
@@ -28,18 +30,20 @@ export function routeForm({ signal, tests, done }) {
 
   const redraw = view(node, signal, () => {
     const r = route(), tried = (tests.all ?? []).filter((m) => m.draft !== undefined);
+    const unreadable = form.source === sources[0] && readsBody(r.condition) ? tried.filter((m) => !hasJSONBody(m.test)).length : 0;
     return [
-      h('h2', {}, state.there ? `Change route ${form.name}` : 'New route'),
+      h('h2', {}, state.there ? `Edit route ${form.name}` : 'New route'),
       h('form', { class: 'call', submit: (e) => { e.preventDefault(); apply(); } },
         h('div', { class: 'three' },
-          h('label', {}, 'name', h('input', { value: form.name, required: true, readonly: state.there, autocomplete: 'off', input: (e) => { form.name = e.currentTarget.value; redraw(); } })),
-          h('label', {}, 'takes', h('select', { value: form.source, change: (e) => { form.source = e.currentTarget.value; change(); } }, sources.map((s) => h('option', { value: s }, s)))),
-          h('label', {}, 'to', h('input', { value: form.endpoints, required: true, placeholder: 'events, topic:NAME, webhook:NAME', autocomplete: 'off', spellcheck: 'false', input: (e) => { form.endpoints = e.currentTarget.value; redraw(); } }))),
-        h('div', {}, h('small', {}, 'where'), condition.node),
+          h('label', {}, 'Name', h('input', { value: form.name, required: true, readonly: state.there, autocomplete: 'off', input: (e) => { form.name = e.currentTarget.value; redraw(); } })),
+          h('label', {}, 'Source', h('select', { value: form.source, change: (e) => { form.source = e.currentTarget.value; change(); } }, sources.map((s) => h('option', { value: s }, s)))),
+          h('label', {}, 'Endpoints', h('input', { value: form.endpoints, required: true, placeholder: 'events, topic:NAME, webhook:NAME', autocomplete: 'off', spellcheck: 'false', input: (e) => { form.endpoints = e.currentTarget.value; redraw(); } }))),
+        h('div', {}, h('small', {}, 'Condition'), condition.node),
+        unreadable > 0 && h('p', { class: 'late' }, `The body of ${counted(unreadable, 'recent message')} is not marked as JSON. ${CONTENT_TYPE_ADVICE}`),
         h('div', { class: 'end' },
-          h('small', { role: 'status' }, tried.length > 0 && !state.error && form.source === sources[0] && `takes ${tried.filter((m) => m.draft).length} of the last ${tried.length} messages`),
-          h('label', { class: 'check' }, h('input', { type: 'checkbox', checked: form.enabled, change: (e) => { form.enabled = e.currentTarget.checked; redraw(); } }), ' in use'),
-          state.there && h('button', { type: 'button', click: remove }, 'Delete'), h('button', { type: 'button', click: () => done(null) }, 'Close'), h('button', { class: 'go', type: 'submit' }, 'Apply'))),
+          h('small', { role: 'status' }, tried.length > 0 && !state.error && form.source === sources[0] && `Matches ${tried.filter((m) => m.draft).length} of the last ${counted(tried.length, 'message')}`),
+          h('label', { class: 'check' }, h('input', { type: 'checkbox', checked: form.enabled, change: (e) => { form.enabled = e.currentTarget.checked; redraw(); } }), ' Enabled'),
+          state.there && h('button', { type: 'button', click: remove }, 'Delete'), h('button', { type: 'button', click: () => done(null) }, 'Cancel'), h('button', { class: 'go', type: 'submit' }, 'Apply'))),
       state.error && !state.error.line ? problem(state.error) : null,
       command('route', 'apply', operand(r.name || 'NAME'), ...r.endpoints.flatMap((e) => ['--endpoint', e]), ...(r.condition ? ['--condition', r.condition] : []), ...(r.source === sources[0] ? [] : ['--source', r.source ?? '']), ...(r.enabled ? [] : ['--disabled'])),
     ];
@@ -51,6 +55,7 @@ export function routeForm({ signal, tests, done }) {
     const mine = AbortSignal.any([asked.signal, signal]);
     try {
       await pause(250, mine);
+      await tests.loaded;
       await tests.draft(route());
       if (!mine.aborted) fault(null);
     } catch (e) {
@@ -62,7 +67,7 @@ export function routeForm({ signal, tests, done }) {
   /** @param {any} e */
   function fault(e) {
     state.error = e;
-    condition.mark(e?.line ? [{ line: e.line, column: e.column, message: e.message, expected: e.expected }] : []);
+    condition.mark(e?.line ? [{ line: e.line, column: e.column, message: e.message, expected: e.expected }] : form.source === sources[0] ? bodyHints(condition.value, tests.messages) : []);
   }
 
   /** @param {() => Promise<import('../api').Routing | null>} f @param {string} words */
@@ -76,17 +81,17 @@ export function routeForm({ signal, tests, done }) {
       redraw();
     }
   }
-  const apply = () => { if (node.querySelector('form')?.reportValidity()) act(() => call('PATCH', 'routing', { body: { routes: [route()] } }), `Applied ${form.name}`); };
+  const apply = () => { if (node.querySelector('form')?.reportValidity()) act(() => call('PATCH', 'routing', { body: { routes: [route()] } }), `Applied route ${form.name}`); };
   async function remove() {
     const { name } = form;
-    if (await confirm({ title: `Delete route ${name}`, words: 'Topics that it wrote to stay.', type: name, action: 'Delete', command: ['route', 'delete', operand(name)] })) act(() => call('DELETE', path`routing/routes/${name}`), `Deleted ${name}`);
+    if (await confirm({ title: `Delete route ${name}?`, words: 'The hub stops routing messages by this route. The route’s topics and their records are kept.', type: name, action: 'Delete', command: ['route', 'delete', operand(name)] })) act(() => call('DELETE', path`routing/routes/${name}`), `Deleted route ${name}`);
   }
 
   return {
     node,
-    /** @param {Route | null} r a route that is there; null for a new one */
-    show(r) {
-      Object.assign(form, { name: r?.name ?? '', source: r?.source || sources[0], endpoints: r?.endpoints.join(', ') ?? '', enabled: r?.enabled !== false });
+    /** @param {Route | null} r an existing route, or null for a new route @param {string} [endpoint] of a new route */
+    show(r, endpoint = '') {
+      Object.assign(form, { name: r?.name ?? '', source: r?.source || sources[0], endpoints: r?.endpoints.join(', ') ?? endpoint, enabled: r?.enabled !== false });
       condition.value = r?.condition ?? '';
       Object.assign(state, { there: r !== null, error: null });
       redraw();

@@ -7,6 +7,7 @@ import { command, empty, problem, time, waiting } from '../base/parts.js';
 import { onceAFrame } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { isMessage, summary, testOf } from './hub-message.js';
+import { CONTENT_TYPE_ADVICE, hasJSONBody, propertyFlags, readsBody } from './hub-route-hints.js';
 
 /** @typedef {import('../api').RoutingVerdict} Verdict */
 /** @typedef {{ record: import('../api').LogRecord, test: import('../api').RoutingTest, verdict?: Verdict, draft?: boolean }} Tested draft: the route that is edited takes it */
@@ -17,7 +18,7 @@ const MESSAGES = 20;
 /** @param {AbortSignal} signal @param {() => void} changed draws the page */
 export function messageTests(signal, changed) {
   const redraw = onceAFrame(signal, changed);
-  let chosen = 0, tried = '';
+  let chosen = 0, tried = '', firstLoad = () => {};
   const runs = { routes: 0, draft: 0 };
   /** @type {unknown} */
   let error = null;
@@ -36,6 +37,9 @@ export function messageTests(signal, changed) {
 
   const tests = {
     all: /** @type {Tested[] | null} */ (null),
+    /** Resolves when the first attempt to load the messages has ended. @type {Promise<void>} */
+    loaded: new Promise((resolve) => { firstLoad = resolve; }),
+    get messages() { return (tests.all ?? []).map((m) => m.test); },
     /** The verdict on the message that is looked at. @returns {Verdict | undefined} */
     get chosen() { return tests.all?.[chosen]?.verdict; },
     /** How many of the messages a route takes, and of how many; null while none was asked about. @param {string} route '' for those that no route takes */
@@ -57,6 +61,7 @@ export function messageTests(signal, changed) {
         error = e;
       }
       redraw();
+      firstLoad();
       const routes = tried;
       tried = '';
       await tests.routes(routes);
@@ -90,26 +95,27 @@ export function messageTests(signal, changed) {
     /** The messages, one of which is chosen. */
     list() {
       const { all } = tests;
-      return h('section', { class: 'sheet', 'aria-label': 'Test on real messages' },
-        h('h2', {}, 'Test on real messages', h('span', { class: 'end' }, h('button', { type: 'button', click: () => tests.read() }, 'Read newer'))),
-        error ? problem(error, () => tests.read()) : !all ? waiting('Reading the newest messages')
-          : !all.length ? empty('The newest messages of the devices would be here, with where each goes. None came yet.', 'simulate', '--devices', 1)
+      return h('section', { class: 'sheet', 'aria-label': 'Test with recent messages' },
+        h('h2', {}, 'Test with recent messages', h('span', { class: 'end' }, h('button', { type: 'button', click: () => tests.read() }, 'Refresh'))),
+        error ? problem(error, () => tests.read()) : !all ? waiting('Loading recent messages')
+          : !all.length ? empty('No device has sent a message recently, so there is nothing to test the routes with. This command starts a simulated device:', 'simulate', '--devices', 1)
             : h('ul', { class: 'messages' }, all.map((m, i) => h('li', { key: `${m.record.partition}:${m.record.offset}` }, h('button', {
               type: 'button', 'aria-pressed': i === chosen, class: m.draft === false ? 'passed' : '', click: () => { chosen = i; redraw(); },
-            }, time(m.record.timestamp), h('span', { class: 'm' }, m.record.key), h('span', { class: 'm to' }, m.draft !== undefined ? (m.draft ? 'taken' : 'not taken') : goal(m.verdict)))))));
+            }, time(m.record.timestamp), h('span', { class: 'm' }, m.record.key), h('span', { class: 'm to' }, m.draft !== undefined ? (m.draft ? 'matches' : 'does not match') : `→ ${goal(m.verdict)}`))))));
     },
 
-    /** The chosen one, and why it goes where it does. */
-    message() {
+    /** The selected message, and why each route matches it or not. @param {import('../api').Route[]} routes */
+    message(routes) {
       const one = tests.all?.[chosen], verdict = one?.verdict;
-      return one && h('section', { class: 'sheet message', key: 'message' }, h('h2', { class: 'm' }, one.record.key, h('small', {}, `partition ${one.record.partition}, offset ${count(one.record.offset)}`)),
+      return one && h('section', { class: 'sheet message', key: 'message' }, h('h2', {}, 'Routing of a message from ', h('span', { class: 'm' }, one.record.key), h('small', {}, `partition ${one.record.partition}, offset ${count(one.record.offset)}`)),
         h('pre', {}, summary(one.record)),
+        !hasJSONBody(one.test) && routes.some((r) => r.enabled !== false && readsBody(r.condition)) && h('p', { class: 'body late' }, `The body of this message is not marked as JSON. ${CONTENT_TYPE_ADVICE}`),
         verdict && [
-          h('p', { class: 'body' }, `${verdict.result[0]?.toUpperCase()}${verdict.result.slice(1)}.`),
+          h('p', { class: 'body' }, `Result: ${verdict.result}.`),
           h('ul', { class: 'way' }, verdict.routes.slice(0, 100).map((r) => h('li', { key: r.name, class: r.matched ? 'on' : '' }, h('span', { class: 'm' }, r.name), ': ', r.reason))),
-          verdict.copies.map((c) => h('details', { key: c.topic }, h('summary', {}, 'copy in ', h('span', { class: 'm' }, c.topic)), h('dl', { class: 'facts' }, Object.entries(c.headers).map(([k, v]) => [h('dt', { class: 'm' }, k), h('dd', { class: 'm' }, v)])))),
+          verdict.copies.map((c) => h('details', { key: c.topic }, h('summary', {}, 'Headers of the message in topic ', h('span', { class: 'm' }, c.topic)), h('dl', { class: 'facts' }, Object.entries(c.headers).map(([k, v]) => [h('dt', { class: 'm' }, k), h('dd', { class: 'm' }, v)])))),
         ],
-        command('route', 'test', '--device', one.record.key ?? '', '--body', one.test.body?.slice(0, 500) ?? ''));
+        command('route', 'test', '--device', one.record.key ?? '', ...propertyFlags(one.test), '--body', (one.test.body?.length ?? 0) > 2000 ? '-' : one.test.body ?? ''));
     },
   };
   return tests;

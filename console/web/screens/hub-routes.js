@@ -1,6 +1,6 @@
 // Where messages go: routes with their counts, endpoints with what waits for them, and all of it tried on the newest messages.
 
-import { amend } from '../base/address.js';
+import { amend, href } from '../base/address.js';
 import { call, get, now, path } from '../base/api.js';
 import { count, counted, duration, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
@@ -9,6 +9,7 @@ import { command, confirm, empty, operand, problem, said, waiting } from '../bas
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 import { routeForm } from './hub-route-form.js';
+import { bodyHints } from './hub-route-hints.js';
 import { messageTests } from './hub-route-test.js';
 
 /** @typedef {import('../api').Routing} Routing */
@@ -30,8 +31,8 @@ export function routes(page, place, signal) {
     return [
       error ? problem(error) : null,
       refused ? problem(refused) : null,
-      !routing ? !error && waiting('Reading the routes') : h('div', { class: 'split tested' },
-        h('div', { class: 'stack' }, state.editing && form.node, routesSheet(routing), endpointsSheet(routing), enrichmentsSheet(routing), tests.message()),
+      !routing ? !error && waiting('Loading routes') : h('div', { class: 'split tested' },
+        h('div', { class: 'stack' }, state.editing && form.node, routesSheet(routing), endpointsSheet(routing), enrichmentsSheet(routing), tests.message(routing.routes)),
         tests.list()),
     ];
   });
@@ -41,13 +42,13 @@ export function routes(page, place, signal) {
     const all = tests.taken('')?.[1];
     const taken = (/** @type {string} */ name) => h('td', { class: 'n m' }, count(tests.taken(name)?.[0]));
     return h('section', { class: 'sheet', 'aria-label': 'Routes' },
-      h('h2', {}, 'Routes', h('span', { class: 'end' }, h('button', { type: 'button', click: () => edit(null) }, 'New route ', h('kbd', {}, 'n')))),
+      h('h2', {}, 'Routes', h('span', { class: 'end' }, h('button', { type: 'button', click: () => edit(null) }, 'New route ', h('kbd', { 'aria-hidden': 'true' }, 'n')))),
       h('div', { class: 'scroll' }, h('table', {},
-        h('thead', {}, h('tr', {}, h('th', {}, 'route'), h('th', {}, 'takes'), h('th', {}, 'to'), h('th', { class: 'n' }, all ? `of the last ${all}` : 'of the last'), h('th', { class: 'n' }, 'since the start'))),
+        h('thead', {}, h('tr', {}, h('th', {}, 'Route'), h('th', {}, 'Condition'), h('th', {}, 'Endpoints'), h('th', { class: 'n' }, all ? `Matches in last ${counted(all, 'message')}` : 'Recent matches'), h('th', { class: 'n', title: 'The count restarts when a node restarts.' }, 'Total matches'))),
         h('tbody', {}, r.routes.slice(0, 1000).map((route) => routeRow(route, taken(route.name))),
           h('tr', { key: '$fallback' }, h('td', { class: 'm' }, '$fallback'),
-            h('td', { class: 'wide' }, 'what no route takes ', h('button', { type: 'button', class: 'small', click: fallback }, r.fallback ? 'Turn off' : 'Turn on'), h('div', { class: r.fallback ? 'narrow m' : 'narrow late' }, r.fallback ? 'to events' : 'It is dropped')),
-            r.fallback ? h('td', { class: 'm' }, 'events') : h('td', { class: 'late' }, 'nowhere: it is dropped'), taken(''), h('td', {}))))),
+            h('td', { class: 'wide' }, 'Messages that match no route ', h('button', { type: 'button', class: 'small', click: fallback }, r.fallback ? 'Disable' : 'Enable'), h('div', { class: r.fallback ? 'narrow m' : 'narrow late' }, r.fallback ? 'Endpoint: events' : 'These messages are dropped.')),
+            r.fallback ? h('td', { class: 'm' }, 'events') : h('td', { class: 'late' }, 'None (messages are dropped)'), taken(''), h('td', { class: 'n m' }, count(r.fallback ? r.messages.fallback ?? 0 : null)))))),
       command('route', 'list'));
   }
 
@@ -55,10 +56,12 @@ export function routes(page, place, signal) {
   function routeRow(route, taken) {
     const off = route.enabled === false, hit = tests.chosen?.routes.some((v) => v.name === route.name && v.matched);
     const source = route.source && route.source !== 'DeviceMessages' ? route.source : '';
+    const [hint] = !source && !route.matched && tests.all ? bodyHints(route.condition ?? '', tests.messages) : [];
     return h('tr', { key: route.name, class: hit ? 'hit' : off ? 'off' : '' },
-      h('td', {}, h('button', { type: 'button', class: 'link m', title: 'Change or delete', click: () => edit(route) }, route.name), off && ' off'),
-      h('td', { class: 'm wide' }, source, source && route.condition && ' where ', route.condition || (source ? '' : 'all messages'),
-        h('div', { class: 'narrow' }, `to ${route.endpoints.join(', ')}, ${counted(route.matched ?? 0, 'message')}`)),
+      h('td', {}, h('button', { type: 'button', class: 'link m', title: 'Edit or delete this route', click: () => edit(route) }, route.name), off && ' (disabled)'),
+      h('td', { class: 'm wide' }, source, source && route.condition && ' where ', route.condition || (source ? '' : 'All messages'),
+        hint && h('div', { class: 'late hint' }, hint.message),
+        h('div', { class: 'narrow' }, `${counted(route.matched ?? 0, 'message')} routed to ${route.endpoints.join(', ')}`)),
       h('td', { class: 'm wide' }, route.endpoints.join(', ')), taken, h('td', { class: 'n m' }, count(route.matched ?? 0)));
   }
 
@@ -67,10 +70,10 @@ export function routes(page, place, signal) {
     /** @type {Map<string, Endpoint>} */
     const all = new Map(r.endpoints.map((e) => [e.name, e]));
     for (const w of r.webhooks) if (!all.has(`webhook:${w.name}`)) all.set(`webhook:${w.name}`, { name: `webhook:${w.name}`, copies: 0 });
-    return h('section', { class: 'sheet', 'aria-label': 'Endpoints' }, h('h2', {}, 'Endpoints', h('small', {}, 'copies since the start, and what waits to be taken')),
-      !all.size ? empty('Topics and webhooks with their copies would be here. No message has been copied yet.', 'route', 'apply', 'hot', '--endpoint', 'topic:alarms', '--condition', '$body.temperature > 30')
+    return h('section', { class: 'sheet', 'aria-label': 'Endpoints' }, h('h2', {}, 'Endpoints', h('small', {}, 'The counts restart when a node restarts.')),
+      !all.size ? empty('No message has been routed to an endpoint yet. For example, this command creates a route to the topic alarms:', 'route', 'apply', 'hot', '--endpoint', 'topic:alarms', '--condition', '$body.temperature > 30')
         : h('div', { class: 'scroll' }, h('table', {},
-          h('thead', {}, h('tr', {}, h('th', {}, 'endpoint'), h('th', {}, 'state'), h('th', { class: 'n' }, 'copies'), h('th', { class: 'n' }, 'waiting'), h('th', { class: 'n' }, 'oldest'))),
+          h('thead', {}, h('tr', {}, h('th', {}, 'Endpoint'), h('th', {}, 'State'), h('th', { class: 'n' }, 'Messages routed'), h('th', { class: 'n' }, 'Pending'), h('th', { class: 'n' }, 'Oldest pending'))),
           h('tbody', {}, [...all.values()].map((e) => endpointRow(e, r.webhooks.find((w) => e.name === `webhook:${w.name}`)))))));
   }
 
@@ -78,30 +81,29 @@ export function routes(page, place, signal) {
   function endpointRow(e, hook) {
     const waits = e.waiting ?? hook?.lag ?? 0, behind = now() - ms(e.oldest), cause = e.cause || hook?.cause;
     const late = waits > 0 && (hook?.state === 'retrying' || behind > BEHIND) ? 'late' : '';
-    return h('tr', { key: e.name }, h('td', { class: 'm' }, e.name, hook && h('div', {}, h('small', {}, hook.url))),
-      h('td', { class: `wide ${e.suspended ? 'bad' : late}` }, e.suspended ? 'suspended' : hook?.state ?? 'written at once', cause && `: ${cause}`,
-        hook?.deadLetters ? h('div', { class: 'bad' }, `${count(hook.deadLetters)} became dead letters`) : null,
-        h('div', { class: 'narrow' }, `${counted(e.copies, 'copy', 'copies')}`, waits > 0 && `, ${count(waits)} waiting`),
-        hook && h('div', {}, h('button', { type: 'button', class: 'small', click: () => remove('webhook', hook.name) }, 'Delete'))),
+    return h('tr', { key: e.name }, h('td', { class: 'm' }, hook ? h('a', { href: href('hub', 'webhooks', { webhook: hook.name }), title: 'Edit or delete this webhook' }, e.name) : e.name, hook && h('div', {}, h('small', {}, hook.url))),
+      h('td', { class: `wide ${e.suspended ? 'bad' : late}` }, e.suspended ? 'suspended' : hook?.state ?? 'active', cause && `: ${cause}`,
+        hook?.deadLetters ? h('div', { class: 'bad' }, counted(hook.deadLetters, 'dead letter')) : null,
+        h('div', { class: 'narrow' }, `${counted(e.copies, 'message')} routed`, waits > 0 && `, ${count(waits)} pending`)),
       h('td', { class: 'n m' }, count(e.copies)), h('td', { class: `n m ${late}` }, hook ? count(waits) : '–'), h('td', { class: `n m ${late}` }, waits && isFinite(behind) ? duration(Math.max(0, behind)) : '–'));
   }
 
   const enrichmentsSheet = (/** @type {Routing} */ r) => r.enrichments.length > 0 && h('section', { class: 'sheet', 'aria-label': 'Enrichments' },
-    h('h2', {}, 'Enrichments', h('small', {}, 'what copies have beside what the device sent')),
-    h('div', { class: 'scroll' }, h('table', {}, h('tbody', {}, r.enrichments.map((e) => h('tr', { key: e.key }, h('td', { class: 'm' }, e.key), h('td', { class: 'm wide' }, e.value), h('td', { class: 'm wide' }, e.endpoints.join(', ')),
-      h('td', { class: 'n stay' }, h('button', { type: 'button', class: 'small', 'aria-label': `Delete enrichment ${e.key}`, click: () => remove('enrichment', e.key) }, 'Delete'))))))));
+    h('h2', {}, 'Message enrichments', h('small', {}, 'The hub adds these properties to routed messages.')),
+    h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Property', 'Value', 'Endpoints'].map((title) => h('th', {}, title)), h('td', { class: 'stay' }))), h('tbody', {}, r.enrichments.map((e) => h('tr', { key: e.key }, h('td', { class: 'm' }, e.key), h('td', { class: 'm wide' }, e.value), h('td', { class: 'm wide' }, e.endpoints.join(', ')),
+      h('td', { class: 'n stay' }, h('button', { type: 'button', class: 'small', 'aria-label': `Delete enrichment ${e.key}`, click: () => removeEnrichment(e.key) }, 'Delete'))))))));
 
   /** @param {Route | null} route */
   function edit(route) {
     state.editing = true;
     amend({ route: route?.name ?? 'new' });
-    form.show(route);
+    form.show(route, place.query.get('endpoint') ?? '');
     redraw();
     requestAnimationFrame(() => form.node.querySelector('input')?.focus());
   }
   function close() {
     state.editing = false;
-    amend({ route: null });
+    amend({ route: null, endpoint: null });
     tests.draft(null);
     redraw();
   }
@@ -116,14 +118,13 @@ export function routes(page, place, signal) {
 
   async function fallback() {
     const on = !state.routing?.fallback;
-    if (!on && !await confirm({ title: 'Turn the fallback off', words: 'Telemetry that no route takes is dropped then, and can’t be had later.', action: 'Turn off', command: ['route', 'fallback', 'off'] })) return;
-    change(() => call('PATCH', 'routing', { body: { fallback: on } }), on ? 'What no route takes goes to events' : 'What no route takes is dropped');
+    if (!on && !await confirm({ title: 'Disable the fallback route?', words: 'Messages that match no route will not be delivered to any endpoint.', action: 'Disable', command: ['route', 'fallback', 'off'] })) return;
+    change(() => call('PATCH', 'routing', { body: { fallback: on } }), on ? 'Enabled the fallback route' : 'Disabled the fallback route');
   }
-  /** @param {'enrichment' | 'webhook'} kind @param {string} name */
-  async function remove(kind, name) {
-    const words = kind === 'webhook' ? 'Nothing more is sent to it, nor what waits.' : '';
-    if (await confirm({ title: `Delete ${kind} ${name}`, words, type: name, action: 'Delete', command: ['route', 'delete', operand(name), `--${kind}`] })) {
-      change(() => call('DELETE', kind === 'webhook' ? path`routing/webhooks/${name}` : path`routing/enrichments/${name}`), `Deleted ${name}`);
+  /** @param {string} key */
+  async function removeEnrichment(key) {
+    if (await confirm({ title: `Delete message enrichment ${key}?`, words: 'The hub stops adding this property to routed messages.', type: key, action: 'Delete', command: ['route', 'delete', operand(key), '--enrichment'] })) {
+      change(() => call('DELETE', path`routing/enrichments/${key}`), `Deleted message enrichment ${key}`);
     }
   }
   /** @param {() => Promise<Routing | null>} f @param {string} words */

@@ -3,27 +3,27 @@
 
 import { href } from '../base/address.js';
 import { lines, now, path } from '../base/api.js';
-import { count, iso, ms, span, sqlQuoted } from '../base/format.js';
+import { sentence } from '../base/editor.js';
+import { count, counted, iso, ms, span, sqlQuoted, when } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { time } from '../base/parts.js';
 import { hub } from '../frame/hub.js';
-import { lateBy, ruled } from './pipeline-dots.js';
+import { meanings } from './hub-dead-letters.js';
+import { lateBy } from './pipeline-dots.js';
 import { timeOf } from './pipeline-query.js';
 
 /** @typedef {import('../api').LogRecord} LogRecord */
 /** @typedef {{ id: string, key: string, at: number, reason: string, by: number, ruling: string }} Late at: when it came */
 const KEPT = 200, SHOWN = 8;
 
-/** What a reason is called, and what to do about it. @type {Record<string, [name: string, words: string]>} */
-const reasons = {
-  late: ['late', 'Later than the policy allows.'], out_of_order: ['out of order', 'Others had moved the watermark on before.'],
-  early: ['early', 'The time lies too far ahead of the arrival. Look at the device’s clock.'], past_grace: ['after the grace', 'The windows were gone.'],
-  malformed: ['not JSON', 'Look at what the device sends.'], too_large: ['too large', 'More than is parsed.'], empty: ['empty', 'Records without a value.'],
-  ts_invalid: ['without a time', 'TIMESTAMP BY gave none. A number has to be converted.'], row_error: ['with an error', 'An expression failed.'], row_too_large: ['with too large a row', 'It does not fit into a record.'],
+/** The title of each reason. @type {Record<string, string>} */
+const titles = {
+  late: 'Late', out_of_order: 'Out of order', early: 'Early', past_grace: 'After the grace period', malformed: 'Invalid JSON', too_large: 'Payload too large', empty: 'Empty payload',
+  ts_invalid: 'Invalid timestamp', row_error: 'Expression error', row_too_large: 'Result row too large',
 };
 /** @param {string} reason */
-export const called = (reason) => (Object.hasOwn(reasons, reason) ? reasons[reason][0] : reason.replaceAll('_', ' '));
+export const called = (reason) => (Object.hasOwn(titles, reason) ? titles[reason] : reason);
 
 /** @param {{ name: string, signal: AbortSignal, changed: () => void }} o */
 export function fallen({ name, signal, changed }) {
@@ -79,10 +79,10 @@ export function fallen({ name, signal, changed }) {
   function aside(p, line) {
     queueMicrotask(() => watch(p));
     const late = newest(line), none = !late.length && !state.put.length && !state.unread.length;
-    return h('section', { class: 'sheet' }, h('h2', {}, 'Late or unreadable', state.condition && late.length > 0 && p.source?.endsWith('.device-log') && h('a', { href: href('telemetry', '', { where: state.condition }) }, 'all late ones')),
-      none && h('p', { class: 'empty' }, 'Records that come late or can’t be read are listed here, with their reason. There are none.'),
-      late.length > 0 && h('table', {}, h('tbody', {}, late.map((l) => h('tr', { key: l.id, title: iso(l.at) },
-        h('td', { class: 'm' }, l.key ? h('a', { href: href('devices', l.key) }, l.key) : 'no key'), h('td', { class: 'late' }, isFinite(l.by) ? lateBy(l.reason, l.by) : 'late'), h('td', { class: 'n' }, ruled(l)))))),
+    return h('section', { class: 'sheet' }, h('h2', {}, 'Late records and dead letters', state.condition && late.length > 0 && p.source?.endsWith('.device-log') && h('a', { href: href('telemetry', '', { where: state.condition }) }, 'Show late records in Telemetry')),
+      none && h('p', { class: 'empty' }, 'This pipeline has no recent late records or dead letters.'),
+      late.length > 0 && h('table', {}, h('tbody', {}, late.map((l) => h('tr', { key: l.id, title: `Arrived at ${when(l.at)}` },
+        h('td', { class: 'm' }, l.key ? h('a', { href: href('devices', l.key) }, l.key) : 'No key'), h('td', { class: 'late' }, isFinite(l.by) ? lateBy(l.reason, l.by) : 'late'), h('td', { class: 'n' }, l.ruling))))),
       by(state.put, `${prefix}.late`, 'late'), by(state.unread, `${prefix}.dead-letter`, 'bad'));
   }
 
@@ -96,9 +96,9 @@ export function fallen({ name, signal, changed }) {
       groups.set(reason, g);
     }
     return [...groups].map(([reason, { n, newest: last }]) => h('div', { class: 'reason', key: topic + reason },
-      h('p', {}, h('a', { class: tone, href: href('topics', topic, { where: `${last?.pipeline ? `${where} AND ` : ''}reason = '${reason}'` }) }, `${n === KEPT ? `${KEPT} or more` : list.length === KEPT ? `${count(n)} of the newest ${KEPT}` : count(n)} ${called(reason)}`)),
-      h('p', {}, Object.hasOwn(reasons, reason) ? reasons[reason][1] : '', last?.detail && h('small', {}, ` ${last.detail}.`)),
-      h('p', {}, h('small', {}, 'The newest is of ', h('code', {}, last?.key ?? 'no key'), ', ', time(last?.arrivalTime)))));
+      h('p', {}, h('a', { class: tone, href: href('topics', topic, { where: `${last?.pipeline ? `${where} AND ` : ''}reason = '${reason}'` }) }, `${called(reason)}: ${n === KEPT ? `${KEPT} or more records` : list.length === KEPT ? `${count(n)} of the newest ${KEPT} records` : counted(n, 'record')}`)),
+      h('p', {}, Object.hasOwn(meanings, reason) ? meanings[reason] : '', last?.detail && h('small', {}, ` ${sentence(String(last.detail))}`)),
+      h('p', {}, h('small', {}, 'The newest record arrived at ', time(last?.arrivalTime), last?.key && [' with the key ', h('code', {}, last.key)], '.'))));
   }
   return { aside };
 }

@@ -1,7 +1,7 @@
 // The axis of event time, on which the watermark stands still and everything else drifts, and
 // the clocks of the partitions above it.
 
-import { clock, counted, duration } from '../base/format.js';
+import { clock, counted, duration, wall, zoneOffset } from '../base/format.js';
 import { LETTER, write } from './pipeline-canvas.js';
 
 /** @typedef {import('./pipeline-canvas.js').Stage} Stage */
@@ -22,11 +22,12 @@ export function axis(width, mark, past, future) {
 export function grid(s, a, mark, bottom) {
   const { g, ink, sharp } = s, all = a.past + a.future, room = Math.max(2, Math.floor((a.right - a.left) / 72));
   const step = STEPS.find((n) => all / n <= room) ?? Math.ceil(all / room / DAY) * DAY;
-  for (let t = Math.ceil((mark - a.past) / step) * step; t < mark + a.future; t += step) {
+  const zone = zoneOffset(mark); // Ticks fall on whole hours and days of the zone that is shown.
+  for (let t = Math.ceil((mark - a.past + zone) / step) * step - zone; t < mark + a.future; t += step) {
     const x = sharp(a.x(t));
     g.fillStyle = ink.line;
     g.fillRect(x, TOP, 1, bottom - TOP);
-    const text = step >= DAY || t % DAY === 0 ? new Date(t).toISOString().slice(5, 10) : step < 60_000 ? clock(t) : clock(t).slice(0, 5);
+    const text = step >= DAY || (t + zone) % DAY === 0 ? wall(t).slice(5, 10) : step < 60_000 ? clock(t) : clock(t).slice(0, 5);
     if (x + 3 + text.length * LETTER < a.right + 12) write(s, text, x + 3, 18, ink['ink-2']);
   }
 }
@@ -64,9 +65,9 @@ export function clocks(s, a, shown) {
     }
   }
   const { waits } = moment;
-  if (waits) write(s, `partition ${waits.partition} has ${counted(waits.lag, 'record')} to read first`, a.at - 8, TOP + 14, ink.amber, 'right');
-  else if (moment.last && n > 1) write(s, `partition ${moment.last.partition} is the last`, a.at - 8, Math.max(TOP + 12, last + 4), ink['ink-2'], 'right');
-  if (ahead && a.right - a.at > 190) write(s, 'others are further ahead →', a.right, TOP + 14, ink['ink-2'], 'right');
+  if (waits) write(s, `partition ${waits.partition} has ${counted(waits.lag, 'unread record')}`, a.at - 8, TOP + 14, ink.amber, 'right');
+  else if (moment.last && n > 1) write(s, `partition ${moment.last.partition} is slowest`, a.at - 8, Math.max(TOP + 12, last + 4), ink['ink-2'], 'right');
+  if (ahead && a.right - a.at > 190) write(s, 'more partitions ahead →', a.right, TOP + 14, ink['ink-2'], 'right');
 }
 
 /** The watermark, and how far the node's clock is ahead of it. @param {Stage} s @param {Axis} a @param {import('./pipeline-time.js').Shown} shown @param {number} bottom @param {string} name of the clock */

@@ -10,14 +10,8 @@ import { LETTER, write } from './pipeline-canvas.js';
 /** @typedef {import('./pipeline-time.js').Dot} Dot */
 
 const FALLS = 500;
-/** How what a policy did is said of a record, and of all that come. @type {Record<string, [one: string, all: string]>} */
-const rulings = {
-  adjusted: ['moved', 'moved to the next open window'], dropped: ['dropped', 'dropped'], side_output: ['put aside', 'put aside'], accepted: ['accepted', 'accepted'],
-};
-/** @param {{ ruling: string, reason?: string }} d */
-export const ruled = (d) => rulings[d.ruling]?.[0] ?? d.ruling;
 /** @param {string | undefined} reason @param {number} by in ms */
-export const lateBy = (reason, by) => (reason === 'early' ? `${duration(-by)} early` : reason === 'out_of_order' ? `overtaken, ${duration(by)} late` : `${duration(by)} late`);
+export const lateBy = (reason, by) => (reason === 'early' ? `${duration(-by)} early` : reason === 'out_of_order' ? 'out of order' : `${duration(by)} late`);
 
 /** @typedef {{ timed: boolean, onLate?: string }} Times timed: records have times of their own */
 
@@ -38,7 +32,7 @@ export function dots(s, a, shown, all, top, o) {
       if (x >= a.left && x <= edge) g.fillRect(x - 1, top + 3 + (d.partition % 4) * 2, 2.5, 2.5);
     }
     g.globalAlpha = 1;
-    if (room) say('records, as they arrived', top + 9, ink['ink-2']);
+    if (room) say('records by arrival time', top + 9, ink['ink-2']);
     return;
   }
   // The bound lies where it leaves room for what is beyond, unless it is far from anything that came.
@@ -78,7 +72,7 @@ export function dots(s, a, shown, all, top, o) {
   /** @param {Dot} d */
   function depth(d) { return Math.min(1, Math.max(0, (d.arrival - d.event) / scale)) * (high - 4) + 2; }
   if (newest) {
-    const text = `${newest.key.slice(0, 24)}, ${lateBy(newest.reason, newest.arrival - newest.event)}: ${ruled(newest)}`, x = Math.min(a.x(newest.event), a.right), y = top + Math.max(10, depth(newest) + 4);
+    const text = `${newest.key.slice(0, 24)}, ${lateBy(newest.reason, newest.arrival - newest.event)}: ${newest.ruling}`, x = Math.min(a.x(newest.event), a.right), y = top + Math.max(10, depth(newest) + 4);
     const wide = text.length * LETTER, from = x + wide + 8 < edge ? x + 8 : x - 8 - wide;
     if (from > a.left) {
       g.fillStyle = y > bound ? ink['amber-soft'] : ink.sheet;
@@ -86,9 +80,8 @@ export function dots(s, a, shown, all, top, o) {
       write(s, text, from, y, ink.amber);
     }
   }
-  if (room) say('records, by how late they came', top + 8, ink['ink-2']);
-  const rule = rulings[{ adjust: 'adjusted', drop: 'dropped', accept: 'accepted' }[o.onLate ?? 'adjust'] ?? 'side_output'][1];
-  if (room && bound < top + high) say(`more than ${duration(late).replace('.0 s', ' s')} late: ${a.right - edge > 340 ? rule : rule.split(' to ')[0]}`, Math.max(top + 24, bound + 4), ink.amber);
+  if (room) say('records (lower = more delay)', top + 8, ink['ink-2']);
+  if (room && bound < top + high) say(`over ${duration(late).replace('.0 s', ' s')} late: ${o.onLate ?? 'adjust'}`, Math.max(top + 24, bound + 4), ink.amber);
 }
 
 export const FLOW = 168;
@@ -117,7 +110,7 @@ export function flow(s, a, line, top, now) {
   const last = bars.at(-1), x = Math.min(a.right, now) + 8, room = a.right - x > 130;
   const say = (/** @type {string} */ text, /** @type {number} */ y) => write(s, text, room ? x : a.left, y, ink['ink-2']);
   if (room || !bars.length) {
-    say(last ? `${count(last.in, 1)} records a second` : 'records come in above the line', middle - 8);
-    say(last ? `${count(last.out, 1)} rows a second` : 'rows go out below it', middle + 18);
+    say(last ? `${count(last.in, 1)} records per second` : 'input records (above the line)', middle - 8);
+    say(last ? `${count(last.out, 1)} rows per second` : 'result rows (below the line)', middle + 18);
   }
 }

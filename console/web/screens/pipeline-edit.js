@@ -1,14 +1,13 @@
-// The query and its policies, to change: mistakes show at their place while one types, and a
-// trial says what would come out before anything is applied.
+// Edits a pipeline's query and time policies. Errors and warnings are marked while the user types,
+// and a dry run shows the results before anything is applied.
 
 import { Failure, call, path } from '../base/api.js';
-import { count, span } from '../base/format.js';
-import { editor } from '../base/editor.js';
+import { counted, span } from '../base/format.js';
+import { editor, sentence } from '../base/editor.js';
 import { h } from '../base/nodes.js';
 import { command, operand, problem, said } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { fields } from './pipeline-fields.js';
-import { sentence } from './pipeline-outcome.js';
 import { definition, timed } from './pipeline-query.js';
 import { trial } from './pipeline-try.js';
 
@@ -21,6 +20,11 @@ FROM devices
 GROUP BY deviceId, TumblingWindow(second, 10)
 `;
 const WAIT = 250;
+/** What each policy action does with a record. @type {Record<string, string>} */
+const ACTIONS = {
+  adjust: 'The event time is moved to the tolerance limit.', clamp: 'The event time is moved to the tolerance limit.', drop: 'The record is discarded.',
+  side_output: 'The record goes to the topic for late records.', accept: 'The record keeps its event time.',
+};
 const same = (/** @type {PipelineInput} */ a, /** @type {PipelineInput} */ b) => JSON.stringify(a) === JSON.stringify(b);
 
 /** @param {{ name: string, signal: AbortSignal, pipeline: () => Pipeline | null, changed: () => void, done: (p: Pipeline | null) => void, remove: () => void }} o */
@@ -35,7 +39,7 @@ export function editing(o) {
     if (typeof body?.query === 'string' && !same(body, state.body)) Object.assign(state, { base, body, restored: true });
   } catch { /* kept by another version */ }
 
-  const known = fields({ signal, inputs: () => state.body.inputs ?? {} }), tried = trial({ name, signal, changed });
+  const known = fields({ signal, inputs: () => state.body.inputs ?? {}, changed }), tried = trial({ name, signal, changed });
   const text = editor({
     label: 'Query', value: state.body.query, signal, enter: () => apply(), complete: (word, before) => known.complete(word, before, text.value),
     change: (query) => { state.body = { ...state.body, query }; typed(); },
@@ -66,8 +70,8 @@ export function editing(o) {
       if (e instanceof Failure && e.status !== 501) state.error = e;
     }
     state.checking = false;
-    const warnings = (state.check?.warnings ?? []).map((w) => ({ ...(typeof w === 'string' ? { message: w } : w), warning: true }));
-    text.mark([...(state.check?.errors ?? []), ...warnings].map((m) => ({ ...m, message: sentence(m.message) })));
+    const warnings = (state.check?.warningDetails ?? []).map((w) => ({ ...w, warning: true }));
+    text.mark([...(state.check?.errors ?? []), ...warnings]);
     changed();
   }
 
@@ -80,10 +84,10 @@ export function editing(o) {
       /** @type {Pipeline} */
       const p = await call('PUT', path`pipelines/${name}`, { body: state.body });
       forget();
-      said.set([`${name} is applied`, ...(p.starts ?? []).map((s) => `It ${s.text}`)].join('. '));
+      said.set([`Applied pipeline ${name}`, ...(p.starts ?? []).map((s) => `The pipeline ${s.text}`)].join('. '));
       o.done(p);
     } catch (e) {
-      if (e instanceof Failure && e.line) text.mark([{ line: e.line, column: e.column, message: sentence(e.message), expected: e.expected }]);
+      if (e instanceof Failure && e.line) text.mark([{ line: e.line, column: e.column, message: e.message, expected: e.expected }]);
       else state.error = e;
     }
     state.saving = false;
@@ -111,27 +115,28 @@ export function editing(o) {
   function kept() {
     const p = o.pipeline(), c = state.check, open = (p?.partitions ?? []).reduce((n, q) => Math.max(n, q.openWindows), 0);
     if (!c || c.errors.length || !p || !open) return '';
-    return c.keepsWindows ? h('span', {}, 'Open windows go on.') : h('span', { class: 'late' }, `${count(open)} open ${open === 1 ? 'window is' : 'windows are'} dropped: counting begins anew with what comes then.`);
+    return c.keepsWindows ? h('span', {}, 'Applying this change keeps the open windows.') : h('span', { class: 'late' }, `Applying this change discards ${counted(open, 'open window')}. New windows contain only the records that arrive afterwards.`);
   }
 
   function parts() {
     const p = o.pipeline(), c = state.check, wrong = c?.errors.length ?? 0, other = p && state.base && !state.saving && !same(definition(p), state.base) && !same(definition(p), state.body);
     const changes = !p || !same(definition(p), state.body);
-    const verdict = state.checking ? 'checking …' : !c ? '' : wrong ? h('span', { class: 'bad' }, `${wrong} ${wrong === 1 ? 'mistake' : 'mistakes'}`) : ['no mistakes', c.source && `, reads ${c.source}`, c.into.length > 0 && `, writes to ${c.into.join(', ')}`];
+    const verdict = state.checking ? 'Checking …' : !c ? '' : wrong ? h('span', { class: 'bad' }, counted(wrong, 'error'))
+      : [c.warnings.length ? h('span', { class: 'late' }, counted(c.warnings.length, 'warning')) : 'No errors', '.', c.source && ` The query reads ${c.source}${c.into.length ? ` and writes to ${c.into.join(', ')}` : ''}.`];
     return [
       h('section', { class: 'sheet edited' },
         h('div', { class: 'bar' }, h('h2', {}, p ? 'Query' : 'New pipeline'), h('small', { role: 'status' }, verdict),
           h('span', { class: 'end' },
-            h('button', { type: 'button', disabled: wrong > 0, click: () => attempt(3600_000) }, 'Try on the last hour'),
-            h('button', { type: 'button', disabled: wrong > 0, click: () => attempt(0) }, 'Try on live data'))),
-        other && h('div', { class: 'problem yet', role: 'alert' }, h('p', {}, 'Somebody changed this pipeline while you wrote. What you typed is still here.'),
-          h('button', { type: 'button', click: () => take(definition(/** @type {Pipeline} */ (p))) }, 'Take theirs'), ' ', h('button', { type: 'button', click: () => { state.base = definition(/** @type {Pipeline} */ (p)); changed(); } }, 'Keep mine')),
-        state.restored && h('p', { class: 'empty' }, 'This is what you typed last, and did not apply.'),
-        h('div', { class: 'editing' }, text.node, settings()),
+            h('button', { type: 'button', disabled: wrong > 0, click: () => attempt(3600_000) }, 'Dry run on the last hour'),
+            h('button', { type: 'button', disabled: wrong > 0, click: () => attempt(0) }, 'Dry run on live data'))),
+        other && h('div', { class: 'problem yet', role: 'alert' }, h('p', {}, 'Someone else changed this pipeline while you were editing it. Your draft is still in the editor.'),
+          h('button', { type: 'button', click: () => take(definition(/** @type {Pipeline} */ (p))) }, 'Load their version'), ' ', h('button', { type: 'button', click: () => { state.base = definition(/** @type {Pipeline} */ (p)); changed(); } }, 'Keep my draft')),
+        state.restored && h('p', { class: 'empty' }, 'Your last draft was restored. This draft has not been applied.'),
+        h('div', { class: 'editing' }, h('div', {}, text.node, known.list(text.insert), h('p', { class: 'shortcuts' }, h('small', {}, 'Ctrl+Space shows suggestions. Ctrl+Enter applies the query.'))), settings()),
         state.error ? problem(state.error) : null,
         h('div', { class: 'bar foot' }, h('span', {}, kept()), h('span', { class: 'end' },
-          p && h('button', { type: 'button', class: 'bad', click: o.remove }, 'Delete …'),
-          h('button', { type: 'button', click: discard }, p ? 'Discard' : 'Cancel'),
+          p && h('button', { type: 'button', class: 'bad', click: o.remove }, 'Delete pipeline …'),
+          h('button', { type: 'button', click: discard }, p ? 'Discard changes' : 'Cancel'),
           h('button', { type: 'button', class: 'go', disabled: wrong > 0 || state.saving || Boolean(other) || !changes, click: apply }, state.saving ? 'Applying …' : 'Apply'))),
         command('pipeline', 'apply', operand(name), '-f', 'query.sql', ...flags())),
       tried.open && tried.parts(),
@@ -148,17 +153,17 @@ export function editing(o) {
 
   function settings() {
     const b = state.body, put = (/** @type {Partial<PipelineInput>} */ change) => { state.body = { ...state.body, ...change }; typed(); };
-    const rule = (/** @type {string} */ title, /** @type {'late' | 'outOfOrder' | 'early'} */ by, /** @type {'onLate' | 'onOutOfOrder' | 'onEarly'} */ on, /** @type {string} */ usual, /** @type {[string, string][]} */ actions) => h('div', { class: 'rule' },
-      h('label', {}, title, h('input', { value: b[by] ?? usual, size: 6, spellcheck: 'false', autocomplete: 'off', 'aria-invalid': isNaN(span(b[by] ?? usual)), input: (e) => put({ [by]: e.currentTarget.value.trim() }) })),
-      h('select', { 'aria-label': `what happens to records that are ${title}`, value: b[on] ?? actions[0][0], change: (e) => put({ [on]: e.currentTarget.value }) }, actions.map(([value, words]) => h('option', { value }, words))));
-    /** @type {[string, string][]} */
-    const moved = [['adjust', 'move'], ['drop', 'drop'], ['side_output', 'put aside'], ['accept', 'accept']];
+    const rule = (/** @type {string} */ title, /** @type {'late' | 'outOfOrder' | 'early'} */ by, /** @type {'onLate' | 'onOutOfOrder' | 'onEarly'} */ on, /** @type {string} */ usual, /** @type {string[]} */ actions) => h('div', { class: 'rule' },
+      h('label', {}, `${title} tolerance`, h('input', { value: b[by] ?? usual, size: 6, spellcheck: 'false', autocomplete: 'off', 'aria-invalid': isNaN(span(b[by] ?? usual)), input: (e) => put({ [by]: e.currentTarget.value.trim() }) })),
+      h('label', {}, `${title} action`, h('select', { value: b[on] ?? actions[0], change: (e) => put({ [on]: e.currentTarget.value }) }, actions.map((value) => h('option', { value }, value)))),
+      h('small', {}, ACTIONS[b[on] ?? actions[0]]));
+    const lateActions = ['adjust', 'drop', 'side_output', 'accept'];
     return h('div', { class: 'settings' },
       timed(b.query) ? [
-        rule('late by', 'late', 'onLate', '5s', moved), rule('out of order by', 'outOfOrder', 'onOutOfOrder', '0s', moved),
-        rule('early by', 'early', 'onEarly', '5m', [['side_output', 'put aside'], ['drop', 'drop'], ['clamp', 'move']]),
-      ] : h('p', {}, 'A record’s time is that of its arrival, so none is late. With ', h('code', {}, 'TIMESTAMP BY'), ' after the source it is the record’s own.'),
-      h('label', {}, 'the topic is partitioned by', h('input', { value: b.key ?? 'deviceId', spellcheck: 'false', autocomplete: 'off', input: (e) => put({ key: e.currentTarget.value.trim() }) })));
+        rule('Late', 'late', 'onLate', '5s', lateActions), rule('Out-of-order', 'outOfOrder', 'onOutOfOrder', '0s', lateActions),
+        rule('Early', 'early', 'onEarly', '5m', ['side_output', 'drop', 'clamp']),
+      ] : h('p', {}, 'This query uses arrival time, so no record can be late. To use a timestamp from the record instead, add ', h('code', {}, 'TIMESTAMP BY'), ' and the field name after the source.'),
+      h('label', {}, 'Partition key of the source topic', h('input', { value: b.key ?? 'deviceId', spellcheck: 'false', autocomplete: 'off', input: (e) => put({ key: e.currentTarget.value.trim() }) })));
   }
 
   /** @param {number} back */

@@ -2,17 +2,15 @@
 
 import { href } from '../base/address.js';
 import { lines, path } from '../base/api.js';
-import { count, iso, json } from '../base/format.js';
+import { count, iso, json, ms } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { command, operand, time } from '../base/parts.js';
 import { endColumn } from './pipeline-query.js';
+import { isTime } from './telemetry-time.js';
 
 /** @typedef {import('../api').LogRecord} LogRecord */
 const SHOWN = 12;
-
-/** @param {string} text */
-export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? '' : '.');
 
 /** @param {{ signal: AbortSignal, changed: () => void, news: () => void }} o news: of rows that came by themselves */
 export function outcome({ signal, changed, news }) {
@@ -58,21 +56,27 @@ export function outcome({ signal, changed, news }) {
     if (!Object.is(wanted, state.of)) queueMicrotask(() => { if (!Object.is(wanted, state.of)) ofWindow(wanted, column); });
     const list = (isFinite(wanted) && state.ofWindow) || state.rows;
     return h('section', { class: 'sheet' },
-      h('div', { class: 'bar' }, h('h2', {}, 'Rows'), h('small', {}, isFinite(wanted) && state.ofWindow ? ['of the window to ', time(end, { day: false })] : 'the newest'),
-        h('span', { class: 'end' }, into.map((t) => (into.length > 1 ? h('button', { type: 'button', 'aria-pressed': t === state.topic, click: () => output(t) }, t) : h('a', { href: href('topics', t) }, t))))),
-      state.failed ? h('p', { class: 'empty' }, state.failed) : list.length ? h('div', { class: 'scroll' }, table(list)) : h('p', { class: 'empty' }, shown?.step ? 'Rows appear here when a window closes.' : 'Rows appear here as soon as a record gives one.'),
+      h('div', { class: 'bar' }, h('h2', {}, 'Result rows'), h('small', {}, isFinite(wanted) && state.ofWindow ? ['Window ending at ', time(end, { day: false })] : 'Newest first'),
+        h('span', { class: 'end' }, into.map((t) => (into.length > 1 ? h('button', { type: 'button', 'aria-pressed': t === state.topic, click: () => output(t) }, t) : h('a', { href: href('topics', t) }, `Show all rows in topic ${t}`))))),
+      state.failed ? h('p', { class: 'empty' }, state.failed) : list.length ? h('div', { class: 'scroll' }, table(list)) : h('p', { class: 'empty' }, shown?.step ? 'There are no rows yet. Rows appear when a window closes.' : 'There are no rows yet. A row appears for each record that matches the query.'),
       command('tail', operand(state.topic || 'TOPIC')));
   }
 
-  return { rows };
+  /** The end of the newest window that has a row in the table; -Infinity if it isn't known. @param {import('../api').Pipeline} p */
+  function newestEnd(p) {
+    const column = endColumn(p.query);
+    return Math.max(...state.rows.map((r) => ms(column ? Object(r.value)[column] : null)).filter(isFinite));
+  }
+
+  return { rows, newestEnd };
 }
 
 /** Rows as a table of their members. @param {{ key: string | null, value: unknown }[]} list @param {number} [most] columns */
-export function table(list, most = 8) {
+export function table(list, most = 32) {
   const columns = [...new Set(list.flatMap((r) => (r.value && typeof r.value === 'object' ? Object.keys(r.value) : [])))].slice(0, most);
-  const cell = (/** @type {any} */ v) => (typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (/^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(v) ? time(v) : v.slice(0, 200)) : json(v, { longest: 200 }));
+  const cell = (/** @type {any} */ v) => (typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (isTime(v) ? time(v) : v.slice(0, 200)) : json(v, { longest: 200 }));
   const numbers = new Set(columns.filter((c) => list.every((r) => ['number', 'undefined'].includes(typeof (/** @type {any} */ (r.value))?.[c]))));
   if (!columns.length) return h('table', {}, h('tbody', {}, list.map((r) => h('tr', {}, h('td', { class: 'm' }, r.key), h('td', { class: 'm' }, json(r.value, { longest: 200 }))))));
-  return h('table', { class: 'rows-out' }, h('thead', {}, h('tr', {}, columns.map((c) => h('th', { class: numbers.has(c) ? 'n' : '' }, c)), h('th', { class: 'rest' }))),
+  return h('table', { class: 'rows-out' }, h('thead', {}, h('tr', {}, columns.map((c) => h('th', { class: numbers.has(c) ? 'n' : '' }, c)), h('td', { class: 'rest' }))),
     h('tbody', {}, list.map((r) => h('tr', {}, columns.map((c) => h('td', { class: numbers.has(c) ? 'm n' : 'm' }, Object.hasOwn(Object(r.value), c) ? cell(/** @type {any} */ (r.value)[c]) : '')), h('td', { class: 'rest' })))));
 }

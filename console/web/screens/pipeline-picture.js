@@ -4,7 +4,7 @@
 //   const time = picture({ line, signal, choose: (end) => … });
 //   page.append(time.node); time.show({ timed: true });
 
-import { clock, count, iso } from '../base/format.js';
+import { clock, count, iso, when } from '../base/format.js';
 import { draw, h, keep } from '../base/nodes.js';
 import { TOP, axis, clocks, clocksHeight, grid, marks } from './pipeline-axis.js';
 import { stage } from './pipeline-canvas.js';
@@ -70,29 +70,30 @@ export function picture(o) {
   function tell() {
     toldAt = performance.now();
     if (!shown) return;
-    const { step, mark } = shown, end = chosen();
+    const { step, mark, written } = shown, end = chosen(), open = (/** @type {number} */ at) => (at <= written ? 'closing' : 'open');
+    const instant = (/** @type {number} */ t) => (isFinite(t) ? h('time', { datetime: iso(t) }, when(t)) : 'none yet');
     if (step && !small) {
       slider.setAttribute('role', 'slider');
       slider.setAttribute('aria-label', 'Window');
       slider.setAttribute('aria-orientation', 'vertical');
       slider.setAttribute('aria-valuenow', String(Math.round(end / 1000) || 0));
-      slider.setAttribute('aria-valuetext', isFinite(end) ? `to ${clock(end)}, ${end <= mark ? 'closed' : 'open'}` : 'none yet');
+      slider.setAttribute('aria-valuetext', isFinite(end) ? `ending at ${clock(end)}, ${end <= mark ? 'closed' : open(end)}` : 'no window yet');
     } else {
       slider.setAttribute('role', 'img');
-      slider.setAttribute('aria-label', step ? 'Windows in event time' : 'Records in and rows out, a second');
+      slider.setAttribute('aria-label', step ? 'Windows in event time' : 'Input records and result rows per second');
       for (const name of ['aria-valuenow', 'aria-valuetext', 'aria-orientation']) slider.removeAttribute(name);
     }
     const list = [...step?.windows.values() ?? []].slice(-30), partitions = shown.moment.partitions.filter((p) => !p.merges);
     draw(marksTable, () => [
-      h('caption', {}, 'Watermarks, the last ones first'),
-      h('thead', {}, h('tr', {}, ['partition', 'watermark', 'newest event'].map((c) => h('th', {}, c)))),
-      h('tbody', {}, partitions.sort((a, b) => a.mark - b.mark).slice(0, 16).map((p) => h('tr', {}, [p.partition, iso(p.mark) || 'none yet', iso(p.newest)].map((c) => h('td', {}, c))))),
+      h('caption', {}, 'Watermark of each partition, slowest first'),
+      h('thead', {}, h('tr', {}, ['Partition', 'Watermark', 'Newest event time'].map((c) => h('th', {}, c)))),
+      h('tbody', {}, partitions.sort((a, b) => a.mark - b.mark).slice(0, 16).map((p) => h('tr', {}, [p.partition, instant(p.mark), instant(p.newest)].map((c) => h('td', {}, c))))),
     ]);
     draw(table, () => [
-      h('caption', {}, step ? 'Windows' : 'Flow'),
-      h('thead', {}, h('tr', {}, (step ? ['end', 'state', 'records', 'rows'] : ['time', 'records', 'rows']).map((c) => h('th', {}, c)))),
-      h('tbody', {}, step ? list.map((w) => h('tr', { key: w.end }, [iso(w.end), w.closed ? 'closed' : 'open', count(w.records), w.closed ? count(w.rows) : ''].map((c) => h('td', {}, c))))
-        : o.line.counts.slice(-20).map((c) => h('tr', { key: c.now }, [iso(c.now), count(c.in), count(c.out)].map((one) => h('td', {}, one))))),
+      h('caption', {}, step ? 'Windows' : 'Total input records and result rows'),
+      h('thead', {}, h('tr', {}, (step ? ['Window end', 'State', 'Records', 'Rows'] : ['Time', 'Records', 'Rows']).map((c) => h('th', {}, c)))),
+      h('tbody', {}, step ? list.map((w) => h('tr', { key: w.end }, [instant(w.end), w.closed ? 'closed' : open(w.end), count(w.records), w.closed ? count(w.rows) : ''].map((c) => h('td', {}, c))))
+        : o.line.counts.slice(-20).map((c) => h('tr', { key: c.now }, [instant(c.now), count(c.in), count(c.out)].map((one) => h('td', {}, one))))),
     ]);
   }
 

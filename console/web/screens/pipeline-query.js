@@ -34,18 +34,19 @@ export function query(text) {
   return h('pre', { class: 'sql' }, parts, text.slice(at));
 }
 
-/** @type {Record<string, string>} */
-const actions = { adjust: 'moved', clamp: 'moved', drop: 'dropped', side_output: 'put aside', accept: 'accepted' };
 /** @param {import('../api').Pipeline} p */
 export function policies(p) {
-  const fact = (/** @type {string} */ name, /** @type {string | undefined} */ by, /** @type {string | undefined} */ action) => [h('dt', {}, name), h('dd', { class: 'm' }, `${span(by) ? duration(span(by)).replace('.0 s', ' s') : '0 s'} · ${actions[action ?? ''] ?? action}`)];
+  const fact = (/** @type {string} */ name, /** @type {string | undefined} */ by, /** @type {string | undefined} */ action) => [h('dt', {}, name), h('dd', { class: 'm' }, `${span(by) ? duration(span(by)).replace('.0 s', ' s') : '0 s'}${action ? `, then ${action}` : ''}`)];
   return h('section', {}, h('dl', {},
-    timed(p.query) ? [fact('late', p.late, p.onLate), fact('out of order', p.outOfOrder, p.onOutOfOrder), fact('early', p.early, p.onEarly)]
-      : [h('dt', {}, 'time of a record'), h('dd', {}, 'its arrival')],
-    p.grace && [h('dt', {}, 'grace'), h('dd', { class: 'm' }, p.grace)],
-    p.key && p.key !== 'deviceId' && [h('dt', {}, 'partitioned by'), h('dd', { class: 'm' }, p.key)],
+    timed(p.query) ? [fact('Late tolerance', p.late, p.onLate), fact('Out-of-order tolerance', p.outOfOrder, p.onOutOfOrder), fact('Early tolerance', p.early, p.onEarly)]
+      : [h('dt', {}, 'Records are timed by'), h('dd', {}, 'arrival time')],
+    p.grace && [h('dt', {}, 'Grace period'), h('dd', { class: 'm' }, p.grace)],
+    p.key && p.key !== 'deviceId' && [h('dt', {}, 'Partition key'), h('dd', { class: 'm' }, p.key)],
     Object.entries({ ...p.inputs, ...p.outputs }).map(([name, topic]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, topic)])));
 }
+
+/** A pipeline's state as a word with a colour. @param {import('../api').Pipeline} p */
+export const pipelineState = (p) => h('span', { class: `status ${p.state === 'running' ? 'good' : p.state === 'suspended' ? 'fail' : 'warn'}` }, p.state);
 
 /** 5m for 5m0s. @param {string | undefined} text */
 const brief = (text) => text?.replace(/(?<=m)0s$/, '').replace(/(?<=h)0m$/, '');

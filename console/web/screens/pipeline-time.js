@@ -16,7 +16,8 @@ import { ms, span } from '../base/format.js';
  * @typedef {{ name: string, size: number, hop: number, windows: Map<number, Window_>, first: number, last: number }} Step times in ms; windows by their end
  * @typedef {{ event: number, arrival: number, key: string, partition: number, ruling: string, reason: string, id: string, seen: number }} Dot
  * @typedef {{ when: number, now: number, partitions: Clocks[], steps: Step[], policies: { late: number, outOfOrder: number, early: number }, mark: number, last: Clocks | null,
- *   waits: Clocks | null, in: number, out: number, adjusted: number, dropped: number }} Moment
+ *   waits: Clocks | null, written: number, in: number, out: number, adjusted: number, dropped: number }} Moment
+ *   written: some partition has written the rows of the windows that end up to this time;
  *   mark: the least watermark; last: whose it is; waits: a partition with records of which none was read
  */
 
@@ -38,13 +39,16 @@ export function moment(t, when) {
     if (isFinite(p.mark)) last = !last || p.mark < last.mark ? p : last;
     else if (p.lag > 0) waits ??= p;
   }
+  // Each partition writes its rows when its own watermark passes, without waiting for the others.
+  const writers = partitions.some((p) => p.merges) ? partitions.filter((p) => p.merges) : partitions;
+  const written = writers.reduce((most, p) => (p.mark > most ? p.mark : most), -Infinity);
   const sum = (/** @type {'in' | 'out' | 'adjusted' | 'dropped'} */ what) => t.partitions.reduce((n, p) => n + p[what], 0);
   const steps = (t.steps?.length ? t.steps : t.size ? [{ name: '', size: t.size, hop: t.hop, windows: t.windows }] : []).map((s) => {
     const list = s.windows.map((w) => ({ end: ms(w.end), start: ms(w.start), closed: w.closed, records: w.records, keys: w.keys, rows: w.rows }));
     return { name: s.name ?? '', size: span(s.size), hop: span(s.hop ?? s.size), windows: new Map(list.map((w) => [w.end, w])), first: list[0]?.end ?? NaN, last: list.at(-1)?.end ?? NaN };
   });
   return {
-    when, now: ms(t.now), partitions, steps, last, waits, mark: last?.mark ?? NaN,
+    when, now: ms(t.now), partitions, steps, last, waits, written, mark: last?.mark ?? NaN,
     policies: { late: span(t.policies.late ?? '0'), outOfOrder: span(t.policies.outOfOrder ?? '0'), early: span(t.policies.early ?? '0') },
     in: sum('in'), out: sum('out'), adjusted: sum('adjusted'), dropped: sum('dropped'),
   };
@@ -68,7 +72,9 @@ export function timeline({ tried = false } = {}) {
   const dots = new Map();
   /** @type {{ now: number, in: number, out: number }[]} */
   let counts = [];
-  let gap = 250;
+  let gap = 250, rowsUntil = -Infinity;
+  // Not interpolated: rows reach the page at once, while the picture runs a little behind.
+  const written = () => Math.max(moments.at(-1)?.written ?? -Infinity, moments.at(-1)?.steps.length === 1 ? rowsUntil : -Infinity);
   const clock = () => Date.now() - (tried ? 0 : Math.min(...ahead));
 
   return {
@@ -99,6 +105,10 @@ export function timeline({ tried = false } = {}) {
       while (counts.length > 2 && next.now - counts[0].now > REMEMBERED) counts.shift();
     },
     get newest() { return moments.at(-1); },
+    /** Windows that end up to this time have rows, even if a slower partition still has them open. */
+    get written() { return written(); },
+    /** Notes the end of the newest window whose rows the page shows. @param {number} end */
+    sawRows(end) { rowsUntil = end; },
     dots, get counts() { return counts; },
     /** How many a second, over at least so long; null until that is known. @param {'in' | 'out'} what @param {number} [over] in ms */
     rate(what, over = 5000) {
@@ -120,7 +130,7 @@ export function timeline({ tried = false } = {}) {
       for (const w of a.steps[Math.min(step, a.steps.length - 1)]?.windows.values() ?? []) if (w.closed && w.end > passed) passed = w.end;
       const mark = between(a.mark, b.mark, share), rest = tried ? 0 : Math.max(0, when - b.when);
       const pace = a === b ? 1 : (b.mark - a.mark) / (b.when - a.when); // of event time, NaN before there is a watermark
-      return { pace, now: between(a.now, b.now, share) + rest, mark: passed > mark ? passed : mark, moment: b, before: a, share, step: windows };
+      return { pace, written: written(), now: between(a.now, b.now, share) + rest, mark: passed > mark ? passed : mark, moment: b, before: a, share, step: windows };
     },
   };
 }

@@ -1,10 +1,11 @@
-// A trial of a pipeline that is not applied: what it would have made of the records that were
-// there, in the same picture. It writes nothing.
+// A dry run of a pipeline definition over stored records, shown in the same picture as a running
+// pipeline. It writes nothing.
 //
-// The node runs a definition over records that have arrived. A trial on live data is such runs
+// The node runs a definition over records that have arrived. A dry run on live data repeats such runs
 // over the last minutes, one after another.
 
 import { Failure, events, path, request } from '../base/api.js';
+import { sentence } from '../base/editor.js';
 import { clock, count, counted, duration } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { problem, waiting } from '../base/parts.js';
@@ -20,14 +21,14 @@ const SHOWN = 12, SHORT = 600_000;
 /** Live: how far back the first run begins, unless a window is longer. */
 const BEFORE = 60_000, LONGEST = 600_000;
 /** @type {Record<string, string>} */
-const cuts = { records: 'there are more records than a trial takes', memory: 'there are more bytes than a trial takes', time: 'it took too long' };
+const cuts = { records: 'record limit', memory: 'memory limit', time: 'time limit' };
 
 /** @param {{ name: string, signal: AbortSignal, changed: () => void }} o */
 export function trial({ name, signal, changed }) {
   const fresh = () => ({
     outputs: /** @type {Map<string, { n: number, rows: { key: string, value: any }[] }>} */ (new Map()),
     aside: /** @type {Map<string, { n: number, reason: string, detail: string, key: string, tone: string }>} */ (new Map()),
-    end: /** @type {{ records: number, rows: number, cut: string | null } | null} */ (null), took: 0,
+    end: /** @type {{ records: number, rows: number, cut: string | null, warningDetails?: import('../api').PipelineWarning[] } | null} */ (null), took: 0,
   });
   const state = { running: false, live: false, since: NaN, error: /** @type {unknown} */ (null), seen: fresh(), topic: '', began: false, chosen: NaN, back: 0, body: /** @type {PipelineInput} */ ({ query: '' }) };
   let mine = new AbortController(), line = timeline({ tried: true }), drawn = new AbortController();
@@ -104,23 +105,24 @@ export function trial({ name, signal, changed }) {
   function parts() {
     const { seen, live, running } = state, m = line.newest, topics = [...seen.outputs.keys()], topic = seen.outputs.has(state.topic) ? state.topic : topics[0], o = topic ? seen.outputs.get(topic) : undefined;
     const w = isFinite(state.chosen) ? m?.steps[0]?.windows.get(state.chosen) : undefined;
-    const words = running && !live ? (m ? `reading, at ${clock(m.now)}` : '') : live ? `live data since ${clock(state.since)}, told anew as it comes` : seen.end ? `${counted(seen.end.records, 'record')} gave ${count(seen.end.rows)} ${seen.end.rows === 1 ? 'row' : 'rows'}, in ${duration(seen.took)}` : '';
+    const words = running && !live ? (m ? `Reading records from ${clock(m.now)}` : '') : live ? `Showing live results since ${clock(state.since)}` : seen.end ? `Read ${counted(seen.end.records, 'record')} and produced ${counted(seen.end.rows, 'row')} in ${duration(seen.took)}` : '';
     return [
       h('section', { class: 'sheet tried' },
-        h('div', { class: 'bar' }, h('h2', {}, 'Trial'), h('small', { role: 'status' }, words, words && '. ', 'Nothing is written.'),
+        h('div', { class: 'bar' }, h('h2', {}, 'Dry run'), h('small', { role: 'status' }, words, words && '. ', 'A dry run does not write to any topic.'),
           h('span', { class: 'end' }, running && h('button', { type: 'button', click: () => { stop(); changed(); } }, 'Stop'), h('button', { type: 'button', click: close }, 'Close'))),
-        seen.end?.cut && h('p', { class: 'empty late' }, `It ended at ${m ? clock(m.now) : 'its bounds'}: ${cuts[seen.end.cut] ?? seen.end.cut}. `, !live && !running && state.back > SHORT && h('button', { type: 'button', click: () => run(state.body, SHORT) }, 'Try on the last 10 minutes')),
-        state.error ? problem(state.error) : !m ? waiting('Reading records') : time?.node,
-        w && h('p', { class: 'empty' }, `The window to ${clock(w.end)} ${w.closed ? `gave ${counted(w.rows, 'row')} of` : 'is open and holds'} ${counted(w.records, 'record')}.`)),
+        (seen.end?.warningDetails ?? []).map((warning) => h('p', { class: 'problem yet warning' }, warning.line ? `Warning at line ${warning.line}, column ${warning.column}: ` : 'Warning: ', sentence(warning.message))),
+        seen.end?.cut && h('p', { class: 'empty late' }, `The dry run reached its ${cuts[seen.end.cut] ?? seen.end.cut} and stopped${m ? ` at the records from ${clock(m.now)}` : ''}. `, !live && !running && state.back > SHORT && h('button', { type: 'button', click: () => run(state.body, SHORT) }, 'Dry run on the last 10 minutes')),
+        state.error ? problem(state.error) : !m ? waiting('Loading records') : time?.node,
+        w && h('p', { class: 'empty' }, `The window ending at ${clock(w.end)} ${w.closed ? `produced ${counted(w.rows, 'row')} from` : 'is still open and contains'} ${counted(w.records, 'record')}.`)),
       h('div', { class: 'split' },
         h('section', { class: 'sheet' },
-          h('div', { class: 'bar' }, h('h2', {}, 'Rows that it would give'), o && h('small', {}, `the last of ${count(o.n)}`),
+          h('div', { class: 'bar' }, h('h2', {}, 'Result rows of the dry run'), o && h('small', {}, `Newest ${count(o.rows.length)} of ${count(o.n)}`),
             topics.length > 1 && h('span', { class: 'end' }, topics.map((t) => h('button', { type: 'button', 'aria-pressed': t === topic, click: () => { state.topic = t; changed(); } }, t)))),
-          o ? h('div', { class: 'scroll' }, table(o.rows)) : h('p', { class: 'empty' }, running ? 'None yet.' : 'None. A window that is still open gives no rows; a condition may let nothing through.')),
-        h('section', { class: 'sheet' }, h('h2', {}, 'Would fall aside'),
-          m && m.adjusted > 0 && h('div', { class: 'reason', key: 'adjusted' }, h('p', { class: 'late' }, `${count(m.adjusted)} moved`), h('p', {}, h('small', {}, 'They are late or out of order, and count in the next open window.'))),
-          seen.aside.size ? [...seen.aside.values()].map((g) => h('div', { class: 'reason', key: g.reason }, h('p', { class: g.tone }, `${count(g.n)} ${called(g.reason)}`), h('p', {}, h('small', {}, g.detail && `${g.detail}. `, g.key && ['The first was of ', h('code', {}, g.key), '.']))))
-            : !m?.adjusted && h('p', { class: 'empty' }, running ? 'None yet.' : 'No record was late or unreadable.'))),
+          o ? h('div', { class: 'scroll' }, table(o.rows)) : h('p', { class: 'empty' }, running ? 'There are no rows yet.' : 'The query produced no rows. Either no record matched the query, or no window has closed yet.')),
+        h('section', { class: 'sheet' }, h('h2', {}, 'Late records and dead letters'),
+          m && m.adjusted > 0 && h('div', { class: 'reason', key: 'adjusted' }, h('p', { class: 'late' }, `${counted(m.adjusted, 'record')} adjusted`), h('p', {}, h('small', {}, 'These records were outside the time tolerances, so the pipeline adjusted their event time.'))),
+          seen.aside.size ? [...seen.aside.values()].map((g) => h('div', { class: 'reason', key: g.reason }, h('p', { class: g.tone }, `${called(g.reason)}: ${counted(g.n, 'record')}`), h('p', {}, h('small', {}, g.detail && `${sentence(g.detail)} `, g.key && ['The first record has the key ', h('code', {}, g.key), '.']))))
+            : !m?.adjusted && h('p', { class: 'empty' }, running ? 'There are no late records or dead letters so far.' : 'The dry run found no late records or dead letters.'))),
     ];
   }
   return { run, stop, close, parts, get open() { return state.began; }, get running() { return state.running; } };

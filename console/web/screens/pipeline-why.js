@@ -20,37 +20,38 @@ export const heldAs = (d) => ({ partition: d.partition, source: '', newest: ms(d
  * less what may be late, whichever is later. @param {Held} held @param {boolean} timed
  * @returns {[name: string, value: string, tone?: string][]} */
 export function sum(held, timed) {
-  const { newest, arrival, mark } = held, last = /** @type {[string, string, string]} */ (['watermark', clock(mark, 3), 'time']);
-  const less = (/** @type {number} */ by) => `−${(by / 1000).toFixed(3)}`;
-  if (!timed) return [['last arrival there', clock(arrival, 3)], last];
-  if (Math.abs(newest - held.outOfOrder - mark) <= 1) return [['newest event there', clock(newest, 3)], ...(held.outOfOrder ? [/** @type {[string, string]} */ (['less out of order', less(held.outOfOrder)])] : []), last];
-  if (Math.abs(arrival - held.late - mark) <= 1) return [['arrival clock there', clock(arrival, 3)], ['less late', less(held.late)], last];
-  return [['newest event there', clock(newest, 3)], [`less ${duration(newest - mark)}`, 'it never goes back'], last];
+  const { newest, arrival, mark } = held, last = /** @type {[string, string, string]} */ (['Watermark', clock(mark, 3), 'time']);
+  const less = (/** @type {number} */ by) => `−${(by / 1000).toFixed(3)} s`;
+  if (!timed) return [['Latest arrival time', clock(arrival, 3)], last];
+  if (Math.abs(newest - held.outOfOrder - mark) <= 1) return [['Newest event time', clock(newest, 3)], ...(held.outOfOrder ? [/** @type {[string, string]} */ (['Out-of-order tolerance', less(held.outOfOrder)])] : []), last];
+  if (Math.abs(arrival - held.late - mark) <= 1) return [['Latest arrival time', clock(arrival, 3)], ['Late tolerance', less(held.late)], last];
+  return [['Newest event time', clock(newest, 3)], last];
 }
 
-/** @param {{ end: number, now: number, mark: number, window?: import('./pipeline-time.js').Window_, held: Held | null, timed: boolean, key: string, detail: Detail | null, waits: import('./pipeline-time.js').Clocks | null }} o */
+/** @param {{ end: number, now: number, mark: number, written: number, window?: import('./pipeline-time.js').Window_, held: Held | null, timed: boolean, key: string, detail: Detail | null, waits: import('./pipeline-time.js').Clocks | null }} o */
 export function why(o) {
   const { end, mark, window: w, held, detail, key } = o, closed = detail && key ? detail.closed : w ? w.closed : end <= mark;
   const row = detail?.row, rows = w?.rows ?? 0;
   if (detail?.suspended) return h('p', { class: 'bad' }, `The pipeline is suspended: ${detail.suspended}`);
   if (closed) {
     return [
-      h('p', {}, key ? (row ? ['Closed. The row of ', h('code', {}, key), ` counts ${counted(row.records, 'record')}.`] : ['Closed. It has no row for ', h('code', {}, key), ': none of its records fell into the window.'])
-        : w ? `Closed. Its ${count(rows)} ${rows === 1 ? 'row is' : 'rows are'} in the topic; nothing changes them any more.` : 'Closed. No record fell into it, or it was before this node took over.'),
-      row && h('p', {}, h('a', { href: href('topics', row.topic, { key, record: `${row.partition}:${row.offset}` }) }, `${row.topic}, partition ${row.partition}, offset ${count(row.offset)}`)),
-      w && h('dl', {}, fact('records', count(w.records)), w.keys !== undefined && fact('groups', count(w.keys)), fact('rows', count(w.rows))),
+      h('p', {}, key ? (row ? ['Closed. The row for ', h('code', {}, key), ` is based on ${counted(row.records, 'record')}.`] : ['Closed. This window produced no row for ', h('code', {}, key), '.'])
+        : w ? `Closed. This window produced ${counted(rows, 'row')}.` : 'Closed. This window had no records, or it is too old for the node to have its statistics.'),
+      row && h('p', {}, h('a', { href: href('topics', row.topic, { key, record: `${row.partition}:${row.offset}` }) }, `Show the row in topic ${row.topic}`)),
+      w && h('dl', {}, fact('Records', count(w.records)), w.keys !== undefined && fact('Groups', count(w.keys)), fact('Rows', count(w.rows))),
     ];
   }
-  if (o.waits) return h('p', { class: 'late' }, `Open. Partition ${o.waits.partition} has ${count(o.waits.lag)} records that were not read yet; before that no window closes.`);
-  if (!held) return h('p', {}, 'No record was read yet.');
+  const closing = !(key && detail) && end <= o.written;
+  if (o.waits) return h('p', { class: 'late' }, `${closing ? 'Closing' : 'Open'}. This window cannot close until the pipeline has read ${counted(o.waits.lag, 'pending record')} in partition ${o.waits.partition}.`);
+  if (!held) return h('p', {}, 'The pipeline has not read any records yet.');
   const wait = end - held.mark, idle = end + (o.timed ? held.late : 0);
   return [
-    h('p', {}, wait > 0 ? ['Open. It closes when the watermark passes ', h('span', { class: 'm' }, clock(end, 3)), `, in about ${duration(Math.ceil(wait / 1000) * 1000).replace('.0 s', ' s')}.`] : 'Its end has passed. It closes as soon as all partitions have handed on their part.'),
+    h('p', {}, wait > 0 ? [closing ? 'Closing. Some partitions have already written their rows for this window. The other rows follow when the slowest watermark passes ' : 'Open. This window closes when the watermark passes ', h('span', { class: 'm' }, clock(end, 3)), `, in about ${duration(Math.ceil(wait / 1000) * 1000).replace('.0 s', ' s')}.`] : 'Closing. The watermark has passed the end of this window, and the pipeline is collecting the results from all partitions.'),
     h('dl', {},
-      fact('held by', `partition ${held.partition}`),
+      fact(key && detail ? 'Partition of this key' : 'Slowest partition', String(held.partition)),
       sum(held, o.timed).map(([name, value, tone]) => fact(name, value, tone)),
-      held.lag > 0 ? fact('still to read', `${counted(held.lag, 'record')}`, 'late') : wait > 0 && fact('if nothing more comes', `closes ${clock(idle)}`),
-      w && fact('holds', `${counted(w.records, 'record')}`)),
+      held.lag > 0 ? fact('Lag', counted(held.lag, 'record'), 'late') : wait > 0 && fact('Without new data, closes at', clock(idle)),
+      w && fact('Records so far', count(w.records))),
   ];
 }
 

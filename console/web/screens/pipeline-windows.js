@@ -81,7 +81,7 @@ export function windows(s, a, shown, step, top, memory) {
     g.lineTo(from, y + BAR - 0.5);
     g.stroke();
     g.setLineDash([]);
-    label(s, a, { y: y + 12, from, to, fill, after: Math.max(a.x(now), a.at) + 8, ink: turn > 0.5 ? ink.paper : ink['ink-2'], closed, passed, wait: end - mark, w });
+    label(s, a, { y: y + 12, from, to, fill, after: Math.max(a.x(now), a.at) + 8, ink: turn > 0.5 ? ink.paper : ink['ink-2'], closed, passed: passed || end <= shown.written, wait: end - mark, w });
   }
   g.globalAlpha = 1;
   for (const end of memory.turned.keys()) if (end < mark - 100 * step.hop) memory.turned.delete(end);
@@ -92,23 +92,23 @@ function label(s, a, { y, from, to, fill, after, ink: own, closed, passed, wait,
   const { ink } = s, wide = (/** @type {string} */ text) => text.length * LETTER + 12;
   const held = `${count(w?.records ?? 0)} ${w?.records === 1 ? 'record' : 'records'}`;
   if (closed) {
-    const texts = !w ? ['no records', 'none'] : [`${held} → ${count(w.rows)} ${w.rows === 1 ? 'row' : 'rows'}`, `${count(w.records)} → ${count(w.rows)}`, `→ ${count(w.rows)}`];
+    const texts = !w ? ['no records', 'empty'] : [`${held} → ${count(w.rows)} ${w.rows === 1 ? 'row' : 'rows'}`, `${count(w.records)} → ${count(w.rows)}`, `→ ${count(w.rows)}`];
     if (to <= a.left) return;
     const fits = texts.find((text) => wide(text) < to - from);
     if (fits) write(s, fits, to - 6, y, own, 'right');
     else if (to + wide(texts[0]) < a.at) write(s, texts[0], to + 6, y, ink['ink-2']);
     return;
   }
-  if (passed) { // the other partitions have yet to hand on their part
-    write(s, wide(`${held}, closing`) < fill ? `${held}, closing` : 'closing', to - 6, y, ink['ink-2'], 'right');
+  if (passed) { // Not all partitions have closed the window yet.
+    write(s, wide(`${held}, closing`) < fill ? `${held}, closing` : 'closing', Math.min(to, a.at) - 6, y, ink['ink-2'], 'right');
     return;
   }
   const left = duration(Math.ceil(wait / 1000) * 1000).replace('.0 s', ' s');
   if (wide(held) < fill) {
     write(s, held, a.at - 8, y, ink['ink-2'], 'right');
-    if (after + wide(left) < to) write(s, left, after, y, ink['ink-2']);
+    if (after + wide(left) < to) write(s, after + wide(`closes in ${left}`) < to ? `closes in ${left}` : left, after, y, ink['ink-2']);
   } else {
-    const x = Math.max(after, from + 8), text = [`${left}, ${held}`, left].find((one) => x + wide(one) < to + 6);
+    const x = Math.max(after, from + 8), text = [`${held}, closes in ${left}`, `closes in ${left}`, left].find((one) => x + wide(one) < to + 6);
     if (text) write(s, text, x, y, ink['ink-2']);
   }
 }

@@ -2,7 +2,8 @@
 
 import { amend, go, href } from '../base/address.js';
 import { call, get, path } from '../base/api.js';
-import { count, duration, iso, ms } from '../base/format.js';
+import { sentence } from '../base/editor.js';
+import { clock, count, counted, duration, iso, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
@@ -13,7 +14,7 @@ import { fallen } from './pipeline-aside.js';
 import { editing } from './pipeline-edit.js';
 import { outcome } from './pipeline-outcome.js';
 import { picture } from './pipeline-picture.js';
-import { definition, policies, query, timed } from './pipeline-query.js';
+import { definition, pipelineState, policies, query, timed } from './pipeline-query.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
 import { reading } from './pipelines-reading.js';
@@ -44,8 +45,9 @@ export async function open(page, place, signal) {
   const redraw = view(page, signal, () => {
     waits = false;
     const p = state.pipeline;
+    if (p) line.sawRows(came.newestEnd(p));
     if (state.error) return [title(null), problem(state.error, load)];
-    if (!p && !state.edited) return [title(null), state.gone ? missing() : waiting('Reading the pipeline')];
+    if (!p && !state.edited) return [title(null), state.gone ? missing() : waiting('Loading the pipeline')];
     return [
       title(p),
       p && trouble(p),
@@ -63,24 +65,24 @@ export async function open(page, place, signal) {
     const from = [...new Set((p?.partitions ?? []).map((q) => q.source ?? ''))].filter((s) => !s.endsWith('.shuffle'));
     const sources = from.filter(Boolean).length ? from : [p?.source ?? ''], on = p?.partitions?.filter((q) => q.source === sources[0]).length ?? 0;
     return h('div', { class: 'title' }, h('h1', {}, name),
-      p && h('span', {}, p.state === 'running' ? 'running' : h('b', { class: p.state === 'suspended' ? 'bad' : 'late' }, p.state), on > 0 && ` on ${on} ${on === 1 ? 'partition' : 'partitions'}`, ' of ',
-        list(sources.map(source)), p.into?.length ? [', writes to ', list(p.into.map((t) => h('a', { href: href('topics', t) }, t)))] : ''),
+      p && h('span', {}, pipelineState(p), ' Reads ',
+        list(sources.map(source)), on > 0 && ` (${counted(on, 'partition')})`, p.into?.length ? [p.into.length === 1 ? ' and writes to the topic ' : ' and writes to the topics ', list(p.into.map((t) => h('a', { href: href('topics', t) }, t)))] : '', '.'),
       p && !state.edited && h('span', { class: 'end' },
         h('button', { type: 'button', click: () => edit() }, 'Edit query ', h('kbd', { 'aria-hidden': 'true' }, 'e')),
-        h('button', { type: 'button', click: () => edit(true) }, 'Try on the last hour')));
+        h('button', { type: 'button', click: () => edit(true) }, 'Dry run on the last hour')));
   }
 
   /** What keeps the pipeline from running, and what is probably not meant. @param {Pipeline} p */
   function trouble(p) {
-    const cause = p.cause ?? 'the node gives no cause';
+    const cause = p.cause ?? 'the node did not report a cause';
     return [
       p.state === 'suspended' && h('div', { class: 'problem', role: 'alert', key: 'suspended' },
         h('p', {}, h('b', {}, 'Suspended'), `: ${cause}.`),
-        h('p', {}, 'Its rows were refused, so its windows have ended; other pipelines go on. See that ', list((p.into ?? []).map((t) => h('a', { href: href('topics', t) }, t))), ' is there and takes rows. Records that arrive meanwhile are skipped. Once applied, the pipeline begins with the records that come then.'),
+        h('p', {}, 'The pipeline could not write its rows and has discarded its open windows. Other pipelines are not affected. Check that the hub can write to ', list((p.into ?? []).map((t) => h('a', { href: href('topics', t) }, t))), ', then apply the pipeline again. The pipeline skips all records that arrive while it is suspended.'),
         h('button', { type: 'button', click: again }, 'Apply again'), state.failed && h('p', { class: 'bad' }, state.failed)),
-      p.state === 'waiting' && h('div', { class: 'problem yet', role: 'status', key: 'waiting' }, h('p', {}, h('b', {}, 'Waiting'), `: ${cause}. It begins by itself.`)),
-      p.state === 'starting' && h('div', { class: 'problem yet', role: 'status', key: 'starting' }, h('p', {}, h('b', {}, 'Starting'), p.cause ? `: ${p.cause}.` : ': not all partitions run it yet.')),
-      (p.remarks ?? []).map((text) => h('div', { class: 'problem yet', key: text }, h('p', {}, text))),
+      p.state === 'waiting' && h('div', { class: 'problem yet', role: 'status', key: 'waiting' }, h('p', {}, h('b', {}, 'Waiting'), `: ${cause}. The pipeline will start automatically.`)),
+      p.state === 'starting' && h('div', { class: 'problem yet', role: 'status', key: 'starting' }, h('p', {}, h('b', {}, 'Starting'), p.cause ? `: ${p.cause}.` : ': the pipeline is not running on all partitions yet.')),
+      (p.remarks ?? []).map((text) => h('div', { class: 'problem yet', key: text }, h('p', {}, sentence(text)))),
     ];
   }
 
@@ -88,27 +90,27 @@ export async function open(page, place, signal) {
   function figures(p) {
     const m = line.newest, step = stepOf(m), records = p.state === 'suspended' ? 0 : read.rate(name), rows = line.rate('out', Math.max(5000, Math.ceil(10_000 / (step?.hop || 1000)) * (step?.hop ?? 1000)));
     const behind = m && isFinite(m.mark) ? m.now - m.mark : NaN, unread = (p.partitions ?? []).reduce((n, q) => n + q.deadLetters, 0);
-    const figure = (/** @type {string} */ name, /** @type {import('../base/nodes.js').Child} */ value, tone = '') => h('div', {}, h('dt', {}, name), h('dd', { class: tone }, value));
+    const figure = (/** @type {string} */ name, /** @type {import('../base/nodes.js').Child} */ value, tone = '', title = '') => h('div', { title: title || null }, h('dt', {}, name), h('dd', { class: tone }, value));
     return h('dl', { class: 'figures' },
-      figure('records in', [isNaN(records) ? '–' : count(records, 1), h('small', {}, ' a second')]),
-      figure('rows out', [rows === null ? '–' : count(rows, 1), h('small', {}, ' a second')]),
-      figure('event time behind the clock', duration(behind), 'time'),
-      m && m.adjusted > 0 && figure(step ? 'late, moved into the next open window' : 'late, moved', [count(m.adjusted), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late'),
-      m && m.dropped > 0 && figure('late, not counted', [count(m.dropped), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late'),
-      m && !m.adjusted && !m.dropped && figure('late', '0'),
-      p.state === 'suspended' && figure('lag', [count((p.partitions ?? []).reduce((n, q) => n + q.lag, 0)), h('small', {}, ' records')], 'bad'),
-      Boolean(p.skipped) && figure('skipped while suspended', count(p.skipped ?? 0), 'bad'),
-      figure('could not be read', count(unread), unread ? 'bad' : ''));
+      figure('Input records', [isNaN(records) ? '–' : count(records, 1), h('small', {}, ' per second')]),
+      figure('Result rows', [rows === null ? '–' : count(rows, 1), h('small', {}, ' per second')]),
+      figure('Watermark delay', duration(behind), 'time', 'How far the watermark is behind the current time. A window closes when the watermark passes its end.'),
+      m && m.adjusted > 0 && figure('Late records, time adjusted', [count(m.adjusted), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late', 'Records outside the time tolerances whose event time was adjusted. They are included in the results.'),
+      m && m.dropped > 0 && figure('Late records, not in the results', [count(m.dropped), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late', 'Records outside the time tolerances that were handled by drop or side_output.'),
+      m && !m.adjusted && !m.dropped && figure('Late records', '0'),
+      p.state === 'suspended' && figure('Lag', [count((p.partitions ?? []).reduce((n, q) => n + q.lag, 0)), h('small', {}, ' records')], 'bad'),
+      Boolean(p.skipped) && figure('Records skipped while suspended', count(p.skipped ?? 0), 'bad'),
+      figure('Dead letters', count(unread), unread ? 'bad' : ''));
   }
 
   function windows() {
     const m = moment(), step = stepOf(m), several = (m?.steps.length ?? 0) > 1;
     return h('section', { class: 'sheet' },
-      h('div', { class: 'bar' }, h('h2', {}, step || !m ? 'Windows in event time' : 'Records and rows'),
-        m && h('small', {}, !m.steps.length ? 'no windows: each record gives its row at once' : !step ? 'each window holds what has the same time, and closes at once' : step.hop < 1 ? 'each holds what has the same time' : step.hop === step.size ? `one every ${length(step.size, true)}` : `each holds ${length(step.size)}, one closes every ${length(step.hop, true)}`),
+      h('div', { class: 'bar' }, h('h2', {}, step || !m ? 'Windows in event time' : 'Input records and result rows'),
+        m && h('small', {}, !m.steps.length ? 'This query has no windows, so each row is written immediately.' : !step || step.hop < 1 ? 'Each window contains the records that have the same timestamp.' : step.hop === step.size ? `A window closes every ${length(step.size, true)}.` : `Each window covers ${length(step.size)}, and a window closes every ${length(step.hop, true)}.`),
         h('span', { class: 'end' },
-          several && h('select', { 'aria-label': 'Step', value: String(state.step), change: (e) => choose(NaN, Number(e.currentTarget.value)) }, m?.steps.map((s, i) => h('option', { value: String(i) }, s.name || `step ${i + 1}`))),
-          h('button', { type: 'button', 'aria-pressed': state.paused, click: pause }, 'Pause ', h('kbd', { 'aria-hidden': 'true' }, 'space')))),
+          several && h('select', { 'aria-label': 'Query step', value: String(state.step), change: (e) => choose(NaN, Number(e.currentTarget.value)) }, m?.steps.map((s, i) => h('option', { value: String(i) }, s.name || `step ${i + 1}`))),
+          h('button', { type: 'button', 'aria-pressed': state.paused, click: pause }, state.paused ? 'Resume ' : 'Pause ', h('kbd', { 'aria-hidden': 'true' }, 'space')))),
       m || state.failed === '' ? time.node : problem(new Error(state.failed)),
       command(...(step ? asks(name, state.key, isFinite(state.chosen) ? state.chosen : time.chosen) : ['pipeline', 'explain', operand(name)])));
   }
@@ -118,11 +120,11 @@ export async function open(page, place, signal) {
     const m = moment(), step = stepOf(m), end = isFinite(state.chosen) ? state.chosen : time.chosen, d = state.detail;
     return h('aside', { class: 'sheet' },
       m && step && [
-        h('h2', {}, isFinite(end) ? ['Window to ', h('time', { class: 'm', title: iso(end), datetime: iso(end) }, iso(end).slice(11, -1) || '–')] : 'No window yet'),
+        h('h2', {}, isFinite(end) ? ['Window ending at ', h('time', { class: 'm', title: iso(end), datetime: iso(end) }, clock(end, end % 1000 ? 3 : 0))] : 'No window yet'),
         h('section', { 'aria-live': isFinite(state.chosen) ? 'polite' : 'off' },
-          isFinite(end) ? why({ end, now: m.now, mark: m.mark, window: step.windows.get(end), held: state.key && d ? heldAs(d) : heldBy(m), timed: timed(p.query), key: state.key, detail: d, waits: m.waits })
-            : h('p', {}, p.state === 'suspended' ? 'Windows begin anew when the pipeline is applied again.' : ['A window opens with the first record. ', h('code', {}, 'gemello simulate'), ' sends some.']),
-          h('label', { class: 'ask-key' }, 'for one group', h('input', { value: state.key, placeholder: [...line.dots.values()].at(-1)?.key ?? 'key', spellcheck: 'false', autocomplete: 'off', change: (e) => { state.key = e.currentTarget.value.trim(); choose(isFinite(state.chosen) ? state.chosen : end); } }))),
+          isFinite(end) ? why({ end, now: m.now, mark: m.mark, written: line.written, window: step.windows.get(end), held: state.key && d ? heldAs(d) : heldBy(m), timed: timed(p.query), key: state.key, detail: d, waits: m.waits })
+            : h('p', {}, p.state === 'suspended' ? 'New windows open after you apply the pipeline again.' : 'The first window opens when a record arrives.'),
+          h('label', { class: 'ask-key' }, 'Filter by group key', h('input', { value: state.key, placeholder: [...line.dots.values()].at(-1)?.key ?? 'key', spellcheck: 'false', autocomplete: 'off', change: (e) => { state.key = e.currentTarget.value.trim(); choose(isFinite(state.chosen) ? state.chosen : end); } }))),
       ],
       !state.edited && [h('section', { class: 'query' }, h('h2', {}, 'Query')), query(p.query), policies(p)]);
   }
@@ -173,7 +175,7 @@ export async function open(page, place, signal) {
     state.failed = '';
     try {
       taken(await call('PUT', own, { body: definition(p) }));
-      said.set('Applied again');
+      said.set(`Applied pipeline ${name}`);
     } catch (e) {
       state.failed = e instanceof Error ? e.message : String(e);
     }
@@ -181,10 +183,10 @@ export async function open(page, place, signal) {
   }
 
   async function remove() {
-    if (!await confirm({ title: `Delete the pipeline ${name}?`, words: 'It stops, and its open windows are dropped. The rows that it gave stay in their topics.', type: name, action: 'Delete', command: ['pipeline', 'delete', operand(name)] })) return;
+    if (!await confirm({ title: `Delete the pipeline ${name}?`, words: 'The pipeline stops and discards its open windows. Rows that it has already written stay in their topics.', type: name, action: 'Delete', command: ['pipeline', 'delete', operand(name)] })) return;
     try {
       await call('DELETE', own);
-      said.set(`${name} is deleted`);
+      said.set(`Deleted pipeline ${name}`);
       go('pipelines');
     } catch (e) {
       state.failed = e instanceof Error ? e.message : String(e);
@@ -192,8 +194,8 @@ export async function open(page, place, signal) {
     }
   }
 
-  const missing = () => h('section', { class: 'sheet' }, empty(`There is no pipeline “${name}”. It may have been deleted.`, 'pipeline', 'apply', operand(name), '-f', 'query.sql'),
-    h('div', { class: 'body' }, h('button', { type: 'button', click: () => edit() }, 'Write its query')));
+  const missing = () => h('section', { class: 'sheet' }, empty(`There is no pipeline named “${name}”. You can create the pipeline here or with this command:`, 'pipeline', 'apply', operand(name), '-f', 'query.sql'),
+    h('div', { class: 'body' }, h('button', { type: 'button', click: () => edit() }, 'Create this pipeline')));
 
   /** @param {Pipeline} p */
   function taken(p) {
@@ -216,8 +218,8 @@ export async function open(page, place, signal) {
   }
 
   keys(signal, {
-    e: ['edit the query', () => edit()], space: ['pause the picture', pause],
-    '[': ['the window before', () => time.step(-1)], ']': ['the window after', () => time.step(1)], '.': ['the window that closes next', () => choose(NaN)],
+    e: ['edit the query', () => edit()], space: ['pause or resume the timeline', pause],
+    '[': ['select the previous window', () => time.step(-1)], ']': ['select the next window', () => time.step(1)], '.': ['select the window that closes next', () => choose(NaN)],
   });
   await load();
   if (state.edited) edit();
@@ -249,10 +251,10 @@ export async function open(page, place, signal) {
 }
 
 /** @param {string} topic */
-const source = (topic) => (topic.endsWith('.device-log') ? h('a', { href: href('telemetry') }, 'devices') : h('a', { href: href('topics', topic) }, topic));
+const source = (topic) => (topic.endsWith('.device-log') ? h('a', { href: href('telemetry') }, 'device messages') : h('a', { href: href('topics', topic) }, topic));
 /** @param {(Node | string)[]} all */
 const list = (all) => all.map((one, i) => [i > 0 && (i === all.length - 1 ? ' and ' : ', '), one]);
 /** @type {Record<number, [one: string, every: string]>} */
-const units = { 1000: ['a second', 'second'], 60_000: ['a minute', 'minute'], 3600_000: ['an hour', 'hour'], 86400_000: ['a day', 'day'] };
+const units = { 1000: ['1 second', 'second'], 60_000: ['1 minute', 'minute'], 3600_000: ['1 hour', 'hour'], 86400_000: ['1 day', 'day'] };
 /** @param {number} t in ms @param {boolean} [every] */
 const length = (t, every = false) => units[t]?.[every ? 1 : 0] ?? (t > 120_000 ? duration(t) : `${count(t / 1000, 3)} seconds`);

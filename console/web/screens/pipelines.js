@@ -9,6 +9,7 @@ import { command, empty, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
+import { pipelineState } from './pipeline-query.js';
 import { reading } from './pipelines-reading.js';
 
 /** @typedef {import('../api').Pipeline} Pipeline */
@@ -27,11 +28,11 @@ export function open(page, place, signal) {
 
   const table = rows({
     label: 'Pipelines', signal, key: (/** @type {Pipeline} */ p) => p.name,
-    columns: [{ title: 'pipeline', width: 'minmax(160px, 2fr)' }, { title: 'state', width: '96px' }, { title: 'records in', width: '104px', class: 'n' }, { title: 'rows out', width: '104px', class: 'n' },
-      { title: 'behind the clock', width: '120px', class: 'n' }, { title: 'writes to', width: 'minmax(100px, 1.5fr)' }, { title: 'remarks', width: 'minmax(120px, 3fr)' }],
+    columns: [{ title: 'Pipeline', width: 'minmax(160px, 2fr)' }, { title: 'State', width: '96px' }, { title: 'Input records', width: '104px', class: 'n' }, { title: 'Result rows', width: '104px', class: 'n' },
+      { title: 'Watermark delay', width: '120px', class: 'n' }, { title: 'Output topics', width: 'minmax(100px, 1.5fr)' }, { title: 'Warnings', width: 'minmax(120px, 3fr)' }],
     cells: (p) => [
       h('a', { href: href('pipelines', p.name) }, p.name),
-      h('span', { class: p.state === 'suspended' ? 'bad' : p.state === 'running' ? '' : 'late' }, p.state),
+      pipelineState(p),
       rate(read.rate(p.name)), rate(mean(out.get(p.name))), h('span', { class: 'time' }, duration(behind(p))), p.into?.join(', '),
       h('span', { class: p.state === 'suspended' ? 'bad' : 'late', title: remarks(p) }, remarks(p)),
     ],
@@ -41,16 +42,16 @@ export function open(page, place, signal) {
   const redraw = view(page, signal, () => {
     const all = hub.value.pipelines, ill = all?.filter((p) => p.state !== 'running').length ?? 0;
     return [
-      h('div', { class: 'title' }, h('h1', {}, 'Pipelines'), all && h('span', {}, `${count(all.length - ill)} running${ill ? `, ${count(ill)} not` : ''}`),
+      h('div', { class: 'title' }, h('h1', {}, 'Pipelines'), all && h('span', {}, `${count(all.length - ill)} running${ill ? `, ${count(ill)} not running` : ''}`),
         h('span', { class: 'end' },
-          (all?.length ?? 0) > 8 && h('input', { type: 'search', 'aria-label': 'Find a pipeline', placeholder: 'name, topic or remark', value: state.find, input: (e) => { state.find = e.currentTarget.value; amend({ find: state.find }); show(); } }),
+          (all?.length ?? 0) > 8 && h('input', { type: 'search', 'aria-label': 'Find a pipeline', placeholder: 'Name, topic or warning', value: state.find, input: (e) => { state.find = e.currentTarget.value; amend({ find: state.find }); show(); } }),
           h('button', { type: 'button', 'aria-expanded': state.making, click: () => { state.making = !state.making; redraw(); requestAnimationFrame(() => /** @type {HTMLElement | null} */ (page.querySelector('.making input'))?.focus()); } }, 'New pipeline'))),
       state.making && h('form', { class: 'sheet making', submit: (e) => { e.preventDefault(); if (NAME.test(state.name)) go('pipelines', state.name, { do: 'edit' }); } },
-        h('label', {}, 'Name ', h('input', { value: state.name, pattern: NAME.source.slice(1, -1), required: true, maxlength: 64, spellcheck: 'false', autocomplete: 'off', autofocus: true, title: 'letters, digits and - _ .', input: (e) => { state.name = e.currentTarget.value; redraw(); } })),
-        h('button', { class: 'go', type: 'submit', disabled: !NAME.test(state.name) }, 'Write its query'),
-        h('small', {}, all?.some((p) => p.name === state.name) ? 'This one is there already: its query opens.' : 'Up to 64 letters, digits and - _ . Nothing runs before you apply it.')),
-      !all ? waiting('Reading the pipelines')
-        : h('section', { class: 'sheet' }, all.length ? table.node : empty('Each pipeline is listed here, with what goes in and comes out. There is none yet: a pipeline is a query over what devices send.', 'pipeline', 'apply', 'NAME', '-f', 'query.sql'),
+        h('label', {}, 'Name ', h('input', { value: state.name, pattern: NAME.source.slice(1, -1), required: true, maxlength: 64, spellcheck: 'false', autocomplete: 'off', autofocus: true, title: 'Use letters, digits, hyphens, underscores and dots.', input: (e) => { state.name = e.currentTarget.value; redraw(); } })),
+        h('button', { class: 'go', type: 'submit', disabled: !NAME.test(state.name) }, 'Write the query'),
+        h('small', {}, all?.some((p) => p.name === state.name) ? 'A pipeline with this name already exists, so you will edit its query.' : 'Use at most 64 letters, digits, hyphens, underscores and dots. The pipeline is created when you apply the query.')),
+      !all ? waiting('Loading pipelines')
+        : h('section', { class: 'sheet' }, all.length ? table.node : empty('There are no pipelines yet. A pipeline runs a SQL query continuously over device messages and writes the results to a topic. Select “New pipeline”, or use this command:', 'pipeline', 'apply', 'NAME', '-f', 'query.sql'),
           all.length > 0 && command('pipeline', 'list')),
     ];
   });

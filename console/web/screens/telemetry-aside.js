@@ -14,20 +14,20 @@ const COUNTED = 200;
 export function aside(signal, changed) {
   const name = hub.value.status?.hub ?? 'gemello';
   /** @type {[topic: string, what: string, tone: string, reasons: string[]][]} */
-  const topics = [[`${name}.late`, 'not in its window', 'late', []], [`${name}.dead-letter`, 'not processed', 'bad', []]];
+  const topics = [[`${name}.late`, 'Late record', 'late', []], [`${name}.dead-letter`, 'Dead letter', 'bad', []]];
   for (const [topic, , , reasons] of topics) {
     followTopic('aside', { topic, last: COUNTED, rate: 50 }, (e) => {
       if (e.offset === undefined) return;
-      reasons.push(String(e.value?.reason ?? 'without a reason').slice(0, 60));
+      reasons.push(String(e.value?.reason ?? 'unknown').slice(0, 60));
       if (reasons.length > COUNTED) reasons.shift();
       changed();
     }, signal);
   }
-  return () => h('section', { class: 'sheet aside', 'aria-label': 'Put aside' }, h('h2', {}, 'Put aside ', h('small', {}, 'by reason')),
-    topics.every(([, , , r]) => !r.length) ? h('p', { class: 'empty' }, 'Nothing. Records that come too late or can’t be read would be here with their reason.')
+  return () => h('section', { class: 'sheet aside', 'aria-label': 'Late records and dead letters' }, h('h2', {}, 'Late records and dead letters'),
+    topics.every(([, , , r]) => !r.length) ? h('p', { class: 'empty' }, 'The topics for late records and dead letters are empty.')
       : h('table', {}, h('tbody', {}, topics.flatMap(([topic, what, tone, reasons]) => [...new Set(reasons)].map((reason) => h('tr', { key: topic + reason },
         h('td', {}, h('a', { href: href('topics', topic, { where: `reason = ${sqlQuoted(reason)}` }) }, reason)), h('td', { class: tone }, what),
         h('td', { class: 'n m' }, count(reasons.filter((r) => r === reason).length))))))),
-    topics.some(([, , , r]) => r.length === COUNTED) && h('p', { class: 'more' }, h('small', {}, `Of the newest ${COUNTED} of each topic.`)),
+    topics.some(([, , , r]) => r.length === COUNTED) && h('p', { class: 'more' }, h('small', {}, `Only the newest ${COUNTED} records of each topic are counted.`)),
     command('tail', operand(topics[0][0]), '--last', 20));
 }

@@ -50,8 +50,8 @@ export function bars(o) {
       }
       const times = [...sums.keys()].sort((a, b) => a - b);
       plot.show({ from, to, step: step * 1000, series: [
-        { name: 'late', tone: 'amber', points: times.map((t) => [t, sums.get(t)?.[1] ?? 0]) },
-        { name: 'in time', tone: 'ink', points: times.map((t) => [t, sums.get(t)?.[0] ?? 0]) },
+        { name: 'Late', tone: 'amber', points: times.map((t) => [t, sums.get(t)?.[1] ?? 0]) },
+        { name: 'On time', tone: 'ink', points: times.map((t) => [t, sums.get(t)?.[0] ?? 0]) },
       ] });
     },
   };

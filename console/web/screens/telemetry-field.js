@@ -31,6 +31,7 @@ export function fieldChart(o) {
   return {
     node: plot.node, names, state,
     get devices() { return lines.size; },
+    get full() { return lines.size >= LINES; },
     clear() {
       lines = new Map();
     },
@@ -51,7 +52,7 @@ export function fieldChart(o) {
       numbers(r.value, (field, n) => {
         if (names.size < FIELDS) names.add(field);
         if (field !== state.field) return;
-        const key = r.key ?? 'without a key';
+        const key = r.key ?? 'No key';
         let line = lines.get(key);
         if (!line) {
           if (lines.size >= LINES && key !== state.chosen) return;

@@ -1,7 +1,7 @@
 // One record, whole: its value, its headers, and where it went.
 
 import { href } from '../base/address.js';
-import { count, json } from '../base/format.js';
+import { bytes, count, json } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { command, copy, operand, problem, said, time, waiting } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
@@ -21,38 +21,38 @@ export function opened(signal) {
 
   const redraw = view(node, signal, () => {
     const { id, record: r, gone, error, way } = state;
-    if (!id) return h('section', { class: 'sheet' }, h('p', { class: 'empty' }, 'Choose a record to see all of it and where it went.'));
+    if (!id) return h('section', { class: 'sheet' }, h('p', { class: 'empty' }, 'Select a record to see its value, its headers and how the hub processed it.'));
     if (error) return h('section', { class: 'sheet' }, problem(error, () => choose(topic, id)));
-    if (gone) return h('section', { class: 'sheet' }, h('p', { class: 'empty' }, `The record ${id} is no longer in the topic: its time there is over, or the topic is another one.`));
-    if (!r) return h('section', { class: 'sheet' }, waiting('Reading the record'));
+    if (gone) return h('section', { class: 'sheet' }, h('p', { class: 'empty' }, `The topic has no record at partition ${id.replace(':', ', offset ')}. The record may have expired, or the topic may have been recreated.`));
+    if (!r) return h('section', { class: 'sheet' }, waiting('Loading the record'));
     const device = topic.endsWith('.device-log') && r.key;
     return [
       h('section', { class: 'sheet', 'aria-label': 'Record' },
-        h('h2', { class: 'm' }, device ? h('a', { href: href('devices', device) }, device) : r.key ?? 'without a key', h('small', {}, `partition ${r.partition}, offset ${count(r.offset)}`)),
+        h('h2', { class: 'm' }, device ? h('a', { href: href('devices', device) }, device) : r.key ?? 'No key', h('small', {}, `partition ${r.partition}, offset ${count(r.offset)}`)),
         payload(r), headers(r),
         command('tail', operand(topic), '--after', `${r.partition}:${r.offset - 1}`, '--limit', 1)),
-      h('section', { class: 'sheet', 'aria-label': 'Where it went' }, h('h2', {}, 'Where it went'),
-        way ? h('ul', { class: 'went' }, way.map((s) => h('li', { class: s.state }, h('span', {}, s.words)))) : waiting('Asking routes and pipelines')),
+      h('section', { class: 'sheet', 'aria-label': 'How this record was processed' }, h('h2', {}, 'How this record was processed'),
+        way ? h('ul', { class: 'went' }, way.map((s) => h('li', { class: s.state }, h('span', {}, s.words)))) : waiting('Checking routes and pipelines')),
     ];
   });
   let topic = '';
 
   /** @param {LogRecord} r */
   function payload({ value, encoding }) {
-    if (value === null) return h('p', { class: 'empty' }, 'No value: such a record says that its key is gone.');
+    if (value === null) return h('p', { class: 'empty' }, 'This record has no value. It is a tombstone, which marks its key as deleted.');
     const plain = typeof value === 'string' && encoding, text = plain ? /** @type {string} */ (value) : json(value, { indent: 2, longest: SHOWN }), long = text.length >= SHOWN || text.includes('…');
     const take = () => {
       try {
         copy(plain ? text : JSON.stringify(value, null, 2), 'Value copied');
       } catch {
-        said.set('The value has too many levels to be copied here. The command below prints it.');
+        said.set('The value is nested too deeply to copy. Use the command below to print it.');
       }
     };
     return [
-      encoding === 'base64' && h('p', { class: 'note' }, h('small', {}, `Not text: ${count(Math.floor((text.length * 3) / 4))} bytes in base64.`)),
+      encoding === 'base64' && h('p', { class: 'note' }, h('small', {}, `Binary data (${bytes(Math.floor((text.replace(/=+$/, '').length * 3) / 4))}), shown as base64.`)),
       isFlat(value) ? h('dl', { class: 'facts m' }, Object.entries(/** @type {object} */ (value)).map(([k, v]) => [h('dt', { key: `n${k}` }, k), h('dd', { key: `v${k}` }, JSON.stringify(v))]))
         : h('pre', { class: 'payload', tabindex: 0, 'aria-label': 'Value' }, text),
-      h('p', { class: 'note' }, long && h('small', {}, `Cut: ${count(sizeOf(value))} characters in all. `), h('button', { type: 'button', click: take }, 'Copy the value')),
+      h('p', { class: 'note' }, long && h('small', {}, `Truncated. The full value has ${count(sizeOf(value))} characters. `), h('button', { type: 'button', click: take }, 'Copy value')),
     ];
   }
 
@@ -60,8 +60,8 @@ export function opened(signal) {
   function headers(r) {
     const { system, own } = propertiesOf(r), { props, ...others } = r.headers ?? {};
     const list = [...Object.entries(system), ...Object.entries(own), ...Object.entries(others)];
-    return h('details', { open: true }, h('summary', {}, `Headers and place`), h('dl', { class: 'facts' },
-      h('dt', {}, 'in the log'), h('dd', {}, time(r.timestamp, { digits: 3 })),
+    return h('details', { open: true }, h('summary', {}, 'Headers'), h('dl', { class: 'facts' },
+      h('dt', {}, 'Log timestamp'), h('dd', {}, time(r.timestamp)),
       list.slice(0, 100).map(([name, value]) => [h('dt', { key: `n${name}` }, name), h('dd', { key: `v${name}`, class: 'm' }, name === 'clock' ? time(Number(value), { digits: 3 }) : value)]),
       list.length > 100 && [h('dt', {}), h('dd', {}, `and ${count(list.length - 100)} more`)]));
   }

@@ -1,56 +1,111 @@
-// The table of records: when each happened, how late it came, whose it is, and its value on one line.
+// The table of records: the time and key of each record, and one column per field.
+//
+// The columns are the top-level fields in the order in which they were first seen. Columns are
+// only added while the records stream in, so the table doesn't jump. Records with too many
+// different fields, and all records on a narrow screen, show their value on one line instead.
 
-import { clock, duration, iso, json } from '../base/format.js';
+import { clock, duration, iso, json, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { rows } from '../base/rows.js';
-import { eventTime } from './telemetry-time.js';
+import { eventTime, isTime } from './telemetry-time.js';
 
 /** @typedef {import('./telemetry-tail.js').Entry} Entry
- *  @typedef {{ field: string | null, late: number }} Timing field: that the time of an event is in, '' for the arrival; late: by more ms it counts as late */
+ *  @typedef {{ field: string | null, late: number }} Timing field: holds the event time, '' for the arrival time; late: the delay in ms above which a record is late, Infinity if none can be */
 
-/** @param {{ signal: AbortSignal, timing: Timing, messages: boolean, choose: (r: Entry) => void }} o messages: of devices */
+const MOST_COLUMNS = 16;
+/** The fields of a late record or dead letter that say why it is there. */
+const REASON_FIELDS = ['reason', 'pipeline', 'detail', 'payload'];
+/** In px: a character of the table's font, and the gap between columns. */
+const CHARACTER = 7.3, GAP = 16;
+
+/** @param {{ signal: AbortSignal, timing: Timing, messages: boolean, choose: (r: Entry) => void }} o messages: the records are device messages */
 export function recordRows({ signal, timing, messages, choose }) {
   const narrow = matchMedia('(max-width: 720px)');
+  /** Per field: whether all values were numbers, and the width in characters. @type {Map<string, { numeric: boolean, width: number }>} */
+  const fields = new Map();
+  /** The fields that have a column; empty if values are shown on one line. @type {string[]} */
+  let names = [];
+  let layout = '', keyName = '';
+  const canBeLate = () => Boolean(timing.field) && isFinite(timing.late);
+
   const table = rows({
     label: 'Records', signal, dense: true, columns: [], key: (/** @type {Entry} */ r) => r.id, choose,
     cells: (r) => {
-      const at = eventTime(r, timing.field ?? ''), behind = r.at - at, late = behind > timing.late, who = r.key ?? '–';
-      const time = h('time', { title: iso(at) }, clock(at, 3)), value = h('span', { class: 'value' }, brief(r, timing.field ?? ''));
-      if (narrow.matches) return [time, [late && h('span', { class: 'late' }, `${duration(behind)} late `), who, ' ', value]];
-      return timing.field ? [time, h('span', { class: late ? 'delay late' : 'delay' }, Math.abs(behind) < 1000 ? `${Math.round(behind)} ms` : duration(behind)), who, value] : [time, who, value];
+      const at = eventTime(r, timing.field ?? ''), delay = r.at - at, late = delay > timing.late, key = r.key ?? '–';
+      const time = h('time', { title: iso(at) }, clock(at, 3)), line = () => h('span', { class: 'value' }, oneLine(r, timing.field ?? ''));
+      if (narrow.matches) return [time, [late && h('span', { class: 'late' }, `${duration(delay)} late `), key, ' ', line()]];
+      const object = objectOf(r), values = names.length && object ? names.map((name) => (Object.hasOwn(object, name) ? text(object[name]) : '')) : [line()];
+      return [time, ...(canBeLate() ? [late ? h('span', { class: 'delay late' }, duration(delay)) : ''] : []), key, ...values];
     },
   });
-  let shown = /** @type {string | null} */ ('none yet');
+
+  /** Adds the fields of a record to the columns. @param {Entry} r */
+  function note(r) {
+    const object = objectOf(r);
+    for (const name of object ? namesOf(object) : []) {
+      const value = object?.[name];
+      if (fields.size > MOST_COLUMNS) return;
+      if (value === undefined || name === timing.field) continue;
+      // A field that repeats the record's key only gives the key column its title.
+      if (r.key !== null && value === r.key && !fields.has(name) && (keyName ||= name) === name) continue;
+      const field = fields.get(name) ?? { numeric: true, width: Math.min(name.length, 24) };
+      field.numeric &&= typeof value === 'number' || value === null;
+      field.width = Math.max(field.width, Math.min(40, Math.ceil(text(value).length / 4) * 4));
+      fields.set(name, field);
+    }
+  }
+
   function columns() {
-    shown = timing.field;
-    const at = { title: !shown ? 'came' : messages ? 'measured' : shown, width: '96px' };
-    table.columns(narrow.matches ? [at, { title: 'record', width: '1fr' }]
-      : [at, ...(shown ? [{ title: 'late by', width: '64px', class: 'n' }] : []), { title: messages ? 'device' : 'key', width: 'minmax(96px, 0.22fr)' }, { title: 'value', width: '1fr' }]);
+    names = fields.size > MOST_COLUMNS ? [] : [...fields.keys()];
+    const time = { title: !timing.field ? 'Arrival time' : messages ? 'Event time' : timing.field, least: 96 };
+    /** @type {{ title: string, least: number, grows?: boolean, class?: string }[]} */
+    const all = narrow.matches ? [time, { title: 'Record', least: 0, grows: true }] : [
+      time, ...(canBeLate() ? [{ title: 'Late by', least: 72, class: 'n' }] : []), { title: messages ? 'Device' : keyName || 'Key', least: 120, grows: names.length > 0 },
+      ...(names.length ? [...fields].map(([title, f]) => ({ title, least: Math.ceil(f.width * CHARACTER), grows: true, class: f.numeric ? 'n' : '' })) : [{ title: 'Value', least: 0, grows: true }]),
+    ];
+    const next = JSON.stringify(all);
+    if (next === layout) return;
+    layout = next;
+    table.node.style.setProperty('--least', `${all.reduce((sum, c) => sum + c.least + GAP, 8)}px`);
+    table.columns(all.map((c) => ({ title: c.title, class: c.class, width: c.grows ? `minmax(${c.least}px, 1fr)` : `${c.least}px` })));
   }
   narrow.addEventListener('change', columns, { signal });
+
   return {
     node: table.node,
-    /** @param {Entry[]} records @param {number} added at the top */
+    /** Forgets the columns, when other records or another time field are about to be shown. */
+    clear() {
+      fields.clear();
+      keyName = '';
+    },
+    /** Takes the columns from new records. @param {Entry[]} records */
+    note(records) {
+      for (const r of records.slice(0, 200)) note(r);
+    },
+    /** @param {Entry[]} records @param {number} added how many are new at the top */
     show(records, added) {
-      if (shown !== timing.field) columns();
+      columns();
       table.show(records, added);
     },
   };
 }
 
-/** A value on one line: names and what they are, without the key and the time, which stand before it. @param {Entry} r @param {string} time */
-function brief(r, time) {
-  const v = r.value;
-  if (r.heavy) return h('i', {}, 'large; open it to see it');
-  if (v === null) return h('i', {}, 'no value');
-  if (r.encoding) return r.encoding === 'base64' ? h('i', {}, 'not text') : String(v).slice(0, 300);
-  if (typeof v !== 'object' || Array.isArray(v)) return json(v, { longest: 300 });
-  // Of what was put aside: why, and what.
-  const names = 'reason' in v && 'payload' in v ? ['reason', 'pipeline', 'detail', 'payload'] : Object.keys(v).slice(0, 30);
-  return names.map((name) => {
-    const value = /** @type {any} */ (v)[name];
-    if (name === time || value === r.key || value === undefined) return null;
-    const text = typeof value === 'string' ? value.slice(0, 100) : typeof value === 'number' ? Number(value.toPrecision(7)) : json(value, { longest: 100 });
-    return [h('i', {}, `${name.slice(0, 40)} `), `${text}   `];
-  });
+/** A record's value if it is a JSON object. @param {Entry} r @returns {Record<string, unknown> | null} */
+const objectOf = (r) => (typeof r.value === 'object' && !Array.isArray(r.value) ? /** @type {any} */ (r.value) : null);
+
+/** @param {Record<string, unknown>} object */
+const namesOf = (object) => ('reason' in object && 'payload' in object ? REASON_FIELDS : Object.keys(object).slice(0, 30));
+
+/** @param {unknown} value */
+const text = (value) => (isTime(value) ? when(value) : typeof value === 'string' ? value.slice(0, 100)
+  : typeof value === 'number' ? String(Number.isInteger(value) ? value : Number(value.toPrecision(7))) : json(value, { longest: 100 }));
+
+/** A value on one line, without the key and the time, which have their own columns. @param {Entry} r @param {string} time the field with the event time */
+function oneLine(r, time) {
+  if (r.heavy) return h('i', {}, 'Large value; select the record to view it');
+  if (r.value === null) return h('i', {}, 'No value');
+  if (r.encoding) return r.encoding === 'base64' ? h('i', {}, 'Binary data') : String(r.value).slice(0, 300);
+  const object = objectOf(r);
+  if (!object) return json(r.value, { longest: 300 });
+  return namesOf(object).map((name) => name !== time && object[name] !== r.key && object[name] !== undefined && [h('i', {}, `${name.slice(0, 40)} `), `${text(object[name])}   `]);
 }

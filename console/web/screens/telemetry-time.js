@@ -23,10 +23,11 @@ export const timeField = (p) => /\bTIMESTAMP\s+BY\s+(?:\w+\.)?([A-Za-z_]\w*)\b(?
 /** A condition for the records that came too late for a pipeline. @param {Pipeline} p */
 export const lateness = (p) => `DATEDIFF(millisecond, ${timeField(p) || 'time'}, EventEnqueuedUtcTime) > ${span(p.late) || LATE}`;
 
-/** How much later than measured counts as late: what the pipelines of a topic tolerate. @param {Pipeline[]} readers */
-export function bound(readers) {
+/** The delay in ms above which a record is late: the smallest late tolerance of the pipelines that read its topic.
+ * @param {Pipeline[]} readers @param {number} otherwise applies if no pipeline reads the topic by event time */
+export function bound(readers, otherwise) {
   const all = readers.flatMap((p) => (timeField(p) && span(p.late) > 0 ? [span(p.late)] : []));
-  return all.length ? Math.min(...all) : LATE;
+  return all.length ? Math.min(...all) : otherwise;
 }
 
 /** Which member of a topic's records is their time, '' for none. @param {LogRecord[]} records @param {Pipeline[]} readers */
@@ -37,6 +38,9 @@ export function guessField(records, readers) {
   for (const like of NAMES) for (const name of names) if (like.test(name)) return name;
   return names[0] ?? '';
 }
+
+/** Reports whether a value is an ISO 8601 time in UTC. @param {unknown} value @returns {value is `${string}Z`} */
+export const isTime = (value) => typeof value === 'string' && /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(value) && isFinite(ms(value));
 
 /** The members of a value that are times. @param {unknown} value @returns {string[]} */
 export const times = (value) => (typeof value === 'object' && value !== null ? Object.entries(value).flatMap(([k, v]) => (typeof v === 'string' && STAMP.test(v) ? [k] : [])).slice(0, 20) : []);

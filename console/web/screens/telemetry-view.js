@@ -6,13 +6,15 @@
 
 import { now } from '../base/api.js';
 import { amend, href } from '../base/address.js';
-import { clock, count, duration, iso, ms, when } from '../base/format.js';
+import { clock, count, counted, duration, fromWall, iso, ms, wall, when, zoneName } from '../base/format.js';
 import { editor } from '../base/editor.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { command, empty, operand, problem, waiting } from '../base/parts.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
+import { save } from './hub-download.js';
+import { matchingFields, recentFields } from './pipeline-recent.js';
 import { aside } from './telemetry-aside.js';
 import { bars } from './telemetry-bars.js';
 import { fieldChart } from './telemetry-field.js';
@@ -41,7 +43,7 @@ export function records(page, place, signal, o) {
   };
   const live = () => !isFinite(state.at), readers = () => (hub.value.pipelines ?? []).filter((p) => p.source === o.topic);
   const pick = (/** @type {number} */ t) => go(t);
-  const spread = bars({ label: 'By event time', signal, pick }), field = fieldChart({ label: 'Field', signal, pick }), one = opened(signal);
+  const spread = bars({ label: 'Records over time', signal, pick }), field = fieldChart({ label: 'Values of the selected field', signal, pick }), one = opened(signal);
   field.state.field = q.get('field') ?? '';
   const put = o.messages ? aside(signal, () => redraw()) : null;
   const source = tail({ signal, took: take, changed: show });
@@ -53,16 +55,22 @@ export function records(page, place, signal, o) {
       field.state.chosen = r.key ?? '';
     },
   });
+  const known = recentFields(signal), sourceName = o.messages ? 'devices' : o.topic;
   const query = editor({
-    label: 'Condition', line: true, signal, value: state.where, placeholder: o.messages ? 'temperature > 24 AND humidity < 40' : 'a condition, as after WHERE',
+    label: 'Condition', line: true, signal, value: state.where, placeholder: o.messages ? 'For example temperature > 24 AND humidity < 40. Press Enter to filter.' : 'Type a SQL condition and press Enter to filter.',
     enter: (text) => { state.where = text.trim(); amend({ where: state.where }); look(); },
-    complete: (word) => [...new Set(['deviceId', 'EventEnqueuedUtcTime', ...field.names, ...times(state.shown[0]?.value)])].filter((n) => n.toLowerCase().startsWith(word.toLowerCase())).map((text) => ({ text })),
+    complete: (word) => matchingFields(known.of(sourceName), word),
   });
+  query.area.addEventListener('focus', () => known.load(sourceName));
+
+  /** Only a pipeline that reads a topic by event time can find its records late. Device messages are also held to the default tolerance. */
+  const lateAfter = () => bound(readers(), o.messages ? LATE : Infinity);
 
   /** Counts records that came. @param {Entry[]} fresh */
   function take(fresh) {
     state.field ??= guessField(fresh, readers());
     field.begin(fresh);
+    table.note(fresh);
     for (let i = fresh.length - 1; i >= 0; i--) {
       const at = eventTime(fresh[i], state.field);
       spread.add(at, fresh[i].at - at > state.late);
@@ -72,9 +80,10 @@ export function records(page, place, signal, o) {
 
   /** Reads anew. */
   function look() {
-    state.late = bound(readers());
+    state.late = lateAfter();
     spread.clear();
     field.clear();
+    table.clear();
     Object.assign(state, { paused: false, shown: [], waiting: 0 });
     query.mark([]);
     source.look({ topic: o.topic, partitions: o.partitions(), where: state.where, key: state.key, last: state.last, at: state.at, until: state.until });
@@ -102,7 +111,7 @@ export function records(page, place, signal, o) {
     else go(from - Math.max(to - from, 1000));
   }
   keys(signal, {
-    space: ['pause or go on', pause], '.': ['to now', () => go(NaN)], '[': ['back in time', () => step(-1)], ']': ['forth in time', () => step(1)],
+    space: ['pause or resume', pause], '.': ['show live records', () => go(NaN)], '[': ['show earlier records', () => step(-1)], ']': ['show later records', () => step(1)],
   });
 
   let told = '', toldAt = 0;
@@ -141,6 +150,7 @@ export function records(page, place, signal, o) {
   function again() {
     spread.clear();
     field.clear();
+    table.clear();
     take(state.shown);
     table.show(state.shown, 0);
     draw();
@@ -151,17 +161,17 @@ export function records(page, place, signal, o) {
     const s = source.state, left = performance.now() - s.skippedAt < 3000 ? s.skipped : 0;
     return [
       h('div', { class: 'title' }, o.title(), h('span', { class: 'end' },
-        live() ? h('button', { type: 'button', 'aria-pressed': state.paused, click: pause }, state.paused ? 'Go on ' : 'Pause ', h('kbd', {}, 'space'))
-          : h('button', { type: 'button', click: () => go(NaN) }, 'To now ', h('kbd', {}, '.')),
-        h('button', { type: 'button', disabled: !state.shown.length, click: save }, 'Save what is shown'))),
-      h('div', { class: 'filter' }, h('span', { class: 'm word' }, 'where'), query.node, ...moment(), h('small', { class: 'found m', role: 'status' }, found())),
-      state.key !== undefined && h('p', { class: 'only' }, 'Only with the key ', h('code', {}, state.key), ' ',
-        h('button', { type: 'button', click: () => { state.key = undefined; amend({ key: null }); look(); } }, 'All keys')),
-      left > 0 && h('p', { class: 'left late', role: 'status' }, `More come than can be read: ${count(left)} were left out in the last second. A condition brings those that matter.`),
+        live() ? h('button', { type: 'button', 'aria-pressed': state.paused, click: pause }, state.paused ? 'Resume ' : 'Pause ', h('kbd', { 'aria-hidden': 'true' }, 'space'))
+          : h('button', { type: 'button', click: () => go(NaN) }, 'Show live records ', h('kbd', { 'aria-hidden': 'true' }, '.')),
+        h('button', { type: 'button', disabled: !state.shown.length, click: download }, 'Download as JSON Lines'))),
+      h('div', { class: 'filter' }, h('span', { class: 'm word' }, 'WHERE'), query.node, ...moment(), h('small', { class: 'found m', role: 'status' }, found())),
+      state.key !== undefined && h('p', { class: 'only' }, 'Showing only records with the key ', h('code', {}, state.key), ' ',
+        h('button', { type: 'button', click: () => { state.key = undefined; amend({ key: null }); look(); } }, 'Show all keys')),
+      left > 0 && h('p', { class: 'left late', role: 'status' }, `Records are arriving too fast to display. This page skipped ${counted(left, 'record')} in the last second. Add a condition to narrow the results.`),
       h('div', { class: 'split' },
         h('section', { class: 'sheet', 'aria-label': 'Records' }, heading(), state.shown.length > 0 && spread.node, trouble(), list(),
           !live() && s.ready && h('p', { class: 'turn' }, h('button', { type: 'button', click: () => step(-1) }, 'Earlier ', h('kbd', {}, '[')), ' ',
-            h('button', { type: 'button', click: () => step(1) }, s.more ? 'Later ' : 'To now ', h('kbd', {}, ']')), s.cut && h('small', {}, ' Few records meet the condition: reading ended after 10 s.')),
+            h('button', { type: 'button', click: () => step(1) }, s.more ? 'Later ' : 'Show live records ', h('kbd', {}, ']')), s.cut && h('small', {}, ' The search stopped after 10 seconds, so there may be more matching records.')),
           command('tail', operand(o.topic), ...(state.where ? ['--where', state.where] : []), ...(state.key === undefined ? [] : ['--key', state.key]), ...(live() ? ['--last', state.last] : ['--since', iso(state.at)]))),
         h('div', { class: 'stack side' }, field.state.field !== '' && numbers(), one.node, put?.())),
     ];
@@ -176,63 +186,66 @@ export function records(page, place, signal, o) {
       amend({ last: state.last === LAST ? null : state.last });
       go(NaN);
     };
-    const at = (/** @type {any} */ e) => { const t = ms(`${e.currentTarget.value}Z`); if (isFinite(t)) go(t); };
+    const at = (/** @type {any} */ e) => { const t = fromWall(e.currentTarget.value); if (isFinite(t)) go(t); };
     return [
-      h('select', { 'aria-label': 'From when', value: live() ? String(state.last) : 'at', change },
-        [[String(LAST), 'as they come'], ['2000', 'the last 2,000'], ['10000', 'the last 10,000'], ['at', 'from a time']].map(([value, text]) => h('option', { value }, text))),
-      !live() && h('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time in UTC', value: new Date(state.at).toISOString().slice(0, 19), change: at }),
+      h('select', { 'aria-label': 'Records to show', value: live() ? String(state.last) : 'at', change },
+        [[String(LAST), 'Live, last 1,000'], ['2000', 'Live, last 2,000'], ['10000', 'Live, last 10,000'], ['at', 'From a start time']].map(([value, text]) => h('option', { value }, text))),
+      !live() && h('input', { type: 'datetime-local', step: 1, 'aria-label': `Start time (${zoneName()})`, value: wall(state.at).slice(0, 19), change: at }),
     ];
   }
   function found() {
-    const n = count(state.shown.length), rate = source.rate(), few = (/** @type {number} */ x) => count(x, x < 10 ? 1 : 0);
-    if (state.paused) return `paused, ${count(state.waiting)} came since`;
+    const n = counted(state.shown.length, 'record'), rate = source.rate(), few = (/** @type {number} */ x) => count(x, x < 10 ? 1 : 0);
+    if (state.paused) return `Paused, ${counted(state.waiting, 'new record')}`;
     if (!source.state.ready || source.state.error) return '';
-    if (!live()) return `${n} from ${clock(state.at)} on`;
+    if (!live()) return `${n} since ${clock(state.at)}`;
     if (state.where && !(rate >= 1)) return `${n} found`;
-    return isNaN(rate) ? '' : `${few(rate)} a second${state.where && state.all > rate ? ` of ${few(state.all)}` : ''}`;
+    return isNaN(rate) ? '' : `${few(rate)}${state.where && state.all > rate ? ` of ${few(state.all)}` : ''} per second`;
   }
   function heading() {
     const change = (/** @type {any} */ e) => { state.field = e.currentTarget.value; amend({ time: state.field || ARRIVAL }); again(); };
-    return h('div', { class: 'bar' }, h('small', {}, !state.field ? 'When it came' : o.messages ? 'When it was measured' : 'When it happened'),
-      state.shown.length > 0 && h('label', { class: 'by' }, 'by ', h('select', { value: state.field ?? '', change },
-        [...new Set([state.field ?? '', ...times(state.shown[0].value), ''])].map((name) => h('option', { key: name, value: name }, name || ARRIVAL)))),
-      state.field && spread.late && h('small', { class: 'late end' }, `amber: came more than ${duration(state.late).replace('.0', '')} late`));
+    return h('div', { class: 'bar' }, h('h2', {}, 'Records'),
+      state.shown.length > 0 && h('label', { class: 'by' }, 'Time field ', h('select', { value: state.field ?? '', change },
+        [...new Set([state.field ?? '', ...times(state.shown[0].value), ''])].map((name) => h('option', { key: name, value: name }, name || '(arrival time)')))),
+      state.field && spread.late && h('small', { class: 'late end' }, `Amber marks records that arrived more than ${duration(state.late).replace('.0', '')} late.`));
   }
   function trouble() {
     const { error } = source.state, had = state.shown.length > 0;
     if (!error || error.line) return null; // a mistake in the condition is marked there
     if (error.code !== 'NotFound') return problem(error instanceof Error ? error : new Error(error.message), look);
     return h('div', { class: had ? 'problem' : 'problem yet', role: 'alert' },
-      h('p', {}, had ? `The topic ${o.topic} was deleted while you read it. These are the records that came before.`
-        : `There is no topic ${o.topic}, or not yet: a query’s topic is made with its first row. Records show as soon as it is there.`), h('p', {}, h('a', { href: href('topics') }, 'All topics')));
+      h('p', {}, had ? `The topic ${o.topic} was deleted. The records below were loaded before the deletion.`
+        : `The topic ${o.topic} does not exist. If a pipeline or route creates the topic, its records appear here automatically.`), h('p', {}, h('a', { href: href('topics') }, 'Show all topics')));
   }
   function list() {
     if (state.shown.length) return table.node;
     if (source.state.error) return null;
-    if (!source.state.ready) return waiting(live() ? 'Reading the newest records' : `Reading what came from ${when(state.at, now())} on`);
-    if (state.where || state.key !== undefined) return empty('No record meets this. Those that do will show as they come.');
-    if (!live()) return empty('Nothing came after this time.');
-    return o.messages ? empty('Records would be here. None came yet; a simulated device sends some:', 'simulate', '--devices', 1) : empty('Records would be here. None was written yet.');
+    if (!source.state.ready) return waiting(live() ? 'Loading the newest records' : `Loading records since ${when(state.at, now())}`);
+    if (state.where || state.key !== undefined) return empty(live() ? 'No recent records match this filter. New matching records appear here automatically.' : 'No records after this time match this filter.');
+    if (!live()) return empty('No records arrived after this time.');
+    return o.messages ? empty('No device has sent a message yet. This command starts a simulated device:', 'simulate', '--devices', 1) : empty('This topic has no records yet.');
   }
   function numbers() {
     const change = (/** @type {any} */ e) => { field.state.field = e.currentTarget.value; amend({ field: field.state.field }); again(); };
     const n = field.devices;
-    return h('section', { class: 'sheet', 'aria-label': 'Field' },
-      h('h2', {}, h('select', { 'aria-label': 'Field', value: field.state.field, change }, [...new Set([field.state.field, ...field.names])].map((name) => h('option', { key: name, value: name }, name))),
-        h('small', {}, `${n} ${o.messages ? 'device' : 'key'}${n === 1 ? '' : 's'}`)), field.node);
+    return h('section', { class: 'sheet', 'aria-label': 'Field chart' },
+      h('h2', {}, h('select', { 'aria-label': 'Field to chart', value: field.state.field, change }, [...new Set([field.state.field, ...field.names])].map((name) => h('option', { key: name, value: name }, name))),
+        h('small', {}, counted(n, o.messages ? 'device' : 'key'))), field.node,
+      field.full && h('p', { class: 'more' }, h('small', {}, `The chart shows at most ${n} ${o.messages ? 'devices' : 'keys'}. Select a record to add its ${o.messages ? 'device' : 'key'}.`)));
   }
-  function save() {
+  function download() {
     const text = state.shown.map(({ id, at, heavy, ...r }) => JSON.stringify(heavy ? { ...r, value: undefined, leftOut: 'value' } : r)).join('\n');
-    const link = document.createElement('a');
-    link.href = URL.createObjectURL(new Blob([text, '\n'], { type: 'application/x-ndjson' }));
-    link.download = `${o.topic}-${iso(state.shown[0].at).replaceAll(':', '')}.jsonl`;
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(link.href), 1000);
+    save(new Blob([text, '\n']), `${o.topic}-${iso(state.shown[0].at).replaceAll(':', '')}.jsonl`);
   }
 
   const asked = q.get('record');
   if (asked && /^\d+:\d+$/.test(asked)) one.choose(o.topic, asked);
   look();
+  // After a reload, the pipelines and their tolerances can arrive later than the first records.
+  hub.watch(() => {
+    if (state.late === lateAfter()) return;
+    state.late = lateAfter();
+    again();
+  }, signal);
   return {
     redraw,
     /** Takes how many messages all devices send a second. @param {number} n */

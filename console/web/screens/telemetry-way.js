@@ -32,20 +32,20 @@ export async function wayOf(r, signal) {
   const steps = [];
   if (r.topic === `${hub.value.status?.hub}.device-log`) {
     const took = ms(r.timestamp) - Number(r.headers?.clock ?? NaN);
-    steps.push({ state: 'done', words: isFinite(took) ? `in the log ${duration(Math.max(0, took))} after it came` : 'in the log' });
+    steps.push({ state: 'done', words: isFinite(took) ? `Stored in the log ${duration(Math.max(0, took))} after it arrived` : 'Stored in the log' });
     steps.push(...await routes(r, signal));
   }
   const { source, partition, offset } = /** @type {any} */ (r.value) ?? {};
   if (typeof source === 'string' && Number.isInteger(partition) && Number.isInteger(offset)) {
     const at = { record: `${partition}:${offset}` }, to = source === `${hub.value.status?.hub}.device-log` ? href('telemetry', '', at) : href('topics', source, at);
-    steps.push({ state: 'done', words: ['put aside by the hub: ', h('a', { href: to }, 'the record itself')] });
+    steps.push({ state: 'done', words: ['The hub copied this record from another topic. ', h('a', { href: to }, 'Show the original record')] });
     return steps;
   }
   const readers = (hub.value.pipelines ?? []).filter((p) => p.source === r.topic || p.partitions?.some((q) => q.source === r.topic));
   const each = await Promise.all(readers.slice(0, 10).map((p) => counted(p, r, signal)));
   steps.push(...each.flat());
-  if (readers.length > 10) steps.push({ state: 'open', words: `${count(readers.length - 10)} further pipelines read this topic` });
-  if (!readers.length) steps.push({ state: 'open', words: ['no pipeline reads ', r.topic] });
+  if (readers.length > 10) steps.push({ state: 'open', words: `${count(readers.length - 10)} more ${readers.length === 11 ? 'pipeline reads' : 'pipelines read'} this topic` });
+  if (!readers.length) steps.push({ state: 'open', words: ['No pipeline reads the topic ', r.topic] });
   return steps;
 }
 
@@ -54,18 +54,18 @@ async function routes(r, signal) {
   const { system, own } = propertiesOf(r);
   try {
     const body = typeof r.value === 'string' && r.encoding ? r.value : JSON.stringify(r.value);
-    if (r.encoding === 'base64' || body.length > 250_000) return [{ state: 'open', words: 'routes can be asked about text of up to 250,000 characters' }];
+    if (r.encoding === 'base64' || body.length > 250_000) return [{ state: 'open', words: 'Routes were not tested, because the console can only test text of at most 250,000 characters' }];
     /** @type {import('../api').RoutingVerdict} */
     const found = await call('POST', 'routing/test', { body: { deviceId: r.key ?? '', moduleId: r.headers?.module, properties: own, systemProperties: system, body }, reads: true, signal });
     const took = found.routes.filter((x) => x.matched), left = found.routes.length - took.length;
     return [
-      ...took.map((x) => /** @type {Step} */ ({ state: 'done', words: [`route ${x.name}: `, x.endpoints.map((e, i) => [i > 0 && ', ', e.startsWith('topic:') ? h('a', { href: href('topics', e.slice(6)) }, e.slice(6)) : e]), x.reason && `, as ${x.reason}`] })),
-      ...(took.length ? [] : [/** @type {Step} */ ({ state: found.copies.length ? 'done' : 'open', words: found.result })]),
-      ...(left ? [/** @type {Step} */ ({ state: 'open', words: `${left === 1 ? 'one route leaves' : `${count(left)} routes leave`} it out` })] : []),
+      ...took.map((x) => /** @type {Step} */ ({ state: 'done', words: [`Matches route ${x.name}, which delivers to `, x.endpoints.map((e, i) => [i > 0 && ', ', e.startsWith('topic:') ? h('a', { href: href('topics', e.slice(6)) }, e.slice(6)) : e])] })),
+      ...(took.length ? [] : [/** @type {Step} */ ({ state: found.copies.length ? 'done' : 'open', words: `Routing: ${found.result}` })]),
+      ...(left ? [/** @type {Step} */ ({ state: 'open', words: `Does not match ${count(left)} ${took.length ? 'other ' : ''}${left === 1 ? 'route' : 'routes'}` })] : []),
     ];
   } catch (e) {
     signal.throwIfAborted();
-    return [{ state: 'bad', words: `routes can’t tell: ${e instanceof Error ? e.message : e}` }];
+    return [{ state: 'bad', words: `Cannot test the routes: ${e instanceof Error ? e.message : e}` }];
   }
 }
 
@@ -73,18 +73,18 @@ async function routes(r, signal) {
 async function counted(p, r, signal) {
   const name = h('a', { href: href('pipelines', p.name) }, p.name);
   const part = p.partitions?.find((q) => q.partition === r.partition && (q.source ?? p.source) === r.topic);
-  if (part && part.offset <= r.offset) return [{ state: 'open', soon: p.state === 'running', words: ['pipeline ', name, p.state === 'running' ? ' has not read it yet' : ` is ${p.state} and has not read it`] }];
+  if (part && part.offset <= r.offset) return [{ state: 'open', soon: p.state === 'running', words: ['Pipeline ', name, p.state === 'running' ? ' has not read this record yet' : ` is ${p.state} and has not read this record`] }];
   const field = timeField(p), at = eventTime(r, field), behind = ms(r.timestamp) - at, late = field && behind > span(p.late);
-  const what = p.onLate === 'drop' ? 'left out' : p.onLate === 'side_output' ? 'put aside' : p.onLate === 'accept' ? 'taken as it is' : `counted at ${clock(ms(r.timestamp) - span(p.late))}`;
+  const what = p.onLate === 'drop' ? 'dropped it' : p.onLate === 'side_output' ? 'sent it to the topic for late records' : p.onLate === 'accept' ? 'accepted it unchanged' : `adjusted its time to ${clock(ms(r.timestamp) - span(p.late))}`;
   /** @type {Step[]} */
-  const steps = [{ state: late ? 'late' : 'done', words: ['pipeline ', name, late ? h('span', { class: 'late' }, `: ${duration(behind)} late, ${what}`) : ' read it in time'] }];
+  const steps = [{ state: late ? 'late' : 'done', words: ['Pipeline ', name, late ? h('span', { class: 'late' }, ` received this record ${duration(behind)} late and ${what}`) : ' received this record on time'] }];
   /** @type {import('../api').PipelineTime | null} */
   const time = await get(path`pipelines/${p.name}/time`, { signal }).catch(() => null);
   const size = span(time?.size), hop = span(time?.hop);
   if (!time || !(hop > 0) || (late && ['drop', 'side_output'].includes(p.onLate ?? ''))) return steps;
   const counts = late && p.onLate !== 'accept' ? ms(r.timestamp) - span(p.late) : at, first = Math.ceil(counts / hop) * hop, windows = Math.max(1, Math.floor(size / hop));
   const mark = ms(time.partitions.find((q) => q.partition === r.partition)?.watermark), next = Math.max(first, Math.floor(mark / hop) * hop + hop), open = next < first + windows * hop;
-  const many = windows === 1 ? 'in one window' : `in ${count(windows)} windows`;
-  steps.push(open ? { state: 'open', words: [many, ', ', h('a', { href: href('pipelines', p.name, { at: iso(next) }) }, `the next closes at ${clock(next)}`)] } : { state: 'done', words: `${many}, all closed` });
+  const many = `The record belongs to ${count(windows)} ${windows === 1 ? 'window' : 'windows'}`;
+  steps.push(open ? { state: 'open', words: [many, '. ', h('a', { href: href('pipelines', p.name, { at: iso(next) }) }, `Show the open window ending at ${clock(next)}`)] } : { state: 'done', words: `${many}, ${windows === 1 ? 'which is closed' : 'which are all closed'}` });
   return steps;
 }

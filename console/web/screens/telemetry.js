@@ -9,12 +9,12 @@ import { records } from './telemetry-view.js';
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
   let begun = false;
-  page.append(h('div', {}, h('div', { class: 'title' }, h('h1', {}, 'Telemetry')), waiting('Asking the node for its topics')));
+  page.append(h('div', {}, h('div', { class: 'title' }, h('h1', {}, 'Telemetry')), waiting('Loading topics')));
   hub.watch(({ status }) => {
     if (!status || begun) return;
     begun = true;
     const topic = `${status.hub}.device-log`, partitions = () => hub.value.status?.topics?.find((t) => t.topic === topic)?.partitions ?? 0;
-    const all = records(page, place, signal, { topic, partitions, messages: true, title: () => [h('h1', {}, 'Telemetry'), h('span', {}, 'of all devices')] });
+    const all = records(page, place, signal, { topic, partitions, messages: true, title: () => [h('h1', {}, 'Telemetry'), h('span', {}, 'Messages from all devices')] });
     follow('rate', { metrics: ['messages'] }, (e) => { if (!e.error) all.all(Number(e.series[0]?.value ?? NaN)); }, signal);
   }, signal);
 }

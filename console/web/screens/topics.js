@@ -13,7 +13,7 @@ import { records } from './telemetry-view.js';
 /** How often the list is asked for, in ms: no stream tells it. */
 const EVERY = 2000;
 
-/** @typedef {import('../api').Topic & { rate?: number }} Topic rate: records a second */
+/** @typedef {import('../api').Topic & { rate?: number }} Topic rate: offsets per second */
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export async function open(page, place, signal) {
@@ -27,19 +27,20 @@ async function all(page, place, signal) {
   const where = place.query.get('where') ?? ''; // typed into the one field: it filters the topic that is opened
   const table = rows({
     label: 'Topics', signal, key: (/** @type {Topic} */ t) => t.topic,
-    columns: [{ title: 'topic', width: 'minmax(160px, 2fr)' }, { title: 'records, at most', width: '128px', class: 'n' }, { title: 'a second', width: '80px', class: 'n' }, { title: 'bytes', width: '80px', class: 'n' },
-      { title: 'partitions', width: '72px', class: 'n' }, { title: 'newest', width: '136px' }, { title: 'written by', width: 'minmax(120px, 1fr)' }],
+    columns: [{ title: 'Topic', width: 'minmax(160px, 2fr)' }, { title: 'Offsets', width: '96px', class: 'n' }, { title: 'Offsets per second', width: '128px', class: 'n' }, { title: 'Size', width: '80px', class: 'n' },
+      { title: 'Partitions', width: '72px', class: 'n' }, { title: 'Newest record', width: '136px' }, { title: 'Written by', width: 'minmax(120px, 1fr)' }],
     cells: (t) => [h('a', { href: href('topics', t.topic, { where }) }, t.topic), count(t.records), t.rate === undefined ? '–' : count(t.rate, t.rate < 10 ? 1 : 0),
-      bytes(t.bytes), count(t.partitions), t.newest ? time(t.newest) : 'nothing yet', writers(t)],
+      bytes(t.bytes), count(t.partitions), t.newest ? time(t.newest) : '–', writers(t)],
     open: (t) => go('topics', t.topic, { where }),
   });
   const shown = () => (state.topics ?? []).filter((t) => t.topic.toLowerCase().includes(state.name.trim().toLowerCase()));
   const redraw = view(page, signal, () => {
     const list = shown();
     return [
-      h('div', { class: 'title' }, h('h1', {}, 'Topics'), h('span', {}, where ? ['Choose the one whose records are to meet ', h('code', {}, where)] : 'what queries and routes write, and the hub’s own'),
-        h('span', { class: 'end' }, h('input', { type: 'search', placeholder: 'part of a name', 'aria-label': 'Part of the name', value: state.name, input: (e) => { state.name = e.currentTarget.value; amend({ name: state.name }); show(); } }))),
-      !state.topics ? waiting('Reading the topics') : h('section', { class: 'sheet' }, list.length ? table.node : empty(`No topic has “${state.name}” in its name.`), command('topic', 'list')),
+      h('div', { class: 'title' }, h('h1', {}, 'Topics'), h('span', {}, where ? ['Select a topic to filter its records by ', h('code', {}, where)] : 'Pipeline results, routed messages and the hub’s own logs'),
+        h('span', { class: 'end' }, h('input', { type: 'search', placeholder: 'Filter by name', 'aria-label': 'Filter by name', value: state.name, input: (e) => { state.name = e.currentTarget.value; amend({ name: state.name }); show(); } }))),
+      !state.topics ? waiting('Loading topics') : h('section', { class: 'sheet' }, list.length ? table.node : empty(state.name ? `No topic name contains “${state.name}”.` : 'There are no topics yet.'),
+        list.length > 0 && h('p', { class: 'offsets' }, h('small', {}, 'A topic can have more offsets than records, because transaction markers also use offsets. Open a topic to see its records per second.')), command('topic', 'list')),
     ];
   });
   function show() {
@@ -70,7 +71,7 @@ async function one(page, place, signal) {
     topic: place.id, partitions: () => topic?.partitions ?? known()?.partitions ?? 0, messages: false,
     title: () => {
       const t = topic ?? known();
-      return [h('h1', { class: 'm' }, place.id), t && h('span', {}, `at most ${counted(t.records, 'record')} in ${counted(t.partitions, 'partition')}`,
+      return [h('h1', { class: 'm' }, place.id), t && h('span', {}, counted(t.partitions, 'partition'),
         topic && topic.writers.length > 0 && [', written by ', writers(topic)])];
     },
   });

@@ -26,7 +26,7 @@ test('completion, errors and undo work at their place', async () => {
   equal(await value(), 'SELECT *\nFROM devices WHERE tem');
   await page.evaluate('editor.mark([{ line: 2, column: 6, message: "no such source", expected: "a topic" }])');
   equal(await page.textContent('.text .wrong'), 'devices');
-  equal(await page.textContent('.marks li'), 'line 2, column 6 no such source Expected: a topic.');
+  equal(await page.innerText('.marks li'), 'Line 2, column 6 No such source. Expected a topic.');
   await accessible(page);
   await page.click('.marks button');
   await page.keyboard.type('my');
@@ -49,4 +49,23 @@ test('a text of 1 MiB can be edited', async () => {
   await page.focus('textarea');
   await page.keyboard.type('y');
   equal(await page.evaluate('editor.value.length'), (1 << 20) + 1);
+});
+
+test('a suggestion replaces exactly the marked characters, also after an emoji', async () => {
+  const page = await blank();
+  await inPage(async (load) => {
+    const { editor } = await load('base/editor.js');
+    const w = /** @type {any} */ (window);
+    w.editor = editor({ label: 'Query', value: "SELECT\n'😀', gps.lta FROM devices", signal: new AbortController().signal, complete: () => [{ text: 'one' }, { text: 'two' }] });
+    document.querySelector('main')?.append(w.editor.node);
+    w.editor.mark([{ line: 2, column: 6, length: 7, message: 'no such field', warning: true, suggestion: 'gps.lat' }]);
+  }, undefined, page);
+  equal((await page.locator('.doubtful').allTextContents()).join(''), 'gps.lta');
+  equal(await page.getAttribute('textarea', 'aria-invalid'), 'false');
+  await page.getByRole('button', { name: 'Use gps.lat' }).press('Enter');
+  equal(await page.inputValue('textarea'), "SELECT\n'😀', gps.lat FROM devices");
+  await page.keyboard.type(' ');
+  await page.keyboard.press('Control+Space');
+  await page.getByText('2 suggestions.').waitFor({ state: 'attached' });
+  await accessible(page);
 });

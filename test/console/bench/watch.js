@@ -68,7 +68,7 @@ async function truth(windows, say) {
     // The table behind the picture, which has its newest windows.
     new MutationObserver(() => {
       for (const row of document.querySelectorAll('.picture .unseen tbody tr')) {
-        const [end, state, records, rows] = [...row.children].map((cell) => cell.textContent ?? '');
+        const [end, state, records, rows] = [...row.children].map((cell) => cell.querySelector('time')?.dateTime ?? cell.textContent ?? '');
         if (state === 'closed') w.ends[end] = [Number(records.replace(/\D/g, '')), Number(rows.replace(/\D/g, ''))];
       }
     }).observe(document, { subtree: true, childList: true, characterData: true });

@@ -1,5 +1,6 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { isMessage, testOf } from '../../../console/web/screens/hub-message.js';
+import { bodyHints, hasJSONBody, propertyFlags } from '../../../console/web/screens/hub-route-hints.js';
 import { accessible, call, stranger, test, visit } from '../console.js';
 import { mock, until } from '../mock.js';
 
@@ -28,16 +29,16 @@ test('a record of the device log becomes the message that is tested', () => {
 
 test('a route is tried on the newest messages, applied, and deleted by its name', async () => {
   const page = await visit('#/hub/routes');
-  await page.getByRole('columnheader', { name: 'of the last 20' }).waitFor();
+  await page.getByRole('columnheader', { name: 'Matches in last 20 messages' }).waitFor();
   await accessible(page);
   await page.keyboard.press('n');
   const form = page.getByLabel('Route', { exact: true });
-  await form.getByLabel('name', { exact: true }).fill('warm');
-  await form.getByLabel('to', { exact: true }).fill('topic:warm');
+  await form.getByLabel('Name', { exact: true }).fill('warm');
+  await form.getByLabel('Endpoints', { exact: true }).fill('topic:warm');
   await form.getByLabel('Condition', { exact: true }).fill('$body.temperature >');
   await form.locator('.marks li, .problem').first().waitFor();
   await form.getByLabel('Condition', { exact: true }).fill('$body.temperature > -300');
-  await form.getByText('takes 20 of the last 20 messages').waitFor();
+  await form.getByText('Matches 20 of the last 20 messages').waitFor();
   await accessible(page);
   await form.getByRole('button', { name: 'Apply', exact: true }).click();
   await page.getByLabel('Routes').getByText('topic:warm', { exact: true }).waitFor();
@@ -62,13 +63,13 @@ test('a webhook shows how far it is behind', async (t) => {
   await row.getByText('812', { exact: true }).waitFor();
   match(await row.innerText(), /2 min \d+ s/);
   match(await row.innerText(), /retrying: 503 <b>closed<\/b>/);
-  await page.getByText('nowhere: it is dropped').waitFor();
+  await page.getByText('None (messages are dropped)').waitFor();
 });
 
 test('partitions have their owner, lag and what follows if it dies', async () => {
   const page = await visit('#/hub/partitions');
-  await page.getByText('One node has the hub for itself').waitFor();
-  await page.getByRole('row', { name: /itself, once it is back/ }).first().waitFor();
+  await page.getByRole('heading', { name: /^1 node/ }).waitFor();
+  await page.getByRole('row', { name: /After a restart, the owner recovers/ }).first().waitFor();
   await accessible(page);
 });
 
@@ -85,7 +86,7 @@ test('keys show when asked for, and leave with the page', async () => {
   await page.getByRole('button', { name: 'Show the primary' }).click();
   await page.getByText(before).waitFor();
   await accessible(page);
-  await page.getByRole('button', { name: 'New key, primary' }).click();
+  await page.getByRole('button', { name: 'Rotate the primary key' }).click();
   await page.getByRole('dialog').waitFor();
   await page.keyboard.type('shown');
   await page.keyboard.press('Enter');
@@ -97,15 +98,15 @@ test('keys show when asked for, and leave with the page', async () => {
 
 test('rules that shut the user out are set only after a warning', async () => {
   const page = await visit('#/hub/access');
-  const rules = page.getByLabel('rules, one a line');
+  const rules = page.getByLabel('Rules, one per line');
   await rules.fill('reject 0.0.0.0/0 service');
-  await page.getByRole('button', { name: 'Set rules' }).click();
-  await page.getByRole('dialog').getByText('These rules shut you out').waitFor();
+  await page.getByRole('button', { name: 'Save rules' }).click();
+  await page.getByRole('dialog').getByText('These rules block your own address').waitFor();
   await page.keyboard.press('Escape');
   deepEqual((await call('GET', 'ip-filter')).rules, []);
   equal(await rules.inputValue(), 'reject 0.0.0.0/0 service');
   await rules.fill('accept 127.0.0.0/8\nreject 10.0.0.0/8 devices');
-  await page.getByRole('button', { name: 'Set rules' }).click();
+  await page.getByRole('button', { name: 'Save rules' }).click();
   await until(async () => (await call('GET', 'ip-filter')).rules.length === 2, 'the rules');
   await call('PUT', 'ip-filter', { rules: [] });
 });
@@ -113,21 +114,21 @@ test('rules that shut the user out are set only after a warning', async () => {
 test('the audit trail says who did what, and its filter is in the address', async () => {
   const page = await visit('#/hub/audit'), id = `audited-${Date.now()}`;
   await call('PUT', `devices/${id}`, {});
-  await page.getByRole('row', { name: `admin made or changed ${id}` }).waitFor();
-  await page.getByLabel('device', { exact: true }).fill(id);
+  await page.getByRole('row', { name: `admin created or updated ${id}` }).waitFor();
+  await page.getByLabel('Device', { exact: true }).fill(id);
   await page.getByText('1 change', { exact: true }).waitFor();
   match(page.url(), /device=audited-/);
   await page.getByRole('row', { name: id }).click({ position: { x: 20, y: 10 } });
-  await page.getByLabel('The change').getByText('token').waitFor();
+  await page.getByLabel('Change details').getByText('token').waitFor();
   await accessible(page);
 });
 
 test('figures go back two days, and one can be looked at alone', async () => {
   const page = await visit('#/hub/figures');
-  await page.getByText('a value every 5 s').waitFor();
+  await page.getByText('one value every 5 seconds').waitFor();
   await page.getByRole('button', { name: '2 days' }).click();
-  await page.getByText('a value a minute').waitFor();
-  await page.getByRole('button', { name: 'memory' }).click();
+  await page.getByText('one value per minute').waitFor();
+  await page.getByRole('button', { name: 'Memory' }).click();
   match(page.url(), /span=48h&figure=memory/);
   await page.getByText('gemello metrics memory --since 48h').waitFor();
   await accessible(page);
@@ -139,15 +140,15 @@ test('dead letters stand by reason, and stay in place while one reads them', asy
   let offset = 0;
   const send = (/** @type {string} */ reason, /** @type {string} */ key) => stream.send('dead-letters', { topic: 'h.dead-letter', partition: 0, offset: offset++, timestamp: new Date(Date.now() + offset).toISOString(), key, value: { reason, detail: `why ${key}`, payload: '<script>alert(1)</script>' } });
   stream.send('dead-letters', { end: true });
-  await page.getByText('Nothing was put aside').waitFor();
+  await page.getByText('There are no dead letters').waitFor();
   send('row_error', 'first');
   send('ts_invalid', 'second');
   await page.getByRole('row', { name: /why second/ }).click();
-  await page.getByLabel('The record').getByText('<script>alert(1)</script>').waitFor();
+  await page.getByLabel('Record details').getByText('<script>alert(1)</script>').waitFor();
   send('ts_invalid', 'third');
-  await page.getByRole('button', { name: '1 newer' }).waitFor();
+  await page.getByRole('button', { name: 'Show 1 new record' }).waitFor();
   equal(await page.getByRole('row', { name: /why third/ }).count(), 0);
-  await page.getByRole('button', { name: '1 newer' }).click();
+  await page.getByRole('button', { name: 'Show 1 new record' }).click();
   await page.getByRole('row', { name: /why third/ }).waitFor();
   await page.getByRole('button', { name: 'row_error' }).click();
   await until(async () => await page.getByRole('row', { name: /why second/ }).count() === 0, 'the filter');
@@ -158,10 +159,10 @@ test('dead letters stand by reason, and stay in place while one reads them', asy
 test('what the hub can’t do says so in its place', async (t) => {
   /** @type {Handler} */
   const missing = (_, a) => a.json({ error: { code: 'NotImplemented', message: 'a party is missing', trackingId: 'x1' } }, 501);
-  const { page } = await mocked(t, '#/hub/partitions', Object.fromEntries(['routing', 'cluster', 'policies', 'ip-filter', 'audit', 'metrics'].map((p) => [`GET ${p}`, missing])));
-  for (const name of ['Partitions', 'Routes', 'Access', 'Audit', 'Figures']) {
+  const { page } = await mocked(t, '#/hub/partitions', Object.fromEntries(['routing', 'cluster', 'policies', 'ip-filter', 'audit', 'metrics', 'files'].map((p) => [`GET ${p}`, missing])));
+  for (const name of ['Partitions', 'Routes', 'Access', 'Webhooks', 'Files', 'Audit log', 'Metrics']) {
     await page.getByRole('link', { name, exact: true }).click();
-    await page.getByText('This hub can’t do that yet').first().waitFor();
+    await page.getByText('This hub does not support this feature').first().waitFor();
   }
 });
 
@@ -173,6 +174,37 @@ test('a node that is gone and a node without the log are shown, with what to do'
     partitions: [{ partition: 0, owner: 'c-1', state: 'abandoned', lag: { devices: 0, pipelines: 0 }, copies: [] }],
   }) });
   await page.getByText('gemello node forget c', { exact: true }).waitFor();
-  match(await page.innerText('[aria-label=Nodes]'), /3 nodes.*no log.*gone since/s);
+  match(await page.innerText('[aria-label=Nodes]'), /3 nodes.*1 offline.*cannot reach the log.*Offline since/s);
   await page.getByText('c abandoned').waitFor();
+});
+
+test('only plain names that no message has as a property get the hint at $body', () => {
+  const hinted = (/** @type {string} */ condition) => bodyHints(condition, [{ deviceId: 'd', properties: { Level: '1' } }]).map((m) => m.suggestion);
+  deepEqual(hinted('temperature > 22 and gps.lat < 1e3'), ['$body.temperature', '$body.gps.lat']);
+  deepEqual(hinted(`as_number(level) > 2 OR NOT $body.a[0].b IN ['x y', "z"] AND $dt-subject = 'it\\'s so' AND [[a b]] = true`), []);
+  equal(hasJSONBody({ deviceId: 'd', systemProperties: { contentType: 'application/json; charset=UTF-8' } }), true);
+  equal(hasJSONBody({ deviceId: 'd', systemProperties: { contentType: 'application/json' } }), false);
+  deepEqual(propertyFlags({ deviceId: 'd', properties: { a: 'b=c,d' } }), ['--system', 'contentType=', '--property', '"a=b=c,d"']);
+});
+
+test('a route condition without $body gets a hint that fixes it', async () => {
+  const page = await visit('#/hub/routes?route=new'), form = page.getByLabel('Route', { exact: true }), condition = form.getByLabel('Condition', { exact: true });
+  await condition.fill('temperature > -300');
+  await form.getByText('Matches 0 of the last 20 messages').waitFor();
+  await form.getByRole('button', { name: 'Use $body.temperature' }).click();
+  equal(await condition.inputValue(), '$body.temperature > -300');
+  await form.getByText('Matches 20 of the last 20 messages').waitFor();
+  await form.locator('.marks li').waitFor({ state: 'detached' });
+});
+
+test('the route test warns about a message without a JSON content type, and its command supplies none', async (t) => {
+  const route = { name: 'hot', condition: '$body.temperature > 30', endpoints: ['events'] };
+  const { page } = await mocked(t, '#/hub/routes?route=hot', {
+    'GET routing': (_, a) => a.json({ fallback: true, routes: [route], enrichments: [], messages: {}, webhooks: [], endpoints: [] }),
+    'GET topics/h.device-log/records': (_, a) => a.json({ topic: 'h.device-log', partition: 0, offset: 1, timestamp: new Date().toISOString(), key: 'd1', value: { temperature: 35 } }),
+    'POST routing/test': (_, a) => a.json({ result: 'no route matched', routes: [{ ...route, matched: false, reason: 'the condition is undefined' }], copies: [] }),
+  });
+  await page.getByText('The body of this message is not marked as JSON').waitFor();
+  await page.getByText('The body of 1 recent message is not marked as JSON').waitFor();
+  await page.getByText('route test --device d1 --system contentType= --body').waitFor();
 });

@@ -15,13 +15,13 @@ test('a query with a mistake is mended, tried and applied by keyboard', async ()
   // At its place, and in words.
   await page.locator('.editor .wrong', { hasText: 'FORM' }).waitFor();
   const mark = page.locator('.marks li').first();
-  match(await mark.textContent() ?? '', /^line 3, column 1 Unexpected 'FORM'\. Expected: FROM\.$/);
+  match(await mark.innerText(), /^Line 3, column 1 Unexpected 'FORM'\. Expected FROM\.$/);
   ok(await page.getByRole('button', { name: 'Apply', exact: true }).isDisabled());
   await accessible(page);
   await mark.getByRole('button').press('Enter');
   for (let i = 0; i < 4; i++) await keyboard.press('Delete');
   await keyboard.insertText('FROM');
-  await page.getByText('no mistakes, reads gemello.device-log, writes to means').waitFor();
+  await page.getByText('No errors. The query reads gemello.device-log and writes to means.').waitFor();
 
   // Fields that recent records have are offered.
   await keyboard.press('Control+End');
@@ -31,16 +31,16 @@ test('a query with a mistake is mended, tried and applied by keyboard', async ()
   await keyboard.press('Tab');
   await keyboard.type(') > -100');
   match(await query.inputValue(), /HAVING AVG\(temperature\) > -100$/);
-  await page.getByText('no mistakes').waitFor();
+  await page.getByText('No errors').waitFor();
 
-  await page.getByRole('button', { name: 'Try on the last hour' }).press('Enter');
-  await page.getByText(/records gave [\d,]+ rows, in .*Nothing is written/).waitFor();
+  await page.getByRole('button', { name: 'Dry run on the last hour' }).press('Enter');
+  await page.getByText(/records and produced [\d,]+ rows in .*does not write to any topic/).waitFor();
   await page.locator('.rows-out td').first().waitFor();
   ok(!(await call('GET', 'pipelines')).pipelines.some((/** @type {any} */ p) => p.name === name), 'the trial made a pipeline');
   await accessible(page);
 
   await query.press('Control+Enter');
-  await page.getByText('running on').waitFor();
+  await page.locator('.title .status', { hasText: 'running' }).waitFor();
   equal((await call('GET', `pipelines/${name}`)).into[0], 'means');
 
   // A change of the plan drops what is open, and says so before.
@@ -50,8 +50,8 @@ test('a query with a mistake is mended, tried and applied by keyboard', async ()
   await query.waitFor();
   await keyboard.press('Control+End');
   await keyboard.type('00');
-  await page.getByText(/open windows? (is|are) dropped/).waitFor();
-  await page.getByRole('button', { name: 'Delete …' }).press('Enter');
+  await page.getByText(/discards \d+ open window/).waitFor();
+  await page.getByRole('button', { name: 'Delete pipeline …' }).press('Enter');
   const act = page.getByRole('button', { name: 'Delete', exact: true });
   ok(await act.isDisabled());
   await keyboard.type(name);
@@ -62,8 +62,8 @@ test('a query with a mistake is mended, tried and applied by keyboard', async ()
 
 test('a trial on live data goes on until it is stopped', async () => {
   const page = await visit('#/pipelines/temperature?do=edit');
-  await page.getByRole('button', { name: 'Try on live data' }).click();
-  await page.getByText(/^live data since/).waitFor();
+  await page.getByRole('button', { name: 'Dry run on live data' }).click();
+  await page.getByText(/^Showing live results since/).waitFor();
   const mark = () => page.locator('.tried tr:last-child td').first().textContent(), before = await mark();
   await page.waitForFunction((old) => document.querySelector('.tried tr:last-child td')?.textContent !== old, before, { timeout: 30_000 });
   const stop = page.getByRole('button', { name: 'Stop' });
@@ -78,7 +78,7 @@ test('what one types stays when another changes the pipeline, and when applying 
   let put = null;
   const node = await mock({
     'GET pipelines/p': (_, a) => a.json(p),
-    'POST pipelines/p/check': (_, a) => a.json({ errors: [], warnings: ['records have no key'], source: 'gemello.device-log', into: ['o'], keepsWindows: true }),
+    'POST pipelines/p/check': (_, a) => a.json({ errors: [], warnings: ['records have no key'], warningDetails: [{ kind: 'source', message: 'records have no key' }], source: 'gemello.device-log', into: ['o'], keepsWindows: true }),
     'PUT pipelines/p': (body, a) => { put = body; if (fails.length) a.json({ error: fails.pop() }, 400); else a.json({ ...p, ...body }); },
   });
   const page = await stranger('#code', { from: node.url });
@@ -95,15 +95,34 @@ test('what one types stays when another changes the pipeline, and when applying 
   const theirs = { ...p, query: 'SELECT 1 AS one INTO o FROM devices' };
   node.routes['GET pipelines/p'] = (_, a) => a.json(theirs);
   node.streams.find((s) => Object.keys(s.follow).some((n) => n.startsWith('hub')))?.send('hub', { pipelines: [theirs] });
-  await page.getByText('Somebody changed this pipeline').waitFor();
+  await page.getByText('Someone else changed this pipeline').waitFor();
   ok(await apply.isDisabled());
   equal(await query.inputValue(), mine);
   await page.reload(); // a draft outlives the page
   await page.waitForFunction((text) => document.querySelector('.editor textarea') instanceof HTMLTextAreaElement && /** @type {any} */ (document.querySelector('.editor textarea')).value === text, mine);
   ok(await apply.isDisabled());
-  await page.getByRole('button', { name: 'Keep mine' }).click();
+  await page.getByRole('button', { name: 'Keep my draft' }).click();
   await apply.click();
-  await page.getByText('p is applied').waitFor();
+  await page.getByText('Applied pipeline p').waitFor();
   deepEqual([put.query, put.key, put.state], [mine, 'deviceId', undefined]);
   await node.close();
+});
+
+test('the editor lists the fields of recent records and marks an unknown one, as does the dry run', async () => {
+  const page = await visit('#/pipelines/misspelt?do=edit'), query = page.getByRole('textbox', { name: 'Query' });
+  const text = 'SELECT AVG(humidty) AS h INTO misspelt FROM devices GROUP BY TumblingWindow(second, 2)';
+  await query.fill(text);
+  await page.locator('.editor .doubtful', { hasText: 'humidty' }).waitFor();
+  await page.getByRole('status').getByText('1 warning').waitFor();
+  await page.getByRole('button', { name: 'Dry run on the last hour' }).click();
+  await page.locator('.tried').getByText(/Warning at line 1, column 12: .*humidty.*did you mean humidity/).waitFor();
+  await accessible(page);
+  await page.getByRole('button', { name: 'Use humidity' }).press('Enter');
+  equal(await query.inputValue(), text.replace('humidty', 'humidity'));
+  await page.getByText('No errors').waitFor();
+
+  await page.keyboard.press('Control+End');
+  await page.keyboard.type(', ');
+  await page.getByRole('group', { name: 'Fields of devices' }).getByRole('button', { name: /^site/ }).press('Enter');
+  match(await query.inputValue(), /2\), site$/);
 });

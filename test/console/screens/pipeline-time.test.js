@@ -34,7 +34,7 @@ test('the terms add up to the watermark, whichever clock holds it', async () => 
     const { sum } = await load('screens/pipeline-why.js');
     const t = Date.UTC(2026, 10, 24, 9, 28), held = { partition: 6, source: '', newest: t, arrival: t + 1000, mark: t - 2000, late: 5000, outOfOrder: 2000, lag: 0 };
     return [sum(held, true), sum({ ...held, arrival: t + 60_000, mark: t + 55_000 }, true), sum({ ...held, mark: t + 1000 }, false)].map((terms) => terms.map((/** @type {string[]} */ [, value]) => value).join(' '));
-  }), ['09:28:00.000 −2.000 09:27:58.000', '09:29:00.000 −5.000 09:28:55.000', '09:28:01.000 09:28:01.000']);
+  }), ['09:28:00.000 −2.000 s 09:27:58.000', '09:29:00.000 −5.000 s 09:28:55.000', '09:28:01.000 09:28:01.000']);
 });
 
 test('a thousand partitions and windows are drawn in a part of a frame', async () => {

@@ -16,18 +16,18 @@ test('a window fills, closes and gives its rows; the clocks add up to the waterm
   await hops();
   const page = await visit(`#/pipelines/${name}`), picture = page.getByRole('slider', { name: 'Window' });
   await picture.waitFor();
-  await until(async () => (await facts(page)).watermark, 'the clocks');
+  await until(async () => (await facts(page)).Watermark, 'the clocks');
   const f = await facts(page);
-  match(f['held by'], /^partition \d+$/);
-  const [from, less] = f['newest event there'] ? [f['newest event there'], -1000] : [f['arrival clock there'], -5000];
-  equal(ms(from) + less, ms(f.watermark));
+  match(f['Slowest partition'], /^\d+$/);
+  const [from, less] = f['Newest event time'] ? [f['Newest event time'], -1000] : [f['Latest arrival time'], -5000];
+  equal(ms(from) + less, ms(f.Watermark));
 
   // The end of the window in the rows is one that the picture had as open.
-  const next = await until(async () => /^to (\d\d:\d\d:\d\d), open$/.exec(await picture.getAttribute('aria-valuetext') ?? '')?.[1], 'an open window');
-  await page.waitForFunction((end) => [...document.querySelectorAll('.picture tr')].some((tr) => tr.textContent?.includes(`${end}Zclosed`)), next);
+  const next = await until(async () => /^ending at (\d\d:\d\d:\d\d), (open|closing)$/.exec(await picture.getAttribute('aria-valuetext') ?? '')?.[1], 'an open window');
+  await page.waitForFunction((end) => [...document.querySelectorAll('.picture tr')].some((tr) => tr.textContent?.includes(`${end}closed`)), next);
   await picture.press('ArrowUp');
-  const closed = (await page.locator('main aside h2').first().textContent())?.slice('Window to '.length);
-  await page.locator('.bar small', { hasText: `of the window to ${closed}` }).waitFor();
+  const closed = (await page.locator('main aside h2').first().textContent())?.slice('Window ending at '.length);
+  await page.locator('.bar small', { hasText: `Window ending at ${closed}` }).waitFor();
   await page.waitForFunction((end) => { const ends = [...document.querySelectorAll('.rows-out td time')]; return ends.length > 9 && ends.every((t) => t.textContent === end); }, closed);
   await accessible(page);
 });
@@ -44,11 +44,11 @@ test('a press and the arrow keys ask why, and the address has the answer’s pla
   await page.waitForTimeout(300);
   await page.mouse.up();
   const end = new URL((await asked).url()).searchParams.get('end') ?? '';
-  match(await heading.textContent() ?? '', new RegExp(`^Window to ${end.slice(11, 19)}`));
+  match(await heading.textContent() ?? '', new RegExp(`^Window ending at ${end.slice(11, 19)}`));
   ok(page.url().includes(encodeURIComponent(end)), page.url());
   await picture.press('ArrowDown');
   const after = new Date(Date.parse(end) + 2000).toISOString().slice(11, 19);
-  await page.waitForFunction((t) => document.querySelector('main aside h2')?.textContent?.startsWith(`Window to ${t}`), after);
+  await page.waitForFunction((t) => document.querySelector('main aside h2')?.textContent?.startsWith(`Window ending at ${t}`), after);
   await page.waitForFunction((t) => document.querySelector('main .command code')?.textContent?.includes(t), after);
   await page.keyboard.press('.');
   ok(!page.url().includes('at='));
@@ -82,11 +82,11 @@ test('a pipeline without windows shows records and rows; steps of a script are c
   await call('PUT', `pipelines/${flow}`, { query: 'SELECT deviceId, temperature INTO flows FROM devices' });
   await call('PUT', `pipelines/${script}`, { query: 'SELECT COUNT(*) AS n INTO twos FROM devices GROUP BY TumblingWindow(second, 2)\nSELECT COUNT(*) AS n INTO fours FROM devices GROUP BY TumblingWindow(second, 4)' });
   const page = await visit(`#/pipelines/${flow}`);
-  await page.getByRole('img', { name: 'Records in and rows out, a second' }).waitFor();
+  await page.getByRole('img', { name: 'Input records and result rows per second' }).waitFor();
   await page.locator('main table.rows-out td').first().waitFor();
   await page.evaluate((to) => { location.hash = to; }, `#/pipelines/${script}`);
-  await page.getByLabel('Step').selectOption({ label: 'fours' });
-  match(await page.locator('.bar small').first().textContent() ?? '', /^one every 4 seconds$/);
+  await page.getByLabel('Query step').selectOption({ label: 'fours' });
+  match(await page.locator('.bar small').first().textContent() ?? '', /^A window closes every 4 seconds\.$/);
   ok(page.url().endsWith('step=1'), page.url());
   await Promise.all([flow, script].map((p) => call('DELETE', `pipelines/${p}`)));
 });
@@ -110,9 +110,9 @@ test('a suspended pipeline says why and what to do, and is applied again', async
   const p = pipeline({ state: 'suspended', cause: `topic o takes no rows: ${hostile}`, remarks: ['3 records had no key'], skipped: 51 });
   const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p), 'PUT pipelines/p': (/** @type {any} */ body, /** @type {any} */ a) => { given = body; a.json({ ...p, state: 'running', cause: undefined }); } }, '#/pipelines/p');
   const alert = page.getByRole('alert').first();
-  match(await alert.textContent() ?? '', /^Suspended: topic o takes no rows: <img src=x onerror=alert\(1\)>‹U\+202E›__proto__\..*Once applied, the pipeline begins/);
+  match(await alert.textContent() ?? '', /^Suspended: topic o takes no rows: <img src=x onerror=alert\(1\)>‹U\+202E›__proto__\..*then apply the pipeline again/);
   ok(await page.getByText('3 records had no key').isVisible());
-  match(await page.locator('dl.figures').textContent() ?? '', /lag0 records.*skipped while suspended51/);
+  match(await page.locator('dl.figures').textContent() ?? '', /Lag0 records.*skipped while suspended51/);
   await accessible(page);
   await alert.getByRole('button', { name: 'Apply again' }).click();
   await page.waitForFunction(() => document.querySelector('main .title')?.textContent?.includes('running'));
@@ -128,7 +128,7 @@ test('late records fall aside with their reason, and hostile keys are text', asy
   await page.getByText('8.0 s late').first().waitFor();
   const text = await page.locator('main').textContent() ?? '';
   ok(text.includes('<img src=x onerror=alert(1)>‹U+202E›__proto__'));
-  match(text, /d28\.0 s lateput aside/);
+  match(text, /d28\.0 s lateside_output/);
   equal(await page.locator('main img').count(), 0);
   await node.close();
 });
@@ -139,6 +139,30 @@ test('a pipeline that is deleted while one looks at it says so', async () => {
   await page.getByRole('slider', { name: 'Window' }).waitFor();
   await accessible(page);
   await call('DELETE', `pipelines/${name}`);
-  await page.getByText(`There is no pipeline “${name}”`).waitFor();
+  await page.getByText(`There is no pipeline named “${name}”`).waitFor();
   ok(home);
+});
+
+test('a window is not called open once some of its rows exist', async (t) => {
+  const query = 'SELECT deviceId, System.Timestamp() AS windowEnd INTO o FROM devices TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)';
+  const end = Math.floor(Date.now() / 10_000) * 10_000, at = (/** @type {number} */ offset) => new Date(end + offset).toISOString();
+  const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(pipeline({ query })) }, '#/pipelines/p');
+  t.after(node.close);
+  const stream = await until(() => node.streams.find((s) => ['time', 'rows'].every((name) => Object.keys(s.follow).some((n) => n.startsWith(name)))), 'the stream');
+  /** @param {number[]} marks watermarks of the partitions, in ms after the window's end */
+  const send = (marks) => stream.send('time', {
+    now: new Date(), size: '10s', hop: '10s', policies: { late: '5s' }, windows: [{ start: at(-10_000), end: at(0), closed: false, records: 9 }], sample: [],
+    partitions: marks.map((mark, partition) => ({ partition, arrival: at(mark), newest: at(mark), watermark: at(mark), lag: 0, in: 10, out: 0, adjusted: 0, dropped: 0 })),
+  });
+  const open = page.getByText(/^Open\. This window closes/), closing = page.getByText(/^Closing\. Some partitions have already written their rows/);
+  send([-3000, -1000]);
+  await open.waitFor();
+  send([-3000, 1000]);
+  await closing.waitFor();
+  await page.locator('[role=slider][aria-valuetext$="closing"]').waitFor();
+  // A row can also reach the page before the watermark that released it.
+  send([-3000, -1000]);
+  await open.waitFor();
+  stream.send('rows', { topic: 'o', partition: 0, offset: 0, timestamp: at(0), key: 'd1', value: { deviceId: 'd1', windowEnd: at(0) } });
+  await closing.waitFor();
 });

@@ -4,7 +4,7 @@ import { accessible, stranger, test, visit } from '../console.js';
 import { mock, until } from '../mock.js';
 
 test('the list says what runs, how much goes through, and how far event time is behind', async () => {
-  const page = await visit('#/pipelines'), row = page.getByRole('row', { name: /^temperature/ });
+  const page = await visit('#/pipelines'), row = page.getByRole('row', { name: /^temperature running/ });
   await until(async () => /^temperature\s*running\s*[\d.]+ \/s\s*[\d.]+ \/s\s*[\d.]+ (ms|s)/.test(await row.textContent() ?? ''), 'the figures of a pipeline');
   await accessible(page);
   await row.dblclick();
@@ -18,7 +18,7 @@ test('a thousand pipelines make a page; those that need a look come first', asyn
   const hub = await until(() => node.streams.find((s) => Object.keys(s.follow).some((n) => n.startsWith('rates'))), 'the stream');
   const pipelines = Array.from({ length: 1000 }, (_, i) => ({ name: `p${i}`, query: '', state: i === 777 ? 'suspended' : 'running', cause: i === 777 ? 'topic <b>o</b> is gone' : undefined, into: [`o${i}`], partitions: [] }));
   hub.send('hub', { pipelines });
-  await page.getByText('999 running, 1 not').waitFor();
+  await page.getByText('999 running, 1 not running').waitFor();
   match(await page.getByRole('row').nth(1).textContent() ?? '', /^p777suspended.*topic <b>o<\/b> is gone$/);
   ok(await page.getByRole('row').count() < 60);
   await accessible(page);
@@ -26,7 +26,7 @@ test('a thousand pipelines make a page; those that need a look come first', asyn
   await page.waitForFunction(() => document.querySelectorAll('.body [role="row"]').length === 11);
   ok(page.url().endsWith('find=o55'));
   hub.send('hub', { pipelines: [] });
-  await page.getByText('There is none yet').waitFor();
+  await page.getByText('There are no pipelines yet').waitFor();
   equal(await page.getByRole('grid').count(), 0);
   await node.close();
 });

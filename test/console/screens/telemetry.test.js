@@ -19,7 +19,7 @@ test('records come, the node evaluates the condition, and an error is marked at 
   match(await page.locator('.command code').first().textContent() ?? '', /gemello tail gemello\.device-log --where "deviceId = 'demo-0007'" --last 1000/);
   await field.fill('temperature >');
   await page.keyboard.press('Enter');
-  await page.locator('.editor .marks li', { hasText: 'column 14' }).waitFor();
+  await page.locator('.editor .marks li', { hasText: 'Column 14' }).waitFor();
   equal(await field.inputValue(), 'temperature >', 'what was typed stays');
   await field.fill('');
   await page.keyboard.press('Enter');
@@ -35,7 +35,7 @@ test('space pauses, a link shows a colleague the same records, and . goes to now
   await until(() => query(page).get('at'), 'the moment in the address');
   const texts = (/** @type {Page} */ p) => p.locator(`${rows} time`).evaluateAll((all) => all.map((t) => t.getAttribute('title')));
   const shown = await texts(page);
-  await page.waitForFunction(() => /paused, [1-9]\d* came since/.test(document.querySelector('.found')?.textContent ?? ''));
+  await page.waitForFunction(() => /Paused, [1-9]\d* new record/.test(document.querySelector('.found')?.textContent ?? ''));
   deepEqual(await texts(page), shown, 'nothing moves while it is paused');
 
   const other = await visit(new URL(page.url()).hash);
@@ -48,7 +48,7 @@ test('space pauses, a link shows a colleague the same records, and . goes to now
 
   await other.locator('h1').click();
   await other.keyboard.press('.');
-  await other.waitForFunction(() => !location.hash.includes('at=') && /a second/.test(document.querySelector('.found')?.textContent ?? ''));
+  await other.waitForFunction(() => !location.hash.includes('at=') && /per second/.test(document.querySelector('.found')?.textContent ?? ''));
   await other.keyboard.press('[');
   await other.waitForFunction(() => location.hash.includes('at='));
 });
@@ -58,12 +58,13 @@ test('a record shows its value, its headers and its way, and has an address', as
   try {
     const page = await visit('#/telemetry');
     await page.locator(rows).nth(6).waitFor();
-    await page.locator('.rows').focus();
-    await page.keyboard.press('ArrowDown');
+    await page.keyboard.press('Space');
+    await page.locator('.found', { hasText: 'Paused' }).waitFor();
+    await page.locator(rows).filter({ hasNot: page.locator('.late') }).first().click(); // the demo sends some late records
     const way = page.locator('.went');
     await way.getByText('route warm').waitFor();
-    await way.getByText('in 12 windows, the next closes at').waitFor();
-    match(await way.textContent() ?? '', /in the log .* after it came.*route warm: events.*pipeline temperature read it in time/s);
+    await way.getByText(/The record belongs to 12 windows\. Show the open window/).first().waitFor();
+    match(await way.textContent() ?? '', /Stored in the log .* after it arrived.*route warm, which delivers to events.*Pipeline temperature received this record on time/s);
     const text = await page.locator('.opened').textContent() ?? '';
     match(text, /contentType.*application\/json/s);
     const id = query(page).get('record') ?? '';
@@ -133,7 +134,7 @@ test('what the node leaves out is said, and the page stays quick', async () => {
       for (let i = 0; i < 50; i++) s.send('records', record(offset++, { temperature: 20 + Math.random(), seq: offset }, `d${offset % 100}`));
       if (offset % 1000 === 0) s.send('records', { skipped: 19_000 });
     }, 50);
-    await page.locator('.left', { hasText: '19,000 were left out' }).waitFor();
+    await page.locator('.left', { hasText: 'skipped 19,000 records' }).waitFor();
     await page.locator('h1').click();
     await page.keyboard.press('Space');
     await page.locator('.found', { hasText: 'paused' }).waitFor();
@@ -154,7 +155,7 @@ test('a topic that is deleted while it is read says so, keeps what came, and goe
     await page.locator(rows, { hasText: 'before' }).waitFor();
     there = false;
     s.send('records', { error: { code: 'NotFound', message: 'no such object: topic "results" was deleted', trackingId: 't' } });
-    await page.getByText('was deleted while you read it').waitFor();
+    await page.getByText('The topic results was deleted').waitFor();
     equal(await page.locator(rows).count(), 1);
     there = true;
     const again = await until(() => m.streams.findLast((x) => x !== s && Object.keys(x.follow).some((n) => n.startsWith('records-'))), 'followed again');
@@ -173,7 +174,7 @@ test('empty, failed and narrow, it can be used by all', async () => {
     try {
       const s = await stream('records');
       s.send('records', { end: true });
-      await page.getByText('None came yet').waitFor();
+      await page.getByText('No device has sent a message yet').waitFor();
       await accessible(page);
       s.send('records', { error: { code: 'ServerError', message: 'the log doesn’t answer', trackingId: 'x' } });
       await page.getByText('the log doesn’t answer').waitFor();
@@ -182,4 +183,23 @@ test('empty, failed and narrow, it can be used by all', async () => {
       await m.close();
     }
   }
+});
+
+test('only late records show a delay, and fields are columns', async (t) => {
+  const { m, page, stream } = await open('#/telemetry');
+  t.after(m.close);
+  const s = await stream('records'), arrival = Date.now();
+  for (const [offset, delay] of [699, 8000].entries()) s.send('records', { ...record(offset, { time: new Date(arrival - delay).toISOString(), temperature: 21.5 + offset }), timestamp: new Date(arrival).toISOString() });
+  s.send('records', { end: true });
+  await page.locator(rows).nth(1).waitFor();
+  deepEqual(await page.getByRole('columnheader').allTextContents(), ['Event time', 'Late by', 'Device', 'temperature']);
+  const cells = async (/** @type {number} */ i) => (await page.locator(rows).nth(i).getByRole('gridcell').allTextContents()).slice(1);
+  deepEqual([await cells(0), await cells(1)], [['8.0 s', 'd1', '22.5'], ['', 'd1', '21.5']]);
+});
+
+test('the start time is typed and shown in the browser’s time zone', async () => {
+  const page = await visit('#/telemetry?at=2026-01-02T15%3A04%3A05Z', { zone: 'America/New_York' }), input = page.getByLabel(/^Start time/);
+  equal(await input.inputValue(), '2026-01-02T10:04:05');
+  await input.fill('2026-01-02T11:00:01');
+  await until(() => query(page).get('at') === '2026-01-02T16:00:01Z', 'the time in the address');
 });

@@ -1,0 +1,55 @@
+// The fields that recent records of a topic have, as the node reports them.
+
+import { get, path } from '../base/api.js';
+
+/** @typedef {import('../api').SourceField} Field */
+/** @typedef {import('../api').SourceFields} Fields */
+
+/** How long a response is reused, in ms. */
+const FRESH = 10_000;
+/** Each partly typed topic name is looked up, so old entries are dropped. */
+const MOST_TOPICS = 32;
+
+/**
+ * @param {AbortSignal} signal
+ * @param {() => void} [changed] is called when a response has arrived
+ */
+export function recentFields(signal, changed) {
+  /** @type {Map<string, { at: number, fields: Fields | null }>} */
+  const topics = new Map();
+  return {
+    /** Fetches a topic's fields, unless that was done a moment ago. @param {string} topic */
+    async load(topic) {
+      const entry = topics.get(topic) ?? { at: -Infinity, fields: null };
+      if (performance.now() - entry.at < FRESH) return;
+      entry.at = performance.now();
+      topics.delete(topic);
+      topics.set(topic, entry);
+      if (topics.size > MOST_TOPICS) topics.delete([...topics.keys()][0]);
+      try {
+        entry.fields = await get(path`topics/${topic}/fields`, { signal });
+      } catch {
+        return; // The query check reports a topic that is missing or unreadable.
+      }
+      changed?.();
+    },
+    /** @param {string} topic */
+    of: (topic) => topics.get(topic)?.fields ?? null,
+  };
+}
+
+/** @param {Field} field */
+export const typeOf = (field) => field.types.join(' or ');
+
+/**
+ * The fields whose names start with a word, ignoring case and the brackets of quoted names.
+ * @param {Fields | null} source
+ * @param {string} word
+ * @returns {import('../base/editor.js').Suggestion[]}
+ */
+export function matchingFields(source, word) {
+  const start = word.toLowerCase();
+  return [...(source?.fields ?? []), ...(source?.builtins ?? [])]
+    .filter((f) => f.name.replace(/[[\]]/g, '').toLowerCase().startsWith(start))
+    .map((f) => ({ text: f.name, detail: typeOf(f) }));
+}
