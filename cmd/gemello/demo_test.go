@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -84,5 +85,15 @@ func TestDemoShowsTheFirstRowsOfEachWindow(t *testing.T) {
 	}
 	if out.String() != want.String() {
 		t.Errorf("printed\n%s\nwant\n%s", out.String(), want.String())
+	}
+}
+
+func TestTheReadmePrintsTheQueryOfTheDemo(t *testing.T) {
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if query := demoPipelines(demoQuery)[1].Query; !strings.Contains(string(readme), query) {
+		t.Errorf("README.md does not contain the demo's query:\n%s", query)
 	}
 }
