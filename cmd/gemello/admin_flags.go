@@ -38,11 +38,11 @@ const dataVariable = config.EnvPrefix + "DATA"
 func addAdminFlags(a *app, cmd *cobra.Command) *adminFlags {
 	f := &adminFlags{app: a, cmd: cmd}
 	fs := cmd.Flags()
-	fs.StringVar(&f.admin, "admin", "", "URL of the node's admin listener; with --token-file")
-	fs.StringVar(&f.tokenFile, "token-file", "", "file of the admin token")
-	fs.StringVar(&f.data, "data", f.defaultData(), "data directory of a node on this machine, found by its run.json")
-	fs.StringVar(&f.ca, "ca", "", "PEM file of the CA to trust")
-	fs.BoolVar(&f.json, "json", false, "print JSON")
+	fs.StringVar(&f.admin, "admin", "", "URL of a remote node's admin listener; requires --token-file")
+	fs.StringVar(&f.tokenFile, "token-file", "", "file that contains the admin token")
+	fs.StringVar(&f.data, "data", f.defaultData(), "data directory of a node running on this machine")
+	fs.StringVar(&f.ca, "ca", "", "PEM file with the CA certificate to trust")
+	fs.BoolVar(&f.json, "json", false, "print the output as JSON")
 	return f
 }
 
@@ -83,7 +83,7 @@ func (f *adminFlags) client() (*adminClient, error) {
 			return nil, err
 		}
 		if run.Admin == "" {
-			return nil, config.Usagef("the node on %q has its admin listener off; set listeners.admin", f.data)
+			return nil, config.Usagef("the node in %q has its admin listener turned off; set listeners.admin and restart the node", f.data)
 		}
 		opts.URL, opts.PID = run.Admin, run.PID
 		tokenFile, ca = cmp.Or(tokenFile, run.TokenFile), cmp.Or(ca, run.CA)
@@ -92,11 +92,11 @@ func (f *adminFlags) client() (*adminClient, error) {
 		return nil, config.Usagef("--admin: %v", err)
 	}
 	if tokenFile == "" {
-		return nil, config.Usagef("--token-file: needed with --admin; copy admin.token from the node's data directory")
+		return nil, config.Usagef("--token-file is required with --admin; copy the file admin.token from the node's data directory")
 	}
 	token, err := textfile.Secret(tokenFile)
 	if err != nil {
-		return nil, config.Usagef("--token-file: %v; give this user the right to read it, or name another file", err)
+		return nil, config.Usagef("cannot read the admin token: %v; check the file's permissions, or specify another file with --token-file", err)
 	}
 	opts.Token = strings.TrimSpace(token)
 	if opts.TLS, err = clientTLS(ca); err != nil {
@@ -117,7 +117,7 @@ func clientTLS(ca string) (*tls.Config, error) {
 	}
 	pool, err := textfile.LoadPool(ca)
 	if err != nil {
-		return nil, config.Usagef("--ca: %v; name the CA's PEM file", err)
+		return nil, config.Usagef("cannot load the CA certificate: %v; set --ca to a PEM file", err)
 	}
 	c.RootCAs = pool
 	return c, nil

@@ -262,7 +262,7 @@ func TestCommandsSayThatTheirDataDirectoryIsACopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, stderr := shell{}.run(t, "device", "create", "d", "--data", dir)
-	wantOneLine(t, code, exitUsage, stdout, stderr, dir, "is a copy")
+	wantOneLine(t, code, exitUsage, stdout, stderr, dir, "was copied from")
 }
 
 func TestConnectionStringForms(t *testing.T) {

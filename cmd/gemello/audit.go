@@ -19,16 +19,16 @@ import (
 
 func newAuditCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "audit [--device ID] [--since TIME] [--actor A]", Short: "Print who asked for which change, from the device log", Args: cobra.NoArgs,
+		Use: "audit [--device ID] [--since TIME] [--actor A]", Short: "Show the audit log of who changed what", Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
-	device := cmd.Flags().String("device", "", "only changes of this device")
-	actor := cmd.Flags().String("actor", "", "only what this actor asked for, such as admin or policy:service")
-	since := cmd.Flags().String("since", "24h", "only from this time on, such as 2026-01-02T03:04:05Z, or this long ago, such as 2h; start: as far as the log reaches")
-	limit := cmd.Flags().Int("limit", 0, "print this many changes at most, the oldest; 0: all")
+	device := cmd.Flags().String("device", "", "show only changes to this device")
+	actor := cmd.Flags().String("actor", "", "show only changes made by this actor, such as admin or policy:service")
+	since := cmd.Flags().String("since", "24h", "show changes since this time (such as 2026-01-02T03:04:05Z) or duration (such as 2h); use \"start\" for all retained changes")
+	limit := cmd.Flags().Int("limit", 0, "maximum number of changes to print, oldest first (default: no limit)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 0 {
-			return config.Usagef("audit: --limit: %d is not allowed; allowed: 0 or more", *limit)
+			return config.Usagef("invalid value %d for --limit; use a positive number, or 0 for no limit", *limit)
 		}
 		q := url.Values{}
 		if d, err := duration.Parse(*since); err == nil {
@@ -47,7 +47,7 @@ func newAuditCmd(a *app) *cobra.Command {
 				}
 				var l struct{ Time, Kind, Object, Actor, Credential, Address string }
 				if err := json.Unmarshal(line, &l); err != nil {
-					return fmt.Errorf("read the audit trail: %w", err)
+					return fmt.Errorf("cannot decode the audit log: %w", err)
 				}
 				_, err := fmt.Fprintf(a.stdout, "%s  %-12s  %s  by %s%s%s\n", visibleArgs([]any{l.Time, l.Kind, l.Object,
 					cmp.Or(l.Actor, "the hub"), unlessEmpty(" (%s)", l.Credential), unlessEmpty(" from %s", l.Address)})...)

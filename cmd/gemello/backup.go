@@ -21,14 +21,15 @@ import (
 func newBackupCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE|-",
-		Short: "Write a backup of the hub while it runs",
-		Long: "Write identities, twins, queues and settings of the hub as they are at one position of each partition.\n" +
-			"Keys in it are sealed; --with-key adds the key that opens them and the node's TLS files, for a\n" +
-			"restore on another machine. Telemetry, results and open windows are not in it.",
+		Short: "Back up a running hub to a file",
+		Long: "Back up the device identities, twins, message queues and settings of a running hub. Each partition is saved " +
+			"as a consistent snapshot. The backup does not include telemetry, pipeline results or open windows.\n\n" +
+			"Device and policy keys in the backup are encrypted with the hub key. To restore on another machine, use " +
+			"--with-key, which adds the hub key and the node's TLS files.",
 		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	withKey := cmd.Flags().Bool("with-key", false, "add the hub's key and TLS files: whoever has the file has the hub")
+	withKey := cmd.Flags().Bool("with-key", false, "include the hub key and TLS files; anyone with such a backup has full access to the hub")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			if args[0] == "-" {
@@ -51,9 +52,9 @@ func newBackupCmd(a *app) *cobra.Command {
 }
 
 func newBackupVerifyCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "verify FILE", Short: "Check that a backup is whole and undamaged", Args: cobra.ExactArgs(1)}
-	asJSON := cmd.Flags().Bool("json", false, "print as JSON")
-	keyFile := cmd.Flags().String("key-file", "", "the hub's key: check also that nobody has changed the backup")
+	cmd := &cobra.Command{Use: "verify FILE", Short: "Check that a backup is complete and undamaged", Args: cobra.ExactArgs(1)}
+	asJSON := cmd.Flags().Bool("json", false, "print the output as JSON")
+	keyFile := cmd.Flags().String("key-file", "", "file with the hub key; also checks that the backup has not been tampered with")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		key, err := readKeyFile("backup verify", *keyFile)
 		if err != nil {
@@ -80,11 +81,11 @@ func printBackup(asJSON func(any) error, json bool, out io.Writer, name string, 
 			backup.Summary
 		}{name, r.Header, s})
 	}
-	key := "without key"
+	key := "without the hub key"
 	if r.Header.WithKey {
-		key = "with key"
+		key = "with the hub key"
 	}
-	_, err := fmt.Fprintf(out, "%s: hub %s of %s, %s: %d records of devices, %d settings, %d files\n",
+	_, err := fmt.Fprintf(out, "%s: backup of hub %s from %s, %s: %d device records, %d settings, %d files\n",
 		name, r.Header.Hub, r.Header.Created.Format("2006-01-02T15:04:05Z"), key, s.States, s.Settings, s.Files)
 	return err
 }
@@ -93,7 +94,7 @@ func printBackup(asJSON func(any) error, json bool, out io.Writer, name string, 
 func verifyBackup(name string, p *progress) (*backup.Reader, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, config.Usagef("backup: %v; name a readable file", err)
+		return nil, config.Usagef("cannot open the backup: %v", err)
 	}
 	defer file.Close()
 	r, err := backup.NewReader(p.reader(file))
@@ -116,7 +117,7 @@ func readKeyFile(command, file string) ([]byte, error) {
 		b, err = config.ParseHubKey(b)
 	}
 	if err != nil {
-		return nil, config.Usagef("%s: --key-file: %v; name the file of the hub's key", command, err)
+		return nil, config.Usagef("%s: cannot read the hub key: %v; set --key-file to the hub's key file (hub.key in its data directory)", command, err)
 	}
 	return b, nil
 }
@@ -142,7 +143,7 @@ func checkBackupFile(h *backup.Header, name string) error {
 	dir, file := path.Split(name)
 	tls := dir == hub.PkiDir+"/" && file != "" && file != ".." && file != "." && !strings.ContainsAny(file, `\:`)
 	if name != hub.HubKeyFile && !tls || !h.WithKey {
-		return fmt.Errorf("%w: it holds the file %.100q, which no backup of this kind has; somebody may have changed it", backup.ErrCorrupt, name)
+		return fmt.Errorf("%w: it contains the unexpected file %.100q and may have been tampered with", backup.ErrCorrupt, name)
 	}
 	return nil
 }

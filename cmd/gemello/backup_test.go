@@ -86,7 +86,7 @@ func TestABackupUnderLoadRestoresWhatWasAcknowledged(t *testing.T) {
 	policy := from.must(t, "connection-string", "--policy", "service")
 	from.stop()
 
-	if code, stdout, stderr := (shell{}).run(t, "backup", "verify", file); code != exitDone || !strings.Contains(stdout, "6 records of devices") {
+	if code, stdout, stderr := (shell{}).run(t, "backup", "verify", file); code != exitDone || !strings.Contains(stdout, "6 device records") {
 		t.Fatalf("verify: %d %s %s", code, stdout, stderr)
 	}
 	data := filepath.Join(dir, "to")
@@ -149,7 +149,7 @@ func TestABackupThatWasCutShortIsRefused(t *testing.T) {
 	}
 	part := configtest.File(t, "part", string(b[:len(b)-1]))
 	for _, args := range [][]string{{"backup", "verify", part}, {"restore", part, "--data", filepath.Join(dir, "to")}} {
-		if code, _, stderr := (shell{}).run(t, args...); code != exitFailed || !strings.Contains(stderr, "cut short") {
+		if code, _, stderr := (shell{}).run(t, args...); code != exitFailed || !strings.Contains(stderr, "the backup is incomplete") {
 			t.Errorf("%v: %d %s", args, code, stderr)
 		}
 	}

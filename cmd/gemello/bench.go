@@ -16,7 +16,7 @@ import (
 
 // newBenchCmd runs a workload of package bench; each prints Go benchmark lines.
 func newBenchCmd(a *app) *cobra.Command {
-	return commandGroup("bench", "Measure this machine: workloads that print Go benchmark lines",
+	return commandGroup("bench", "Run benchmarks on this machine",
 		a.newBenchHoppingCmd(), a.newBenchMQTTCmd(), a.newBenchAMQPCmd(), a.newBenchEventsCmd(), a.newBenchIdleCmd(), a.newBenchLogCmd(), a.newBenchLogSizeCmd(),
 		a.newBenchOverlapCmd(), a.newBenchMemoryCmd(), a.newBenchIsolationCmd(), a.newBenchTwinCmd(), a.newBenchMethodsCmd(),
 		a.newBenchRegistryCmd(), a.newBenchFloodCmd(), a.newBenchQueryCmd(), a.newBenchFleetCmd(), a.newBenchTakeoverCmd(), a.newBenchClusterCmd())
@@ -28,7 +28,7 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 	limit := config.Default().Limits.Memory
 	cmd := &cobra.Command{
 		Use:   "hopping",
-		Short: "Per-device statistics over hopping windows from a Kafka topic to another, exactly once",
+		Short: "Measure exactly-once hopping windows between two Kafka topics",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := interruptible(cmd.Context())
@@ -62,22 +62,22 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	hoppingNodesFlags(f, &several)
-	f.StringSliceVar(&o.Seeds, "kafka", nil, "seed brokers host:port")
-	f.StringVar(&o.In, "in", "telemetry", "input topic")
-	f.StringVar(&o.Out, "out", "out-ours", "output topic, made if missing")
-	f.DurationVar(&o.Size, "size", time.Minute, "size of a window")
-	f.DurationVar(&o.Hop, "hop", 5*time.Second, "hop of the windows")
-	f.IntVar(&o.Pipelines, "pipelines", 0, "pipelines for ten of the devices each; 0: one for all devices")
-	f.StringVar(&o.Group, "group", "", "expression to group by, such as RIGHT(deviceId, 2); empty: deviceId")
-	f.DurationVar(&o.Late, "grace", 4*time.Second, "out-of-order tolerance")
-	f.StringVar(&o.Data, "data", "", "directory of the stores; empty: a temporary one")
-	f.StringVar(&o.Hub, "hub", "", "prefix of the run's own topics; empty: a new one")
-	f.BoolVar(&o.Keep, "keep", false, "leave the temporary directory")
-	f.Int64Var(&o.Budget, "window-memory", 0, "bytes of window state in memory; 0: the default")
-	f.DurationVar(&o.Limit, "limit", 0, "longest run; 0: 20m")
-	f.StringVar(&profile, "profile", "", "file for a CPU profile")
-	f.TextVar(&limit, "memory", limit, "soft limit of the heap, as limits.memory of a node")
-	f.StringVar(&heap, "heap-profile", "", "file for a heap profile at half of the input")
+	f.StringSliceVar(&o.Seeds, "kafka", nil, "addresses of Kafka brokers (host:port)")
+	f.StringVar(&o.In, "in", "telemetry", "topic to read from")
+	f.StringVar(&o.Out, "out", "out-ours", "topic to write to; created if it does not exist")
+	f.DurationVar(&o.Size, "size", time.Minute, "window size")
+	f.DurationVar(&o.Hop, "hop", 5*time.Second, "hop size of the windows")
+	f.IntVar(&o.Pipelines, "pipelines", 0, "run this many pipelines with ten devices each (default: one pipeline for all devices)")
+	f.StringVar(&o.Group, "group", "", "expression to group by, such as RIGHT(deviceId, 2) (default: deviceId)")
+	f.DurationVar(&o.Late, "grace", 4*time.Second, "how long to wait for out-of-order records")
+	f.StringVar(&o.Data, "data", "", "directory for the benchmark's data (default: a temporary directory)")
+	f.StringVar(&o.Hub, "hub", "", "prefix for the benchmark's internal topics (default: a new prefix)")
+	f.BoolVar(&o.Keep, "keep", false, "keep the temporary directory afterwards")
+	f.Int64Var(&o.Budget, "window-memory", 0, "maximum bytes of window state to keep in memory (default: the same as a node)")
+	f.DurationVar(&o.Limit, "limit", 0, "maximum duration of the run (default 20m)")
+	f.StringVar(&profile, "profile", "", "write a CPU profile to this file")
+	f.TextVar(&limit, "memory", limit, "soft memory limit, like a node's limits.memory")
+	f.StringVar(&heap, "heap-profile", "", "write a heap profile to this file halfway through the input")
 	cmd.MarkFlagsOneRequired("kafka", "nodes")
 	return cmd
 }

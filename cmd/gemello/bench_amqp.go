@@ -14,25 +14,27 @@ func (a *app) newBenchAMQPCmd() *cobra.Command {
 	o := bench.AMQPOptions{}
 	cmd := &cobra.Command{
 		Use:   "amqp",
-		Short: "Telemetry over AMQP into a node of its own, in turn with MQTT, both over TLS",
-		Long: "Send telemetry over AMQP into a node of its own, single messages and batches, in turn with MQTT.\n" +
-			"With --idle it is the memory of idle connections that is measured, for each protocol in a new node.",
+		Short: "Compare AMQP and MQTT telemetry throughput over TLS",
+		Long: "Start a temporary node and compare telemetry throughput over AMQP (single messages and batches) and MQTT.\n\n" +
+			"With --idle, the benchmark measures the memory used by idle connections instead, and starts a new node for " +
+			"each protocol.",
 	}
 	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if o.Connections < 1 || o.Window < 1 || o.Window > bench.MaxLoadWindow || o.Batch < 2 || o.Rounds < 1 || o.Idle < 0 {
-			return config.Usagef("bench amqp: --devices and --rounds are 1 or more, --window is 1 to %d, --batch 2 or more, --idle not negative", bench.MaxLoadWindow)
+			return config.Usagef("bench amqp: invalid flags; --devices and --rounds must be at least 1, --window must be 1 to %d, --batch must "+
+				"be at least 2, and --idle cannot be negative", bench.MaxLoadWindow)
 		}
 		return bench.AMQP(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()
-	f.IntVar(&o.Connections, "devices", 200, "devices, each with a connection")
-	f.IntVar(&o.Window, "window", 20, "messages in flight a client; of batches four at most")
-	f.IntVar(&o.Payload, "payload", 110, "bytes of a message")
-	f.IntVar(&o.Batch, "batch", 100, "messages of a batch")
-	f.IntVar(&o.Rounds, "rounds", 3, "rounds of each kind, in turn")
-	f.DurationVar(&o.Warm, "warm", 2*time.Second, "part of a round that is not measured")
-	f.DurationVar(&o.Measured, "duration", 10*time.Second, "part of a round that is measured")
-	f.IntVar(&o.Idle, "idle", 0, "measure the memory of so many idle connections instead")
-	f.DurationVar(&o.Settle, "settle", 45*time.Second, "with --idle: wait before the size is read")
+	f.IntVar(&o.Connections, "devices", 200, "number of devices, each with its own connection")
+	f.IntVar(&o.Window, "window", 20, "number of messages in flight per device; at most four batches are in flight")
+	f.IntVar(&o.Payload, "payload", 110, "message size in bytes")
+	f.IntVar(&o.Batch, "batch", 100, "number of messages per batch")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per workload")
+	f.DurationVar(&o.Warm, "warm", 2*time.Second, "warm-up time per round")
+	f.DurationVar(&o.Measured, "duration", 10*time.Second, "measured time per round")
+	f.IntVar(&o.Idle, "idle", 0, "measure the memory used by this many idle connections instead")
+	f.DurationVar(&o.Settle, "settle", 45*time.Second, "with --idle, how long to wait before measuring memory")
 	return cmd
 }

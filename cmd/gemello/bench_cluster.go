@@ -14,13 +14,13 @@ import (
 // nodesFlags adds the flags of workloads that start several nodes, and sets their binary.
 func nodesFlags(cmd *cobra.Command, o *bench.NodesOptions) {
 	f := cmd.Flags()
-	f.StringVar(&o.Dir, "dir", "", "directory for all data; empty: the system's temporary one")
-	f.StringVar(&o.Host, "host", "127.0.0.1", "loopback address of the log and the nodes")
-	f.StringSliceVar(&o.Kafka, "kafka", nil, "seed brokers host:port; empty: gemello log, started for the run")
-	f.BoolVar(&o.Keep, "keep", false, "leave the data, with what the nodes say in */serve.log")
-	f.StringVar(&o.Profile, "profile", "", "file for CPU profiles of the nodes, to whose name theirs are added")
-	f.StringArrayVar(&o.ServeArgs, "serve-arg", nil, "further argument of gemello serve, such as --serve-arg=--log.partitions=4")
-	f.StringArrayVar(&o.LogArgs, "log-arg", nil, "further argument of gemello log")
+	f.StringVar(&o.Dir, "dir", "", "directory for the benchmark's data (default: the system's temporary directory)")
+	f.StringVar(&o.Host, "host", "127.0.0.1", "loopback address for the log and the nodes")
+	f.StringSliceVar(&o.Kafka, "kafka", nil, "addresses of Kafka brokers (default: start a \"gemello log\" process)")
+	f.BoolVar(&o.Keep, "keep", false, "keep the data afterwards, including each node's serve.log")
+	f.StringVar(&o.Profile, "profile", "", "write a CPU profile of each node to this path, with the node's name appended")
+	f.StringArrayVar(&o.ServeArgs, "serve-arg", nil, "extra argument for \"gemello serve\", such as --serve-arg=--log.partitions=4; can be repeated")
+	f.StringArrayVar(&o.LogArgs, "log-arg", nil, "extra argument for \"gemello log\"; can be repeated")
 }
 
 // onNodes makes cmd run a workload that starts several nodes.
@@ -41,42 +41,42 @@ func onNodes(cmd *cobra.Command, o *bench.NodesOptions, run func(context.Context
 func (a *app) newBenchTakeoverCmd() *cobra.Command {
 	o := bench.TakeoverOptions{}
 	state := config.Size(1 << 30)
-	cmd := &cobra.Command{Use: "takeover", Short: "How long partitions are gone when one of three nodes is killed"}
+	cmd := &cobra.Command{Use: "takeover", Short: "Measure failover time when one of three nodes is killed"}
 	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) error {
 		o.State = int64(state)
 		return bench.Takeover(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()
-	f.IntVar(&o.Kills, "kills", 50, "how often a node is killed, one after the other")
-	f.TextVar(&state, "state", state, "size of the hub's state, half of it twins and half windows")
-	f.IntVar(&o.Standbys, "standbys", 1, "nodes that keep a copy of each partition's state")
-	f.Float64Var(&o.Rate, "rate", 500, "records a second that the windows take meanwhile")
+	f.IntVar(&o.Kills, "kills", 50, "number of times to kill a node")
+	f.TextVar(&state, "state", state, "total size of the hub's state, half twins and half windows")
+	f.IntVar(&o.Standbys, "standbys", 1, "number of standby copies of each partition's state")
+	f.Float64Var(&o.Rate, "rate", 500, "records per second to send to the windows during the run")
 	return cmd
 }
 
 func (a *app) newBenchClusterCmd() *cobra.Command {
 	o := bench.ClusterOptions{}
-	cmd := &cobra.Command{Use: "cluster", Short: "Twins, methods and patches through the node that has the device's partition, and through another one"}
+	cmd := &cobra.Command{Use: "cluster", Short: "Compare twin and method latency on local and remote partitions"}
 	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) error { return bench.Cluster(ctx, o, a.stdout) })
 	f := cmd.Flags()
-	f.IntVar(&o.Standbys, "standbys", 1, "nodes that keep a copy of each partition's state")
-	f.IntVar(&o.Devices, "devices", 600, "devices, of which those of one node patch as fast as they can")
-	f.IntVar(&o.Window, "window", 8, "patches in flight of each")
-	f.IntVar(&o.Patch, "patch", 200, "bytes of a patch")
-	f.IntVar(&o.Rounds, "rounds", 3, "rounds of those patches, each way in turn")
-	f.DurationVar(&o.Warm, "warm", 0, "part of a round that is not measured; 0: 2s")
-	f.DurationVar(&o.Measured, "duration", 0, "part of a round, and of the requests of each kind, that is measured; 0: 8s")
+	f.IntVar(&o.Standbys, "standbys", 1, "number of standby copies of each partition's state")
+	f.IntVar(&o.Devices, "devices", 600, "number of devices; the devices of one node send patches as fast as they can")
+	f.IntVar(&o.Window, "window", 8, "number of patches in flight per device")
+	f.IntVar(&o.Patch, "patch", 200, "patch size in bytes")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds of patches for each path (local and remote)")
+	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 2s)")
+	f.DurationVar(&o.Measured, "duration", 0, "measured time per round and per request type (default 8s)")
 	return cmd
 }
 
 // hoppingNodesFlags adds the flags of bench hopping that go with --nodes.
 func hoppingNodesFlags(f *pflag.FlagSet, o *bench.HoppingNodesOptions) {
-	f.IntVar(&o.Nodes, "nodes", 0, "run on one node and on so many that share the job, in turn, each a process; 0: within this process")
-	f.IntVar(&o.Standbys, "standbys", 1, "with --nodes: nodes that keep a copy of each partition's state")
-	f.IntVar(&o.Rounds, "rounds", 2, "with --nodes: rounds of each kind")
-	f.Int64Var(&o.Records, "records", 5_000_000, "with --nodes, and without --kafka: records of the input")
-	f.StringVar(&o.Host, "host", "127.0.0.1", "with --nodes: their loopback address")
-	f.StringArrayVar(&o.ServeArgs, "serve-arg", nil, "with --nodes: further argument of gemello serve")
+	f.IntVar(&o.Nodes, "nodes", 0, "compare one node with this many nodes, each in its own process (default: run inside this process)")
+	f.IntVar(&o.Standbys, "standbys", 1, "with --nodes, the number of standby copies of each partition's state")
+	f.IntVar(&o.Rounds, "rounds", 2, "with --nodes, the number of rounds per cluster size")
+	f.Int64Var(&o.Records, "records", 5_000_000, "with --nodes and without --kafka, the number of input records to generate")
+	f.StringVar(&o.Host, "host", "127.0.0.1", "with --nodes, the loopback address for the nodes")
+	f.StringArrayVar(&o.ServeArgs, "serve-arg", nil, "with --nodes, an extra argument for \"gemello serve\"; can be repeated")
 }
 
 func (a *app) hoppingOnNodes(ctx context.Context, o bench.HoppingNodesOptions) (err error) {

@@ -31,54 +31,54 @@ func (a *app) benchCommand(use, short string, run func(context.Context, io.Write
 			return run(ctx, a.stdout)
 		},
 	}
-	cmd.Flags().StringVar(&profile, "profile", "", "file for a CPU profile")
+	cmd.Flags().StringVar(&profile, "profile", "", "write a CPU profile to this file")
 	return cmd
 }
 
 func (a *app) newBenchOverlapCmd() *cobra.Command {
 	o := bench.OverlapOptions{}
-	cmd := a.benchCommand("overlap", "Cost of a record in windows that overlap more and more",
+	cmd := a.benchCommand("overlap", "Measure the cost per record as windows overlap more",
 		func(ctx context.Context, out io.Writer) error { return bench.Overlap(ctx, o, out) })
 	f := cmd.Flags()
-	f.StringVar(&o.Dir, "dir", "", "directory of the stores; empty: the system's temporary one")
-	f.IntVar(&o.Devices, "devices", 1000, "devices, each sending once a hop")
-	f.DurationVar(&o.Hop, "hop", 0, "hop of the windows; 0: 5s")
-	f.DurationSliceVar(&o.Sizes, "sizes", nil, "sizes of the windows; empty: 5s,1m,5m,50m")
-	f.Int64Var(&o.Records, "records", 1_000_000, "records measured a round and size")
-	f.IntVar(&o.Rounds, "rounds", 5, "rounds, with all sizes in turn in each")
+	f.StringVar(&o.Dir, "dir", "", "directory for the benchmark's data (default: a temporary directory)")
+	f.IntVar(&o.Devices, "number of devices", 1000, "number of devices; each sends one record per hop")
+	f.DurationVar(&o.Hop, "hop", 0, "hop size of the windows (default 5s)")
+	f.DurationSliceVar(&o.Sizes, "sizes", nil, "window sizes to compare (default 5s, 1m, 5m, 50m)")
+	f.Int64Var(&o.Records, "number of records", 1_000_000, "number of records to measure per round and window size")
+	f.IntVar(&o.Rounds, "rounds", 5, "number of rounds; each round measures every window size")
 	return cmd
 }
 
 func (a *app) newBenchMemoryCmd() *cobra.Command {
 	o := bench.MemoryOptions{}
-	cmd := a.benchCommand("memory", "Memory and state of windows over a long run",
+	cmd := a.benchCommand("memory", "Measure the memory and state size of windows over a long run",
 		func(ctx context.Context, out io.Writer) error { return bench.Memory(ctx, o, out) })
 	f := cmd.Flags()
-	f.StringVar(&o.Dir, "dir", "", "directory of the stores; empty: the system's temporary one")
-	f.Int64Var(&o.Records, "records", 50_000_000, "records")
-	f.IntVar(&o.Devices, "devices", 100_000, "devices")
-	f.DurationVar(&o.Every, "every", 0, "event time between two records of a device; 0: 20m")
-	f.DurationVar(&o.Size, "size", 0, "size of a window; 0: 1h")
-	f.DurationVar(&o.Hop, "hop", 0, "hop of the windows; 0: 30m")
-	f.IntVar(&o.Partitions, "partitions", 8, "cores")
-	f.IntVar(&o.Workers, "workers", 2, "goroutines")
+	f.StringVar(&o.Dir, "dir", "", "directory for the benchmark's data (default: a temporary directory)")
+	f.Int64Var(&o.Records, "number of records", 50_000_000, "number of records")
+	f.IntVar(&o.Devices, "number of devices", 100_000, "number of devices")
+	f.DurationVar(&o.Every, "every", 0, "event time between two records of the same device (default 20m)")
+	f.DurationVar(&o.Size, "size", 0, "window size (default 1h)")
+	f.DurationVar(&o.Hop, "hop", 0, "hop size of the windows (default 30m)")
+	f.IntVar(&o.Partitions, "partitions", 8, "number of partitions")
+	f.IntVar(&o.Workers, "workers", 2, "number of worker goroutines")
 	return cmd
 }
 
 func (a *app) newBenchIsolationCmd() *cobra.Command {
 	o := bench.IsolationOptions{}
-	cmd := a.benchCommand("isolation", "Answers to twin patches beside a pipeline that can't keep up",
+	cmd := a.benchCommand("isolation", "Measure twin update latency while a pipeline is overloaded",
 		func(ctx context.Context, out io.Writer) error {
 			o.Logger = hub.NewLogger(config.LoggingConfig{Level: "error", Format: "text"}, a.stderr)
 			return bench.Isolation(ctx, o, out)
 		})
 	f := cmd.Flags()
-	f.StringVar(&o.Dir, "dir", "", "directory of logs and stores; empty: the system's temporary one")
-	f.IntVar(&o.Devices, "devices", 200, "devices")
-	f.Float64Var(&o.Telemetry, "telemetry", 2000, "messages a second of all devices")
-	f.IntVar(&o.Patchers, "patchers", 8, "patches under way at a time")
-	f.Float64Var(&o.Slow, "slow", 100, "records a second that the slowed pipeline takes")
-	f.IntVar(&o.Rounds, "rounds", 4, "rounds of each kind, in turn")
-	f.DurationVar(&o.Measured, "duration", 0, "part of a round that is measured; 0: 8s")
+	f.StringVar(&o.Dir, "dir", "", "directory for the benchmark's data (default: the system's temporary directory)")
+	f.IntVar(&o.Devices, "number of devices", 200, "number of devices")
+	f.Float64Var(&o.Telemetry, "telemetry", 2000, "total number of messages per second")
+	f.IntVar(&o.Patchers, "patchers", 8, "number of concurrent twin patches")
+	f.Float64Var(&o.Slow, "slow", 100, "records per second that the slowed-down pipeline can process")
+	f.IntVar(&o.Rounds, "rounds", 4, "number of rounds per workload")
+	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 8s)")
 	return cmd
 }

@@ -14,23 +14,23 @@ func (a *app) newBenchEventsCmd() *cobra.Command {
 	o := bench.EventsOptions{}
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Read events over AMQP from a node of its own, in turn with the Kafka client",
-		Long: "Read events over AMQP from a node of its own.\n" +
-			"First all that there are, a connection for each partition, in turn with the Kafka client on the same topic; then what\n" +
-			"devices send meanwhile, with no reader at the end of the log, one and many.",
+		Short: "Compare reading messages over AMQP and with a Kafka client",
+		Long: "Start a temporary node and measure how fast AMQP (Event Hubs) clients read device messages.\n\n" +
+			"The benchmark first reads a backlog with one connection per partition, and compares that with a Kafka client " +
+			"on the same topic. It then measures live traffic with no reader, one reader and many readers.",
 	}
 	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if o.Connections < 1 || o.Rounds < 1 || o.Readers < 2 || o.Rate < 1 {
-			return config.Usagef("bench events: --devices, --rounds and --rate are 1 or more, --readers 2 or more")
+			return config.Usagef("bench events: invalid flags; --devices, --rounds and --rate must be at least 1, and --readers must be at least 2")
 		}
 		return bench.Events(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()
-	f.IntVar(&o.Connections, "devices", 200, "devices, each with a connection")
-	f.IntVar(&o.Payload, "payload", 110, "bytes of a message")
-	f.DurationVar(&o.Measured, "fill", 10*time.Second, "time for which devices fill the log")
-	f.IntVar(&o.Rounds, "rounds", 3, "rounds of each client, in turn")
-	f.IntVar(&o.Readers, "readers", 10, "readers at the end of the log")
-	f.IntVar(&o.Rate, "rate", 2000, "messages a second for them")
+	f.IntVar(&o.Connections, "devices", 200, "number of devices, each with its own connection")
+	f.IntVar(&o.Payload, "payload", 110, "message size in bytes")
+	f.DurationVar(&o.Measured, "fill", 10*time.Second, "how long the devices send messages to build the backlog")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per client")
+	f.IntVar(&o.Readers, "readers", 10, "number of readers of live traffic")
+	f.IntVar(&o.Rate, "rate", 2000, "messages per second of live traffic")
 	return cmd
 }

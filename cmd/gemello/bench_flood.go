@@ -11,16 +11,16 @@ import (
 
 func (a *app) newBenchFloodCmd() *cobra.Command {
 	o := bench.FloodOptions{}
-	cmd := &cobra.Command{Use: "flood", Short: "What devices see beside one that floods, lies about its topic, answers uncalled methods or reconnects"}
+	cmd := &cobra.Command{Use: "flood", Short: "Measure how one misbehaving device affects the others"}
 	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Flood(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()
-	f.IntVar(&o.Connections, "devices", 200, "devices that behave, each with a connection")
-	f.Float64Var(&o.Rate, "rate", 500, "reported patches a second of all of them")
-	f.IntVar(&o.Rounds, "rounds", 3, "rounds of each kind, each after a quiet one")
-	f.StringSliceVar(&o.Kinds, "kind", nil, "kinds of bad behaviour, of "+strings.Join(bench.FloodKinds(), ", ")+"; empty: all")
-	f.DurationVar(&o.Warm, "warm", 0, "part of a round that is not measured; 0: 1s")
-	f.DurationVar(&o.Measured, "duration", 0, "part of a round that is measured; 0: 5s")
+	f.IntVar(&o.Connections, "devices", 200, "number of well-behaved devices, each with its own connection")
+	f.Float64Var(&o.Rate, "rate", 500, "total number of reported property updates per second")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per kind of misbehavior; each follows a quiet round")
+	f.StringSliceVar(&o.Kinds, "kind", nil, "kinds of misbehavior to test: "+strings.Join(bench.FloodKinds(), ", ")+" (default: all)")
+	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 1s)")
+	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 5s)")
 	return cmd
 }

@@ -13,7 +13,7 @@ import (
 
 func (a *app) newBenchLogCmd() *cobra.Command {
 	o := bench.LogOptions{}
-	cmd := a.benchCommand("log", "Producing to and consuming from a log of its own, in turn with others, on this machine",
+	cmd := a.benchCommand("log", "Measure the write and read throughput of the embedded log",
 		func(ctx context.Context, out io.Writer) (err error) {
 			if o.Binary, err = os.Executable(); err != nil {
 				return err
@@ -21,27 +21,27 @@ func (a *app) newBenchLogCmd() *cobra.Command {
 			return bench.Log(ctx, o, out)
 		})
 	f := cmd.Flags()
-	f.StringVar(&o.Dir, "dir", "", "directory for the log's data; empty: the system's temporary one")
-	f.StringSliceVar(&o.Kafka, "kafka", nil, "also measure a Kafka, durable (flush.messages=1) and as it is: seed brokers host:port")
-	f.StringArrayVar(&o.Peers, "peer", nil, "also measure the log of another build: NAME=PATH of a gemello")
-	f.DurationVar(&o.SyncDelay, "sync-delay", 0, "measure the started logs again with syncs that take at least so long")
-	f.IntVar(&o.Payload, "payload", 150, "bytes of a record")
-	f.Int32Var(&o.Partitions, "partitions", 8, "of a topic")
-	f.IntSliceVar(&o.Producers, "producers", nil, "numbers of producers; empty: 1,8")
-	f.IntSliceVar(&o.Consumers, "consumers", nil, "numbers of consumers; empty: 1,8")
-	f.DurationVar(&o.Linger, "linger", 0, "how long a record waits for company in its batch; 0: 5ms")
-	f.Int32Var(&o.BatchBytes, "batch-bytes", 0, "how large that gets; 0: 16KiB")
-	f.Int64Var(&o.Records, "records", 2_000_000, "records that are consumed")
-	f.IntVar(&o.Rounds, "rounds", 3, "rounds of each log, in turn")
-	f.DurationVar(&o.Warm, "warm", 0, "part of a round that is not measured; 0: 1s")
-	f.DurationVar(&o.Measured, "duration", 0, "part of a round that is measured; 0: 5s")
+	f.StringVar(&o.Dir, "dir", "", "directory for the log's data (default: the system's temporary directory)")
+	f.StringSliceVar(&o.Kafka, "kafka", nil, "also measure the Kafka cluster at these addresses, both with flush.messages=1 and with its own settings")
+	f.StringArrayVar(&o.Peers, "peer", nil, "also measure another gemello binary, given as NAME=PATH")
+	f.DurationVar(&o.SyncDelay, "sync-delay", 0, "repeat the measurement with disk syncs that take at least this long")
+	f.IntVar(&o.Payload, "payload", 150, "record size in bytes")
+	f.Int32Var(&o.Partitions, "partitions", 8, "number of partitions per topic")
+	f.IntSliceVar(&o.Producers, "producers", nil, "numbers of producers to test (default 1, 8)")
+	f.IntSliceVar(&o.Consumers, "consumers", nil, "numbers of consumers to test (default 1, 8)")
+	f.DurationVar(&o.Linger, "linger", 0, "how long a producer waits to fill a batch (default 5ms)")
+	f.Int32Var(&o.BatchBytes, "batch-bytes", 0, "maximum batch size in bytes (default 16384)")
+	f.Int64Var(&o.Records, "records", 2_000_000, "number of records to consume")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per log")
+	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 1s)")
+	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 5s)")
 	return cmd
 }
 
 func (a *app) newBenchLogSizeCmd() *cobra.Command {
 	o := bench.LogSizeOptions{}
 	sizes, extrapolate := []string{"2GiB", "10GiB"}, config.Size(100<<30)
-	cmd := a.benchCommand("logsize", "Memory, start after a kill, and writing of a log of some size",
+	cmd := a.benchCommand("logsize", "Measure the memory, restart time and write speed of a large log",
 		func(ctx context.Context, out io.Writer) (err error) {
 			if o.Binary, err = os.Executable(); err != nil {
 				return err
@@ -52,7 +52,7 @@ func (a *app) newBenchLogSizeCmd() *cobra.Command {
 					return &config.Error{Key: "--sizes", Value: text, Allowed: err.Error()}
 				}
 				if n := len(o.Sizes); s <= 0 || n > 0 && int64(s) <= o.Sizes[n-1] {
-					return &config.Error{Key: "--sizes", Value: text, Allowed: "sizes above 0 that rise"}
+					return &config.Error{Key: "--sizes", Value: text, Allowed: "positive sizes in increasing order"}
 				}
 				o.Sizes = append(o.Sizes, int64(s))
 			}
@@ -60,12 +60,12 @@ func (a *app) newBenchLogSizeCmd() *cobra.Command {
 			return bench.LogSize(ctx, o, out)
 		})
 	f := cmd.Flags()
-	f.StringVar(&o.Dir, "dir", "", "directory for the log's data; empty: the system's temporary one")
-	f.StringSliceVar(&sizes, "sizes", sizes, "bytes of records at which the log is looked at")
-	f.TextVar(&extrapolate, "extrapolate", extrapolate, "size that the last two are carried on to")
-	f.IntVar(&o.Payload, "payload", 150, "bytes of a record")
-	f.Int32Var(&o.Partitions, "partitions", 8, "of the topic")
-	f.DurationVar(&o.Settle, "settle", 0, "wait before the size is read; 0: 10s")
-	f.StringArrayVar(&o.LogArgs, "log-arg", nil, "further argument of gemello log, such as --log-arg=--sync-delay=5ms")
+	f.StringVar(&o.Dir, "dir", "", "directory for the log's data (default: the system's temporary directory)")
+	f.StringSliceVar(&sizes, "sizes", sizes, "log sizes at which to measure")
+	f.TextVar(&extrapolate, "extrapolate", extrapolate, "log size to extrapolate to from the last two measurements")
+	f.IntVar(&o.Payload, "payload", 150, "record size in bytes")
+	f.Int32Var(&o.Partitions, "partitions", 8, "number of partitions in the topic")
+	f.DurationVar(&o.Settle, "settle", 0, "how long to wait before measuring memory (default 10s)")
+	f.StringArrayVar(&o.LogArgs, "log-arg", nil, "extra argument for \"gemello log\", such as --log-arg=--sync-delay=5ms; can be repeated")
 	return cmd
 }

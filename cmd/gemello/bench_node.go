@@ -17,10 +17,10 @@ type nodeOptions struct {
 func onNode(cmd *cobra.Command, o nodeOptions, run func(context.Context) error) {
 	var profile string
 	f := cmd.Flags()
-	f.StringVar(o.dir, "dir", "", "directory for the node's data; empty: the system's temporary one")
-	f.StringVar(o.host, "host", "127.0.0.1", "loopback address of the node")
-	f.StringVar(&profile, "profile", "", "file for a CPU profile of the node")
-	f.StringArrayVar(o.serveArgs, "serve-arg", nil, "further argument of gemello serve, such as --serve-arg=--log.partitions=4")
+	f.StringVar(o.dir, "dir", "", "directory for the node's data (default: the system's temporary directory)")
+	f.StringVar(o.host, "host", "127.0.0.1", "loopback address for the node")
+	f.StringVar(&profile, "profile", "", "write a CPU profile of the node to this file")
+	f.StringArrayVar(o.serveArgs, "serve-arg", nil, "extra argument for \"gemello serve\", such as --serve-arg=--log.partitions=4; can be repeated")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		ctx, stop := interruptible(cmd.Context())

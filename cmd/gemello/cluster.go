@@ -18,9 +18,15 @@ import (
 func newClusterCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
-		Short: "Show the hub's nodes, who has which partition, and what would follow if one died",
+		Short: "Show the nodes of the cluster and the partitions they own",
 		Args:  cobra.NoArgs,
 	}
+	cmd.Long = "Show the nodes of the cluster and the partitions they own.\n\n" +
+		"The first table lists the nodes. COPIES is the number of partitions for which the node keeps a standby copy. " +
+		"LINKS is the number of other nodes that the node can reach.\n\n" +
+		"The second table lists the partitions. LAG and PIPELINES count the log records that devices and pipelines " +
+		"have not processed yet. NEXT OWNER is the node that takes over if the owner fails. That node would recover " +
+		"from the source in FROM, replay the number of records in RECORDS, and need about the time in SECONDS."
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -68,7 +74,7 @@ func printCluster(out io.Writer, s *api.ClusterStatus) error {
 		for _, c := range p.Copies {
 			name := nodes[c.Process]
 			if !c.Warm {
-				name += " (not yet)"
+				name += " (syncing)"
 			}
 			copies = append(copies, name)
 		}
@@ -76,7 +82,7 @@ func printCluster(out io.Writer, s *api.ClusterStatus) error {
 		if t := p.TakeOver; t != nil {
 			from := t.From
 			if from == "store" {
-				from += fmt.Sprintf(" of %s ago", time.Duration(t.StoreAge)*time.Second)
+				from += fmt.Sprintf(" (%s old)", time.Duration(t.StoreAge)*time.Second)
 			}
 			w.printf("%s\t%s\t%d\t%.1f\t%s\n", nodes[t.Process], from, t.Records, t.Seconds, moveText(p.Move, nodes))
 		} else {
@@ -102,12 +108,12 @@ func ownedBy(s *api.ClusterStatus, process string) (partitions int) {
 // clusterNotes says what the reader of the tables has to know or do.
 func clusterNotes(s *api.ClusterStatus) string {
 	if slices.ContainsFunc(s.Members, func(m api.ClusterMember) bool { return m.Asked && m.NoLog }) {
-		return "\nThe log does not answer the node that was asked. Owners are shown as that node last saw them.\n"
+		return "\nThe node you queried cannot reach the log, so the partition owners shown may be out of date.\n"
 	}
 	notes := ""
 	for _, n := range s.Absent {
 		if n.State == api.NodeGone {
-			notes += fmt.Sprintf("\n%s is gone. Start it again, or if it is gone for good, run: gemello node forget %s\n", printable.Text(n.Node), shellQuote(n.Node))
+			notes += fmt.Sprintf("\n%s is gone. Restart that node or, if it is permanently lost, run: gemello node forget %s\n", printable.Text(n.Node), shellQuote(n.Node))
 		}
 	}
 	return notes
@@ -128,7 +134,7 @@ func memberState(m *api.ClusterMember) string {
 		state += ", disk full"
 	}
 	if m.Asked {
-		state += ", asked"
+		state += ", queried"
 	}
 	return state
 }
@@ -138,9 +144,9 @@ func moveText(m *api.ClusterMove, nodes map[string]string) string {
 	case m == nil:
 		return "-"
 	case m.UnderWay:
-		return "moves to " + nodes[m.To]
+		return "moving to " + nodes[m.To]
 	case m.WaitsForCopy:
-		return fmt.Sprintf("to %s when it has a copy", nodes[m.To])
+		return fmt.Sprintf("to %s once its standby copy is ready", nodes[m.To])
 	}
 	return fmt.Sprintf("to %s in %.0f s", nodes[m.To], m.Seconds)
 }

@@ -28,16 +28,16 @@ func TestTheClusterIsPrintedByNode(t *testing.T) {
 	})
 	const want = `
 NODE    PROCESS  ADDRESS        ZONE  WEIGHT  PARTITIONS  COPIES  LINKS   CONNECTIONS  STATE
-node-a  01       10.0.0.1:7946  east  1       2           1       1 of 2  7            up, asked
+node-a  01       10.0.0.1:7946  east  1       2           1       1 of 2  7            up, queried
 node-b  02       10.0.0.2:7946  -     0       1           0       1 of 2  0            leaving, disk full
 node-c  03       10.0.0.3:7946  -     1       0           ?       ?       ?            no link
 
-PARTITION  OWNER      STATE       LAG  PIPELINES  COPIES                    NEXT OWNER  FROM                RECORDS  SECONDS  MOVE
-0          node-a     running     3    4          node-b, node-c (not yet)  node-b      copy                0        2.0      to node-b in 12 s
-1          node-a     recovering  0    0          -                         node-a      store of 1m30s ago  1200     2.1      to node-c when it has a copy
-2          node-b     running     0    0          -                         node-a      log                 50000    7.0      moves to node-a
-3          -          moving      0    0          -                         ?           ?                   ?        ?        -
-4          node-x-09  abandoned   0    0          -                         ?           ?                   ?        ?        -
+PARTITION  OWNER      STATE       LAG  PIPELINES  COPIES                    NEXT OWNER  FROM               RECORDS  SECONDS  MOVE
+0          node-a     running     3    4          node-b, node-c (syncing)  node-b      copy               0        2.0      to node-b in 12 s
+1          node-a     recovering  0    0          -                         node-a      store (1m30s old)  1200     2.1      to node-c once its standby copy is ready
+2          node-b     running     0    0          -                         node-a      log                50000    7.0      moving to node-a
+3          -          moving      0    0          -                         ?           ?                  ?        ?        -
+4          node-x-09  abandoned   0    0          -                         ?           ?                  ?        ?        -
 `
 	if err != nil || b.String() != want[1:] {
 		t.Errorf("%v:\n%s", err, b.String())

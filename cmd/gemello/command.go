@@ -16,7 +16,7 @@ import (
 )
 
 func newCommandCmd(a *app) *cobra.Command {
-	return commandGroup("command", "Send cloud-to-device messages and look after their queues",
+	return commandGroup("command", "Send, list and purge cloud-to-device messages",
 		newCommandSendCmd(a), newCommandListCmd(a), newCommandPurgeCmd(a))
 }
 
@@ -40,18 +40,18 @@ func newCommandSendCmd(a *app) *cobra.Command {
 	}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	body := cmd.Flags().String("body", "", "the message's body")
-	file := cmd.Flags().String("file", "", "file that holds the body")
-	props := cmd.Flags().StringArray("property", nil, "application property, as NAME=VALUE; may be given more than once")
-	ack := cmd.Flags().String("ack", "", "feedback to ask for: none, positive, negative or full")
-	expiry := cmd.Flags().Duration("expiry", 0, "how long the message may wait; 0: commands.ttl of the hub")
+	body := cmd.Flags().String("body", "", "message body")
+	file := cmd.Flags().String("file", "", "read the message body from this file")
+	props := cmd.Flags().StringArray("property", nil, "application property as NAME=VALUE; can be repeated")
+	ack := cmd.Flags().String("ack", "", "delivery feedback to request: none, positive, negative or full")
+	expiry := cmd.Flags().Duration("expiry", 0, "how long the message stays in the queue before it expires (default: the hub's commands.ttl setting)")
 	module := addModuleFlag(cmd)
-	messageID := cmd.Flags().String("message-id", "", "message id, which feedback repeats")
+	messageID := cmd.Flags().String("message-id", "", "message ID, which also appears in the delivery feedback")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		content := []byte(*body)
 		if *file != "" {
 			if *body != "" {
-				return config.Usagef("command send: --body and --file exclude each other")
+				return config.Usagef("command send: --body and --file cannot be used together")
 			}
 			var err error
 			if content, err = textfile.Read(*file); err != nil {
@@ -65,7 +65,7 @@ func newCommandSendCmd(a *app) *cobra.Command {
 			in.BodyBase64 = base64.StdEncoding.EncodeToString(content)
 		}
 		if *expiry < 0 {
-			return config.Usagef("command send: --expiry: %s is not allowed; allowed: 0 or more", *expiry)
+			return config.Usagef("invalid value %s for --expiry; use a positive duration such as 10m", *expiry)
 		} else if *expiry > 0 {
 			at := time.Now().Add(*expiry)
 			in.Expiry = &at
@@ -73,7 +73,7 @@ func newCommandSendCmd(a *app) *cobra.Command {
 		for _, p := range *props {
 			name, value, ok := strings.Cut(p, "=")
 			if !ok || name == "" {
-				return config.Usagef("command send: --property: %s is not allowed; allowed: NAME=VALUE", config.QuoteValue(p))
+				return config.Usagef("invalid value %s for --property; use NAME=VALUE", config.QuoteValue(p))
 			}
 			if in.Properties == nil {
 				in.Properties = map[string]string{}
@@ -94,7 +94,7 @@ func newCommandSendCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(sent)
 			}
-			_, err := fmt.Fprintf(a.stdout, "queued for %s with sequence number %d\n", args[0], sent.Sequence)
+			_, err := fmt.Fprintf(a.stdout, "queued the message for %s with sequence number %d\n", args[0], sent.Sequence)
 			return err
 		})
 	}
@@ -102,7 +102,7 @@ func newCommandSendCmd(a *app) *cobra.Command {
 }
 
 func newCommandListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list ID", Short: "Print what is queued for a device as JSON", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "list ID", Short: "Print a device's queued cloud-to-device messages as JSON", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	module := addModuleFlag(cmd)
 	f.addPositionFlags(cmd)
@@ -119,7 +119,7 @@ func newCommandListCmd(a *app) *cobra.Command {
 }
 
 func newCommandPurgeCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "purge ID", Short: "End all messages that are queued for a device", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "purge ID", Short: "Delete all queued cloud-to-device messages of a device", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	module := addModuleFlag(cmd)
 	f.addPositionFlags(cmd)

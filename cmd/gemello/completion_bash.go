@@ -12,13 +12,13 @@ import (
 func completeWithoutPackage(root *cobra.Command) {
 	cmd, _, err := root.Find([]string{"completion", "bash"})
 	cobra.CheckErr(err)
-	cmd.Long = `Print what makes bash complete commands, flags and names.
+	cmd.Long = `Print a script that makes bash complete gemello commands, flags and names.
 
-For the current shell:
+To enable completion in the current shell, run:
 
     source <(gemello completion bash)
 
-For every new one:
+To enable completion in every new shell, run:
 
     gemello completion bash >> ~/.bashrc`
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -18,9 +18,9 @@ import (
 )
 
 func newConfigurationCmd(a *app) *cobra.Command {
-	cmd := commandGroup("configuration", "Keep desired properties of many devices as a condition says",
-		newConfigurationPutCmd(a, "create", "Create a configuration"), newConfigurationListCmd(a), newConfigurationShowCmd(a),
-		newConfigurationPutCmd(a, "update", "Change a configuration: what no flag says stays"), newConfigurationDeleteCmd(a), newConfigurationTestCmd(a))
+	cmd := commandGroup("configuration", "Apply desired properties to all matching devices",
+		newConfigurationPutCmd(a, "create", "Create an automatic device configuration"), newConfigurationListCmd(a), newConfigurationShowCmd(a),
+		newConfigurationPutCmd(a, "update", "Update a configuration; settings you omit stay unchanged"), newConfigurationDeleteCmd(a), newConfigurationTestCmd(a))
 	cmd.Aliases = []string{"configurations"}
 	return cmd
 }
@@ -38,14 +38,15 @@ type configurationFlags struct {
 func addConfigurationFlags(cmd *cobra.Command) *configurationFlags {
 	c := &configurationFlags{}
 	fs := cmd.Flags()
-	fs.StringVar(&c.target, "target", "", "condition that picks the devices; * is all, FROM devices.modules WHERE … picks modules, empty none")
-	fs.IntVar(&c.priority, "priority", 0, "of two configurations that say a property, the one with the higher priority decides, the newer at a tie")
-	fs.StringVar(&c.desired, "desired", "", "desired properties of the devices: JSON, @FILE or - for standard input")
-	fs.StringVar(&c.module, "module-desired", "", "desired properties of the modules that --target picks, in the same forms")
-	fs.StringVar(&c.content, "content", "", "the whole content, with deviceContent, moduleContent or modulesContent, in the same forms")
-	fs.StringArrayVar(&c.metrics, "metric", nil, "custom metric, as NAME=QUERY, whose rows are counted; may be given five times")
-	fs.StringArrayVar(&c.labels, "label", nil, "label, as NAME=VALUE; may be given more than once")
-	fs.StringVarP(&c.file, "file", "f", "", "JSON document of a configuration, - for standard input; flags change what it says")
+	fs.StringVar(&c.target, "target", "", "condition that selects the devices, such as \"tags.site = 'a'\"; use * for all devices, or FROM "+
+		"devices.modules WHERE … for modules (default: no devices)")
+	fs.IntVar(&c.priority, "priority", 0, "if several configurations set the same property, the highest priority wins, then the newest configuration")
+	fs.StringVar(&c.desired, "desired", "", "desired properties to set on the devices: JSON, @FILE or - for standard input")
+	fs.StringVar(&c.module, "module-desired", "", "desired properties to set on the modules that --target selects: JSON, @FILE or - for standard input")
+	fs.StringVar(&c.content, "content", "", "complete content object with deviceContent, moduleContent or modulesContent: JSON, @FILE or - for standard input")
+	fs.StringArrayVar(&c.metrics, "metric", nil, "custom metric as NAME=QUERY, which counts the rows that the query returns; can be given up to five times")
+	fs.StringArrayVar(&c.labels, "label", nil, "label as NAME=VALUE; can be repeated")
+	fs.StringVarP(&c.file, "file", "f", "", "JSON file with the configuration, or - for standard input; other flags override values in the file")
 	cmd.MarkFlagsMutuallyExclusive("desired", "module-desired", "content")
 	return c
 }
@@ -57,20 +58,20 @@ func (c *configurationFlags) change(a *app, cmd *cobra.Command, doc map[string]a
 		if from != "-" {
 			from = "@" + from
 		}
-		what := cmd.CommandPath() + ": --file"
+		what := commandName(cmd) + ": --file"
 		raw, err := a.jsonArgument(what, from)
 		if err != nil {
 			return err
 		}
 		if json.Unmarshal(raw, &doc) != nil {
-			return config.Usagef("%s: it holds no JSON object; write one such as configuration show --json prints", what)
+			return config.Usagef("%s: the file must contain a JSON object, in the format that \"gemello configuration show --json\" prints", what)
 		}
 		if err := checkConfiguration(what, raw); err != nil {
 			return err
 		}
 	}
 	for _, text := range append([]string{c.target}, slices.Concat(c.metrics, c.labels)...) {
-		if err := typed(cmd.CommandPath(), text); err != nil {
+		if err := typed(commandName(cmd), text); err != nil {
 			return err
 		}
 	}
@@ -87,12 +88,12 @@ func (c *configurationFlags) change(a *app, cmd *cobra.Command, doc map[string]a
 		if !set(f.flag) {
 			continue
 		}
-		raw, err := a.jsonArgument(cmd.CommandPath()+": --"+f.flag, f.value)
+		raw, err := a.jsonArgument(commandName(cmd)+": --"+f.flag, f.value)
 		if err != nil {
 			return err
 		}
 		if f.kind == "" {
-			if err := whole(raw).knowsAll(cmd.CommandPath()+": --content", "", contentMembers); err != nil {
+			if err := whole(raw).knowsAll(commandName(cmd)+": --content", "", contentMembers); err != nil {
 				return err
 			}
 		}
@@ -123,7 +124,7 @@ func pairs(cmd *cobra.Command, flag string, list []string) (map[string]string, e
 	for _, one := range list {
 		name, value, ok := strings.Cut(one, "=")
 		if !ok || name == "" {
-			return nil, config.Usagef("%s: --%s: %s is not allowed; allowed: NAME=VALUE", cmd.CommandPath(), flag, config.QuoteValue(one))
+			return nil, config.Usagef("%s: --%s: invalid value %s; use NAME=VALUE", commandName(cmd), flag, config.QuoteValue(one))
 		}
 		out[name] = value
 	}
@@ -160,7 +161,7 @@ func newConfigurationPutCmd(a *app, name, short string) *cobra.Command {
 			if f.json {
 				return f.printRaw(made)
 			}
-			_, err := fmt.Fprintf(a.stdout, "%sd %s; what it reaches: gemello configuration show %s\n", name, args[0], shellOperand(args[0]))
+			_, err := fmt.Fprintf(a.stdout, "%sd configuration %s; to see how many devices it applies to, run: gemello configuration show%s %s\n", name, args[0], f.sameNode(cmd), shellOperand(args[0]))
 			return err
 		})
 	}
@@ -186,7 +187,7 @@ type configurationFigures struct {
 }
 
 func newConfigurationListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List configurations and how many devices or modules each reaches", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List configurations and how many devices each applies to", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -199,7 +200,7 @@ func newConfigurationListCmd(a *app) *cobra.Command {
 			}
 			var all []configurationSummary
 			if err := json.Unmarshal(raw, &all); err != nil {
-				return fmt.Errorf("read configurations: %w", err)
+				return fmt.Errorf("cannot decode the list of configurations: %w", err)
 			}
 			w := newTable(a.stdout)
 			fmt.Fprintln(w, "CONFIGURATION\tPRIORITY\tTARGETED\tAPPLIED\tTARGET")
@@ -230,7 +231,7 @@ func newConfigurationShowCmd(a *app) *cobra.Command {
 			}
 			var v configurationSummary
 			if err := json.Unmarshal(raw, &v); err != nil {
-				return fmt.Errorf("read configuration %s: %w", args[0], err)
+				return fmt.Errorf("cannot decode configuration %s: %w", args[0], err)
 			}
 			return v.print(a.stdout)
 		})
@@ -262,7 +263,7 @@ func (v *configurationSummary) print(out io.Writer) error {
 
 func newConfigurationDeleteCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete ID", Short: "Delete a configuration; what it has set goes from the twins", Args: cobra.ExactArgs(1),
+		Use: "delete ID", Short: "Delete a configuration and the desired properties it set", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeIDs("/configurations", "id"),
 	}
 	f := addAdminFlags(a, cmd)
@@ -274,12 +275,12 @@ func newConfigurationDeleteCmd(a *app) *cobra.Command {
 
 func newConfigurationTestCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "test", Short: "Say what is wrong with a target condition and the queries of metrics", Args: cobra.NoArgs,
-		Long: "Say what is wrong with a target condition and the queries of metrics, without a configuration.\nThe exit code is 1 when something is.",
+		Use: "test", Short: "Validate a target condition and metric queries", Args: cobra.NoArgs,
+		Long: "Validate a target condition and custom metric queries without creating a configuration. The exit code is 1 if any of them is invalid.",
 	}
 	f := addAdminFlags(a, cmd)
-	target := cmd.Flags().String("target", "", "condition that picks the devices")
-	metrics := cmd.Flags().StringArray("metric", nil, "custom metric, as NAME=QUERY; may be given more than once")
+	target := cmd.Flags().String("target", "", "target condition to validate")
+	metrics := cmd.Flags().StringArray("metric", nil, "custom metric to validate, as NAME=QUERY; can be repeated")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		queries, err := pairs(cmd, "metric", *metrics)
 		if err != nil {
@@ -296,7 +297,7 @@ func newConfigurationTestCmd(a *app) *cobra.Command {
 				Queries map[string]string `json:"customMetricQueryErrors"`
 			}
 			if err := json.Unmarshal(raw, &found); err != nil {
-				return fmt.Errorf("read what is wrong: %w", err)
+				return fmt.Errorf("cannot decode the validation result: %w", err)
 			}
 			if f.json {
 				if err := f.printRaw(raw); err != nil {
@@ -316,7 +317,7 @@ func newConfigurationTestCmd(a *app) *cobra.Command {
 			if f.json {
 				return nil
 			}
-			_, err := fmt.Fprintln(a.stdout, "all can be read")
+			_, err := fmt.Fprintln(a.stdout, "the target condition and metric queries are valid")
 			return err
 		})
 	}

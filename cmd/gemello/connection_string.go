@@ -20,23 +20,23 @@ type credentialOf struct {
 
 func (o *credentialOf) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&o.policy, "policy", "", "shared access policy, such as iothubowner, service or device")
-	fs.StringVar(&o.device, "device", "", "device id")
-	fs.StringVar(&o.module, "module", "", "module id of the device")
-	fs.StringVar(&o.hostname, "hostname", "", "name by which the client reaches the hub, in place of the first of its own")
-	fs.BoolVar(&o.secondary, "secondary", false, "with the secondary key")
+	fs.StringVar(&o.policy, "policy", "", "name of a shared access policy, such as iothubowner, service or device")
+	fs.StringVar(&o.device, "device", "", "device ID")
+	fs.StringVar(&o.module, "module", "", "module ID; requires --device")
+	fs.StringVar(&o.hostname, "hostname", "", "host name that the client uses to reach the hub (default: the hub's first host name)")
+	fs.BoolVar(&o.secondary, "secondary", false, "use the secondary key instead of the primary key")
 }
 
 // check refuses what names nobody or two.
 func (o *credentialOf) check(command string) error {
 	switch {
 	case o.files && (o.policy != "" || o.device != "" || o.module != "" || o.secondary):
-		return config.Usagef("%s: --files stands alone, or with --hostname", command)
+		return config.Usagef("%s: --files cannot be combined with --policy, --device, --module or --secondary", command)
 	case o.files:
 	case (o.policy == "") == (o.device == ""):
-		return config.Usagef("%s: give one of --policy NAME and --device ID", command)
+		return config.Usagef("%s: specify either --policy NAME or --device ID", command)
 	case o.module != "" && o.device == "":
-		return config.Usagef("%s: --module %q needs --device ID", command, o.module)
+		return config.Usagef("%s: --module %q requires --device ID", command, o.module)
 	}
 	return nil
 }
@@ -44,20 +44,20 @@ func (o *credentialOf) check(command string) error {
 func newConnectionStringCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "connection-string (--policy NAME | --device ID [--module M] | --events | --files)",
-		Short: "Print a connection string of a running node",
+		Short: "Print a connection string for a device or a service",
 		Args:  cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
 	var of credentialOf
 	of.add(cmd)
-	events := cmd.Flags().Bool("events", false, "for clients of Azure Event Hubs, which read what devices sent; the policy is service unless another is named")
-	cmd.Flags().BoolVar(&of.files, "files", false, "for Azure's storage tools: that of the files which devices upload")
+	events := cmd.Flags().Bool("events", false, "print a connection string for Azure Event Hubs clients, which read device messages; uses the policy \"service\" unless you set --policy")
+	cmd.Flags().BoolVar(&of.files, "files", false, "print a connection string that Azure Storage tools can use to access uploaded files")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *events && of.policy == "" && of.device == "" {
 			of.policy = "service"
 		}
 		if *events && of.device != "" {
-			return config.Usagef("connection-string: --events is for services: name a policy, not a device")
+			return config.Usagef("connection-string: --events cannot be used with --device; use --policy, or omit both")
 		}
 		if err := of.check("connection-string"); err != nil {
 			return err
@@ -88,7 +88,7 @@ func (c *adminClient) eventsConnectionString(ctx context.Context, text string) (
 	}
 	host, rest, ok := strings.Cut(strings.TrimPrefix(text, "HostName="), ";")
 	if !ok {
-		return "", fmt.Errorf("the node's connection string has no key")
+		return "", fmt.Errorf("the node returned a connection string without a key")
 	}
 	return "Endpoint=sb://" + host + "/;" + rest + ";EntityPath=" + status.Hub, nil
 }

@@ -15,9 +15,9 @@ import (
 func newConsoleCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "console",
-		Short: "Print a link that opens the node's console in a browser",
-		Long: "Print a link that opens the node's console in a browser and signs in there. It is good once, for ten minutes; " +
-			"whoever has it may do everything at the hub.",
+		Short: "Print a sign-in link for the web console",
+		Long: "Print a link that opens the web console and signs you in. The link works once and expires after ten minutes. " +
+			"Keep it private: it grants full admin access to the hub.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -68,13 +68,13 @@ func printConsoleLink(ctx context.Context, w io.Writer, info *hub.RunInfo, logge
 		defer c.Close()
 		var link *consoleLink
 		if link, err = c.consoleLink(ctx); err == nil {
-			fmt.Fprintf(w, "%s\nThis link opens the console in a browser, once and within ten minutes. For another one: %s console --data %s\n",
+			fmt.Fprintf(w, "%s\nOpen this link to sign in to the web console. It works once and expires in ten minutes. For a new link, run: %s console --data %s\n",
 				link.URL, selfCommand(), shellQuote(dirOf(info.TokenFile)))
 			return
 		}
 	}
 	if ctx.Err() == nil {
-		logger.Warn("no link to the console; gemello console makes one", "err", err)
+		logger.Warn("cannot create a sign-in link for the web console; run gemello console to get one", "err", err)
 	}
 }
 

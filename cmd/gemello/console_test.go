@@ -31,7 +31,7 @@ func openLink(t *testing.T, link string) *page {
 	t.Helper()
 	code := consoleURL.FindStringSubmatch(link)
 	if code == nil {
-		t.Fatalf("%q is no link to the console", link)
+		t.Fatalf("%q is cannot create a sign-in link", link)
 	}
 	at, _, _ := strings.Cut(link, "/#")
 	resp, err := http.Post(at+"/api/v1/session", "application/json", strings.NewReader(`{"code":"`+code[1]+`"}`))

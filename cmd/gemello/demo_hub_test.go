@@ -118,11 +118,11 @@ func TestADemoWithNodesChoosesItsAddresses(t *testing.T) {
 		args  []string
 		parts []string
 	}{
-		{[]string{"--nodes", "3"}, []string{"--nodes", "only with --demo"}},
+		{[]string{"--nodes", "3"}, []string{"--nodes", "--nodes requires --demo"}},
 		{[]string{"--demo", "--nodes", "1"}, []string{"--nodes", "2 to 5"}},
 		{[]string{"--demo", "--nodes", "6"}, []string{"--nodes", "2 to 5"}},
-		{[]string{"--demo", "--nodes", "3", "--kafka", "127.0.0.1:9"}, []string{"log.kafka", "leave it out"}},
-		{[]string{"--demo", "--nodes", "3", "--listeners.mqtts", ":1"}, []string{"listeners.mqtts", "leave it out"}},
+		{[]string{"--demo", "--nodes", "3", "--kafka", "127.0.0.1:9"}, []string{"log.kafka", "cannot be used with --nodes"}},
+		{[]string{"--demo", "--nodes", "3", "--listeners.mqtts", ":1"}, []string{"listeners.mqtts", "cannot be used with --nodes"}},
 		{[]string{"--demo", "--nodes", "3", "--data", of}, []string{of, "--data"}},
 		{[]string{"--demo", "--nodes", "3", "--data", strange}, []string{strange, "--data"}},
 	} {

@@ -18,11 +18,13 @@ import (
 func newDeviceExportCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export [FILE]",
-		Short: "Write all devices and modules with keys and twins, one JSON a line, in the form of Azure's export job",
+		Short: "Export all devices and modules with their keys and twins",
 		Args:  cobra.MaximumNArgs(1),
 	}
+	cmd.Long = "Export all devices and modules with their keys and twins to FILE or standard output. The output has one JSON " +
+		"object per line, in the same format as an Azure IoT Hub export job."
 	f := addAdminFlags(a, cmd)
-	noKeys := cmd.Flags().Bool("no-keys", false, "leave symmetric keys out")
+	noKeys := cmd.Flags().Bool("no-keys", false, "do not export symmetric keys")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			if len(args) == 0 || args[0] == "-" {
@@ -75,10 +77,10 @@ func (c *adminClient) lines(ctx context.Context, path string, q url.Values, out 
 			return n, nil
 		}
 		if err != nil {
-			return n, fmt.Errorf("%s: broke off after %d lines: %w", path[1:], n, err)
+			return n, fmt.Errorf("the response to %s was interrupted after %d lines: %w", path[1:], n, err)
 		}
 		if _, err := out.Write(line); err != nil {
-			return n, fmt.Errorf("write: %w", err)
+			return n, fmt.Errorf("cannot write the output: %w", err)
 		}
 		n++
 	}

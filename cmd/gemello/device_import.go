@@ -25,27 +25,29 @@ const maxImportErrors = 20
 func newDeviceImportCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import [FILE]",
-		Short: "Carry out lines of JSON, as export or Azure's export job writes them",
-		Long: "Carry out import records, one JSON a line: devices with their keys and twins. Lines are independent of\n" +
-			"each other; those that are refused are told with line number and error, and make the exit code 1.\n" +
-			"A device that is there exactly as its line says is no error, so a run that was cut short can be repeated,\n" +
-			"or go on with --from-line.",
+		Short: "Import devices from a gemello or Azure IoT Hub export",
+		Long: "Import devices with their keys and twins from FILE or standard input. The input has one JSON object per line, " +
+			"as written by \"gemello device export\" or by an Azure IoT Hub export job.\n\n" +
+			"Each line is imported independently. Rejected lines are reported with their line number and error, and the " +
+			"exit code is then 1.\n\n" +
+			"A device that already exists with identical data is not an error. You can therefore repeat an interrupted " +
+			"import, or resume it with --from-line.",
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
 	im := &deviceImport{complaints: a.stderr, progress: a.progress}
-	cmd.Flags().BoolVar(&im.update, "update", false, "overwrite devices that exist; without it they are errors")
-	cmd.Flags().IntVar(&im.from, "from-line", 1, "leave out the lines before this one")
-	report := cmd.Flags().String("refused", "", "new file for all refused lines, one JSON a line")
+	cmd.Flags().BoolVar(&im.update, "update", false, "overwrite existing devices instead of reporting them as errors")
+	cmd.Flags().IntVar(&im.from, "from-line", 1, "start at this line number")
+	report := cmd.Flags().String("refused", "", "write all rejected lines and their errors to this new file, one JSON object per line")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if im.from < 1 {
-			return config.Usagef("device import: --from-line: \"%d\" is not allowed; allowed: 1 or more", im.from)
+			return config.Usagef("invalid value \"%d\" for --from-line; use 1 or more", im.from)
 		}
 		in := a.stdin
 		if len(args) == 1 && args[0] != "-" {
 			file, err := os.Open(args[0])
 			if err != nil {
-				return config.Usagef("device import: %v; name a readable file, or - for standard input", err)
+				return config.Usagef("device import: cannot read the input: %v; specify a readable file, or - for standard input", err)
 			}
 			defer file.Close()
 			in = file
@@ -56,7 +58,7 @@ func newDeviceImportCmd(a *app) *cobra.Command {
 			if *report != "" {
 				file, err := os.OpenFile(*report, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 				if err != nil {
-					return config.Usagef("device import: --refused: %v; name a new file", err)
+					return config.Usagef("device import: cannot create the file for --refused: %v; specify a file that does not exist yet", err)
 				}
 				im.refused = file
 			}
@@ -69,7 +71,7 @@ func newDeviceImportCmd(a *app) *cobra.Command {
 				err = e
 			}
 			if err == nil && im.total.Failed > 0 {
-				err = fmt.Errorf("device import: %d devices failed", im.total.Failed)
+				err = fmt.Errorf("device import: %d devices failed to import", im.total.Failed)
 			}
 			return err
 		})
@@ -116,7 +118,7 @@ func (im *deviceImport) run(ctx context.Context, in io.Reader) error {
 	for chunks.Next() {
 		chunk := chunks.Chunk()
 		if chunk.First == im.from && bytes.HasPrefix(bytes.TrimSpace(chunk.Text), []byte("[")) {
-			return config.Usagef("device import: the file begins a JSON array; give one object a line, as this writes them: jq -c '.[]' FILE")
+			return config.Usagef("device import: the input is a JSON array, but must have one JSON object per line; convert it with: jq -c '.[]' FILE")
 		}
 		for _, f := range chunk.Faults {
 			if err := im.refuse(f); err != nil {
@@ -131,13 +133,13 @@ func (im *deviceImport) run(ctx context.Context, in io.Reader) error {
 		return im.stopped(err)
 	}
 	if im.total.Next == im.from {
-		fmt.Fprintln(im.complaints, "there was no line to import: look whether the export has failed")
+		fmt.Fprintln(im.complaints, "the input has no lines to import; check that the export succeeded")
 	}
 	return nil
 }
 
 func (im *deviceImport) stopped(err error) error {
-	return fmt.Errorf("device import: %w; all lines before %d are decided: go on with --from-line %d", err, im.total.Next, im.total.Next)
+	return fmt.Errorf("device import: %w; all lines before line %d were processed, so resume with --from-line %d", err, im.total.Next, im.total.Next)
 }
 
 func (im *deviceImport) send(ctx context.Context, chunk []byte) error {
@@ -157,7 +159,7 @@ func (im *deviceImport) send(ctx context.Context, chunk []byte) error {
 	defer resp.Body.Close()
 	var r importResult
 	if err := json.NewDecoder(resp.Body).Decode(&r); err != nil {
-		return fmt.Errorf("answer of the node: %w", err)
+		return fmt.Errorf("cannot decode the node's response: %w", err)
 	}
 	return im.add(&r)
 }
@@ -199,13 +201,13 @@ func (im *deviceImport) complain(line json.RawMessage) error {
 		Number                  int
 	}
 	if err := json.Unmarshal(line, &r); err != nil {
-		return fmt.Errorf("answer of the node: %w", err)
+		return fmt.Errorf("cannot decode the node's response: %w", err)
 	}
 	switch len(im.total.Refused) {
 	case maxImportErrors:
 		return nil
 	case maxImportErrors - 1:
-		fmt.Fprintln(im.complaints, "more lines were refused; --refused FILE tells all")
+		fmt.Fprintln(im.complaints, "more lines were rejected; use --refused FILE to see all of them")
 	default:
 		fmt.Fprintf(im.complaints, "line %d: %s: %s (%d %s)\n", r.Line, config.QuoteValue(r.DeviceID), printable.Text(r.Message), r.Number, r.Code)
 	}

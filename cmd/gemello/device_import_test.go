@@ -160,16 +160,16 @@ func TestImportLeavesNoEmptyFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, stderr := n.run(t, `{"id":"d"}`, "device", "import", "--refused", refused)
-	wantOneLine(t, code, exitUsage, stdout, stderr, "file exists; name a new file")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "file exists; specify a file that does not exist yet")
 }
 
 func TestImportSaysWhereToGoOn(t *testing.T) {
 	f := newFakeAdmin(t)
 	code, _, stderr := f.run(t, strings.Repeat("{}\n", 3), "device", "import", "--from-line", "2")
-	if code != exitFailed || !strings.Contains(stderr, "go on with --from-line 2") {
+	if code != exitFailed || !strings.Contains(stderr, "resume with --from-line 2") {
 		t.Errorf("code %d, stderr %s", code, stderr)
 	}
-	if code, _, stderr := f.run(t, "", "device", "import"); code != exitDone || !strings.Contains(stderr, "no line to import") {
+	if code, _, stderr := f.run(t, "", "device", "import"); code != exitDone || !strings.Contains(stderr, "no lines to import") {
 		t.Errorf("an empty file: code %d, stderr %s", code, stderr)
 	}
 	if code, _, stderr := f.run(t, "", "device", "import", "--from-line", "0"); code != exitUsage {

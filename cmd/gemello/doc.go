@@ -1,16 +1,15 @@
-// Command gemello runs a node of the hub and is its command line.
+// Command gemello runs a node and provides the commands that manage one.
 //
-// It is the only place where packages are connected: everything else takes
-// what it needs as arguments. Each file named after a subcommand holds that
-// subcommand; [execute] is the whole program with its streams passed in, so that
-// tests call it like a shell does.
+// This package holds commands and flags only. Each command has a file of its own and an
+// entry in [sections]. [execute] runs a whole command line with the streams passed in,
+// so tests can call the program the way a shell does.
 //
-// Nouns: a [Config] is the effective configuration (flag over environment
-// over file over default); a data directory belongs to one process, which
-// leaves its addresses in run.json there; an admin client is how every command
-// other than serve and log reaches a node.
+// Commands that manage a running node call its admin API through package api/client.
+// They find the node through --admin, or through the run.json file in its data
+// directory. Read-only commands can also find the user's only running node; see
+// find_node.go.
 //
-// Exit codes: 0 done, 1 failed, 2 usage or configuration. What is wrong with
-// usage or configuration fits one line: the key, the value, what is allowed
-// and the remedy.
+// The exit code is 0 on success, 1 if the operation failed, and 2 if the command line
+// or the configuration is invalid. An error is one line that says what failed and what
+// to do.
 package main

@@ -51,7 +51,7 @@ var examples = map[string]string{
 	"query": "gemello query \"SELECT deviceId, tags.site FROM devices\"\n" +
 		"gemello query \"SELECT status, COUNT() AS n FROM devices GROUP BY status\"\n" +
 		"gemello query --live \"SELECT deviceId, connectionState FROM devices\"",
-	"tail": "gemello tail\ngemello tail recent --from start --limit 10\n" +
+	"tail": "gemello tail\ngemello tail --from start --telemetry --values\ngemello tail recent --from start --limit 10\n" +
 		"gemello tail --last 20 --where \"temperature > 30\"",
 	"topic list": "gemello topic list",
 

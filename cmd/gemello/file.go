@@ -16,7 +16,7 @@ import (
 )
 
 func newFileCmd(a *app) *cobra.Command {
-	return commandGroup("file", "List, fetch and delete files that devices have uploaded", newFileListCmd(a), newFileGetCmd(a), newFileDeleteCmd(a), newFileURLCmd(a), newFileRotateKeyCmd(a))
+	return commandGroup("file", "List, download and delete files uploaded by devices", newFileListCmd(a), newFileGetCmd(a), newFileDeleteCmd(a), newFileURLCmd(a), newFileRotateKeyCmd(a))
 }
 
 type listedFile struct {
@@ -27,11 +27,11 @@ type listedFile struct {
 
 func newFileListCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list [PREFIX]", Short: "List files by name, which begins with the device id",
+		Use: "list [PREFIX]", Short: "List uploaded files (each name starts with the device ID)",
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	limit := cmd.Flags().Int("limit", 0, "most files to list; 0: all")
+	limit := cmd.Flags().Int("limit", 0, "maximum number of files to list (default: no limit)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		q := url.Values{}
 		if len(args) > 0 {
@@ -82,7 +82,7 @@ func filePath(name string) string { return "/files/" + url.PathEscape(name) }
 
 func newFileGetCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "get NAME [FILE|-]", Short: "Fetch a file into this directory, into FILE, or to standard output",
+		Use: "get NAME [FILE|-]", Short: "Download an uploaded file",
 		Args: cobra.RangeArgs(1, 2),
 	}
 	f := addAdminFlags(a, cmd)
@@ -122,13 +122,13 @@ func (c *adminClient) fetchFile(ctx context.Context, name string, w io.Writer) (
 	defer resp.Body.Close()
 	n, err := io.Copy(w, resp.Body)
 	if err != nil {
-		return n, fmt.Errorf("the file broke off after %d bytes: %w", n, err)
+		return n, fmt.Errorf("the download was interrupted after %d bytes: %w", n, err)
 	}
 	return n, nil
 }
 
 func newFileDeleteCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete a file", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete an uploaded file", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return f.deleteNamed(cmd, filePath(args[0]), args[0]) }
 	return cmd
@@ -136,15 +136,15 @@ func newFileDeleteCmd(a *app) *cobra.Command {
 
 func newFileURLCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "url NAME", Short: "Print an address at which anybody may fetch a file for a while",
+		Use: "url NAME", Short: "Print a temporary download URL that needs no sign-in",
 		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	valid := cmd.Flags().Duration("for", time.Hour, "how long it is valid, up to 168h")
-	write := cmd.Flags().Bool("write", false, "let the file be replaced, too")
+	valid := cmd.Flags().Duration("for", time.Hour, "how long the URL is valid, at most 168h")
+	write := cmd.Flags().Bool("write", false, "also allow the URL to overwrite the file")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *valid < time.Second || *valid > 7*24*time.Hour {
-			return config.Usagef("file url: --for %s is not allowed; allowed: 1s to 168h", *valid)
+			return config.Usagef("invalid value %s for --for; use a duration from 1s to 168h", *valid)
 		}
 		q := url.Values{"seconds": {strconv.Itoa(int(valid.Seconds()))}, "write": {strconv.FormatBool(*write)}}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -167,9 +167,9 @@ func newFileURLCmd(a *app) *cobra.Command {
 
 func newFileRotateKeyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate-key", Short: "Replace the key of the hub's storage account on all nodes",
-		Long: "Replace the key of the hub's storage account on all nodes. Connection strings and URLs that\n" +
-			"were made with the old key stop working, including those of uploads in progress. Files stay.",
+		Use: "rotate-key", Short: "Replace the key that protects uploaded files",
+		Long: "Replace the key of the storage account that holds uploaded files, on all nodes. Connection strings and URLs " +
+			"created with the old key stop working, including those of uploads in progress. The files are not affected.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -181,7 +181,7 @@ func newFileRotateKeyCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(map[string]bool{"rotated": true})
 			}
-			_, err := fmt.Fprintln(a.stdout, "the storage account has a new key; its connection string: gemello connection-string --files")
+			_, err := fmt.Fprintln(a.stdout, "replaced the storage account key; to get the new connection string, run: gemello connection-string --files"+f.sameNode(cmd))
 			return err
 		})
 	}

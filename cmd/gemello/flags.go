@@ -23,10 +23,10 @@ type configSource struct {
 // newConfigSource declares the configuration's flags.
 func newConfigSource(a *app, fs *pflag.FlagSet) *configSource {
 	s := &configSource{app: a}
-	fs.StringVar(&s.file, "config", "", "configuration file (YAML)")
+	fs.StringVar(&s.file, "config", "", "path to a YAML configuration file")
 	s.flags = configFlags(fs, func(string) bool { return true })
-	fs.StringVar(&s.hostname, "hostname", "", "the host name that connection strings carry; put in front of hostnames")
-	fs.StringSliceVar(&s.kafka, "kafka", nil, "seed brokers, short for --log.kafka")
+	fs.StringVar(&s.hostname, "hostname", "", "host name to use in connection strings; it becomes the first entry of --hostnames")
+	fs.StringSliceVar(&s.kafka, "kafka", nil, "addresses of Kafka brokers; short for --log.kafka")
 	return s
 }
 

@@ -39,10 +39,26 @@ func prepareHelp(root *cobra.Command) {
 	})
 	eachCommand(root, func(cmd *cobra.Command) {
 		cmd.InitDefaultHelpFlag()
+		cmd.Flags().Lookup("help").Usage = "show this help"
+		explainArgs(cmd)
 		if text := examples[commandName(cmd)]; text != "" {
 			cmd.Example = "  " + strings.ReplaceAll(text, "\n", "\n  ")
 		}
 	})
+}
+
+// explainArgs adds the usage line to errors about a command's arguments.
+func explainArgs(cmd *cobra.Command) {
+	check := cmd.Args
+	if check == nil {
+		return
+	}
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if err := check(cmd, args); err != nil {
+			return fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())
+		}
+		return nil
+	}
 }
 
 func writeUsage(w io.Writer, cmd *cobra.Command) {
@@ -63,7 +79,7 @@ func writeUsage(w io.Writer, cmd *cobra.Command) {
 		writeColumns(w, "Flags:", flagRows(cmd.LocalFlags()), 0)
 	}
 	if cmd.HasAvailableSubCommands() {
-		fmt.Fprintf(w, "\nMore about a command: %s [command] --help\n", cmd.CommandPath())
+		fmt.Fprintf(w, "\nRun \"%s [command] --help\" for details.\n", cmd.CommandPath())
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 func newIndexCmd(a *app) *cobra.Command {
-	return commandGroup("index", "List, create and drop the indexes of queries", newIndexListCmd(a), newIndexCreateCmd(a), newIndexDropCmd(a))
+	return commandGroup("index", "Manage the indexes that speed up device queries", newIndexListCmd(a), newIndexCreateCmd(a), newIndexDropCmd(a))
 }
 
 func (c *adminClient) indexes(ctx context.Context) ([]query.Index, error) {
@@ -23,7 +23,7 @@ func (c *adminClient) indexes(ctx context.Context) ([]query.Index, error) {
 }
 
 func newIndexListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List indexes, what they are there for and whether they are built", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List indexes with their origin and build state", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -35,11 +35,11 @@ func newIndexListCmd(a *app) *cobra.Command {
 				return f.printJSON(list)
 			}
 			w := newTable(a.stdout)
-			fmt.Fprintln(w, "PATH\tBY\tSTATE")
+			fmt.Fprintln(w, "PATH\tREQUIRED BY\tSTATE")
 			for _, x := range list {
 				state := "ready"
 				if !x.Ready {
-					state = fmt.Sprintf("building, used in %d partitions", x.Partitions)
+					state = fmt.Sprintf("building, ready in %d partitions", x.Partitions)
 				}
 				w.printf("%s\t%s\t%s\n", x.Path, strings.Join(x.By, ", "), state)
 			}
@@ -54,11 +54,11 @@ const indexPoll = 200 * time.Millisecond
 
 func newIndexCreateCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create PATH", Short: "Make an index over a path of twins, such as tags.site",
+		Use: "create PATH", Short: "Create an index on a twin property, such as tags.site",
 		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	wait := cmd.Flags().Bool("wait", false, "return when it is built")
+	wait := cmd.Flags().Bool("wait", false, "wait until the index is built")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var out struct{ Path string }
@@ -75,11 +75,11 @@ func newIndexCreateCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(map[string]any{"path": out.Path, "ready": ready})
 			}
-			note := "queries use it when it is built"
+			note := "queries will use it once it is built"
 			if ready {
-				note = "it is built"
+				note = "the index is ready"
 			}
-			_, err := fmt.Fprintf(a.stdout, "created %s; %s\n", out.Path, note)
+			_, err := fmt.Fprintf(a.stdout, "created an index on %s; %s\n", out.Path, note)
 			return err
 		})
 	}
@@ -101,7 +101,7 @@ func (c *adminClient) awaitIndex(ctx context.Context, path string) error {
 			}
 		}
 		if !there {
-			return fmt.Errorf("the index on %s was dropped meanwhile", path)
+			return fmt.Errorf("the index on %s was dropped while it was being built", path)
 		}
 		select {
 		case <-ctx.Done():
@@ -112,7 +112,7 @@ func (c *adminClient) awaitIndex(ctx context.Context, path string) error {
 }
 
 func newIndexDropCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "drop PATH", Short: "Drop an index; queries scan instead", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "drop PATH", Short: "Drop an index; queries that used it scan all twins instead", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.deleteNamed(cmd, "/indexes/"+url.PathEscape(args[0]), args[0])

@@ -29,7 +29,7 @@ func typed(what, text string) error {
 	if _, err := textfile.Decode([]byte(text), nil); err != nil {
 		var wrong *textfile.EncodingError
 		if errors.As(err, &wrong) {
-			return config.Usagef("%s: it is not UTF-8: %s; set the terminal to UTF-8, or give the text in a file", what, config.QuoteValue(text))
+			return config.Usagef("%s: the text %s is not UTF-8; set your terminal to UTF-8, or put the text in a file", what, config.QuoteValue(text))
 		}
 		return config.Usagef("%s: %v", what, err)
 	}
@@ -51,7 +51,7 @@ func (a *app) jsonArgument(what, value string) (json.RawMessage, error) {
 			return nil, err
 		}
 		if err := textfile.CheckJSON([]byte(value)); err != nil {
-			return nil, config.Usagef("%s: %s is not allowed: %v; allowed: JSON, %s", what, config.QuoteValue(value), err, jsonForms)
+			return nil, config.Usagef("%s: %s is not valid JSON: %v; use JSON, %s", what, config.QuoteValue(value), err, jsonForms)
 		}
 		return json.RawMessage(value), nil
 	}
@@ -73,7 +73,7 @@ func (a *app) jsonObject(what, value string) (json.RawMessage, error) {
 	}
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || members == nil {
-		return nil, config.Usagef("%s: %s is not allowed; allowed: a JSON object, %s", what, config.QuoteValue(value), jsonForms)
+		return nil, config.Usagef("%s: invalid value %s; use a JSON object, %s", what, config.QuoteValue(value), jsonForms)
 	}
 	return text, nil
 }

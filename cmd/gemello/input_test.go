@@ -39,7 +39,7 @@ func TestBadInputNamesItsPlace(t *testing.T) {
 		parts        []string
 	}{
 		{value: "@" + configtest.File(t, "f.json", "{\n  \"a\": 1,\n}\n"), parts: []string{"f.json", "line 2, column 9", "comma"}},
-		{value: `{"a":1`, parts: []string{"line 1", "too early"}},
+		{value: `{"a":1`, parts: []string{"line 1", "unexpected end of JSON"}},
 		{value: "{\"a\":\"B\xfcro\"}", parts: []string{"not UTF-8"}},
 		{value: "@" + configtest.File(t, "latin.json", "{\n\"a\":\"B\xfcro\"}"), parts: []string{"latin.json", "line 2", "0xfc", "Windows-1252"}},
 		{value: "-", stdin: long, parts: []string{"standard input", "larger than 4MiB"}},

@@ -13,11 +13,11 @@ import (
 )
 
 func newIPFilterCmd(a *app) *cobra.Command {
-	return commandGroup("ipfilter", "Show and set which addresses may reach the hub", newIPFilterListCmd(a), newIPFilterSetCmd(a))
+	return commandGroup("ipfilter", "Control which IP addresses can connect to the hub", newIPFilterListCmd(a), newIPFilterSetCmd(a))
 }
 
 func newIPFilterListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the rules in their order", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List the IP filter rules in the order they are checked", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -29,12 +29,13 @@ func newIPFilterListCmd(a *app) *cobra.Command {
 
 func newIPFilterSetCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set [RULE ...]", Short: "Replace the hub's rules; none accepts everybody",
-		Long: "Replace the hub's rules. A rule is 'accept|reject CIDR [devices|service]'. The first that fits " +
-			"decides; who fits none is accepted. Without a rule, those that are there are removed.",
+		Use: "set [RULE ...]", Short: "Replace the IP filter rules",
+		Long: "Replace the hub's IP filter rules. Each rule has the form 'accept|reject CIDR [devices|service]'. The first " +
+			"rule that matches an address applies, and an address that matches no rule is accepted.\n\n" +
+			"If you specify no rules, the existing rules are removed. Rules in the configuration file are not affected.",
 	}
 	f := addAdminFlags(a, cmd)
-	force := cmd.Flags().Bool("force", false, "set rules that shut out this address, too")
+	force := cmd.Flags().Bool("force", false, "apply the rules even if they block your own address")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if _, err := ipfilter.Parse(args); err != nil {
 			return config.Usagef("ipfilter set: %v", err)
@@ -61,7 +62,7 @@ func (f *adminFlags) printRules(ctx context.Context, c *adminClient, method stri
 	for _, part := range []struct {
 		rules []string
 		note  string
-	}{{out.Configured, "  (configuration)"}, {out.Rules, ""}} {
+	}{{out.Configured, "  (from the configuration)"}, {out.Rules, ""}} {
 		for _, r := range part.rules {
 			if _, err := fmt.Fprintf(f.app.stdout, "%s%s\n", printable.Text(r), part.note); err != nil {
 				return err
@@ -70,9 +71,9 @@ func (f *adminFlags) printRules(ctx context.Context, c *adminClient, method stri
 	}
 	switch {
 	case len(out.Configured)+len(out.Rules) == 0:
-		fmt.Fprintln(f.app.stderr, "no rules: every address may reach the hub")
+		fmt.Fprintln(f.app.stderr, "there are no IP filter rules, so any address can connect to the hub")
 	case len(out.Rules) == 0 && body != nil:
-		fmt.Fprintln(f.app.stderr, "the hub's own rules are removed; those of the configuration stay")
+		fmt.Fprintln(f.app.stderr, "removed the rules set with this command; the rules from the configuration still apply")
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 )
 
 func newJobCmd(a *app) *cobra.Command {
-	return commandGroup("job", "Change twins and call methods of many devices",
+	return commandGroup("job", "Update twins or invoke direct methods on many devices",
 		newJobCreateTwinCmd(a), newJobCreateMethodCmd(a), newJobShowCmd(a), newJobListCmd(a), newJobCancelCmd(a), newJobRowsCmd(a))
 }
 
@@ -31,11 +31,11 @@ type jobFlags struct {
 func addJobFlags(cmd *cobra.Command) *jobFlags {
 	f := &jobFlags{}
 	fs := cmd.Flags()
-	fs.StringVar(&f.condition, "where", "*", "condition that picks the devices; * is all, FROM devices.modules WHERE … picks modules")
-	fs.StringVar(&f.start, "start", "", "when to begin, such as 2026-01-02T03:04:05Z; empty: now")
-	fs.DurationVar(&f.limit, "max-time", time.Hour, "how long devices are tried, from the start on")
-	fs.IntVar(&f.rate, "rate", 0, "devices begun in a second at most; 0: no limit")
-	fs.IntVar(&f.halt, "halt-above", 0, "end the job when more than so many percent of the devices done have failed; 0: never")
+	fs.StringVar(&f.condition, "where", "*", "condition that selects the devices, such as \"tags.site = 'a'\"; use * for all devices, or FROM devices.modules WHERE … for modules")
+	fs.StringVar(&f.start, "start", "", "when to start the job, such as 2026-01-02T03:04:05Z (default: now)")
+	fs.DurationVar(&f.limit, "max-time", time.Hour, "how long the job may run after it starts")
+	fs.IntVar(&f.rate, "rate", 0, "maximum number of devices to start on per second (default: no limit)")
+	fs.IntVar(&f.halt, "halt-above", 0, "stop the job if more than this percentage of the finished devices have failed (default: never stop)")
 	return f
 }
 
@@ -53,13 +53,13 @@ func (f *jobFlags) document(kind string) map[string]any {
 func newJobCreateTwinCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create-twin ID [JSON | @FILE | -]",
-		Short: "Merge a JSON patch into the twins of many devices",
+		Short: "Create a job that applies a JSON patch to many twins",
 		Args:  cobra.RangeArgs(1, 2),
 	}
 	f, j := addAdminFlags(a, cmd), addJobFlags(cmd)
 	f.addPositionFlags(cmd)
-	desired := cmd.Flags().String("desired", "", "patch of desired properties, as JSON")
-	tags := cmd.Flags().String("tags", "", "patch of tags, as JSON")
+	desired := cmd.Flags().String("desired", "", "JSON patch for the desired properties")
+	tags := cmd.Flags().String("tags", "", "JSON patch for the tags")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		patch, err := a.twinPatch("job create-twin", args[1:], *desired, *tags)
 		if err != nil {
@@ -75,13 +75,14 @@ func newJobCreateTwinCmd(a *app) *cobra.Command {
 func newJobCreateMethodCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create-method ID NAME",
-		Short: "Call a method of many devices; those that are offline are waited for",
+		Short: "Create a job that invokes a direct method on many devices",
 		Args:  cobra.ExactArgs(2),
 	}
+	cmd.Long = "Create a job that invokes a direct method on many devices. The job waits for offline devices to connect, until --max-time has passed."
 	f, j := addAdminFlags(a, cmd), addJobFlags(cmd)
 	f.addPositionFlags(cmd)
-	payload := cmd.Flags().String("payload", "null", "JSON for the devices, @FILE or - for standard input")
-	timeout := cmd.Flags().Duration("timeout", 30*time.Second, "how long to wait for a device's answer, 5s to 5m")
+	payload := cmd.Flags().String("payload", "null", "payload of the method: JSON, @FILE or - for standard input")
+	timeout := cmd.Flags().Duration("timeout", 30*time.Second, "how long to wait for each device's response, from 5s to 5m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		raw, err := a.jsonArgument("job create-method: --payload", *payload)
 		if err != nil {
@@ -105,7 +106,7 @@ func (f *adminFlags) createJob(cmd *cobra.Command, id string, doc map[string]any
 		if f.json {
 			return f.printRaw(made)
 		}
-		_, err := fmt.Fprintf(f.app.stdout, "created job %s; how it goes: gemello job show %s\n", id, shellOperand(id))
+		_, err := fmt.Fprintf(f.app.stdout, "created job %s; to see its progress, run: gemello job show%s %s\n", id, f.sameNode(cmd), shellOperand(id))
 		return err
 	})
 }
@@ -133,7 +134,7 @@ type jobSummary struct {
 }
 
 func (j *jobSummary) devices() string {
-	s := fmt.Sprintf("%d: %d succeeded, %d failed, %d running, %d pending", j.Counts.Device, j.Counts.Succeeded, j.Counts.Failed, j.Counts.Running, j.Counts.Pending)
+	s := fmt.Sprintf("%d total: %d succeeded, %d failed, %d running, %d pending", j.Counts.Device, j.Counts.Succeeded, j.Counts.Failed, j.Counts.Running, j.Counts.Pending)
 	if j.Counts.Cancelled > 0 {
 		s += fmt.Sprintf(", %d cancelled", j.Counts.Cancelled)
 	}
@@ -141,12 +142,12 @@ func (j *jobSummary) devices() string {
 }
 
 func newJobShowCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "show ID", Short: "Print a job and how many of its devices are done", Args: cobra.ExactArgs(1), ValidArgsFunction: a.completeIDs("/jobs", "jobId")}
+	cmd := &cobra.Command{Use: "show ID", Short: "Show a job and its progress", Args: cobra.ExactArgs(1), ValidArgsFunction: a.completeIDs("/jobs", "jobId")}
 	return printJob(a, cmd, "GET", "")
 }
 
 func newJobCancelCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "cancel ID", Short: "End a job; devices that it has not begun with stay as they are", Args: cobra.ExactArgs(1), ValidArgsFunction: a.completeIDs("/jobs", "jobId")}
+	cmd := &cobra.Command{Use: "cancel ID", Short: "Cancel a job; devices it has not reached stay unchanged", Args: cobra.ExactArgs(1), ValidArgsFunction: a.completeIDs("/jobs", "jobId")}
 	return printJob(a, cmd, "POST", "/cancel")
 }
 
@@ -164,7 +165,7 @@ func printJob(a *app, cmd *cobra.Command, method, suffix string) *cobra.Command 
 			}
 			var j jobSummary
 			if err := json.Unmarshal(raw, &j); err != nil {
-				return fmt.Errorf("read job %s: %w", args[0], err)
+				return fmt.Errorf("cannot decode job %s: %w", args[0], err)
 			}
 			w := newTable(a.stdout)
 			for _, row := range [][2]string{
@@ -185,8 +186,8 @@ func newJobListCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List jobs", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	kind := cmd.Flags().String("type", "", "only scheduleUpdateTwin or scheduleDeviceMethod")
-	status := cmd.Flags().String("status", "", "only queued, scheduled, running, completed, failed or cancelled")
+	kind := cmd.Flags().String("type", "", "list only jobs of this type: scheduleUpdateTwin or scheduleDeviceMethod")
+	status := cmd.Flags().String("status", "", "list only jobs with this status: queued, scheduled, running, completed, failed or cancelled")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			q := url.Values{}
@@ -215,7 +216,7 @@ func newJobListCmd(a *app) *cobra.Command {
 			for _, raw := range all {
 				var j jobSummary
 				if err := json.Unmarshal(raw, &j); err != nil {
-					return fmt.Errorf("read a job: %w", err)
+					return fmt.Errorf("cannot decode a job in the list: %w", err)
 				}
 				w.printf("%s\t%s\t%s\t%s\t%s\n", j.JobID, j.Type, j.Status, j.CreatedTime, j.devices())
 			}
@@ -236,22 +237,22 @@ func (c *adminClient) jobs(ctx context.Context, q url.Values) (page []json.RawMe
 	defer resp.Body.Close()
 	b, err := io.ReadAll(io.LimitReader(resp.Body, client.MaxResponseBytes))
 	if err != nil {
-		return nil, "", fmt.Errorf("read jobs: %w", err)
+		return nil, "", fmt.Errorf("cannot read the list of jobs: %w", err)
 	}
 	if err := json.Unmarshal(b, &page); err != nil {
-		return nil, "", fmt.Errorf("a page of jobs is not the JSON expected: %w", err)
+		return nil, "", fmt.Errorf("cannot decode the list of jobs: %w", err)
 	}
 	return page, resp.Header.Get("x-ms-continuation"), nil
 }
 
 func newJobRowsCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rows ID", Short: "Print the devices of a job with their outcomes: one JSON row a line",
+		Use: "rows ID", Short: "Print a job's result for each device as JSON lines",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.completeIDs("/jobs", "jobId"),
 	}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	status := cmd.Flags().String("status", "", "only scheduled, running, completed, failed or cancelled")
+	status := cmd.Flags().String("status", "", "print only devices with this status: scheduled, running, completed, failed or cancelled")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		text := "SELECT * FROM devices.jobs WHERE devices.jobs.jobId = " + queryString(args[0])
 		if *status != "" {

@@ -24,35 +24,39 @@ import (
 func newLogCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "log --data DIR [--listen ADDR] [--auth FILE]",
-		Short: "Run the embedded log alone, for several nodes on one machine",
-		Long: "Run the embedded log alone until interrupted.\n\nOn loopback it is open to all local users. Elsewhere --auth is a must: a file with one\n" +
-			"USER:PASSWORD [GRANT …] a line, lines that begin with # left out; a grant is read:PREFIX,\n" +
-			"write:PREFIX or admin:PREFIX of topics, and a user without any may do everything. Nodes reach it with --kafka ADDR.",
+		Short: "Run or inspect the built-in Kafka-compatible log",
+		Long: "Run the embedded Kafka-compatible log as a separate process, so that several nodes can share it. Start each " +
+			"node with --kafka ADDR to connect it to the log.\n\n" +
+			"On a loopback address, any local user can connect without a password. Any other address requires --auth with " +
+			"a users file. Each line of that file has the form USER:PASSWORD [GRANT …], and lines that start with # are " +
+			"comments.\n\n" +
+			"A grant is read:PREFIX, write:PREFIX or admin:PREFIX, and applies to the topics whose names start with " +
+			"PREFIX. A user without any grants has full access.",
 		Args: cobra.NoArgs,
 	}
 	f := &logFlags{app: a}
 	fs := cmd.Flags()
-	fs.StringVar(&f.data, "data", "", "data directory, used by one process")
-	fs.StringVar(&f.listen, "listen", "127.0.0.1:9092", "address to listen on; several: separated by commas")
-	fs.StringVar(&f.advertise, "advertise", "", "host:port that clients are told, one for each address; empty: the address listened on")
-	fs.StringVar(&f.auth, "auth", "", "file of users that may connect, with SCRAM")
-	fs.StringVar(&f.cert, "tls-cert", "", "PEM file of the certificate; empty: no TLS")
-	fs.StringVar(&f.key, "tls-key", "", "PEM file of its key")
+	fs.StringVar(&f.data, "data", "", "directory where the log is stored; only one process can use it at a time")
+	fs.StringVar(&f.listen, "listen", "127.0.0.1:9092", "address to listen on, or several addresses separated by commas")
+	fs.StringVar(&f.advertise, "advertise", "", "host:port to advertise to clients, one per listen address (default: the listen address)")
+	fs.StringVar(&f.auth, "auth", "", "users file; clients must then authenticate with SASL/SCRAM")
+	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with the TLS certificate (default: no TLS)")
+	fs.StringVar(&f.key, "tls-key", "", "PEM file with the private key of the TLS certificate")
 	f.retention, f.retentionBytes = config.Default().Log.Retention, config.Default().Log.RetentionBytes
 	retention := &keyFlag{kind: "duration", shown: f.retention.String()}
 	f.maxTransaction = config.Default().Log.MaxTransaction
 	maxTransaction := &keyFlag{kind: "duration", shown: f.maxTransaction.String()}
 	retentionBytes := &keyFlag{kind: "size", shown: f.retentionBytes.String()}
-	fs.Var(retention, "retention", "how long records are kept in topics that don't say")
-	fs.Var(retentionBytes, "retention-bytes", "how much is kept in all")
-	fs.Var(maxTransaction, "max-transaction", "longest time-out of a transaction that a client may ask for")
-	fs.StringVar(&f.metrics, "metrics", "", "address to serve /metrics on, open to all who reach it; empty: nowhere")
-	fs.StringVar(&f.logging.Level, "log-level", "info", "debug, info, warn or error")
-	fs.DurationVar(&f.housekeeping, "housekeeping", 0, "pause between rounds of retention and compaction; 0: the default")
-	fs.DurationVar(&f.syncDelay, "sync-delay", 0, "what a sync takes at least")
+	fs.Var(retention, "retention", "how long to keep records in topics that have no retention setting of their own")
+	fs.Var(retentionBytes, "retention-bytes", "maximum total size of all topics")
+	fs.Var(maxTransaction, "max-transaction", "maximum transaction timeout that a client can request")
+	fs.StringVar(&f.metrics, "metrics", "", "address on which to serve /metrics, without authentication (default: off)")
+	fs.StringVar(&f.logging.Level, "log-level", "info", "logging level: debug, info, warn or error")
+	fs.DurationVar(&f.housekeeping, "housekeeping", 0, "interval between runs of retention and compaction")
+	fs.DurationVar(&f.syncDelay, "sync-delay", 0, "minimum duration of each disk sync")
 	f.clock.add(fs)
 	f.parent.add(fs)
-	fs.StringVar(&f.cpuProfile, "cpuprofile", "", "file for a CPU profile of the whole run")
+	fs.StringVar(&f.cpuProfile, "cpuprofile", "", "write a CPU profile of the whole run to this file")
 	for _, name := range []string{"housekeeping", "sync-delay", "cpuprofile"} {
 		_ = fs.MarkHidden(name) // for gemello verify and gemello bench
 	}
@@ -151,7 +155,7 @@ func (f *logFlags) serveMetrics(o *broker.Options) (stop func(), err error) {
 	}
 	socket, err := net.Listen("tcp", f.metrics)
 	if err != nil {
-		return nil, config.Usagef("--metrics: %v; choose another address", err)
+		return nil, config.Usagef("cannot listen on the address given with --metrics: %v; choose another address", err)
 	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -184,12 +188,12 @@ func (f *logFlags) options(logger *slog.Logger) (broker.Options, error) {
 		o.FS = broker.SlowDisk(f.syncDelay)
 	}
 	if f.data == "" {
-		return o, config.Usagef("log: --data is needed: the directory where the log is kept")
+		return o, config.Usagef("log: --data is required; specify the directory where the log is stored")
 	}
 	if d := time.Duration(f.maxTransaction); d < time.Second || d > config.MaxTransaction {
 		return o, &config.Error{Key: "--max-transaction", Value: f.maxTransaction.String(), Allowed: "1s to " + config.Duration(config.MaxTransaction).String()}
 	}
-	f.addresses = config.LogAddresses{ListenKey: "--listen", AdvertiseKey: "--advertise", Users: f.auth != "", Remedy: "listen on 127.0.0.1, or name a file of users with --auth"}
+	f.addresses = config.LogAddresses{ListenKey: "--listen", AdvertiseKey: "--advertise", Users: f.auth != "", Remedy: "listen on 127.0.0.1, or specify a users file with --auth"}
 	// They take any text.
 	_ = f.addresses.Listen.UnmarshalText([]byte(f.listen))
 	_ = f.addresses.Advertise.UnmarshalText([]byte(f.advertise))
@@ -204,11 +208,11 @@ func (f *logFlags) options(logger *slog.Logger) (broker.Options, error) {
 	}
 	switch {
 	case (f.cert == "") != (f.key == ""):
-		return o, config.Usagef("--tls-cert and --tls-key: give both, or neither")
+		return o, config.Usagef("--tls-cert and --tls-key must be used together")
 	case f.cert != "":
 		pair, err := textfile.LoadKeyPair(f.cert, f.key)
 		if err != nil {
-			return o, config.Usagef("--tls-cert: %v; name a certificate and its key", err)
+			return o, config.Usagef("cannot load the TLS certificate: %v; check --tls-cert and --tls-key", err)
 		}
 		o.TLS = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}}
 	}

@@ -111,7 +111,7 @@ func TestLogNamesWhatIsWrong(t *testing.T) {
 		args  []string
 		parts []string
 	}{
-		{"no data", nil, []string{"--data is needed"}},
+		{"no data", nil, []string{"--data is required"}},
 		{"public without users", []string{"--data", "d", "--listen", "0.0.0.0:9092"}, []string{"--listen", `"0.0.0.0:9092"`, "loopback", "--auth"}},
 		{"bad address", []string{"--data", "d", "--listen", "9092"}, []string{"--listen", `"9092"`, "HOST:PORT"}},
 		{"wildcard without a name", []string{"--data", "d", "--listen", ":9092", "--auth", users}, []string{"--advertise", `":9092"`}},

@@ -19,10 +19,10 @@ func newLogToolCmds(a *app) []*cobra.Command {
 
 // offlineFlag adds --data to a command and returns what it says.
 func offlineFlag(cmd *cobra.Command) func() (storage.Offline, error) {
-	data := cmd.Flags().String("data", "", "directory of the log, which no process may use: of gemello log its --data, of gemello serve log in its data directory")
+	data := cmd.Flags().String("data", "", "directory of a stopped log: the --data directory of \"gemello log\", or the log subdirectory of a node's data directory")
 	return func() (storage.Offline, error) {
 		if *data == "" {
-			return storage.Offline{}, config.Usagef("%s: --data is needed: the directory where the log is kept", cmd.CommandPath())
+			return storage.Offline{}, config.Usagef("%s: --data is required; specify the directory where the log is stored", commandName(cmd))
 		}
 		return storage.Offline{Dir: *data}, nil
 	}
@@ -31,26 +31,26 @@ func offlineFlag(cmd *cobra.Command) func() (storage.Offline, error) {
 func newLogDumpCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dump --data DIR [--topic T [--partition N]]",
-		Short: "Print what a log holds that nothing uses, one JSON a line",
+		Short: "Print the contents of a stopped log as JSON lines",
 		Args:  cobra.NoArgs,
 	}
 	offline := offlineFlag(cmd)
 	var f storage.DumpFilter
 	fs := cmd.Flags()
-	fs.StringVar(&f.Topic, "topic", "", "this topic alone; empty: all")
-	fs.Int32Var(&f.Partition, "partition", -1, "this partition alone; -1: all")
-	fs.Int64Var(&f.From, "from", 0, "first offset")
-	fs.Int64Var(&f.To, "to", 0, "offset to stop at; 0: the end")
-	fs.BoolVar(&f.State, "state", false, "topics, partitions, producers, transactions and groups")
-	fs.BoolVar(&f.Batches, "batches", false, "headers of batches")
-	fs.BoolVar(&f.Records, "records", false, "records, also of aborted transactions")
+	fs.StringVar(&f.Topic, "topic", "", "print only this topic (default: all topics)")
+	fs.Int32Var(&f.Partition, "partition", -1, "print only this partition; -1 means all partitions")
+	fs.Int64Var(&f.From, "from", 0, "first offset to print")
+	fs.Int64Var(&f.To, "to", 0, "offset at which to stop (default: the end of the partition)")
+	fs.BoolVar(&f.State, "state", false, "print the state of topics, partitions, producers, transactions and consumer groups")
+	fs.BoolVar(&f.Batches, "batches", false, "print the header of each record batch")
+	fs.BoolVar(&f.Records, "records", false, "print the records, including those of aborted transactions")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o, err := offline()
 		if err != nil {
 			return err
 		}
 		if f.From < 0 || f.To < 0 {
-			return config.Usagef("log dump: --from and --to: offsets are 0 or more")
+			return config.Usagef("log dump: the offsets in --from and --to cannot be negative")
 		}
 		if !f.State && !f.Batches && !f.Records {
 			f.State, f.Batches = true, true
@@ -68,8 +68,8 @@ func newLogDumpCmd(a *app) *cobra.Command {
 func newLogVerifyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify --data DIR",
-		Short: "Read all of a log that nothing uses and say what is wrong",
-		Long:  "Read every key and batch of a log that nothing uses and say what is wrong. Exits 1 when\nsomething is. Nothing is changed.",
+		Short: "Check a stopped log for damage",
+		Long:  "Read all data in a stopped log and report any damage. The log is not modified. The exit code is 1 if problems are found.",
 		Args:  cobra.NoArgs,
 	}
 	offline := offlineFlag(cmd)
@@ -91,7 +91,7 @@ func newLogVerifyCmd(a *app) *cobra.Command {
 			err = writeReport(a, r)
 		}
 		if err == nil && !r.Sound() {
-			err = fmt.Errorf("log verify: %d findings; see gemello log repair --help", len(r.Findings)+r.Omitted)
+			err = fmt.Errorf("log verify: found %d problems; to fix them, see gemello log repair --help", len(r.Findings)+r.Omitted)
 		}
 		return err
 	}
@@ -109,7 +109,7 @@ func writeReport(a *app, r storage.Report) error {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(a.stdout, "%d topics, %d partitions, %d batches, %d records, %d bytes, %d transactional ids, %d groups: %d findings\n",
+	_, err := fmt.Fprintf(a.stdout, "%d topics, %d partitions, %d batches, %d records, %d bytes, %d transactional IDs, %d consumer groups: %d problems\n",
 		r.Topics, r.Partitions, r.Batches, r.Records, r.Bytes, r.Transactions, r.Groups, len(r.Findings)+r.Omitted)
 	return err
 }
@@ -117,17 +117,19 @@ func writeReport(a *app, r storage.Report) error {
 func newLogRepairCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "repair --data DIR [--dry-run] [--drop-damaged]",
-		Short: "Set right what gemello log verify finds",
-		Long: "Set right what gemello log verify finds, and say what was lost. Damaged batches at the end of\n" +
-			"a partition are given up, those in the middle only with --drop-damaged; so is the end of a damaged\n" +
-			"write-ahead log, whose files are kept in damaged-N beside it. Offsets are not used again. Make a copy of the directory first. Exits 1 when something is still wrong.",
+		Short: "Repair the damage that \"gemello log verify\" finds",
+		Long: "Repair a stopped log and report what data was lost. Make a copy of the directory first.\n\n" +
+			"Damaged record batches at the end of a partition are discarded. Damaged batches in the middle of a partition " +
+			"and the end of a damaged write-ahead log are discarded only with --drop-damaged. The original write-ahead log " +
+			"files are then kept in a directory named damaged-N. The offsets of discarded records are never reused.\n\n" +
+			"The exit code is 1 if problems remain.",
 		Args: cobra.NoArgs,
 	}
 	offline := offlineFlag(cmd)
-	asJSON := cmd.Flags().Bool("json", false, "print what was done as JSON")
+	asJSON := cmd.Flags().Bool("json", false, "print the report as JSON")
 	var how storage.Repairs
-	cmd.Flags().BoolVar(&how.DropDamaged, "drop-damaged", false, "give up damaged batches in the middle, states that can't be read and the end of a damaged write-ahead log")
-	cmd.Flags().BoolVar(&how.DryRun, "dry-run", false, "change nothing, say what would be done")
+	cmd.Flags().BoolVar(&how.DropDamaged, "drop-damaged", false, "also discard damaged batches in the middle of a partition, unreadable state, and the end of a damaged write-ahead log")
+	cmd.Flags().BoolVar(&how.DryRun, "dry-run", false, "show what would be repaired without changing anything")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o, err := offline()
 		if err != nil {
@@ -144,7 +146,7 @@ func newLogRepairCmd(a *app) *cobra.Command {
 			err = writeRepaired(a, r, how.DryRun)
 		}
 		if err == nil && len(r.Left) > 0 {
-			err = fmt.Errorf("log repair: %d findings are left; --drop-damaged gives damaged batches up, a copy of the log has what files have lost", len(r.Left))
+			err = fmt.Errorf("log repair: %d problems remain; use --drop-damaged to discard damaged batches, or restore lost files from a copy of the log", len(r.Left))
 		}
 		return err
 	}
@@ -167,11 +169,11 @@ func writeRepaired(a *app, r storage.Repaired, dry bool) error {
 		}
 	}
 	for _, f := range r.Left {
-		if _, err := fmt.Fprintf(a.stdout, "left: %s\n", printable.Text(fmt.Sprint(f))); err != nil {
+		if _, err := fmt.Fprintf(a.stdout, "not repaired: %s\n", printable.Text(fmt.Sprint(f))); err != nil {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(a.stdout, "%d lost, %d done, %d left\n", len(r.Lost), len(r.Done), len(r.Left))
+	_, err := fmt.Fprintf(a.stdout, "%d lost, %d repairs, %d problems remaining\n", len(r.Lost), len(r.Done), len(r.Left))
 	return err
 }
 

@@ -33,7 +33,7 @@ func TestLogToolsLookAtALogThatNothingUses(t *testing.T) {
 		{[]string{"verify"}, "1 topics, 2 partitions, 0 batches"},
 		{[]string{"verify", "--json"}, `"Partitions": 2`},
 		{[]string{"dump"}, `"highWatermark":0`},
-		{[]string{"repair"}, "0 lost, 0 done, 0 left"},
+		{[]string{"repair"}, "0 lost, 0 repairs, 0 problems remaining"},
 		{[]string{"repair", "--dry-run", "--json"}, `"Left": null`},
 	} {
 		code, stdout, stderr := shell{}.run(t, append(append([]string{"log"}, tc.args...), "--data", dir)...)
@@ -65,7 +65,7 @@ func TestLogToolsNameWhatIsWrong(t *testing.T) {
 		code  int
 		parts []string
 	}{
-		{"no data", []string{"verify"}, exitUsage, []string{"log verify", "--data is needed"}},
+		{"no data", []string{"verify"}, exitUsage, []string{"log verify", "--data is required"}},
 		{"no log", []string{"verify", "--data", empty}, exitFailed, []string{empty, "does not contain a log"}},
 		{"offset below zero", []string{"dump", "--data", empty, "--from", "-1"}, exitUsage, []string{"--from"}},
 		{"argument", []string{"repair", "x"}, exitUsage, []string{"x"}},

@@ -38,14 +38,14 @@ func checkTwinPatch(what string, patch json.RawMessage) error {
 				return value.known(what, "properties.", name, at, []string{"desired", "reported"})
 			})
 		case "desired":
-			return config.Usagef("%s: %s: desired: unknown here; did you mean properties.desired or --desired?", what, place)
+			return config.Usagef("%s: %s: unknown key \"desired\"; did you mean properties.desired or --desired?", what, place)
 		case "reported":
-			return config.Usagef("%s: %s: reported: only the device changes its reported properties; allowed: tags, properties.desired", what, place)
+			return config.Usagef("%s: %s: only the device can change its reported properties; a patch can contain tags and properties.desired", what, place)
 		}
 		return value.known(what, "", name, at, twinMembers)
 	})
 	if err == nil && !changes && members > 0 {
-		err = config.Usagef("%s: nothing to change in it; allowed: tags, properties.desired", what)
+		err = config.Usagef("%s: the patch changes nothing; it must contain tags or properties.desired", what)
 	}
 	return err
 }
@@ -135,5 +135,5 @@ func (o object) known(what, prefix, name string, at int, known []string) error {
 	if near := spelling.Nearest(name, known); near != "" {
 		hint = "; did you mean " + prefix + near + "?"
 	}
-	return config.Usagef("%s: %s: %s: unknown%s", what, textfile.Position(o.document, at), config.QuoteValue(prefix+name), hint)
+	return config.Usagef("%s: %s: unknown key %s%s", what, textfile.Position(o.document, at), config.QuoteValue(prefix+name), hint)
 }

@@ -13,12 +13,12 @@ func TestAPatchNamesWhatATwinDoesNotHave(t *testing.T) {
 		`{"$schema":"x","_note":"x","comment":"x","tags":{}}`: "",
 		`{"deviceId":"d1","etag":"AAA=","version":3,"capabilities":{"iotEdge":false},"tags":{},"properties":{"desired":{},"reported":{}}}`: "",
 		`{"desired":{"rate":5}}`:         "did you mean properties.desired",
-		`{"reported":{"rate":5}}`:        "only the device changes",
-		"{\n  \"tgas\": {}\n}":           `line 2, column 3: "tgas": unknown; did you mean tags?`,
+		`{"reported":{"rate":5}}`:        "only the device can change",
+		"{\n  \"tgas\": {}\n}":           `line 2, column 3: unknown key "tgas"; did you mean tags?`,
 		`{"Tags":{}}`:                    "did you mean tags?",
-		`{"properties":{"desird":{}}}`:   `"properties.desird": unknown; did you mean properties.desired?`,
-		`{"tags":{},"colour":"red"}`:     `"colour": unknown`,
-		`{"properties":{"reported":{}}}`: "nothing to change",
+		`{"properties":{"desird":{}}}`:   `unknown key "properties.desird"; did you mean properties.desired?`,
+		`{"tags":{},"colour":"red"}`:     `unknown key "colour"`,
+		`{"properties":{"reported":{}}}`: "the patch changes nothing",
 		`{}`:                             "",
 	} {
 		err := checkTwinPatch("twin patch", []byte(patch))

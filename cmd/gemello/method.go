@@ -16,7 +16,7 @@ import (
 )
 
 func newMethodCmd(a *app) *cobra.Command {
-	return commandGroup("method", "Call direct methods of devices", newMethodInvokeCmd(a))
+	return commandGroup("method", "Invoke direct methods on devices", newMethodInvokeCmd(a))
 }
 
 // methodAnswer is what a device answered.
@@ -26,23 +26,24 @@ type methodAnswer struct {
 }
 
 // errMethodStatus is the end of a call that the device itself says has failed.
-var errMethodStatus = errors.New("the device answered with an error")
+var errMethodStatus = errors.New("the device responded with an error")
 
 func newMethodInvokeCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "invoke ID NAME",
-		Short: "Have a device or module run a method and print its answer",
-		Long: "Have a device or module run a method and print the payload of its answer.\n\n" +
-			"Exit code 0: the device answered with a status below 400; 1: with another, or it did not answer.\n" +
-			"With --json status and payload are printed whatever the status is.",
+		Short: "Invoke a direct method and print the device's response",
+		Long: "Invoke a direct method on a device or module and print the payload of the response. With --json, the command " +
+			"prints both the status and the payload.\n\n" +
+			"The exit code is 0 if the device responds with a status below 400. The exit code is 1 if the status is 400 or " +
+			"higher, or if the device does not respond.",
 		Args: cobra.ExactArgs(2),
 	}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	payload := cmd.Flags().String("payload", "null", "JSON for the device, @FILE or - for standard input")
-	timeout := cmd.Flags().Duration("timeout", 30*time.Second, "how long to wait for the answer, 5s to 5m")
+	payload := cmd.Flags().String("payload", "null", "payload of the method: JSON, @FILE or - for standard input")
+	timeout := cmd.Flags().Duration("timeout", 30*time.Second, "how long to wait for the response, from 5s to 5m")
 	module := addModuleFlag(cmd)
-	connect := cmd.Flags().Duration("connect-timeout", 0, "how long to wait for the device to come online, up to 5m")
+	connect := cmd.Flags().Duration("connect-timeout", 0, "how long to wait for an offline device to connect, at most 5m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := a.methodBody(args[1], *payload, *timeout, *connect)
 		if err != nil {
@@ -79,7 +80,7 @@ func (a *app) methodBody(name, payload string, timeout, connect time.Duration) (
 		least, most time.Duration
 	}{{"timeout", timeout, 5 * time.Second, 5 * time.Minute}, {"connect-timeout", connect, 0, 5 * time.Minute}} {
 		if t.value < t.least || t.value > t.most || t.value%time.Second != 0 {
-			return nil, config.Usagef("method invoke: --%s: %s is not allowed; allowed: whole seconds from %s to %s", t.flag, t.value, t.least, t.most)
+			return nil, config.Usagef("method invoke: --%s: invalid value %s; use whole seconds from %s to %s", t.flag, t.value, t.least, t.most)
 		}
 	}
 	return json.Marshal(struct {
@@ -101,7 +102,7 @@ func (c *adminClient) invokeMethod(ctx context.Context, twin string, body []byte
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(&answer); err != nil {
-		return answer, fmt.Errorf("read the answer of %s: %w", twin, err)
+		return answer, fmt.Errorf("cannot decode the method response from %s: %w", twin, err)
 	}
 	return answer, nil
 }

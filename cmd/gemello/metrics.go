@@ -22,16 +22,19 @@ import (
 func newMetricsCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "metrics NAME [--since 1h]",
-		Short: "Print how a figure of a node went in the last two days",
-		Long: "Print how a figure of a node went in the last two days.\n\n" +
-			"The names are messages, bytes, rows, late and dead_letters, each a second; connections; connected\n" +
-			"(devices); lag (seconds from a pipeline's watermark to now); cpu (processors in use); memory; disk.",
+		Short: "Show the recent history of one of a node's metrics",
+		Long: "Show the history of one of a node's metrics. A node keeps two days of history. NAME is one of:\n\n" +
+			"  messages       device messages per second\n  bytes          bytes of device messages per second\n  rows     " +
+			"      pipeline result rows per second\n  late           late records per second\n  dead_letters   dead " +
+			"letters per second\n  connections    open connections\n  connected      connected devices\n  lag            " +
+			"seconds between a pipeline's watermark and the current time\n  cpu            CPU cores in use\n  memory      " +
+			"   memory in use\n  disk           disk space in use",
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: api.FigureNames(),
 	}
 	f := addAdminFlags(a, cmd)
-	since := cmd.Flags().String("since", "1h", "from this long ago on, such as 2h, or this time on, such as 2026-01-02T03:04:05Z")
-	step := cmd.Flags().Duration("step", 0, "time between two lines, a multiple of 5s; 0: so that there are at most 25")
+	since := cmd.Flags().String("since", "1h", "start this long ago (such as 2h) or at this time (such as 2026-01-02T03:04:05Z)")
+	step := cmd.Flags().Duration("step", 0, "interval between rows, a multiple of 5s (default: an interval that gives at most 25 rows)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		now := time.Now()
 		from, err := time.Parse(time.RFC3339Nano, *since)
@@ -39,7 +42,7 @@ func newMetricsCmd(a *app) *cobra.Command {
 			from, err = now.Add(-d), nil
 		}
 		if err != nil {
-			return config.Usagef("metrics: --since: %s is not allowed; allowed: a duration such as 2h or a time such as 2026-01-02T03:04:05Z", config.QuoteValue(*since))
+			return config.Usagef("invalid value %s for --since; use a duration such as 2h or a time such as 2026-01-02T03:04:05Z", config.QuoteValue(*since))
 		}
 		if *step == 0 {
 			*step = lineStep(now.Sub(from))
@@ -55,7 +58,7 @@ func newMetricsCmd(a *app) *cobra.Command {
 			}
 			var h api.FiguresHistory
 			if err := json.Unmarshal(raw, &h); err != nil {
-				return fmt.Errorf("read the figures: %w", err)
+				return fmt.Errorf("cannot decode the metrics: %w", err)
 			}
 			return printFigures(a.stdout, args[0], &h)
 		})
@@ -81,7 +84,7 @@ const maxColumns = 6
 func printFigures(out io.Writer, name string, h *api.FiguresHistory) error {
 	every, err := duration.Parse(h.Step)
 	if err != nil {
-		return fmt.Errorf("read the figures: step: %w", err)
+		return fmt.Errorf("cannot decode the step of the metrics: %w", err)
 	}
 	list, more := h.Series, h.LeftOut
 	if len(list) > maxColumns {
@@ -90,7 +93,7 @@ func printFigures(out io.Writer, name string, h *api.FiguresHistory) error {
 		list = list[:maxColumns]
 	}
 	if len(list) == 0 {
-		_, err := fmt.Fprintln(out, "there are no pipelines")
+		_, err := fmt.Fprintln(out, "this metric is recorded per pipeline, and the hub has no pipelines")
 		return err
 	}
 	w := newTable(out)

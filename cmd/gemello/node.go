@@ -17,15 +17,16 @@ import (
 )
 
 func newNodeCmd(a *app) *cobra.Command {
-	return commandGroup("node", "Take a node out of service", newNodeDrainCmd(a), newNodeForgetCmd(a))
+	return commandGroup("node", "Remove a node from a cluster", newNodeDrainCmd(a), newNodeForgetCmd(a))
 }
 
 func newNodeForgetCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "forget NAME", Short: "Stop reporting a node that is gone for good",
-		Long: "Stop reporting a node that is gone for good. A node that ends without being drained or stopped cleanly is " +
-			"shown as gone by gemello cluster, and the hub counts as degraded, until the node starts again or is forgotten. " +
-			"Run this against any running node. A forgotten node joins the hub again when it is started.",
+		Use: "forget NAME", Short: "Remove a permanently lost node from the cluster's list",
+		Long: "Remove a permanently lost node from the cluster's list of nodes.\n\n" +
+			"If a node crashes or is killed, \"gemello cluster\" shows the node as gone and the hub reports degraded " +
+			"health. This lasts until you restart the node or forget it. Run this command against any node that is still " +
+			"running. A forgotten node rejoins the cluster if you start it again.",
 		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
@@ -37,7 +38,7 @@ func newNodeForgetCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(map[string]string{"forgotten": args[0]})
 			}
-			_, err := fmt.Fprintf(a.stdout, "forgot node %s\n", args[0])
+			_, err := fmt.Fprintf(a.stdout, "removed node %s from the cluster's list\n", args[0])
 			return err
 		})
 	}
@@ -52,9 +53,9 @@ const (
 
 func newNodeDrainCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "drain", Short: "Hand a node's devices and partitions over to the others, and end it",
-		Long: "Hand a node's devices and partitions over to the other nodes of the hub, and end its process. This takes up to " +
-			"25 seconds, and the command returns when it is done.",
+		Use: "drain", Short: "Move a node's work to the other nodes, then stop the node",
+		Long: "Move a node's devices and partitions to the other nodes of the cluster, then stop the node. Draining takes up " +
+			"to 25 seconds, and the command waits until the node has stopped.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -71,7 +72,7 @@ func newNodeDrainCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(map[string]float64{"seconds": took.Seconds()})
 			}
-			_, err := fmt.Fprintf(a.stdout, "the node has ended after %s\n", took)
+			_, err := fmt.Fprintf(a.stdout, "the node stopped after %s\n", took)
 			return err
 		})
 	}
@@ -97,7 +98,7 @@ func (f *adminFlags) awaitEnd(ctx context.Context, c *adminClient) error {
 		case <-time.After(drainedLook):
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return fmt.Errorf("the node still runs %s after it was told to drain; its log says why", drainedWithin)
+				return fmt.Errorf("the node is still running %s after it started to drain; check the node's log", drainedWithin)
 			}
 			return ctx.Err()
 		}

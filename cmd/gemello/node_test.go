@@ -10,7 +10,7 @@ import (
 func TestADrainedNodeEndsWithCode0(t *testing.T) {
 	t.Parallel()
 	n := startTestNode(t, t.TempDir())
-	if out := n.must(t, "node", "drain"); !strings.HasPrefix(out, "the node has ended after ") {
+	if out := n.must(t, "node", "drain"); !strings.HasPrefix(out, "the node stopped after ") {
 		t.Errorf("it prints %q", out)
 	}
 	if _, err := hub.ReadRunInfo(n.data); err == nil {

@@ -17,7 +17,7 @@ type parentFlag bool
 const parentFlagName = "end-with-stdin"
 
 func (p *parentFlag) add(fs *pflag.FlagSet) {
-	fs.BoolVar((*bool)(p), parentFlagName, false, "end as soon as standard input does, and leave interrupts to who is at its other end")
+	fs.BoolVar((*bool)(p), parentFlagName, false, "exit when standard input is closed, and ignore interrupts")
 	_ = fs.MarkHidden(parentFlagName) // it was added above
 }
 

@@ -28,8 +28,8 @@ type positionFlags struct {
 // addPositionFlags declares them on a command.
 func (f *adminFlags) addPositionFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.positions.after, "after", "", "answer only from a state that holds this log position, PARTITION:OFFSET[,…]")
-	fs.BoolVar(&f.positions.show, "position", false, `print the log position that the answer reflects, to standard error; with --json, {"position":…,"result":…}`)
+	fs.StringVar(&f.positions.after, "after", "", "wait until the node has applied this log position (PARTITION:OFFSET[,…]), for example to read your own write")
+	fs.BoolVar(&f.positions.show, "position", false, `also print the log position of the result, for use with --after; it goes to standard error, or with --json into {"position":…,"result":…}`)
 	f.positions.at = &device.Positions{}
 }
 

@@ -18,14 +18,15 @@ import (
 func newQueryCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "query 'SELECT …'",
-		Short: "Query device twins: one JSON row a line",
+		Short: "Find devices with a SQL query over their twins",
 		Args:  cobra.ExactArgs(1),
 	}
+	cmd.Long = "Find devices with a query in the Azure IoT Hub query language. The command prints one JSON object per row."
 	f := addAdminFlags(a, cmd)
-	page := cmd.Flags().Int("page-size", 100, "rows of one request, 1 to 1000")
-	explain := cmd.Flags().Bool("explain", false, "answer the query and print how instead of the rows")
+	page := cmd.Flags().Int("page-size", 100, "number of rows to fetch per request, from 1 to 1000")
+	explain := cmd.Flags().Bool("explain", false, "run the query, but print which indexes it used instead of the rows")
 	f.addPositionFlags(cmd)
-	live := cmd.Flags().Bool("live", false, "go on: print what comes into the answer, changes in it and leaves it, one JSON event a line")
+	live := cmd.Flags().Bool("live", false, "keep running, and print a JSON event whenever a row is added to the result, changes or is removed")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := typed("query", args[0]); err != nil {
 			return err
@@ -34,7 +35,7 @@ func newQueryCmd(a *app) *cobra.Command {
 			return f.followLive(cmd, args[0])
 		}
 		if *page < 1 || *page > 1000 {
-			return config.Usagef("query: --page-size: \"%d\" is not allowed; allowed: 1 to 1000", *page)
+			return config.Usagef("invalid value \"%d\" for --page-size; use 1 to 1000", *page)
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			if *explain {
@@ -99,13 +100,13 @@ func (c *adminClient) queryPage(ctx context.Context, header http.Header, body []
 	defer resp.Body.Close()
 	b, err := io.ReadAll(io.LimitReader(resp.Body, client.MaxResponseBytes+1))
 	if err != nil {
-		return nil, nil, fmt.Errorf("read a page of the query: %w", err)
+		return nil, nil, fmt.Errorf("cannot read the query results: %w", err)
 	}
 	if len(b) > client.MaxResponseBytes {
-		return nil, nil, fmt.Errorf("a page of the query is larger than %s; use a smaller --page-size", config.Size(client.MaxResponseBytes))
+		return nil, nil, fmt.Errorf("a page of query results is larger than %s; use a smaller --page-size", config.Size(client.MaxResponseBytes))
 	}
 	if err := json.Unmarshal(b, &rows); err != nil {
-		return nil, nil, fmt.Errorf("a page of the query is not the JSON expected: %w", err)
+		return nil, nil, fmt.Errorf("cannot decode the query results: %w", err)
 	}
 	return rows, resp.Header, nil
 }

@@ -22,7 +22,7 @@ func (f *adminFlags) explainQuery(ctx context.Context, c *adminClient, text stri
 		pages++
 		var one query.Plan
 		if err := json.Unmarshal([]byte(h.Get("x-gemello-explain")), &one); err != nil {
-			return fmt.Errorf("the plan of a page is not the JSON expected: %w; is the node of the same version?", err)
+			return fmt.Errorf("cannot decode the query plan: %w; check that the node runs the same version of gemello", err)
 		}
 		all.Merge(&one)
 		return nil

@@ -97,7 +97,7 @@ func (l *liveFollower) run(ctx context.Context) error {
 }
 
 // errPrint means that standard output takes nothing.
-var errPrint = errors.New("write to standard output")
+var errPrint = errors.New("cannot write to standard output")
 
 // once follows one stream to its end, which is always an error; heard tells that
 // it had begun.
@@ -151,17 +151,17 @@ func (l *liveFollower) once(ctx context.Context) (heard bool, err error) {
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return true, fmt.Errorf("read events: %w", err)
+		return true, fmt.Errorf("cannot read the live query's events: %w", err)
 	}
-	return true, errors.New("the node ended the events of the query; it has stopped, or look at its log")
+	return true, errors.New("the node closed the live query; check that the node is still running, and see its log")
 }
 
 // take prints an event as one line of JSON.
 func (l *liveFollower) take(event, data string) error {
 	if event == "cut" {
-		end := &liveEnd{Message: "the node ended the events of the query"}
+		end := &liveEnd{Message: "the node closed the live query"}
 		if err := json.Unmarshal([]byte(data), end); err != nil {
-			return fmt.Errorf("read the end of the events: %w", err)
+			return fmt.Errorf("cannot decode why the node closed the live query: %w", err)
 		}
 		return end
 	}
@@ -173,7 +173,7 @@ func (l *liveFollower) take(event, data string) error {
 		line = append(line, '}')
 	}
 	if !json.Valid(line) {
-		return fmt.Errorf("the event %q is not the JSON expected", event)
+		return fmt.Errorf("the node sent invalid JSON in the event %q", event)
 	}
 	if err := l.print(line); err != nil {
 		return fmt.Errorf("%w: %w", errPrint, err)

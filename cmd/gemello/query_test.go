@@ -45,10 +45,10 @@ func TestQueryAndIndexCommands(t *testing.T) {
 	if way, read, returned := explain(t, n, text); way != "scan" || read < 4 || returned != 0 {
 		t.Errorf("without an index: %s, %d read, %d returned", way, read, returned)
 	}
-	if got := n.must(t, "index", "create", "tags.site", "--wait"); got != "created tags.site; it is built\n" {
+	if got := n.must(t, "index", "create", "tags.site", "--wait"); got != "created an index on tags.site; the index is ready\n" {
 		t.Errorf("created: %q", got)
 	}
-	if got := n.must(t, "index", "list"); got != "PATH       BY        STATE\ntags.site  operator  ready\n" {
+	if got := n.must(t, "index", "list"); got != "PATH       REQUIRED BY  STATE\ntags.site  operator     ready\n" {
 		t.Errorf("listed: %q", got)
 	}
 	if way, read, _ := explain(t, n, text); way != "indextags.site" || read != 3 {

@@ -16,13 +16,17 @@ import (
 )
 
 func newRefusalsCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "refusals [ID]", Short: "Say why devices, or one of them, could not connect to a node, the newest first", Args: cobra.MaximumNArgs(1)}
+	cmd := &cobra.Command{Use: "refusals [ID]", Short: "Show why a node rejected or disconnected devices", Args: cobra.MaximumNArgs(1)}
+	cmd.Long = "Show why a node rejected or disconnected devices, newest first, and how to fix each problem. The list " +
+		"includes failed sign-ins and MQTT mistakes such as publishing to an unknown topic. Specify a device ID to see " +
+		"only that device.\n\n" +
+		"Each node keeps its own list, and clears it when it restarts."
 	f := addAdminFlags(a, cmd)
-	limit := cmd.Flags().Int("limit", 20, "print this many at most; a node remembers 1000")
+	limit := cmd.Flags().Int("limit", 20, "maximum number of entries to print; a node keeps the latest 1000")
 	cmd.ValidArgsFunction = a.complete(listedDevices)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *limit < 1 {
-			return config.Usagef("refusals: --limit: %d is not allowed; allowed: 1 or more", *limit)
+			return config.Usagef("invalid value %d for --limit; use 1 or more", *limit)
 		}
 		q := url.Values{"limit": {strconv.Itoa(*limit)}}
 		if len(args) > 0 {
@@ -38,14 +42,14 @@ func newRefusalsCmd(a *app) *cobra.Command {
 			}
 			var list struct{ Refusals []api.RefusedSignIn }
 			if err := json.Unmarshal(raw, &list); err != nil {
-				return fmt.Errorf("read the refusals: %w", err)
+				return fmt.Errorf("cannot decode the list of refusals: %w", err)
 			}
 			if len(list.Refusals) == 0 {
-				_, err := fmt.Fprintln(a.stdout, "this node has refused nobody since it started")
+				_, err := fmt.Fprintln(a.stdout, "this node has no rejected connections to show")
 				return err
 			}
 			w := newTable(a.stdout)
-			fmt.Fprintln(w, "LAST\tTIMES\tDEVICE\tLISTENER\tADDRESS\tREASON")
+			fmt.Fprintln(w, "LAST SEEN\tCOUNT\tDEVICE\tLISTENER\tADDRESS\tREASON")
 			for _, r := range list.Refusals {
 				w.printf("%s\t%d\t%s\t%s\t%s\t%s\n", r.Time.Format(time.RFC3339), r.Count, cmp.Or(r.Device, "-"), r.Listener, r.Address, config.OneLine(r.Reason))
 			}

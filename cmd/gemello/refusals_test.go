@@ -18,7 +18,7 @@ import (
 
 func TestRefusalsAndFiguresArePrinted(t *testing.T) {
 	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
-	if got := n.must(t, "refusals"); got != "this node has refused nobody since it started\n" {
+	if got := n.must(t, "refusals"); got != "this node has no rejected connections to show\n" {
 		t.Errorf("refusals printed %q", got)
 	}
 	n.must(t, "device", "create", "d1")
@@ -92,7 +92,7 @@ func TestRefusalsShowsAPublishToAWrongTopic(t *testing.T) {
 	publish("sensors/temp", `unknown topic "sensors/temp"; publish telemetry to devices/d1/messages/events/`)
 	// Another topic replaces the first one, so a device cannot fill the list.
 	got := publish("a/\x1b[2J/"+strings.Repeat("-", 5000), `"a/\x1b[2J/---`)
-	if fields := strings.Fields(got); strings.Count(got, "\n") != 2 || len(got) > 600 || fields[7] != "2" || fields[9] != "mqtts" {
+	if fields := strings.Fields(got); strings.Count(got, "\n") != 2 || len(got) > 600 || fields[8] != "2" || fields[10] != "mqtts" {
 		t.Errorf("want one short entry with a count of 2:\n%s", got)
 	}
 	if got := publish("b/SharedAccessKey=secret", `"b/`); strings.Contains(got, "secret") {

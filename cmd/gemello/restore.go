@@ -25,17 +25,18 @@ import (
 func newRestoreCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Make a data directory of a backup, or a hub on a Kafka",
-		Long: "Check a backup and write it into an empty data directory, from which gemello serve then runs the hub.\n" +
-			"A directory whose restore was cut short is refused by serve; remove it and restore again.\n" +
-			"With --kafka the hub goes onto that log, for several nodes. --data is then for the backup's key and\n" +
-			"TLS files, and for the first node to start with.\n" +
-			"With --key-file a backup that somebody has changed is refused.",
+		Short: "Restore a hub from a backup",
+		Long: "Verify a backup and restore it into an empty data directory. You can then start the hub with \"gemello " +
+			"serve\". If a restore is interrupted, delete the directory and restore again.\n\n" +
+			"To restore a cluster, use --kafka. The hub's data is then written to Kafka. The --data directory receives the " +
+			"hub key and TLS files from the backup, and you start the first node with that directory.\n\n" +
+			"With --key-file, the command rejects a backup that has been tampered with.",
 		Args: cobra.ExactArgs(1),
 	}
-	dir := cmd.Flags().String("data", "", "directory to make; it must be empty or not there")
-	keyFile := cmd.Flags().String("key-file", "", "the hub's key, to check who made the backup; one that was made without --with-key needs it, and gets a copy")
-	asJSON := cmd.Flags().Bool("json", false, "print as JSON")
+	dir := cmd.Flags().String("data", "", "data directory to restore into; it must be empty or not exist yet")
+	keyFile := cmd.Flags().String("key-file", "", "file with the hub key, used to check that the backup is authentic; if the backup was created without "+
+		"--with-key, the key is also copied to the data directory")
+	asJSON := cmd.Flags().Bool("json", false, "print the output as JSON")
 	source := newKafkaSource(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		kafka, err := source.load()
@@ -43,7 +44,7 @@ func newRestoreCmd(a *app) *cobra.Command {
 			return err
 		}
 		if *dir == "" && kafka == nil {
-			return config.Usagef("restore: --data is needed: the directory to make; or --kafka: the log of several nodes")
+			return config.Usagef("restore: specify where to restore to, with --data for a single node or --kafka for a cluster")
 		}
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
@@ -56,7 +57,7 @@ func newRestoreCmd(a *app) *cobra.Command {
 			return err
 		}
 		if *dir == "" && r.Header.WithKey {
-			return config.Usagef("restore: --data is needed: the backup holds the hub's key and TLS files, which go into the directory of the first node")
+			return config.Usagef("restore: --data is required, because this backup contains the hub key and TLS files; specify the first node's data directory")
 		}
 		target := &restoreTarget{dir: *dir, kafka: kafka, progress: a.progress, logger: hub.NewLogger(config.LoggingConfig{Level: "warn", Format: "text"}, a.stderr)}
 		if key != nil {
@@ -64,7 +65,7 @@ func newRestoreCmd(a *app) *cobra.Command {
 			case err == nil:
 				target.sealedBy = key
 			case errors.Is(err, backup.ErrUnsealed):
-				fmt.Fprintf(a.stderr, "gemello: restore: %v; make a new one with this version\n", err)
+				fmt.Fprintf(a.stderr, "gemello: restore: %v; create a new backup with this version of gemello\n", err)
 			default:
 				return fmt.Errorf("restore: %w", err)
 			}
@@ -97,7 +98,7 @@ func newRestoreCmd(a *app) *cobra.Command {
 		if _, err := os.Stat(filepath.Join(*dir, hub.HubKeyFile)); err != nil {
 			flags += " --secrets.key_file KEY"
 		}
-		_, err = fmt.Fprintf(a.stdout, "restored; start it: gemello serve %s\n", flags)
+		_, err = fmt.Fprintf(a.stdout, "restored; to start the hub, run: gemello serve %s\n", flags)
 		return err
 	}
 	return cmd
@@ -128,7 +129,7 @@ func (t *restoreTarget) prepare(key []byte) error {
 	}
 	for _, e := range entries {
 		if e.Name() != "lost+found" {
-			return config.Usagef("restore: %q is not empty; choose an empty or a new directory with --data", t.dir)
+			return config.Usagef("restore: the directory %q is not empty; specify an empty or new directory with --data", t.dir)
 		}
 	}
 	if key == nil {
@@ -227,7 +228,7 @@ func (t *restoreTarget) file(h *backup.Header, name string, value []byte) error 
 		return err
 	}
 	if t.dir == "" {
-		return errors.New("the backup has been replaced by one with files; restore it again with --data")
+		return errors.New("the backup file changed during the restore and now contains the hub key or TLS files; restore it again with --data")
 	}
 	to := filepath.Join(t.dir, filepath.FromSlash(name))
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {

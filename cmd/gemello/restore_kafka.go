@@ -22,8 +22,8 @@ type kafkaSource struct{ configSource }
 func newKafkaSource(a *app, cmd *cobra.Command) *kafkaSource {
 	s := &kafkaSource{configSource{app: a}}
 	fs := cmd.Flags()
-	fs.StringVar(&s.file, "config", "", "with --kafka: configuration file of the nodes, for its log settings")
-	fs.StringSliceVar(&s.kafka, "kafka", nil, "seed brokers of a Kafka or a gemello log, into which the hub is restored in place of a data directory")
+	fs.StringVar(&s.file, "config", "", "with --kafka, read the log settings from this configuration file")
+	fs.StringSliceVar(&s.kafka, "kafka", nil, "restore into the Kafka cluster or \"gemello log\" process at these addresses instead of a data directory")
 	s.flags = configFlags(fs, func(path string) bool {
 		switch path {
 		case "log.kafka", "log.replication", "log.min_insync", "log.retention":
@@ -39,13 +39,13 @@ func (s *kafkaSource) load() (*config.Config, error) {
 	if s.kafka == nil && s.flags["log.kafka"].texts == nil {
 		if given := s.args(); len(given) > 0 {
 			name, _, _ := strings.Cut(given[0], "=")
-			return nil, config.Usagef("restore: %s: only with --kafka", name)
+			return nil, config.Usagef("restore: %s requires --kafka", name)
 		}
 		return nil, nil
 	}
 	c, err := s.configSource.load()
 	if err == nil && len(c.Log.Kafka) == 0 {
-		err = c.Bad("log.kafka", "", "seed brokers as host:port", "")
+		err = c.Bad("log.kafka", "", "broker addresses as host:port", "")
 	}
 	return c, err
 }
@@ -95,7 +95,7 @@ func checkNoHub(ctx context.Context, log *eventlog.Log, h *backup.Header, at str
 		if _, err := topics.Info(name); errors.Is(err, eventlog.ErrNoTopic) {
 			continue
 		}
-		return config.Usagef("restore: topic %s is there already at %s; choose another Kafka, or, if no hub uses them, delete all topics whose names begin with %q", name, at, h.Hub+".")
+		return config.Usagef("restore: the topic %s already exists at %s; use another Kafka cluster or, if no hub uses them, delete all topics whose names start with %q", name, at, h.Hub+".")
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func removeTopics(ctx context.Context, log *eventlog.Log, h *backup.Header) erro
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	if err := log.DeleteTopics(ctx, hubTopicNames(h)...); err != nil {
-		return fmt.Errorf("what it has made can't be removed; delete all topics whose names begin with %q: %w", h.Hub+".", err)
+		return fmt.Errorf("cannot remove the topics of the failed restore; delete all topics whose names start with %q yourself: %w", h.Hub+".", err)
 	}
 	return nil
 }
@@ -125,14 +125,14 @@ func (s *kafkaSource) startNodes(c *config.Config, h *backup.Header, dir string,
 		common += " --kafka " + shellQuote(strings.Join(c.Log.Kafka, ","))
 	}
 	if dir == "" {
-		fmt.Fprintf(&b, "restored; start each node: gemello serve --data DIR --cluster.listen HOST:PORT --secrets.key_file %s %s\n", key, common)
+		fmt.Fprintf(&b, "restored; to start each node, run: gemello serve --data DIR --cluster.listen HOST:PORT --secrets.key_file %s %s\n", key, common)
 		return b.String()
 	}
 	first := ""
 	if !hasKey {
 		first = " --secrets.key_file KEY"
 	}
-	fmt.Fprintf(&b, "restored; start the first node: gemello serve --data %s --cluster.listen HOST:PORT%s %s\n", shellQuote(dir), first, common)
-	fmt.Fprintf(&b, "then others: gemello serve --data DIR --cluster.listen HOST:PORT --secrets.key_file %s %s\n", key, common)
+	fmt.Fprintf(&b, "restored; to start the first node, run: gemello serve --data %s --cluster.listen HOST:PORT%s %s\n", shellQuote(dir), first, common)
+	fmt.Fprintf(&b, "to start the other nodes, run: gemello serve --data DIR --cluster.listen HOST:PORT --secrets.key_file %s %s\n", key, common)
 	return b.String()
 }

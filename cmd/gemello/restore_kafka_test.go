@@ -67,7 +67,7 @@ func TestAHubMovesToAKafka(t *testing.T) {
 	lost := n.etag(t, "d1")
 	n.stop()
 
-	if code, _, stderr := (shell{}).run(t, "restore", file, "--kafka", kafka); code != exitUsage || !strings.Contains(stderr, "--data is needed") {
+	if code, _, stderr := (shell{}).run(t, "restore", file, "--kafka", kafka); code != exitUsage || !strings.Contains(stderr, "--data is required") {
 		t.Errorf("without a place for the key: %d %s", code, stderr)
 	}
 	data := filepath.Join(dir, "node")
@@ -191,8 +191,8 @@ func TestRestoreIntoAKafkaRefusesWhatItCannotUse(t *testing.T) {
 		parts []string
 	}{
 		{nil, []string{"--data", "--kafka"}},
-		{[]string{"--data", "x", "--log.replication", "3"}, []string{"--log.replication", "only with --kafka"}},
-		{[]string{"--data", "x", "--config", "hub.yaml"}, []string{"--config", "only with --kafka"}},
+		{[]string{"--data", "x", "--log.replication", "3"}, []string{"--log.replication", "requires --kafka"}},
+		{[]string{"--data", "x", "--config", "hub.yaml"}, []string{"--config", "requires --kafka"}},
 		{[]string{"--kafka", "nowhere"}, []string{"log.kafka", "HOST:PORT"}},
 		{[]string{"--kafka", ""}, []string{"log.kafka", "host:port"}},
 		{[]string{"--kafka", "127.0.0.1:9", "--log.sasl.mechanism", "X"}, []string{"log.sasl.mechanism"}},

@@ -67,7 +67,7 @@ func TestARestoreWritesOnlyTheFilesThatBackupsHave(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, _, stderr := shell{}.run(t, "backup", "verify", configtest.File(t, "made", made.String()))
-		if (code == exitDone) != c.ok || !c.ok && !strings.Contains(stderr, "somebody may have changed it") {
+		if (code == exitDone) != c.ok || !c.ok && !strings.Contains(stderr, "may have been tampered with") {
 			t.Errorf("verify of %q, with key %v: %d %s", c.name, c.withKey, code, stderr)
 		}
 	}

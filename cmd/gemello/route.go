@@ -22,27 +22,27 @@ import (
 )
 
 func newRouteCmd(a *app) *cobra.Command {
-	return commandGroup("route", "Say where messages of devices go",
+	return commandGroup("route", "Manage message routes, enrichments and webhooks",
 		newRouteApplyCmd(a), newRouteListCmd(a), newRouteDeleteCmd(a), newRouteFallbackCmd(a), newRouteTestCmd(a))
 }
 
 func newRouteApplyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply (NAME --endpoint E [--condition C] | -f FILE.yaml)",
-		Short: "Create or change routes, enrichments and webhooks",
-		Long: "Create or change one route from flags, or all that a YAML file holds in the sections routes,\n" +
-			"enrichments and webhooks, in the form of the configuration; -f - reads standard input. All of a\n" +
-			"file is applied at once or not at all.",
+		Short: "Create or update routes, enrichments and webhooks",
+		Long: "Create or update a single route from flags, or apply a YAML file. The file can contain the sections routes, " +
+			"enrichments and webhooks, in the same format as the configuration file. If any entry in the file is invalid, " +
+			"nothing is applied.",
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	file := cmd.Flags().StringP("file", "f", "", "YAML file of routes, enrichments and webhooks")
+	file := cmd.Flags().StringP("file", "f", "", "YAML file with routes, enrichments and webhooks, or - for standard input")
 	r := routeFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var change api.RoutingChange
 		switch {
 		case (len(args) == 0) == (*file == ""):
-			return config.Usagef("route apply: give NAME with --endpoint, or -f FILE")
+			return config.Usagef("route apply: specify either a route NAME with --endpoint, or a file with -f")
 		case *file != "":
 			var err error
 			if change, err = a.readRouting(*file); err != nil {
@@ -51,7 +51,7 @@ func newRouteApplyCmd(a *app) *cobra.Command {
 		default:
 			route := r.route(args[0])
 			if len(route.Endpoints) == 0 {
-				return config.Usagef("route apply: --endpoint is needed; allowed: events, topic:NAME, webhook:NAME")
+				return config.Usagef("route apply: --endpoint is required; use events, topic:NAME or webhook:NAME")
 			}
 			change.Routes = []api.Route{*route}
 		}
@@ -82,10 +82,11 @@ type routeSettings struct {
 
 func routeFlags(cmd *cobra.Command) routeSettings {
 	return routeSettings{
-		source:    cmd.Flags().String("source", devices.SourceTelemetry, "what messages: DeviceMessages, TwinChangeEvents, DeviceLifecycleEvents, DeviceConnectionStateEvents, …"),
-		condition: cmd.Flags().String("condition", "", "which of them; empty: all"),
-		endpoints: cmd.Flags().StringSlice("endpoint", nil, "events, topic:NAME or webhook:NAME; may be repeated"),
-		disabled:  cmd.Flags().Bool("disabled", false, "keep the route and don't use it"),
+		source: cmd.Flags().String("source", devices.SourceTelemetry, "type of message to route: DeviceMessages, TwinChangeEvents, DeviceLifecycleEvents, DeviceJobLifecycleEvents, "+
+			"DigitalTwinChangeEvents or DeviceConnectionStateEvents"),
+		condition: cmd.Flags().String("condition", "", "routing query that a message must match (default: all messages match)"),
+		endpoints: cmd.Flags().StringSlice("endpoint", nil, "where to send matching messages: events (the built-in endpoint), topic:NAME or webhook:NAME; can be repeated"),
+		disabled:  cmd.Flags().Bool("disabled", false, "save the route but do not use it"),
 	}
 }
 
@@ -98,7 +99,7 @@ func (r routeSettings) route(name string) *api.Route {
 func (a *app) readRouting(file string) (change api.RoutingChange, err error) {
 	file, text, err := a.readText(file, textfile.HashComments)
 	if err != nil {
-		return change, config.Usagef("route apply: -f: %v; name a readable file", err)
+		return change, config.Usagef("route apply: cannot read the file given with -f: %v", err)
 	}
 	root, err := config.ParseYAML(file, text)
 	if err != nil {
@@ -117,13 +118,13 @@ func (a *app) readRouting(file string) (change api.RoutingChange, err error) {
 	}
 	c.Routes, c.Enrichments, c.Webhooks = document.Routes, document.Enrichments, document.Webhooks
 	if len(c.Routes)+len(c.Enrichments)+len(c.Webhooks) == 0 {
-		return change, config.Usagef("%s: no routes, enrichments or webhooks in it", file)
+		return change, config.Usagef("%s contains no routes, enrichments or webhooks", file)
 	}
 	return hub.ConfiguredRouting(c)
 }
 
 func newRouteListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List routes, enrichments and endpoints with what they took", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List routes, enrichments and endpoints with their message counts", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -136,7 +137,7 @@ func newRouteListCmd(a *app) *cobra.Command {
 			}
 			var s api.RoutingStatus
 			if err := json.Unmarshal(raw, &s); err != nil {
-				return fmt.Errorf("read routing: %w", err)
+				return fmt.Errorf("cannot decode the routing status: %w", err)
 			}
 			return printRouting(a.stdout, &s)
 		})
@@ -162,7 +163,7 @@ func printRouting(out io.Writer, s *api.RoutingStatus) error {
 		}
 	}
 	if len(s.Webhooks) > 0 {
-		fmt.Fprintln(w, "\nWEBHOOK\tSTATE\tWAITING\tDELIVERED\tDEAD\tURL\tCAUSE")
+		fmt.Fprintln(w, "\nWEBHOOK\tSTATE\tPENDING\tDELIVERED\tDEAD LETTERS\tURL\tCAUSE")
 		for _, h := range s.Webhooks {
 			state := h.State
 			if state == "" {
@@ -171,7 +172,7 @@ func printRouting(out io.Writer, s *api.RoutingStatus) error {
 			w.printf("%s\t%s\t%d\t%d\t%d\t%s\t%s\n", h.Name, state, h.Lag, h.Delivered, h.DeadLetters, h.URL, config.OneLine(h.Cause))
 		}
 	}
-	fmt.Fprintln(w, "\nENDPOINT\tCOPIES\tWAITING\tOLDEST\tSUSPENDED")
+	fmt.Fprintln(w, "\nENDPOINT\tMESSAGES\tPENDING\tOLDEST PENDING\tSUSPENDED")
 	for _, e := range s.Endpoints {
 		oldest := ""
 		if !e.Oldest.IsZero() {
@@ -183,15 +184,15 @@ func printRouting(out io.Writer, s *api.RoutingStatus) error {
 }
 
 func newRouteDeleteCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete a route, or with a flag an enrichment or webhook; topics stay", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete a route, enrichment or webhook (topics are kept)", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
-	enrichment := cmd.Flags().Bool("enrichment", false, "NAME is the key of an enrichment")
-	hook := cmd.Flags().Bool("webhook", false, "NAME is a webhook")
+	enrichment := cmd.Flags().Bool("enrichment", false, "delete the enrichment whose key is NAME, not a route")
+	hook := cmd.Flags().Bool("webhook", false, "delete the webhook called NAME, not a route")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		kind := "routes"
 		switch {
 		case *enrichment && *hook:
-			return config.Usagef("route delete: --enrichment and --webhook exclude each other")
+			return config.Usagef("route delete: --enrichment and --webhook cannot be used together")
 		case *enrichment:
 			kind = "enrichments"
 		case *hook:
@@ -204,7 +205,7 @@ func newRouteDeleteCmd(a *app) *cobra.Command {
 
 func newRouteFallbackCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "fallback on|off", Short: "Send telemetry that no route matches to events, or drop it",
+		Use: "fallback on|off", Short: "Keep (on) or drop (off) messages that match no route",
 		Args: cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"on", "off"},
 	}
 	f := addAdminFlags(a, cmd)
@@ -218,7 +219,7 @@ func newRouteFallbackCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printRaw(raw)
 			}
-			_, err := fmt.Fprintf(a.stdout, "the fallback is %s\n", args[0])
+			_, err := fmt.Fprintf(a.stdout, "the fallback route is %s\n", args[0])
 			return err
 		})
 	}
@@ -228,21 +229,23 @@ func newRouteFallbackCmd(a *app) *cobra.Command {
 func newRouteTestCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test --device ID [--body TEXT] [--property K=V] [--system K=V]",
-		Short: "Say which routes would take a message, and why; nothing is sent",
-		Long: "Say which routes would take a message, and why. The device's twin counts as it is now. With\n" +
-			"--endpoint and --condition, a route that was not applied yet is tried alone.",
+		Short: "Test which routes match a message, without sending it",
+		Long: "Show which routes would match a message, and why. The test uses the device's current twin and sends nothing. " +
+			"To test a new route before you apply it, specify --endpoint and --condition.\n\n" +
+			"Unless you use --system, the test message has the content type application/json and the encoding utf-8. " +
+			"Conditions on $body need both, so the command warns when a result depends on them.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
 	r := routeFlags(cmd)
-	id := cmd.Flags().String("device", "", "id of the device")
-	module := cmd.Flags().String("module", "", "id of the module")
-	body := cmd.Flags().String("body", "", "the message's body; - reads standard input")
-	properties := cmd.Flags().StringToString("property", nil, "application property NAME=VALUE; may be repeated")
-	system := cmd.Flags().StringToString("system", map[string]string{"contentType": "application/json", "contentEncoding": "utf-8"}, "system property NAME=VALUE; may be repeated")
+	id := cmd.Flags().String("device", "", "ID of the device that sends the test message")
+	module := cmd.Flags().String("module", "", "ID of the module that sends the test message")
+	body := cmd.Flags().String("body", "", "message body, or - to read it from standard input")
+	properties := cmd.Flags().StringToString("property", nil, "application property of the message; can be repeated")
+	system := cmd.Flags().StringToString("system", map[string]string{"contentType": "application/json", "contentEncoding": "utf-8"}, "system property of the message; can be repeated, and replaces the defaults")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *id == "" {
-			return config.Usagef("route test: --device is needed: conditions and enrichments may look at its twin")
+			return config.Usagef("route test: --device is required, because routes and enrichments can refer to the device twin")
 		}
 		t := api.RoutingTest{DeviceID: *id, ModuleID: *module, Source: *r.source, Properties: *properties, SystemProperties: *system, Body: *body}
 		if *body == "-" {
@@ -251,7 +254,7 @@ func newRouteTestCmd(a *app) *cobra.Command {
 				return config.Usagef("route test: --body: %v", err)
 			}
 			if len(b) > devices.MaxMessage {
-				return config.Usagef("route test: --body: standard input is larger than %s, the most that a message may have", config.Size(devices.MaxMessage))
+				return config.Usagef("route test: the body on standard input is larger than the message size limit of %s", config.Size(devices.MaxMessage))
 			}
 			t.Body = string(b)
 		} else if err := typed("route test: --body", *body); err != nil {
@@ -260,7 +263,7 @@ func newRouteTestCmd(a *app) *cobra.Command {
 		if len(*r.endpoints) > 0 {
 			t.Route = r.route("new")
 		} else if *r.condition != "" {
-			return config.Usagef("route test: --condition needs --endpoint; both are of a route that is tried alone")
+			return config.Usagef("route test: --condition requires --endpoint; together they define a new route to test")
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
@@ -289,13 +292,13 @@ func newRouteTestCmd(a *app) *cobra.Command {
 
 func printVerdict(out io.Writer, v *api.RoutingVerdict) error {
 	w := newTable(out)
-	fmt.Fprintln(w, "ROUTE\tMATCHED\tENDPOINTS\tWHY")
+	fmt.Fprintln(w, "ROUTE\tMATCHED\tENDPOINTS\tREASON")
 	for _, r := range v.Routes {
 		w.printf("%s\t%v\t%s\t%s\n", r.Name, r.Matched, strings.Join(r.Endpoints, ","), config.OneLine(r.Reason))
 	}
 	w.printf("\n%s\n", v.Result)
 	for _, c := range v.Copies {
-		w.printf("\ncopy to %s\n", c.Topic)
+		w.printf("\nwould be written to the topic %s with these headers:\n", c.Topic)
 		for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
 			w.printf("  %s\t%s\n", name, config.OneLine(c.Headers[name]))
 		}

@@ -73,9 +73,13 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 // root returns the program's commands.
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
-		Use:           "gemello",
-		Short:         "A self-hosted IoT hub with an event-time stream processor inside",
-		Long:          "gemello is a device hub that Azure IoT devices move to by changing their host name,\nwith an event-time stream processor inside. To see it:\n\n    gemello serve --demo",
+		Use:   "gemello",
+		Short: "A self-hosted IoT hub with a built-in event-time stream processor",
+		Long: "gemello is a self-hosted IoT hub with a built-in event-time stream processor. Devices that use Azure IoT Hub " +
+			"can switch to gemello by changing their host name. To try it, run:\n\n" +
+			"    gemello serve --demo\n\n" +
+			"Most commands talk to a running node, which you select with --data or --admin. The default is the node in " +
+			"./data. If ./data does not exist and you are running exactly one node, read-only commands use that node.",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Version:       versionText(),
@@ -121,7 +125,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 		return exitDone
 	}
 	if !started {
-		err = config.Usagef("%v%s; see: %s --help", err, meant(cmd, args, err), cmd.CommandPath())
+		err = config.Usagef("%v%s; see %s --help", err, meant(cmd, args, err), cmd.CommandPath())
 	}
 	fmt.Fprintf(a.stderr, "gemello: %s\n", printable.Lines(err.Error()))
 	var usage *config.UsageError
@@ -155,9 +159,9 @@ func commandGroup(use, short string, subs ...*cobra.Command) *cobra.Command {
 			}
 			allowed := strings.Join(names, ", ")
 			if len(args) == 0 {
-				return config.Usagef("%s: needs one of: %s", cmd.CommandPath(), allowed)
+				return config.Usagef("%q requires a subcommand: %s", commandName(cmd), allowed)
 			}
-			return config.Usagef("%s: %q is not allowed%s; one of: %s", cmd.CommandPath(), args[0], spelling.DidYouMean(args[0], names), allowed)
+			return config.Usagef("%s: unknown subcommand %q%s; available subcommands: %s", commandName(cmd), args[0], spelling.DidYouMean(args[0], names), allowed)
 		},
 	}
 	cmd.AddCommand(subs...)

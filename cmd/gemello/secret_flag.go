@@ -10,7 +10,7 @@ import (
 )
 
 // secretUsage ends the help of a flag that takes a secret.
-const secretUsage = "; @FILE or - (standard input) keeps it out of the list of processes"
+const secretUsage = "; use @FILE, or - for standard input, to keep the secret out of the process list"
 
 // secretFlags are the flags of a command that take secrets: as text, which every
 // user of the machine can read while the command runs, or better as the name of a
@@ -46,17 +46,17 @@ func (s *secretFlags) read() error {
 		case *f.value != "-":
 			continue
 		case from != "":
-			return config.Usagef("%s: --%s: standard input is that of --%s already; give one of them as @FILE", s.command, f.name, from)
+			return config.Usagef("%s: --%s cannot read standard input, because --%s already does; pass one of them as @FILE", s.command, f.name, from)
 		default:
 			from, file = f.name, "-"
 		}
 		_, b, err := s.app.readText(file, nil)
 		if err != nil {
-			return config.Usagef("%s: --%s: %v; name a readable file", s.command, f.name, textfile.Hidden(err))
+			return config.Usagef("%s: --%s: cannot read the secret: %v", s.command, f.name, textfile.Hidden(err))
 		}
 		text := strings.TrimSpace(string(b))
 		if text == "" {
-			return config.Usagef("%s: --%s: there is nothing in what it names; give the secret there", s.command, f.name)
+			return config.Usagef("%s: --%s: the file or input that should contain the secret is empty", s.command, f.name)
 		}
 		*f.value = text
 	}

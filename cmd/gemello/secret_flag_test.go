@@ -23,8 +23,8 @@ func TestSecretsComeFromFilesAndStandardInput(t *testing.T) {
 		"from a file":      {file, "text", [2]string{"from a file", "text"}, ""},
 		"from both":        {file, "-", [2]string{"from a file", "from input"}, ""},
 		"no such file":     {"@" + filepath.Join(t.TempDir(), "none"), "", [2]string{}, "--first"},
-		"an empty file":    {"text", "@" + configtest.File(t, "empty", "\n"), [2]string{}, "--second: there is nothing"},
-		"input for two":    {"-", "-", [2]string{}, "--second: standard input is that of --first"},
+		"an empty file":    {"text", "@" + configtest.File(t, "empty", "\n"), [2]string{}, "--second: the file or input that should contain the secret is empty"},
+		"input for two":    {"-", "-", [2]string{}, "--second cannot read standard input, because --first"},
 		"a text with an @": {"a@b", "-x", [2]string{"a@b", "-x"}, ""},
 	} {
 		s := (&app{stdin: strings.NewReader("from input\n")}).secretFlags("do")
@@ -51,7 +51,7 @@ func TestSecretsComeFromFilesAndStandardInput(t *testing.T) {
 // A flag whose help says that it takes a key, a password or a connection string
 // recommends a file for it.
 func TestEveryFlagOfASecretTakesAFile(t *testing.T) {
-	secret := regexp.MustCompile(`(?i)base64 of|connection string of|password|\bkeys? of`)
+	secret := regexp.MustCompile(`(?i)base64-encoded|base64 of|connection string of|password|\bkeys? of`)
 	found := 0
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {

@@ -22,24 +22,28 @@ import (
 func newServeCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Run a node",
-		Long:  "Run a node until it is interrupted.\n\nEvery key of the configuration file is a flag of the same name (--log.listen) and an\nenvironment variable (GEMELLO_LOG_LISTEN); flags win over the environment, that over the file.",
-		Args:  cobra.NoArgs,
+		Short: "Start a node (the gemello server)",
+		Long: "Start a node and run it until you press Ctrl-C. One node is a complete hub, and several nodes can form a " +
+			"cluster.\n\n" +
+			"You can set each configuration key in the configuration file, in an environment variable (such as " +
+			"GEMELLO_LOG_LISTEN) or with a flag (such as --log.listen). Flags override environment variables, and " +
+			"environment variables override the file.",
+		Args: cobra.NoArgs,
 	}
 	cmd.Flags().SortFlags = false
 	source := newConfigSource(a, cmd.Flags())
 	s := &server{app: a, drain: hub.NewDrain()}
-	cmd.Flags().BoolVar(&s.demo, "demo", false, "loopback only, free ports, a data directory of its own, simulated devices and a sample pipeline")
-	cmd.Flags().IntVar(&s.nodes, "nodes", 0, "with --demo: a hub of so many nodes, 2 to 5, each a process that can be killed")
-	cmd.Flags().BoolVar(&s.adopt, "adopt", false, "take over a Kafka that already holds this hub's topics")
-	cmd.Flags().StringVar(&s.cpuProfile, "cpuprofile", "", "file for a CPU profile of the whole run")
-	cmd.Flags().DurationVar(&s.syncDelay, "sync-delay", 0, "what a sync of the node's own log takes at least")
+	cmd.Flags().BoolVar(&s.demo, "demo", false, "run a demo with simulated devices and sample pipelines; it uses a temporary data directory and free loopback ports")
+	cmd.Flags().IntVar(&s.nodes, "nodes", 0, "with --demo, run a cluster of this many nodes (2 to 5), each in a separate process that you can kill")
+	cmd.Flags().BoolVar(&s.adopt, "adopt", false, "use this hub's topics that already exist in Kafka, even though this data directory did not create them")
+	cmd.Flags().StringVar(&s.cpuProfile, "cpuprofile", "", "write a CPU profile of the whole run to this file")
+	cmd.Flags().DurationVar(&s.syncDelay, "sync-delay", 0, "minimum duration of each disk sync of the embedded log")
 	for _, name := range []string{"cpuprofile", "sync-delay"} {
 		cobra.CheckErr(cmd.Flags().MarkHidden(name)) // for gemello bench
 	}
 	s.trial.add(cmd.Flags())
 	s.parent.add(cmd.Flags())
-	printConfig := cmd.Flags().Bool("print-config", false, "print the effective configuration, secrets masked, and exit")
+	printConfig := cmd.Flags().Bool("print-config", false, "print the effective configuration with secrets masked, then exit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		cfg, err := source.load()
 		if err != nil {
@@ -102,7 +106,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 	logger := hub.NewLogger(cfg.Logging, s.app.stderr)
 	hub.ConfineProcess(logger)
 	for _, name := range s.unknownVars {
-		logger.Warn("environment variable is no setting", "name", name)
+		logger.Warn("ignoring an environment variable that does not match any configuration key", "name", name)
 	}
 	remove, err := s.chooseData(cfg)
 	if err != nil {
@@ -161,7 +165,7 @@ func (s *server) chooseData(cfg *config.Config) (remove func(), err error) {
 	}
 	dir, err := os.MkdirTemp("", "gemello-demo-")
 	if err != nil {
-		return nil, config.Usagef("data: %v; name a directory with --data", err)
+		return nil, config.Usagef("cannot create a temporary data directory: %v; specify a directory with --data", err)
 	}
 	cfg.Data = dir
 	return func() { os.RemoveAll(dir) }, nil
@@ -171,15 +175,15 @@ func (s *server) chooseData(cfg *config.Config) (remove func(), err error) {
 // where the log is, are its own choice.
 func (s *server) checkNodes(c *config.Config) error {
 	if !s.demo {
-		return config.Usagef("--nodes: only with --demo; a hub's own nodes are started one by one, with --cluster.listen")
+		return config.Usagef("--nodes requires --demo; to run a real cluster, start each node separately with --cluster.listen")
 	}
 	if s.nodes < minDemoNodes || s.nodes > maxDemoNodes {
-		return &config.Error{Key: "--nodes", Value: strconv.Itoa(s.nodes), Allowed: fmt.Sprintf("%d to %d", minDemoNodes, maxDemoNodes), Remedy: "leave it out for one node"}
+		return &config.Error{Key: "--nodes", Value: strconv.Itoa(s.nodes), Allowed: fmt.Sprintf("%d to %d", minDemoNodes, maxDemoNodes), Remedy: "omit --nodes to run a single node"}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Origin)) {
 		for _, own := range []string{"cluster.", "listeners.", "log.advertise", "log.auth_file", "log.kafka", "log.listen", "log.sasl", "log.tls", "secrets."} {
 			if strings.HasPrefix(key, own) {
-				return config.Usagef("%s: %s: not with --nodes, where the demo chooses it; leave it out", c.Origin[key], key)
+				return config.Usagef("%s: %s cannot be used with --nodes, because the demo sets it automatically; remove the setting", c.Origin[key], key)
 			}
 		}
 	}

@@ -56,8 +56,8 @@ func TestServeRefusesWhatItCannotUse(t *testing.T) {
 		args  []string
 		parts []string
 	}{
-		{"a mistyped setting", []string{"--config", mistyped}, []string{mistyped + ":2", "did you mean hub?"}},
-		{"a directory of somebody else's", []string{"--data", strange}, []string{strange, "not gemello's"}},
+		{"a mistyped setting", []string{"--config", mistyped}, []string{mistyped + ":2", `did you mean "hub"?`}},
+		{"a directory of somebody else's", []string{"--data", strange}, []string{strange, "do not belong to gemello"}},
 		{"a busy port", []string{"--data", filepath.Join(t.TempDir(), "d"), "--listeners.mqtts", taken.Addr().String()}, []string{"--listeners.mqtts", "in use"}},
 		{"a file that is no certificate", []string{"--data", filepath.Join(t.TempDir(), "d"), "--tls.cert", bad, "--tls.key", bad}, []string{"tls", bad}},
 	} {

@@ -22,7 +22,7 @@ import (
 func newStatusCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Say how a running node fares: listeners, devices, pipelines and what is wrong",
+		Short: "Show a node's health, listeners, devices and pipelines",
 		Args:  cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -100,7 +100,7 @@ func (c *adminClient) health(ctx context.Context, out *nodeHealth) error {
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(out); err != nil {
-		return fmt.Errorf("read the node's health: %w", err)
+		return fmt.Errorf("cannot decode the node's health report: %w", err)
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (s *nodeSummary) printNodes(b *strings.Builder) {
 	for _, state := range slices.Sorted(maps.Keys(counts)) {
 		fmt.Fprintf(b, ", %d %s", counts[state], strings.Replace(state, "no log", "without the log", 1))
 	}
-	b.WriteString(", see gemello cluster\n")
+	b.WriteString("; run \"gemello cluster\" for details\n")
 }
 
 func (s *nodeSummary) printPipelines(b *strings.Builder) {

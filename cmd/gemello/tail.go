@@ -25,23 +25,26 @@ const maxTailLine = 8 << 20
 func newTailCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tail [TOPIC]",
-		Short: "Print what devices send, or the records of a topic, one JSON a line",
-		Long: "Print the records of a topic as they come, one JSON a line. Without a topic it is the\n" +
-			"one of all that devices send. A line {\"skipped\":N} says how many records --rate left out.",
+		Short: "Print device messages or the records of a topic",
+		Long: "Print the records of a topic as they arrive, one JSON object per line. The default topic is the hub's " +
+			"built-in endpoint, which receives device messages and hub events.\n\n" +
+			"Use --telemetry to hide hub events, and --values to print only the payloads. --values prints a text payload " +
+			"as text and a binary payload as base64; add --json to get both as JSON strings.\n\n" +
+			"If records are skipped, for example because of --rate, a line such as {\"skipped\":12} reports how many.",
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	from := cmd.Flags().String("from", "end", "start or end: where to begin")
-	follow := cmd.Flags().Bool("follow", true, "wait for new records; false: stop at the end")
-	limit := cmd.Flags().Int("limit", 0, "stop after this many records; 0: never")
+	from := cmd.Flags().String("from", "end", "where to start reading: start (the oldest record) or end (new records only)")
+	follow := cmd.Flags().Bool("follow", true, "keep waiting for new records; use --follow=false to stop at the end of the topic")
+	limit := cmd.Flags().Int("limit", 0, "stop after this many records (default: no limit)")
 	values := cmd.Flags().Bool("values", false, "print only the payload of each record")
 	which := addRecordFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *from != "start" && *from != "end" {
-			return config.Usagef("tail: --from: %q is not allowed; allowed: start, end", *from)
+			return config.Usagef("invalid value %q for --from; use start or end", *from)
 		}
 		if *limit < 0 {
-			return config.Usagef("tail: --limit: \"%d\" is not allowed; allowed: 0 (no limit) or more", *limit)
+			return config.Usagef("invalid value \"%d\" for --limit; use a positive number, or 0 for no limit", *limit)
 		}
 		records, err := which()
 		if err != nil {
@@ -118,7 +121,7 @@ func (c *adminClient) tail(ctx context.Context, topic string, o tailOptions, vis
 		return err
 	}
 	if o.follow && o.limit == 0 && ctx.Err() == nil {
-		return fmt.Errorf("the node ended the records of %s; it has stopped, or look at its log", topic)
+		return fmt.Errorf("the node stopped sending the records of %s; check that the node is still running, and see its log", topic)
 	}
 	return nil
 }
@@ -147,7 +150,7 @@ func (c *adminClient) follow(ctx context.Context, path string, q url.Values, vis
 		return ctx.Err()
 	}
 	if err := lines.Err(); err != nil {
-		return fmt.Errorf("read %s: %w", path, err)
+		return fmt.Errorf("cannot read the response to %s: %w", path, err)
 	}
 	return nil
 }

@@ -15,12 +15,12 @@ import (
 // reads the flags as parameters of the request.
 func addRecordFlags(cmd *cobra.Command) func() (url.Values, error) {
 	fs := cmd.Flags()
-	since := fs.String("since", "", "begin with the first record from this time on, such as 2026-01-02T03:04:05Z, or from this long ago, such as 2h")
-	after := fs.String("after", "", "go on behind these records, PARTITION:OFFSET[,…]")
-	last := fs.Int("last", 0, "begin with the newest records, so many, in the order of time; 0: none")
-	key := fs.String("key", "", "only records with this key; messages of devices have the device id")
-	where := fs.String("where", "", `only records that meet this condition of a pipeline, such as "temperature > 30"`)
-	rate := fs.Int("rate", 0, "leave out what exceeds so many records a second; 0: nothing")
+	since := fs.String("since", "", "start at this time (such as 2026-01-02T03:04:05Z) or this long ago (such as 2h)")
+	after := fs.String("after", "", "continue after these offsets (PARTITION:OFFSET[,…])")
+	last := fs.Int("last", 0, "start with this many of the most recent records, oldest first")
+	key := fs.String("key", "", "print only records with this key; device messages are keyed by device ID")
+	where := fs.String("where", "", `print only records that match this SQL condition, such as "temperature > 30"`)
+	rate := fs.Int("rate", 0, "print at most this many records per second and skip the rest (default: no limit)")
 	telemetry := fs.Bool("telemetry", false, "leave out the hub's own events, such as device lifecycle and connection events")
 	return func() (url.Values, error) {
 		q := url.Values{}
@@ -29,7 +29,7 @@ func addRecordFlags(cmd *cobra.Command) func() (url.Values, error) {
 			if d, err := duration.Parse(at); err == nil {
 				at = time.Now().Add(-d).UTC().Format(time.RFC3339Nano)
 			} else if _, err := time.Parse(time.RFC3339Nano, at); err != nil {
-				return nil, config.Usagef("tail: --since: %q is not allowed; allowed: a time such as 2026-01-02T03:04:05Z, or a duration such as 2h", at)
+				return nil, config.Usagef("invalid value %q for --since; use a time such as 2026-01-02T03:04:05Z or a duration such as 2h", at)
 			}
 			q.Set("since", at)
 		}
@@ -38,7 +38,7 @@ func addRecordFlags(cmd *cobra.Command) func() (url.Values, error) {
 			value int
 		}{{"last", *last}, {"rate", *rate}} {
 			if n.value < 0 {
-				return nil, config.Usagef("tail: --%s: \"%d\" is not allowed; allowed: 0 or more", n.name, n.value)
+				return nil, config.Usagef("--%s: invalid value \"%d\"; use 0 or a positive number", n.name, n.value)
 			}
 			if n.value > 0 {
 				q.Set(n.name, strconv.Itoa(n.value))

@@ -26,7 +26,7 @@ func TestTailPrintsLinesAndStopsAtTheLimit(t *testing.T) {
 func TestTailSaysWhenTheNodeEndsIt(t *testing.T) {
 	f := newFakeAdmin(t)
 	code, stdout, stderr := f.run(t, "", "tail", "results")
-	if code != exitFailed || strings.Count(stdout, "\n") != 3 || !strings.Contains(stderr, "ended the records of results") {
+	if code != exitFailed || strings.Count(stdout, "\n") != 3 || !strings.Contains(stderr, "stopped sending the records of results") {
 		t.Errorf("code %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
 	if code, _, stderr := f.run(t, "", "tail", "results", "--follow=false"); code != exitDone {

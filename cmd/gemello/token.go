@@ -22,25 +22,26 @@ const (
 func newTokenCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "token (--device ID [--module M] | --policy NAME)",
-		Short: "Print a SAS token: the password of an MQTT client, the Authorization of an HTTPS request",
-		Long: "Print a SAS token, signed with the key of a device, a module or a policy.\n\n" +
-			"With --mqtt it prints all that an MQTT client without an SDK must be told.",
+		Short: "Print a SAS token for a device or an access policy",
+		Long: "Print a shared access signature (SAS) token, signed with the key of a device, a module or a shared access " +
+			"policy. Use the token as an MQTT password or as the Authorization header of an HTTPS request.\n\n" +
+			"With --mqtt, the command prints all the settings that a plain MQTT client needs.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
 	var of credentialOf
 	of.add(cmd)
-	life := cmd.Flags().Duration("for", time.Hour, "how long it is valid")
-	settings := cmd.Flags().Bool("mqtt", false, "print host, port, client id, user name, password and topics")
+	life := cmd.Flags().Duration("for", time.Hour, "how long the token is valid")
+	settings := cmd.Flags().Bool("mqtt", false, "print the MQTT host, port, client ID, user name, password and topics")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := of.check("token"); err != nil {
 			return err
 		}
 		switch {
 		case *life <= 0 || *life > maxTokenLife:
-			return config.Usagef("token: --for: %v is not allowed; allowed: more than 0, up to %v", *life, maxTokenLife)
+			return config.Usagef("invalid value %v for --for; use a positive duration of at most %v", *life, maxTokenLife)
 		case *settings && of.device == "":
-			return config.Usagef("token: --mqtt needs --device ID: a policy does not connect by itself")
+			return config.Usagef("token: --mqtt requires --device ID, because only devices and modules connect over MQTT")
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			text, err := c.connectionString(ctx, of)

@@ -83,8 +83,8 @@ func TestTokenAdmitsAnyMQTTClient(t *testing.T) {
 	}
 
 	for args, says := range map[string]string{
-		"token": "give one of", "token --device a --policy b": "give one of", "token --policy service --mqtt": "--device",
-		"token --device a --for -1h": "more than 0", "token --module m --policy p": "--device",
+		"token": "specify either", "token --device a --policy b": "specify either", "token --policy service --mqtt": "--device",
+		"token --device a --for -1h": "a positive duration", "token --module m --policy p": "--device",
 	} {
 		if code, _, stderr := n.run(t, "", strings.Fields(args)...); code != exitUsage || !strings.Contains(stderr, says) {
 			t.Errorf("%s: %d, %s; want %q", args, code, stderr, says)
@@ -102,7 +102,7 @@ func TestTokenAdmitsAnyMQTTClient(t *testing.T) {
 func TestHintsCanBePasted(t *testing.T) {
 	n := startTestNode(t, filepath.Join(t.TempDir(), "le hub"))
 	said := n.must(t, "device", "create", "sensor($1)")
-	_, hint, ok := strings.Cut(strings.TrimSpace(said), "its connection string: ")
+	_, hint, ok := strings.Cut(strings.TrimSpace(said), "its connection string, run: ")
 	words, err := shellWords(hint)
 	if !ok || err != nil {
 		t.Fatalf("%q: %v", said, err)

@@ -13,11 +13,14 @@ import (
 )
 
 func newTopicCmd(a *app) *cobra.Command {
-	return commandGroup("topic", "List topics", newTopicListCmd(a))
+	return commandGroup("topic", "List the hub's topics", newTopicListCmd(a))
 }
 
+const offsetsNote = "OFFSETS is an upper limit for the number of records, because transaction markers also use offsets."
+
 func newTopicListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the topics that can be read, how much they hold and who writes them", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List topics with their sizes and what writes to them", Args: cobra.NoArgs}
+	cmd.Long = "List the topics that you can read, with their sizes and what writes to them.\n\n" + offsetsNote
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -31,7 +34,7 @@ func newTopicListCmd(a *app) *cobra.Command {
 				return f.printJSON(out.Topics)
 			}
 			w := newTable(a.stdout)
-			w.printf("TOPIC\tPARTITIONS\tRECORDS\tBYTES\tNEWEST\tWRITTEN BY\n")
+			w.printf("TOPIC\tPARTITIONS\tOFFSETS\tBYTES\tNEWEST\tWRITTEN BY\n")
 			for _, t := range out.Topics {
 				size, newest := "", ""
 				if t.Bytes != nil {
@@ -42,7 +45,11 @@ func newTopicListCmd(a *app) *cobra.Command {
 				}
 				w.printf("%s\t%s\t%s\t%s\t%s\t%s\n", t.Topic, strconv.Itoa(int(t.Partitions)), strconv.FormatInt(t.Records, 10), size, newest, fewOf(t.Writers))
 			}
-			return w.Flush()
+			if err := w.Flush(); err != nil {
+				return err
+			}
+			fmt.Fprintln(a.stderr, offsetsNote)
+			return nil
 		})
 	}
 	return cmd

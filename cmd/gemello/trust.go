@@ -15,7 +15,7 @@ import (
 func newTrustCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "trust",
-		Short: "Print what makes SDKs and operating systems trust this hub's CA",
+		Short: "Show how to make clients trust the hub's certificate",
 		Args:  cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -32,12 +32,12 @@ func newTrustCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(map[string]any{"ca": nil, "hostnames": hosts})
 			}
-			_, err := fmt.Fprintln(a.stdout, "This hub shows a certificate that is given with tls.cert, without tls.ca: clients need nothing if it is publicly trusted.")
+			_, err := fmt.Fprintln(a.stdout, "This hub uses the certificate set in tls.cert, and tls.ca is not set. If a public CA issued that certificate, clients need no setup.")
 			return err
 		}
 		ca = hub.Absolute(ca)
 		if _, err := os.Stat(ca); err != nil {
-			return config.Usagef("--ca: %v; name the CA's PEM file", err)
+			return config.Usagef("cannot find the CA certificate: %v; set --ca to a PEM file", err)
 		}
 		steps := trustSteps(ca)
 		if f.json {
@@ -61,25 +61,25 @@ func trustSteps(ca string) []trustStep {
 	return []trustStep{
 		{"Node.js (azure-iot-device, azure-iothub)", []string{
 			"export NODE_EXTRA_CA_CERTS=" + q,
-			"or for devices: client.setOptions({ ca: require('fs').readFileSync('" + ca + "', 'utf8') })",
+			"or, in device code: client.setOptions({ ca: require('fs').readFileSync('" + ca + "', 'utf8') })",
 		}},
 		{"Python (azure-iot-device)", []string{
 			"IoTHubDeviceClient.create_from_connection_string(cs, server_verification_cert=open('" + ca + "').read())",
 		}},
 		{"Python (azure-iot-hub and others)", []string{
 			"for requests and ssl: export SSL_CERT_FILE=" + q + " REQUESTS_CA_BUNDLE=" + q,
-			"for libraries that trust certifi alone: cat " + q + ` >> "$(python3 -m certifi)"`,
+			"for libraries that only use certifi: cat " + q + ` >> "$(python3 -m certifi)"`,
 		}},
 		{"Java", []string{
 			`keytool -importcert -noprompt -alias ` + name + ` -file ` + q + ` -keystore "$JAVA_HOME/lib/security/cacerts" -storepass changeit`,
-			"the host name needs a dot: use 127.0.0.1 or a full name, not localhost",
+			"the host name must contain a dot, so use 127.0.0.1 or a fully qualified name instead of localhost",
 		}},
 		{"C# and .NET", []string{
-			"they use the system's store: see Debian, RHEL, macOS or Windows below",
-			"on Linux also: export SSL_CERT_FILE=" + q,
+			".NET uses the system's certificate store; see Debian, RHEL, macOS or Windows below",
+			"on Linux you can also use: export SSL_CERT_FILE=" + q,
 		}},
 		{"C (azure-iot-sdk-c, mbedTLS and others)", []string{
-			"IoTHubDeviceClient_SetOption(client, OPTION_TRUSTED_CERT, pem)   with the text of the file",
+			"IoTHubDeviceClient_SetOption(client, OPTION_TRUSTED_CERT, pem)   // pem is the content of the CA file",
 		}},
 		{"Go, curl, openssl, mosquitto", []string{
 			"export SSL_CERT_FILE=" + q,
@@ -96,17 +96,17 @@ func trustSteps(ca string) []trustStep {
 			"sudo security add-trusted-cert -d -r trustRoot -k /Library/Keychains/System.keychain " + q,
 		}},
 		{"Windows", []string{
-			`certutil -addstore -f Root "` + filepath.Clean(ca) + `"   as administrator`,
+			`certutil -addstore -f Root "` + filepath.Clean(ca) + `"   (run as administrator)`,
 		}},
-		{"Firmware with built-in public roots", []string{
-			"it can't be told of another CA: give the hub a host name of your own and a certificate",
-			"from one of these roots (tls.cert and tls.key)",
+		{"Firmware with a fixed list of root certificates", []string{
+			"such firmware cannot trust another CA, so give the hub a host name in your own domain",
+			"and a certificate from a CA on that list (set tls.cert and tls.key)",
 		}},
 	}
 }
 
 func printTrust(w io.Writer, ca string, steps []trustStep) error {
-	if _, err := fmt.Fprintf(w, "The CA of this hub: %s\nIt can sign for the hub's own names and loopback only.\n", ca); err != nil {
+	if _, err := fmt.Fprintf(w, "The hub's CA certificate is %s\nThis CA can only sign certificates for the hub's own host names and loopback addresses.\n", ca); err != nil {
 		return err
 	}
 	for _, s := range steps {

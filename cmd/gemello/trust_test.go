@@ -44,7 +44,7 @@ func TestTrustAsJSONAndByRunFile(t *testing.T) {
 	if err := (&hub.DataDir{Path: dir}).WriteRunInfo(&hub.RunInfo{}); err != nil {
 		t.Fatal(err)
 	}
-	if code, stdout, _ := (shell{}).run(t, "trust", "--data", dir); code != exitDone || !strings.Contains(stdout, "publicly trusted") {
+	if code, stdout, _ := (shell{}).run(t, "trust", "--data", dir); code != exitDone || !strings.Contains(stdout, "If a public CA issued") {
 		t.Errorf("code %d, stdout %q", code, stdout)
 	}
 }

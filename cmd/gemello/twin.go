@@ -13,15 +13,15 @@ import (
 )
 
 func newTwinCmd(a *app) *cobra.Command {
-	return commandGroup("twin", "Read and change device twins", newTwinGetCmd(a), newTwinPatchCmd(a), newTwinLogCmd(a), newTwinDiffCmd(a))
+	return commandGroup("twin", "Read and update device twins", newTwinGetCmd(a), newTwinPatchCmd(a), newTwinLogCmd(a), newTwinDiffCmd(a))
 }
 
 func newTwinGetCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "get ID", Short: "Print a twin as JSON, as it is or as it was", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "get ID", Short: "Print the current or an earlier version of a twin as JSON", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	at := cmd.Flags().String("at", "", "as it was at this time, like 2026-01-02T03:04:05Z")
-	version := cmd.Flags().Int64("at-version", 0, "as it was when its version was this")
+	at := cmd.Flags().String("at", "", "print the twin as it was at this time, such as 2026-01-02T03:04:05Z")
+	version := cmd.Flags().Int64("at-version", 0, "print this version of the twin")
 	module := addModuleFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -45,15 +45,15 @@ func newTwinGetCmd(a *app) *cobra.Command {
 func newTwinPatchCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "patch ID [JSON | @FILE | -]",
-		Short: "Merge a JSON patch into a twin's tags and desired properties",
+		Short: "Update a twin's tags and desired properties with a JSON patch",
 		Args:  cobra.RangeArgs(1, 2),
 	}
 	f := addAdminFlags(a, cmd)
 	module := addModuleFlag(cmd)
 	f.addPositionFlags(cmd)
-	desired := cmd.Flags().String("desired", "", "patch of desired properties, as JSON")
-	tags := cmd.Flags().String("tags", "", "patch of tags, as JSON")
-	etag := cmd.Flags().String("if-match", "", "change the twin only while it has this etag")
+	desired := cmd.Flags().String("desired", "", "JSON patch for the desired properties")
+	tags := cmd.Flags().String("tags", "", "JSON patch for the tags")
+	etag := cmd.Flags().String("if-match", "", "apply the patch only if the twin still has this ETag")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		patch, err := a.twinPatch("twin patch", args[1:], *desired, *tags)
 		if err != nil {
@@ -77,7 +77,7 @@ func newTwinPatchCmd(a *app) *cobra.Command {
 // twinPatch builds the patch from the argument, or from the two flags.
 func (a *app) twinPatch(what string, arg []string, desired, tags string) (json.RawMessage, error) {
 	if (len(arg) == 1) == (desired != "" || tags != "") {
-		return nil, config.Usagef("%s: give either a JSON patch or --desired and --tags", what)
+		return nil, config.Usagef("%s: specify the patch either as a JSON argument or with the flags --desired and --tags", what)
 	}
 	if len(arg) == 1 {
 		patch, err := a.jsonObject(what, arg[0])

@@ -11,10 +11,10 @@ import (
 )
 
 func newTwinLogCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "log ID", Short: "Print who changed a device and its twin, and what, one JSON a line", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "log ID", Short: "Print the change history of a device and its twin as JSON lines", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
-	from := cmd.Flags().String("from", "", "first time that counts, like 2026-01-02T03:04:05Z")
-	to := cmd.Flags().String("to", "", "last time that counts")
+	from := cmd.Flags().String("from", "", "show changes from this time on, such as 2026-01-02T03:04:05Z")
+	to := cmd.Flags().String("to", "", "show changes up to this time")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			c = c.patient()
@@ -27,13 +27,13 @@ func newTwinLogCmd(a *app) *cobra.Command {
 }
 
 func newTwinDiffCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "diff ID", Short: "Print what differs of a twin between two times", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "diff ID", Short: "Show how a twin changed between two points in time", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
-	from := cmd.Flags().String("from", "", "the earlier time, like 2026-01-02T03:04:05Z")
-	to := cmd.Flags().String("to", "", "the later time; empty: now")
+	from := cmd.Flags().String("from", "", "the earlier time, such as 2026-01-02T03:04:05Z")
+	to := cmd.Flags().String("to", "", "the later time (default: now)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *from == "" {
-			return config.Usagef("twin diff: --from is needed: a time like 2026-01-02T03:04:05Z")
+			return config.Usagef("twin diff: --from is required; use a time such as 2026-01-02T03:04:05Z")
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var out json.RawMessage

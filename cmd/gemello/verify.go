@@ -16,19 +16,21 @@ import (
 )
 
 // errVerdict makes a verdict that failed exit code 1.
-var errVerdict = errors.New("verify: the hub lost, doubled or falsified something")
+var errVerdict = errors.New("verify failed: the hub lost, duplicated or corrupted data")
 
 func newVerifyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify",
-		Short: "Kill nodes while devices publish and judge what is left",
-		Long: "Run nodes as processes of their own, kill, freeze and replace them while simulated devices\n" +
-			"publish, then compare what was acknowledged with the log and every committed row with a model.\n" +
-			"With --twins devices and a service patch twins; each must be what answers and reads allow.\n" +
-			"With --nodes several nodes run one hub, and lose each other, the log, their clocks or disks.\n" +
-			"From 20 seconds into a network cut, every device must connect and be called through a ready node.\n" +
-			"The last line is the verdict; exit code 1 says that it failed.\n\n" +
-			"With --break a fault is planted on purpose: then the verdict must fail.",
+		Short: "Run a crash test that checks for lost or duplicated data",
+		Long: "Start a temporary hub, then kill, freeze and replace its nodes while simulated devices send messages. " +
+			"Afterwards, check that every acknowledged message is in the log and that every pipeline result is correct. " +
+			"Your own hubs are not affected.\n\n" +
+			"--twins tests concurrent twin updates from devices and a service instead.\n\n" +
+			"--nodes tests a cluster, and adds network partitions, log outages, clock jumps and full disks. From 20 " +
+			"seconds into a network partition, every device must be able to connect to a ready node and receive direct " +
+			"methods.\n\n" +
+			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
+			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args: cobra.NoArgs,
 	}
 	o := sim.Options{}
@@ -37,23 +39,23 @@ func newVerifyCmd(a *app) *cobra.Command {
 	var patches int
 	var cluster clusterFlags
 	fs := cmd.Flags()
-	fs.IntVar(&o.Rounds, "rounds", 20, "rounds, each with one incident")
-	fs.StringVar(&o.Protocol, "protocol", sim.MQTT, "of the devices: mqtt or amqp")
-	fs.Uint64Var(&o.Seed, "seed", 1, "of incidents, times and values")
-	fs.StringSliceVar(&o.Kafka, "kafka", nil, "seed brokers host:port; empty: a gemello log of its own, which is not killed")
-	fs.BoolVar(&o.OneProcess, "one-process", false, "node and log in one process, killed together")
-	fs.StringVar(&o.Fault, "break", "", "plant a fault: ack, fence, commit or shuffle; with --twins: ack or notice; with --nodes: ack, notice, fence, route, cut, standby or shuffle")
-	fs.BoolVar(&twins, "twins", false, "let devices and a service patch twins instead, and kill the node meanwhile")
-	fs.IntVar(&patches, "patches", 1000, "with --twins: patches from both sides")
-	fs.BoolVar(&o.Compact, "compact", false, "compact the log's checkpoints each second")
-	fs.BoolVar(&o.HoldFlushes, "hold-flushes", false, "keep nodes from flushing their stores")
-	fs.IntVar(&o.Devices, "devices", 12, "simulated devices")
-	fs.IntVar(&o.Batch, "batch", 24, "messages a device sends in a round")
-	fs.DurationVar(&o.Spread, "spread", 600*time.Millisecond, "time over which it sends them")
-	fs.StringVar(&disturb, "disturb", "", "shell command that is run while devices send, to restart a broker")
-	fs.IntVar(&o.DisturbEvery, "disturb-every", 10, "in each of how many rounds it is run")
-	fs.StringVar(&dir, "data", "", "directory for the processes' data; empty: a temporary one")
-	fs.BoolVar(&keep, "keep", false, "keep that directory when the verdict is good")
+	fs.IntVar(&o.Rounds, "rounds", 20, "number of rounds; each round injects one failure")
+	fs.StringVar(&o.Protocol, "protocol", sim.MQTT, "protocol that the devices use: mqtt or amqp")
+	fs.Uint64Var(&o.Seed, "seed", 1, "random seed for failures, timing and message values")
+	fs.StringSliceVar(&o.Kafka, "kafka", nil, "addresses of Kafka brokers to use as the log (default: start a \"gemello log\" process, which is never killed)")
+	fs.BoolVar(&o.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
+	fs.StringVar(&o.Fault, "break", "", "inject this bug: ack, fence, commit or shuffle; with --twins, ack or notice; with --nodes, ack, notice, fence, route, cut, standby or shuffle")
+	fs.BoolVar(&twins, "twins", false, "test concurrent twin updates instead of telemetry")
+	fs.IntVar(&patches, "patches", 1000, "with --twins, the total number of patches from devices and the service")
+	fs.BoolVar(&o.Compact, "compact", false, "compact the checkpoint topic every second")
+	fs.BoolVar(&o.HoldFlushes, "hold-flushes", false, "prevent the nodes from flushing their state to disk")
+	fs.IntVar(&o.Devices, "devices", 12, "number of simulated devices")
+	fs.IntVar(&o.Batch, "batch", 24, "number of messages that each device sends per round")
+	fs.DurationVar(&o.Spread, "spread", 600*time.Millisecond, "time over which a device spreads the messages of one round")
+	fs.StringVar(&disturb, "disturb", "", "shell command to run while devices are sending, for example to restart a Kafka broker")
+	fs.IntVar(&o.DisturbEvery, "disturb-every", 10, "run the --disturb command once every this many rounds")
+	fs.StringVar(&dir, "data", "", "directory for the test's data (default: a temporary directory)")
+	fs.BoolVar(&keep, "keep", false, "keep the test's data even if the test passes")
 	cluster.add(fs)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, stop := interruptible(cmd.Context())
@@ -75,7 +77,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 		if twins {
 			for _, other := range []string{"disturb", "disturb-every", "compact", "hold-flushes", "batch", "spread"} {
 				if cmd.Flags().Changed(other) {
-					return config.Usagef("--%s: not with --twins", other)
+					return config.Usagef("--%s cannot be used with --twins", other)
 				}
 			}
 			if !cmd.Flags().Changed("rounds") {
@@ -90,7 +92,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 			})
 		}
 		if cmd.Flags().Changed("patches") {
-			return config.Usagef("--patches: only with --twins")
+			return config.Usagef("--patches requires --twins")
 		}
 		if cmd.Flags().Changed("nodes") {
 			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return cluster.run(ctx, o) })
@@ -151,6 +153,6 @@ func (a *app) verify(ctx context.Context, o *sim.Options, dir string, keep bool,
 	if err == nil && !keep {
 		return os.RemoveAll(o.Dir)
 	}
-	fmt.Fprintf(a.stderr, "data and logs of the processes: %s\n", o.Dir)
+	fmt.Fprintf(a.stderr, "the test's data and logs are in %s\n", o.Dir)
 	return err
 }

@@ -22,11 +22,11 @@ type clusterFlags struct {
 }
 
 func (f *clusterFlags) add(fs *pflag.FlagSet) {
-	fs.IntVar(&f.nodes, "nodes", 0, "nodes of one hub, each a process; 0: one node that others take over from")
-	fs.StringSliceVar(&f.only, "only", nil, "with --nodes: incidents that happen, of "+strings.Join(sim.ClusterIncidents(), ", ")+"; empty: all")
-	fs.StringVar(&f.with, "with", "", "with --nodes: gemello of an earlier version, from which the nodes are upgraded")
-	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes: how long the network stays cut; that devices are served is checked from 20s on")
-	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes: messages a second, of all devices; from %d on with fewer queries", sim.LoadRate))
+	fs.IntVar(&f.nodes, "nodes", 0, "test a cluster of this many nodes (default: a single node that is replaced by others)")
+	fs.StringSliceVar(&f.only, "only", nil, "with --nodes, inject only these failures: "+strings.Join(sim.ClusterIncidents(), ", ")+" (default: all)")
+	fs.StringVar(&f.with, "with", "", "with --nodes, test a rolling upgrade from this older gemello binary")
+	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes, how long each network partition lasts; device access is checked after the first 20s")
+	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes, the total number of messages per second; at %d or more, the test runs fewer queries", sim.LoadRate))
 }
 
 // check refuses flags that don't go together.
@@ -35,14 +35,14 @@ func (f *clusterFlags) check(cmd *cobra.Command) error {
 	if !changed("nodes") {
 		for _, mine := range []string{"only", "with", "rate", "cut-lasts"} {
 			if changed(mine) {
-				return config.Usagef("--%s: only with --nodes", mine)
+				return config.Usagef("--%s requires --nodes", mine)
 			}
 		}
 		return nil
 	}
 	for _, other := range []string{"twins", "patches", "one-process", "compact", "hold-flushes", "batch", "spread", "disturb", "disturb-every"} {
 		if changed(other) {
-			return config.Usagef("--%s: not with --nodes", other)
+			return config.Usagef("--%s cannot be used with --nodes", other)
 		}
 	}
 	return nil

@@ -44,8 +44,8 @@ func TestVerifyPassesACutAndFindsNodesThatDoNotStepAside(t *testing.T) {
 		code  int
 		words string
 	}{
-		{"", exitDone, "times a device connected and was called during a cut"},
-		{"cut", exitFailed, "which is ready"},
+		{"", exitDone, "device connections with a direct method during network partitions"},
+		{"cut", exitFailed, "node is ready: "},
 	} {
 		code, stdout, stderr := shell{}.run(t, "verify", "--nodes", "3", "--rounds", "1", "--only", "cut", "--cut-lasts", "26s", "--break", c.fault, "--data", t.TempDir())
 		if code != c.code || !strings.Contains(stdout, c.words) {
@@ -64,7 +64,7 @@ func TestVerifyOfAClusterNamesWhatIsWrong(t *testing.T) {
 		{[]string{"--nodes", "3", "--cut-lasts", "-1s"}, []string{"-1s", "positive"}},
 		{[]string{"--nodes", "0"}, []string{"0 nodes", "1 to 12"}},
 		{[]string{"--nodes", "3", "--only", "kill,flood"}, []string{`"flood"`, "freeze"}},
-		{[]string{"--nodes", "3", "--only", "mix"}, []string{"another binary"}},
+		{[]string{"--nodes", "3", "--only", "mix"}, []string{"a second binary"}},
 		{[]string{"--nodes", "3", "--break", "commit"}, []string{"--break", `"commit"`, "standby or shuffle"}},
 	} {
 		code, stdout, stderr := shell{}.run(t, append([]string{"verify"}, c.args...)...)

@@ -19,10 +19,10 @@ func TestVerifyPassesAHubAndFindsAPlantedFault(t *testing.T) {
 		{"as it is", []string{"--rounds", "3", "--seed", "7"}, exitDone, []string{"PASSED: 3 rounds", "0 lost, 0 doubled, 0 wrong"}},
 		{"with its log in one process", []string{"--one-process", "--rounds", "3", "--seed", "7"}, exitDone, []string{"PASSED: 3 rounds", "0 lost, 0 doubled, 0 wrong"}},
 		{"over AMQP", []string{"--protocol", "amqp", "--rounds", "3", "--seed", "7"}, exitDone, []string{"PASSED: 3 rounds", "0 lost, 0 doubled, 0 wrong"}},
-		{"acknowledges before the log does", []string{"--rounds", "6", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 6 rounds", "was acknowledged and is not in the log"}},
-		{"passes a slice before its partials are sent", []string{"--rounds", "1", "--seed", "7", "--break", "shuffle"}, exitFailed, []string{"FAILED: 1 rounds", "sites: the window to"}},
+		{"acknowledges before the log does", []string{"--rounds", "6", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 6 rounds", "was acknowledged but is not in the log"}},
+		{"passes a slice before its partials are sent", []string{"--rounds", "1", "--seed", "7", "--break", "shuffle"}, exitFailed, []string{"FAILED: 1 rounds", "sites: the window that ends at"}},
 		{"twins", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7"}, exitDone, []string{"PASSED: 40 twins, 1200 patches", "0 lost, 0 doubled, 0 wrong"}},
-		{"answers patches before the log has them", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 40 twins", "an accepted patch is lost"}},
+		{"answers patches before the log has them", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 40 twins", "an accepted patch was lost"}},
 		{"tells of changes twice", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "notice"}, exitFailed, []string{"FAILED: 40 twins", "came after"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 		{[]string{"--twins", "--patches", "-9"}, []string{"negative"}},
 		{[]string{"--protocol", "coap"}, []string{`"coap"`, "mqtt or amqp"}},
 		{[]string{"--rounds", "5000"}, []string{"5000 rounds", "1000"}},
-		{[]string{"--one-process", "--kafka", "127.0.0.1:9"}, []string{"OneProcess", "Kafka"}},
+		{[]string{"--one-process", "--kafka", "127.0.0.1:9"}, []string{"--one-process", "--kafka"}},
 	} {
 		code, stdout, stderr := shell{}.run(t, append([]string{"verify"}, c.args...)...)
 		wantOneLine(t, code, exitUsage, stdout, stderr, c.parts...)

@@ -97,7 +97,7 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 		}
 	}
 	rest()
-	fmt.Fprintf(o.Out, "clients were refused: %s\n", &r.failures)
+	fmt.Fprintf(o.Out, "client requests that failed: %s\n", &r.failures)
 	err = r.judge(ctx)
 	r.verdict.Elapsed = time.Since(start)
 	return &r.verdict, err

@@ -37,7 +37,7 @@ func (r *clusterRun) cut(ctx context.Context, p plan) error {
 	start := time.Now()
 	for i, lines := range p.lines(gossip) {
 		if lines != "" {
-			r.history.add(r.nodes[i].name, "cut for %s: %s", shown(p.lasts), oneLine(lines))
+			r.history.add(r.nodes[i].name, "network partition for %s: %s", shown(p.lasts), oneLine(lines))
 		}
 		if err := r.nodes[i].steer("cuts", lines); err != nil {
 			return err
@@ -50,7 +50,7 @@ func (r *clusterRun) cut(ctx context.Context, p plan) error {
 		r.checkCut(ctx, p, start)
 	}
 	pause.For(ctx, p.lasts-time.Since(start))
-	r.history.add("verify", "the cut ends")
+	r.history.add("verify", "the network partition ends")
 	for _, n := range r.nodes {
 		if err := n.steer("cuts", ""); err != nil {
 			return err
@@ -60,7 +60,7 @@ func (r *clusterRun) cut(ctx context.Context, p plan) error {
 		return nil
 	}
 	if apart := r.together(ctx); apart != "" {
-		r.verdict.find(&r.verdict.Wrong, "%s after the end of %s, %s", healWithin, p, apart)
+		r.verdict.find(&r.verdict.Wrong, "%s after the end of the incident \"%s\", %s", healWithin, p, apart)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (r *clusterRun) aim(ctx context.Context, p plan) plan {
 			return p
 		}
 		r.sharedOnce = true
-		r.history.add("verify", "waits until every node owns a partition")
+		r.history.add("verify", "waiting until every node owns a partition")
 		ctx, cancel := context.WithTimeout(ctx, sharedWithin)
 		defer cancel()
 		for slices.ContainsFunc(r.nodes, func(n *node) bool { return !owns(n) }) && pause.For(ctx, lookEvery) {
@@ -103,7 +103,7 @@ func (r *clusterRun) checkCut(ctx context.Context, p plan, start time.Time) {
 		began := time.Since(start)
 		if err := r.sweep(ctx, sweep, end); err != nil {
 			r.history.add("verify", "%v", err)
-			v.find(&v.Wrong, "%s into %s, %v", shown(began), p, err)
+			v.find(&v.Wrong, "%s into the incident \"%s\": %v", shown(began), p, err)
 			return
 		}
 		pause.For(ctx, min(sweepEvery, time.Until(end)))
@@ -116,7 +116,7 @@ func (r *clusterRun) checkCut(ctx context.Context, p plan, start time.Time) {
 	}
 	for _, c := range r.owners.fenced(start) {
 		if _, ok := r.partitionOf(c.core); ok {
-			v.find(&v.Wrong, "during %s, %s took %s at %s from an owner that had not released it", p, c.node, c.core, clock(c.at))
+			v.find(&v.Wrong, "during %s, %s took over %s at %s from an owner that had not released it", p, c.node, c.core, clock(c.at))
 		}
 	}
 }
@@ -162,12 +162,12 @@ func (r *clusterRun) sweep(ctx context.Context, number int, end time.Time) error
 // serve connects a device through one node and calls its method through another.
 func (r *clusterRun) serve(ctx context.Context, u *unit, gateway, caller *door) error {
 	if err := u.reconnect(ctx, gateway.at); err != nil {
-		return fmt.Errorf("%s cannot connect through %s, which is ready: %w", u.id, gateway.node.name, err)
+		return fmt.Errorf("device %s cannot connect through node %s, although the node is ready: %w", u.id, gateway.node.name, err)
 	}
 	// The device's subscription may still be on its way to the owner of its partition.
 	const connectSeconds = 2
 	if err := r.callMethod(ctx, u, caller, connectSeconds); err != nil {
-		return fmt.Errorf("%s, connected to %s, cannot be called through %s, which is ready: %w", u.id, gateway.node.name, caller.node.name, err)
+		return fmt.Errorf("device %s is connected to node %s, but a direct method through node %s fails although that node is ready: %w", u.id, gateway.node.name, caller.node.name, err)
 	}
 	return nil
 }
@@ -191,11 +191,11 @@ func (r *clusterRun) together(ctx context.Context) (apart string) {
 				}
 			}
 			if err != nil || linked < len(r.nodes) {
-				apart = fmt.Sprintf("%s sees %d nodes, %d of them with links to all others", n.name, len(seen.Members), linked)
+				apart = fmt.Sprintf("node %s sees %d nodes, and %d of them are connected to all other nodes", n.name, len(seen.Members), linked)
 			}
 		}
 		if apart == "" {
-			r.history.add("verify", "the nodes are together again after %s", shown(time.Since(start)))
+			r.history.add("verify", "the nodes reconnected after %s", shown(time.Since(start)))
 			return ""
 		}
 		if !pause.For(ctx, 10*lookEvery) {

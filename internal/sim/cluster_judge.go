@@ -16,10 +16,10 @@ import (
 
 // judge closes all windows, waits until everything is there that must be, and compares.
 func (r *clusterRun) judge(ctx context.Context) error {
-	r.history.add("verify", "waits for the last rows and commands")
+	r.history.add("verify", "waiting for the last result rows and cloud-to-device messages")
 	last := r.base.Add(time.Duration(r.verdict.Rounds) * roundSpan)
 	if err := r.close(ctx, last); err != nil {
-		return fmt.Errorf("close the windows: %w", err)
+		return fmt.Errorf("cannot close the remaining windows: %w", err)
 	}
 	r.awaitCommands(ctx)
 	for ends := time.Now(); ; {
@@ -68,7 +68,7 @@ func (r *clusterRun) awaitCommands(ctx context.Context) {
 		}
 		all.Wait()
 		if !pause.For(ctx, 5*lookEvery) {
-			r.history.add("verify", "%d commands have not come after %s", r.commands.pending(), shown(time.Since(start)))
+			r.history.add("verify", "%d cloud-to-device messages were not delivered within %s", r.commands.pending(), shown(time.Since(start)))
 			return
 		}
 	}
@@ -100,15 +100,15 @@ func (v *Verdict) judgeEach(a *account, rows map[message]int) {
 	for _, m := range sortedMessages(logged) {
 		switch got, want := rows[m], logged[m]; {
 		case got < want:
-			v.find(&v.Lost, "message %d of %s is %d times in the log and made %d rows", m.seq, m.sender, want, got)
+			v.find(&v.Lost, "message %d from %s appears %d times in the log, but produced %d result rows", m.seq, m.sender, want, got)
 		case got > want:
-			v.find(&v.Doubled, "message %d of %s is %d times in the log and made %d rows", m.seq, m.sender, want, got)
+			v.find(&v.Doubled, "message %d from %s appears %d times in the log, but produced %d result rows", m.seq, m.sender, want, got)
 		}
 		v.Rows += rows[m]
 	}
 	for m := range rows {
 		if logged[m] == 0 {
-			v.find(&v.Wrong, "there is a row of message %d of %s, which is not in the log", m.seq, m.sender)
+			v.find(&v.Wrong, "there is a result row for message %d from %s, but the message is not in the log", m.seq, m.sender)
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (r *clusterRun) judgeTwins(ctx context.Context, v *ClusterVerdict, a *accou
 		v.judgeTold(u, a.desired[u.id])
 		var topic struct{ Properties sections }
 		if err := json.Unmarshal(a.twins[u.id], &topic); err != nil || topic.Properties != want {
-			v.find(&v.Wrong, "the twins topic has %+v of %s, should have %+v", topic.Properties, u.id, want)
+			v.find(&v.Wrong, "the twins topic contains %+v for %s; expected %+v", topic.Properties, u.id, want)
 		}
 		if err := r.compareNodes(ctx, v, u, want); err != nil {
 			return err
@@ -161,10 +161,10 @@ func (r *clusterRun) compareNodes(ctx context.Context, v *ClusterVerdict, u *uni
 	}
 	for i, n := range r.nodes {
 		if got[i] != want {
-			v.find(&v.Wrong, "%s shows %+v of %s, should show %+v", n.name, got[i], u.id, want)
+			v.find(&v.Wrong, "node %s returns %+v for %s; expected %+v", n.name, got[i], u.id, want)
 		}
 		if left[i] > 0 {
-			v.find(&v.Wrong, "%s shows %d commands in the queue of %s, which has settled all that it got", n.name, left[i], u.id)
+			v.find(&v.Wrong, "node %s reports %d queued cloud-to-device messages for %s, although the device settled every message it received", n.name, left[i], u.id)
 		}
 	}
 	return nil
@@ -182,6 +182,6 @@ func (v *ClusterVerdict) judgeTold(u *unit, logged []int64) {
 	v.Notifications += len(u.told.list)
 	v.Missed += missed
 	for _, p := range problems {
-		v.find(&v.Wrong, "a notification of %s: %s", u.id, p)
+		v.find(&v.Wrong, "invalid desired property notification for %s: %s", u.id, p)
 	}
 }

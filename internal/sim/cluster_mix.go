@@ -26,7 +26,7 @@ func (r *clusterRun) mix(ctx context.Context, complete bool) error {
 			return err
 		}
 		n.useBinary(binary)
-		r.history.add(n.name, "changes to %s", binary)
+		r.history.add(n.name, "switched to the binary %s", binary)
 		if err := r.start(ctx, n); err != nil {
 			return err
 		}

@@ -67,12 +67,12 @@ func clusterAddress(n int) string {
 // start runs a node and sends clients to it.
 func (r *clusterRun) start(ctx context.Context, n *node) error {
 	start := time.Now()
-	r.history.add(n.name, "is started")
+	r.history.add(n.name, "is starting")
 	at, err := n.start(ctx, n.flush)
 	if err != nil {
 		return err
 	}
-	r.history.add(n.name, "is there after %s", shown(time.Since(start)))
+	r.history.add(n.name, "is ready after %s", shown(time.Since(start)))
 	own, err := os.ReadFile(filepath.Join(n.data, "node.name"))
 	if errors.Is(err, fs.ErrNotExist) {
 		own, err = []byte("node"), nil // as all were called that had no such file

@@ -71,27 +71,27 @@ func (o ClusterOptions) ensureDefaults() (ClusterOptions, error) {
 	}
 	switch {
 	case o.Nodes < 1 || o.Nodes > maxNodes:
-		return o, fmt.Errorf("%w: %d nodes, 1 to %d are possible", ErrOptions, o.Nodes, maxNodes)
+		return o, fmt.Errorf("%w: cannot run %d nodes; use 1 to %d", ErrOptions, o.Nodes, maxNodes)
 	case o.Rate < 0:
-		return o, fmt.Errorf("%w: a rate of %d messages a second", ErrOptions, o.Rate)
+		return o, fmt.Errorf("%w: cannot send %d messages per second; use a positive rate", ErrOptions, o.Rate)
 	case o.CutLasts < 0:
-		return o, fmt.Errorf("%w: a cut cannot last %s; give a positive duration", ErrOptions, o.CutLasts)
+		return o, fmt.Errorf("%w: a network partition cannot last %s; use a positive duration", ErrOptions, o.CutLasts)
 	case o.Devices < hubPartitions:
-		return o, fmt.Errorf("%w: %d devices, at least %d are needed: one for each partition", ErrOptions, o.Devices, hubPartitions)
+		return o, fmt.Errorf("%w: %d devices are too few; use at least %d, one per partition", ErrOptions, o.Devices, hubPartitions)
 	}
 	for _, kind := range o.Only {
 		switch {
 		case !slices.Contains(clusterIncidents, kind):
-			return o, fmt.Errorf("%w: no incident is called %q; there are %s", ErrOptions, kind, strings.Join(ClusterIncidents(), ", "))
+			return o, fmt.Errorf("%w: unknown incident %q; use one of: %s", ErrOptions, kind, strings.Join(ClusterIncidents(), ", "))
 		case kind == Join && o.Nodes == 1:
-			return o, fmt.Errorf("%w: a single node knows of no others, so none can join", ErrOptions)
+			return o, fmt.Errorf("%w: the join incident requires at least 2 nodes", ErrOptions)
 		case kind == Mix && o.With == "":
-			return o, fmt.Errorf("%w: nodes can only be mixed with another binary: name it", ErrOptions)
+			return o, fmt.Errorf("%w: mixing versions requires a second binary; specify it with --with", ErrOptions)
 		}
 	}
 	if o.With != "" {
 		if _, err := os.Stat(o.With); err != nil {
-			return o, fmt.Errorf("%w: the other binary: %w", ErrOptions, err)
+			return o, fmt.Errorf("%w: cannot use the binary given with --with: %w", ErrOptions, err)
 		}
 	}
 	return o, nil

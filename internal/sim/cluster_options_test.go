@@ -21,15 +21,15 @@ func TestClusterOptionsThatCantBeAreNamed(t *testing.T) {
 		t.Errorf("with a fault: %v, %v", o.Only, err)
 	}
 	for part, change := range map[string]func(*ClusterOptions){
-		"13 nodes":        func(o *ClusterOptions) { o.Nodes = 13 },
-		"0 nodes":         func(o *ClusterOptions) { o.Nodes = 0 },
-		"rate of -1":      func(o *ClusterOptions) { o.Rate = -1 },
-		"3 devices":       func(o *ClusterOptions) { o.Devices = 3 },
-		`called "flood"`:  func(o *ClusterOptions) { o.Only = []Incident{Kill, "flood"} },
-		"another binary":  func(o *ClusterOptions) { o.Only = []Incident{Mix} },
-		"none can join":   func(o *ClusterOptions) { o.Nodes, o.Only = 1, []Incident{Join} },
-		"no such file":    func(o *ClusterOptions) { o.With = filepath.Join(o.Dir, "gemello") },
-		"must not be neg": func(o *ClusterOptions) { o.Rounds = -1 },
+		"13 nodes":                  func(o *ClusterOptions) { o.Nodes = 13 },
+		"0 nodes":                   func(o *ClusterOptions) { o.Nodes = 0 },
+		"cannot send -1":            func(o *ClusterOptions) { o.Rate = -1 },
+		"3 devices":                 func(o *ClusterOptions) { o.Devices = 3 },
+		`unknown incident "flood"`:  func(o *ClusterOptions) { o.Only = []Incident{Kill, "flood"} },
+		"a second binary":           func(o *ClusterOptions) { o.Only = []Incident{Mix} },
+		"requires at least 2 nodes": func(o *ClusterOptions) { o.Nodes, o.Only = 1, []Incident{Join} },
+		"no such file":              func(o *ClusterOptions) { o.With = filepath.Join(o.Dir, "gemello") },
+		"must not be neg":           func(o *ClusterOptions) { o.Rounds = -1 },
 	} {
 		o := good()
 		change(&o)

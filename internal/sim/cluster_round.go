@@ -52,7 +52,7 @@ func (r *clusterRun) round(ctx context.Context, i int, p plan) error {
 		v.Silence[i] = max(v.Silence[i], d)
 	}
 	published, acked, resent := r.ledger.totals()
-	fmt.Fprintf(r.o.Out, "round %d: %s, %.1f s; silence at most %s; %d published, %d acknowledged, %d sent again\n",
+	fmt.Fprintf(r.o.Out, "round %d: %s, %.1f s; longest gap in results %s; %d published, %d acknowledged, %d sent again\n",
 		i+1, p, time.Since(start).Seconds(), shown(quantile(rows, 1)), published, acked, resent)
 	return nil
 }
@@ -127,9 +127,9 @@ func (r *clusterRun) whole(ctx context.Context, since time.Time) error {
 		}
 		if !pause.For(ctx, lookEvery) {
 			if ok {
-				return fmt.Errorf("not all nodes are ready %s after the incident", wholeWithin)
+				return fmt.Errorf("some nodes are still not ready %s after the incident", wholeWithin)
 			}
-			return fmt.Errorf("partition %d answers no patch or commits no row %s after the incident", silent, wholeWithin)
+			return fmt.Errorf("partition %d still does not process twin patches or commit results %s after the incident", silent, wholeWithin)
 		}
 	}
 }

@@ -28,12 +28,12 @@ func (r *clusterRun) suffer(ctx context.Context, p plan) error {
 		pause.For(ctx, p.lasts)
 		return r.startAll(ctx, r.nodes)
 	case Freeze:
-		r.history.add(one.name, "stands still for %s", shown(p.lasts))
+		r.history.add(one.name, "is frozen for %s", shown(p.lasts))
 		if err := one.process.Freeze(); err != nil {
 			return err
 		}
 		pause.For(ctx, p.lasts)
-		r.history.add(one.name, "goes on")
+		r.history.add(one.name, "is running again")
 		return one.process.Thaw()
 	case Cut:
 		return r.cut(ctx, p)
@@ -56,7 +56,7 @@ func (r *clusterRun) suffer(ctx context.Context, p plan) error {
 	case Mix:
 		return r.mix(ctx, p.all)
 	}
-	return fmt.Errorf("%s is no incident of a cluster", p.kind)
+	return fmt.Errorf("the incident %s is not supported in a cluster", p.kind)
 }
 
 func (r *clusterRun) kill(n *node) {
@@ -68,11 +68,11 @@ func (r *clusterRun) kill(n *node) {
 // drain asks a node to end and waits until it has.
 func (r *clusterRun) drain(n *node) error {
 	start := time.Now()
-	r.history.add(n.name, "is asked to end")
+	r.history.add(n.name, "is asked to stop")
 	if err := n.process.Stop(stopWithin); err != nil {
 		return err
 	}
-	r.history.add(n.name, "has ended after %s", shown(time.Since(start)))
+	r.history.add(n.name, "stopped after %s", shown(time.Since(start)))
 	return nil
 }
 
@@ -83,7 +83,7 @@ func (r *clusterRun) steerFor(ctx context.Context, n *node, what, text, later st
 		return err
 	}
 	pause.For(ctx, lasts)
-	r.history.add(n.name, "%s is right again", what)
+	r.history.add(n.name, "%s is back to normal", what)
 	return n.steer(what, later)
 }
 
@@ -119,7 +119,7 @@ func (r *clusterRun) lose(ctx context.Context, one *node, all bool) error {
 		r.kill(n)
 	}
 	for _, n := range lost {
-		r.history.add(n.name, "has lost its stores")
+		r.history.add(n.name, "lost its local state")
 		if err := n.lose(); err != nil {
 			return err
 		}

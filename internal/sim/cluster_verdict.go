@@ -42,10 +42,12 @@ func (v *ClusterVerdict) String() string {
 	}
 	cuts := ""
 	if v.Served+v.Repeated > 0 {
-		cuts = fmt.Sprintf("%d times a device connected and was called during a cut, %d second attempts; ", v.Served, v.Repeated)
+		cuts = fmt.Sprintf("%d device connections with a direct method during network partitions, %d retries; ", v.Served, v.Repeated)
 	}
-	return fmt.Sprintf("%s: %d rounds with %d nodes in %s (%s); %d messages acknowledged, %d sent again, acknowledged within %s (p99), %d patches applied, %d of %d methods answered, %d commands, %d rows; "+
-		"take-over p50 %s, p99 %s, greatest %s; silence at most %s; %d reconnects for a drained node at most; %s%d lost, %d doubled, %d wrong, %d outdated",
+	return fmt.Sprintf("%s: %d rounds with %d nodes in %s (%s); %d messages acknowledged, %d sent again, acknowledged within %s "+
+		"(p99), %d patches applied, %d of %d methods answered, %d cloud-to-device messages, %d rows; take-over p50 %s, "+
+		"p99 %s, max %s; longest gap in results %s; at most %d reconnects per device during a drain; %s%d lost, %d "+
+		"doubled, %d wrong, %d outdated",
 		word, v.Rounds, v.Nodes, v.Elapsed.Round(time.Second), strings.Join(met, ", "), v.Acknowledged, v.Resent, shown(v.Acknowledged99), v.Patches, v.Run, v.Methods, v.Commands, v.Rows,
 		shown(quantile(v.TakeOvers, 0.5)), shown(quantile(v.TakeOvers, 0.99)), shown(quantile(v.TakeOvers, 1)), shown(quantile(v.Silence, 1)), v.Reconnects, cuts,
 		v.Lost, v.Doubled, v.Wrong, v.Outdated)

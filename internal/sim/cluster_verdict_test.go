@@ -12,7 +12,7 @@ func TestTheLastLineSaysWhatWasFoundAndHowLongItTook(t *testing.T) {
 	for i := range 100 {
 		v.TakeOvers = append(v.TakeOvers, time.Duration(100-i)*time.Millisecond)
 	}
-	for _, part := range []string{"PASSED: 3 rounds with 3 nodes", "(2 kill, 1 cut)", "take-over p50 51ms, p99 100ms, greatest 100ms", "silence at most 2.0s", "0 lost, 0 doubled, 0 wrong, 0 outdated"} {
+	for _, part := range []string{"PASSED: 3 rounds with 3 nodes", "(2 kill, 1 cut)", "take-over p50 51ms, p99 100ms, max 100ms", "longest gap in results 2.0s", "0 lost, 0 doubled, 0 wrong, 0 outdated"} {
 		if !strings.Contains(v.String(), part) {
 			t.Errorf("no %q in %s", part, v)
 		}

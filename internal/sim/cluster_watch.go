@@ -27,7 +27,7 @@ func (r *clusterRun) watchOwners(ctx context.Context) error {
 			return nil
 		}
 		if p, ok := r.partitionOf(c.Core); ok {
-			r.history.add(change.node, "has partition %d", p)
+			r.history.add(change.node, "owns partition %d", p)
 		}
 		return nil
 	})

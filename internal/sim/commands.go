@@ -88,19 +88,19 @@ func (v *Verdict) judgeCommands(m *commands, logged map[int]int) (sent, again in
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, c := range m.all {
-		what := fmt.Sprintf("command %d to %s, by %s at %s,", c.number, c.device, c.node, clock(c.sent))
+		what := fmt.Sprintf("cloud-to-device message %d to %s, sent through %s at %s,", c.number, c.device, c.node, clock(c.sent))
 		sent++
 		again += max(0, len(c.deliveries)-1)
 		switch n := logged[c.number]; {
 		case c.number < 0:
-			v.find(&v.Wrong, "%s got a command that nobody has sent", c.device)
+			v.find(&v.Wrong, "%s received a cloud-to-device message that was never sent", c.device)
 			continue
 		case n > 1:
-			v.find(&v.Doubled, "%s was sent once and is %d times in the log", what, n)
+			v.find(&v.Doubled, "%s was sent once but appears %d times in the log", what, n)
 		case c.accepted && n == 0:
-			v.find(&v.Lost, "%s was accepted and is not in the log", what)
+			v.find(&v.Lost, "%s was accepted but is not in the log", what)
 		case c.accepted && !c.settled():
-			v.find(&v.Lost, "%s was accepted and never reached its device", what)
+			v.find(&v.Lost, "%s was accepted but never reached its device", what)
 		}
 		slices.SortStableFunc(c.deliveries, func(a, b delivery) int { return cmp.Compare(a.session, b.session) })
 		for i, d := range c.deliveries {
@@ -113,7 +113,7 @@ func (v *Verdict) judgeCommands(m *commands, logged map[int]int) (sent, again in
 				settled = "settled at " + clock(before.settled)
 			}
 			if d.at.Sub(before.at) < lockTime {
-				v.find(&v.Doubled, "%s came at %s, was %s, and came again at %s in the same session with %s", what, clock(before.at), settled, clock(d.at), d.node)
+				v.find(&v.Doubled, "%s was delivered at %s, was %s, and was delivered again at %s in the same session on %s", what, clock(before.at), settled, clock(d.at), d.node)
 			}
 		}
 	}

@@ -32,7 +32,7 @@ func TestCommandsReachTheirDeviceAndComeAgainOnlyAfterTheirLock(t *testing.T) {
 			m.accepted(c)
 			m.delivered("d", 0, delivery{session: 1, at: at(1)})(zero)
 			m.delivered("d", 0, delivery{session: 1, at: at(2)})(zero)
-		}, 1, "came at 00:00:01.000, was settled at 00:00:00.000, and came again at 00:00:02.000 in the same session"},
+		}, 1, "delivered at 00:00:01.000, was settled at 00:00:00.000, and was delivered again at 00:00:02.000 in the same session"},
 		{"never delivered", func(m *commands, c *commandRun) { m.accepted(c) }, 1, "never reached its device"},
 		{"delivered, never settled", func(m *commands, c *commandRun) { m.accepted(c); m.delivered("d", 0, delivery{session: 1, at: at(1)}) }, 1, "never reached its device"},
 		{"not in the log", func(m *commands, c *commandRun) {
@@ -43,7 +43,7 @@ func TestCommandsReachTheirDeviceAndComeAgainOnlyAfterTheirLock(t *testing.T) {
 			m.accepted(c)
 			m.delivered("d", 0, delivery{session: 1, at: at(1)})(zero)
 		}, 2, "2 times in the log"},
-		{"for another device", func(m *commands, _ *commandRun) { m.delivered("e", 0, delivery{session: 1, at: at(1)})(zero) }, 0, "nobody has sent"},
+		{"for another device", func(m *commands, _ *commandRun) { m.delivered("e", 0, delivery{session: 1, at: at(1)})(zero) }, 0, "that was never sent"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m, v := &commands{}, &Verdict{}

@@ -26,7 +26,7 @@ func (f *failures) add(what string, err error) {
 	}
 	why := "no connection"
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errNoAnswer) {
-		why = "no answer in time"
+		why = "timeout"
 	} else if m := answered.FindStringSubmatch(err.Error()); m != nil {
 		why = m[1] + m[2]
 	}

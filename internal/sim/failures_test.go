@@ -13,7 +13,7 @@ func TestFailuresAreCountedByTheirReason(t *testing.T) {
 	for _, err := range []error{unavailable, unavailable, nil, context.Canceled, fmt.Errorf("Get: %w", context.DeadlineExceeded), errors.New("connect: connection refused"), errors.New("status 429: later")} {
 		f.add("read", err)
 	}
-	if got, want := f.String(), "1 × read: 429, 2 × read: ServiceUnavailable, 1 × read: no answer in time, 1 × read: no connection"; got != want {
+	if got, want := f.String(), "1 × read: 429, 2 × read: ServiceUnavailable, 1 × read: no connection, 1 × read: timeout"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

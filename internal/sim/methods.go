@@ -60,18 +60,18 @@ func (v *Verdict) judgeMethods(m *methods) (called, answered int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, c := range m.calls {
-		what := fmt.Sprintf("method call %d of %s, by %s at %s,", c.number, c.device, c.node, clock(c.asked))
+		what := fmt.Sprintf("direct method call %d to %s, sent through %s at %s,", c.number, c.device, c.node, clock(c.asked))
 		switch {
 		case c.number < 0:
-			v.find(&v.Wrong, "%s ran a method that nobody has called", c.device)
+			v.find(&v.Wrong, "%s ran a direct method that was never called", c.device)
 		case c.runs > 1:
 			v.find(&v.Doubled, "%s was run %d times", what, c.runs)
 		case c.answered && c.runs == 0:
-			v.find(&v.Wrong, "%s was answered, and the device did not run it", what)
+			v.find(&v.Wrong, "%s returned a response, but the device did not run it", what)
 		case c.answered && c.heard != c.said:
-			v.find(&v.Wrong, "%s was answered with %d, and the device said %d", what, c.heard, c.said)
+			v.find(&v.Wrong, "%s returned %d, but the device responded with %d", what, c.heard, c.said)
 		case c.refused && c.runs > 0:
-			v.find(&v.Wrong, "%s was refused because the device is not online, and it ran", what)
+			v.find(&v.Wrong, "%s failed because the device was offline, but the device ran it", what)
 		}
 		called++
 		if c.answered {

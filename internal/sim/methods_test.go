@@ -20,9 +20,9 @@ func TestMethodsRunOnceAndAreAnsweredByTheirDevice(t *testing.T) {
 			m.ended(c, 6, true, false)
 		}, "run 2 times"},
 		{"answered by nobody", func(m *methods, c *methodRun) { m.ended(c, 5, true, false) }, "did not run it"},
-		{"another answer", func(m *methods, c *methodRun) { m.ran("d", c.number, 5); m.ended(c, 6, true, false) }, "the device said 5"},
-		{"refused and run", func(m *methods, c *methodRun) { m.ran("d", c.number, 5); m.ended(c, 0, false, true) }, "not online"},
-		{"another device's", func(m *methods, c *methodRun) { m.ran("e", c.number, 5); m.ended(c, 0, false, false) }, "nobody has called"},
+		{"another answer", func(m *methods, c *methodRun) { m.ran("d", c.number, 5); m.ended(c, 6, true, false) }, "the device responded with 5"},
+		{"refused and run", func(m *methods, c *methodRun) { m.ran("d", c.number, 5); m.ended(c, 0, false, true) }, "was offline"},
+		{"another device's", func(m *methods, c *methodRun) { m.ran("e", c.number, 5); m.ended(c, 0, false, false) }, "was never called"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m, v := &methods{}, &Verdict{}

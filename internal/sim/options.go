@@ -50,14 +50,14 @@ func (o Options) ensureDefaults() (Options, error) {
 		return o, fmt.Errorf("%w: Binary, Dir and Out are required", ErrOptions)
 	}
 	if o.OneProcess && (len(o.Kafka) > 0 || o.Compact || o.Disturb != nil) {
-		return o, fmt.Errorf("%w: with OneProcess the log is the node's, so it takes neither Kafka nor Compact nor Disturb", ErrOptions)
+		return o, fmt.Errorf("%w: --one-process cannot be used with --kafka, --compact or --disturb", ErrOptions)
 	}
 	switch o.Protocol {
 	case "":
 		o.Protocol = MQTT
 	case MQTT, AMQP:
 	default:
-		return o, fmt.Errorf("%w: protocol %q, want %s or %s", ErrOptions, o.Protocol, MQTT, AMQP)
+		return o, fmt.Errorf("%w: unknown protocol %q; use %s or %s", ErrOptions, o.Protocol, MQTT, AMQP)
 	}
 	for _, d := range []struct {
 		v  *int
@@ -74,7 +74,7 @@ func (o Options) ensureDefaults() (Options, error) {
 		o.Spread = 600 * time.Millisecond
 	}
 	if o.Rounds > maxRounds {
-		return o, fmt.Errorf("%w: %d rounds, at most %d: event time must stay within the late tolerance", ErrOptions, o.Rounds, maxRounds)
+		return o, fmt.Errorf("%w: cannot run %d rounds; use at most %d, so that event times stay within the late arrival tolerance", ErrOptions, o.Rounds, maxRounds)
 	}
 	return o, nil
 }

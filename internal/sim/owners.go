@@ -62,7 +62,7 @@ func (o *owners) committed(c *eventlog.Checkpoint, now time.Time) (change *owner
 	defer o.mu.Unlock()
 	before, known := o.cores[c.Core]
 	if known && (c.Offset < before.offset || c.JournalSeq < before.journal) {
-		o.outdated = append(o.outdated, fmt.Sprintf("%s committed %s up to offset %d and journal entry %d at %s; %s had committed it up to %d and %d",
+		o.outdated = append(o.outdated, fmt.Sprintf("%s committed %s up to offset %d and journal entry %d at %s, but %s had already committed it up to offset %d and entry %d",
 			o.nodeLocked(c.Node), c.Core, c.Offset, c.JournalSeq, clock(now), o.nodeLocked(before.process), before.offset, before.journal))
 		return nil
 	}

@@ -55,9 +55,9 @@ func (v *ClusterVerdict) judgePatches(name string, p *patches, logged []int64) v
 		now.version, now.doc = now.version+1, now.doc.with(n)
 		docs = append(docs, now.doc)
 		if n <= 0 || n > p.last {
-			v.find(&v.Wrong, "%s: patch %d is in the log and was never sent", name, n)
+			v.find(&v.Wrong, "%s: patch %d is in the log but was never sent", name, n)
 		} else if version[n] != 0 {
-			v.find(&v.Doubled, "%s: patch %d was sent once and made versions %d and %d", name, n, version[n], now.version)
+			v.find(&v.Doubled, "%s: patch %d was sent once but created versions %d and %d", name, n, version[n], now.version)
 		}
 		version[n] = now.version
 	}
@@ -66,17 +66,17 @@ func (v *ClusterVerdict) judgePatches(name string, p *patches, logged []int64) v
 		by := fmt.Sprintf("by %s at %s", s.node, clock(s.ended))
 		switch {
 		case s.patch > 0 && version[s.patch] == 0:
-			v.find(&v.Lost, "%s: patch %d was accepted %s and is not in the log", name, s.patch, by)
+			v.find(&v.Lost, "%s: patch %d was accepted %s but is not in the log", name, s.patch, by)
 		case s.patch > 0:
 			if d := s.version - version[s.patch]; d != off {
 				off = d
-				v.find(&v.Wrong, "%s: patch %d was answered with version %d %s; it made version %d", name, s.patch, s.version, by, version[s.patch])
+				v.find(&v.Wrong, "%s: patch %d was acknowledged with version %d %s, but it created version %d", name, s.patch, s.version, by, version[s.patch])
 			}
 		case off != 0: // one patch too many, or too few, and all versions after it are wrong
 		case s.version < 1 || s.version > now.version:
-			v.find(&v.Wrong, "%s: version %d was shown %s, and the log has %d", name, s.version, by, now.version)
+			v.find(&v.Wrong, "%s: version %d was returned %s, but the latest version in the log is %d", name, s.version, by, now.version)
 		case docs[s.version-1] != s.doc:
-			v.find(&v.Wrong, "%s: version %d was shown %s as %+v; it is %+v", name, s.version, by, s.doc, docs[s.version-1])
+			v.find(&v.Wrong, "%s: version %d was returned %s as %+v; expected %+v", name, s.version, by, s.doc, docs[s.version-1])
 		}
 	}
 	v.judgeOrder(name, p.seen)
@@ -98,7 +98,7 @@ func (v *ClusterVerdict) judgeOrder(name string, seen []sighting) {
 			ended = ended[1:]
 		}
 		if s.version < newest.version {
-			v.find(&v.Outdated, "%s: %s answered with version %d at %s, and %s had answered with %d at %s",
+			v.find(&v.Outdated, "%s: %s returned the stale version %d at %s, after %s had returned version %d at %s",
 				name, s.node, s.version, clock(s.ended), newest.node, newest.version, clock(newest.ended))
 		}
 	}

@@ -20,15 +20,15 @@ func TestTwinsAreWhatTheLogSays(t *testing.T) {
 		{"in order", []int64{1, 2, 3}, []sighting{answer(1, 2, 1, 2), answer(3, 4, 3, 4), read(4, one.with(2).with(3), 5, 6)}, ""},
 		{"out of order", []int64{2, 1}, []sighting{answer(2, 2, 1, 2), answer(1, 3, 1, 3), read(3, properties{}.with(2).with(1), 4, 5)}, ""},
 		{"at the same time", []int64{1, 2}, []sighting{answer(2, 3, 1, 2), read(2, one, 1, 3)}, ""},
-		{"lost", []int64{2}, []sighting{answer(1, 2, 1, 2)}, "patch 1 was accepted by n1 at 00:00:02.000 and is not in the log"},
-		{"doubled", []int64{1, 1}, nil, "made versions 2 and 3"},
+		{"lost", []int64{2}, []sighting{answer(1, 2, 1, 2)}, "patch 1 was accepted by n1 at 00:00:02.000 but is not in the log"},
+		{"doubled", []int64{1, 1}, nil, "created versions 2 and 3"},
 		{"never sent", []int64{9}, nil, "never sent"},
-		{"another version", []int64{1, 2}, []sighting{answer(2, 2, 1, 2)}, "it made version 3"},
-		{"another version from then on", []int64{1, 2, 3}, []sighting{answer(2, 4, 1, 2), answer(3, 5, 3, 4), read(5, one, 5, 6)}, "it made version 3"},
-		{"another content", []int64{1, 2}, []sighting{read(3, one, 1, 2)}, "version 3 was shown by n2"},
-		{"ahead of the log", []int64{1}, []sighting{read(3, one, 1, 2)}, "the log has 2"},
-		{"an outdated read", []int64{1, 2}, []sighting{answer(2, 3, 1, 2), read(2, one, 3, 4)}, "n2 answered with version 2 at 00:00:04.000, and n1 had answered with 3"},
-		{"an outdated read after a read", []int64{1}, []sighting{read(2, one, 1, 2), read(1, properties{}, 2.5, 3)}, "n2 had answered with 2"},
+		{"another version", []int64{1, 2}, []sighting{answer(2, 2, 1, 2)}, "it created version 3"},
+		{"another version from then on", []int64{1, 2, 3}, []sighting{answer(2, 4, 1, 2), answer(3, 5, 3, 4), read(5, one, 5, 6)}, "it created version 3"},
+		{"another content", []int64{1, 2}, []sighting{read(3, one, 1, 2)}, "version 3 was returned by n2"},
+		{"ahead of the log", []int64{1}, []sighting{read(3, one, 1, 2)}, "the latest version in the log is 2"},
+		{"an outdated read", []int64{1, 2}, []sighting{answer(2, 3, 1, 2), read(2, one, 3, 4)}, "n2 returned the stale version 2 at 00:00:04.000, after n1 had returned version 3"},
+		{"an outdated read after a read", []int64{1}, []sighting{read(2, one, 1, 2), read(1, properties{}, 2.5, 3)}, "n2 had returned version 2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := &ClusterVerdict{}

@@ -295,7 +295,7 @@ func (r *twinsRun) judge(ctx context.Context) error {
 		r.verdict.Notifications += len(d.told.list)
 		r.verdict.Missed += missed
 		for _, p := range problems {
-			r.verdict.find(fmt.Errorf("a notification of %s: %s", d.id, p))
+			r.verdict.find(fmt.Errorf("invalid desired property notification for %s: %s", d.id, p))
 		}
 	}
 	return nil

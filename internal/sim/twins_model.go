@@ -82,9 +82,9 @@ func (s *section) read(version int64, got properties) error {
 	grown := version - s.version
 	switch {
 	case version < s.floor:
-		return fmt.Errorf("%w: it has version %d, and %d was answered before", errTwinLost, version, s.floor)
+		return fmt.Errorf("%w: the twin has version %d, but version %d was returned earlier", errTwinLost, version, s.floor)
 	case grown > int64(len(s.open)):
-		return fmt.Errorf("%w: it has version %d, %d above the last known one, with %d patches", errTwinDoubled, version, grown, len(s.open))
+		return fmt.Errorf("%w: the twin has version %d, which is %d above the last known version, after only %d patches", errTwinDoubled, version, grown, len(s.open))
 	}
 	for set := range uint(1) << len(s.open) {
 		if int64(bits.OnesCount(set)) != grown {
@@ -105,7 +105,7 @@ func (s *section) read(version int64, got properties) error {
 		s.open = slices.Clone(s.open[bits.Len(set):])
 		return nil
 	}
-	return fmt.Errorf("%w: at version %d it is %+v, and was %+v at %d with %v to come", errTwinWrong, version, got, s.doc, s.version, s.open)
+	return fmt.Errorf("%w: at version %d the twin is %+v; it was %+v at version %d, with the patches %v pending", errTwinWrong, version, got, s.doc, s.version, s.open)
 }
 
 // view is a section as the hub shows it.
@@ -148,7 +148,7 @@ type notification struct {
 func judgeNotifications(list []notification, history map[int64]int64) (missed int, problems []string) {
 	for i, n := range list {
 		if want, ok := history[n.version]; !ok || want != n.patch {
-			problems = append(problems, fmt.Sprintf("version %d came with patch %d, it is that of %d", n.version, n.patch, want))
+			problems = append(problems, fmt.Sprintf("the notification for version %d contained patch %d; expected patch %d", n.version, n.patch, want))
 		}
 		if i == 0 || list[i-1].session != n.session {
 			continue

@@ -8,9 +8,9 @@ import (
 
 // What can be wrong with a twin.
 var (
-	errTwinLost    = errors.New("an accepted patch is lost")
+	errTwinLost    = errors.New("an accepted patch was lost")
 	errTwinDoubled = errors.New("a patch was applied more than once")
-	errTwinWrong   = errors.New("it holds what no order of its patches leaves")
+	errTwinWrong   = errors.New("no order of the patches explains the twin's content")
 )
 
 // TwinsVerdict is what a run of twins found.

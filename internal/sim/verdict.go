@@ -54,15 +54,15 @@ func (v *Verdict) judgeMessages(l *ledger, a *account) {
 		switch {
 		case n == 0 && e.acked:
 			v.LostMessages++
-			v.find(&v.Lost, "message %d of %s was acknowledged and is not in the log: by %s at %s", m.seq, m.sender, e.by, clock(e.at))
+			v.find(&v.Lost, "message %d from %s was acknowledged but is not in the log; it was acknowledged by %s at %s", m.seq, m.sender, e.by, clock(e.at))
 		case n > e.sent:
 			v.DoubledMessages++
-			v.find(&v.Doubled, "message %d of %s was sent %d times and is %d times in the log", m.seq, m.sender, e.sent, n)
+			v.find(&v.Doubled, "message %d from %s was sent %d times but appears %d times in the log", m.seq, m.sender, e.sent, n)
 		}
 		delete(in, m)
 	}
 	for m := range in {
-		v.find(&v.Wrong, "message %d of %s is in the log and was never sent", m.seq, m.sender)
+		v.find(&v.Wrong, "message %d from %s is in the log but was never sent", m.seq, m.sender)
 	}
 }
 
@@ -91,7 +91,7 @@ func (v *Verdict) judgeRows(a *account, until time.Time) {
 		seen := map[group]string{}
 		for _, r := range rows {
 			if first := seen[r.group]; first != "" {
-				v.find(&v.Doubled, "%s: the window to %s of %s has a row at %s and one at %s", q.name, stamp(r.end), r.member, first, r.at)
+				v.find(&v.Doubled, "%s: the window that ends at %s has two rows for %s, at %s and at %s", q.name, stamp(r.end), r.member, first, r.at)
 			}
 			seen[r.group] = r.at
 		}
@@ -105,19 +105,19 @@ func (v *Verdict) judgeRows(a *account, until time.Time) {
 			switch {
 			case seen[r.group] != r.at: // doubled
 			case !ok:
-				v.find(&v.Wrong, "%s: the window to %s of %s has a row at %s and should have none: %+v", q.name, stamp(r.end), r.member, r.at, r.row)
+				v.find(&v.Wrong, "%s: the window that ends at %s has an unexpected row for %s at %s: %+v", q.name, stamp(r.end), r.member, r.at, r.row)
 			case w != r.row:
-				v.find(&v.Wrong, "%s: the window to %s of %s has %+v at %s, should have %+v", q.name, stamp(r.end), r.member, r.row, r.at, w)
+				v.find(&v.Wrong, "%s: the window that ends at %s has a wrong row for %s: %+v at %s; expected %+v", q.name, stamp(r.end), r.member, r.row, r.at, w)
 			}
 		}
 		for g := range want {
 			if seen[g] == "" {
-				v.find(&v.Lost, "%s: the window to %s of %s has no row, should have %+v", q.name, stamp(g.end), g.member, want[g])
+				v.find(&v.Lost, "%s: the window that ends at %s has no row for %s; expected %+v", q.name, stamp(g.end), g.member, want[g])
 			}
 		}
 	}
 	for _, r := range a.refused {
-		v.find(&v.Wrong, "a record was refused: %s", r)
+		v.find(&v.Wrong, "a record was rejected: %s", r)
 	}
 }
 
@@ -135,11 +135,11 @@ func (v *Verdict) judgeTotals(q *query, facts []fact, rows []result) {
 	for id, w := range q.total(facts) {
 		switch g := got[id]; {
 		case g.n < w.n:
-			v.find(&v.Lost, "%s: the rows of %s count %d records of %d", q.name, id, g.n, w.n)
+			v.find(&v.Lost, "%s: the rows for %s count %d records; expected %d", q.name, id, g.n, w.n)
 		case g.n > w.n:
-			v.find(&v.Doubled, "%s: the rows of %s count %d records of %d", q.name, id, g.n, w.n)
+			v.find(&v.Doubled, "%s: the rows for %s count %d records; expected %d", q.name, id, g.n, w.n)
 		case g != w:
-			v.find(&v.Wrong, "%s: the rows of %s add up to %+v, should be %+v", q.name, id, g, w)
+			v.find(&v.Wrong, "%s: the rows for %s add up to %+v; expected %+v", q.name, id, g, w)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func (v *Verdict) judgeTwins(l *ledger, a *account, views map[string]json.RawMes
 	for _, m := range sortedMessages(l.patches) {
 		p, n := l.patches[m], applied[m]
 		if n > p.sent {
-			v.find(&v.Doubled, "patch %d of %s was sent %d times and is %d times in the log", m.seq, m.sender, p.sent, n)
+			v.find(&v.Doubled, "patch %d from %s was sent %d times but appears %d times in the log", m.seq, m.sender, p.sent, n)
 		}
 		if !p.acked {
 			continue
@@ -169,9 +169,9 @@ func (v *Verdict) judgeTwins(l *ledger, a *account, views map[string]json.RawMes
 		at, list := p.version-2, a.patches[m.sender]
 		switch {
 		case n == 0:
-			v.find(&v.Lost, "patch %d of %s was acknowledged and is not in the log", m.seq, m.sender)
+			v.find(&v.Lost, "patch %d from %s was acknowledged but is not in the log", m.seq, m.sender)
 		case at < 0 || at >= int64(len(list)) || list[at].n != m.seq:
-			v.find(&v.Wrong, "patch %d of %s was answered with version %d, which is not its own", m.seq, m.sender, p.version)
+			v.find(&v.Wrong, "patch %d from %s was acknowledged with version %d, which belongs to another patch", m.seq, m.sender, p.version)
 		}
 	}
 	for id, list := range a.patches {
@@ -207,12 +207,12 @@ func judgeTwin(raw json.RawMessage, want map[string]any, version int) string {
 	}
 	got := twin.Properties.Reported
 	if v, _ := got["$version"].(float64); int(v) != version {
-		return fmt.Sprintf("reported version %v, should be %d", got["$version"], version)
+		return fmt.Sprintf("the reported properties have version %v; expected %d", got["$version"], version)
 	}
 	delete(got, "$version")
 	delete(got, "$metadata")
 	if !reflect.DeepEqual(got, want) {
-		return fmt.Sprintf("reported %v, should be %v", got, want)
+		return fmt.Sprintf("the reported properties are %v; expected %v", got, want)
 	}
 	return ""
 }
