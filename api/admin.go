@@ -104,19 +104,19 @@ type Admin struct {
 func NewAdmin(o AdminOptions) (*Admin, error) {
 	switch {
 	case len(o.Token) < minToken:
-		return nil, fmt.Errorf("api: the admin token has %d characters, at least %d are needed", len(o.Token), minToken)
+		return nil, fmt.Errorf("api: the admin token has %d characters; at least %d are required", len(o.Token), minToken)
 	case len(o.Hosts) == 0:
-		return nil, errors.New("api: the admin interface needs a host name, or every request would be refused")
+		return nil, errors.New("api: the admin API requires at least one host name, or it would reject every request")
 	case o.Hub != nil && (o.Sealer == nil || o.Policies == nil):
-		return nil, errors.New("api: an admin interface with a Hub needs Sealer and Policies")
+		return nil, errors.New("api: the admin API requires the options Sealer and Policies when Hub is set")
 	}
 	m, err := newMetrics(o.Registerer, "admin")
 	if err != nil {
-		return nil, fmt.Errorf("api: admin metrics: %w", err)
+		return nil, fmt.Errorf("api: cannot register the admin API's metrics: %w", err)
 	}
 	document, err := openAPIDocument()
 	if err != nil {
-		return nil, fmt.Errorf("api: description of the admin interface: %w", err)
+		return nil, fmt.Errorf("api: cannot load the OpenAPI description of the admin API: %w", err)
 	}
 	a := &Admin{
 		origins:  http.NewCrossOriginProtection(),
@@ -129,7 +129,7 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	}
 	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.random, Trouble: o.Trouble})
 	if a.signIns, err = newSignIns(a.now(), o.Registerer); err != nil {
-		return nil, fmt.Errorf("api: admin metrics: %w", err)
+		return nil, fmt.Errorf("api: cannot register the admin API's metrics: %w", err)
 	}
 	a.routes, a.probes = a.allRoutes(), a.allProbes()
 	return a, nil
@@ -168,7 +168,7 @@ func (a *Admin) comesFromHere(r *http.Request) error {
 		return errHost
 	}
 	if a.origins.Check(r) != nil {
-		return a.refuse("origin", forbidden("a page of another address may change nothing here; open the console by its own address, or leave Origin out"))
+		return a.refuse("origin", forbidden("cross-origin requests cannot make changes; open the console at the node's own address, or omit the Origin header"))
 	}
 	return nil
 }
@@ -229,7 +229,7 @@ func (a *Admin) admit(c *call) (*session, error) {
 	}
 	c.w.Header().Set("WWW-Authenticate", `Bearer realm="gemello"`)
 	if !bearer && showsSession(c.r) {
-		return nil, a.refuse("session", unauthorized("the session has ended, or the request shows one half of it only; type gemello console for a link that begins another one"))
+		return nil, a.refuse("session", unauthorized("the console session has expired, or the request has incomplete session credentials; run gemello console to get a new sign-in link"))
 	}
 	return nil, a.deny("token")
 }

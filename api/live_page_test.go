@@ -272,7 +272,7 @@ func TestAPageIsToldThatItsSessionEnded(t *testing.T) {
 	if w := s.call("DELETE", "/api/v1/session", ""); w.Code != 204 {
 		t.Fatalf("sign out: %d %s", w.Code, w.Body)
 	}
-	if got := p.of("a"); !strings.Contains(got, "IotHubUnauthorizedAccess") || !strings.Contains(got, "session has ended") {
+	if got := p.of("a"); !strings.Contains(got, "IotHubUnauthorizedAccess") || !strings.Contains(got, "session has expired") {
 		t.Errorf("the page is told %s", got)
 	}
 }

@@ -95,7 +95,7 @@ func (p *browser) wantOpen(open bool) {
 		p.b.t.Errorf("the session is closed: %s", w.Body)
 	}
 	if !open {
-		wantRefusal(p.b.t, w, 401, "the session has ended", "gemello console")
+		wantRefusal(p.b.t, w, 401, "the console session has expired", "gemello console")
 	}
 }
 
@@ -338,7 +338,7 @@ func TestPagesOfOthersChangeNothing(t *testing.T) {
 		}
 		// The cookie comes along with what a page of another port loads; the key can't.
 		w := (&browser{b, p.cookie, ""}).call("GET", "/api/v1/devices", "", headers...)
-		wantRefusal(t, w, 401, "one half")
+		wantRefusal(t, w, 401, "incomplete session credentials")
 		b.begun(b.open(`{"code":"` + code + `"}`)) // nobody has used it
 	}
 	for name, headers := range map[string][]string{

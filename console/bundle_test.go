@@ -37,10 +37,10 @@ const screen=await $m[` + "`screens/${one}.js`" + `];
 
 func TestModulesThatCantBeJoinedAreNamed(t *testing.T) {
 	for part, text := range map[string]string{
-		"over others": "import{b}from './b.js';\nexport const a=1;\n",
-		"no module":   "import{b}from './gone.js';\n",
-		"let c":       "export let c=1;\n",
-		"default":     "export default 1;\n",
+		"import cycle":           "import{b}from './b.js';\nexport const a=1;\n",
+		"gone.js does not exist": "import{b}from './gone.js';\n",
+		"let c":                  "export let c=1;\n",
+		"default":                "export default 1;\n",
 	} {
 		_, err := bundle(map[string][]byte{"console.js": nil, "a.js": []byte(text), "b.js": []byte("import{a}from './a.js';\nexport const b=1;\n")})
 		if err == nil || !strings.Contains(err.Error(), part) {

@@ -47,7 +47,10 @@ func applySections(ctx context.Context, cfg *config.Config, env *Env, node *acto
 	if err == nil {
 		err = json.Unmarshal(b, &s.sums)
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) || s.sums == nil {
+	if err == nil && s.sums == nil {
+		err = errors.New("the file does not contain a JSON object")
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return config.Usagef("data: cannot read %s (%v); remove the file, and the node will apply its configuration again", s.data.Join(appliedFile), err)
 	}
 	if err := s.pipelines(ctx, node, cfg.Pipelines); err != nil {

@@ -144,7 +144,7 @@ func TestRefusedDevicesFindOutWhy(t *testing.T) {
 		if _, err := io.WriteString(plain, "GET / HTTP/1.1\r\nHost: x\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
-		want("", listener, "speak TLS")
+		want("", listener, "enable TLS in the client")
 		plain.Close()
 	}
 }

@@ -130,7 +130,7 @@ func TestAChangeOfRetentionReachesExistingTopics(t *testing.T) {
 		{"a change without the permission", "a", "writer", 9 * oneDay, "7d 14d 7d 7d 7d 9d", "--topic gemello.events --add-config retention.ms=777600000"},
 		{"the same with the permission", "a", "admin", 9 * oneDay, "9d 18d 9d 9d 9d 9d", "applied log.retention"},
 		{"a new node with the default", "b", "admin", 7 * oneDay, "9d 18d 9d 9d 9d 9d", "differs from this node's log.retention"},
-		{"a shorter value", "a", "admin", 3 * oneDay, "3d 6d 3d 3d 3d 9d", "by hand"},
+		{"a shorter value", "a", "admin", 3 * oneDay, "3d 6d 3d 3d 3d 9d", "manually set retention"},
 		{"a restart of the node that was not changed", "b", "admin", 7 * oneDay, "3d 6d 3d 3d 3d 9d", "differs from this node's log.retention"},
 	} {
 		var said collectedLog

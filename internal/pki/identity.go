@@ -69,7 +69,7 @@ func Open(o Options) (*Identity, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	if len(o.Names) == 0 {
-		return nil, errors.New("server certificate: no names")
+		return nil, errors.New("cannot create a server certificate without a host name")
 	}
 	id := &Identity{o: o, teller: Teller{Logger: o.Logger}}
 	if o.Cert != "" {
@@ -85,13 +85,13 @@ func Open(o Options) (*Identity, error) {
 	}
 	cas, replaced, err := openAuthorities(o.Dir, o.Names, o.Now())
 	if errors.Is(err, errAlone) {
-		o.Logger.Warn("a CA could not be added; make its directory writable and start the node again", "dir", o.Dir, "err", err)
+		o.Logger.Warn("cannot add a CA; make the CA directory writable and restart the node", "dir", o.Dir, "err", err)
 	} else if err != nil {
 		return nil, err
 	}
 	id.cas, id.current = cas, make([]atomic.Pointer[tls.Certificate], len(cas))
 	if replaced != "" {
-		o.Logger.Warn("a new CA was made; clients must trust it in place of the old one",
+		o.Logger.Warn("created a new CA; clients must trust it instead of the old CA",
 			"ca", id.CAFile(), "old", replaced, "names", o.Names)
 	}
 	if err := id.loadOwn(); err != nil {
@@ -110,14 +110,14 @@ func (id *Identity) loadUsers() error {
 	id.stamp = stamp // also when it turns out bad: the same error isn't told twice
 	pair, err := textfile.LoadKeyPair(id.o.Cert, id.o.Key)
 	if err != nil {
-		return fmt.Errorf("server certificate %s with key %s: %w", id.o.Cert, id.o.Key, err)
+		return fmt.Errorf("cannot load the server certificate %s with the key %s: %w", id.o.Cert, id.o.Key, err)
 	}
 	if now := id.o.Now(); now.After(pair.Leaf.NotAfter) {
-		return fmt.Errorf("server certificate %s: expired on %s", id.o.Cert, pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the server certificate %s expired on %s", id.o.Cert, pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	}
 	for _, n := range id.o.Names {
 		if pair.Leaf.VerifyHostname(n) != nil {
-			id.o.Logger.Warn("the server certificate does not carry a host name of the hub", "cert", id.o.Cert, "name", n)
+			id.o.Logger.Warn("the server certificate is not valid for one of the hub's host names", "cert", id.o.Cert, "name", n)
 		}
 	}
 	id.current[0].Store(&pair)
@@ -172,7 +172,7 @@ func (id *Identity) Watch(ctx context.Context, ticks <-chan time.Time) {
 			return
 		case <-ticks:
 			if _, err := id.Refresh(); err != nil {
-				id.o.Logger.Error("server certificate not renewed; the one in use stays", "error", err, "until", id.NotAfter().UTC())
+				id.o.Logger.Error("cannot renew the server certificate; the current certificate stays in use", "error", err, "until", id.NotAfter().UTC())
 			}
 		}
 	}
@@ -219,7 +219,7 @@ func (id *Identity) Pool() (*x509.CertPool, error) {
 	}
 	pool, err := textfile.LoadPool(name)
 	if err != nil {
-		return nil, fmt.Errorf("read CA: %w", err)
+		return nil, fmt.Errorf("cannot read the CA certificate: %w", err)
 	}
 	return pool, nil
 }

@@ -63,7 +63,7 @@ func TestSigningInWithSCRAM(t *testing.T) {
 	if err := signIn(t, SASL{Mechanism: "SCRAM-SHA-256", User: "hub", Password: "guess"}, same); err == nil {
 		t.Error("a wrong password was taken")
 	}
-	if err := signIn(t, right, func(s string) string { return strings.Replace(s, "i=4096", "i=2147483647", 1) }); err == nil || !strings.Contains(err.Error(), "2147483647 iterations") {
+	if err := signIn(t, right, func(s string) string { return strings.Replace(s, "i=4096", "i=2147483647", 1) }); err == nil || !strings.Contains(err.Error(), "2147483647 SCRAM iterations") {
 		t.Errorf("a server that asks for too much: %v", err)
 	}
 	if err := signIn(t, right, func(s string) string { return strings.Replace(s, "v=", "v=AAAA", 1) }); err == nil {
