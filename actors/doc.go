@@ -1,19 +1,22 @@
-// Package actors starts a node from its parts and hosts the device actors. The API and the
-// protocols call its [Node].
+// Package actors assembles the stateful parts of a node and hosts the device actors. The API
+// and the device protocols call its [Node].
 //
-// The parts are packages of their own, each with its state, and below one another in this
-// order:
+// Each part is a separate package with its own state. From the lowest layer to the highest:
 //
-//   - partition, with devices and pipelines: the cores, which are functions of the log;
-//   - host: runs the cores, which includes recovery and commits; settings: the hub's
-//     settings; registry: sends requests to the cores of devices;
-//   - queries, streams, routing and fleet: queries over devices, pipelines, message routing,
-//     and jobs and configurations. None of them imports another.
+//   - partition, with its subpackages devices and pipelines, contains the cores. A core is a
+//     deterministic state machine that processes one partition of the log.
+//   - host runs the cores, including their recovery and commits. settings holds the hub's
+//     settings. registry sends requests to the devices cores.
+//   - queries runs device queries, streams runs pipelines, routing routes messages, and fleet
+//     runs jobs and configurations. These four packages do not import each other.
 //
-// A device actor is virtual: made by the first message for its device, passivated when
-// idle. It holds the live session and nothing that can't be rebuilt.
+// A device actor is virtual: the first message for a device creates its actor, and an idle
+// actor is stopped (passivated). The actor holds the device's live session, and no state that
+// cannot be rebuilt.
 //
-// Guarantees: an acknowledgement to a device follows that of the log; every queue is
-// bounded and answers device.ErrBusy or slows its source; a slow pipeline holds up no
-// device.
+// Guarantees:
+//
+//   - A device receives an acknowledgement only after the log has acknowledged its message.
+//   - Every queue is bounded. A full queue returns device.ErrBusy or slows down its sender.
+//   - A slow pipeline never delays a device.
 package actors

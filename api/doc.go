@@ -1,15 +1,18 @@
-// Package api is how services and operators reach the hub over HTTP.
+// Package api implements the HTTP APIs for back-end services and operators.
 //
-// Service answers the REST interface that Azure's service SDKs speak
-// (azure-iot-wire 5): registry and twins, with SAS tokens of shared access
-// policies. Admin answers the node's own interface under /api/v1 with a bearer
-// token or a session of the console (docs/reference/admin-api.md), and the open probes /livez, /readyz,
-// /healthz and /metrics. A new route of it goes into the table of admin_routes.go
-// and into the part of openapi that describes its area.
+// [Service] implements the REST API that Azure's service SDKs use (azure-iot-wire 5), including
+// the identity registry and device twins. Clients authenticate with the SAS token of a shared
+// access policy.
 //
-// The package knows the hub only through the interfaces that it declares. Every
-// error becomes a status, a number and a body in one table (errors.go). Bodies
-// are bounded before they are parsed; time-outs belong to the http.Server that
-// its owner runs. It never logs a secret, a body or a token, and it is the only
-// place where keys are opened for a reader who may see them.
+// [Admin] implements the admin API under /api/v1 (docs/reference/admin-api.md). Clients
+// authenticate with a bearer token or a console session. Admin also serves /livez, /readyz,
+// /healthz and /metrics without authentication. To add a route, add it to the table in
+// admin_routes.go and to the matching file in the openapi directory.
+//
+// The package accesses the hub only through interfaces that it declares. One table in errors.go
+// maps every error to an HTTP status, an error code and a body. The size of a request body is
+// limited before the body is parsed. The caller sets timeouts on its own http.Server.
+//
+// The package never logs a secret, a body or a token. It is the only package that decrypts keys
+// to return them to an authorized client.
 package api

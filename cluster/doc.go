@@ -1,37 +1,39 @@
-// Package cluster holds the device actors of a process. Which process has a device, and how
-// messages come there from others, is told by packages actors and cluster/peers.
+// Package cluster manages the device actors of one process. Packages actors and cluster/peers
+// determine which process owns a device, and deliver messages between processes.
 //
-// Nouns:
+// Main concepts:
 //
-//   - device actor: a virtual actor. It needs no creation: the first message
-//     activates it, and it is passivated when nobody has asked for it for a while.
-//   - partition: devices belong to one, and move with it. Which one the caller says; this
-//     package never hashes a device id.
+//   - A device actor is a virtual actor, so callers never create it. The first message
+//     activates the actor, and the actor is stopped (passivated) after it has been idle for a
+//     while.
+//   - Each device belongs to a partition, and moves with that partition. The caller specifies
+//     the partition, because this package never hashes a device ID.
 //
 // Guarantees:
 //
-//   - At most one activation of a device exists in a process at any time, also while
-//     one is being passivated and the next message is already there.
-//   - Messages of one goroutine to one device arrive in the order sent. None is
-//     lost to passivation: those that come too late for an activation are held
-//     for the next one, in a bounded queue.
-//   - Request ends: with the answer, with the actor's end, or with its context.
-//   - Everything is bounded; what is over a bound is refused with ErrBusy and counted.
-//   - A device actor that panics is stopped, never restarted in place: its next
-//     message finds a fresh one, rebuilt from the log.
-//   - It opens no port and starts one goroutine, the sweep for idle actors; Stop ends it.
+//   - A process has at most one active actor per device, even if a message arrives while the
+//     actor is being passivated.
+//   - Messages from one goroutine to one device arrive in order. Passivation loses no messages:
+//     a message that arrives too late waits in a bounded queue for the next activation.
+//   - Request always returns: when the response arrives, the actor stops, or the context ends.
+//   - All queues and tables are bounded. Excess work is rejected with ErrBusy and counted.
+//   - A device actor that panics is stopped rather than restarted. The next message activates a
+//     new actor, whose state is rebuilt from the log.
+//   - The package opens no port. It starts one goroutine, which looks for idle actors until
+//     Stop is called.
 //
-// It never reads or writes a log or a store.
+// The package never reads or writes a log or a store.
 //
-// # Why protoactor's own Cluster is not started
+// # Why protoactor's Cluster is not used
 //
-// The package uses protoactor's actor system (mailboxes, supervision, process
-// registry) and keeps the table of activations itself. The library's
-// Cluster.StartMember always starts its gRPC remote, which listens on a TCP port
-// and panics when it can't, and then sleeps one second (two more at Shutdown); its
-// Request waits on a future that knows no context and retries after pauses counted
-// in nanoseconds; its placement actor loses the messages that are queued behind a
-// passivation; and its receive timeout changes the actor's state from the timer's
-// goroutine. Above all it places actors by membership, while a partition's owner is
-// whoever the log lets commit.
+// The package uses protoactor's actor system (mailboxes, supervision and the process registry),
+// but keeps its own table of active actors. The main reason is that protoactor's Cluster places
+// actors by membership, whereas the owner of a partition is the process that the log allows to
+// commit. The library's Cluster also has these problems:
+//
+//   - Cluster.StartMember always starts a gRPC server, and panics if it cannot listen on the
+//     TCP port. It then sleeps for one second, and Shutdown sleeps for two more.
+//   - Its Request ignores contexts, and pauses for only nanoseconds between retries.
+//   - Its placement actor loses messages that are queued behind a passivation.
+//   - Its receive timeout changes the actor's state from the timer's goroutine.
 package cluster

@@ -1,13 +1,13 @@
-// Package device holds the nouns of the device hub as values: device ids,
-// identities and their life (create, update, delete), the twin document with its
-// merge rules, and the names of device-log records.
+// Package device defines the value types of the device hub: device IDs, identities and their
+// lifecycle (create, update, delete), the device twin and its merge rules, and the names of the
+// records in the device log.
 //
-// It is pure: everything is a function of its arguments. Time, log positions and
-// sealed keys are passed in, so that two nodes that apply the same log reach the
-// same bytes. It never reads a clock, starts a goroutine, uses randomness, or
-// sees a key in clear: keys in an Identity are sealed bytes that it only carries.
+// All functions are pure. Callers pass in times, log positions and encrypted keys, so two nodes
+// that apply the same log produce the same bytes. The package never reads a clock, starts a
+// goroutine or uses randomness. It never sees a plaintext key, because an Identity holds its
+// keys only in encrypted (sealed) form.
 //
-// A Twin is a persistent tree: applying a patch replaces the path that changed
-// and leaves earlier copies of the Twin as they were, so a copy by assignment is
-// a snapshot that another goroutine may read.
+// A Twin is an immutable tree. Applying a patch replaces the nodes on the changed path, and
+// leaves earlier copies of the Twin unchanged. A copy made by assignment is therefore a
+// snapshot that another goroutine may read.
 package device

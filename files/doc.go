@@ -1,16 +1,23 @@
-// Package files keeps what devices upload, in the hub's own blob endpoint or in an account of a
-// blob service elsewhere.
+// Package files stores the files that devices upload, either in the hub's own blob endpoint or
+// in an external storage account.
 //
-// The way of a file: a device asks the hub where to put one, and gets an address that is signed
-// for this file and an hour ([Files.GrantUpload]). It sends the file in Azure's blob protocol,
-// in blocks if it is large. Package rest answers on the HTTPS port, package sas verifies the
-// signature, and package store puts the blocks on the disk and makes them a file when their list
-// comes. Then the device tells the hub, which looks at the file ([Files.Stat]) and queues a
-// notice for services. With an account elsewhere the hub only signs, and asks for the size
-// (package account).
+// An upload takes three steps:
 //
-// [Containers] are for jobs that read and write blobs by the address of their container.
+//  1. The device requests an upload URL. [Files.GrantUpload] returns a signed URL that is valid
+//     for that file for one hour.
+//  2. The device sends the file with Azure's blob protocol, in blocks if the file is large.
+//     Package rest serves the requests on the HTTPS port, and package sas verifies the
+//     signature. Package store writes the blocks to disk, and joins them when the block list
+//     arrives.
+//  3. The device reports that the upload is complete. The hub checks the file ([Files.Stat])
+//     and queues a notification for back-end services.
 //
-// Nothing here knows devices: a file's name begins with the id of the one that sent it, and the
-// hub says whether that device's address is still valid ([Options.CheckBinding]).
+// With an external account, the hub only signs the URL and requests the file's size (package
+// account).
+//
+// [Containers] lets jobs read and write blobs, given the URL of their container.
+//
+// The package knows nothing about devices, except that each file name starts with the ID of the
+// device that uploaded it. The hub reports whether a device's upload URL is still valid through
+// [Options.CheckBinding].
 package files

@@ -1,18 +1,21 @@
-// Package hub puts a node together: the log, the actors, the listeners of devices, the
-// REST interfaces, and the directory that all of it lives in.
+// Package hub assembles and runs a node. It connects the log, the actors, the device listeners
+// and the HTTP APIs, and manages the node's data directory.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - A data directory belongs to one process at a time, which holds its lock. It has the
-//     hub's keys, the certificates, the stores and, without Kafka, the log.
-//   - The binder takes all ports before anything else begins, so that a port in use is
-//     found at once.
-//   - An [Env] is what a node needs that can be wrong with a machine. [Serve] makes it and
-//     then has [Run] work.
-//   - run.json is written when every listener is served: by it commands find the node.
-//   - The guard of the memory holds back pipelines and new connections before the node
-//     takes more than its budget.
+//   - The data directory holds the hub's keys, the certificates, the state stores and, unless
+//     the hub uses Kafka, the embedded log. One process at a time holds the lock on the
+//     directory.
+//   - The binder opens all ports before anything else starts, so a port conflict is reported
+//     immediately.
+//   - An [Env] holds the data directory, keys, certificates and listeners. [Serve] prepares the
+//     Env, which reveals any problem with the machine or the configuration, and then calls
+//     [Run].
+//   - The node writes run.json after all listeners are ready. Commands read this file to find
+//     the node.
+//   - The memory guard holds back pipelines and new connections before the node exceeds its
+//     memory budget.
 //
-// The actors satisfy most interfaces of package api themselves; adapters here do so for the
-// rest. Commands and their flags are not here.
+// The actors implement most of the interfaces of package api directly, and this package has
+// adapters for the rest. Commands and their flags are in cmd/gemello.
 package hub

@@ -1,6 +1,7 @@
-// Command packaging builds what a release consists of: for each system an archive
-// and a list of the modules in the binary (CycloneDX), for Linux a .deb and an .rpm
-// as well, and the checksums of all. make package runs it.
+// Command packaging builds the files of a release: an archive and a CycloneDX list of Go
+// modules for each system, .deb and .rpm packages for Linux, and checksums of all these files.
+// Run it with make package.
 //
-// The same commit and the same Go give the same bytes. It needs no program but Go.
+// Builds are reproducible: the same commit and Go version produce the same bytes. The command
+// needs no tools other than Go.
 package main

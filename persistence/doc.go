@@ -1,63 +1,71 @@
-// Package persistence states the durability contract that the packages below
-// it keep: eventlog (the Kafka-compatible log as the hub sees it), broker (the
-// embedded log, which speaks Kafka's protocol) and store (the partition state on
-// Pebble). It has no code. Beside them backup has the file format of a hub's backup,
-// disk knows the room on the disk, and pace keeps the background work of the two
-// databases from holding up everybody else.
+// Package persistence contains no code. It documents the durability guarantees that these
+// subpackages provide together:
 //
-// # Nouns
+//   - eventlog is the hub's client for the Kafka-compatible log.
+//   - broker is the embedded log, which implements the Kafka protocol.
+//   - store keeps the state of each partition in Pebble.
 //
-//   - The log: topics with partitions of records. The device log is the input
-//     of the hub; it is only ever written outside transactions.
-//   - A core: the pure state machine that reads exactly one input partition.
-//   - A term: one life of one transactional id. A core works in one term at a
-//     time; beginning a term fences all earlier ones.
-//   - A commit: one Kafka transaction of a term. It holds all that the core
-//     has to say about a stretch of input: outputs, changelog, journal, and
-//     the checkpoint that names the input offset, the clocks, and the journal
-//     and outbox positions they belong to.
-//   - The journal: what is not in the input and still matters (ticks of the
-//     idle clock, arrival stamps, changes of plan and settings, suspensions),
-//     each entry with the input offset before which it applies.
-//   - The store: a copy of the core's state on local disk, with the input
-//     offset up to which it is applied.
+// Three more subpackages support them. Package backup defines the backup file format, package
+// disk monitors free disk space, and package pace keeps background database work from delaying
+// requests.
 //
-// # What is atomic with what
+// # Terms
 //
-// The records of one commit become visible together or never. The store moves
-// from one applied offset to the next in one step, together with all state
-// that belongs to it. The commit and the store's step are not atomic with each
-// other, and need not be: the commit comes first, and the store only ever
-// takes a state that a commit has already covered. Local state is therefore
-// equal to the log or behind it, never ahead.
+//   - The log consists of topics, which are divided into partitions of records. The device log
+//     is the hub's input topic, and is never written inside a transaction.
+//   - A core is a deterministic state machine that reads exactly one input partition.
+//   - A term is the lifetime of one producer for a core's transactional ID. A core has one term
+//     at a time, and starting a term fences all earlier terms.
+//   - A commit is one Kafka transaction within a term. It contains everything that the core
+//     produced for a range of input: output records, changelog records, journal entries and a
+//     checkpoint. The checkpoint holds the matching input offset, clocks, journal position and
+//     outbox position.
+//   - The journal records everything besides the input that affects a core: idle clock ticks,
+//     arrival timestamps, changes of plans and settings, and suspensions. Each entry stores the
+//     input offset before which it applies.
+//   - The store is a copy of the core's state on local disk, together with the input offset up
+//     to which that state is applied.
 //
-// # What is acknowledged when
+// # Atomicity
 //
-// A device gets its acknowledgement after the log has acknowledged the record
-// with acks=all. An answer that depends on the log prefix alone is given when
-// the record is applied; one that depends on the journal or on ticks is given
-// after the commit that holds them. Results leave only through a commit.
+// The records of one commit become visible together or not at all. The store moves from one
+// applied offset to the next in one atomic step, together with all state for that offset.
 //
-// # What is replayed
+// The commit and the store update are not atomic with each other, and do not need to be. The
+// commit happens first, and the store only receives state that a commit already covers. The
+// local state is therefore never ahead of the log.
 //
-// After a crash a new term reads the newest checkpoint of the core, opens the
-// store, and replays the input from the store's applied offset to the
-// checkpoint's, journal entries at their positions, effects suppressed. State
-// is a function of input and journal, so the replay ends in the state that the
-// commit was made from. Losing the store costs time, not data.
+// # Acknowledgements
 //
-// # What a crash may repeat, and what it may not
+// A device receives its acknowledgement after the log has acknowledged the record with
+// acks=all. A reply that depends only on the records so far is sent when the record is applied.
+// A reply that depends on the journal or on clock ticks is sent after the commit that contains
+// them. Results are written only as part of a commit.
 //
-// A device that got no acknowledgement sends again: its message may be in the
-// device log twice. Input after the last checkpoint is processed again, but
-// whatever its first processing wrote was part of a transaction that is
-// aborted, so no reader that reads committed sees a result twice. A commit
-// whose outcome is not known ends the term; the next term learns the outcome
-// from the checkpoint, never by trying again.
+// # Recovery
 //
-// # What is never done
+// After a crash, a new term reads the core's newest checkpoint and opens the store. It replays
+// the input from the store's applied offset to the checkpoint's offset, applies journal entries
+// at their positions, and discards the effects. The state depends only on the input and the
+// journal, so the replay reproduces the state at the time of the commit. Losing the store costs
+// time, but no data.
 //
-// No commit after a produce error. No write to the store by a term that was
-// fenced. No consumer-group offset is ever read back as the truth; they are
-// written for the ecosystem's lag tools alone.
+// # Duplicates
+//
+// A device that receives no acknowledgement resends its message, so the device log may contain
+// the message twice.
+//
+// Input after the last checkpoint is processed again after a crash. The output of the first
+// attempt belongs to an aborted transaction, so a read_committed consumer never sees a result
+// twice.
+//
+// If the outcome of a commit is unknown, the term ends. The next term learns the outcome from
+// the checkpoint, and never retries the commit.
+//
+// # Prohibited operations
+//
+//   - A term never commits after a produce error.
+//   - A fenced term never writes to the store.
+//   - The hub never reads its position from consumer group offsets. It writes those offsets
+//     only for external lag monitoring tools.
 package persistence

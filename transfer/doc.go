@@ -1,16 +1,19 @@
-// Package transfer runs jobs that import devices from blobs or export them to some
-// (azure-iot-wire 5.7). The lines are those of api.Mover, which the admin API has as well.
+// Package transfer runs the jobs that import devices from blobs and export devices to blobs
+// (azure-iot-wire 5.7). The blobs use the line format of api.Mover, which the admin API also
+// uses.
 //
-//   - A job is an import or an export. The hub has one at a time.
-//   - [Containers] are where its blobs are.
-//   - A run is the work of one process on a job. After a crash, or when another process has
-//     taken over, there is another run, which goes on from what the job's record says.
+// Main concepts:
+//
+//   - A job is an import or an export. A hub runs one such job at a time.
+//   - [Containers] provides access to the job's blobs.
+//   - A run is the work of one process on a job. After a crash or a takeover by another
+//     process, a new run continues from the progress that is stored in the job's record.
 //
 // Guarantees:
 //
-//   - A job that was created ends, whatever happens to the nodes, unless it is cancelled.
-//   - An export is in its blob whole or not at all.
-//   - An import that was interrupted ends with the same devices as one that was not, provided
-//     that nobody else changes them meanwhile.
-//   - Memory depends on the length of lines, not on their number.
+//   - A job eventually finishes even if nodes fail, unless it is canceled.
+//   - An export blob is written completely or not at all.
+//   - An interrupted import produces the same devices as an uninterrupted import, provided that
+//     nothing else changes those devices in the meantime.
+//   - Memory use depends on the length of the lines, not on the number of lines.
 package transfer

@@ -1,19 +1,23 @@
-// Package windows is the event-time half of the stream processor: values, the
-// clock of a partition, window arithmetic, mergeable aggregates, and the
-// operator that keeps windows and closes them by watermark.
+// Package windows implements the event-time part of the stream processor: values, the clock of
+// a partition, window arithmetic, mergeable aggregates, and the operator that closes windows as
+// the watermark advances. Package windows/sql compiles queries into plans for this package.
 //
-// The nouns: a Tick is an instant; a Timeline applies the late, out-of-order
-// and early policies of a Policy and keeps the watermark; a Window cuts the
-// timeline into slices; an Operator holds, for each slice and group key, the
-// partials of the aggregates, and merges slices into a Result when the
-// watermark passes a window. A record touches one slice, however many windows
-// hold it.
+// Main types:
 //
-// Rows depend on the calls alone: not on memory, on saves and loads, on the
-// order in maps, or on what else the process did. The order in which partials
-// are merged follows from a window's end, so sums of floats repeat to the last
-// bit wherever a recovery began.
+//   - A [Tick] is a point in time.
+//   - A [Timeline] applies the rules of a [Policy] to late, out-of-order and early records, and
+//     tracks the watermark.
+//   - A [Window] divides time into slices that do not overlap. Each record updates one slice,
+//     however many windows contain the record.
+//   - An [Operator] holds the partial aggregates for each slice and group key. When the
+//     watermark passes the end of a window, the Operator merges that window's slices into a
+//     [Result].
 //
-// The package never reads a clock, starts a goroutine or uses randomness, and
-// reaches storage only through the interfaces it declares.
+// Rows depend only on the sequence of calls. They do not depend on the available memory, on
+// saving and loading, on map iteration order, or on other activity in the process. A window's
+// end time determines the order in which its partial aggregates are merged, so floating-point
+// sums are identical bit for bit after any recovery.
+//
+// The package never reads a clock, starts a goroutine or uses randomness. It accesses storage
+// only through interfaces that it declares.
 package windows

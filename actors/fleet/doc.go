@@ -1,13 +1,16 @@
-// Package fleet changes many devices: once, by a job ([JobRunner]), or for as long as a
-// configuration applies to them ([Configurator]).
+// Package fleet changes many devices at once. A [JobRunner] runs jobs, which apply a change one
+// time. A [Configurator] applies each configuration for as long as it targets a device.
 //
-// Each process works for the partitions whose cores it has: on their configurations, and on
-// the jobs whose own records they hold. Jobs change devices of all partitions.
+// Each process applies configurations to the partitions that it owns, and runs the jobs whose
+// job records are in those partitions. A job can change devices in any partition.
 //
-// The cores of devices keep the jobs and the result of each device, from records of the
-// device log. The runners hold no state of their own that matters: after a crash another
-// process continues from what the cores have. A twin is changed exactly once, since the
-// core ignores a step that it has seen. A method is called at most once: when a crash, or
-// the move of a partition, leaves it open whether a device has run it, the job reports
-// that and does not call again.
+// The devices cores store each job and its per-device results, based on records in the device
+// log. The runners keep no durable state, so after a crash another process continues from the
+// state in the cores.
+//
+// Guarantees:
+//
+//   - A job updates each twin exactly once, because the core ignores duplicate job steps.
+//   - A job calls a direct method at most once per device. If a crash or a partition move
+//     leaves the outcome of a call unknown, the job reports this and does not retry the call.
 package fleet

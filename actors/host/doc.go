@@ -1,20 +1,24 @@
-// Package host keeps a partition's core alive: it fences who had it before, brings it
-// back from the log, feeds it, commits what it says, and hands it on.
+// Package host runs the cores of partitions. For each core, it fences the previous owner,
+// recovers the state from the log, supplies input records, commits the output, and hands the
+// core over to the next owner.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - A [Core] is a function of its input, without clock or I/O. There are two kinds,
-//     of devices and of pipelines; what differs between them is in [Hooks].
-//   - A [Host] owns one core on one goroutine, and lives one term after the other.
-//   - A term begins by fencing any earlier owner and ends with the first error whose
-//     outcome can't be known. Its type has the steps and what holds after each.
-//   - A [Feed] is the one consumer that all cores of a kind share. It hands batches to
-//     bounded queues and pauses the partitions of slow cores.
-//   - A [Group] runs the hosts of a node and holds what they share.
+//   - A [Core] is a deterministic state machine without a clock or I/O. There are devices cores
+//     and pipelines cores. [Hooks] holds the behavior that differs between the two kinds.
+//   - A [Host] runs one core on one goroutine, in a sequence of terms.
+//   - A term starts by fencing any previous owner, so that the previous owner cannot commit. It
+//     ends at the first error whose outcome is unknown. The comment on the term type lists the
+//     steps and their invariants.
+//   - A [Feed] is the log consumer that all cores of one kind share. It puts record batches
+//     into bounded queues, and pauses the partitions of slow cores.
+//   - A [Group] runs all hosts of a node and holds their shared resources.
 //
-// Guarantees: results leave only through the transaction that notes how far the input
-// was read; a store is never ahead of the log; a request runs once, or never after its
-// caller has gone on.
+// Guarantees:
 //
-// The package never looks into a record and does not know what its cores do.
+//   - Results are written only in the transaction that also records the input position.
+//   - A core's local store is never ahead of the log.
+//   - A request runs at most once, and never after its caller has stopped waiting.
+//
+// The package does not inspect records, and does not depend on what a core does with them.
 package host

@@ -1,24 +1,24 @@
-// Package partition has what the two deterministic cores of a partition share:
-// package devices keeps identities and twins, package pipelines the windows of
-// every query over one source. Neither knows the other.
+// Package partition contains the types that the two cores of a partition share. A core is a
+// deterministic state machine. The core in package devices manages identities and twins. The
+// core in package pipelines manages the windows of all queries over one source. Neither package
+// imports the other.
 //
-// Nouns:
+// Main concepts:
 //
-//   - A record, a tick or a change of plans goes in; state changes and
-//     [Effects] come out. Effects are what the host puts into one Kafka
-//     transaction (outputs, journal) and what it sends when the record is
-//     applied (replies).
-//   - The position of a core is the offset of the next record that it reads.
-//   - The journal holds all that is not in the log and still matters, each
-//     entry with the position that it applies before.
+//   - The input of a core is a record, a clock tick or a change of query plans. The output is
+//     state changes and [Effects].
+//   - Effects contain the output records and journal entries that the host writes in one Kafka
+//     transaction, and the replies that the host sends as soon as the record is applied.
+//   - The position of a core is the offset of the next record that the core will read.
+//   - The journal records every input that is not a record of the log. Each entry stores the
+//     position before which it applies.
 //
-// Guarantees: state is a function of the records in offset order and the
-// journal. A core never sees when a commit or a flush happened, so replaying
-// from any saved state gives the same state and the same outputs, byte for
-// byte.
+// The state of a core depends only on the records, in offset order, and on the journal. A core
+// cannot observe when a commit or a flush happens. A replay from any saved state therefore
+// produces the same state and the same output, byte for byte.
 //
-// A core never reads a clock, starts a goroutine, or calls the log or a store;
-// it reads saved state through [windows.State] and writes it through
-// [windows.Batch] when the host says that nothing is applied beyond the
-// committed point. It is owned by one goroutine.
+// A core never reads a clock, starts a goroutine, or calls the log or a store directly. It
+// reads saved state through [windows.State]. It writes state through [windows.Batch], and only
+// when the host signals that everything applied so far is committed. A core must be used by
+// only one goroutine.
 package partition

@@ -1,25 +1,29 @@
-// Package placement decides which process of a hub should run the cores of a partition,
-// and when it may take them.
+// Package placement decides which process of a hub should run the cores of each partition, and
+// when that process may take over.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - A [Member] is a live process, as far as this one can tell.
-//   - The owner of a partition is the process that wrote its newest committed checkpoint.
-//     That is a fact of the log and the same for everybody.
-//   - The home of a partition is the process that should own it ([Assign]), and its heirs
-//     keep its copies. Both follow from the owners and from the names and weights of the
-//     nodes ([Rank]).
-//   - A [Report] tells through the log whom a process reaches. When not all reach each
-//     other, one group goes on ([Winners]) and the other processes step aside.
-//   - A legacy process is of a build that publishes no reports.
-//   - A [Table] is what this process knows of all that. From it follow the steps that are
-//     due ([Table.Steps]).
+//   - A [Member] is a process that this process considers alive.
+//   - The owner of a partition is the process that wrote its newest committed checkpoint. All
+//     processes read this from the log, so they agree on the owner.
+//   - The home of a partition is the process that should own it ([Assign]). Its heirs are the
+//     processes that keep its standby copies. Both are computed from the current owners and
+//     from the names and weights of the nodes ([Rank]).
+//   - A [Report] lists the peers that a process can reach, and is published through the log. If
+//     not all processes can reach each other, one group continues ([Winners]) and the other
+//     processes release their partitions.
+//   - A legacy process runs an older build that publishes no reports.
+//   - A [Table] holds this process's view of the members, owners and reports. [Table.Steps]
+//     returns the actions that are due.
 //
-// Guarantees: a partition whose owner commits is left alone, unless the owner releases it;
-// one without an owner is taken by somebody, whoever else is cut off. Two processes may
-// try at the same time. That costs a moment and nothing else, since only one of them can
-// commit: safety rests on fenced transactions alone.
+// Guarantees:
 //
-// The package reads no clock: time is an argument, and counts from any moment on a clock
-// that is never set.
+//   - No process takes a partition whose owner still commits, unless the owner releases it.
+//   - Some process takes every partition that has no owner, even if other processes are cut
+//     off.
+//   - If two processes try to take the same partition, the only cost is a short delay, because
+//     only one of them can commit. Safety depends only on fenced transactions.
+//
+// The package never reads a clock. Callers pass the time from a monotonic clock, which may have
+// any origin.
 package placement

@@ -1,14 +1,19 @@
-// Package queries runs queries over all devices.
+// Package queries runs device queries across all partitions.
 //
-//   - [Queries] returns the result a page at a time. It scans the partitions in slices that
-//     block a core for a moment each, by an index where one fits.
-//   - [Live] keeps the results of live queries up to date: their readers get an event for
-//     each row that is added, changed or removed. A core only collects which documents have
-//     changed; other goroutines evaluate them, in the process that has the core.
-//   - [Indexer] reconciles the indexes of the partitions of this process with the settings,
-//     and creates indexes for frequent queries by itself.
+// Main types:
 //
-// Guarantees: a query blocks a core for no longer than a slice; an index changes how fast a
-// result comes and never what it is; the reader of a live query misses no change, or gets
-// an event that says so.
+//   - [Queries] returns results one page at a time. It scans each partition in short steps, and
+//     uses an index if a suitable index exists.
+//   - [Live] keeps the results of live queries up to date. Readers receive an event for each
+//     added, changed or removed row. A core only collects the changed documents, and other
+//     goroutines in the same process evaluate them.
+//   - [Indexer] keeps the indexes of this process's partitions in sync with the settings, and
+//     automatically creates indexes for frequent queries.
+//
+// Guarantees:
+//
+//   - A query blocks a core for at most one scan step at a time.
+//   - An index affects the speed of a query, but never its result.
+//   - The reader of a live query receives every change, or an event that reports missed
+//     changes.
 package queries

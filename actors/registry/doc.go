@@ -1,19 +1,22 @@
-// Package registry sends requests to the cores of devices. All other packages change and
-// read devices through it.
+// Package registry sends requests to the devices cores. All other packages read and change
+// devices through this package.
 //
-// A change goes this way:
+// A change takes three steps:
 //
-//  1. It becomes a control record of the device log, under the device's id ([Registry.Submit]).
-//  2. The core of the partition applies it in the order of the log and makes a reply.
-//  3. The reply goes to the caller that waits for it, in the process that appended the record.
+//  1. [Registry.Submit] appends a control record to the device log, with the device ID as its
+//     key.
+//  2. The partition's core applies the record in log order and produces a reply.
+//  3. The reply is delivered to the waiting caller, in the process that appended the record.
 //
-// A read goes to the core directly ([Registry.Read]) and runs between two records. It
-// notes the log position that it reflects.
+// A read ([Registry.Read]) goes directly to the core and runs between two records. The result
+// includes the log position that it reflects.
 //
-// Guarantees: after the reply to a change, every read sees the change; a caller without a
-// reply in time gets an error that says that the change may still be made; every request
-// has a time-out.
+// Guarantees:
 //
-// The package keeps no state of devices. It calls other packages only through [Router],
-// [Watcher] and a function for notices.
+//   - After a caller receives the reply to a change, every read sees that change.
+//   - Every request has a timeout. If a change times out, the error states that the change may
+//     still be applied.
+//
+// The package holds no device state. It calls back into other packages only through [Router],
+// [Watcher] and a notification function.
 package registry

@@ -1,11 +1,14 @@
-// Package routing decides where messages of devices go, and posts messages to webhooks.
+// Package routing decides which endpoints receive each device message, and posts messages to
+// webhooks.
 //
-// The routing plan follows from the settings. Each core of devices switches to a new plan at
-// one position of its log, so a message is routed once and by one plan, also in a replay.
-// Messages for a topic are part of the core's commit. Each webhook has a topic of its own,
-// from which the node that runs the core posts: in order, at least once, and with a dead
-// letter for each message that the receiver does not accept.
+// The routing plan is derived from the hub's settings. Each devices core switches to a new plan
+// at a specific log position, so each message is routed once and by a single plan, even during
+// a replay.
 //
-// An endpoint whose topic refuses records is suspended. Other endpoints, and the devices,
-// are not affected.
+// Messages for a topic endpoint are written as part of the core's commit. Each webhook has its
+// own topic, and the node that runs the core posts the messages from that topic in order and at
+// least once. A message that the receiver does not accept becomes a dead letter.
+//
+// If an endpoint's topic rejects records, that endpoint is suspended. Devices and other
+// endpoints are not affected.
 package routing

@@ -1,15 +1,18 @@
-// Package settings is a node's copy of the hub's settings topic (docs/internals/formats/settings.md):
-// pipelines, routing, configurations, indexes, policies and IP filters, each under a key of
-// its own, and where processes of the hub can be reached.
+// Package settings maintains a node's copy of the hub's settings topic
+// (docs/internals/formats/settings.md). The topic stores pipelines, routes, configurations,
+// indexes, policies, IP filters and the addresses of the hub's processes, each under its own
+// key.
 //
 // Guarantees:
 //
-//   - Every node applies the records of the topic in their order, so all nodes end up with
-//     the same values, and a version means the same on all of them.
-//   - [Settings.Transact] is the one way to change them: no change is lost, whichever nodes
-//     make some at the same time. It returns when this node has applied the change.
-//   - A change that has an audit record is made after that is durable in the device log.
+//   - Every node applies the topic's records in order, so all nodes reach the same values, and
+//     a version number refers to the same settings on every node.
+//   - [Settings.Transact] is the only way to change settings. No change is lost, even if
+//     several nodes make changes concurrently. Transact returns after this node has applied the
+//     change.
+//   - If a change has an audit record, that record is durable in the device log before the
+//     change is made.
 //
-// Values are bytes for this package, except those that several other packages read:
-// pipelines, configurations and members.
+// The package treats values as opaque bytes, except for the values that several other packages
+// read: pipelines, configurations and members.
 package settings

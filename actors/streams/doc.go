@@ -1,9 +1,10 @@
-// Package streams runs the pipelines of the settings.
+// Package streams runs the pipelines that are defined in the hub's settings.
 //
-// All pipelines over one topic share a core for each of its partitions, so a record is
-// read once. When a pipeline changes, the core switches to the new plan at one position,
-// which is journaled so that a replay switches there as well; the other pipelines continue.
-// A pipeline that can't run is listed with the cause and does not affect the others. While
-// the log can't be reached, or a topic is missing, running pipelines keep their open
-// windows.
+// All pipelines that read the same topic share one core per partition, so each record is read
+// only once. When a pipeline changes, the core switches to the new plan at a specific position,
+// and the other pipelines continue. The journal records that position, so a replay switches at
+// the same record.
+//
+// A pipeline that cannot run is listed with the reason, and does not affect other pipelines.
+// Running pipelines keep their open windows while the log is unreachable or a topic is missing.
 package streams

@@ -1,11 +1,11 @@
-// Package wire puts messages between actors into bytes and back, so that the two may be
-// in processes of different versions.
+// Package wire encodes and decodes the messages that actors exchange. The sender and the
+// receiver may run different versions of gemello.
 //
-// A message is plain data: all that there is to it lies in exported fields. Its type is
-// registered under a name that never changes; fields are known by their names. So a
-// process ignores fields that it does not know, and finds those that are missing empty:
-// a new version may add fields and types, and gives neither a new meaning.
+// A message is plain data, and all of its content must be in exported fields. Each message type
+// is registered under a name that never changes, and fields are identified by name. A decoder
+// ignores unknown fields and leaves missing fields empty. A new version may therefore add
+// fields and types, but must not change the meaning of existing fields or types.
 //
-// Test builds send messages of one process through here as well: what is local to a
-// process does not come out again.
+// Test builds also encode and decode messages within a single process. Process-local data does
+// not survive the round trip, so tests detect code that depends on it.
 package wire

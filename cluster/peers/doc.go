@@ -1,34 +1,35 @@
-// Package peers knows the other live processes of a hub and carries messages
-// between them.
+// Package peers tracks the live processes of a hub and carries messages between them.
 //
-// Nouns:
+// Main concepts:
 //
-//   - process: one run of a node, with a name that no other run ever has. A node
-//     that starts again is another process, also at the same address.
-//   - member: a live process as the others see it. All members together, this
-//     process included, are the view.
-//   - link: what messages to another member travel on. There is one to each member
-//     of the view; it is up or down, and is made anew for as long as the member is
-//     in the view.
-//   - stranger: whoever knocks at one of the two ports without the key of the hub.
+//   - A process is one run of a node, and has a unique name. A restarted node is a new process,
+//     even at the same address.
+//   - A member is a process that the other processes consider alive. The view is the set of all
+//     members, including this process.
+//   - A link carries messages to another member. Each member in the view has one link, which is
+//     either up or down. A broken link reconnects for as long as the member stays in the view.
+//   - A stranger is a client that connects to either of the two cluster ports without the hub
+//     key.
 //
 // Guarantees:
 //
-//   - A member that leaves is out of the view at once, one that dies after 1 to 2
-//     seconds. Members that lost sight of each other find each other again within
-//     seconds after the network is whole.
-//   - Messages from one process are handled in the order sent, one at a time, each
-//     at most once. What Link reports is in order with them: up, messages, down.
-//   - A Request ends with the answer, with the link, or with its context. Its error
-//     says whether the message can have been handled: after ErrBusy and
-//     ErrUnreachable it was not, after ErrBroken nobody knows.
-//   - Nothing waits for a member that is slow, frozen or gone: what has no room is
-//     refused with ErrBusy, and a link that is silent for 3 seconds is broken.
-//   - Queues, buffers and connections are bounded, also towards strangers, who are
-//     dropped and counted.
-//   - Both ports speak with holders of the hub key alone. The keys in use derive from
-//     it and change every week; a clock that is wrong keeps nobody out.
+//   - A member that shuts down leaves the view immediately, and a member that dies leaves it
+//     after 1 to 2 seconds. Members find each other again within seconds after the network
+//     recovers.
+//   - Messages from one process are handled in order, one at a time, and at most once. Link
+//     events are ordered with the messages: up, then messages, then down.
+//   - Request returns when the response arrives, the link breaks, or the context ends. After
+//     ErrBusy or ErrUnreachable, the message was not handled. After ErrBroken, the outcome is
+//     unknown.
+//   - No call blocks on a slow, frozen or dead member. A message that does not fit in the queue
+//     is rejected with ErrBusy, and a link that is silent for 3 seconds is treated as broken.
+//   - Queues, buffers and connections are bounded. Connections from strangers are also bounded,
+//     and are dropped and counted.
+//   - Both ports accept only peers that have the hub key. The keys in use are derived from the
+//     hub key and rotate weekly. Clocks may differ by days, and a process that starts with a
+//     wrong clock adopts the key period of its peers while it is still alone.
 //
-// The package knows no device and no partition and decides nothing: a view is a
-// hint about who should try, and two processes may hold different ones.
+// The package knows nothing about devices or partitions, and makes no ownership decisions. A
+// view is only a hint about which process should try to take a partition, and two processes may
+// have different views.
 package peers

@@ -1,9 +1,10 @@
-// Package credential checks and makes the credentials of the device hub: keys,
-// SAS tokens, shared access policies, thumbprints of certificates, connection
-// strings, and the sealing of keys for topics and stores.
+// Package credential creates and verifies the hub's credentials: keys, SAS tokens, shared
+// access policies, certificate thumbprints and connection strings. It also encrypts (seals)
+// keys before they are written to topics and stores.
 //
-// It verifies and computes, nothing else: time, the sources of randomness, and
-// the hub key are passed in. A Key never shows in logs, formatted text or JSON;
-// Reveal is the only way to its text, so that a search for it finds every place
-// where a secret leaves the process.
+// The package only computes and verifies. Callers pass in the time, the source of randomness
+// and the hub key.
+//
+// A Key never appears in logs, formatted text or JSON. Reveal is the only way to get its text,
+// so a search for Reveal finds every place where a secret leaves the process.
 package credential

@@ -1,5 +1,7 @@
-// Package ipfilter decides by ordered rules which addresses may reach the hub.
-// The first rule whose network holds the address decides; an address that none
-// holds is accepted. It knows addresses of connections only: what a header says
-// of other addresses is never looked at.
+// Package ipfilter uses an ordered list of rules to decide which IP addresses may connect to
+// the hub. The first rule whose network contains the address applies. An address that matches
+// no rule is accepted.
+//
+// The filter checks only the address of the connection, and ignores addresses in request
+// headers.
 package ipfilter

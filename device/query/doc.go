@@ -1,19 +1,20 @@
-// Package query is the hub's query language: text to a checked tree, and the
-// tree's value over twins, modules, job rows and messages (azure-iot-wire 7, 8
-// and 9.2).
+// Package query implements the hub's query language (azure-iot-wire 7, 8 and 9.2). It parses
+// and validates query text, and evaluates the query against device twins, modules, job results
+// and messages.
 //
-// A Query is parsed once and may be used from many goroutines. It never builds
-// a document of what it reads: a Source resolves a path to a Value, and what
-// implements it walks the twin's own tree or a JSON text in place.
+// A Query is parsed once and is safe for concurrent use. Evaluation never builds a copy of the
+// document. Instead, a Source resolves each path to a Value by reading the twin's tree or the
+// JSON text in place.
 //
-// The logic has three values. A path that leads nowhere is undefined, and so is
-// a comparison of values of different types or of an object or array; AND and
-// OR are decided by what is defined where that suffices, and NOT keeps
-// undefined. A row passes when its condition is exactly true.
+// Conditions use three-valued logic: true, false and undefined. A missing path is undefined. A
+// comparison is undefined if the values have different types, or if either value is an object
+// or array. AND and OR have a defined result if the defined operands are enough to determine
+// it. NOT of undefined is undefined. A row matches only if its condition is true.
 //
-// Rows of one page are rendered by Row; aggregates are kept as Groups, whose
-// partial states merge, so that partitions can be counted apart.
+// Row renders the rows of a page. Groups holds aggregates as partial states that can be merged,
+// so each partition can be aggregated separately.
 //
-// The second dialect, ParseRoute, is that of message routing: without case
-// everywhere, with $body, $twin and the system properties of a message.
+// ParseRoute parses a second dialect, which is used for message routing. This dialect is
+// case-insensitive throughout, and supports $body, $twin and the system properties of a
+// message.
 package query

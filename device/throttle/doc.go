@@ -1,5 +1,7 @@
-// Package throttle counts what clients do against rates (azure-iot-wire 11). It
-// reads no clock: callers say what time it is. A bucket is one word and may be
-// used from many goroutines; the table of buckets by device is bounded, and
-// forgets only those that have nothing against their device.
+// Package throttle enforces rate limits on clients (azure-iot-wire 11). It never reads a clock,
+// so callers pass in the time.
+//
+// A bucket occupies one machine word and is safe for concurrent use. The table of per-device
+// buckets is bounded. It evicts only buckets that hold no recent usage, so an eviction never
+// lets a device exceed its rate.
 package throttle

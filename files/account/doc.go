@@ -1,7 +1,8 @@
-// Package account is a client of a blob service elsewhere: Azure Storage, Azurite, or the
+// Package account is a client for an external blob service: Azure Storage, Azurite, or the blob
 // endpoint of another hub.
 //
-// A [Container] reads and writes the blobs of one container, by a signature in its address or by
-// the account's key. It sends what the protocol of package rest has and nothing more. Requests
-// go to the host of the address alone: no redirect is followed.
+// A [Container] reads and writes the blobs of one container. It authenticates with a shared
+// access signature in the container's URL, or with the account key. It uses only the operations
+// that package rest also implements. It never follows redirects, so requests go only to the
+// host in the URL.
 package account

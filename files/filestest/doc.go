@@ -1,7 +1,8 @@
-// Package filestest lets the tests of the blob endpoint and of its client run on another service,
-// such as Azurite, to show that they expect what that does. Those that can't say why.
+// Package filestest runs the tests of the blob endpoint and its client against another blob
+// service, such as Azurite. This verifies that the tests expect the same behavior as that
+// service. A test that cannot run against another service states the reason.
+//
+// To start Azurite and run the tests:
 //
 //	test/clients/azurite.sh
-//
-// starts one and runs them.
 package filestest

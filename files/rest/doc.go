@@ -1,10 +1,13 @@
-// Package rest answers Azure's storage clients: the part of the blob service's protocol that
-// uploads, downloads, checkpoints of Event Hubs clients, and exports use.
+// Package rest serves Azure Storage clients. It implements the part of the blob service
+// protocol that is needed for uploads, downloads, exports and the checkpoints of Event Hubs
+// clients.
 //
-// The way of a request: [Handles] knows it by its signature; ServeHTTP reads what it names
-// (target.go), finds the operation (operations.go), verifies who may do it, and does it on a
-// store. Answers and errors have Azure's form, with the code in x-ms-error-code (errors.go).
+// [Handles] recognizes a blob request by its signature. ServeHTTP then parses the target
+// (target.go), selects the operation (operations.go), checks the client's permissions, and runs
+// the operation on a store. The store checks the conditions of a request atomically with the
+// change (conditions.go). Responses and errors use Azure's format, with the error code in
+// x-ms-error-code (errors.go).
 //
-// Left out, and refused by name: copies, leases, snapshots, tags, page and append blobs.
-// Conditions are checked by the store in the same step as the change (conditions.go).
+// Copies, leases, snapshots, tags, page blobs and append blobs are not supported. A request for
+// one of these features is rejected with an error that names the feature.
 package rest

@@ -1,9 +1,11 @@
-// Package sas signs and verifies what Azure's storage clients show to a blob endpoint.
+// Package sas creates and verifies the signatures that Azure Storage clients send to a blob
+// endpoint.
 //
-// Nouns: a [Key] is the name of an account with its secret. A [Grant] is what a shared access
-// signature permits: a service's is for one blob or container, an account's for all. Who has the
-// key itself signs each request with it (SharedKey).
+// A [Key] is an account name and its secret. A [Grant] describes what a shared access signature
+// (SAS) permits. A service SAS covers one blob or container, and an account SAS covers the
+// whole account. A client that has the account key signs each request with the key instead
+// (SharedKey).
 //
-// The strings that are signed are those of Azure's documentation, which differ by the version
-// that a signature names (text.go). Everything here is a pure function; the time is passed in.
+// The strings to sign follow Azure's documentation, and depend on the version in the signature
+// (text.go). All functions are pure, and callers pass in the time.
 package sas

@@ -1,20 +1,23 @@
-// Package store keeps blobs as files of a directory, so that people find what devices sent
-// without a program for it.
+// Package store stores blobs as ordinary files in a directory, so that users can read uploaded
+// files without a special tool.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - A container is a directory, and a [Ref] names a blob in it. The blob's name is its path:
-//     uploads/dev1/x/y.jpg. Bytes that some file system refuses are escaped in it, so no name
-//     leads out of the container (name.go).
-//   - [Properties] are what a blob has beside its content: entity tag, content type, metadata.
-//     They lie apart, under .gemello/blobs.
-//   - A [Part] is content that is on the disk and has no name yet. It becomes a blob or a block.
-//   - Blocks wait, uncommitted, until a list says which of them make the blob.
+//   - A container is a directory, and a [Ref] identifies a blob in it. The blob's name is its
+//     path, such as uploads/dev1/x/y.jpg. Bytes that are invalid on any supported file system
+//     are escaped, and no name can point outside the container (name.go).
+//   - [Properties] holds a blob's entity tag, content type and metadata. Properties are stored
+//     separately, under .gemello/blobs.
+//   - A [Part] is content that is on disk but has no name yet. It becomes a blob or a block.
+//   - Blocks stay uncommitted until a block list specifies which blocks form the blob.
 //
-// Guarantees: what a call has returned for is synced and survives a crash. A blob changes as a
-// whole, content and properties together (blob.go). A condition is checked in the same step as
-// the change that depends on it, also when several processes share the directory. Memory does
-// not grow with a file.
+// Guarantees:
 //
-// It knows no protocol and no credentials: package rest speaks to clients.
+//   - When a call returns successfully, its change is synced to disk and survives a crash.
+//   - A blob's content and properties change together, atomically (blob.go).
+//   - A condition is checked atomically with the change that depends on it, even if several
+//     processes share the directory.
+//   - Memory use does not depend on the size of a file.
+//
+// The package handles neither protocols nor credentials. Package rest serves clients.
 package store

@@ -1,12 +1,13 @@
-// Package config has the settings of a node: from text to checked values.
+// Package config parses and validates the configuration of a node.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - A key is a leaf of [Config], such as log.listen. It has one name in the file, as a
-//     flag and, in capitals, in the environment.
-//   - The origin of a value says where it was set, which every error begins with.
-//   - An [Error] is about one key: its value, what is allowed, and what to do. It counts
-//     as a mistake of the user's, as what [Usagef] makes does.
+//   - A key is a leaf field of [Config], such as log.listen. The same name is used in the
+//     configuration file, as a flag and, in upper case, as an environment variable.
+//   - The origin of a value is the place where the value was set. Every error starts with the
+//     origin.
+//   - An [Error] describes an invalid key: its value, the allowed values and the fix. Like the
+//     errors from [Usagef], it is treated as a usage error.
 //
-// Nothing here opens a port or changes a file.
+// The package never opens a port or changes a file.
 package config

@@ -1,9 +1,11 @@
-// Package figures keeps the last two days of a node's main figures in memory, so that
-// somebody without a Prometheus sees since when something is as it is.
+// Package figures keeps two days of history of a node's main metrics in memory, so that users
+// without Prometheus can see when a value changed.
 //
-// A Registry is the node's registry of metrics, of which it can read a few alone. A
-// Recorder reads them every 5 seconds and keeps a series of each figure: two hours by 5
-// seconds, two days by minutes. What grows is kept as a rate.
+// A Registry is the node's metrics registry, extended so that selected metrics can be read
+// without gathering all of them. A Recorder samples those metrics every 5 seconds. It keeps two
+// hours at 5-second resolution and two days at 1-minute resolution. Counters are stored as
+// rates.
 //
-// The memory is bounded whatever the number of pipelines: those that do most have series.
+// Memory use is bounded for any number of pipelines, because only the busiest pipelines have
+// their own series.
 package figures

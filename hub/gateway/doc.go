@@ -1,15 +1,16 @@
-// Package gateway says who may come in, and how much: it is the hub that the protocols
-// of devices talk to.
+// Package gateway authenticates, authorizes and rate-limits clients. It implements the hub
+// interfaces that the device protocols call.
 //
-// Nouns:
+// Main types:
 //
-//   - A [Hub] admits a client by its token or its certificate and gives it a link, by
-//     which it publishes, reads its twin and takes commands. What admitted it is looked
-//     at again when an identity, a policy or a CA changes, and cut when it no longer holds.
-//   - [Requests] are clients without a connection of their own, over HTTPS.
-//   - [Policies] are the shared keys of back ends. [DeviceCAs] are whose certificates
-//     devices may show.
-//   - A [Limiter] has the rates of the whole hub, of a device and of a connection.
+//   - A [Hub] authenticates a client by its token or certificate, and returns a link. The
+//     client uses the link to send telemetry, read its twin and receive cloud-to-device
+//     messages. When an identity, a policy or a CA changes, the Hub checks the credentials
+//     again and disconnects clients whose credentials have become invalid.
+//   - [Requests] serves HTTPS clients, which have no persistent connection.
+//   - [Policies] holds the shared access policies of back-end services.
+//   - [DeviceCAs] holds the certificate authorities that may sign device certificates.
+//   - A [Limiter] enforces the rate limits per hub, per device and per connection.
 //
-// It keeps no state of devices: that is the actors'.
+// The package holds no device state. That state belongs to package actors.
 package gateway

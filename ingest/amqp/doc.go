@@ -1,17 +1,22 @@
-// Package amqp is the AMQP side of the hub: links of devices, and of services that send to
-// them or read what they sent (azure-iot-wire 4). The protocol itself is in package peer, and
-// its bytes in codec.
+// Package amqp implements the hub's AMQP endpoints (azure-iot-wire 4). It serves devices, and
+// the back-end services that send messages to devices or read their telemetry. Package peer
+// implements the AMQP protocol itself, and package codec implements the encoding.
 //
-// A connection carries any number of devices. Each signs in by a token that it puts to $cbs, or
-// by the certificate of the connection, and becomes a session of the hub like one of MQTT:
-// it ends by itself, with its links, and the connection and the others go on. A new token
-// prolongs it.
+// One connection can carry any number of devices. Each device authenticates by sending a token
+// to $cbs, or with the connection's client certificate. The device then has a hub session, just
+// like an MQTT client. A new token extends the session. When a session ends, only its own links
+// close, and the connection and the other devices are not affected.
 //
-//	devices/ID/messages/events          telemetry, single or in batches
-//	devices/ID/messages/devicebound     commands
-//	devices/ID/methods/devicebound      methods, a link each way
-//	devices/ID/twin                     requests and answers, and desired properties as they change
+// Devices use these link addresses:
 //
-// Guarantees: a message is accepted after the device log has it, a batch after the log has all of
-// it; a command is locked only while its link has credit.
+//	devices/ID/messages/events          telemetry, as single messages or batches
+//	devices/ID/messages/devicebound     cloud-to-device messages
+//	devices/ID/methods/devicebound      direct methods, with one link per direction
+//	devices/ID/twin                     twin requests, responses and desired property updates
+//
+// Guarantees:
+//
+//   - A message is accepted only after it is stored in the device log. A batch is accepted only
+//     after all of its messages are stored.
+//   - A cloud-to-device message is locked for delivery only while its link has credit.
 package amqp

@@ -1,27 +1,27 @@
-// Package bridge takes telemetry from an MQTT broker that is there already.
+// Package bridge imports telemetry from an existing MQTT broker.
 //
-// Nouns:
+// Main concepts:
 //
-//   - broker: the foreign MQTT 5 server.
-//   - group: the name of a shared subscription. The broker gives each message to
-//     one member of the group, so that bridges of several nodes share the load.
-//   - template: says how a topic names a device, "plant/{deviceId}/data".
-//   - refusal: a message that can't become telemetry, with the reason.
+//   - The broker is the external MQTT 5 server.
+//   - The group is the name of a shared subscription. The broker delivers each message to one
+//     member of the group, so the bridges of several nodes share the load.
+//   - The template specifies where the device ID is in an MQTT topic, as in
+//     "plant/{deviceId}/data".
+//   - A refusal is a message that cannot be accepted as telemetry, together with the reason.
 //
 // Guarantees:
 //
-//   - A message of QoS 1 or 2 is acknowledged to the broker after the device log
-//     has acknowledged it, or after its refusal is kept (Options.DeadLetter). It
-//     is taken at least once: what a broken connection leaves without
-//     acknowledgement, the broker sends again. Messages of QoS 0 have only the
-//     connection's own reliability.
-//   - When the log can't take a message for now, the connection is closed and
-//     opened again after a growing pause: the broker keeps what it has not seen
-//     acknowledged and sends it in the old order.
-//   - At most Options.MaxInflight messages are between broker and log. A slow log
-//     slows the broker down.
-//   - The password file is read at each connection, and no password is logged.
+//   - The bridge acknowledges a QoS 1 or QoS 2 message only after the message is stored in the
+//     device log or as a dead letter (Options.DeadLetter). These messages are imported at least
+//     once, because the broker resends unacknowledged messages after a disconnect. QoS 0
+//     messages can be lost when the connection breaks.
+//   - If the log is temporarily unavailable, the bridge disconnects and reconnects with
+//     increasing delays. The broker keeps the unacknowledged messages, and resends them in
+//     their original order.
+//   - At most Options.MaxInflight messages are in flight between the broker and the log, so a
+//     slow log slows down the broker's deliveries.
+//   - The password file is read again for each connection, and passwords are never logged.
 //
-// It never publishes to the broker, never creates devices, and never refuses in
-// silence: each refusal is counted with its reason.
+// The bridge never publishes to the broker and never creates devices. It counts every rejected
+// message by reason.
 package bridge

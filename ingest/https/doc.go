@@ -1,19 +1,22 @@
-// Package https is the HTTPS side of the hub for devices (azure-iot-wire 3): each
-// request carries its credential, and there is no session.
+// Package https implements the hub's HTTPS endpoints for devices (azure-iot-wire 3). There are
+// no sessions, so each request includes its credentials.
 //
-// A message is telemetry on its way in, one a request or a batch of them; a
-// delivery is a cloud-to-device message under a lock, which the device completes,
-// rejects or abandons by the lock's token.
+// A device sends telemetry as one message per request, or as a batch. A device receives a
+// cloud-to-device message as a delivery, which locks the message. The device then uses the lock
+// token to complete, reject or abandon the message.
 //
 // Guarantees:
-//   - 204 leaves after the hub has reported every message of the request as
-//     durable. A batch that fails in the middle may be in the log in part, and the
-//     device sends all of it again.
-//   - A batch is taken or refused as a whole for what is wrong with its form.
-//   - Bodies under way hold at most Limits.Bytes; beyond, requests are answered
-//     with 503.
 //
-// HTTP does not keep the case of header names, so the names of application
-// properties arrive in lower case, except those of a batch. The package verifies
-// no credential, holds no state but counters, and never logs a token or a body.
+//   - Status 204 is sent only after every message in the request is durable. If a batch fails
+//     partway, some of its messages may already be in the log, and the device resends the whole
+//     batch.
+//   - If any part of a batch is malformed, the whole batch is rejected.
+//   - The bodies of all requests in progress use at most Limits.Bytes. Further requests receive
+//     status 503.
+//
+// HTTP does not preserve the case of header names, so application property names arrive in
+// lower case, except in a batch.
+//
+// The package does not verify credentials, holds no state except counters, and never logs a
+// token or a body.
 package https

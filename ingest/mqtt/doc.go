@@ -1,25 +1,26 @@
-// Package mqtt is the MQTT 3.1.1 and 5 side of the hub: it speaks the dialect
-// of Azure IoT Hub (azure-iot-wire 1.5 and 2) to devices and ingest.Hub to the
-// node.
+// Package mqtt implements the hub's MQTT 3.1.1 and MQTT 5 server. It uses the Azure IoT Hub
+// conventions for MQTT (azure-iot-wire 1.5 and 2), and calls the rest of the node through
+// ingest.Hub.
 //
-// A connection is one TCP, TLS or WebSocket stream; a session is what outlives
-// it under the client id: the subscriptions, and the commands that were not
-// acknowledged. The hub keeps both. A device has its own telemetry,
-// twin and method topics and no others; there is no publish and subscribe
-// between devices.
+// A connection is one TCP, TLS or WebSocket stream. A session belongs to a client ID and can
+// outlive a connection. It consists of the subscriptions and the unacknowledged cloud-to-device
+// messages, and the hub stores both. A device can use only its own telemetry, twin and method
+// topics. Devices cannot publish to each other.
 //
 // Guarantees:
-//   - A PUBACK leaves after the hub has reported the message as durable, and
-//     in the order in which the messages came. If the hub fails, the connection
-//     is closed without it and the client sends the message again. The one
-//     exception is a message that can never be accepted, see refuse in publish.go.
-//   - A connection holds at most Limits.InFlight unacknowledged messages and
-//     Limits.OutboundBytes to be sent. At the first limit it is no longer
-//     read; at the second it is closed.
-//   - An idle connection costs one goroutine and a read buffer of 512 bytes.
-//     Writers exist only while there is something to write.
-//   - Whatever a client sends ends at most its own connection.
 //
-// The package verifies no credential, keeps nothing but its connections, and never
+//   - A PUBACK is sent only after the message is durable, and PUBACKs are sent in the order in
+//     which the messages arrived. If the hub cannot store a message, the connection is closed
+//     without a PUBACK, and the client resends the message. The only exception is a message
+//     that can never be accepted (see refuse in publish.go).
+//   - A connection has at most Limits.InFlight unacknowledged messages. At that limit, the
+//     server stops reading from the connection.
+//   - A connection has at most Limits.OutboundBytes of unsent data. At that limit, the server
+//     closes the connection.
+//   - An idle connection costs one goroutine and a 512-byte read buffer. A writer goroutine
+//     exists only while there is data to write.
+//   - Invalid input from a client can close only that client's connection.
+//
+// The package does not verify credentials, holds no state except its connections, and never
 // logs a token or a body.
 package mqtt

@@ -1,9 +1,8 @@
-// Package websocket carries the stream of another protocol through an HTTP
-// request that is upgraded (RFC 6455): SDKs speak MQTT that way on port 443 where
-// a firewall lets nothing else out.
+// Package websocket carries another protocol over a WebSocket connection (RFC 6455). SDKs use
+// it to send MQTT over port 443 when a firewall blocks other ports.
 //
-// Conn is a net.Conn whose bytes travel in binary messages. Where one message
-// ends and the next begins means nothing to the stream. A read that ends at its
-// deadline can be repeated, and no frame is ever held as a whole, so that the
-// memory of a connection does not depend on what its peer sends.
+// Conn is a net.Conn that transfers its bytes in binary messages. Message boundaries have no
+// meaning for the byte stream. A read that fails at its deadline can be retried. Frames are
+// never buffered whole, so the memory use of a connection does not depend on what the client
+// sends.
 package websocket

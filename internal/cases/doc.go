@@ -1,16 +1,18 @@
-// Package cases tests queries without a node. It reads cases from files, runs each in
-// memory and compares its rows with those expected.
+// Package cases tests SQL queries without a node. It reads test cases from files, runs each
+// case in memory, and compares the resulting rows with the expected rows.
 //
-// Nouns:
+// Main types:
 //
-//   - A [Case] is a query with its settings, the records of its inputs and the rows
-//     expected of its outputs. Files have one case or several, in YAML or as the
-//     testConfig.json of Azure's tools.
-//   - An [Outcome] says how the rows differ, or why the case can't run.
-//   - A [Finding] is a place in a query that keeps it from running.
+//   - A [Case] holds a query, its settings, its input records and its expected output rows. A
+//     file contains one or more cases, in YAML or in the testConfig.json format of Azure's
+//     tools.
+//   - An [Outcome] describes how the rows differ, or why the case cannot run.
+//   - A [Finding] identifies an error at a position in a query.
 //
-// Rows are equal when their values are: the order of members, the spelling of a number and
-// the zeros behind a second make no difference. Files are read as people save them, and are
-// limited in size. Input that can't be read, or can be read in two ways, keeps a case from running,
-// and the error names the file and the line. A case writes nothing unless it is told to.
+// Rows are compared by value. The order of fields, the notation of numbers and trailing zeros
+// in fractional seconds are ignored.
+//
+// Files may use the encodings and line endings that common editors produce, and their size is
+// limited. If an input is unreadable or ambiguous, the case does not run, and the error names
+// the file and line. A case writes files only when the caller requests it.
 package cases

@@ -1,13 +1,13 @@
-// Package connlimit bounds connections whose peers nobody has vouched for yet, so
-// that silent ones cannot keep the others out.
+// Package connlimit limits the number of unauthenticated connections, so that idle clients
+// cannot lock out other clients.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - A [Limiter] has places. A connection takes one when it is accepted and gives
-//     it back when its peer has signed in or when it is closed.
-//   - A connection is awaited while the server waits for its peer's bytes.
-//   - A [Budget] is what a peer may send until then.
+//   - A [Limiter] has a fixed number of slots, which the code calls places. A connection takes
+//     a slot when it is accepted, and releases the slot when it authenticates or closes.
+//   - A connection is "awaited" while the server is waiting for data from the client.
+//   - A [Budget] limits how much a client may send before it authenticates.
 //
-// The package never reads, writes or closes a connection that makes progress, and
-// knows no protocol.
+// The package is independent of the protocol. It never reads from, writes to or closes a
+// connection that is making progress.
 package connlimit

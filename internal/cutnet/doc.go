@@ -1,16 +1,18 @@
-// Package cutnet cuts the network of one process, so that a trial needs neither root
-// nor a firewall.
+// Package cutnet simulates network failures for one process, so that fault tests need neither
+// root access nor a firewall.
 //
-// A file says what is cut, and is followed while the process runs. Each line is one
-// direction and a peer:
+// A file lists the traffic to block, and the process watches the file while it runs. Each line
+// has a direction and a peer:
 //
-//	to 127.0.0.2:7946     nothing that this process sends arrives there
-//	from 127.0.0.2:7946   nothing that is sent there arrives here
-//	to 127.0.0.3          the same for all ports of an address
-//	to log                the same for all that a dialer with that name reaches
+//	to 127.0.0.2:7946     block traffic from this process to that address
+//	from 127.0.0.2:7946   block traffic from that address to this process
+//	to 127.0.0.3          block traffic to all ports of that IP address
+//	to log                block traffic to everything that the dialer named "log" connects to
 //
-// An empty file, or none, cuts nothing. A cut behaves as a network that drops packets:
-// nobody is told of it, connections stand still and go on afterwards, and no byte is
-// lost or repeated. It acts on the connections that the process makes and on the
-// datagrams that it sends; what others send to it is for their own files to cut.
+// An empty or missing file blocks nothing. A block behaves like a network that drops packets:
+// neither side gets an error, connections stall and later resume, and no bytes are lost or
+// duplicated.
+//
+// The rules apply only to the connections that this process opens and the datagrams that it
+// sends. To block traffic that another process initiates, use that process's own file.
 package cutnet

@@ -1,3 +1,3 @@
-// Package duration has the text form of time spans that people write and read: Go's,
-// and whole days.
+// Package duration parses and formats durations for users. It supports Go's duration syntax and
+// whole days.
 package duration

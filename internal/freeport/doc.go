@@ -1,2 +1,2 @@
-// Package freeport finds ports for nodes that a run starts as processes of its own.
+// Package freeport finds free ports for nodes that are started as child processes.
 package freeport

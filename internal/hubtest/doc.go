@@ -1,5 +1,5 @@
-// Package hubtest has what tests of the hub's parts stand on: the actors of a node with a
-// log of their own, devices in it, and a wait for what happens soon.
+// Package hubtest provides fixtures for tests of the hub's components: a node's actors with
+// their own log, registered devices, and a helper that waits for a condition.
 //
-// It knows nothing of package hub and hub/gateway, so that their own tests can use it.
+// The package does not import hub or hub/gateway, so the tests of those packages can use it.
 package hubtest

@@ -1,8 +1,7 @@
-// Package invariants holds assertions that test builds check and release builds
-// skip. They are on with the build tag "invariants" and under the race
-// detector. A violated one panics: the state is not what the code assumes, and
-// going on would hide where it went wrong.
+// Package invariants provides assertions that are checked in test builds and skipped in release
+// builds. The build tag "invariants" and the race detector both enable them. A failed assertion
+// panics, because continuing with invalid state would hide the cause of the bug.
 //
-// An invariant is about the program itself. Bad input, a full disk or a peer
-// that misbehaves are errors, never invariants.
+// Use an invariant only for an assumption about the program itself. Report bad input, a full
+// disk or a misbehaving peer as an error.
 package invariants

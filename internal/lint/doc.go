@@ -1,8 +1,9 @@
-// Package lint checks the source tree against the rules of the project that the
-// compiler does not know: which package may import which, what a pure package
-// may not do, and habits such as files of a readable size. Its test runs all of
-// them over the tree.
+// Package lint checks the source tree against project rules that the compiler cannot enforce.
+// The rules cover which packages may import each other, what deterministic packages must not
+// do, links in the documentation, and conventions such as the maximum file length. The
+// package's test runs all rules on the repository.
 //
-// A Tree is the parsed source with every build tag and system included. A Rule
-// looks at it and returns findings; each finding says where, what, and why.
+// A Tree is the parsed source code, including the files for all build tags and operating
+// systems. A Rule inspects a Tree and returns findings. Each finding states the location, the
+// problem and the reason for the rule.
 package lint

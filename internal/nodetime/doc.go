@@ -1,15 +1,14 @@
-// Package nodetime gives a node its time.
+// Package nodetime provides the clock of a node.
 //
-// A machine's clock gets set: by a time server, by hand, after a pause of a
-// virtual machine. So a node tells three times apart:
+// A machine's clock can jump, for example when a time server or an operator sets it, or when a
+// virtual machine resumes. A node therefore distinguishes three kinds of time:
 //
-//   - The wall clock (Clock.Now) is right for what people and other machines wrote
-//     down: the end of a token or certificate, the start of a job.
-//   - What has elapsed (Clock.Elapsed, or Sub of two times that Now returned) is
-//     right for rates, time-outs and idle clocks. A clock that is set moves none of
-//     them.
-//   - Stamps (Clock.Stamp) are what records get as the time of their arrival.
+//   - Use the wall clock (Clock.Now) to compare with times that come from users or other
+//     machines, such as the expiry of a token or certificate, or the start time of a job.
+//   - Use elapsed time (Clock.Elapsed, or Sub of two results of Now) for rates, timeouts and
+//     idle clocks. Setting the machine's clock does not affect elapsed time.
+//   - Use stamps (Clock.Stamp) for the arrival times of records.
 //
-// Whoever compares the Unix times of two moments in one process has mixed up the
-// first two.
+// Never measure an interval within a process by comparing Unix times, because they come from
+// the wall clock.
 package nodetime

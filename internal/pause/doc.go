@@ -1,2 +1,2 @@
-// Package pause has pauses that end with their context.
+// Package pause provides waits that end early when their context is canceled.
 package pause

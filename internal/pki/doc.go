@@ -1,16 +1,23 @@
-// Package pki keeps the server certificate of a hub.
+// Package pki manages the TLS server certificates of a hub.
 //
-// Nouns: an authority is a CA of the hub's own, made on first start and limited by
-// name constraints to the hub's names and to loopback, one with an ECDSA key and one
-// with an RSA key for clients that take no other; a leaf is a server certificate,
-// signed by one of them or given by the user; an Identity is the leaves as listeners
-// use them, replaced in place when they are renewed or their files change.
+// Main concepts:
 //
-// Guarantees: the CA key is written with mode 0600 and never leaves its
-// directory; the CA keeps its key and name for as long as the hub's names allow,
-// and its dates are only widened; a leaf is valid for at most 397 days and carries
-// exactly the names it was opened with; a leaf that can't be loaded never replaces
-// one that works.
+//   - An authority is the hub's own CA, which is created on first start. Name constraints limit
+//     it to the hub's host names and loopback addresses. There are two authorities: one with an
+//     ECDSA key, and one with an RSA key for clients that support only RSA.
+//   - A leaf is a server certificate that an authority has signed or that the user has
+//     provided.
+//   - An Identity holds the leaves that the listeners use. It replaces them in place when they
+//     are renewed or when their files change.
 //
-// It starts no goroutine: whoever wants renewal calls Refresh, or runs Watch.
+// Guarantees:
+//
+//   - The CA key is written with mode 0600, and never leaves its directory.
+//   - The CA keeps its key and name for as long as the hub's host names allow. Its validity
+//     period is only ever extended.
+//   - A leaf is valid for at most 397 days, and contains exactly the names that it was opened
+//     with.
+//   - A leaf that cannot be loaded never replaces a working leaf.
+//
+// The package starts no goroutines. To renew certificates, call Refresh or run Watch.
 package pki

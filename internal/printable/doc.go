@@ -1,7 +1,10 @@
-// Package printable shows texts of others: what devices, files and users wrote, with its
-// control characters spelled out, as \x1b. Else a name could move the cursor, colour the
-// screen or make a line that looks like the program's own. It is so for a pipe, too,
-// since its end is mostly a screen. JSON keeps its values: there the same characters are
-// escaped as JSON does it. What other programs need byte by byte is not for this package:
-// exports, backups, connection strings.
+// Package printable makes untrusted text safe to print, by escaping control characters as in
+// \x1b. Without escaping, text from a device, a file or a user could move the cursor, change
+// colors, or forge a line of the program's output.
+//
+// Output to a pipe is escaped too, because it usually ends up on a terminal. In JSON, the same
+// characters are written as JSON escapes, so the values do not change.
+//
+// Do not use this package for output that other programs need byte for byte, such as exports,
+// backups and connection strings.
 package printable

@@ -1,15 +1,17 @@
-// Package proxyproto takes connections from load balancers that tell the client's address
-// with the PROXY protocol, versions 1 and 2
+// Package proxyproto accepts connections from load balancers that pass on the client's address
+// with version 1 or 2 of the PROXY protocol
 // (https://www.haproxy.org/download/2.8/doc/proxy-protocol.txt).
 //
-// Nouns: a balancer is a peer from one of the listed ranges; a header is what it sends ahead
-// of the client's bytes; the source is the client's address in it.
+// A balancer is a peer whose address is in one of the configured ranges. A balancer sends a
+// header before the client's data. The source is the client address in that header.
 //
 // Guarantees:
 //
-//   - A connection from a balancer is accepted once its header has been read, and has the
-//     source as its remote address. Without a header in time it is closed.
-//   - From anybody else nothing is read, so that nobody can claim an address.
-//   - No byte after the header is read. Headers that are awaited hold nobody up, and their
-//     number is bounded.
+//   - A connection from a balancer is accepted after its header has been read, and reports the
+//     source as its remote address. If the header does not arrive in time, the connection is
+//     closed.
+//   - No header is read from any other peer, so clients cannot spoof their address.
+//   - No bytes after the header are read.
+//   - Waiting for a header does not block other connections, and the number of waiting
+//     connections is bounded.
 package proxyproto

@@ -1,40 +1,40 @@
-// Package sim tries a hub to destruction and judges what is left: real
-// processes, killed while devices publish.
+// Package sim runs fault tests. It starts a hub as real processes, kills them while devices are
+// publishing, and then verifies the stored data.
 //
-// Nouns:
+// Main concepts:
 //
-//   - A [Run] starts a log, a node and devices, and goes through rounds. In each
-//     round every device sends a batch and the node meets one incident.
-//   - An incident is what happens to the node: a kill, a kill during the recovery
-//     from another, a clean shutdown, a lost store, another process that takes over
-//     while the first one runs or is frozen.
-//   - A session is one connection of a device, over MQTT or AMQP.
-//   - The ledger is what the senders know: how often each message was sent and
-//     whether it was acknowledged.
-//   - The verdict compares three accounts: the ledger with the device log, and
-//     the committed result topics with what a model makes of the log.
+//   - [Run] starts a log, a node and devices, and runs a number of rounds. In each round, every
+//     device sends a batch of messages, and the node suffers one incident.
+//   - An incident is a kill, a kill during recovery, a clean shutdown, the loss of a store, or
+//     a takeover by another process while the first process is running or frozen.
+//   - A session is one MQTT or AMQP connection of a device.
+//   - The ledger records how many times each message was sent, and whether it was acknowledged.
+//   - The verdict compares the ledger with the device log. It also compares the committed
+//     result topics with the rows that a reference model computes from the log.
 //
-// [RunTwins] does the same to twins: devices and a service patch both sections
-// while the node is killed. A writer that gets no answer reads the twin, and
-// every answer, read and notification must fit what it knows.
+// [RunTwins] tests device twins in the same way. Devices and a back-end service update reported
+// and desired properties while the node is killed. A writer that gets no response reads the
+// twin. Every response, read and notification must be consistent with what the writer has seen.
 //
-// [RunCluster] has several nodes run one hub. Devices and services use it through any of
-// them, as behind a load balancer, while nodes die, stand still, lose each other, the log,
-// their clocks, disks or stores, come and go. Beside messages and rows it judges
+// [RunCluster] runs one hub on several nodes. Devices and services connect to any node, as they
+// would behind a load balancer. Meanwhile, nodes die, freeze, join and leave, and lose their
+// peers, the log, their clocks, disks or stores. In addition to messages and rows, RunCluster
+// verifies that:
 //
-//   - twins, by the order of patches in the log, and by what anybody was told before;
-//   - methods, which run once at most, and answer what the device said;
-//   - commands, which come again only after their lock or session has ended;
-//   - owners: whoever takes a partition goes on where the last one stopped.
+//   - twins match the order of the patches in the log, and every earlier response;
+//   - direct methods run at most once, and return the device's response;
+//   - cloud-to-device messages are redelivered only after their lock or session has ended;
+//   - each new owner of a partition continues where the previous owner stopped.
 //
-// Its history says in one place what happened to the nodes and what they logged of it.
+// The history of a cluster run lists the incidents together with the nodes' related log
+// messages.
 //
-// The model shares no code with the engine: it groups records by windows in the
-// plainest way. Event times run faster than the wall clock and stay within the
-// tolerances, so that no record is late or out of order and the log alone says
-// what every row must be. Some queries group by what the messages of all devices have in
-// common: whichever partitions the records lie in, the model is the same.
+// The reference model shares no code with the stream processor, and groups records into windows
+// in the simplest possible way. Event times advance faster than the wall clock but stay within
+// the time policies. No record is late or out of order, so the log alone determines every row.
+// Some queries group by values that all devices share, and the model is the same regardless of
+// which partitions hold the records.
 //
-// The package proves nothing about timing, and it never uses a hub of anybody
-// else: names of its hubs begin with [HubPrefix].
+// The package does not verify timing. It never uses an existing hub, and the names of its own
+// hubs start with [HubPrefix].
 package sim

@@ -1,3 +1,3 @@
-// Package spelling finds the name that somebody meant who wrote another one. It only
-// proposes: nothing is done with a name that was guessed.
+// Package spelling finds the closest valid name for a misspelled name, for "did you mean"
+// hints. The result is only a suggestion, and callers never act on it.
 package spelling

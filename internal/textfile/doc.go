@@ -1,12 +1,14 @@
-// Package textfile reads files that people wrote: configuration, queries, lists of
-// users, secrets, JSON and PEM. Their editors leave byte order marks, UTF-16 and line
-// ends of other systems; all of these are understood, and every reader gets UTF-8 with
-// a line feed at the end of a line.
+// Package textfile reads files that users write by hand: configuration files, queries, user
+// lists, secrets, JSON and PEM. It accepts byte order marks, UTF-16 and the line endings of
+// other systems. It always returns UTF-8 with LF line endings.
 //
-// Nothing is guessed and nothing is lost without a word. Bytes of another encoding are
-// refused with their line, since a letter that was replaced matches no reading; a text
-// that is too long is refused and never cut; and a PEM block that can't be read refuses
-// its file, or the devices of a CA would be locked out by a mark in front of it.
+// The package never guesses, and never drops data silently:
 //
-// Files that programs write for themselves are read as they are, without this package.
+//   - Text in any other encoding is rejected with its line number, because a replaced character
+//     would silently fail to match the data.
+//   - A file that is too long is rejected, not truncated.
+//   - One unreadable PEM block causes the whole file to be rejected. Otherwise, a stray
+//     character before a CA certificate would silently lock out the devices of that CA.
+//
+// Files that a program writes for its own use are read directly, without this package.
 package textfile

@@ -1,3 +1,3 @@
-// Package topicname checks the names of topics by Kafka's rules, so that a name can be refused
-// where a user typed it and not later by the log.
+// Package topicname validates topic names according to Kafka's rules. Callers use it to reject
+// an invalid name when the user enters it, before the name reaches the log.
 package topicname

@@ -1,20 +1,23 @@
-// Package torture judges a log that was killed while clients used it.
+// Package torture verifies that a log kept its guarantees after it was killed while clients
+// were using it.
 //
-// Nouns:
+// Main types:
 //
-//   - The [Ledger] is what clients know: what each [Producer] sent, which records
-//     and transactions were acknowledged, and how far each group's offsets were
-//     committed.
-//   - The [Account] is what the log holds at the end, with and without what was
-//     aborted, and what readers saw before that.
-//   - The [Verdict] compares them: no acknowledged record lost or moved, none
-//     twice, order kept, no transaction in part, nothing aborted visible, offsets
-//     never behind what was committed, nothing left open.
+//   - The [Ledger] records what the clients observed: what each [Producer] sent, which records
+//     and transactions were acknowledged, and which offsets each consumer group committed.
+//   - The [Account] records what the log contains at the end, with and without aborted records,
+//     and what readers saw earlier.
+//   - The [Verdict] compares the Ledger with the Account.
 //
-// Copies are records that a consume-transform-produce chain wrote: the verdict
-// wants exactly one of each record below the chain's committed offset and none
-// above it.
+// The verdict checks that:
 //
-// Who drives clients and kills the log fills the first two: this package's test
-// does so with processes, that of package storage in memory.
+//   - no acknowledged record is lost, moved, duplicated or reordered;
+//   - no transaction is partly visible or left open, and no aborted record is visible;
+//   - no group offset is lower than the offset that was committed;
+//   - a consume-transform-produce chain wrote exactly one copy of each record below its
+//     committed offset, and no copy of any later record.
+//
+// The caller runs the clients, kills the log, and fills in the Ledger and the Account. This
+// package's test does so with real processes, and the test of package storage does so in
+// memory.
 package torture

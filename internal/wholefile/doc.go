@@ -1,4 +1,4 @@
-// Package wholefile replaces files so that a crash leaves the old one or the new
-// one and never a part. It is for small files that are read at a start: keys,
-// certificates, identities.
+// Package wholefile replaces files atomically. After a crash, a file has either its old content
+// or its new content, and is never partly written. Use it for small files that are read at
+// startup, such as keys, certificates and identities.
 package wholefile

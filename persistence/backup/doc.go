@@ -1,10 +1,14 @@
-// Package backup reads and writes the file of a hub's backup
-// (docs/internals/formats/backup.md): a header, the records of the state topic, the hub's
-// settings, files of the data directory, and an end with a checksum of the whole,
-// sealed under the hub's key: the checksum finds damage, the seal a hand that
-// changed the file. Reader.Verify tells, once the key is there.
+// Package backup reads and writes backup files (docs/internals/formats/backup.md). A backup
+// contains a header, the records of the state topic, the hub's settings, files from the data
+// directory, and a trailer.
 //
-// A file without its end is not a backup: a Reader answers ErrPartial, however
-// much of it can be read. Both directions stream; no more than one frame is in
-// memory. The package knows bytes, not what they mean.
+// The trailer holds a checksum of the whole file, sealed with the hub key. The checksum detects
+// corruption, and the seal detects tampering. Call Reader.Verify to check the seal once the key
+// is available.
+//
+// A file without a trailer is not a valid backup. A Reader returns ErrPartial for such a file,
+// even if the rest of it is readable.
+//
+// Reading and writing are both streamed, with at most one frame in memory. The package does not
+// interpret the data that it stores.
 package backup

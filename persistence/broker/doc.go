@@ -1,25 +1,26 @@
-// Package broker is the log that runs inside a process: one broker that
-// speaks Kafka's protocol and keeps its data in one directory.
+// Package broker implements the embedded log: a single Kafka-compatible broker that runs inside
+// the process and stores its data in one directory.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - [Server]: the log; started on a directory that it alone may use.
-//   - connection: one client. Its requests are taken in the order they arrive
-//     and answered in that order.
-//   - handler: what serves the requests of one key, for a range of versions.
-//     Handlers are thin: what is durable lies in package storage, what groups
-//     agree on in package group, who may do what in package access.
-//   - direct append: a batch from the same process, which needs no connection.
-//   - parked request: one that is answered later (a fetch that waits for
-//     records, a member that waits for its group) while the connection is read
-//     on.
+//   - A [Server] is the broker. It needs exclusive use of its directory.
+//   - A connection serves one client. Requests are processed and answered in arrival order.
+//   - A handler serves one Kafka API key, for a range of versions. Handlers contain little
+//     logic: package storage holds the durable state, package group coordinates consumer
+//     groups, and package access checks permissions.
+//   - A direct append writes a batch from the same process, without a connection.
+//   - A parked request is answered later, while the server continues to read from the
+//     connection. Examples are a fetch that waits for records, and a member that waits for its
+//     group.
 //
-// Guarantees, with SyncWrites: an acknowledged record survives the loss of
-// power; so does an acknowledged commit. Without it they survive the end of
-// the process, not of the machine. What a connection costs is bounded in
-// requests, in bytes and in the time that it may let others wait; bytes that
-// make no sense end the connection that sent them and nothing else.
+// Guarantees:
 //
-// What it never does: replicate, start on a directory that another process
-// has open, or answer a request that it did not decode whole.
+//   - With SyncWrites, acknowledged records and commits survive a power failure. Without
+//     SyncWrites, they survive a crash of the process, but not a crash of the machine.
+//   - Each connection is limited in its number of requests, its memory use, and how long it can
+//     delay other connections.
+//   - Malformed input closes only the connection that sent it.
+//
+// The broker does not replicate data. It never starts on a directory that another process has
+// open, and never answers a request that it has not fully decoded.
 package broker

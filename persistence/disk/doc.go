@@ -1,10 +1,14 @@
-// Package disk is what the two databases know of the disk below them: how much
-// room it has, and whether the directory that they opened is still there.
+// Package disk monitors the disk for the embedded log and the state stores. It reports the free
+// space, and detects when a database's directory has disappeared.
 //
-// [Patient] makes writers wait for room where a database could not go on after an
-// error. [FullError] says what a full disk lacks, in the words that users read. A
-// [Home] notices that a directory was deleted, replaced or unmounted while it is in
-// use. [Quota] is a disk of a size that tests set.
+// Main types:
 //
-// Nothing here decides what is written or refused; the owners of the databases do.
+//   - [Patient] makes writers wait for free space in cases where a database could not recover
+//     from a write error.
+//   - [FullError] tells the user how much space a full disk lacks.
+//   - [Home] detects that a directory was deleted, replaced or unmounted while in use.
+//   - [Quota] simulates a disk of a given size for tests.
+//
+// The package does not decide which writes to accept or reject. The code that owns each
+// database makes that decision.
 package disk

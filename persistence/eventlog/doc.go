@@ -1,36 +1,34 @@
-// Package eventlog is the Kafka-compatible log as the hub sees it, and the
-// only importer of the Kafka client.
+// Package eventlog is the hub's client for the Kafka-compatible log. The rest of a node uses
+// the Kafka client library only through this package.
 //
-// Nouns:
+// Main types:
 //
-//   - [Log]: the connection to a log; administers topics and reads back.
-//   - [Appender]: writes to the device log, outside transactions, durably
-//     (acks=all), bounded in records and bytes.
-//   - [Reader]: follows directly assigned partitions from explicit offsets,
-//     reading committed.
-//   - [Cursor]: reads a partition on behalf of a client, within a memory budget
-//     that all cursors share.
-//   - [Term]: one life of one transactional id; commits batches of records.
-//   - [Checkpoint] and [JournalEntry]: what a commit remembers of a core,
-//     with their byte formats (docs/internals/formats/checkpoint.md, journal.md).
+//   - [Log] is the connection to a log. It manages topics and reads records.
+//   - [Appender] writes to the device log, durably (acks=all) and outside transactions. Its
+//     buffer is limited in records and bytes.
+//   - [Reader] reads committed records from directly assigned partitions, starting at explicit
+//     offsets.
+//   - [Cursor] reads a partition on behalf of a client. All cursors share one memory budget.
+//   - [Term] is the lifetime of one producer for a transactional ID. It commits batches of
+//     records.
+//   - [Checkpoint] and [JournalEntry] hold the recovery data that a commit stores for a core
+//     (docs/internals/formats/checkpoint.md and journal.md).
 //
 // Guarantees:
 //
-//   - One partition function, [Partition], agrees with Kafka's default.
-//   - A record whose Append ended without error is on the log. An error means
-//     it may or may not be: the sender repeats it.
-//   - A reader never jumps: a position that is not on the log any more is an
-//     error of that partition ([ErrOffsetOutOfRange]), not a reset.
-//   - A topic that continues one of an earlier log ([Log.Continue]) has offsets that
-//     are greater than any of that.
-//   - [Log.FollowCommits] hands out a record once its transaction is committed,
-//     whatever other transactions are open before it.
-//   - [Term.Commit] is all or nothing for readers of committed records, and
-//     returns nil only if it is known to be all. After any error the term is
-//     closed for good.
-//   - [Classify] is the one place that says what an error means to a caller.
+//   - [Partition] is the only partitioning function, and matches Kafka's default partitioner.
+//   - If Append succeeds, the record is in the log. After an error, the record may or may not
+//     be in the log, and the sender must retry.
+//   - A reader never skips records. If its position has been deleted from the log, that
+//     partition fails with [ErrOffsetOutOfRange], and the position is not reset.
+//   - If a topic continues a topic of an earlier log ([Log.Continue]), all of its offsets are
+//     greater than the offsets of the earlier topic.
+//   - [Log.FollowCommits] delivers a record as soon as its transaction commits, even if earlier
+//     transactions are still open.
+//   - [Term.Commit] is atomic for read_committed consumers, and returns nil only if the commit
+//     is known to have succeeded. Any error closes the term permanently.
+//   - [Classify] is the only function that decides what an error means for a caller.
 //
-// It never joins a consumer group, never creates a topic that was not asked
-// for, never retries a commit, never reads group offsets back, and never logs
-// keys, values or credentials.
+// The package never joins a consumer group, creates a topic implicitly, retries a commit or
+// reads back group offsets. It never logs keys, values or credentials.
 package eventlog

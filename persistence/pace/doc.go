@@ -1,11 +1,10 @@
-// Package pace spreads what a database does in the background over time.
+// Package pace spreads the background work of a database over time.
 //
-// A compaction or the flush of a memtable fills a processor for a tenth of a
-// second, and its writes fill the disk's queue. On a machine with two processors
-// everybody else waits meanwhile, which is what the slowest answers come from. A
-// [Pacer] rests between pieces of work instead; a [Scheduler] makes Pebble's
-// background work do so.
+// A compaction or a memtable flush can occupy a CPU core for a tenth of a second, and its
+// writes fill the disk queue. On a machine with two CPU cores, requests must wait during that
+// time, which causes the highest latencies. A [Pacer] inserts pauses between units of work. A
+// [Scheduler] applies such pauses to Pebble's background work.
 //
-// Work that others wait for, or will soon, never rests: that of a database that
-// falls behind or closes. Nothing here decides what is done, only when.
+// Urgent work is never paused, such as the work of a database that is falling behind or
+// closing. The package affects only when work runs, not which work runs.
 package pace

@@ -1,27 +1,25 @@
-// Package store keeps the state of one core on local disk. It is the only
-// importer of Pebble.
+// Package store keeps the state of one core on local disk, in a Pebble database.
 //
-// A Store belongs to one core and has one writer. It holds what the core has
-// saved up to some point of its input log and, with it, a record that says
-// which point: Applied. A Batch collects changes in memory; Flush makes a batch
-// and its Applied durable in one step. Scratch is a second area for what does
-// not fit into memory between two flushes; nothing in it survives.
+// A Store belongs to one core and has a single writer. It holds the core's state up to some
+// position in the input, and an Applied record that identifies that position. A Batch collects
+// changes in memory. Flush makes a batch and its Applied record durable in one atomic step.
+// Scratch is a temporary area for state that does not fit in memory between two flushes. Its
+// contents do not survive a restart.
 //
 // Guarantees:
 //
-//   - After a crash at any moment, contents and Applied are those of one Flush:
-//     the last one that returned nil, or the one that was running. Never a mix.
-//   - Nothing but Flush changes what a reader sees. A Flush that returns an
-//     error has changed nothing, except with ErrFailed, where it is unknown
-//     until the store is opened again.
-//   - Damage to a file is an error, ErrCorrupt, or leads to an earlier Flush;
-//     it is never wrong data. An earlier Flush is harmless: the owner replays
-//     its log from Applied.
-//   - A full disk is ErrDiskFull; reading goes on, and so does flushing when
-//     there is room again.
+//   - After a crash, the contents and Applied both come from the same Flush: either the last
+//     successful Flush, or the Flush that was in progress.
+//   - Only Flush changes what a reader sees. A Flush that returns an error has changed nothing.
+//     The exception is ErrFailed, after which the outcome is unknown until the store is
+//     reopened.
+//   - A damaged file never causes wrong data to be returned. It causes ErrCorrupt, or reverts
+//     the store to an earlier Flush. Reverting is harmless, because the caller replays the log
+//     from Applied.
+//   - A full disk causes ErrDiskFull. Reads continue to work, and flushes work again when space
+//     is available.
 //
-// The package never retries, never reads the log and never decides when to
-// flush: the caller does, at a point where nothing beyond the committed
-// transaction has been applied. Keys and values are the caller's; only the
-// stage 0 is reserved (see Stage).
+// The package never retries an operation, reads the log or decides when to flush. The caller
+// must flush only when everything that the core has applied is committed. The caller defines
+// the keys and values, except that stage 0 is reserved (see Stage).
 package store

@@ -1,13 +1,15 @@
-// Package webhook posts routed messages to web servers.
+// Package webhook posts routed messages to HTTP servers.
 //
-// A batch is a JSON array in one POST. Each item has the form of a record at a
-// storage endpoint (azure-iot-wire 9.4) and the member Id, the message's place in
-// the device log: it is the same when the message is posted again, which happens
-// after a crash or an answer that was lost. Any status 2xx takes the batch; 400,
-// 413, 415 and 422 refuse it for good; all else is an error that may pass.
+// Each POST request contains a batch of messages as a JSON array. Each item has the format of a
+// record at a storage endpoint (azure-iot-wire 9.4), plus an Id field with the message's
+// position in the device log. A message may be posted again after a crash or a lost response,
+// and then has the same Id.
 //
-// Addresses of loopback, private and link-local networks are refused unless
-// Options.Private allows them, after the name was resolved, so that a name can't
-// lead into the node's own network. Redirects are followed to the same host
-// alone, and the authorization goes nowhere else.
+// Any 2xx status accepts the batch. The statuses 400, 413, 415 and 422 reject it permanently.
+// Any other result is treated as a temporary error.
+//
+// Loopback, private and link-local addresses are rejected unless Options.Private allows them.
+// The check runs after DNS resolution, so a host name cannot be used to reach the node's own
+// network. Redirects are followed only to the same host, so the authorization header is never
+// sent to another host.
 package webhook

@@ -1,16 +1,19 @@
-// Package conformance holds what clients may expect of any Kafka, as tests.
+// Package conformance tests the behavior that clients can expect from any Kafka broker.
 //
-// They run against the broker that GEMELLO_KAFKA names as host:port, without
-// TLS and users, or else against the module's own, started in this process.
-// Apache Kafka 4.3.1 passes them all: an expectation that it does not meet is
-// wrong. Each test states its rule and where the rule is written: a KIP or a
-// field of the protocol. Topics, groups and transactional ids have names of
-// their own run, so that the target may be in use.
+// The tests run against the broker at GEMELLO_KAFKA (host:port, without TLS or authentication).
+// If that variable is not set, they start the embedded log in the test process. Apache Kafka
+// 4.3.1 passes all tests, and any test that it fails is wrong.
 //
-// Against Apache Kafka these brokers' settings keep tests from waiting for
-// minutes: log.retention.check.interval.ms, log.initial.task.delay.ms,
-// log.cleaner.backoff.ms and
-// transaction.abort.timed.out.transaction.cleanup.interval.ms of 1000,
-// group.initial.rebalance.delay.ms of 0, and one replica for the internal
-// topics.
+// Each test states the rule that it checks and the source of that rule, which is a KIP or a
+// protocol field. The names of topics, groups and transactional IDs are unique per run, so the
+// tests can run against a broker that is in use.
+//
+// To keep the tests from waiting for minutes on Apache Kafka, use one replica for the internal
+// topics, and these broker settings:
+//
+//	log.retention.check.interval.ms=1000
+//	log.initial.task.delay.ms=1000
+//	log.cleaner.backoff.ms=1000
+//	transaction.abort.timed.out.transaction.cleanup.interval.ms=1000
+//	group.initial.rebalance.delay.ms=0
 package conformance

@@ -1,12 +1,10 @@
-// Package pipeline has what users say of a query over a stream, with its defaults and
-// what is allowed. The configuration, the command line, the admin API and the core that
-// runs pipelines share it.
+// Package pipeline defines the settings of a pipeline, with their defaults and allowed values.
+// The configuration file, the command line, the admin API and the pipelines core all use this
+// package.
 //
-// Nouns:
+// A [Definition] holds a query and the time policies for its input. Each setting has a key,
+// which is its name both in the configuration file and as a flag. Every [Error] includes the
+// key of the invalid setting.
 //
-//   - A [Definition] is the query and the time policies of its input.
-//   - The key of a setting is its name in the configuration, which is that of its flag,
-//     too. Every [Error] has one.
-//
-// What depends on the plan of a query is checked where the plan is made.
+// Checks that need the compiled query are done by the code that compiles the query.
 package pipeline

@@ -1,26 +1,33 @@
-// Package sql turns queries of the SQL dialect (semantics 13) into plans of
-// package windows, and evaluates them over records.
+// Package sql compiles queries in gemello's SQL dialect (semantics 13) into plans for package
+// windows, and evaluates the queries on records.
 //
-// A text is parsed as a whole and compiled into a Query for each SELECT. A
-// Query is immutable. A Scanner reads the JSON payloads of one source for all
-// queries on it: one pass that checks the whole text and keeps the members
-// that some query needs. An Env is what the expressions of one query see: the
-// record scanned last, or one result of its window. Values alias the record
-// until the next Scan.
+// Main types:
 //
-// A record goes Scan, EventTime (TIMESTAMP BY); the timeline's policies decide
-// its time, which becomes Env.Timestamp; then Accept (WHERE), AppendKey and
-// AppendArgs into a window operator. A result goes SetResult, Keep (HAVING),
-// AppendRow and AppendRowKey into an output. A projection goes from Accept to
-// AppendRow at once. WHERE comes after the policies, so that records it drops
-// move the watermark, too.
+//   - A [Query] is one compiled SELECT statement, and is immutable. A script is parsed as a
+//     whole, and produces one Query per SELECT.
+//   - A [Scanner] reads the JSON payloads of one source for all queries on that source. In a
+//     single pass, it validates the whole payload and keeps the fields that any query needs.
+//     The values point into the record, and are valid only until the next Scan.
+//   - An [Env] holds the data that the expressions of one query can see: either the most
+//     recently scanned record or one window result.
 //
-// Bad data never stops a query: a payload that can't be read is a DataError,
-// an expression that fails is a RowError in Env.Errors and gives NULL, and
-// what overflows is NULL and counted. Extensions of the dialect:
-// System.WindowStart() and System.WindowEnd(), WINDOW BOUNDS START, GRACE, and
-// aliases of SELECT in HAVING.
+// A record is processed in these steps:
 //
-// The package never reads a clock, starts a goroutine, or depends on the
-// order of a map.
+//  1. Scan reads the payload, and EventTime evaluates TIMESTAMP BY.
+//  2. The timeline's policies determine the record's final time, which becomes Env.Timestamp.
+//  3. Accept evaluates WHERE. This step follows the policies, so records that WHERE filters out
+//     still advance the watermark.
+//  4. AppendKey and AppendArgs produce the input for the window operator. A query without a
+//     window calls AppendRow instead, and outputs the row immediately.
+//
+// A window result passes through SetResult and Keep (HAVING). AppendRow and AppendRowKey then
+// produce the output record.
+//
+// Bad data never stops a query. An unreadable payload causes a DataError. A failed expression
+// returns NULL and adds a RowError to Env.Errors. An overflow returns NULL and is counted.
+//
+// The dialect extends Azure Stream Analytics SQL with System.WindowStart(), System.WindowEnd(),
+// WINDOW BOUNDS START, GRACE, and SELECT aliases in HAVING.
+//
+// The package never reads a clock, starts a goroutine or depends on map iteration order.
 package sql

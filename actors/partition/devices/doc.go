@@ -1,17 +1,17 @@
-// Package devices is the core that owns the devices of one partition: a function
-// of the device log.
+// Package devices implements the devices core: the deterministic state machine that manages the
+// devices of one partition. Its input is the device log.
 //
-// Nouns:
+// Main concepts:
 //
-//   - A device and its modules have an identity, a twin, a queue of commands and,
-//     while it waits for its client, a session. Their stored form is a document.
-//   - A control record asks for a change. The core decides, in the order of the
-//     log, and answers with a reply. Telemetry is routed by a message's own
-//     properties and by the twin as it is at that record.
-//   - Named values are what a partition keeps beside devices: its parts of jobs,
-//     and configurations.
-//   - An index finds devices by a path of their twin. What has changed since the
-//     last save is laid over it.
+//   - Each device and module has an identity, a twin and a queue of cloud-to-device messages
+//     (called commands in the code). It also has a stored session while it waits for its client
+//     to reconnect. The stored form of this state is called a document.
+//   - A control record requests a change. The core accepts or rejects the requests in log
+//     order, and produces a reply for each request.
+//   - Telemetry is routed by the properties of the message, and by the twin as of that record.
+//   - Named values hold the partition's other state: configurations and its share of each job.
+//   - An index finds devices by the value at a path in their twin. A lookup combines the saved
+//     index with the changes since the last save.
 //
-// What the core promises stands in package partition.
+// Package partition documents the guarantees of the core.
 package devices

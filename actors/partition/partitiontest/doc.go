@@ -1,3 +1,3 @@
-// Package partitiontest has what the tests of both cores use: a store in memory and
-// a way to print effects.
+// Package partitiontest provides helpers for the tests of both cores: an in-memory store and a
+// way to print effects.
 package partitiontest

@@ -1,17 +1,19 @@
-// Package pipelines is the core that runs all queries over one partition of a
-// source: a function of its records and the journal.
+// Package pipelines implements the pipelines core: the deterministic state machine that runs
+// all queries over one partition of a source. Its state depends only on the partition's records
+// and on the journal.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - A [Definition] is what a user applies. A plan is a set of them that begins to
-//     hold at one position, which the journal says.
-//   - A pipeline is one definition at work: its timeline gives each record a time
-//     and says how far time has come, its windows hold what is not closed yet.
-//   - The arrival clock says when records came. Of records that a producer stamped,
-//     a guard keeps those that claim to be from the future from moving it.
-//   - A rewind is the position from which a pipeline could be rebuilt, should its
-//     saved state be lost.
-//   - A [Barrier] is the position from which the core follows a newer version of the rules.
+//   - A [Definition] is a query and its settings, as applied by a user. A plan is a set of
+//     definitions that takes effect at a position that the journal records.
+//   - A pipeline is a running definition. Its timeline assigns an event time to each record and
+//     tracks the watermark. Its windows hold the aggregates that are still open.
+//   - The arrival clock tracks when records arrived. If producers set the timestamps, a guard
+//     prevents timestamps in the future from advancing this clock.
+//   - A rewind point is the position from which a pipeline can be rebuilt if its saved state is
+//     lost.
+//   - A [Barrier] is the position from which the core uses a newer version of the rules that
+//     turn records into rows.
 //
-// What the core promises stands in package partition.
+// Package partition documents the guarantees of the core.
 package pipelines

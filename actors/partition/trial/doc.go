@@ -1,14 +1,14 @@
-// Package trial runs one pipeline over records in memory, with the cores that a node
-// runs: no store, log, port, goroutine or clock.
+// Package trial performs a dry run of one pipeline over records in memory. It uses the same
+// cores as a node, but no store, log, port, goroutine or clock.
 //
-// Nouns:
+// Main types:
 //
-//   - [Options] hold the definition and the [Record]s of each source in the order of
-//     their arrival.
-//   - A [Result] has the rows of each output, the records that were put aside, and
-//     says of a row how it came about or why it is missing.
+//   - [Options] holds the pipeline definition and, for each source, the [Record] values in
+//     arrival order.
+//   - A [Result] holds the rows of each output, and the records that would go to the late or
+//     dead-letter topic. It can also explain how a row was computed, or why a row is missing.
 //
-// The arrivals of records are the only clock. After the last record it runs until all
-// windows have closed, so the rows are those that a node has written in the end. The same
-// options always give the same result, byte for byte.
+// Only the arrival times of the records advance the time. After the last record, the run
+// continues until all windows have closed, so it returns the rows that a node would eventually
+// write. The same options always produce the same result, byte for byte.
 package trial

@@ -1,3 +1,4 @@
-// Package configtest has what tests of settings share: a configuration for a test's node,
-// files that settings name, and a look at errors of users.
+// Package configtest provides helpers for tests that use a configuration. It creates a
+// configuration for a test node and the files that settings refer to, and checks the errors
+// that users see.
 package configtest

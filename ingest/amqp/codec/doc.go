@@ -1,8 +1,8 @@
-// Package codec reads and writes the bytes of AMQP 1.0: values, the bodies of
-// frames, and the sections of messages. It knows no connection.
+// Package codec encodes and decodes AMQP 1.0 values, frame bodies and message sections. It does
+// not handle connections.
 //
-// Frames are read field by field into structs of their own. What has no fixed
-// shape, such as annotations and filters, becomes Go values:
+// Each frame is decoded field by field into its own struct type. Data without a fixed
+// structure, such as annotations and filters, is decoded into these Go types:
 //
 //	null        nil                 binary      []byte
 //	boolean     bool                string      string
@@ -14,7 +14,7 @@
 //	timestamp   Timestamp           decimals    Decimal
 //	uuid        UUID
 //
-// Bytes of foreign peers can't make a reader take more memory or stack than a
-// fixed multiple of their length: counts are held against what is there, and
-// depth and number of values are bounded.
+// Untrusted input cannot make the decoder use more memory or stack than a fixed multiple of the
+// input's length. Element counts are checked against the remaining bytes, and the nesting depth
+// and the number of values are limited.
 package codec

@@ -1,21 +1,25 @@
-// Package peer is the server's side of AMQP 1.0: it signs connections in, opens
-// sessions and links, splits and joins messages, and minds credit. What links are
-// for is decided by a [Handler]; the package knows no device and no hub.
+// Package peer implements the server side of AMQP 1.0. It authenticates connections, opens
+// sessions and links, splits and reassembles messages, and manages link credit. A [Handler]
+// decides what each link is for, so this package knows nothing about devices or the hub.
 //
-//	Conn       one connection, with the sessions that the peer begins
-//	Link       one link of a session: by it either the peer sends ([Inbound]) or
-//	           we do ([Outbound])
-//	Requests   a node of requests and answers, such as $cbs and $management
+// Main types:
 //
-// One goroutine reads a connection and acts on each frame in turn. Everything else
-// may call from any goroutine: the state is guarded by the connection's lock, under
-// which nothing blocks. Frames to the peer are appended to a buffer, which a
-// goroutine writes that lives only as long as there is something to write. So an
-// idle connection costs one goroutine and no buffer.
+//   - [Conn] is one connection, with the sessions that the client starts on it.
+//   - [Link] is one link of a session. Either the client sends on it ([Inbound]), or the server
+//     does ([Outbound]).
+//   - [Requests] is an AMQP node for requests and responses, such as $cbs or $management.
 //
-// What a peer can make the server hold is bounded: before it has signed in, by
-// [Limits.Handshake]; afterwards by the credit that it gets, by the messages of which
-// not all frames came, and by what waits to be written. At the first two bounds it is
-// no longer read, at the last one it is closed. A fault ends what it concerns: a link,
-// a session, or the connection, each with the condition that AMQP has for it.
+// One goroutine reads each connection and handles its frames in order. Other code may call the
+// connection from any goroutine. The connection's lock protects its state, and no code blocks
+// while holding that lock. Outgoing frames are appended to a buffer, and a writer goroutine
+// runs only while the buffer has data. An idle connection therefore costs one goroutine and no
+// buffer.
+//
+// The memory that a client can make the server use is bounded. Before authentication, the limit
+// is [Limits.Handshake]. After authentication, there are limits on the credit granted, on
+// partially received messages and on unsent output. At the first two limits, the server stops
+// reading from the connection. At the output limit, the server closes the connection.
+//
+// An error closes only the affected link, session or connection, with the matching AMQP error
+// condition.
 package peer

@@ -1,2 +1,2 @@
-// Package pkitest makes the certificates that tests show to a hub.
+// Package pkitest creates the certificates that tests present to a hub.
 package pkitest

@@ -1,19 +1,24 @@
-// Package access says who a client is and what it may do.
+// Package access authenticates and authorizes the clients of the embedded log.
 //
-// A [Users] holds who may log in: not passwords but SCRAM verifiers made of
-// them (RFC 5802, RFC 7677), which do not tell the password. An [Exchange] is
-// the server's side of one login: a message of the client in, a message for it
-// out. A [Principal] is who a connection turned out to be. A [Rules] answers
-// whether a principal may do an operation to a resource; it is made of [Rule]
-// values, which mean what Kafka's ACLs mean. A [Throttle] says how long the
-// answer to a wrong guess has to wait.
+// Main types:
 //
-// Guarantees: an unknown user and a wrong password differ neither in what is
-// answered nor in the work done for it; comparisons of secrets take constant
-// time; a message of any content or length yields an error and never a panic;
-// nothing here grows with the number of attempts.
+//   - [Users] holds the users who may log in. It stores SCRAM verifiers (RFC 5802, RFC 7677),
+//     which do not reveal the passwords.
+//   - An [Exchange] is the server side of one login. It takes each client message and returns
+//     the response.
+//   - A [Principal] is the authenticated identity of a connection.
+//   - [Rules] decides whether a principal may perform an operation on a resource. Each [Rule]
+//     has the same meaning as a Kafka ACL.
+//   - A [Throttle] computes how long to delay the response to a failed login.
 //
-// The package does no I/O, starts no goroutine, and reads no clock: randomness
-// and time are arguments. It knows no mechanism that sends a password (PLAIN)
-// and no channel binding, and refuses both.
+// Guarantees:
+//
+//   - An unknown user and a wrong password cause the same response and the same amount of work.
+//   - Secrets are compared in constant time.
+//   - An invalid message of any content or length causes an error, never a panic.
+//   - Memory use does not grow with the number of login attempts.
+//
+// The package does no I/O, starts no goroutines and reads no clock. Callers pass in the time
+// and the source of randomness. Mechanisms that send the password (PLAIN) and channel binding
+// are not supported, and are rejected.
 package access

@@ -1,14 +1,16 @@
-// Package batch reads and writes record batches of Kafka's message format v2.
+// Package batch reads and writes record batches in Kafka's message format v2.
 //
-// A batch is a header of 61 bytes and its records, which may be compressed as
-// one block. The header names a base offset; each record has a delta from it.
-// A control batch holds one record that ends a transaction.
+// A batch consists of a 61-byte header and its records, which may be compressed as one block.
+// The header holds a base offset, and each record holds a delta from that offset. A control
+// batch contains one record that ends a transaction.
 //
-// Check is for bytes of a stranger: it verifies lengths, the checksum (CRC-32C
-// from the attributes to the end), counts and, also inside a compressed block,
-// the structure of each record, with a bound on what decompression may give.
-// Setters change what a broker fills in (base offset, leader epoch, append
-// time) in place and keep the checksum right.
+// Use Check to validate untrusted input. It verifies the lengths, the counts, the checksum
+// (CRC-32C from the attributes to the end) and the structure of each record, including
+// compressed records. It also limits the decompressed size.
 //
-// The package is pure: no clock, no goroutine that outlives a call, no I/O.
+// The setters change the fields that a broker assigns (base offset, leader epoch and append
+// time) in place, and keep the checksum valid.
+//
+// The package reads no clock, does no I/O, and leaves no goroutine running after a call
+// returns.
 package batch

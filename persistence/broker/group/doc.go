@@ -1,28 +1,28 @@
-// Package group is the coordinator of consumer groups: who is a member, in
-// which generation, and who has which part of the assignment.
+// Package group coordinates Kafka consumer groups. It tracks the members and the generation of
+// each group, and the partitions that are assigned to each member.
 //
-// Nouns:
+// Main types and concepts:
 //
-//   - [Coordinator]: all groups of a broker.
-//   - classic group: its members agree on an assignment by JoinGroup and
-//     SyncGroup; one of them, the leader, makes it (KIP-62, static members of
-//     KIP-345, known member ids of KIP-394, skipped assignments of KIP-814).
-//   - consumer group: the coordinator makes the assignment and members
-//     reconcile towards it with ConsumerGroupHeartbeat (KIP-848).
-//   - ticket: the name of a request that waits for its answer. A [Reply] is
-//     that answer; every request gets exactly one.
-//   - deadline: when the coordinator wants to be told the time again.
+//   - A [Coordinator] manages all groups of a broker.
+//   - In a classic group, the members agree on an assignment through JoinGroup and SyncGroup,
+//     and the group leader computes the assignment. The package supports KIP-62, static members
+//     (KIP-345), required member IDs (KIP-394) and skipped assignments (KIP-814).
+//   - In a consumer group (KIP-848), the coordinator computes the assignment, and members
+//     converge on it through ConsumerGroupHeartbeat.
+//   - A ticket identifies a request that is waiting for its response. Every request gets
+//     exactly one [Reply].
+//   - The deadline is the next time at which the caller must pass the current time to the
+//     coordinator.
 //
-// The coordinator is a state machine: time and requests go in, replies come
-// out. It speaks in requests and responses of Kafka's protocol, with the error
-// codes of Apache Kafka 4. The same calls with the same times and ids give the
-// same replies.
+// The coordinator is a deterministic state machine. Its inputs are requests and the time, and
+// its outputs are replies. It uses Kafka's request and response types, with the error codes of
+// Apache Kafka 4. The same calls with the same times and IDs produce the same replies.
 //
-// Members outlive the coordinator: what [Coordinator.Unsaved] returns is stored
-// before they hear of what they have, and the next one restores it. Who was not
-// stored is told UNKNOWN_MEMBER_ID, upon which clients join again; since member ids
-// are never given twice, a member of the past can commit nothing.
+// Group membership survives a restart. The caller stores the result of [Coordinator.Unsaved]
+// before members learn their assignments, and the next coordinator restores it. A member that
+// was not stored receives UNKNOWN_MEMBER_ID, which makes the client rejoin. Member IDs are
+// never reused, so a former member cannot commit offsets.
 //
-// What it never does: read a clock, start a goroutine, take a lock, or store
-// offsets: those are the host's. It decides only who may commit them.
+// The package never reads a clock, starts a goroutine, takes a lock or stores offsets. The
+// caller does those things, and the coordinator only decides which members may commit offsets.
 package group

@@ -1,26 +1,23 @@
-// Package storage keeps everything durable of the embedded log in one Pebble
-// database.
+// Package storage stores all durable state of the embedded log in one Pebble database.
 //
-// A topic has partitions; a partition is a sequence of record batches, each
-// stored as received under (partition, base offset). A producer is an id that
-// may append with sequence numbers; a transaction makes appends to several
-// partitions and offsets of groups visible together or not at all. Committed
-// offsets are kept for groups whose members this package does not know.
+// Each partition of a topic is a sequence of record batches. A batch is stored as received,
+// keyed by partition and base offset. A producer is an ID that may append batches with sequence
+// numbers. A transaction makes appends to several partitions, together with consumer group
+// offsets, visible atomically. The package stores the committed offsets of groups, but does not
+// track their members.
 //
-// One goroutine, the sequencer, owns the state that changes and turns requests,
-// in the order of their arrival, into the Pebble batch under construction.
-// While one Pebble batch is being synced the next is filled. When the sync is
-// done the new state becomes visible, waiting readers wake and requests are
-// answered. So what was answered is on disk, and after a crash the state is
-// exactly that of the last sync.
+// One goroutine, the sequencer, owns all mutable state. It adds requests to a Pebble batch in
+// arrival order, and fills the next Pebble batch while the previous batch is being synced. When
+// a sync completes, the new state becomes visible, waiting readers wake up, and the requests
+// are answered. Every acknowledged write is therefore on disk, and the state after a crash is
+// exactly the state of the last sync.
 //
-// A commit that fails (full disk, failed sync) fails each request in it and in
-// the one being filled with KAFKA_STORAGE_ERROR; the state is loaded again from
-// what Pebble holds before the next request is taken. Reads go on meanwhile.
+// If a Pebble commit fails, for example on a full disk or a failed sync, every request in that
+// batch and in the next batch fails with KAFKA_STORAGE_ERROR. The sequencer reloads its state
+// from Pebble before it takes another request. Reads continue in the meantime.
 //
-// Errors that have a code in Kafka's protocol are the values of package kerr,
-// bare. Any other error is internal.
+// Errors that have a Kafka error code are returned as unwrapped values of package kerr. Any
+// other error is an internal error.
 //
-// The package never opens a socket, never reads a record's meaning, and never
-// decides who may do what.
+// The package never opens a socket, interprets the content of a record, or checks permissions.
 package storage
