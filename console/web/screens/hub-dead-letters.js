@@ -45,10 +45,17 @@ export function deadLetters(page, place, signal) {
   const state = { topic: '', reasons: /** @type {Map<string, { seen: number, records: LogRecord[] }>} */ (new Map()), ready: false, newer: 0, error: /** @type {unknown} */ (null), reason: place.query.get('reason') ?? '', chosen: /** @type {LogRecord | null} */ (null) };
   const of = (/** @type {LogRecord} */ r) => /** @type {Record<string, any>} */ (typeof r.value === 'object' && r.value !== null ? r.value : {});
   const reasonOf = (/** @type {LogRecord} */ r) => String(of(r).reason ?? 'unknown');
+  /** @param {LogRecord} r */
+  function describe(r) {
+    const v = of(r), reason = reasonOf(r), delay = ms(v.arrivalTime) - ms(v.eventTime);
+    if (v.detail) return String(v.detail);
+    if (reason === 'late' && isFinite(delay)) return `Arrived ${duration(delay)} after its event time`;
+    return Object.hasOwn(meanings, reason) ? meanings[reason] : reason;
+  }
   const table = rows({
     label: 'Records', signal, dense: true, key: (/** @type {LogRecord} */ r) => `${r.partition}:${r.offset}`,
-    columns: [{ title: 'Time', width: '120px' }, { title: 'Key', width: 'minmax(0, 1fr)' }, { title: 'Detail', width: 'minmax(0, 5fr)' }, { title: 'Pipeline', width: 'minmax(0, 1fr)' }],
-    cells: (r) => [time(r.timestamp), r.key ?? '–', String(of(r).detail ?? reasonOf(r)).slice(0, 500), String(of(r).pipeline ?? '–')],
+    columns: [{ title: 'Time', width: '120px' }, { title: 'Key', width: 'minmax(0, 1fr)' }, { title: 'Detail', width: 'minmax(0, 5fr)' }, { title: 'Pipeline', width: 'minmax(0, 2fr)' }],
+    cells: (r) => [time(r.timestamp), r.key ?? '–', describe(r).slice(0, 500), String(of(r).pipeline ?? '–')],
     choose: (r) => { state.chosen = r; redraw(); },
   });
   const newestFirst = (/** @type {LogRecord} */ a, /** @type {LogRecord} */ b) => ms(b.timestamp) - ms(a.timestamp);
@@ -84,7 +91,7 @@ export function deadLetters(page, place, signal) {
     const v = of(r), size = Number(v.payloadSize), delay = ms(v.arrivalTime) - ms(v.eventTime);
     const instant = (/** @type {string | undefined} */ t) => isFinite(ms(t)) && time(t);
     return h('section', { class: 'sheet', 'aria-label': 'Record details' }, h('h2', { class: 'm' }, r.key ?? 'No key', h('span', { class: 'end' }, h('button', { type: 'button', click: () => { state.chosen = null; redraw(); } }, 'Close'))),
-      h('p', { class: 'body' }, String(v.detail ?? reasonOf(r))),
+      h('p', { class: 'body' }, describe(r)),
       h('dl', { class: 'facts' }, [
         ['Reason', v.reason], ['Pipeline', v.pipeline], ['Source', v.source && `${v.source}${v.partition === undefined ? '' : `, partition ${v.partition}, offset ${v.offset}`}`], ['Arrival time', instant(v.arrivalTime)],
         ['Event time', instant(v.eventTime)], ['Watermark at arrival', instant(v.watermark)], [v.reason === 'late' ? 'Late by' : 'Arrival delay', isFinite(delay) && duration(delay)], ['Payload size', isFinite(size) && bytes(size)],

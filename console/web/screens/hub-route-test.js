@@ -25,12 +25,13 @@ export function messageTests(signal, changed) {
   /** @type {import('../api').Route | null} */
   let draft = null;
 
-  /** Asks about one message after the other, until it is to begin anew. @param {'routes' | 'draft'} what @param {(m: Tested) => Promise<void>} f */
+  /** Asks about one message after the other, until it is to begin anew. @param {'routes' | 'draft'} what @param {(m: Tested) => Promise<Partial<Tested>>} f returns what it found */
   async function each(what, f) {
     const mine = ++runs[what];
     for (const m of tests.all ?? []) {
-      await f(m);
-      if (mine !== runs[what] || signal.aborted) return;
+      const found = await f(m);
+      if (mine !== runs[what] || signal.aborted) return; // A newer run may already have tested this message.
+      Object.assign(m, found);
       redraw();
     }
   }
@@ -73,7 +74,7 @@ export function messageTests(signal, changed) {
       if (routes === tried || !routes) return;
       tried = routes;
       try {
-        await each('routes', async (m) => { m.verdict = await call('POST', 'routing/test', { body: m.test, reads: true, signal }); });
+        await each('routes', async (m) => ({ verdict: await call('POST', 'routing/test', { body: m.test, reads: true, signal }) }));
       } catch (e) {
         if (!signal.aborted) error = e;
         redraw();
@@ -89,7 +90,8 @@ export function messageTests(signal, changed) {
         return;
       }
       const body = { ...route, name: route.name || 'draft', endpoints: route.endpoints.length ? route.endpoints : ['events'], enabled: true };
-      await each('draft', async (m) => { m.draft = (await call('POST', 'routing/test', { body: { ...m.test, route: body }, reads: true, signal })).routes[0]?.matched; });
+      for (const m of tests.all ?? []) m.draft = undefined; // Results for the previous condition must not be counted.
+      await each('draft', async (m) => ({ draft: (await call('POST', 'routing/test', { body: { ...m.test, route: body }, reads: true, signal })).routes[0]?.matched }));
     },
 
     /** The messages, one of which is chosen. */
@@ -101,7 +103,7 @@ export function messageTests(signal, changed) {
           : !all.length ? empty('No device has sent a message recently, so there is nothing to test the routes with. This command starts a simulated device:', 'simulate', '--devices', 1)
             : h('ul', { class: 'messages' }, all.map((m, i) => h('li', { key: `${m.record.partition}:${m.record.offset}` }, h('button', {
               type: 'button', 'aria-pressed': i === chosen, class: m.draft === false ? 'passed' : '', click: () => { chosen = i; redraw(); },
-            }, time(m.record.timestamp), h('span', { class: 'm' }, m.record.key), h('span', { class: 'm to' }, m.draft !== undefined ? (m.draft ? 'matches' : 'does not match') : `→ ${goal(m.verdict)}`))))));
+            }, time(m.record.timestamp), h('span', { class: 'm' }, m.record.key), h('span', { class: 'm to' }, draft ? (m.draft === undefined ? '…' : m.draft ? 'matches' : 'does not match') : `→ ${goal(m.verdict)}`))))));
     },
 
     /** The selected message, and why each route matches it or not. @param {import('../api').Route[]} routes */

@@ -82,7 +82,7 @@ export function routes(page, place, signal) {
     const waits = e.waiting ?? hook?.lag ?? 0, behind = now() - ms(e.oldest), cause = e.cause || hook?.cause;
     const late = waits > 0 && (hook?.state === 'retrying' || behind > BEHIND) ? 'late' : '';
     return h('tr', { key: e.name }, h('td', { class: 'm' }, hook ? h('a', { href: href('hub', 'webhooks', { webhook: hook.name }), title: 'Edit or delete this webhook' }, e.name) : e.name, hook && h('div', {}, h('small', {}, hook.url))),
-      h('td', { class: `wide ${e.suspended ? 'bad' : late}` }, e.suspended ? 'suspended' : hook?.state ?? 'active', cause && `: ${cause}`,
+      h('td', { class: `wide ${e.suspended ? 'bad' : late}` }, e.suspended ? 'suspended' : hook ? hook.state ?? 'idle' : 'active', cause && `: ${cause}`,
         hook?.deadLetters ? h('div', { class: 'bad' }, counted(hook.deadLetters, 'dead letter')) : null,
         h('div', { class: 'narrow' }, `${counted(e.copies, 'message')} routed`, waits > 0 && `, ${count(waits)} pending`)),
       h('td', { class: 'n m' }, count(e.copies)), h('td', { class: `n m ${late}` }, hook ? count(waits) : '–'), h('td', { class: `n m ${late}` }, waits && isFinite(behind) ? duration(Math.max(0, behind)) : '–'));

@@ -12,6 +12,7 @@ import { hub } from '../frame/hub.js';
 import { meanings } from './hub-dead-letters.js';
 import { lateBy } from './pipeline-dots.js';
 import { timeOf } from './pipeline-query.js';
+import { timeField } from './telemetry-time.js';
 
 /** @typedef {import('../api').LogRecord} LogRecord */
 /** @typedef {{ id: string, key: string, at: number, reason: string, by: number, ruling: string }} Late at: when it came */
@@ -56,7 +57,7 @@ export function fallen({ name, signal, changed }) {
     state.condition = `DATEDIFF(millisecond, ${own}, System.Timestamp()) > ${late}`;
     try {
       for await (const r of lines(path`topics/${p.source}/records`, { query: { last: SHOWN, since: iso(now() - 3600_000), where: state.condition }, signal })) {
-        const event = own.split('.').reduce((/** @type {any} */ v, part) => v?.[part], r.value), came = ms(r.timestamp);
+        const event = (own.includes('(') ? timeField(p) : own).split('.').reduce((/** @type {any} */ v, part) => v?.[part], r.value), came = ms(r.timestamp);
         if (r.topic) state.before.push({ id: `${r.partition}:${r.offset}`, key: r.key ?? '', at: came, reason: 'late', by: came - ms(typeof event === 'string' ? event : null), ruling: ruling(p.onLate) });
       }
       changed();

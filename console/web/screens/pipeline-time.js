@@ -110,12 +110,6 @@ export function timeline({ tried = false } = {}) {
     /** Notes the end of the newest window whose rows the page shows. @param {number} end */
     sawRows(end) { rowsUntil = end; },
     dots, get counts() { return counts; },
-    /** How many a second, over at least so long; null until that is known. @param {'in' | 'out'} what @param {number} [over] in ms */
-    rate(what, over = 5000) {
-      const last = counts.at(-1), first = counts.findLast((c) => last && last.now - c.now >= over) ?? counts[0];
-      if (!last || !first || last.now - first.now < Math.min(over, 2000)) return null;
-      return ((last[what] - first[what]) * 1000) / (last.now - first.now);
-    },
     /** What to show at this moment. @param {number} [step] */
     at(step = 0) {
       const newest = moments.at(-1);

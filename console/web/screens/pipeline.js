@@ -17,7 +17,7 @@ import { picture } from './pipeline-picture.js';
 import { definition, pipelineState, policies, query, timed } from './pipeline-query.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
-import { reading } from './pipelines-reading.js';
+import { pipelineRates } from './pipelines-reading.js';
 import { asks, heldAs, heldBy, why } from './pipeline-why.js';
 
 /** @typedef {import('../api').Pipeline} Pipeline */
@@ -36,7 +36,7 @@ export async function open(page, place, signal) {
   /** @type {ReturnType<typeof editing> | null} */
   let editor = null;
   const news = () => { if (time.moves) waits = true; else redraw(); };
-  const read = reading(), came = outcome({ signal, changed: () => redraw(), news }), fell = fallen({ name, signal, changed: news });
+  const rates = pipelineRates(signal, news), came = outcome({ signal, changed: () => redraw(), news }), fell = fallen({ name, signal, changed: news });
 
   const moment = () => time.shown?.moment ?? line.newest; // what the picture shows
   /** The windows that are looked at, if they are told apart. @param {import('./pipeline-time.js').Moment | undefined} m */
@@ -88,12 +88,12 @@ export async function open(page, place, signal) {
 
   /** @param {Pipeline} p */
   function figures(p) {
-    const m = line.newest, step = stepOf(m), records = p.state === 'suspended' ? 0 : read.rate(name), rows = line.rate('out', Math.max(5000, Math.ceil(10_000 / (step?.hop || 1000)) * (step?.hop ?? 1000)));
+    const m = line.newest, records = p.state === 'suspended' ? 0 : rates.input(name);
     const behind = m && isFinite(m.mark) ? m.now - m.mark : NaN, unread = (p.partitions ?? []).reduce((n, q) => n + q.deadLetters, 0);
     const figure = (/** @type {string} */ name, /** @type {import('../base/nodes.js').Child} */ value, tone = '', title = '') => h('div', { title: title || null }, h('dt', {}, name), h('dd', { class: tone }, value));
     return h('dl', { class: 'figures' },
-      figure('Input records', [isNaN(records) ? '–' : count(records, 1), h('small', {}, ' per second')]),
-      figure('Result rows', [rows === null ? '–' : count(rows, 1), h('small', {}, ' per second')]),
+      figure('Input records', [count(records, 1), h('small', {}, ' per second')]),
+      figure('Result rows', [count(rates.output(name), 1), h('small', {}, ' per second')], '', 'The mean over the last minute.'),
       figure('Watermark delay', duration(behind), 'time', 'How far the watermark is behind the current time. A window closes when the watermark passes its end.'),
       m && m.adjusted > 0 && figure('Late records, time adjusted', [count(m.adjusted), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late', 'Records outside the time tolerances whose event time was adjusted. They are included in the results.'),
       m && m.dropped > 0 && figure('Late records, not in the results', [count(m.dropped), h('small', { class: 'late' }, ` of ${count(m.in)}`)], 'late', 'Records outside the time tolerances that were handled by drop or side_output.'),
@@ -124,7 +124,7 @@ export async function open(page, place, signal) {
         h('section', { 'aria-live': isFinite(state.chosen) ? 'polite' : 'off' },
           isFinite(end) ? why({ end, now: m.now, mark: m.mark, written: line.written, window: step.windows.get(end), held: state.key && d ? heldAs(d) : heldBy(m), timed: timed(p.query), key: state.key, detail: d, waits: m.waits })
             : h('p', {}, p.state === 'suspended' ? 'New windows open after you apply the pipeline again.' : 'The first window opens when a record arrives.'),
-          h('label', { class: 'ask-key' }, 'Filter by group key', h('input', { value: state.key, placeholder: [...line.dots.values()].at(-1)?.key ?? 'key', spellcheck: 'false', autocomplete: 'off', change: (e) => { state.key = e.currentTarget.value.trim(); choose(isFinite(state.chosen) ? state.chosen : end); } }))),
+          h('label', { class: 'ask-key' }, 'Check one group key', h('input', { value: state.key, placeholder: [...line.dots.values()].at(-1)?.key ?? 'key', spellcheck: 'false', autocomplete: 'off', change: (e) => { state.key = e.currentTarget.value.trim(); choose(isFinite(state.chosen) ? state.chosen : end); } }))),
       ],
       !state.edited && [h('section', { class: 'query' }, h('h2', {}, 'Query')), query(p.query), policies(p)]);
   }
@@ -229,7 +229,7 @@ export async function open(page, place, signal) {
     if (!pipelines) return;
     const p = pipelines.find((one) => one.name === name);
     if (p) {
-      read.note(p);
+      rates.note(p);
       listed = true;
       taken(p);
     } else if (listed) { // one that was made just now is in the next list

@@ -1,30 +1,25 @@
 // All pipelines: whether they run, what goes in and comes out, and how far event time is behind.
 
 import { amend, go, href } from '../base/address.js';
-import { get, now } from '../base/api.js';
+import { now } from '../base/api.js';
 import { count, duration, ms } from '../base/format.js';
-import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { command, empty, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { pipelineState } from './pipeline-query.js';
-import { reading } from './pipelines-reading.js';
+import { pipelineRates } from './pipelines-reading.js';
 
 /** @typedef {import('../api').Pipeline} Pipeline */
 /** What needs a look comes first. */
 const ORDER = ['suspended', 'waiting', 'starting', 'running'];
 const NAME = /^[\w.-]{1,64}$/;
-/** Figures of 5 s in a minute. */
-const MINUTE = 12;
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
   const state = { find: place.query.get('find') ?? '', making: place.query.get('do') === 'create', name: place.query.get('id') ?? '' };
-  /** Rows a second by pipeline, each over 5 s. Those of windows come at once: only their mean says something. @type {Map<string, number[]>} */
-  const out = new Map();
-  const read = reading();
+  const rates = pipelineRates(signal, () => table.redraw());
 
   const table = rows({
     label: 'Pipelines', signal, key: (/** @type {Pipeline} */ p) => p.name,
@@ -33,7 +28,7 @@ export function open(page, place, signal) {
     cells: (p) => [
       h('a', { href: href('pipelines', p.name) }, p.name),
       pipelineState(p),
-      rate(read.rate(p.name)), rate(mean(out.get(p.name))), h('span', { class: 'time' }, duration(behind(p))), p.into?.join(', '),
+      rate(rates.input(p.name)), rate(rates.output(p.name)), h('span', { class: 'time' }, duration(behind(p))), p.into?.join(', '),
       h('span', { class: p.state === 'suspended' ? 'bad' : 'late', title: remarks(p) }, remarks(p)),
     ],
     open: (p) => go('pipelines', p.name),
@@ -64,26 +59,13 @@ export function open(page, place, signal) {
   }
 
   hub.watch(({ pipelines }) => {
-    pipelines?.forEach(read.note);
+    pipelines?.forEach(rates.note);
     show();
   }, signal);
-
-  /** @param {string} name @param {(number | null)[]} values the newest last */
-  const take = (name, values) => out.set(name, [...out.get(name) ?? [], ...values.flatMap((v) => v ?? [])].slice(-MINUTE));
-  follow('rates', { metrics: ['rows'] }, (e) => {
-    for (const s of e.series ?? []) take(s.labels.pipeline, [s.value]);
-    table.redraw();
-  }, signal);
-  get('metrics', { query: { name: 'rows', since: new Date(now() - 60_000).toISOString() }, signal }).then((/** @type {import('../api').MetricsOverTime} */ m) => {
-    for (const s of m.series) take(s.labels.pipeline, s.values);
-    table.redraw();
-  }, () => {}); // the next figures come in 5 s
 }
 
-/** @param {number[] | undefined} list */
-const mean = (list) => (list?.length ? list.reduce((a, b) => a + b, 0) / list.length : undefined);
-/** @param {number | undefined} n */
-const rate = (n) => (n === undefined || isNaN(n) ? '–' : `${count(n, n < 100 ? 1 : 0)} /s`);
+/** @param {number} n */
+const rate = (n) => (isNaN(n) ? '–' : `${count(n, n < 100 ? 1 : 0)} /s`);
 /** @param {Pipeline} p */
 const remarks = (p) => [p.cause, ...p.remarks ?? []].filter(Boolean).join('; ');
 /** Of the partition that is last. @param {Pipeline} p */

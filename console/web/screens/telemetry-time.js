@@ -17,8 +17,8 @@ export const byName = new Intl.Collator('en', { numeric: true }).compare;
 /** A duration in whole seconds, for what people wait for. @param {number} t in ms */
 export const seconds = (t) => duration(Math.max(0, Math.round(t / 1000)) * 1000).replace('.0 s', ' s').replace('0 ms', '0 s');
 
-/** The field that a pipeline takes the time from, '' for the arrival or an expression. @param {Pipeline} p */
-export const timeField = (p) => /\bTIMESTAMP\s+BY\s+(?:\w+\.)?([A-Za-z_]\w*)\b(?!\s*\()/i.exec(p.query)?.[1] ?? '';
+/** The field that a pipeline takes the time from, also as the first argument of COALESCE; '' for the arrival time or another expression. @param {Pipeline} p */
+export const timeField = (p) => /\bTIMESTAMP\s+BY\s+(?:COALESCE\s*\(\s*)?(?:\w+\.)?([A-Za-z_]\w*)\b(?!\s*\()/i.exec(p.query)?.[1] ?? '';
 
 /** A condition for the records that came too late for a pipeline. @param {Pipeline} p */
 export const lateness = (p) => `DATEDIFF(millisecond, ${timeField(p) || 'time'}, EventEnqueuedUtcTime) > ${span(p.late) || LATE}`;

@@ -77,7 +77,7 @@ async function counted(p, r, signal) {
   const field = timeField(p), at = eventTime(r, field), behind = ms(r.timestamp) - at, late = field && behind > span(p.late);
   const what = p.onLate === 'drop' ? 'dropped it' : p.onLate === 'side_output' ? 'sent it to the topic for late records' : p.onLate === 'accept' ? 'accepted it unchanged' : `adjusted its time to ${clock(ms(r.timestamp) - span(p.late))}`;
   /** @type {Step[]} */
-  const steps = [{ state: late ? 'late' : 'done', words: ['Pipeline ', name, late ? h('span', { class: 'late' }, ` received this record ${duration(behind)} late and ${what}`) : ' received this record on time'] }];
+  const steps = [{ state: late ? 'late' : 'done', words: ['Pipeline ', name, late ? h('span', { class: 'late' }, ` received this record ${duration(behind)} late and ${what}`) : field ? ' received this record on time' : ' has read this record'] }];
   /** @type {import('../api').PipelineTime | null} */
   const time = await get(path`pipelines/${p.name}/time`, { signal }).catch(() => null);
   const size = span(time?.size), hop = span(time?.hop);

@@ -8,12 +8,13 @@ import { command, empty, time, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
 import { pause, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
+import { counterRates } from './pipelines-reading.js';
 import { records } from './telemetry-view.js';
 
 /** How often the list is asked for, in ms: no stream tells it. */
 const EVERY = 2000;
 
-/** @typedef {import('../api').Topic & { rate?: number }} Topic rate: offsets per second */
+/** @typedef {import('../api').Topic} Topic */
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export async function open(page, place, signal) {
@@ -25,11 +26,12 @@ export async function open(page, place, signal) {
 async function all(page, place, signal) {
   const state = { topics: /** @type {Topic[] | null} */ (null), name: place.query.get('name') ?? '' };
   const where = place.query.get('where') ?? ''; // typed into the one field: it filters the topic that is opened
+  const offsets = counterRates(), rate = (/** @type {number} */ n) => count(n, n < 10 ? 1 : 0);
   const table = rows({
     label: 'Topics', signal, key: (/** @type {Topic} */ t) => t.topic,
     columns: [{ title: 'Topic', width: 'minmax(160px, 2fr)' }, { title: 'Offsets', width: '96px', class: 'n' }, { title: 'Offsets per second', width: '128px', class: 'n' }, { title: 'Size', width: '80px', class: 'n' },
       { title: 'Partitions', width: '72px', class: 'n' }, { title: 'Newest record', width: '136px' }, { title: 'Written by', width: 'minmax(120px, 1fr)' }],
-    cells: (t) => [h('a', { href: href('topics', t.topic, { where }) }, t.topic), count(t.records), t.rate === undefined ? '–' : count(t.rate, t.rate < 10 ? 1 : 0),
+    cells: (t) => [h('a', { href: href('topics', t.topic, { where }) }, t.topic), count(t.records), rate(offsets.rate(t.topic)),
       bytes(t.bytes), count(t.partitions), t.newest ? time(t.newest) : '–', writers(t)],
     open: (t) => go('topics', t.topic, { where }),
   });
@@ -47,14 +49,8 @@ async function all(page, place, signal) {
     table.show(shown());
     redraw();
   }
-  let before = NaN;
   for await (const next of list(signal)) {
-    const at = performance.now(), old = new Map((state.topics ?? []).map((t) => [t.topic, t]));
-    for (const t of next) {
-      const o = old.get(t.topic);
-      if (o) t.rate = (Math.max(0, t.records - o.records) / (at - before)) * 1000;
-    }
-    before = at;
+    for (const t of next) offsets.note(t.topic, t.records);
     state.topics = next;
     show();
   }

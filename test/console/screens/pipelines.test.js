@@ -1,6 +1,6 @@
 // The list of pipelines.
 import { equal, match, ok } from 'node:assert/strict';
-import { accessible, stranger, test, visit } from '../console.js';
+import { accessible, inPage, stranger, test, visit } from '../console.js';
 import { mock, until } from '../mock.js';
 
 test('the list says what runs, how much goes through, and how far event time is behind', async () => {
@@ -29,4 +29,18 @@ test('a thousand pipelines make a page; those that need a look come first', asyn
   await page.getByText('There are no pipelines yet').waitFor();
   equal(await page.getByRole('grid').count(), 0);
   await node.close();
+});
+
+test('the input rate is not measured from a state that was cached before the screen opened', async () => {
+  const rate = await inPage(async (load) => {
+    const { pipelineRates } = await load('screens/pipelines-reading.js');
+    const rates = pipelineRates(AbortSignal.abort(), () => {});
+    // 50 records per second. The first state is already 900 ms old.
+    for (const [at, offset] of [[900, 0], [1000, 50], [3000, 150], [5000, 250]]) {
+      performance.now = () => at;
+      rates.note({ name: 'p', partitions: [{ offset }] });
+    }
+    return rates.input('p');
+  });
+  equal(rate, 50);
 });

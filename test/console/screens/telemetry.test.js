@@ -203,3 +203,11 @@ test('the start time is typed and shown in the browser’s time zone', async () 
   await input.fill('2026-01-02T11:00:01');
   await until(() => query(page).get('at') === '2026-01-02T16:00:01Z', 'the time in the address');
 });
+
+test('a late record of the demo is reported as late, although its query wraps the time in COALESCE', async () => {
+  const late = await until(async () => (await call('GET', 'topics')).topics.find((/** @type {any} */ t) => t.topic === 'gemello.late' && t.records > 0), 'a late record');
+  const page = await visit(`#/topics/${late.topic}`);
+  await page.locator(rows).first().dispatchEvent('pointerdown');
+  await page.getByRole('link', { name: 'Show the original record' }).click();
+  await page.getByText(/received this record .* late and sent it to the topic for late records/).first().waitFor();
+});
