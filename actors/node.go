@@ -54,6 +54,7 @@ type Node struct {
 	links       links
 	reconciled  reconciled
 	readers     sharedReaders
+	reporter    atomic.Pointer[Reporter]
 
 	methodBase  uint64        // a random start for the ids of method calls
 	methodSeq   atomic.Uint64 // calls so far

@@ -47,5 +47,7 @@ func peerMessages() []wire.Type {
 		wire.Of[*getHoldings]("peer.get-holdings"),
 		wire.Of[*holdings]("peer.holdings"),
 		wire.Of[*eventReaders]("peer.event-readers"),
+		wire.Of[*getReport]("peer.get-report"),
+		wire.Of[*report]("peer.report"),
 	}
 }

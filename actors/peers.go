@@ -119,6 +119,8 @@ func (n *Node) answerPeer(ctx context.Context, in *peers.Incoming, m any) (any, 
 		return &done{}, n.owners.release(in.Partition)
 	case *getHoldings:
 		return n.holdings(ctx, m.Next), nil
+	case *getReport:
+		return n.ownReport(m)
 	case *eventReaders:
 		return n.readers.meet(m), nil
 	}

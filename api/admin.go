@@ -63,6 +63,7 @@ type AdminOptions struct {
 	Files       Files
 	Figures     Figures
 	Refusals    Refusals
+	Peers       Peers // nil: there are no other nodes
 	// AuditTopic is the device log, of which the audit trail is a view.
 	AuditTopic string
 

@@ -46,6 +46,8 @@ type FiguresHistory struct {
 	Step    string          `json:"step"`
 	Series  []FiguresSeries `json:"series"`
 	LeftOut int             `json:"leftOut,omitempty"` // pipelines that there is no room for
+	// MissingNodes are the nodes that did not respond to a request with scope=cluster.
+	MissingNodes []string `json:"missingNodes,omitempty"`
 }
 
 // FiguresSeries is one series of a history.
@@ -61,6 +63,8 @@ type LatestFigures struct {
 	Time   time.Time      `json:"time"`
 	Step   string         `json:"step"`
 	Series []LatestFigure `json:"series"`
+	// MissingNodes are the nodes that did not respond to a request with scope=cluster.
+	MissingNodes []string `json:"missingNodes,omitempty"`
 }
 
 // LatestFigure is the newest value of one series.
@@ -123,12 +127,22 @@ func (a *Admin) figureRoutes() []adminRoute {
 }
 
 // figures answers with a part of the history.
-func (a *Admin) figures(_ context.Context, c *call) error {
+func (a *Admin) figures(ctx context.Context, c *call) error {
 	r, err := a.figuresRequest(c.r.URL.Query())
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(a.o.Figures.History(r)))
+	cluster, err := isClusterScope(c.r.URL.Query().Get("scope"))
+	if err != nil {
+		return err
+	}
+	history := a.o.Figures.History(r)
+	if cluster {
+		if err := a.addOtherHistories(ctx, r, &history); err != nil {
+			return err
+		}
+	}
+	return c.reply(http.StatusOK, marshal(history))
 }
 
 func (a *Admin) figuresRequest(q url.Values) (r FiguresRequest, err error) {

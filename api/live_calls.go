@@ -125,15 +125,23 @@ func (a *Admin) statusMember(ctx context.Context, c *call, member string) ([]byt
 }
 
 // followMetrics puts the newest values of series into a feed.
-func (a *Admin) followMetrics(ctx context.Context, names []string, f *liveFeed) error {
+func (a *Admin) followMetrics(ctx context.Context, names []string, scope string, f *liveFeed) error {
 	if a.o.Figures == nil {
 		return ErrNotYet
 	}
 	if err := checkFigureNames(names); err != nil {
 		return err
 	}
+	cluster, err := isClusterScope(scope)
+	if err != nil {
+		return err
+	}
 	return f.putNews(ctx, statusEvery, func() (event, news []byte, err error) {
-		event = marshal(a.o.Figures.Latest().Of(names))
-		return event, event, nil
+		latest := a.o.Figures.Latest().Of(names)
+		if cluster {
+			latest.MissingNodes, err = mergeReports(ctx, a.o.Peers, reportRequest{Latest: names}, latest.merge)
+		}
+		event = marshal(latest)
+		return event, event, err
 	})
 }

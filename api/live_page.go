@@ -47,6 +47,7 @@ type liveFollow struct {
 	Samples  bool     `json:"samples"`
 	Status   bool     `json:"status"`
 	Metrics  []string `json:"metrics"`
+	Scope    string   `json:"scope"` // of Metrics
 }
 
 var followName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
@@ -135,7 +136,7 @@ func (a *Admin) follow(ctx context.Context, c *call, l *liveFollow, f *liveFeed)
 	case l.Status:
 		return a.followStatus(ctx, c, f)
 	}
-	return a.followMetrics(ctx, l.Metrics, f)
+	return a.followMetrics(ctx, l.Metrics, l.Scope, f)
 }
 
 // liveStream writes what the feeds hold. It belongs to the goroutine of the request.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -31,15 +32,30 @@ type RefusedSignIn struct {
 // maxRefusals is how many refused sign-ins are remembered, and so returned.
 const maxRefusals = 1000
 
-func (a *Admin) listRefusals(_ context.Context, c *call) error {
+func (a *Admin) listRefusals(ctx context.Context, c *call) error {
 	q := c.r.URL.Query()
 	limit, err := limitOf(q, maxRefusals)
 	if err != nil {
 		return err
 	}
+	cluster, err := isClusterScope(q.Get("scope"))
+	if err != nil {
+		return err
+	}
+	list, missing := a.o.Refusals.Refusals(q.Get("device"), limit), []string(nil)
+	if cluster {
+		request := reportRequest{Refusals: &refusalsRequest{q.Get("device"), limit}}
+		missing, err = mergeReports(ctx, a.o.Peers, request, func(other []RefusedSignIn) { list = append(list, other...) })
+		if err != nil {
+			return err
+		}
+		slices.SortStableFunc(list, func(a, b RefusedSignIn) int { return b.Time.Compare(a.Time) })
+		list = list[:min(len(list), limit)]
+	}
 	return c.reply(http.StatusOK, marshal(struct {
-		Refusals []RefusedSignIn `json:"refusals"`
-	}{a.o.Refusals.Refusals(q.Get("device"), limit)}))
+		Refusals     []RefusedSignIn `json:"refusals"`
+		MissingNodes []string        `json:"missingNodes,omitempty"`
+	}{list, missing}))
 }
 
 // limitOf reads how many members a list may have; without one it is most.
