@@ -3,6 +3,7 @@
 #
 #   test/console/run.sh [FILE.test.js ...]     all files when none is named
 #   test/console/run.sh --bench [PART ...]     bench.js in their place, on two cores
+#   test/console/run.sh --screenshots DIR [SCREEN ...]     saves screens as PNG files
 #
 # GEMELLO   the binary; without it bin/gemello of this checkout, built if absent
 # HOST      address of the node, an own one of 127.0.0.0/8 where the system has all
@@ -13,6 +14,7 @@
 set -eu
 # Keep the test nodes out of the user's list of running nodes.
 export GEMELLO_NODES_DIR=
+caller=$PWD
 cd "$(dirname "$0")"
 root=$(cd ../.. && pwd)
 . "$root/test/lib.sh"
@@ -66,8 +68,15 @@ until grep -qs '"pid"' "$dir/data/run.json"; do
 	sleep 0.1
 done
 
-[ $# -gt 0 ] || set -- $(find . -name node_modules -prune -o -name '*.test.js' -print | sort)
 export CONSOLE_DATA="$dir/data"
+if [ "${1:-}" = --screenshots ]; then
+	shift
+	cd "$caller"
+	node "$root/test/console/screenshots.js" "$@"
+	exit
+fi
+
+[ $# -gt 0 ] || set -- $(find . -name node_modules -prune -o -name '*.test.js' -print | sort)
 status=0
 for file; do
 	node_test "${LIMIT:-600}" "$file" || status=1
