@@ -11,7 +11,7 @@ test('a node that is killed and started again', async (t) => {
   const n = await own(t);
   await n.call('PUT', 'devices/d1', {});
   await n.call('PATCH', 'twins/d1', { properties: { desired: { interval: 5 } } });
-  const page = await visit('#/devices/d1', {}, n), body = page.getByLabel('body', { exact: true });
+  const page = await visit('#/devices/d1', {}, n), body = page.getByLabel('Message body');
   await body.fill('half a command');
   await n.end('SIGKILL');
   await page.locator('.notice', { hasText: 'is not responding' }).waitFor();

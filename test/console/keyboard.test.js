@@ -44,7 +44,7 @@ test('the main work is done by keyboard alone', async (t) => {
   await keyboard.press('Control+a');
   await keyboard.type('7');
   await keyboard.press('Enter');
-  await reach(page, 'Send to device');
+  await reach(page, 'Save changes');
   await keyboard.press('Enter');
   await until(async () => (await call('GET', `twins/${id}`)).properties.desired.interval === 7, 'the patch');
 
@@ -52,7 +52,7 @@ test('the main work is done by keyboard alone', async (t) => {
   await keyboard.type(`call ${id} reboot {"delay":5}`);
   await keyboard.press('Enter');
   await page.waitForFunction(() => /** @type {any} */ (document.querySelector('input[name=method]'))?.value === 'reboot');
-  await reach(page, 'Call');
+  await reach(page, 'Invoke method');
   await keyboard.press('Enter');
   await page.getByRole('status').getByText('{"delay":5}').waitFor();
 

@@ -15,22 +15,25 @@ import { until } from './mock.js';
 /** Its pages are those of this checkout, whatever the binary has. */
 const env = { ...process.env, GEMELLO_CONSOLE: fileURLToPath(new URL('../../console/web', import.meta.url)) };
 
-/** @param {{ after(f: () => unknown): void }} t when it ends, so does the node @param {{ embedded?: boolean, directory?: string }} [o] embedded: with the pages of the binary; directory: the name of its data directory */
-export async function own(t, { embedded = false, directory = 'data' } = {}) {
+/** @param {{ after(f: () => unknown): void }} t when it ends, so does the node @param {{ embedded?: boolean, directory?: string, args?: string[] }} [o] embedded: with the pages of the binary; directory: the name of its data directory; args: further flags of serve */
+export async function own(t, { embedded = false, directory = 'data', args = [] } = {}) {
   const dir = mkdtempSync(join(tmpdir(), 'console-')), data = join(dir, directory);
   /** @type {any} */
   let running = null;
   let admin = '127.0.0.1:0';
   const n = {
     home: '', token: '',
+    /** The node's run.json. @type {any} */
+    info: null,
     async start() {
-      const child = running = spawn(process.env.GEMELLO ?? 'gemello', ['serve', '--data', data, '--listeners.admin', admin, '--listeners.mqtts', '127.0.0.1:0', '--listeners.https', '127.0.0.1:0', '--log.listen', '127.0.0.1:0', '--logging.level', 'error'], { stdio: 'ignore', env: embedded ? { ...env, GEMELLO_CONSOLE: '' } : env });
+      const child = running = spawn(process.env.GEMELLO ?? 'gemello', ['serve', '--data', data, '--listeners.admin', admin, '--listeners.mqtts', '127.0.0.1:0', '--listeners.https', '127.0.0.1:0', '--log.listen', '127.0.0.1:0', '--logging.level', 'error', ...args], { stdio: 'ignore', env: embedded ? { ...env, GEMELLO_CONSOLE: '' } : env });
       const info = await until(() => {
         try {
           const found = JSON.parse(readFileSync(join(data, 'run.json'), 'utf8'));
           return found.pid === child.pid && found;
         } catch { return null; }
       }, 'the node’s run.json');
+      n.info = info;
       n.home = info.admin;
       n.token = readFileSync(join(data, 'admin.token'), 'utf8').trim();
       admin = info.listen.admin[0];

@@ -31,7 +31,7 @@ async function overview() {
 
 test('which devices lag behind their desired state', async () => {
   const { page, health, click } = await overview();
-  await click(health.getByRole('listitem').filter({ hasText: 'behind' }).getByRole('link', { name: 'which' }));
+  await click(health.getByRole('listitem').getByRole('link', { name: 'View out-of-sync devices' }));
   const row = page.getByRole('row').filter({ hasText: lags });
   await row.waitFor();
   match(await row.textContent() ?? '', /interval/);
@@ -44,14 +44,14 @@ test('why a window is open', async (t) => {
   t.after(() => call('DELETE', `pipelines/${daily}`));
   const { main, click } = await overview();
   await main.getByRole('combobox', { name: 'Pipeline', exact: true }).selectOption(daily);
-  await click(main.locator(`a[href*="${daily}"]`, { hasText: 'Why is it open?' }));
+  await click(main.locator(`a[href*="${daily}"]`, { hasText: 'Why is this window open?' }));
   await main.getByText(/^Open\. This window closes when the watermark passes/).waitFor();
   match(await main.locator('aside').first().innerText(), /Slowest partition\s+\d[^]*Watermark\s+\d\d:\d\d:\d\d/);
 });
 
 test('which records came late, and by how much', async () => {
   const { page, health, click } = await overview();
-  await click(health.getByRole('link', { name: 'which, and by how much' }));
+  await click(health.getByRole('listitem').filter({ hasText: byTime }).getByRole('link', { name: 'View late records' }));
   const row = page.getByRole('row').filter({ hasText: slow }).first();
   await row.waitFor();
   match(await row.textContent() ?? '', /1 min 30 s/);
@@ -59,8 +59,8 @@ test('which records came late, and by how much', async () => {
 
 test('why a device can’t connect', async () => {
   const { page, health, click } = await overview();
-  await click(health.getByRole('listitem').filter({ hasText: wrongKey }).getByRole('link', { name: 'the device' }));
-  await page.getByText('It was not let in').waitFor();
+  await click(health.getByRole('listitem').filter({ hasText: wrongKey }).getByRole('link', { name: 'View device' }));
+  await page.getByText('The hub rejected this device').waitFor();
   await page.getByText(/signature matches no key.*compare the device's key/).first().waitFor();
 });
 

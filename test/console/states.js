@@ -80,17 +80,15 @@ export const screens = {
   routes: 'hub/routes', webhooks: 'hub/webhooks', files: 'hub/files', partitions: 'hub/partitions', access: 'hub/access', audit: 'hub/audit', figures: 'hub/figures', 'dead-letters': 'hub/dead-letters',
 };
 
-/** A hub as its users have it after some weeks: tags, changes, a job, a configuration, routes, and something wrong in each place. */
+/** A hub as its users have it after some weeks: changes, a job, a configuration, routes, and something wrong in each place. */
 export async function seed() {
-  const sites = ['turin', 'lyon', 'oslo'], all = Array.from({ length: 50 }, (_, i) => `demo-${String(i + 1).padStart(4, '0')}`);
-  for (const [i, id] of all.entries()) await call('PATCH', `twins/${id}`, { tags: { site: sites[i % 3], line: 1 + (i % 4) } });
   await call('PATCH', 'twins/demo-0007', { properties: { desired: { interval: 5, heating: { on: true, target: 21.5 } } } });
   await lagging('press-7');
   await refused('press-9');
   await late('by-event', 'press-8');
   await suspended('plant');
   await call('PATCH', 'routing', { fallback: true, routes: [{ name: 'hot', source: 'DeviceMessages', condition: '$body.temperature > 24', endpoints: ['topic:hot'], enabled: true }] });
-  await call('PUT', 'configurations/pace', { priority: 10, targetCondition: "tags.site = 'oslo'", content: { deviceContent: { 'properties.desired.pace': 2 } } });
+  await call('PUT', 'configurations/pace', { priority: 10, targetCondition: "tags.site = 'rome'", content: { deviceContent: { 'properties.desired.pace': 2 } } });
   await call('PUT', 'jobs/reboot-turin', { type: 'scheduleDeviceMethod', cloudToDeviceMethod: { methodName: 'reboot', payload: { delay: 5 } }, queryCondition: "tags.site = 'turin'", startTime: new Date().toISOString(), maxExecutionTimeInSeconds: 120 });
   await send('press-8', '{"temperature":');
 }

@@ -1,21 +1,12 @@
 // Small parts that every screen needs.
 
 import { Failure } from './api.js';
-import { h, keep, s, visible } from './nodes.js';
+import { h, keep, visible } from './nodes.js';
 import { clock, iso, when } from './format.js';
 import { Shared, redrawAll } from './state.js';
 
 /** What the frame says for a few seconds, also to those who can't see it. @type {Shared<string>} */
 export const said = new Shared('');
-
-/** The sign of a device: desired left, reported right. Level: it does as told. Apart and amber: not taken up.
- * Hollow right: not connected. @param {{ drift?: boolean, online?: boolean, size?: number }} [o] */
-export const twin = ({ drift = false, online = true, size = 14 } = {}) => {
-  const words = [drift ? 'not as desired' : 'as desired', !online && 'not connected'].filter(Boolean).join(', ');
-  return s('svg', { class: drift ? 'twin-sign drift' : 'twin-sign', width: size, height: size, viewBox: '0 0 14 14', role: 'img', 'aria-label': words },
-    s('rect', { x: 2, y: 1, width: 4, height: 12 }),
-    s('rect', { class: online ? '' : 'hollow', x: 8.5, y: drift ? 5.5 : 1.5, width: 3, height: drift ? 7 : 11 }));
-};
 
 /** A state as a word with a colour. @param {'good' | 'warn' | 'fail' | 'off'} tone @param {string} word */
 export const badge = (tone, word) => h('span', { class: `status ${tone}` }, word);

@@ -67,7 +67,7 @@ export function field(signal) {
   const [input, choices, node] = keep(() => {
     const i = h('input', {
       type: 'text', role: 'combobox', 'aria-label': 'Search devices or enter a query', 'aria-expanded': false, 'aria-controls': 'field-list', 'aria-autocomplete': 'list',
-      placeholder: 'Search devices or enter a query', autocomplete: 'off', spellcheck: 'false', input: suggest, focus: suggest, blur: () => offer([]), keydown: press,
+      placeholder: 'Search or query', autocomplete: 'off', spellcheck: 'false', input: suggest, focus: suggest, blur: () => offer([]), keydown: press,
     });
     const u = h('ul', { id: 'field-list', class: 'choices', role: 'listbox', 'aria-label': 'Suggestions', hidden: true });
     return [i, u, h('div', { class: 'ask', role: 'search' }, i, h('kbd', { 'aria-hidden': 'true' }, '/'), u)];

@@ -18,7 +18,7 @@ const THEME = 'gemello.theme', ZONE = 'gemello.zone';
 /** @param {AbortSignal} signal */
 export function header(signal) {
   const ask = field(signal);
-  const time = h('span', { class: 'node', title: 'The current time on the node' }), behind = h('span', { class: 'time', title: 'How far the slowest pipeline’s event time is behind the current time' });
+  const time = h('span', { class: 'node', title: 'The current time on the node' }), behind = h('span', { class: 'time', title: 'How far the watermark (event time) of the slowest pipeline is behind the current time' });
   const nav = h('nav', { 'aria-label': 'Pages' });
   const theme = h('select', {
     'aria-label': 'Theme', value: localStorage.getItem(THEME) ?? '',
@@ -57,7 +57,7 @@ export function header(signal) {
   const redraw = onceAFrame(signal, () => {
     time.textContent = clock(now());
     const lag = now() - slowest();
-    behind.textContent = isFinite(lag) ? `event time lag ${duration(Math.max(0, lag))}` : '';
+    behind.textContent = isFinite(lag) ? `watermark delay ${duration(Math.max(0, lag))}` : '';
     const t = trouble.value, late = Date.now() - waitsSince > 1500, off = skew.value;
     draw(notice, () => [
       (t || late) && h('div', { class: 'notice', key: 'trouble' }, t ? `${t.words} ${t.until > Date.now() ? `Retrying in ${duration(Math.ceil((t.until - Date.now()) / 1000) * 1000)}.` : 'Retrying …'}` : 'Live updates are interrupted. Reconnecting …'),

@@ -1,14 +1,14 @@
-// What one asks of a device: methods, which it answers at once, and commands, which wait for it.
+// Direct methods, which a device answers at once, and cloud-to-device messages (“commands” in the API), which are queued for it.
 
 import { call, get, now } from '../base/api.js';
-import { duration, iso, json, ms } from '../base/format.js';
+import { counted, duration, iso, json, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, operand, problem, time } from '../base/parts.js';
 import { pause } from '../base/state.js';
 
 /** @typedef {{ sequence: number, id: string, body: string, at: number, state: string, words: string }} Sent */
 /** @type {Record<string, string>} */
-const outcomes = { complete: 'taken', reject: 'rejected by the device' };
+const outcomes = { complete: 'Completed by the device', reject: 'Rejected by the device' };
 /** How far the log and the queue may be apart, in ms. */
 const APART = 3000;
 
@@ -37,14 +37,14 @@ export function calls(ctx, typed, tell) {
     const began = performance.now(), name = method.name;
     try {
       let payload = null;
-      try { payload = JSON.parse(method.payload || 'null'); } catch (wrong) { throw new Error(`The payload is no JSON: ${wrong instanceof Error ? wrong.message : wrong}`); }
+      try { payload = JSON.parse(method.payload || 'null'); } catch (wrong) { throw new Error(`The payload is not valid JSON: ${wrong instanceof Error ? wrong.message : wrong}`); }
       const answer = await call('POST', ctx.path('twins', 'methods'), { body: { methodName: name, payload, responseTimeoutInSeconds: Number(method.within) || 30 }, signal: ctx.signal });
       method.answer = { ...answer, after: performance.now() - began };
-      tell(`answered ${name} with ${answer.status}`, `asked here, ${duration(performance.now() - began)}`);
+      tell(`Direct method ${name} returned status ${answer.status}`, `invoked on this page, took ${duration(performance.now() - began)}`);
     } catch (failure) {
       if (ctx.signal.aborted) return;
       method.error = failure;
-      tell(`gave no answer to ${name}`, 'asked here');
+      tell(`Direct method ${name} failed`, 'invoked on this page');
     }
     method.busy = false;
     ctx.redraw();
@@ -59,7 +59,7 @@ export function calls(ctx, typed, tell) {
     try {
       const id = `console-${now().toString(36)}`, expiry = iso(now() + (Number(message.minutes) || 60) * 60_000);
       const { sequenceNumber } = await call('POST', ctx.path('devices', 'commands'), { body: { body: message.body, messageId: id, ack: message.ack, expiry }, signal: ctx.signal });
-      sent.unshift({ sequence: sequenceNumber, id, body: message.body, at: now(), state: 'enqueued', words: 'waits for the device' });
+      sent.unshift({ sequence: sequenceNumber, id, body: message.body, at: now(), state: 'enqueued', words: 'Queued' });
       sent.length = Math.min(sent.length, 10);
       message.body = '';
       look();
@@ -101,7 +101,7 @@ export function calls(ctx, typed, tell) {
     for (const [sequence, since] of [...known].sort(([a], [b]) => a - b)) {
       const there = queue.find((q) => q.sequenceNumber === sequence), one = sent.find((s) => s.sequence === sequence);
       if (there) {
-        if (one) [one.state, one.words] = [there.state, there.state === 'invisible' ? 'is with the device' : there.deliveryCount ? `waits, given out ${there.deliveryCount} times` : 'waits for the device'];
+        if (one) [one.state, one.words] = [there.state, there.state === 'invisible' ? 'Delivered, waiting for the device to acknowledge' : there.deliveryCount ? `Queued again after ${counted(there.deliveryCount, 'delivery attempt')}` : 'Queued'];
         continue;
       }
       const end = told.find(({ offset }) => offset > sequence); // the number of a command is its offset
@@ -111,16 +111,16 @@ export function calls(ctx, typed, tell) {
       }
       known.delete(sequence);
       told = told.filter((t) => t !== end);
-      if (one && one.state !== 'gone') [one.state, one.words] = end ? ['taken', outcomes[end.outcome]] : ['gone', 'left the queue: expired, or given out too often'];
+      if (one && one.state !== 'gone') [one.state, one.words] = end ? ['taken', outcomes[end.outcome]] : ['gone', 'Removed from the queue: the message expired or reached the maximum delivery count'];
     }
   }
 
   async function purge() {
     const words = ['command', 'purge', operand(ctx.id), ...of()];
-    if (!await confirm({ title: `End ${queue.length} waiting ${queue.length === 1 ? 'command' : 'commands'}?`, words: 'The device never gets them.', type: ctx.id, action: 'End them', command: words })) return;
+    if (!await confirm({ title: `Purge ${counted(queue.length, 'queued message')}?`, words: 'The device will not receive purged messages.', type: ctx.id, action: 'Purge', command: words })) return;
     try {
       await call('DELETE', ctx.path('devices', 'commands'), { signal: ctx.signal });
-      for (const one of sent) if (one.state !== 'taken') [one.state, one.words] = ['gone', 'ended here'];
+      for (const one of sent) if (one.state !== 'taken') [one.state, one.words] = ['gone', 'Purged'];
     } catch (failure) {
       message.error = failure;
     }
@@ -134,21 +134,21 @@ export function calls(ctx, typed, tell) {
       if (kind === 'settle' && Object.hasOwn(outcomes, headers.outcome)) told.push({ outcome: headers.outcome, offset, at: now() });
       if (['settle', 'receive', 'command', 'purge', 'due', 'connected', 'disconnected'].includes(kind)) look(APART);
     },
-    methods: () => h('section', { class: 'sheet methods', key: 'methods' }, h('h2', {}, 'Call a method'),
+    methods: () => h('section', { class: 'sheet methods', key: 'methods' }, h('h2', {}, 'Direct methods'),
       h('form', { class: 'call', submit: invoke },
-        h('div', { class: 'row' }, h('label', {}, 'method', h('input', input(method, 'name', { required: true, name: 'method' }))), h('label', {}, 'answer within, s', h('input', input(method, 'within', { inputmode: 'numeric', size: 4 })))),
-        h('label', {}, 'payload, JSON', h('textarea', input(method, 'payload', { rows: 2 }))),
-        h('button', { class: 'go', type: 'submit', disabled: method.busy || ctx.gone !== null }, method.busy ? 'Waiting for the device …' : 'Call')),
+        h('div', { class: 'row' }, h('label', {}, 'Method name', h('input', input(method, 'name', { required: true, name: 'method' }))), h('label', {}, 'Timeout (seconds)', h('input', input(method, 'within', { inputmode: 'numeric', size: 4 })))),
+        h('label', {}, 'Payload (JSON)', h('textarea', input(method, 'payload', { rows: 2 }))),
+        h('button', { class: 'go', type: 'submit', disabled: method.busy || ctx.gone !== null }, method.busy ? 'Waiting for the device …' : 'Invoke method')),
       method.error ? problem(method.error) : null,
-      method.answer && h('div', { class: 'answer', role: 'status' }, h('output', {}, h('b', { class: method.answer.status >= 400 ? 'bad' : '' }, method.answer.status), ' ', json(method.answer.payload)), h('small', {}, `after ${duration(method.answer.after)}`)),
+      method.answer && h('div', { class: 'answer', role: 'status' }, h('output', {}, h('b', { class: method.answer.status >= 400 ? 'bad' : '' }, method.answer.status), ' ', json(method.answer.payload)), h('small', {}, `took ${duration(method.answer.after)}`)),
       command('method', 'invoke', operand(ctx.id), operand(method.name || 'NAME'), ...of(), ...(method.payload.trim() ? ['--payload', method.payload.trim()] : []))),
-    commands: () => h('section', { class: 'sheet commands', key: 'commands' }, h('h2', {}, 'Send a command ', h('small', {}, 'it waits for the device')),
+    commands: () => h('section', { class: 'sheet commands', key: 'commands' }, h('h2', {}, 'Cloud-to-device messages ', h('small', {}, 'A message stays queued until the device receives it.')),
       h('form', { class: 'call', submit: send },
-        h('label', {}, 'body', h('textarea', input(message, 'body', { rows: 2, required: true }))),
-        h('div', { class: 'row' }, h('label', {}, 'waits at most, min', h('input', input(message, 'minutes', { inputmode: 'numeric', size: 6 }))), h('button', { type: 'submit', disabled: message.busy || ctx.gone !== null }, 'Send'))),
+        h('label', {}, 'Message body', h('textarea', input(message, 'body', { rows: 2, required: true }))),
+        h('div', { class: 'row' }, h('label', {}, 'Expires after (minutes)', h('input', input(message, 'minutes', { inputmode: 'numeric', size: 6 }))), h('button', { type: 'submit', disabled: message.busy || ctx.gone !== null }, 'Send message'))),
       message.error ? problem(message.error) : null,
-      sent.length > 0 && h('ul', { class: 'life' }, sent.map((one) => h('li', { key: one.id }, time(one.at, { day: false }), h('span', {}, h('span', { class: 'm' }, one.body.slice(0, 200)), h('small', { class: one.words.startsWith('rejected') || one.state === 'gone' ? 'bad' : one.state === 'taken' ? '' : 'late' }, one.words))))),
-      queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${queue.length} ${queue.length === 1 ? 'waits' : 'wait'}, the oldest since `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'End all'))),
+      sent.length > 0 && h('ul', { class: 'life' }, sent.map((one) => h('li', { key: one.id }, time(one.at, { day: false }), h('span', {}, h('span', { class: 'm' }, one.body.slice(0, 200)), h('small', { class: one.words.startsWith('Rejected') || one.state === 'gone' ? 'bad' : one.state === 'taken' ? '' : 'late' }, one.words))))),
+      queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${counted(queue.length, 'message')} in the queue. The oldest was sent at `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'Purge queue'))),
       command('command', 'send', operand(ctx.id), ...of(), '--body', message.body || 'BODY', '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
   };
 }

@@ -7,9 +7,15 @@ import { get, now } from '../base/api.js';
 import { h } from '../base/nodes.js';
 import { command, copy, problem } from '../base/parts.js';
 import { hub } from '../frame/hub.js';
-import { languages, saveCA } from './overview-code.js';
+import { caButton } from './hub-certificate.js';
+import { languages } from './overview-code.js';
 
 const HIDDEN = '…';
+
+/** How to run a sample program. @param {typeof languages[string]} language */
+const usage = ({ file, install, run }) => (file
+  ? [h('p', {}, 'Save the program as ', h('code', {}, file), ' in the same directory as ', h('code', {}, 'ca.pem'), ', then run:'), h('code', {}, install), h('code', {}, run)]
+  : h('p', {}, 'Run this command in the directory that contains ', h('code', {}, 'ca.pem'), '.'));
 
 /** @param {{ id: string, module: string, signal: AbortSignal, redraw: () => void }} o */
 export function connecting({ id, module, signal, redraw }) {
@@ -41,13 +47,14 @@ export function connecting({ id, module, signal, redraw }) {
         h('code', {}, string || `HostName=${host()};DeviceId=${id};${module && `ModuleId=${module};`}SharedAccessKey=${HIDDEN}`),
         h('div', { class: 'row' },
           h('button', { type: 'button', class: 'go', click: tried(async () => copy(await fetched(), 'Connection string copied')) }, 'Copy'),
-          h('button', { type: 'button', click: tried(async () => copy(await fetched('secondary'), 'Connection string with the secondary key copied')) }, 'Copy with secondary key'),
-          h('button', { type: 'button', 'aria-pressed': string !== '', click: tried(async () => { string = string ? '' : await fetched(); }) }, string ? 'Hide the key' : 'Show the key'))),
+          h('button', { type: 'button', click: tried(async () => copy(await fetched('secondary'), 'Secondary connection string copied')) }, 'Copy with the secondary key'),
+          h('button', { type: 'button', 'aria-pressed': string !== '', click: tried(async () => { string = string ? '' : await fetched(); }) }, string ? 'Hide key' : 'Show key'))),
       error ? problem(error) : null,
       !module && [
         h('div', { class: 'bar' }, h('span', { role: 'group', 'aria-label': 'Language' }, Object.entries(languages).map(([name, l]) => h('button', { key: name, type: 'button', 'aria-pressed': name === language, click: tried(async () => { language = name; }) }, l.title))),
-          h('span', { class: 'end' }, h('button', { type: 'button', click: tried(async () => copy(await write(await fetched()), 'Program copied, with the key in it')) }, 'Copy program'))),
-        h('pre', { tabindex: 0 }, [languages[language].install, saveCA(host(), port()), languages[language].run && `${languages[language].run}   # ${languages[language].file}`].filter(Boolean).join('\n'), '\n\n', program),
+          h('span', { class: 'end' }, caButton(), ' ', h('button', { type: 'button', click: tried(async () => copy(await write(await fetched()), 'Copied the program, including the device’s key')) }, 'Copy program'))),
+        h('pre', { tabindex: 0, 'aria-label': 'Sample program' }, program),
+        h('div', { class: 'body usage' }, usage(languages[language])),
       ],
       command('connection-string', '--device', id, ...(module ? ['--module', module] : [])),
     ],

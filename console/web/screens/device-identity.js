@@ -1,10 +1,10 @@
-// Who the device is to the hub: connection, keys, modules, and why it was not let in.
+// A device's identity: its keys, status and modules, and its rejected connections.
 
 import { go, href } from '../base/address.js';
 import { Failure, call, get } from '../base/api.js';
-import { count } from '../base/format.js';
+import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, operand, problem, said, time, twin } from '../base/parts.js';
+import { command, confirm, operand, presence, problem, said, time } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { literal } from './devices-fields.js';
 import { connecting } from './device-code.js';
@@ -41,7 +41,7 @@ export function identity(ctx) {
       said.set(done);
     } catch (failure) {
       if (ctx.signal.aborted) return;
-      error = failure instanceof Failure && failure.status === 412 ? new Error('Somebody changed the device a moment ago, so nothing was done. It is shown as it is now: look, and try again.') : failure;
+      error = failure instanceof Failure && failure.status === 412 ? new Error('Your change was not applied, because someone else changed the device first. Review the current values and try again.') : failure;
     }
     busy = false;
     await ctx.read();
@@ -49,25 +49,25 @@ export function identity(ctx) {
 
   /** @param {'primary' | 'secondary'} which */
   async function replace(which) {
-    if (!await confirm({ title: `Replace the ${which} key of ${ctx.id}?`, words: `What signs in with the ${which} key is refused from its next connection on. The other key stays.`, type: ctx.id, action: 'Replace the key' })) return;
+    if (!await confirm({ title: `Regenerate the ${which} key of ${ctx.id}?`, words: `The hub will reject new connections that use the old ${which} key. The other key stays valid.`, type: ctx.id, action: 'Regenerate key' })) return;
     const key = btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
     const { authentication } = now();
     way.forget();
-    await put({ authentication: { ...authentication, symmetricKey: { [`${which}Key`]: key } } }, `The ${which} key is a new one. Copy the connection string for the device.`);
+    await put({ authentication: { ...authentication, symmetricKey: { [`${which}Key`]: key } } }, `The ${which} key was regenerated. Copy the new connection string to the device.`);
   }
 
   /** @param {boolean} enabled */
   async function enable(enabled) {
-    const sure = enabled || await confirm({ title: `Disable ${ctx.id}?`, words: 'Its connection ends at once, and it is not let in until you enable it. Its twin and its messages stay.', action: 'Disable' });
-    if (sure) await put({ status: enabled ? 'enabled' : 'disabled' }, enabled ? 'Enabled. It may connect.' : 'Disabled. It is not let in.');
+    const sure = enabled || await confirm({ title: `Disable ${ctx.id}?`, words: 'The hub disconnects the device and rejects its connections until you enable it again. The device twin and stored messages are kept.', action: 'Disable' });
+    if (sure) await put({ status: enabled ? 'enabled' : 'disabled' }, enabled ? 'Device enabled' : 'Device disabled');
   }
 
   async function remove() {
     const words = ['device', 'delete', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])];
-    if (!await confirm({ title: `Delete ${ctx.module || ctx.id}?`, words: ctx.module ? 'The module goes with its twin and keys.' : 'The device goes with its twin, its keys, its modules and the commands that wait for it. What it has sent stays.', type: ctx.module || ctx.id, action: 'Delete', command: words })) return;
+    if (!await confirm({ title: `Delete ${ctx.module || ctx.id}?`, words: ctx.module ? 'This deletes the module with its twin and keys.' : 'This deletes the device with its twin, keys, modules and queued cloud-to-device messages. Telemetry that the device has already sent is kept.', type: ctx.module || ctx.id, action: 'Delete', command: words })) return;
     try {
       await call('DELETE', ctx.path('devices'), { signal: ctx.signal });
-      said.set(`${ctx.module || ctx.id} is deleted.`);
+      said.set(`Deleted ${ctx.module || ctx.id}`);
       if (ctx.module) go('devices', ctx.id);
       else go('devices');
     } catch (failure) {
@@ -79,7 +79,7 @@ export function identity(ctx) {
 
   async function refused() {
     try {
-      refusals = (await get('refusals', { query: { device: ctx.id, limit: 20 }, signal: ctx.signal })).refusals;
+      refusals = (await get('refusals', { query: { device: ctx.id, limit: 20, scope: 'cluster' }, signal: ctx.signal })).refusals;
       unknown = null;
     } catch (failure) {
       if (ctx.signal.aborted) return;
@@ -103,7 +103,7 @@ export function identity(ctx) {
   }
   parts();
 
-  const ways = /** @type {Record<string, string>} */ ({ sas: 'shared keys', selfSigned: 'certificate, by its thumbprint', certificateAuthority: 'certificate of a CA', none: 'no credential' });
+  const ways = /** @type {Record<string, string>} */ ({ sas: 'Symmetric key', selfSigned: 'X.509 self-signed', certificateAuthority: 'X.509 CA-signed', none: 'None' });
   return {
     enable, remove, refused,
     show() { open = !open; ctx.redraw(); },
@@ -116,8 +116,8 @@ export function identity(ctx) {
     /** What opens below the title. */
     way: () => [
       error ? problem(error) : null,
-      open && h('section', { class: 'sheet way' }, h('h2', {}, 'How it connects', h('span', { class: 'end' },
-        h('button', { type: 'button', disabled: busy, click: () => replace('primary') }, 'Replace primary key'), ' ', h('button', { type: 'button', disabled: busy, click: () => replace('secondary') }, 'Replace secondary key'), ' ',
+      open && h('section', { class: 'sheet way' }, h('h2', {}, 'Connection string and sample code', h('span', { class: 'end' },
+        h('button', { type: 'button', disabled: busy, click: () => replace('primary') }, 'Regenerate primary key'), ' ', h('button', { type: 'button', disabled: busy, click: () => replace('secondary') }, 'Regenerate secondary key'), ' ',
         h('button', { type: 'button', click: () => { open = false; way.forget(); ctx.redraw(); } }, 'Close'))), way.draw()),
     ],
     facts() {
@@ -125,16 +125,16 @@ export function identity(ctx) {
       /** @type {(title: string, value: import('../base/nodes.js').Child) => import('../base/nodes.js').Child} */
       const fact = (title, value) => (value ? [h('dt', {}, title), h('dd', {}, value)] : null);
       return h('section', { class: 'sheet' }, h('h2', {}, 'Identity'), h('dl', { class: 'facts' },
-        fact('signs in with', ways[t?.authenticationType ?? ''] ?? t?.authenticationType),
-        fact('status', t?.status === 'disabled' ? h('span', { class: 'bad' }, 'disabled', t.statusReason && `: ${t.statusReason}`) : t?.status),
-        fact('last heard of', t && time(t.lastActivityTime)),
-        fact('model', t?.modelId && h('span', { class: 'm' }, t.modelId)),
-        fact('commands', t?.cloudToDeviceMessageCount ? `${count(t.cloudToDeviceMessageCount)} wait for the device` : 'none wait'),
-        fact('part of', ctx.module ? h('a', { href: href('devices', ctx.id) }, ctx.id) : t?.deviceScope && t.capabilities?.iotEdge !== true && h('span', { class: 'm' }, t.deviceScope)),
-        ctx.module ? null : fact('modules', modules.length ? h('ul', {}, modules.map((m) => h('li', { key: m.moduleId }, twin({ online: m.connectionState === 'Connected', size: 12 }), ' ', h('a', { class: 'm', href: href('devices', [ctx.id, 'modules', m.moduleId]) }, m.moduleId)))) : 'none')),
+        fact('Authentication', ways[t?.authenticationType ?? ''] ?? t?.authenticationType),
+        fact('Access', t?.status === 'disabled' ? h('span', { class: 'bad' }, 'Disabled', t.statusReason && `: ${t.statusReason}`) : t?.status && 'Enabled'),
+        fact('Last activity', t && time(ctx.lastActivity())),
+        fact('Model ID', t?.modelId && h('span', { class: 'm' }, t.modelId)),
+        fact('Cloud-to-device', `${counted(t?.cloudToDeviceMessageCount ?? 0, 'message')} queued`),
+        fact(ctx.module ? 'Device' : 'Parent scope', ctx.module ? h('a', { href: href('devices', ctx.id) }, ctx.id) : t?.deviceScope && t.capabilities?.iotEdge !== true && h('span', { class: 'm' }, t.deviceScope)),
+        ctx.module ? null : fact('Modules', modules.length ? h('ul', {}, modules.map((m) => h('li', { key: m.moduleId }, h('a', { class: 'm', href: href('devices', [ctx.id, 'modules', m.moduleId]) }, m.moduleId), ' ', presence(m)))) : 'None')),
       command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])));
     },
-    refusals: () => (refusals.length || unknown ? h('section', { class: 'sheet' }, h('h2', {}, 'Not let in'),
-      unknown ? problem(unknown, refused) : h('ul', { class: 'life' }, refusals.slice(0, 8).map((r) => h('li', { key: `${r.time} ${r.address} ${r.reason}` }, time(r.time), h('span', {}, h('span', { class: 'bad' }, r.reason), h('small', {}, `${r.listener} from ${r.address}${(r.count ?? 1) > 1 ? `, ${count(r.count)} times` : ''}`)))))) : null),
+    refusals: () => (refusals.length || unknown ? h('section', { class: 'sheet' }, h('h2', {}, 'Rejected connections'),
+      unknown ? problem(unknown, refused) : h('ul', { class: 'life' }, refusals.slice(0, 8).map((r) => h('li', { key: `${r.time} ${r.address} ${r.reason}` }, time(r.time), h('span', {}, h('span', { class: 'bad' }, r.reason), h('small', {}, `over ${r.listener.toUpperCase()} from ${r.address}${(r.count ?? 1) > 1 ? `, ${count(r.count)} times` : ''}`)))))) : null),
   };
 }

@@ -3,7 +3,7 @@
 
 import { amend } from '../base/address.js';
 import { get, lines, now } from '../base/api.js';
-import { count, duration, iso, ms, when } from '../base/format.js';
+import { count, counted, duration, iso, ms, when } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h, s } from '../base/nodes.js';
 import { problem, waiting } from '../base/parts.js';
@@ -111,7 +111,7 @@ export function past(ctx, at) {
       if (best !== chosen) choose(best);
     };
     return h('div', {
-      class: 'line', role: 'slider', tabindex: 0, 'aria-label': 'Moment', 'aria-valuemin': 0, 'aria-valuemax': steps.length, 'aria-valuenow': isFinite(chosen) ? chosen : steps.length, 'aria-valuetext': one ? `${when(one.time)}, ${what(one.kind, one.change)}` : 'now',
+      class: 'line', role: 'slider', tabindex: 0, 'aria-label': 'Twin history', 'aria-valuemin': 0, 'aria-valuemax': steps.length, 'aria-valuenow': isFinite(chosen) ? chosen : steps.length, 'aria-valuetext': one ? `${when(one.time)}, ${what(one.kind, one.change)}` : 'now',
       pointerdown: (e) => { e.currentTarget.setPointerCapture(e.pointerId); press(e); }, pointermove: press,
       keydown: (e) => {
         const by = /** @type {Record<string, number>} */ ({ ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1, PageUp: 10, PageDown: -10, Home: -Infinity, End: Infinity })[e.key];
@@ -124,15 +124,15 @@ export function past(ctx, at) {
       s('rect', { class: 'moment', x: Math.min(996, one ? x[chosen] - 2 : 996), y: 4, width: 4, height: 40 })));
   }
 
-  const back = () => h('button', { type: 'button', click: () => look('', NaN) }, 'Now ', h('kbd', {}, '.'));
+  const back = () => h('button', { type: 'button', click: () => look('', NaN) }, 'Back to now ', h('kbd', {}, '.'));
   const words = () => {
     const one = steps[chosen];
-    if (one) return [h('span', { class: 'm time' }, when(one.time)), ` ${what(one.kind, one.change)}${one.refused ? `, refused: ${one.refused}` : ''}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
-    if (at) return ['As it was at ', h('span', { class: 'm time' }, when(at)), '. ', back()];
-    return `As it is now. Go back to see it as it was: ${count(steps.length + left)} ${steps.length + left === 1 ? 'change' : 'changes'} since ${when(steps[0]?.time)}.`;
+    if (one) return [h('span', { class: 'm time' }, when(one.time)), ` ${what(one.kind, one.change)}${one.refused ? `, rejected: ${one.refused}` : ''}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
+    if (at) return ['Showing the twin as it was at ', h('span', { class: 'm time' }, when(at)), '. ', back()];
+    return steps.length ? `History: ${counted(steps.length + left, 'change')} since ${when(steps[0].time)}. Click the timeline to see an earlier version of the twin.` : 'History: the log has no changes of this twin.';
   };
 
-  keys(ctx.signal, { '[': ['the change before', () => step(-1)], ']': ['the change after', () => step(1)], '.': ['now', () => look('', NaN)] });
+  keys(ctx.signal, { '[': ['Show the previous twin version', () => step(-1)], ']': ['Show the next twin version', () => step(1)], '.': ['Show the current twin', () => look('', NaN)] });
   if (at) queueMicrotask(() => look(at, NaN)); // once the screen can be drawn
   return {
     load,
@@ -145,7 +145,7 @@ export function past(ctx, at) {
       ctx.redraw();
     },
     draw: () => (ctx.module ? null : h('div', { class: 'past', key: 'past' },
-      state === 'reading' && !steps.length ? waiting('Reading the log for its past') : !state && !steps.length ? h('p', {}, `Its past is computed from the log, of which ${count(records())} records have to be read. `, h('button', { type: 'button', click: load }, 'Read it'))
+      state === 'reading' && !steps.length ? waiting('Loading the twin history') : !state && !steps.length ? h('p', {}, `Loading the twin history requires reading about ${count(records())} records of the device log. `, h('button', { type: 'button', click: load }, 'Load history'))
         : error && !steps.length ? problem(error, load) : [h('p', { role: 'status' }, words()), steps.length > 0 && line(), error ? problem(error) : null])),
   };
 }

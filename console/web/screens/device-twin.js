@@ -10,10 +10,10 @@ import { MOST, leaves, parse, read, reported, same, write } from './devices-fiel
 
 /** @typedef {import('./devices-fields.js').Path} Path */
 
-const seam = (/** @type {boolean} */ touch) => s('svg', { width: 40, height: 14, role: 'img', 'aria-label': touch ? 'same' : 'differs' }, touch
+const seam = (/** @type {boolean} */ touch) => s('svg', { width: 40, height: 14, role: 'img', 'aria-label': touch ? 'in sync' : 'out of sync' }, touch
   ? s('rect', { x: 0, y: 6, width: 40, height: 2 })
   : [s('rect', { x: 0, y: 3, width: 13, height: 3 }), s('rect', { x: 27, y: 9, width: 13, height: 3 })]);
-const shown = (/** @type {any} */ value) => (value === undefined ? 'nothing' : json(value, { longest: 300 }));
+const shown = (/** @type {any} */ value) => (value === undefined ? 'not set' : json(value, { longest: 300 }));
 
 /** @param {import('./device.js').Context} ctx @param {ReturnType<typeof import('./device-past.js').past>} past */
 export function table(ctx, past) {
@@ -58,16 +58,16 @@ export function table(ctx, past) {
     return h('tr', { key: name, class: changed ? 'edit' : late ? 'drift' : '' },
       h('th', { scope: 'row', class: 'path m' }, short(path)),
       h('td', { class: 'desired m' }, typing === name
-        ? h('input', { class: 'value', 'aria-label': `Desired ${short(path)}`, autocomplete: 'off', spellcheck: 'false', value: text, input: (e) => { text = e.currentTarget.value; }, blur: () => end(path, true),
+        ? h('input', { class: 'value', 'aria-label': `${answered ? 'Desired' : 'Tag'} ${short(path)}`, autocomplete: 'off', spellcheck: 'false', value: text, input: (e) => { text = e.currentTarget.value; }, blur: () => end(path, true),
           keydown: (e) => { if (e.key === 'Enter' || e.key === 'Escape') { e.preventDefault(); e.stopPropagation(); end(path, e.key === 'Enter'); focus('.twin .save .go'); } } })
         : ctx.past || (value === undefined && !changed) ? (value === undefined ? '' : shown(value))
-          : h('button', { type: 'button', click: () => begin(path) }, h('span', { class: 'unseen' }, `Edit ${short(path)}, `),
+          : h('button', { type: 'button', title: 'Click to edit', click: () => begin(path) }, h('span', { class: 'unseen' }, `Edit ${short(path)}, `),
             changed ? [changed.base !== undefined && h('del', {}, shown(changed.base)), ' ', h('ins', {}, mine === null ? 'removed' : shown(mine))] : shown(value))),
       h('td', { class: 'seam' }, answered && value !== undefined ? seam(!late) : ''),
       h('td', { class: 'reported m' }, there === undefined ? '' : shown(there)),
-      h('td', { class: 'changed' }, h('small', {}, clash ? h('span', { class: 'late' }, `changed meanwhile to ${shown(read(ctx.twin, path))}`)
-        : other ? h('span', { class: 'time' }, `now ${shown(other.to)}`)
-          : changed ? 'not sent' : [noted && time(noted), path[0] === 'tags' ? '' : value === undefined ? ' only reported' : late ? ', not taken up yet' : ''])));
+      h('td', { class: 'changed' }, h('small', {}, clash ? h('span', { class: 'late' }, `Someone else changed this to ${shown(read(ctx.twin, path))}`)
+        : other ? h('span', { class: 'time' }, `Current value: ${shown(other.to)}`)
+          : changed ? 'Not saved' : [noted && time(noted), late && h('b', {}, ' Out of sync')])));
   }
 
   function body() {
@@ -81,10 +81,10 @@ export function table(ctx, past) {
     const tags = unique([...of('tags'), ...typed.filter((p) => p[0] === 'tags')]);
     const head = (/** @type {string} */ title) => h('tr', { key: `# ${title}`, class: 'section' }, h('th', { colspan: 5, scope: 'colgroup' }, title));
     return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Twin' }, h('table', { class: ctx.past ? 'then' : '' },
-      h('thead', {}, h('tr', {}, h('th', { class: 'path' }, 'property'), h('th', { class: 'desired' }, 'desired'), h('th', { class: 'seam' }, h('span', { class: 'unseen' }, 'same')), h('th', { class: 'reported' }, 'reported'), h('th', {}, 'changed'))),
-      h('tbody', {}, wanted.map((p) => row(p, true)), told.map((p) => row(p, true)), tags.length > 0 && head('tags'), tags.map((p) => row(p, false)))),
-    wanted.length + told.length + tags.length === 0 && h('p', { class: 'empty' }, ctx.past ? 'It had neither tags nor properties then.' : 'Nothing is desired, and the device has reported nothing. Add a property, and it gets it as soon as it is connected.'),
-    told.length + wanted.length >= MOST && h('p', { class: 'empty' }, `The first ${MOST} of each kind are shown.`));
+      h('thead', {}, h('tr', {}, h('th', { class: 'path' }, 'Property'), h('th', { class: 'desired' }, 'Desired'), h('th', { class: 'seam' }, h('span', { class: 'unseen' }, 'Sync state')), h('th', { class: 'reported' }, 'Reported'), h('th', {}, 'Last updated'))),
+      h('tbody', {}, wanted.map((p) => row(p, true)), told.map((p) => row(p, true)), tags.length > 0 && head('Tags'), tags.map((p) => row(p, false)))),
+    wanted.length + told.length + tags.length === 0 && h('p', { class: 'empty' }, ctx.past ? 'The twin had no tags or properties at that time.' : 'This twin has no tags or properties yet. Click Add to set a desired property or a tag.'),
+    told.length + wanted.length >= MOST && h('p', { class: 'empty' }, `Only the first ${MOST} desired properties, reported properties and tags are shown.`));
   }
 
   const adder = () => h('form', { class: 'add', submit: (e) => {
@@ -95,31 +95,31 @@ export function table(ctx, past) {
     [fresh.path, fresh.value] = ['', ''];
     ctx.redraw();
     focus('.twin .add input');
-  } }, h('select', { 'aria-label': 'Kind', value: fresh.section, change: (e) => { fresh.section = e.currentTarget.value; } }, h('option', { value: 'properties.desired' }, 'desired'), h('option', { value: 'tags' }, 'tag')),
-  h('input', { 'aria-label': 'Name', placeholder: 'name, as net.rate', required: true, autocomplete: 'off', spellcheck: 'false', value: fresh.path, input: (e) => { fresh.path = e.currentTarget.value; ctx.redraw(); } }),
-  h('input', { 'aria-label': 'Value', placeholder: 'value, JSON or text', required: true, autocomplete: 'off', spellcheck: 'false', value: fresh.value, input: (e) => { fresh.value = e.currentTarget.value; ctx.redraw(); } }),
+  } }, h('select', { 'aria-label': 'Kind', value: fresh.section, change: (e) => { fresh.section = e.currentTarget.value; } }, h('option', { value: 'properties.desired' }, 'Desired property'), h('option', { value: 'tags' }, 'Tag')),
+  h('input', { 'aria-label': 'Name', placeholder: 'Name, such as net.rate', required: true, autocomplete: 'off', spellcheck: 'false', value: fresh.path, input: (e) => { fresh.path = e.currentTarget.value; ctx.redraw(); } }),
+  h('input', { 'aria-label': 'Value', placeholder: 'Value (JSON or text)', required: true, autocomplete: 'off', spellcheck: 'false', value: fresh.value, input: (e) => { fresh.value = e.currentTarget.value; ctx.redraw(); } }),
   h('button', { type: 'submit' }, 'Add'));
 
   /** What somebody else has changed since, beside what is edited here. */
   function elsewhere() {
     if (!began || began.etag === ctx.twin?.etag) return [];
     const all = [began, ctx.twin].flatMap((t) => [...leaves(t, ['properties', 'desired']), ...leaves(t, ['tags'])]).map((l) => l.path);
-    return [...new Set(all.filter((p) => !edits.has(nameOf(p)) && !same(read(began, p), read(ctx.twin, p))).map((p) => `${short(p)} is ${shown(read(ctx.twin, p))}`))];
+    return [...new Set(all.filter((p) => !edits.has(nameOf(p)) && !same(read(began, p), read(ctx.twin, p))).map((p) => `${short(p)} = ${shown(read(ctx.twin, p))}`))];
   }
 
   function save() {
     const against = conflicts(edits, ctx.twin), others = elsewhere(), patch = patchOf(edits), n = edits.size, etag = ctx.twin?.etag ?? '';
     return h('div', { class: 'save', key: 'save' },
-      against.length > 0 && h('div', { class: 'clash', role: 'alert' }, h('p', { class: 'late' }, `The twin was changed while you edited it; it is at version ${ctx.twin?.version}. Say which value counts:`),
-        against.map((e) => h('p', { key: nameOf(e.path) }, h('span', { class: 'm' }, `${short(e.path)}: yours ${e.text.trim() ? shown(valueOf(e.text)) : 'removed'}, there ${shown(read(ctx.twin, e.path))} `),
-          h('button', { type: 'button', click: () => { e.base = read(ctx.twin, e.path); if (same(valueOf(e.text) ?? undefined, e.base)) edits.delete(nameOf(e.path)); ctx.redraw(); } }, 'Keep mine'), ' ',
-          h('button', { type: 'button', click: () => { edits.delete(nameOf(e.path)); ctx.redraw(); } }, 'Take theirs')))),
+      against.length > 0 && h('div', { class: 'clash', role: 'alert' }, h('p', { class: 'late' }, `Someone else changed the twin while you were editing; it is now at version ${ctx.twin?.version}. Choose which value to keep:`),
+        against.map((e) => h('p', { key: nameOf(e.path) }, h('span', { class: 'm' }, `${short(e.path)}: your value ${e.text.trim() ? shown(valueOf(e.text)) : 'removed'}, current value ${shown(read(ctx.twin, e.path))} `),
+          h('button', { type: 'button', click: () => { e.base = read(ctx.twin, e.path); if (same(valueOf(e.text) ?? undefined, e.base)) edits.delete(nameOf(e.path)); ctx.redraw(); } }, 'Keep my value'), ' ',
+          h('button', { type: 'button', click: () => { edits.delete(nameOf(e.path)); ctx.redraw(); } }, 'Keep current value')))),
       error ? problem(error) : null,
-      others.length > 0 && h('p', { class: 'late', role: 'status' }, `Changed meanwhile: ${others.slice(0, 5).join(', ')}${others.length > 5 ? ` and ${others.length - 5} more` : ''}. What you changed doesn’t touch it.`),
-      h('div', { class: 'row' }, h('span', {}, `${n} ${n === 1 ? 'change' : 'changes'}, not sent`),
-        h('button', { type: 'button', click: discard }, 'Discard ', h('kbd', {}, 'esc')), h('button', { type: 'button', class: 'go', disabled: busy || against.length > 0 || ctx.gone !== null, click: send }, 'Send to device')),
-      h('pre', { 'aria-label': 'The patch' }, json(patch, { indent: n > 1 ? 2 : 0 })),
-      h('p', {}, h('small', {}, 'Sent only if the twin is still at version ', h('span', { class: 'm' }, ctx.twin?.version), ', etag ', h('span', { class: 'm' }, etag), '.')),
+      others.length > 0 && h('p', { class: 'late', role: 'status' }, `Someone else changed other values: ${others.slice(0, 5).join(', ')}${others.length > 5 ? ` and ${others.length - 5} more` : ''}. Your changes do not overwrite them.`),
+      h('div', { class: 'row' }, h('span', {}, `${n} unsaved ${n === 1 ? 'change' : 'changes'}`),
+        h('button', { type: 'button', click: discard }, 'Discard ', h('kbd', {}, 'esc')), h('button', { type: 'button', class: 'go', disabled: busy || against.length > 0 || ctx.gone !== null, click: send }, 'Save changes')),
+      h('pre', { 'aria-label': 'Twin patch' }, json(patch, { indent: n > 1 ? 2 : 0 })),
+      h('p', {}, h('small', {}, 'This patch is applied only if the twin is still at version ', h('span', { class: 'm' }, ctx.twin?.version), ' (ETag ', h('span', { class: 'm' }, etag), ').')),
       command('twin', 'patch', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : []), operand(JSON.stringify(patch)), '--if-match', etag));
   }
 
@@ -133,7 +133,7 @@ export function table(ctx, past) {
       // What was typed meanwhile stays.
       for (const [name, e] of sent) if (edits.get(name) === e) edits.delete(name);
       began = ctx.twin;
-      said.set('Sent. The device gets it as soon as it is connected.');
+      said.set('Twin saved');
     } catch (e) {
       if (ctx.signal.aborted) return;
       if (e instanceof Failure && e.status === 412) await ctx.read(); // what has changed is said above the button
@@ -153,10 +153,10 @@ export function table(ctx, past) {
     discard, get edited() { return edits.size; },
     edit() { const first = leaves(ctx.twin, ['properties', 'desired'])[0]; if (first) begin(first.path); else { adding = true; ctx.redraw(); focus('.twin .add input'); } },
     draw: () => h('section', { class: 'sheet twin' },
-      h('h2', {}, 'Twin ', h('small', {}, ctx.past ? `as it was, version ${ctx.past.twin?.version ?? '–'}` : `version ${ctx.twin?.version ?? '–'}`),
+      h('h2', {}, ctx.module ? 'Module twin ' : 'Device twin ', h('small', {}, ctx.past ? `earlier version ${ctx.past.twin?.version ?? '–'}` : `version ${ctx.twin?.version ?? '–'}`),
         h('span', { class: 'end' },
           !ctx.past && !asJSON && h('button', { type: 'button', 'aria-expanded': adding, click: () => { adding = !adding; ctx.redraw(); if (adding) focus('.twin .add input'); } }, 'Add'), ' ',
-          h('button', { type: 'button', 'aria-pressed': !asJSON, click: () => { asJSON = false; ctx.redraw(); } }, 'Side by side'), ' ',
+          h('button', { type: 'button', 'aria-pressed': !asJSON, click: () => { asJSON = false; ctx.redraw(); } }, 'Table'), ' ',
           h('button', { type: 'button', 'aria-pressed': asJSON, click: () => { asJSON = true; ctx.redraw(); } }, 'JSON'))),
       asJSON ? h('pre', {}, json(ctx.past?.twin ?? ctx.twin, { indent: 2, longest: 100_000 })) : body(), adding && !asJSON && !ctx.past && adder(),
       edits.size > 0 && !ctx.past && save(), past.draw(),

@@ -1,17 +1,19 @@
-// One device, or one of its modules: what it sends, whether it does as told, and what one can ask
-// of it. The twin is followed; a device that is deleted meanwhile says so, and what was typed stays.
+// The screen of one device or module: its telemetry, twin, direct methods and cloud-to-device
+// messages. The twin is live. If the device is deleted, the screen says so and keeps unsaved input.
 //
-// Address: `#/devices/ID`, `#/devices/ID/modules/MODULE`; `at` a moment of its past; `do` what was asked for in the field.
+// URL: `#/devices/ID` or `#/devices/ID/modules/MODULE`. `at` shows the twin at a past time, `range`
+// selects the charts' time range, and `do` starts an action that was typed in the search box.
 
 import { amend } from '../base/address.js';
 import { Failure, get, now, path } from '../base/api.js';
-import { clock, duration, ms, when } from '../base/format.js';
+import { clock, counted, ms, when } from '../base/format.js';
 import { keys, typing } from '../base/keys.js';
 import { h } from '../base/nodes.js';
-import { problem, twin as sign, waiting } from '../base/parts.js';
+import { badge, presence, problem, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { calls } from './device-calls.js';
+import { charts } from './device-charts.js';
 import { identity } from './device-identity.js';
 import { log } from './device-log.js';
 import { past } from './device-past.js';
@@ -19,6 +21,7 @@ import { table } from './device-twin.js';
 import { followRows } from './devices-answer.js';
 import { create } from './devices-create.js';
 import { apart, literal } from './devices-fields.js';
+import { seconds } from './telemetry-time.js';
 
 /**
  * What the parts of the screen share.
@@ -35,6 +38,7 @@ import { apart, literal } from './devices-fields.js';
  * @property {() => Promise<void>} read reads the twin
  * @property {() => void} lost the device is gone
  * @property {(kind: string, headers: Record<string, string>, offset: number) => void} happened a record of the log came
+ * @property {() => number} lastActivity in ms since 1970, NaN if the device was never active
  * @property {(of: 'devices' | 'twins', below?: string) => string} path of a call
  */
 
@@ -71,38 +75,42 @@ export async function open(page, place, signal) {
       else missing = true;
       ctx.redraw();
     },
+    // The twin's lastActivityTime follows telemetry only once a minute, but the charts have every message.
+    lastActivity: () => Math.max(ms(ctx.twin?.lastActivityTime), plots.lastArrival || 0),
     happened: (kind, headers, offset) => asks.happened(kind, headers, offset),
   };
 
   const q = place.query;
-  const then = past(ctx, q.get('at') ?? ''), twin = table(ctx, then), who = identity(ctx), story = log(ctx, (change) => then.add(change));
+  const then = past(ctx, q.get('at') ?? ''), twin = table(ctx, then), who = identity(ctx);
+  const plots = charts(ctx, q.get('range') ?? ''), story = log(ctx, plots.take, (change) => then.add(change));
   const asks = calls(ctx, { method: q.get('method') ?? '', payload: q.get('payload') ?? '' }, story.tell);
 
   function state() {
-    const t = ctx.twin, late = t ? apart(t).length : 0;
-    if (!t) return '';
-    const since = story.connected && t.connectionState === 'Connected' ? ` for ${duration(Math.max(1000, now() - ms(story.connected)))}` : '';
+    const t = ctx.twin;
+    if (!t || ctx.gone !== null) return null;
+    const outOfSync = apart(t).length, online = t.connectionState === 'Connected', active = ctx.lastActivity();
     return [
-      t.status === 'disabled' ? 'disabled' : t.connectionState === 'Connected' ? `connected${since}` : isFinite(ms(t.lastActivityTime)) ? `not connected, last heard of ${when(t.lastActivityTime, now())}` : 'has never connected',
-      late ? `${late === 1 ? 'one property is' : `${late} properties are`} not as desired` : '',
-    ].filter(Boolean).join(', ');
+      presence(t),
+      h('span', {}, online ? story.connected && `for ${seconds(Math.max(1000, now() - ms(story.connected)))}` : isFinite(active) ? `Last activity ${when(active, now())}` : 'Never connected'),
+      outOfSync > 0 && badge('warn', `${counted(outOfSync, 'property', 'properties')} out of sync`),
+    ];
   }
 
   const redraw = view(page, signal, () => {
     const t = ctx.twin, refusal = who.newest, kept = twin.edited > 0;
     return [
-      h('div', { class: 'title' }, t && sign({ drift: apart(t).length > 0, online: t.connectionState === 'Connected', size: 18 }), h('h1', { class: 'm' }, module ? `${id}/${module}` : id), h('span', {}, state()),
+      h('div', { class: 'title' }, h('h1', { class: 'm' }, module ? `${id}/${module}` : id), state(),
         t && ctx.gone === null && h('span', { class: 'end' }, who.actions())),
-      ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module || id} was deleted, seen at ${clock(ctx.gone)}. ${kept ? 'What you typed is still here; nothing of it was sent.' : 'Below is what it was.'}`), !module && h('button', { type: 'button', click: () => create(id, signal) }, 'Create it again')),
+      ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module ? 'Module' : 'Device'} ${module || id} was deleted (noticed at ${clock(ctx.gone)}). ${kept ? 'Your unsaved changes are still shown below; they were not sent.' : 'This page shows its last known state.'}`), !module && h('button', { type: 'button', click: () => create(id, signal) }, 'Create device again')),
       error ? problem(error, ctx.read) : null,
-      t && t.connectionState !== 'Connected' && refusal && ms(refusal.time) > now() - 864e5 && h('div', { class: 'problem', key: 'refused' }, h('p', {}, `It was not let in ${duration(Math.max(0, now() - ms(refusal.time)))} ago: ${refusal.reason}`)),
+      t && t.connectionState !== 'Connected' && refusal && ms(refusal.time) > now() - 864e5 && h('div', { class: 'problem', key: 'refused' }, h('p', {}, `The hub rejected this device ${seconds(now() - ms(refusal.time))} ago: ${refusal.reason}`)),
       missing ? [
-        h('div', { class: 'empty', key: 'missing' }, h('p', {}, module ? `${id} has no module ${module}.` : `This hub has no device ${id}. Its page fills as soon as there is one.`), !module && h('p', {}, h('button', { type: 'button', class: 'go', click: () => create(id, signal) }, 'Create it'))),
+        h('div', { class: 'empty', key: 'missing' }, h('p', {}, module ? `Device ${id} has no module with the ID ${module}.` : `This hub has no device with the ID ${id}.`), !module && h('p', {}, h('button', { type: 'button', class: 'go', click: () => create(id, signal) }, 'Create device'))),
         who.refusals(),
-      ] : !t ? !error && waiting('Reading the twin') : [
+      ] : !t ? !error && waiting('Loading the device') : [
         ...who.way(),
         h('div', { class: 'split', key: 'split' },
-          h('div', { class: 'stack' }, story.telemetry(), twin.draw(), asks.commands()),
+          h('div', { class: 'stack' }, plots.draw(), twin.draw(), asks.commands()),
           h('div', { class: 'stack' }, asks.methods(), who.refusals(), story.happenings(), who.facts())),
       ],
     ];
@@ -111,12 +119,14 @@ export async function open(page, place, signal) {
   const where = `deviceId = ${literal(id)}`;
   followRows('twin', module ? `SELECT * FROM devices.modules WHERE ${where} AND moduleId = ${literal(module)}` : `SELECT * FROM devices WHERE ${where}`, (e) => {
     if (e.error) error = new Error(e.error.message);
-    else if (e.kind === 'removed') ctx.lost();
+    // A resumed query sends “removed” for every device that changed meanwhile and is not in its result, so the ID matters.
+    else if (e.kind === 'removed' && e.deviceId === id && (e.moduleId ?? '') === module) ctx.lost();
+    else if (e.kind === 'reset') ctx.read(); // a deletion during the interruption has no event
     else if (e.row) ctx.take(e.row, true);
     ctx.redraw();
   }, signal);
   hub.watch(() => then.offer(), signal);
-  keys(signal, { e: ['edit the twin', () => twin.edit()], Escape: ['discard the changes of the twin', (e) => { if (!(e.target instanceof Element) || !e.target.matches('input, textarea')) twin.discard(); }] });
+  keys(signal, { e: ['Edit the twin', () => twin.edit()], Escape: ['Discard the unsaved twin changes', (e) => { if (!(e.target instanceof Element) || !e.target.matches('input, textarea')) twin.discard(); }] });
   await ctx.read();
   if (ctx.twin) asks.look();
 

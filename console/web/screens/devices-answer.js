@@ -184,7 +184,7 @@ export class Answer {
     }
     const before = this.ids.length;
     this.error = null;
-    if (e.kind === 'cut') this.error = new Error(`The rows are not followed at present: ${e.message}`);
+    if (e.kind === 'cut') this.error = new Error(`Live updates of this list are paused: ${e.message}`);
     else if (e.kind === 'reset') this.#confirmed = new Set();
     else if (e.kind === 'ready') {
       // What was there before the first answer and isn't in it has gone meanwhile.

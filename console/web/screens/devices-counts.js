@@ -1,7 +1,7 @@
 // How many devices have which value of a field. Answers that are followed whole are counted here,
 // the others by the node.
 
-import { count, json } from '../base/format.js';
+import { count, counted, json } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { problem, waiting } from '../base/parts.js';
 import { select } from './devices-answer.js';
@@ -74,13 +74,13 @@ export function counts(o) {
       const all = (list ?? []).toSorted((a, b) => b.devices - a.devices), most = all[0]?.devices ?? 1, rest = all.slice(SHOWN);
       return h('section', { class: 'sheet counts' },
         h('h2', {}, h('label', {}, 'Devices by ', h('select', { value: field, change: (e) => o.choose(e.currentTarget.value) }, fields.map((f) => h('option', { key: f, value: f }, f))))),
-        error ? problem(error) : !list ? waiting('Counting')
+        error ? problem(error) : !list ? waiting('Counting devices')
           : h('ul', {}, all.slice(0, SHOWN).map(({ value, devices }) => h('li', { key: JSON.stringify(value) ?? '' },
             h('button', { type: 'button', title: 'Show these devices', disabled: typeof value === 'object' && value !== null, click: () => o.pick(having(field, value)) },
-              h('span', { class: value === undefined ? '' : 'm' }, value === undefined ? 'without' : typeof value === 'string' ? value || '""' : json(value, { longest: 100 })),
+              h('span', { class: value === undefined ? '' : 'm' }, value === undefined ? '(not set)' : typeof value === 'string' ? value || '""' : json(value, { longest: 100 })),
               h('span', { class: 'm' }, count(devices)),
               h('i', { style: { '--share': devices / most } }))))),
-        rest.length > 0 && h('p', { class: 'empty' }, `and ${count(rest.length)} more values`));
+        rest.length > 0 && h('p', { class: 'empty' }, `${counted(rest.length, 'more value')} not shown`));
     },
   };
 }

@@ -130,9 +130,9 @@ export function complete(all, word, before) {
   const field = compared && all.get(compared[1].trim().split(/\s+(?![^[]*\]\])/).pop() ?? '');
   if (field) {
     const texts = [...field.values].map((v) => literal(v)).filter((t) => t.replace(/^'/, '').toLowerCase().startsWith(low));
-    return texts.map((text) => ({ text: compared[2] ? text.slice(1) : text, detail: 'seen' }));
+    return texts.map((text) => ({ text: compared[2] ? text.slice(1) : text, detail: 'existing value' }));
   }
-  const named = [...members.map((text) => ({ text, detail: '' })), ...[...all].map(([text, f]) => ({ text, detail: f.values.size ? `as ${literal([...f.values][0]).slice(0, 20)}` : '' }))];
+  const named = [...members.map((text) => ({ text, detail: '' })), ...[...all].map(([text, f]) => ({ text, detail: f.values.size ? `e.g. ${literal([...f.values][0]).slice(0, 20)}` : '' }))];
   return [
     ...named.filter((s) => s.text.toLowerCase().startsWith(low)),
     ...[...words, ...(/^\s*s/i.test(before + word) ? clauses : [])].filter((w) => w.toLowerCase().startsWith(low)).map((text) => ({ text, detail: '' })),

@@ -20,7 +20,7 @@ export function selection(query, signal, redraw, wrong) {
   let error = null;
 
   const table = rows({
-    label: 'Answer', signal, columns: [],
+    label: 'Query results', signal, columns: [],
     cells: (/** @type {any} */ row) => columns.map((c) => {
       const value = typeof row === 'object' && row && Object.hasOwn(row, c) ? row[c] : undefined;
       if (c === 'deviceId' && typeof value === 'string') return h('a', { href: href('devices', value), tabindex: -1 }, value);
@@ -92,9 +92,9 @@ export function selection(query, signal, redraw, wrong) {
     },
     draw() {
       return h('section', { class: 'sheet' },
-        h('div', { class: 'bar' }, h('span', { role: 'status' }, read ? `${count(found.size)} ${found.size === 1 ? 'row' : 'rows'}${next ? ' and more' : live ? ', live' : ''}` : ''),
-          h('span', { class: 'end' }, read && !live && h('button', { type: 'button', click: () => this.read() }, 'Ask again'))),
-        error ? problem(error, () => this.read()) : !read ? waiting('Asking') : !found.size && empty('No device meets the condition of this query.'),
+        h('div', { class: 'bar' }, h('span', { role: 'status' }, read ? `${count(found.size)} ${found.size === 1 ? 'row' : 'rows'}${next ? ' loaded; scroll for more' : live ? ', updated live' : ''}` : ''),
+          h('span', { class: 'end' }, read && !live && h('button', { type: 'button', click: () => this.read() }, 'Run again'))),
+        error ? problem(error, () => this.read()) : !read ? waiting('Running the query') : !found.size && empty('The query returned no rows.'),
         h('div', { class: found.size ? '' : 'unseen' }, table.node),
         command('query', operand(query), ...(live ? ['--live'] : [])));
     },

@@ -5,14 +5,14 @@
 // `row` the device that was chosen, to which Back returns.
 
 import { amend, go, href } from '../base/address.js';
-import { Failure } from '../base/api.js';
+import { Failure, now } from '../base/api.js';
 import { editor } from '../base/editor.js';
-import { count, json } from '../base/format.js';
+import { count, json, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
-import { h, s } from '../base/nodes.js';
-import { command, empty, problem, time, twin, waiting } from '../base/parts.js';
+import { h } from '../base/nodes.js';
+import { badge, command, empty, presence, problem, time, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
-import { view } from '../base/state.js';
+import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { Answer, select } from './devices-answer.js';
 import { counts } from './devices-counts.js';
@@ -20,6 +20,9 @@ import { create } from './devices-create.js';
 import { MOST, apart, complete, fields, lagging, literal, parse, read, write } from './devices-fields.js';
 import { selection } from './devices-select.js';
 import { ask } from './jobs-make.js';
+
+/** The hub updates lastActivityTime once per minute, so a time this recent (in ms) may stand for a message of this very second. */
+const ACTIVE = 65_000;
 
 /** A text of the query bar as a condition: an id, or how one begins, finds devices. @param {string} text */
 function conditionOf(text) {
@@ -44,7 +47,7 @@ export function open(page, place, signal) {
   const conditions = () => [state.where, state.lag ? lagText : ''].filter(Boolean);
 
   const bar = editor({
-    label: 'Condition or query', line: true, signal, value: state.query || state.where, placeholder: 'an id, tags.site = \'turin\', or SELECT …',
+    label: 'Condition or query', line: true, signal, value: state.query || state.where, placeholder: 'A device ID, a condition such as tags.site = \'turin\', or SELECT …',
     complete: (word, before) => complete(known, word, before), enter: submit,
     change: (t) => {
       clearTimeout(typed);
@@ -67,21 +70,21 @@ export function open(page, place, signal) {
     const box = h('input', { type: 'checkbox', tabindex: -1, 'aria-label': `Select ${id}`, checked: state.selected.has(id), change: () => pick(id) });
     const name = h('a', { href: href('devices', id), tabindex: -1 }, id);
     // As many cells of the same kind: a row keeps its nodes when its twin comes.
-    if (!d) return [[box, s('svg', { class: 'twin-sign', width: 14, height: 14, 'aria-hidden': 'true' }), name], '…', ...(state.columns ?? []).map(() => ''), ''];
+    if (!d) return [[box, name], '…', '', ...(state.columns ?? []).map(() => ''), ''];
     const late = apart(d), text = late.slice(0, 5).map(write).join(', ');
     return [
-      [box, twin({ drift: late.length > 0, online: d.connectionState === 'Connected' }), name, d.status === 'disabled' && h('small', {}, 'disabled')],
-      late.length ? h('span', { class: 'late', title: `desired, not reported: ${text}` }, text, late.length > 5 && ` and ${count(late.length - 5)} more`) : '',
+      [box, name], presence(d),
+      late.length ? h('span', { title: `The reported value differs from the desired value: ${text}` }, badge('warn', 'Out of sync'), ` ${text}`, late.length > 5 && ` and ${count(late.length - 5)} more`) : h('small', {}, 'In sync'),
       ...(state.columns ?? []).map((c) => { const v = read(d, parse(c)); return v === undefined ? '' : typeof v === 'string' ? v : json(v, { longest: 200 }); }),
-      time(d.lastActivityTime),
+      now() - ms(d.lastActivityTime) < ACTIVE ? h('small', {}, 'In the last minute') : time(d.lastActivityTime),
     ];
   }
 
   function layout() {
     list.columns([
-      { title: 'device', width: 'minmax(160px, 2fr)', class: 'name' }, { title: 'not taken up', width: 'minmax(96px, 1fr)' },
+      { title: 'Device ID', width: 'minmax(140px, 1.5fr)', class: 'name' }, { title: 'Status', width: '80px' }, { title: 'Twin', width: 'minmax(96px, 1.5fr)' },
       ...(state.columns ?? []).map((c) => ({ title: h('span', { title: c }, write(parse(c).slice(/^properties\./.test(c) ? 2 : 1)) || c), width: 'minmax(64px, 1fr)' })),
-      { title: 'last heard of', width: '136px', class: 'n' },
+      { title: h('span', { title: 'While a device sends telemetry, the hub updates this time once per minute. The device’s page shows the exact time.' }, 'Last activity'), width: '152px', class: 'n' },
     ]);
   }
 
@@ -104,21 +107,21 @@ export function open(page, place, signal) {
     const all = hub.value.statistics, n = answer?.length ?? 0;
     if (answer && !answer.error) tally.update(state.by, answer);
     return [
-      h('div', { class: 'title' }, h('h1', {}, 'Devices'), all && h('span', {}, `${count(all.connected)} of ${count(all.devices)} connected`),
-        h('span', { class: 'end' }, h('button', { type: 'button', click: () => make('') }, 'Create a device'))),
-      h('div', { class: 'query' }, h('span', { class: 'm' }, state.query ? 'query' : 'where'), bar.node,
-        !state.query && h('button', { type: 'button', 'aria-pressed': state.lag, title: 'Only devices that have not taken up a desired property', click: lag }, 'Not as desired')),
+      h('div', { class: 'title' }, h('h1', {}, 'Devices'), all && h('span', {}, `${count(all.connected)} of ${count(all.devices)} online`),
+        h('span', { class: 'end' }, h('button', { type: 'button', click: () => make('') }, 'Create device'))),
+      h('div', { class: 'query' }, h('span', {}, state.query ? 'Query' : 'Filter'), bar.node,
+        !state.query && h('button', { type: 'button', 'aria-pressed': state.lag, title: 'Show only devices whose reported properties differ from their desired properties', click: lag }, 'Out of sync only')),
       chosen ? chosen.draw() : h('div', { class: 'split' },
         h('section', { class: 'sheet' },
           h('div', { class: 'bar' },
-            h('span', { role: 'status' }, !answer || !(answer.whole || answer.length) ? '' : state.selected.size ? `${count(state.selected.size)} of ${count(n)} selected` : `${answer.whole || n > answer.ids.length ? '' : 'more than '}${count(n)} ${n === 1 ? 'device' : 'devices'}`),
-            state.selected.size > 0 && h('button', { type: 'button', key: 'none', click: () => { state.selected.clear(); list.redraw(); redraw(); } }, 'Select none'),
+            h('span', { role: 'status' }, !answer || !(answer.whole || answer.length) ? '' : state.selected.size ? `${count(state.selected.size)} of ${count(n)} selected` : `${answer.whole || n > answer.ids.length ? '' : 'More than '}${count(n)} ${n === 1 ? 'device' : 'devices'}`),
+            state.selected.size > 0 && h('button', { type: 'button', key: 'none', click: () => { state.selected.clear(); list.redraw(); redraw(); } }, 'Clear selection'),
             h('span', { class: 'end' },
-              h('button', { type: 'button', disabled: !n, click: () => act('twin') }, state.selected.size ? 'Change twins' : 'Change all twins'),
-              h('button', { type: 'button', disabled: !n, click: () => act('method') }, 'Call a method'),
+              h('button', { type: 'button', disabled: !n, click: () => act('twin') }, state.selected.size ? 'Update selected twins' : 'Update twins'),
+              h('button', { type: 'button', disabled: !n, click: () => act('method') }, 'Invoke method'),
               h('button', { type: 'button', 'aria-expanded': state.picking, click: () => { state.picking = !state.picking; redraw(); } }, 'Columns'))),
           state.picking && picker(),
-          state.error ? problem(state.error, ask1) : answer ? null : state.unread ? h('p', { class: 'empty' }, 'The condition can’t be read. The mark above shows where.') : waiting('Reading the devices'),
+          state.error ? problem(state.error, ask1) : answer ? null : state.unread ? h('p', { class: 'empty' }, 'The filter has an error. See the message above.') : waiting('Loading devices'),
           answer?.error ? problem(answer.error) : null,
           answer && !state.error && (n ? null : nothing()),
           h('div', { class: n ? '' : 'unseen' }, list.node),
@@ -129,16 +132,16 @@ export function open(page, place, signal) {
 
   function nothing() {
     const id = /^STARTSWITH\(deviceId, '([^'\\]+)'\)$/.exec(state.where)?.[1];
-    if (id) return h('div', { class: 'empty' }, h('p', {}, `No device has an id that begins with ${id}. Does one call itself so and isn’t let in? `, h('a', { class: 'm', href: href('devices', id) }, id), ' has the reason.'));
-    if (state.where || state.lag) return h('div', { class: 'empty' }, h('p', {}, state.lag && !state.where ? 'Every device is as desired.' : 'No device meets this condition. One that does appears here by itself.'));
-    return empty('The devices of this hub would be here. There is none yet; the first appears by itself.', 'device', 'create', 'sensor-1');
+    if (id) return h('div', { class: 'empty' }, h('p', {}, `No device ID starts with ${id}. If a device with this ID cannot connect, `, h('a', { href: href('devices', id) }, 'view its rejected connections'), '.'));
+    if (state.where || state.lag) return h('div', { class: 'empty' }, h('p', {}, state.lag && !state.where ? 'No device is out of sync.' : 'No device matches this filter. The list updates automatically.'));
+    return empty('This hub has no devices yet. Click Create device, or run this command:', 'device', 'create', 'sensor-1');
   }
 
   function picker() {
     const low = state.find.toLowerCase(), all = [...new Set([...(state.columns ?? []), ...known.keys(), 'status', 'authenticationType', 'modelId', 'version'])];
     const shown = all.filter((f) => f.toLowerCase().includes(low));
     return h('fieldset', { class: 'columns' }, h('legend', { class: 'unseen' }, 'Columns'),
-      all.length > 20 && h('input', { key: 'find', 'aria-label': 'Find a field', placeholder: 'find a field', value: state.find, input: (e) => { state.find = e.currentTarget.value; redraw(); } }),
+      all.length > 20 && h('input', { key: 'find', 'aria-label': 'Find a field', placeholder: 'Find a field', value: state.find, input: (e) => { state.find = e.currentTarget.value; redraw(); } }),
       shown.slice(0, 100).map((f) => h('label', { key: f, class: 'm' }, h('input', { type: 'checkbox', checked: state.columns?.includes(f) ?? false, change: (e) => column(f, e.currentTarget.checked) }), f)),
       shown.length > 100 && h('small', {}, `and ${count(shown.length - 100)} more`));
   }
@@ -257,10 +260,11 @@ export function open(page, place, signal) {
   const make = (id) => create(id, signal);
 
   keys(signal, {
-    e: ['edit the condition', () => bar.area.focus()], c: ['create a device', () => make('')], x: ['select the device', () => { if (list.chosen) pick(list.chosen); }],
-    l: ['devices that are not as desired', lag],
+    e: ['Edit the filter', () => bar.area.focus()], c: ['Create a device', () => make('')], x: ['Select or deselect the device', () => { if (list.chosen) pick(list.chosen); }],
+    l: ['Show only out-of-sync devices', lag],
   });
   hub.watch(redraw, signal);
+  moving(signal, () => { list.redraw(); return 5000; }); // “In the last minute” expires
   if (q.get('do') === 'create') make(q.get('id') ?? '');
   layout();
   return chosen ? chosen.read() : ask1();

@@ -1,23 +1,24 @@
 // A job's devices as one ruled bar, and the rule that would halt it.
 
-import { count } from '../base/format.js';
+import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
+import { badge } from '../base/parts.js';
 
 /** @typedef {import('../api').Job} Job */
 
 /** How many devices are in which state, in the order of the bar. @param {Job} job @returns {{ state: string, words: string, devices: number }[]} */
 export function shares({ deviceJobStatistics: s }) {
   return [
-    { state: 'completed', words: 'done', devices: s.succeededCount },
+    { state: 'completed', words: 'succeeded', devices: s.succeededCount },
     { state: 'failed', words: 'failed', devices: s.failedCount },
-    { state: 'running', words: 'under way', devices: s.runningCount },
-    { state: 'scheduled', words: 'waiting', devices: s.pendingCount },
-    { state: 'cancelled', words: 'not begun', devices: s.cancelledCount ?? 0 },
+    { state: 'running', words: 'in progress', devices: s.runningCount },
+    { state: 'scheduled', words: 'pending', devices: s.pendingCount },
+    { state: 'cancelled', words: 'cancelled', devices: s.cancelledCount ?? 0 },
   ];
 }
 
-/** The shares as a text: 48 done, 2 failed. @param {Job} job */
-export const inWords = (job) => shares(job).filter((s) => s.devices).map((s) => `${count(s.devices)} ${s.words}`).join(', ') || (ended(job) ? 'no device matched' : 'no devices yet');
+/** The shares as a text: 48 succeeded, 2 failed. @param {Job} job */
+export const inWords = (job) => shares(job).filter((s) => s.devices).map((s) => `${count(s.devices)} ${s.words}`).join(', ') || (ended(job) ? 'No device matched' : 'Not started');
 
 /** @param {Job} job @param {{ scale?: boolean }} [o] scale: with numbers below */
 export function bar(job, { scale = false } = {}) {
@@ -26,6 +27,11 @@ export function bar(job, { scale = false } = {}) {
       shares(job).map((s) => s.devices > 0 && h('span', { key: s.state, class: s.state, style: { 'flex-grow': s.devices } }))),
     scale && [h('div', { class: 'ticks' }), h('div', { class: 'numbers m', 'aria-hidden': 'true' }, [0, 25, 50, 75, 100].map((n) => h('span', { style: { left: `${n}%`, translate: `-${n}%` } }, n === 100 ? '100 %' : n)))]);
 }
+
+/** @type {Record<string, Parameters<typeof badge>>} */
+const badges = { running: ['warn', 'Running'], completed: ['good', 'Completed'], failed: ['fail', 'Failed'], cancelled: ['off', 'Cancelled'] };
+/** A job's status as a word with a colour. @param {Job} job */
+export const status = (job) => badge(...(badges[job.status] ?? ['off', 'Scheduled']));
 
 export const ended = (/** @type {Job} */ job) => ['completed', 'failed', 'cancelled'].includes(job.status);
 
@@ -43,14 +49,14 @@ export function halt(job) {
 /** The rule as a scale that ends at twice its limit. @param {Job} job */
 export function haltRule(job) {
   const rule = halt(job);
-  if (!rule) return h('p', {}, 'No rule halts it, however many devices fail. ', h('code', {}, '--halt-above 5'), ' would be one.');
+  if (!rule) return h('p', {}, 'This job has no failure threshold, so failed devices do not stop it.');
   const { above, share, failed, finished, more } = rule, all = job.deviceJobStatistics.deviceCount, end = Math.min(100, above * 2);
   const place = (/** @type {number} */ percent) => `${Math.min(100, (percent / end) * 100)}%`;
   return h('div', {},
-    h('div', { class: 'halt', role: 'img', 'aria-label': `${count(share, 1)} percent failed, the limit is ${above}` },
+    h('div', { class: 'halt', role: 'img', 'aria-label': `${count(share, 1)} percent of the devices failed; the threshold is ${above} percent` },
       h('span', { class: 'failed', style: { width: place(share) } }), h('span', { class: 'limit', style: { left: place(above) } }),
       h('small', { style: { left: place(above) } }, `${above} %`)),
-    h('p', {}, rule.reached ? h('span', { class: 'bad' }, `${count(failed)} of ${count(finished)} finished devices failed: more than ${above} %, so it was halted.`)
-      : [`Halts when more than ${above} % of the finished devices have failed. `, finished > 0 && `${count(failed)} of ${count(finished)} have, ${count(share, 1)} %. `,
-        !ended(job) && all > 0 && (!rule.possible ? 'What is left can’t reach that.' : finished ? `${count(more)} more in a row would halt it.` : `If the first ${count(more)} fail, it does.`)]));
+    h('p', {}, rule.reached ? h('span', { class: 'bad' }, `${count(failed)} of ${count(finished)} finished devices failed. That exceeds the threshold of ${above} %, so the job was stopped.`)
+      : [`The job stops if more than ${above} % of the finished devices have failed. `, finished > 0 && `${count(failed)} of ${count(finished)} failed (${count(share, 1)} %). `,
+        !ended(job) && all > 0 && (!rule.possible ? 'Too few devices remain to reach the threshold.' : `The job would stop if the ${finished ? 'next' : 'first'} ${counted(more, 'device')} failed.`)]));
 }

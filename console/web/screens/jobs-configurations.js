@@ -2,7 +2,7 @@
 
 import { amend } from '../base/address.js';
 import { call, get, path } from '../base/api.js';
-import { count, json } from '../base/format.js';
+import { count, counted, json } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { command, confirm, empty, operand, problem, said, time, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
@@ -26,14 +26,14 @@ export function configurations(place, signal) {
     const { all, error, chosen } = state;
     return [
       h('section', { class: 'sheet', 'aria-label': 'Configurations' },
-        h('h2', {}, 'Configurations ', h('small', {}, 'devices that have it')),
+        h('h2', {}, 'Configurations ', h('small', {}, 'applied / targeted devices')),
         error ? problem(error) : null,
-        !all ? !error && waiting('Reading the configurations') : !all.length
-          ? empty('Desired properties that stay in force on all devices of a condition would be here. There are none.', 'configuration', 'create', 'net-a', '--target', "tags.site = 'a'", '--desired', '{"rate":5}')
+        !all ? !error && waiting('Loading configurations') : !all.length
+          ? empty('There are no configurations yet. A configuration sets desired properties on every device that matches a condition, including devices that match later. Create one with a command like this:', 'configuration', 'create', 'net-a', '--target', "tags.site = 'a'", '--desired', '{"rate":5}')
           : h('table', {}, h('tbody', {}, all.slice(0, MOST).map((c) => {
             const [applied, targeted] = counts(c);
             return h('tr', { key: c.id }, h('td', { class: 'm cut' }, h('button', { type: 'button', class: 'pick', 'aria-pressed': c.id === chosen, click: () => choose(c.id === chosen ? '' : c.id) }, c.id)),
-              h('td', { class: applied < targeted ? 'n m late' : 'n m', title: applied < targeted ? 'It would exceed a limit on the others, or another configuration decides there' : '' }, `${count(applied)} of ${count(targeted)}`));
+              h('td', { class: applied < targeted ? 'n m late' : 'n m', title: applied < targeted ? 'On the remaining devices, the configuration would exceed a limit or is overridden by one with a higher priority' : '' }, `${count(applied)} of ${count(targeted)}`));
           }))),
         all && all.length > MOST && h('p', { class: 'empty' }, `and ${count(all.length - MOST)} more`),
         command('configuration', 'list')),
@@ -45,11 +45,11 @@ export function configurations(place, signal) {
     const { one, oneError, chosen } = state;
     return h('section', { class: 'sheet', key: 'one' },
       h('h2', { class: 'm' }, chosen, h('span', { class: 'end' }, one && h('button', { type: 'button', click: remove }, 'Delete'))),
-      oneError ? problem(oneError) : !one ? waiting('Counting what it reaches') : [
+      oneError ? problem(oneError) : !one ? waiting('Loading the configuration') : [
         h('dl', { class: 'facts' },
-          h('dt', {}, 'for'), h('dd', { class: 'm' }, one.targetCondition || 'nothing'),
-          h('dt', {}, 'priority'), h('dd', { class: 'm' }, one.priority),
-          h('dt', {}, 'changed'), h('dd', {}, time(one.lastUpdatedTimeUtc)),
+          h('dt', {}, 'Target condition'), h('dd', { class: 'm' }, one.targetCondition || 'none'),
+          h('dt', {}, 'Priority'), h('dd', { class: 'm' }, one.priority),
+          h('dt', {}, 'Last updated'), h('dd', {}, time(one.lastUpdatedTimeUtc)),
           Object.entries(one.metrics.queries).map(([name, query]) => [h('dt', { title: query }, name), h('dd', { class: 'm' }, count(one.metrics.results[name]))])),
         h('pre', {}, json(one.content, { indent: 2 }))],
       command('configuration', 'show', operand(chosen)));
@@ -72,7 +72,7 @@ export function configurations(place, signal) {
 
   async function remove() {
     const id = state.chosen, one = state.one;
-    if (!one || !await confirm({ title: `Delete configuration ${id}`, words: `What it has set goes from ${count(counts(one)[0])} twins.`, type: id, action: 'Delete', command: ['configuration', 'delete', operand(id)] })) return;
+    if (!one || !await confirm({ title: `Delete configuration ${id}?`, words: `The desired properties that this configuration has set are removed from ${counted(counts(one)[0], 'twin')}.`, type: id, action: 'Delete', command: ['configuration', 'delete', operand(id)] })) return;
     try {
       await call('DELETE', path`configurations/${id}`, { headers: { 'if-match': `"${one.etag}"` } });
       said.set(`Deleted ${id}`);

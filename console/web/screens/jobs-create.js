@@ -1,13 +1,13 @@
-// A new job. What it would touch is shown before it begins, and counted again as it does.
+// A new job. Affected devices is shown before it begins, and counted again as it does.
 //
 // The address may fill the form: where, type (twin or method), desired, tags, method, payload, rate, halt.
 
 import { amend, go, href } from '../base/address.js';
 import { call, path } from '../base/api.js';
 import { editor } from '../base/editor.js';
-import { count, iso, json, ms } from '../base/format.js';
+import { count, fromWall, iso, json, wall, zoneName } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, problem, said, twin } from '../base/parts.js';
+import { command, confirm, presence, problem, said } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
 import { ask, at, changes, commandOf, queryOf } from './jobs-make.js';
 
@@ -20,14 +20,14 @@ const MANY = 100;
 export function create(page, place, signal) {
   const q = (/** @type {string} */ name) => place.query.get(name) ?? '';
   const form = {
-    id: `job-${new Date().toISOString().slice(0, 16).replace(/[-:]/g, '').replace('T', '-')}`, type: q('type') || (q('method') ? 'method' : 'twin'),
+    id: `job-${wall(Date.now()).slice(0, 16).replace(/[-:]/g, '').replace('T', '-')}`, type: q('type') || (q('method') ? 'method' : 'twin'),
     desired: q('desired'), tags: q('tags'), method: q('method'), payload: q('payload'), timeout: '30', start: '', limit: '60', rate: q('rate'), halt: q('halt') || '5',
   };
   const state = { touched: /** @type {Touched | null} */ (null), error: /** @type {any} */ (null), refused: /** @type {unknown} */ (null), busy: false };
   /** Names that the devices shown have, for completion. @type {Set<string>} */
   const names = new Set(['deviceId', 'status', 'connectionState', 'lastActivityTime', 'tags.', 'properties.reported.', 'properties.desired.']);
   const where = editor({
-    label: 'Condition that picks the devices', line: true, signal, value: q('where'), placeholder: "tags.site = 'turin', or * for all devices",
+    label: 'Target condition', line: true, signal, value: q('where'), placeholder: "tags.site = 'turin', or * for all devices",
     change: (text) => { amend({ where: text }); look(text); }, enter: () => begin(),
     complete: (word) => [...names].filter((n) => n.toLowerCase().startsWith(word.toLowerCase())).map((text) => ({ text })),
   });
@@ -38,14 +38,14 @@ export function create(page, place, signal) {
     try {
       return { value: JSON.parse(text) };
     } catch (e) {
-      return { wrong: `${name} isn’t JSON: ${e instanceof Error ? e.message : e}` };
+      return { wrong: `Invalid JSON in ${name}: ${e instanceof Error ? e.message : e}` };
     }
   }
 
   /** The job as the form has it, and what is missing. @returns {{ job: import('../api').JobInput, wrong: string }} */
   function job() {
-    const desired = parsed('Desired', form.desired), tags = parsed('Tags', form.tags), payload = parsed('The payload', form.payload);
-    const start = ms(form.start.trim().replace(' ', 'T')), late = form.start.trim() && !isFinite(start) ? 'Write the time to begin as 2026-11-24 09:30.' : '';
+    const desired = parsed('the desired properties', form.desired), tags = parsed('the tags', form.tags), payload = parsed('the payload', form.payload);
+    const start = fromWall(form.start), late = form.start.trim() && !isFinite(start) ? 'Enter the start time in the form 2026-11-24 09:30.' : '';
     const number = (/** @type {string} */ text) => (Number(text) > 0 ? Number(text) : undefined);
     /** @type {import('../api').JobInput} */
     const made = {
@@ -55,10 +55,10 @@ export function create(page, place, signal) {
     };
     if (form.type === 'method') {
       made.cloudToDeviceMethod = { methodName: form.method.trim(), payload: payload.value ?? null, responseTimeoutInSeconds: number(form.timeout) };
-      return { job: made, wrong: payload.wrong ?? (form.method.trim() ? late : 'Name the method.') };
+      return { job: made, wrong: payload.wrong ?? (form.method.trim() ? late : 'Enter a method name.') };
     }
     made.updateTwin = { etag: '*', ...(tags.value && { tags: tags.value }), ...(desired.value && { properties: { desired: desired.value } }) };
-    const wrong = desired.wrong ?? tags.wrong ?? (changes(made.updateTwin).length ? late : 'Say which desired properties or tags to change.');
+    const wrong = desired.wrong ?? tags.wrong ?? (changes(made.updateTwin).length ? late : 'Enter the desired properties or tags to set.');
     return { job: made, wrong };
   }
 
@@ -74,19 +74,19 @@ export function create(page, place, signal) {
   const redraw = view(page, signal, () => {
     const { job: made, wrong } = job(), { touched, refused, busy } = state;
     return [
-      h('div', { class: 'title' }, h('h1', {}, 'New job'), h('a', { href: href('jobs') }, 'all jobs')),
+      h('div', { class: 'title' }, h('h1', {}, 'New job'), h('a', { href: href('jobs') }, 'View all jobs')),
       h('div', { class: 'split' },
         h('section', { class: 'sheet' },
           h('form', { class: 'call', submit: (e) => { e.preventDefault(); begin(); } },
-            h('div', { class: 'pair' }, h('div', { role: 'group', 'aria-label': 'What it does' }, kind('twin', 'Change twins'), ' ', kind('method', 'Call a method')), field('id', 'name', { required: true, maxlength: 128 })),
-            h('div', { class: 'picked' }, h('small', {}, 'devices'), where.node),
+            h('div', { class: 'pair' }, h('div', { role: 'group', 'aria-label': 'Job type' }, kind('twin', 'Update twins'), ' ', kind('method', 'Invoke a direct method')), field('id', 'Job ID', { required: true, maxlength: 128 })),
+            h('div', { class: 'picked' }, h('small', {}, 'Target condition'), where.node),
             form.type === 'method'
-              ? h('div', { class: 'pair', key: 'method' }, h('div', { class: 'stack' }, field('method', 'method', { placeholder: 'reboot' }), field('timeout', 'answer within, s', { type: 'number', min: 5, max: 300 })), area('payload', 'payload, as JSON', '{"delay": 5}'))
-              : h('div', { class: 'pair', key: 'twin' }, area('desired', 'desired properties, as a JSON patch', '{"interval": 5}'), area('tags', 'tags, as a JSON patch', '{"ring": 2}')),
-            h('div', { class: 'four' }, field('halt', 'halt above, % failed', { type: 'number', min: 0, max: 100 }), field('rate', 'devices a second', { type: 'number', min: 0, placeholder: 'no limit' }),
-              field('limit', 'try for, min', { type: 'number', min: 1 }), field('start', 'begin at, UTC', { placeholder: 'now' })),
+              ? h('div', { class: 'pair', key: 'method' }, h('div', { class: 'stack' }, field('method', 'Method name', { placeholder: 'reboot' }), field('timeout', 'Timeout (seconds)', { type: 'number', min: 5, max: 300 })), area('payload', 'Payload (JSON)', '{"delay": 5}'))
+              : h('div', { class: 'pair', key: 'twin' }, area('desired', 'Desired properties (JSON merge patch)', '{"interval": 5}'), area('tags', 'Tags (JSON merge patch)', '{"ring": 2}')),
+            h('div', { class: 'four' }, field('halt', 'Stop if failures exceed (%)', { type: 'number', min: 0, max: 100 }), field('rate', 'Rate limit (devices per second)', { type: 'number', min: 0, placeholder: 'No limit' }),
+              field('limit', 'Maximum run time (minutes)', { type: 'number', min: 1 }), field('start', `Start time (${zoneName()})`, { placeholder: 'Now' })),
             h('div', { class: 'end' }, wrong && h('small', {}, wrong),
-              h('button', { class: 'go', type: 'submit', disabled: busy || wrong !== '' || !touched?.all }, form.type === 'method' ? 'Call ' : 'Change ', touched ? things(touched) : 'the devices'))),
+              h('button', { class: 'go', type: 'submit', disabled: busy || wrong !== '' || !touched?.all }, form.type === 'method' ? 'Invoke on ' : 'Update ', touched ? things(touched) : 'devices'))),
           refused ? problem(refused) : null,
           command(...commandOf(form.id, made))),
         preview(made)),
@@ -96,15 +96,15 @@ export function create(page, place, signal) {
   /** @param {import('../api').JobInput} made */
   function preview(made) {
     const { touched, error } = state, patch = changes(made.updateTwin);
-    return h('section', { class: 'sheet', 'aria-label': 'What it would touch', 'aria-live': 'polite' }, h('h2', {}, 'What it would touch'),
-      error ? (error.line ? h('p', { class: 'empty' }, 'The condition can’t be read yet.') : problem(error, () => look(where.value)))
-        : !touched ? h('p', { class: 'empty' }, 'Type a condition: the devices that it picks appear here. Nothing is changed before you begin.')
+    return h('section', { class: 'sheet', 'aria-label': 'Affected devices', 'aria-live': 'polite' }, h('h2', {}, 'Affected devices'),
+      error ? (error.line ? h('p', { class: 'empty' }, 'The target condition has an error.') : problem(error, () => look(where.value)))
+        : !touched ? h('p', { class: 'empty' }, 'Enter a target condition to preview the matching devices. Nothing changes until you start the job.')
           : [
-            h('dl', { class: 'figures body' }, h('div', {}, h('dt', {}, touched.modules ? 'modules' : 'devices'), h('dd', {}, count(touched.all))),
-              h('div', {}, h('dt', {}, 'of them not connected'), h('dd', { class: touched.connected < touched.all ? 'late' : '' }, count(touched.all - touched.connected)))),
-            touched.connected < touched.all && h('p', { class: 'empty' }, made.cloudToDeviceMethod ? 'They are called if they come in time, and fail if not.' : 'Their twins change all the same; they learn of it when they come.'),
+            h('dl', { class: 'figures body' }, h('div', {}, h('dt', {}, touched.modules ? 'Matching modules' : 'Matching devices'), h('dd', {}, count(touched.all))),
+              h('div', {}, h('dt', {}, 'Offline'), h('dd', { class: touched.connected < touched.all ? 'late' : '' }, count(touched.all - touched.connected)))),
+            touched.connected < touched.all && h('p', { class: 'empty' }, made.cloudToDeviceMethod ? 'An offline device is invoked if it connects within the maximum run time. Otherwise it counts as failed.' : 'The twins of offline devices are updated too. Those devices can read the change when they connect.'),
             h('ul', { class: 'touched' }, touched.sample.map((d) => h('li', { key: `${d.deviceId}/${d.moduleId ?? ''}` },
-              twin({ online: d.connectionState === 'Connected' }), ' ', h('a', { class: 'm', href: href('devices', d.deviceId) }, d.moduleId ? `${d.deviceId}/${d.moduleId}` : d.deviceId),
+              h('a', { class: 'm', href: href('devices', d.deviceId) }, d.moduleId ? `${d.deviceId}/${d.moduleId}` : d.deviceId), ' ', presence(d),
               patch.slice(0, 4).map(([name, value, way]) => difference(name, at(d, way), value))))),
             touched.all > touched.sample.length && h('p', { class: 'empty' }, `and ${count(touched.all - touched.sample.length)} more`),
           ]);
@@ -147,13 +147,13 @@ export function create(page, place, signal) {
     try {
       const touched = state.touched = await touch(made.queryCondition, signal);
       const sure = touched.all <= MANY || await confirm({
-        title: `${made.cloudToDeviceMethod ? `Call ${made.cloudToDeviceMethod.methodName} on` : 'Change'} ${things(touched)}`,
-        words: made.haltAboveFailedPercent ? `It halts when more than ${made.haltAboveFailedPercent} % of those finished have failed.` : 'No rule halts it, however many fail.',
-        type: touched.all, action: 'Begin', command: commandOf(form.id, made),
+        title: `${made.cloudToDeviceMethod ? `Invoke ${made.cloudToDeviceMethod.methodName} on` : 'Update'} ${things(touched)}?`,
+        words: made.haltAboveFailedPercent ? `The job stops if more than ${made.haltAboveFailedPercent} % of the finished devices have failed.` : 'The job has no failure threshold, so failed devices do not stop it.',
+        type: touched.all, action: 'Start job', command: commandOf(form.id, made),
       });
       if (touched.all && sure) {
         await call('PUT', path`jobs/${form.id}`, { body: made });
-        said.set(`Job ${form.id} begins`);
+        said.set(`Created job ${form.id}`);
         go('jobs', form.id);
       }
     } catch (e) {
@@ -182,7 +182,7 @@ const things = (t) => `${count(t.all)} ${t.modules ? 'module' : 'device'}${t.all
 
 /** A value before and after. @param {string} name @param {unknown} before @param {unknown} after */
 function difference(name, before, after) {
-  const text = (/** @type {unknown} */ v) => (v === undefined || v === null ? 'none' : json(v, { longest: 60 }));
+  const text = (/** @type {unknown} */ v) => (v === undefined || v === null ? 'not set' : json(v, { longest: 60 }));
   const same = text(before) === text(after);
-  return h('div', { class: 'm change' }, h('span', {}, name), ' ', same ? h('span', {}, `${text(after)} already`) : [h('del', {}, text(before)), ' ', h('b', {}, text(after))]);
+  return h('div', { class: 'm change' }, h('span', {}, name), ' ', same ? h('span', {}, `${text(after)} (unchanged)`) : [h('del', {}, text(before)), ' ', h('b', {}, text(after))]);
 }

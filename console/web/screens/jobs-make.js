@@ -37,9 +37,9 @@ export function commandOf(id, job) {
 
 /** What a job does, in a few words. @param {JobInput | import('../api').Job} job */
 export function deed(job) {
-  if (job.cloudToDeviceMethod) return `calls ${job.cloudToDeviceMethod.methodName}`;
+  if (job.cloudToDeviceMethod) return `invokes the method ${job.cloudToDeviceMethod.methodName}`;
   const all = changes(job.updateTwin);
-  return all.length ? `sets ${all.slice(0, 3).map(([path]) => path).join(', ')}${all.length > 3 ? ` and ${all.length - 3} more` : ''}` : 'changes twins';
+  return all.length ? `sets ${all.slice(0, 3).map(([path]) => path).join(', ')}${all.length > 3 ? ` and ${all.length - 3} more` : ''}` : 'updates twins';
 }
 
 /** The values of a patch with their paths below the twin, such as desired.interval; at most 100.

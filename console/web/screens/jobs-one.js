@@ -7,7 +7,7 @@ import { h } from '../base/nodes.js';
 import { command, confirm, operand, problem, said, time, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
-import { bar, ended, haltRule, inWords, shares } from './jobs-bar.js';
+import { bar, ended, haltRule, shares, status } from './jobs-bar.js';
 import { changes, deed } from './jobs-make.js';
 import { outcomes } from './jobs-outcomes.js';
 
@@ -21,20 +21,20 @@ export function openJob(page, place, signal) {
   const redraw = view(page, signal, () => {
     const { job, error, refused } = state;
     return [
-      h('div', { class: 'title' }, h('h1', { class: 'm' }, id), job && h('span', { class: job.status === 'failed' ? 'bad' : '' }, inState(job)),
+      h('div', { class: 'title' }, h('h1', { class: 'm' }, id), job && [status(job), h('span', { class: job.status === 'failed' ? 'bad' : '' }, job.failureReason || job.statusMessage || `This job ${deed(job)}.`)],
         job && h('span', { class: 'end' },
-          h('a', { class: 'button', href: href('jobs', '', again(job)) }, 'New job like this'),
+          h('a', { class: 'button', href: href('jobs', '', again(job)) }, 'Duplicate job'),
           !ended(job) && h('button', { type: 'button', click: cancel }, 'Cancel job'))),
       error ? problem(error) : null,
       refused ? problem(refused) : null,
-      !job ? !error && waiting('Reading the job') : h('div', { class: 'split' },
+      !job ? !error && waiting('Loading the job') : h('div', { class: 'split' },
         h('div', { class: 'stack' },
           h('section', { class: 'sheet', 'aria-label': 'Progress' },
             h('div', { class: 'body' },
               h('dl', { class: 'figures' }, shares(job).map((s) => (s.devices > 0 || s.state !== 'cancelled') && h('div', { key: s.state },
-                h('dt', {}, h('i', { class: `mark-of ${s.state}` }), s.words), h('dd', { class: s.state === 'failed' && s.devices ? 'bad' : '' }, count(s.devices))))),
-              job.deviceJobStatistics.deviceCount > 0 ? bar(job, { scale: true }) : h('p', {}, ended(job) ? 'No device matched its condition.' : 'Its devices are picked when it begins.'),
-              job.cloudToDeviceMethod && job.status === 'running' && job.deviceJobStatistics.pendingCount > 0 && h('p', {}, 'Devices that aren’t connected are called as soon as they come, until ', time(endOf(job)), '.')),
+                h('dt', {}, h('i', { class: `mark-of ${s.state}` }), s.words[0].toUpperCase() + s.words.slice(1)), h('dd', { class: s.state === 'failed' && s.devices ? 'bad' : '' }, count(s.devices))))),
+              job.deviceJobStatistics.deviceCount > 0 ? bar(job, { scale: true }) : h('p', {}, ended(job) ? 'No device matched the job’s condition.' : 'The job selects its devices when it starts.'),
+              job.cloudToDeviceMethod && job.status === 'running' && job.deviceJobStatistics.pendingCount > 0 && h('p', {}, 'The method is invoked on offline devices as soon as they connect. The job waits for them until ', time(endOf(job)), '.')),
             command('job', 'show', operand(id))),
           why.node),
         h('div', { class: 'stack' }, rule(job), facts(job))),
@@ -42,28 +42,28 @@ export function openJob(page, place, signal) {
   });
 
   /** @param {Job} job */
-  const rule = (job) => h('section', { class: 'sheet' }, h('h2', {}, 'What would halt it'), h('div', { class: 'body' }, haltRule(job)));
+  const rule = (job) => h('section', { class: 'sheet' }, h('h2', {}, 'Failure threshold'), h('div', { class: 'body' }, haltRule(job)));
 
   /** @param {Job} job */
   function facts(job) {
     const method = job.cloudToDeviceMethod;
-    return h('section', { class: 'sheet' }, h('h2', {}, 'The job'),
+    return h('section', { class: 'sheet' }, h('h2', {}, 'Details'),
       h('dl', { class: 'facts' },
-        h('dt', {}, 'for'), h('dd', { class: 'm' }, job.queryCondition === '*' ? 'all devices' : job.queryCondition),
-        method ? [h('dt', {}, 'calls'), h('dd', { class: 'm' }, method.methodName), method.payload != null && [h('dt', {}, 'with'), h('dd', { class: 'm' }, json(method.payload, { longest: 500 }))]]
+        h('dt', {}, 'Target'), h('dd', { class: 'm' }, job.queryCondition === '*' ? 'All devices' : job.queryCondition),
+        method ? [h('dt', {}, 'Method'), h('dd', { class: 'm' }, method.methodName), method.payload != null && [h('dt', {}, 'Payload'), h('dd', { class: 'm' }, json(method.payload, { longest: 500 }))]]
           : changes(job.updateTwin).map(([name, value]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, value === null ? 'removed' : json(value, { longest: 500 }))]),
-        h('dt', {}, 'created'), h('dd', {}, time(job.createdTime)),
-        h('dt', {}, ended(job) || job.status === 'running' ? 'began' : 'begins'), h('dd', {}, time(job.startTime)),
-        job.endTime ? [h('dt', {}, 'ended'), h('dd', {}, time(job.endTime), ` after ${duration(ms(job.endTime) - ms(job.startTime))}`)]
-          : [h('dt', {}, 'ends at the latest'), h('dd', {}, time(endOf(job)))],
-        h('dt', {}, 'pace'), h('dd', {}, job.maxDevicesPerSecond ? `${counted(job.maxDevicesPerSecond, 'device')} a second` : 'as fast as they answer')));
+        h('dt', {}, 'Created'), h('dd', {}, time(job.createdTime)),
+        h('dt', {}, ended(job) || job.status === 'running' ? 'Started' : 'Starts'), h('dd', {}, time(job.startTime)),
+        job.endTime ? [h('dt', {}, 'Ended'), h('dd', {}, time(job.endTime), ` (took ${duration(ms(job.endTime) - ms(job.startTime))})`)]
+          : [h('dt', {}, 'Deadline'), h('dd', {}, time(endOf(job)))],
+        h('dt', {}, 'Rate limit'), h('dd', {}, job.maxDevicesPerSecond ? `${counted(job.maxDevicesPerSecond, 'device')} per second` : 'None')));
   }
 
   async function cancel() {
     if (!state.job) return;
     const left = shares(state.job).find((s) => s.state === 'scheduled')?.devices;
-    const words = `${left ? `${count(left)} devices that it has not begun with stay as they are.` : 'It begins with no further device.'} What is done stays done.`;
-    if (!await confirm({ title: `Cancel job ${id}`, words, type: id, action: 'Cancel the job', command: ['job', 'cancel', operand(id)] })) return;
+    const words = `${left ? `The job skips ${counted(left, 'pending device')}.` : 'The job starts no further devices.'} Changes that it has already made are not undone.`;
+    if (!await confirm({ title: `Cancel job ${id}?`, words, type: id, action: 'Cancel the job', command: ['job', 'cancel', operand(id)] })) return;
     try {
       state.job = await call('POST', path`jobs/${id}/cancel`);
       state.refused = null;
@@ -89,9 +89,6 @@ export function openJob(page, place, signal) {
 
 /** When it gives up on devices that didn't come. @param {Job} job */
 const endOf = (job) => ms(job.startTime) + job.maxExecutionTimeInSeconds * 1000;
-
-/** @param {Job} job */
-const inState = (job) => job.failureReason || job.statusMessage || (job.status === 'running' ? `${deed(job)}; ${inWords(job)}` : job.status === 'completed' ? `${deed(job)}; completed` : job.status);
 
 /** What the form for a new job takes to begin like this one. @param {Job} job */
 function again(job) {

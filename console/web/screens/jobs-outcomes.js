@@ -14,10 +14,10 @@ import { ask } from './jobs-make.js';
 
 /** What the codes that jobs alone have mean for who reads them. @type {Record<string, string>} */
 const meanings = {
-  JobDeadlineExceeded: 'Not online while the job ran, or its turn did not come.',
-  JobOutcomeUnknown: 'The node stopped between the call and the answer. Look at the device before you call it again.',
-  DeviceNotFound: 'Deleted after the job had begun.',
-  ModuleNotFound: 'Deleted after the job had begun.',
+  JobDeadlineExceeded: 'The job reached its deadline first: the device was offline, or the job had not reached it yet.',
+  JobOutcomeUnknown: 'The node stopped before the device responded, so the method may have run. Check the device before you invoke the method again.',
+  DeviceNotFound: 'The device was deleted after the job started.',
+  ModuleNotFound: 'The module was deleted after the job started.',
 };
 /** Rows that are read; a job of 100,000 devices could fail on all. */
 const MOST = 10_000;
@@ -34,9 +34,9 @@ export function outcomes(id, signal) {
     return [
       h('h2', {}, 'Failures by reason'),
       error ? problem(error, () => { seen = ''; read(); }) : null,
-      groups?.length ? groups.map(group) : error ? null : failed && !groups ? waiting('Reading the reasons')
-        : h('p', { class: 'empty' }, job && ended(job) ? 'No device failed.' : 'No device has failed yet. Reasons appear here with their devices.'),
-      state.cut && h('p', { class: 'empty' }, `These are the reasons of the first ${count(MOST)} devices.`),
+      groups?.length ? groups.map(group) : error ? null : failed && !groups ? waiting('Loading failures')
+        : h('p', { class: 'empty' }, job && ended(job) ? 'No device failed.' : 'No device has failed so far.'),
+      state.cut && h('p', { class: 'empty' }, `Only the first ${count(MOST)} failures are included.`),
       command('job', 'rows', operand(id), '--status', 'failed'),
     ];
   });
@@ -46,11 +46,11 @@ export function outcomes(id, signal) {
     const all = state.open.has(g.reason), devices = all ? g.devices.slice(0, 1000) : g.devices.slice(0, SHOWN);
     return h('div', { class: 'reason', key: g.reason },
       h('p', {}, h('b', { class: g.failed ? 'm bad' : 'm late' }, count(g.devices.length)), ' ', h('code', {}, g.reason), h('span', { class: 'end' },
-        h('button', { type: 'button', click: () => state.job && out.again(state.job, g.devices.slice(0, 100)) }, g.devices.length > 100 ? 'New job for the first 100' : g.devices.length > 1 ? 'New job for these' : 'New job for it'))),
+        h('button', { type: 'button', click: () => state.job && out.again(state.job, g.devices.slice(0, 100)) }, g.devices.length > 100 ? 'Retry the first 100 devices' : g.devices.length > 1 ? 'Retry these devices' : 'Retry this device'))),
       h('p', {}, g.words),
       h('p', { class: 'm devices' }, devices.map((d) => h('a', { key: d, href: href('devices', d.split('/')[0]) }, d)),
-        g.devices.length > SHOWN && h('button', { type: 'button', 'aria-expanded': all, click: () => { if (!state.open.delete(g.reason)) state.open.add(g.reason); redraw(); } }, all ? 'fewer' : `all ${count(g.devices.length)}`),
-        all && g.devices.length > 1000 && ' the first 1,000; the command has all'));
+        g.devices.length > SHOWN && h('button', { type: 'button', 'aria-expanded': all, click: () => { if (!state.open.delete(g.reason)) state.open.add(g.reason); redraw(); } }, all ? 'Show fewer' : `Show all ${count(g.devices.length)}`),
+        all && g.devices.length > 1000 && ' Only the first 1,000 are shown. The command below lists all failed devices.'));
   }
 
   async function read() {
@@ -95,9 +95,9 @@ export function outcomes(id, signal) {
 /** @param {Map<string, Group>} groups @param {any} row */
 function add(groups, row) {
   const answer = row.outcome?.deviceMethodResponse, failed = row.status === 'failed';
-  const reason = failed ? String(row.error?.code ?? 'no reason') : `answered ${answer?.status}`;
+  const reason = failed ? String(row.error?.code ?? 'Unknown reason') : `Returned status ${answer?.status}`;
   const device = row.moduleId ? `${row.deviceId}/${row.moduleId}` : String(row.deviceId);
   const known = groups.get(reason);
   if (known) known.devices.push(device);
-  else groups.set(reason, { reason, failed, devices: [device], words: failed ? (Object.hasOwn(meanings, reason) ? meanings[reason] : String(row.error?.description ?? '')) : `The first one with ${json(answer?.payload, { longest: 200 })}` });
+  else groups.set(reason, { reason, failed, devices: [device], words: failed ? (Object.hasOwn(meanings, reason) ? meanings[reason] : String(row.error?.description ?? '')) : `The first of these responses had the payload ${json(answer?.payload, { longest: 200 })}` });
 }

@@ -10,7 +10,7 @@ import { command, empty, problem, time, waiting } from '../base/parts.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
-import { bar, ended, inWords } from './jobs-bar.js';
+import { bar, ended, inWords, status } from './jobs-bar.js';
 import { configurations } from './jobs-configurations.js';
 import { create } from './jobs-create.js';
 import { deed } from './jobs-make.js';
@@ -18,7 +18,7 @@ import { openJob } from './jobs-one.js';
 
 /** @typedef {import('../api').Job} Job */
 
-const states = { '': 'all', running: 'running', scheduled: 'to come', completed: 'completed', failed: 'failed', cancelled: 'cancelled' };
+const states = { '': 'All', running: 'Running', scheduled: 'Scheduled', completed: 'Completed', failed: 'Failed', cancelled: 'Cancelled' };
 /** A queued job is about to be scheduled. @param {Job} job */
 const stateOf = (job) => (job.status === 'queued' ? 'scheduled' : job.status);
 
@@ -51,31 +51,31 @@ function list(page, place, signal) {
   const state = { jobs: /** @type {Job[] | null} */ (null), error: /** @type {unknown} */ (null), only: place.query.get('status') ?? '' };
   const table = rows({
     label: 'Jobs', signal, key: (/** @type {Job} */ j) => j.jobId,
-    columns: [{ title: 'job', width: 'minmax(0, 5fr)' }, { title: 'devices', width: 'minmax(0, 4fr)', class: 'progress' }, { title: '', width: 'minmax(0, 5fr)' }, { title: 'state', width: '80px' }, { title: 'created', width: '112px', class: 'n' }],
+    columns: [{ title: 'Job', width: 'minmax(0, 5fr)' }, { title: 'Progress', width: 'minmax(0, 4fr)', class: 'progress' }, { title: 'Devices', width: 'minmax(0, 5fr)' }, { title: 'Status', width: '88px' }, { title: 'Created', width: '112px', class: 'n' }],
     cells: (j) => [
       [h('a', { href: href('jobs', j.jobId) }, j.jobId), h('small', {}, ` ${deed(j)}`)], [bar(j), h('span', { class: 'narrow', 'aria-hidden': 'true' }, share(j))], inWords(j),
-      h('span', { class: j.status === 'failed' ? 'bad' : '' }, states[/** @type {'running'} */ (stateOf(j))]), time(j.createdTime),
+      status(j), time(j.createdTime),
     ],
     open: (j) => go('jobs', j.jobId),
   });
   const aside = configurations(place, signal);
   const make = () => go('jobs', '', { do: 'create' });
-  keys(signal, { n: ['new job', make] });
+  keys(signal, { n: ['Create a job', make] });
 
   const redraw = view(page, signal, () => {
     const { jobs, error, only } = state;
     const of = (/** @type {string} */ s) => (jobs ?? []).filter((j) => !s || stateOf(j) === s).length;
     return [
-      h('div', { class: 'title' }, h('h1', {}, 'Jobs'), jobs && h('span', {}, of('running') ? `${count(of('running'))} running` : 'none running'),
+      h('div', { class: 'title' }, h('h1', {}, 'Jobs'), jobs && h('span', {}, of('running') ? `${count(of('running'))} running` : 'No jobs running'),
         h('span', { class: 'end' }, h('button', { type: 'button', click: make }, 'New job ', h('kbd', {}, 'n')))),
       h('div', { class: 'split' },
         h('section', { class: 'sheet' },
-          h('div', { class: 'bar', role: 'group', 'aria-label': 'Jobs by state' }, Object.entries(states).map(([s, words]) => (!s || of(s) > 0 || s === only) && h('button', {
+          h('div', { class: 'bar', role: 'group', 'aria-label': 'Filter jobs by status' }, Object.entries(states).map(([s, words]) => (!s || of(s) > 0 || s === only) && h('button', {
             key: s, type: 'button', class: 'pick', 'aria-pressed': s === only, click: () => { state.only = s; amend({ status: s }); show(); },
           }, words, ' ', h('small', {}, count(of(s)))))),
           error ? problem(error) : null,
-          !jobs ? !error && waiting('Reading the jobs') : of(only) ? table.node : only ? h('p', { class: 'empty' }, `No job is ${states[/** @type {'running'} */ (only)]}.`)
-            : empty('Jobs would be here: a change of many twins, or a method called on many devices. There is none yet.', 'job', 'create-method', 'restart-1', 'reboot', '--where', "tags.site = 'a'"),
+          !jobs ? !error && waiting('Loading jobs') : of(only) ? table.node : only ? h('p', { class: 'empty' }, 'No job has this status.')
+            : empty('There are no jobs yet. A job updates the twins of many devices, or invokes a direct method on them. Click New job, or run a command like this one:', 'job', 'create-method', 'restart-1', 'reboot', '--where', "tags.site = 'a'"),
           command('job', 'list')),
         aside),
     ];

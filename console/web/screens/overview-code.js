@@ -1,14 +1,11 @@
-// Programs that connect a device, for those who have none yet. They are those of the README.
+// Sample programs that connect a device and send a reading every second.
 
 import { ms } from '../base/format.js';
-import { quote } from '../base/parts.js';
+import { commandLine, quote } from '../base/parts.js';
 
 /** What a device has to know. @typedef {{ id: string, host: string, port: number, key: string }} Device */
 
 export const connectionString = (/** @type {Device} */ { id, host, key }) => `HostName=${host};DeviceId=${id};SharedAccessKey=${key}`;
-
-/** Saves the certificates that the hub shows; its own CA is among them. @param {string} host @param {number} port */
-export const saveCA = (host, port) => `openssl s_client -connect ${host}:${port} -showcerts </dev/null 2>/dev/null | sed -n '/BEGIN/,/END/p' > ca.pem`;
 
 /** A token that lasts a day, as the SDKs make them. @param {Device} d @param {number} now @returns {Promise<string>} */
 async function token({ id, host, key }, now) {
@@ -22,7 +19,7 @@ async function token({ id, host, key }, now) {
 /** @type {Record<string, { title: string, install: string, run: string, file: string, text: (d: Device, now: number) => Promise<string> }>} */
 export const languages = {
   node: {
-    title: 'Node', file: 'device.js', install: 'npm install azure-iot-device azure-iot-device-mqtt', run: 'NODE_EXTRA_CA_CERTS=ca.pem node device.js',
+    title: 'Node.js', file: 'device.js', install: 'npm install azure-iot-device azure-iot-device-mqtt', run: 'NODE_EXTRA_CA_CERTS=ca.pem node device.js',
     text: async (d) => `const { Client, Message } = require('azure-iot-device');
 const { Mqtt } = require('azure-iot-device-mqtt');
 
@@ -33,7 +30,7 @@ async function send() {
   const message = new Message(JSON.stringify({ temperature: 20 + 5 * Math.random() }));
   message.contentType = 'application/json';
   message.contentEncoding = 'utf-8';
-  await client.sendEvent(message); // resolves when the log has it on disk
+  await client.sendEvent(message); // resolves when the hub has stored the message
 }
 client.open().then(() => setInterval(send, 1000));
 `,
@@ -58,7 +55,7 @@ while True:
     title: 'mosquitto', file: '', install: '', run: '',
     text: async (d, now) => {
       // Browsers sign only on pages from this machine or over TLS.
-      const password = d.key.includes('…') ? `'SharedAccessSignature sr=…&sig=…&se=…'` : globalThis.crypto?.subtle ? quote(await token(d, now)) : `"$(gemello token --device ${quote(d.id)})"`;
+      const password = d.key.includes('…') ? `'SharedAccessSignature sr=…&sig=…&se=…'` : globalThis.crypto?.subtle ? quote(await token(d, now)) : `"$(${commandLine(['token', '--device', d.id])})"`;
       return `while sleep 1; do echo '{"temperature":21.5}'; done |
 mosquitto_pub -l --cafile ca.pem -h ${d.host} -p ${d.port} -q 1 -i ${quote(d.id)} \\
   -u ${quote(`${d.host}/${d.id}/?api-version=2021-04-12`)} \\

@@ -1,5 +1,5 @@
-// “Connect yours”: makes a device, gives the program that is one, and says how far it got, from
-// made to counted in a window, or why the hub refuses it.
+// “Connect a device”: creates a device, shows a sample program for it, and tracks its progress up to
+// its first window. If the hub rejects the device, it shows why.
 
 import { Failure, call, get, now, path } from '../base/api.js';
 import { amend, href } from '../base/address.js';
@@ -9,7 +9,8 @@ import { h, keep } from '../base/nodes.js';
 import { command, copy, operand, problem } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
-import { languages, saveCA } from './overview-code.js';
+import { caButton } from './hub-certificate.js';
+import { languages } from './overview-code.js';
 import { followTopic } from './telemetry-source.js';
 
 /** In place of a key that nobody asked to see. */
@@ -17,7 +18,7 @@ const HIDDEN = '…';
 
 /** @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function connect(place, signal) {
-  const node = keep(() => h('section', { class: 'sheet connect', 'aria-label': 'Connect yours' }));
+  const node = keep(() => h('section', { class: 'sheet connect', 'aria-label': 'Connect a device' }));
   const state = {
     typed: place.query.get('connect') || 'mine', id: '', busy: false, error: /** @type {unknown} */ (null), there: false,
     language: Object.hasOwn(languages, place.query.get('code') ?? '') ? /** @type {string} */ (place.query.get('code')) : 'node',
@@ -67,7 +68,7 @@ export function connect(place, signal) {
     for (const p of counting().slice(0, 4)) {
       if (p.into?.[0] && /\bGROUP\s+BY\b[^]*DeviceId/i.test(p.query)) { // it has a row of its own
         followTopic('row', { topic: p.into[0], key: id, last: 1, rate: 5 }, (e) => {
-          if (e.offset !== undefined) state.counted ??= h('a', { href: href('topics', e.topic, { key: id }) }, 'its rows');
+          if (e.offset !== undefined) state.counted ??= h('a', { href: href('topics', e.topic, { key: id }) }, 'view results');
           redraw();
         }, both);
         continue;
@@ -75,7 +76,7 @@ export function connect(place, signal) {
       follow('counted', { pipeline: p.name }, (e) => {
         const at = ms(state.message?.timestamp), w = e.windows?.find((/** @type {import('../api').EventWindow} */ w) => w.closed && ms(w.start) < at && ms(w.end) >= at);
         if (!w || state.counted) return;
-        state.counted = h('a', { href: href('pipelines', p.name, { at: w.end }) }, `that to ${clock(w.end)}`);
+        state.counted = h('a', { href: href('pipelines', p.name, { at: w.end }) }, `view the window ending at ${clock(w.end)}`);
         redraw();
       }, both);
     }
@@ -87,7 +88,7 @@ export function connect(place, signal) {
     for (; !state.message; await pause(2000, both)) {
       if (state.connected) continue;
       // Who doesn't trust the hub goes before he says who he is.
-      const { refusals } = await get('refusals', { query: { limit: 20 }, signal: both });
+      const { refusals } = await get('refusals', { query: { limit: 20, scope: 'cluster' }, signal: both });
       state.refusal = refusals.find((/** @type {import('../api').RefusedSignIn} */ r) => (r.device.split('/')[0] === id || (!r.device && ms(r.time) > state.since)) && now() - ms(r.time) < 120_000) ?? null;
       redraw();
     }
@@ -124,38 +125,38 @@ export function connect(place, signal) {
     const seen = connected || message !== null;
     /** @type {[done: boolean, what: import('../base/nodes.js').Child, wrong?: boolean][]} */
     const list = [
-      [true, ['Made: ', h('a', { href: href('devices', id) }, id)]],
-      refusal && !seen ? [false, [refusal.device ? 'Refused: ' : 'A client was refused before it said who it is: ', refusal.reason], true] : [seen, seen ? 'Connected' : 'Connected: run the program'],
-      [message !== null, message ? ['First message at ', clock(message.timestamp), ': ', h('a', { href: href('telemetry', '', { where: `deviceId = ${sqlQuoted(id)}` }) }, 'all of them')] : 'First message'],
-      [counted !== null, counted ? ['Counted in a window: ', counted] : counting().length ? 'Counted in a window, when that closes' : 'Counted in a window: no query asks for one yet'],
+      [true, ['Device created: ', h('a', { href: href('devices', id) }, id)]],
+      refusal && !seen ? [false, [refusal.device ? 'Connection rejected: ' : 'The hub rejected a client before it sent a device ID: ', refusal.reason], true] : [seen, seen ? 'Device connected' : 'Run the program to connect the device'],
+      [message !== null, message ? ['First message received at ', clock(message.timestamp), ': ', h('a', { href: href('telemetry', '', { where: `deviceId = ${sqlQuoted(id)}` }) }, 'view messages')] : 'Waiting for the first message'],
+      [counted !== null, counted ? ['Message counted in a window: ', counted] : counting().length ? 'Waiting for a window with the message to close' : 'Create a pipeline with a window to aggregate the messages'],
     ];
-    return h('ol', { class: 'steps', 'aria-label': 'How far it got' }, list.map(([done, what, wrong]) => h('li', { class: wrong ? 'bad' : done ? 'done' : 'open' }, h('span', {}, h('span', { class: 'unseen' }, done ? 'done: ' : wrong ? 'failed: ' : 'to do: '), what))));
+    return h('ol', { class: 'steps', 'aria-label': 'Connection progress' }, list.map(([done, what, wrong]) => h('li', { class: wrong ? 'bad' : done ? 'done' : 'open' }, h('span', {}, h('span', { class: 'unseen' }, done ? 'done: ' : wrong ? 'failed: ' : 'to do: '), what))));
   }
 
   const redraw = view(node, signal, () => {
     const { id, typed, busy, error, there, language, code, shown } = state, l = languages[language];
     const off = port() !== 8883 && language !== 'mosquitto';
     return [
-      h('h2', {}, 'Connect yours', h('small', {}, 'a program, or a thing with an SDK of Azure IoT')),
+      h('h2', {}, 'Connect a device', h('small', {}, 'with an Azure IoT SDK or any MQTT client')),
       h('div', { class: 'two' },
         h('div', {},
           h('form', { class: 'call', submit: (e) => { e.preventDefault(); begin(); } },
-            h('label', {}, 'Device id', h('input', { value: typed, autocomplete: 'off', spellcheck: 'false', maxlength: 128, required: true, input: (e) => { state.typed = e.currentTarget.value; state.there = false; redraw(); } })),
-            h('button', { class: id === typed ? '' : 'go', type: 'submit', disabled: busy || id === typed }, 'Make the device')),
-          there && h('div', { class: 'problem yet', role: 'alert' }, h('p', {}, `There is a device ${typed} already.`), h('button', { type: 'button', click: () => begin(true) }, 'Go on with it')),
+            h('label', {}, 'Device ID', h('input', { value: typed, autocomplete: 'off', spellcheck: 'false', maxlength: 128, required: true, input: (e) => { state.typed = e.currentTarget.value; state.there = false; redraw(); } })),
+            h('button', { class: id === typed ? '' : 'go', type: 'submit', disabled: busy || id === typed }, 'Create device')),
+          there && h('div', { class: 'problem yet', role: 'alert' }, h('p', {}, `A device with the ID ${typed} already exists.`), h('button', { type: 'button', click: () => begin(true) }, 'Use this device')),
           error ? problem(error) : null,
-          id ? steps() : h('p', { class: 'then' }, h('small', {}, 'Then it says here how far the device got, from connected to counted in a window, or why the hub refuses it.')),
+          id ? steps() : h('p', { class: 'then' }, h('small', {}, 'After you create the device, a checklist here tracks its first connection and its first message.')),
           command('device', 'create', operand(id || typed || 'ID'))),
         id ? h('div', { class: 'program' },
           h('div', { class: 'bar', role: 'group', 'aria-label': 'Language' }, Object.entries(languages).map(([name, { title }]) => h('button', { key: name, type: 'button', 'aria-pressed': name === language, click: () => speak(name) }, title)),
             h('span', { class: 'end' },
-              h('button', { type: 'button', click: tried(async () => { state.shown = !shown; if (state.shown) await key(); await write(); }) }, shown ? 'Hide the key' : 'Show the key'), ' ',
-              h('button', { class: 'go', type: 'button', click: tried(async () => copy(await text(await key()), `Copied, with the key of ${id}`)) }, l.file ? `Copy ${l.file}` : 'Copy'))),
-          off && h('p', { class: 'then late' }, `SDKs insist on port 8883, and this node has ${port()}: 8883 was taken when it started. mosquitto takes any.`),
-          h('pre', { class: 'code', tabindex: 0, 'aria-label': `Program for ${l.title}` }, code),
-          h('ol', { class: 'runs' }, [['The hub signs its own certificate. This saves it beside the program:', saveCA(host(), port())], ['The SDK:', l.install], ['Run it:', l.run]].map(([why, line]) => line && h('li', { key: why },
+              h('button', { type: 'button', click: tried(async () => { state.shown = !shown; if (state.shown) await key(); await write(); }) }, shown ? 'Hide key' : 'Show key'), ' ',
+              h('button', { class: 'go', type: 'button', click: tried(async () => copy(await text(await key()), `Copied the program, including the key of ${id}`)) }, l.file ? `Copy ${l.file}` : 'Copy'))),
+          off && h('p', { class: 'then late' }, `The Azure IoT SDKs always connect to port 8883, but this node listens for MQTT on port ${port()}. Restart the node on port 8883, or use mosquitto.`),
+          h('pre', { class: 'code', tabindex: 0, 'aria-label': `Sample program for ${l.title}` }, code),
+          h('ol', { class: 'runs' }, h('li', { class: 'ca' }, h('small', {}, 'Save the hub’s CA certificate in the program’s directory:'), caButton()), [['Install the SDK:', l.install], ['Run the program:', l.run]].map(([why, line]) => line && h('li', { key: why },
             h('small', {}, why), h('div', { class: 'command' }, h('code', { title: line }, line), h('button', { type: 'button', 'aria-label': `Copy: ${why}`, click: () => copy(line, 'Command copied') }, 'Copy'))))))
-          : h('div', { class: 'program' }, h('p', { class: 'empty' }, 'Here will be the program, for Node, Python and mosquitto, with the connection string of the device in it.'))),
+          : h('div', { class: 'program' }, h('p', { class: 'empty' }, 'Create a device to get a sample program for Node.js, Python or mosquitto that includes the device’s connection string.'))),
     ];
   });
   // A link with the device in it goes on where the other one was.

@@ -1,124 +1,153 @@
-// How all fares, in words: the fact, what follows from it, and what to do, with a way to the place.
+// The Health section of the overview. Each finding states a fact and links to the screen with the
+// details. The heading reports good health only if the node is reachable and no finding is a problem.
 
-import { get, now } from '../base/api.js';
+import { get, now, trouble } from '../base/api.js';
 import { href } from '../base/address.js';
-import { count, iso, ms, span } from '../base/format.js';
+import { count, counted, iso, ms, span } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command } from '../base/parts.js';
+import { command, operand } from '../base/parts.js';
 import { pause } from '../base/state.js';
-import { hub } from '../frame/hub.js';
+import { hub, silent, unavailable } from '../frame/hub.js';
 import { lag } from './overview-lag.js';
 import { lateness, seconds } from './telemetry-time.js';
 
-/** How long a refused sign-in and a late record are told. */
+/** For how long a rejected connection and a late record are reported. */
 const RECENT = 3600_000;
 
-/** @typedef {import('../base/nodes.js').Child} Child
- *  @typedef {{ tone: '' | 'late' | 'bad', yet?: boolean, fact: Child, more?: Child, to?: string, link?: string, next?: (string | number)[] }} Finding */
+/** @typedef {import('../base/nodes.js').Child} Child @typedef {import('../api').Pipeline} Pipeline @typedef {import('../api').Health['components'][0]} Component
+ *  @typedef {{ tone: 'well' | 'yet' | 'late' | 'bad', fact: Child, more?: Child, to?: string, link?: string, next?: import('../base/parts.js').Word[] }} Finding
+ *  tone: good, neutral, a warning or an error */
 
-/** Where a part of the node is shown. @param {string} part as /healthz names it */
-const placeOf = (part) => (part.startsWith('pipeline ') ? href('pipelines', part.slice(9)) : /certificate|^CA/.test(part) ? '' : href('hub'));
+/** @param {string} text */
+const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?…]$/.test(text) ? '' : '.');
+/** A count with its verb, such as “1 device is”. @param {number} n @param {string} noun */
+const are = (n, noun) => `${counted(n, noun)} ${n === 1 ? 'is' : 'are'}`;
 
-/** What all partitions say alike is said once; that they start is no trouble for a minute.
- * @param {import('../api').Health['components']} parts */
-function together(parts) {
-  /** @type {Map<string, { name: string, n: number, c: import('../api').Health['components'][0], begins: boolean }>} */
+/** Groups the partitions that have the same problem. A partition may take a minute to start before that is a problem. @param {Component[]} components */
+function together(components) {
+  /** @type {Map<string, { core?: string, n: number, c: Component, starting: boolean }>} */
   const groups = new Map();
-  for (const c of parts) {
-    const core = /^(devices|pipelines) .*\.\d+$/.exec(c.name)?.[1], begins = core !== undefined && /^(starting|recovering)$/.test(c.cause ?? '') && !(now() - ms(c.since) > 60_000);
-    const key = core ? `${core} ${begins || `${c.state} ${c.cause}`}` : c.name, group = groups.get(key);
+  for (const c of components) {
+    const core = /^(devices|pipelines) .*\.\d+$/.exec(c.name)?.[1], starting = core !== undefined && /^(starting|recovering)$/.test(c.cause ?? '') && !(now() - ms(c.since) > 60_000);
+    const key = core ? `${core} ${starting || `${c.state} ${c.cause}`}` : c.name, group = groups.get(key);
     if (group) group.n++;
-    else groups.set(key, { name: core ?? c.name, n: 1, c, begins });
+    else groups.set(key, { core, n: 1, c, starting });
   }
   return [...groups.values()];
+}
+
+/** Describes a component of /healthz that is not available. @param {ReturnType<typeof together>[0]} group @returns {Finding} */
+function ofComponent({ core, n, c, starting }) {
+  const work = `${core === 'devices' ? 'Device' : 'Stream'} processing on ${counted(n, 'partition')}`;
+  if (starting) return { tone: 'yet', fact: `${work} is ${c.cause}.`, more: 'This usually takes a few seconds.' };
+  const [, kind, name] = /^(node|pipeline) (.*)/s.exec(c.name) ?? [], state = c.state === 'unknown' ? 'in an unknown state' : c.state;
+  const subject = core ? `${work} is` : kind ? `${c.name} is` : c.name === 'partitions' ? 'Some partitions are' : `The component “${c.name}” is`;
+  return {
+    tone: c.state === 'unavailable' ? 'bad' : 'late', fact: sentence(`${subject} ${state}`),
+    more: [c.cause && `${sentence(c.cause)} `, c.impact && `${sentence(c.impact)} `, c.next && h('b', {}, sentence(c.next))],
+    ...(kind === 'pipeline' ? { to: href('pipelines', name), link: 'View pipeline' } : (core || kind || c.name === 'partitions') && { to: href('hub', 'partitions'), link: 'View nodes and partitions' }),
+  };
+}
+
+/** @returns {Finding[]} */
+function ofNodes() {
+  const { health: report, status, pipelines = [] } = hub.value, failing = (report?.components ?? []).filter((c) => c.state !== 'available');
+  // Nodes come first, so that many failing partitions cannot hide a dead node.
+  const groups = together(failing).sort((a, b) => Number(b.c.name.startsWith('node ')) - Number(a.c.name.startsWith('node '))), list = groups.slice(0, 8).map(ofComponent);
+  if (groups.length > 8) list.push({ tone: 'late', fact: `${are(groups.length - 8, 'more component')} not healthy.`, next: ['status'] });
+  if (report && status && !failing.length) list.push({ tone: 'well', fact: status.members ? `All ${count(status.members.length)} nodes are online.` : 'The node is healthy.' });
+  const reported = new Set(failing.map((c) => c.name));
+  for (const p of pipelines.filter((p) => /suspended|waiting/.test(p.state) && !reported.has(`pipeline ${p.name}`)).slice(0, 5)) {
+    const stopped = p.state === 'suspended';
+    list.push({ tone: stopped ? 'bad' : 'late', fact: `Pipeline ${p.name} is ${p.state}.`, to: href('pipelines', p.name), link: 'View pipeline',
+      more: [p.cause && `${sentence(p.cause)} `, stopped ? 'The pipeline produces no results.' : 'The pipeline will continue automatically.'] });
+  }
+  for (const [member, why] of Object.entries(unavailable.value)) list.push({ tone: 'late', fact: `Cannot load the ${member === 'statistics' ? 'device counts' : member}.`, more: sentence(why) });
+  return list;
+}
+
+/** @param {import('../api').RefusedSignIn[]} refusals the newest first @returns {Finding[]} */
+function ofRefusals(refusals) {
+  const recent = refusals.filter((r, i) => now() - ms(r.time) < RECENT && refusals.findIndex((x) => x.device === r.device) === i); // the newest of each device
+  /** @type {Finding[]} */
+  const list = recent.slice(0, 3).map((r) => {
+    const id = r.device.split('/')[0];
+    return { tone: 'bad', fact: `The hub rejected ${r.device ? `device ${r.device}` : `a client at ${r.address}`}.`, more: [sentence(r.reason), ` The last attempt was ${seconds(now() - ms(r.time))} ago.`],
+      to: id && href('devices', id), link: 'View device', next: ['refusals', ...(id ? ['--device', id] : [])] };
+  });
+  if (recent.length > 3) list.push({ tone: 'bad', fact: `The hub rejected ${counted(recent.length - 3, 'more client')} in the last hour.`, next: ['refusals'] });
+  return list;
+}
+
+/** @param {{ devices: number, where: string } | null} outOfSync @returns {Finding[]} */
+function ofDevices(outOfSync) {
+  const { devices = 0, connected = 0, disabled = 0 } = hub.value.statistics ?? {}, offline = devices - connected;
+  if (!devices) return [];
+  const all = devices === 1 ? 'The only device is' : `All ${count(devices)} devices are`;
+  const links = { to: href('devices', '', { where: "connectionState = 'Disconnected'" }), link: 'View offline devices' };
+  const more = disabled > 0 && `${are(disabled, 'device')} disabled. `;
+  /** @type {Finding[]} */
+  const list = [!offline ? { tone: 'well', fact: `${all} online.` }
+    : !connected ? { tone: 'late', fact: `${all} offline.`, more: [more, 'A device that uses HTTPS keeps no connection open, so it always counts as offline.'], ...links }
+      : { tone: 'yet', fact: `${count(offline)} of ${count(devices)} devices ${offline === 1 ? 'is' : 'are'} offline.`, more, ...links }];
+  if (outOfSync?.devices) {
+    list.push({ tone: 'late', fact: `${are(outOfSync.devices, 'device')} out of sync.`, more: 'The reported properties differ from the desired properties.', to: href('devices', '', { where: outOfSync.where }), link: 'View out-of-sync devices' });
+  } else if (outOfSync) list.push({ tone: 'well', fact: 'No device is out of sync.' });
+  return list;
+}
+
+/** @param {Pipeline} p @param {'late' | 'deadLetters'} what */
+const total = (p, what) => (p.partitions ?? []).reduce((n, q) => n + q[what], 0);
+
+/** @param {Map<string, number> | null} lastHour late records by pipeline @returns {Finding[]} */
+function ofRecords(lastHour) {
+  const { pipelines = [], status } = hub.value;
+  // A pipeline's own count restarts whenever any pipeline is applied; the metrics do not.
+  const late = pipelines.map((p) => ({ p, own: total(p, 'late'), n: Math.max(total(p, 'late'), lastHour?.get(p.name) ?? 0) })).filter((s) => s.n > 0);
+  // Late records are normal. They are a problem only if they are lost.
+  const drops = (/** @type {Pipeline} */ p) => p.onLate === 'drop';
+  /** @type {Finding[]} */
+  const list = late.sort((a, b) => Number(drops(b.p)) - Number(drops(a.p)) || b.n - a.n).slice(0, 3).map(({ p, own, n }) => ({
+    tone: drops(p) ? 'late' : 'yet', fact: `Pipeline ${p.name} received ${counted(n, 'late record')}${n > own ? ' in the last hour' : ''}.`,
+    more: drops(p) && 'The pipeline drops late records.',
+    to: href('telemetry', '', { where: lateness(p) }), link: 'View late records',
+  }));
+  if (!late.length && pipelines.length && lastHour) list.push({ tone: 'well', fact: 'No records arrived late.' });
+  // Every pipeline of a source counts the same unreadable record.
+  const dead = [...new Set(pipelines.map((p) => p.source))].reduce((n, source) => n + pipelines.reduce((most, p) => (p.source === source ? Math.max(most, total(p, 'deadLetters')) : most), 0), 0);
+  if (dead) list.push({ tone: 'bad', fact: `Pipelines could not process ${counted(dead, 'record')}.`, to: href('hub', 'dead-letters'), link: 'View dead letters', next: ['tail', operand(`${status?.hub}.dead-letter`), '--last', 20] });
+  return list;
 }
 
 /** @param {AbortSignal} signal @param {() => void} changed @returns {() => Child} */
 export function health(signal, changed) {
   const state = { late: /** @type {Map<string, number> | null} */ (null), lag: /** @type {{ devices: number, where: string } | null} */ (null), refusals: /** @type {import('../api').RefusedSignIn[]} */ ([]) };
-  ask(async () => { state.refusals = (await get('refusals', { query: { limit: 50 }, signal })).refusals; }, 10_000);
-  ask(async () => { state.lag = await lag(signal); }, 30_000);
-  // The counts of a pipeline begin anew whenever one is applied, the figures go on.
-  ask(async () => {
-    const { step, series } = /** @type {import('../api').MetricsOverTime} */ (await get('metrics', { query: { name: 'late', since: iso(now() - RECENT) }, signal }));
+  poll(async () => { state.refusals = (await get('refusals', { query: { limit: 50, scope: 'cluster' }, signal })).refusals; }, 10_000);
+  poll(async () => { state.lag = await lag(signal); }, 30_000);
+  poll(async () => {
+    const { step, series } = /** @type {import('../api').MetricsOverTime} */ (await get('metrics', { query: { name: 'late', since: iso(now() - RECENT), scope: 'cluster' }, signal }));
     state.late = new Map(series.map((s) => [s.labels.pipeline, Math.round(s.values.reduce((/** @type {number} */ n, v) => n + (v ?? 0), 0) * span(step) / 1000)]));
   }, 10_000);
 
-  /** Asks now and then for what no stream tells; a hub that can't answer leaves its line out. @param {() => Promise<void>} f @param {number} every */
-  async function ask(f, every) {
+  /** Polls for data that the live stream lacks. A failed request keeps the previous result. @param {() => Promise<void>} f @param {number} every */
+  async function poll(f, every) {
     try {
       for (;;) {
         await f().then(changed, () => signal.throwIfAborted());
         await pause(every, signal);
       }
-    } catch { /* the user went elsewhere */ }
-  }
-
-  /** @returns {Finding[]} */
-  function findings() {
-    const { health: all, statistics, pipelines = [], status } = hub.value, parts = (all?.components ?? []).filter((c) => c.state !== 'available');
-    /** @type {Finding[]} */
-    const list = [];
-    /** @param {Finding['tone']} tone @param {Child} fact @param {Omit<Finding, 'tone' | 'fact'>} [rest] */
-    const say = (tone, fact, rest) => list.push({ tone, fact, ...rest });
-
-    const groups = together(parts);
-    for (const { name, n, c, begins } of groups.slice(0, 8)) {
-      if (begins) say('', `The ${name} of ${n === 1 ? 'one partition' : `${count(n)} partitions`} are ${c.cause}.`, { yet: true, more: 'They answer in a moment.' });
-      else {
-        say(c.state === 'unavailable' ? 'bad' : 'late', `${n > 1 ? `${name} of ${count(n)} partitions are` : `${c.name} is`} ${c.state}${c.cause ? `: ${c.cause}` : ''}.`,
-          { more: [c.impact && `${sentence(c.impact)} `, c.next && h('b', {}, sentence(c.next))], to: placeOf(c.name), link: 'look', next: /gemello ([\w-]+(?: [\w./=-]+)*)/.exec(c.next ?? '')?.[1].split(' ') });
-      }
-    }
-    if (groups.length > 8) say('late', `${count(groups.length - 8)} further parts aren’t well.`, { to: href('hub'), link: 'see all', next: ['status'] });
-    if (all && !parts.length) say('', 'All parts of the node work.', { to: href('hub'), link: 'parts' });
-
-    const told = new Set(parts.map((c) => c.name));
-    for (const p of pipelines.filter((p) => /suspended|waiting/.test(p.state) && !told.has(`pipeline ${p.name}`)).slice(0, 5)) {
-      const ended = p.state === 'suspended';
-      say(ended ? 'bad' : 'late', `Pipeline ${p.name} is ${p.state}${p.cause ? `: ${p.cause}` : ''}.`,
-        { more: ended ? 'It gives no rows.' : 'It goes on by itself.', to: href('pipelines', p.name), link: 'what to do' });
-    }
-
-    const refused = state.refusals.filter((r, i, all) => now() - ms(r.time) < RECENT && all.findIndex((x) => x.device === r.device) === i); // the last of each
-    for (const r of refused.slice(0, 3)) {
-      const of = r.device.split('/')[0];
-      say('bad', `${r.device || `A client at ${r.address}`} can’t connect.`, { more: [sentence(r.reason), ` Last tried ${seconds(now() - ms(r.time))} ago.`],
-        to: of ? href('devices', of) : href('hub'), link: of ? 'the device' : 'all refusals', next: ['refusals', ...(of ? ['--device', of] : [])] });
-    }
-    if (refused.length > 3) say('bad', `${count(refused.length - 3)} more were refused within the last hour.`, { to: href('hub'), link: 'all refusals', next: ['refusals'] });
-
-    if (statistics?.devices) {
-      const { devices, connected } = statistics, away = devices - connected, lags = state.lag?.devices;
-      if (away) say('', `${count(away)} of ${count(devices)} devices are not connected.`, { to: href('devices', '', { where: "connectionState = 'Disconnected'" }), link: 'which' });
-      else say('', devices === 1 ? 'The device is connected.' : `All ${count(devices)} devices are connected.`, { to: href('devices'), link: 'devices' });
-      if (lags) {
-        say('late', lags === 1 ? 'One device lags behind its desired state.' : `${count(lags)} devices lag behind their desired state.`,
-          { more: lags === 1 ? 'It doesn’t report what it was told.' : 'They don’t report what they were told.', to: href('devices', '', { where: state.lag?.where }), link: 'which' });
-      } else if (state.lag) say('', 'All report what they were told.');
-    }
-
-    const counted = (/** @type {import('../api').Pipeline} */ p, /** @type {'late' | 'deadLetters'} */ what) => (p.partitions ?? []).reduce((n, q) => n + q[what], 0);
-    const late = pipelines.map((p) => ({ p, n: Math.max(counted(p, 'late'), state.late?.get(p.name) ?? 0) })).filter((s) => s.n > 0).sort((a, b) => b.n - a.n);
-    // Each pipeline counts a record that none could read.
-    const dead = [...new Set(pipelines.map((p) => p.source))].reduce((n, of) => n + pipelines.reduce((most, p) => (p.source === of ? Math.max(most, counted(p, 'deadLetters')) : most), 0), 0), letters = `${status?.hub}.dead-letter`;
-    if (late.length) {
-      const n = late.reduce((n, s) => n + s.n, 0);
-      say('late', `${n === 1 ? 'One record' : `${count(n)} records`} came too late for ${late.length === 1 ? late[0].p.name : 'their pipelines'}.`,
-        { more: n === 1 ? 'Its window may have closed without it.' : 'Their windows may have closed without them.', to: href('telemetry', '', { where: lateness(late[0].p) }), link: 'which, and by how much' });
-    } else if (pipelines.length && state.late) say('', 'No record came too late.');
-    if (dead) say('bad', `${dead === 1 ? 'One record' : `${count(dead)} records`} could not be read.`, { to: href('topics', letters), link: 'why', next: ['tail', letters, '--last', 20] });
-    return list;
+    } catch { /* the user has left the screen */ }
   }
 
   return () => {
-    const list = findings(), wrong = list.filter((f) => f.tone);
+    const unknown = trouble.value?.words || silent.value;
+    /** @type {Finding[]} */
+    const list = unknown ? [{ tone: 'bad', fact: 'The hub’s current state is unknown.', more: `${sentence(unknown)} The numbers on this page may be out of date.` }]
+      : [...ofNodes(), ...ofRefusals(state.refusals), ...ofDevices(state.lag), ...ofRecords(state.late)];
+    const [errors, warnings, neutral, good] = ['bad', 'late', 'yet', 'well'].map((tone) => list.filter((f) => f.tone === tone)), problems = errors.length + warnings.length;
     return h('section', { class: 'sheet health', 'aria-label': 'Health' },
-      h('h2', {}, wrong.length ? `${wrong.length === 1 ? 'One thing needs' : `${count(wrong.length)} things need`} a look` : list.length ? 'All is well' : 'Health'),
-      h('ul', {}, [...wrong, ...list.filter((f) => !f.tone)].map((f) => h('li', { class: f.tone || (f.yet ? 'yet' : 'well') },
-        h('div', {}, h('p', {}, f.fact, ' ', f.to && h('a', { href: f.to }, f.link)), f.more && h('p', { class: 'more' }, f.more), f.next && command(...f.next))))));
+      h('h2', {}, problems ? `${counted(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention` : hub.value.health ? 'No problems found' : 'Health'),
+      h('ul', {}, [...errors, ...warnings, ...neutral, ...good].map((f) => h('li', { class: f.tone },
+        h('div', {}, h('p', {}, f.fact), f.more && h('p', { class: 'more' }, f.more), f.to && h('a', { href: f.to }, f.link), f.next && command(...f.next))))));
   };
 }
-
-/** @param {string} text */
-const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?…]$/.test(text) ? '' : '.');

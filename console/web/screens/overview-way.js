@@ -19,16 +19,17 @@ export function way({ status, statistics, pipelines = [] }, figures) {
   const running = pipelines.filter((p) => p.state === 'running'), into = [...new Set(pipelines.flatMap((p) => p.into ?? []))];
   const behind = now() - slowest(), idle = pipelines.length - running.length;
   const { devices = NaN, connected = NaN } = statistics ?? {};
+  const missing = figures?.missingNodes && h('span', { class: 'late' }, `no data from ${counted(figures.missingNodes.length, 'node')}`);
   const rate = (/** @type {number} */ n) => count(n, n < 100 ? 1 : 0);
   /** @type {[name: string, to: string, value: string, unit: string, detail: import('../base/nodes.js').Child][]} */
   const stops = [
-    ['devices', href('devices'), count(connected), connected === devices ? 'connected' : `of ${count(devices)} connected`, devices === 0 ? 'none was made yet' : connected === devices ? 'all of them' : `${count(devices - connected)} are away`],
-    ['messages', href('telemetry'), rate(sum(figures, 'messages')), 'a second', 'as the devices send them'],
-    ['log', href('topics', log), count(kept?.records), 'records', `on disk, in ${counted(kept?.partitions, 'partition')}`],
-    ['pipelines', href('pipelines'), count(running.length), 'running', idle ? h('span', { class: 'late' }, `${count(idle)} not running`)
-      : isFinite(behind) ? h('span', { class: 'time' }, `event time ${duration(Math.max(0, behind))} behind`) : 'none was written yet'],
-    ['topics', into.length === 1 ? href('topics', into[0]) : href('topics'), into.length ? rate(sum(figures, 'rows')) : '–', 'rows a second', into.length ? `into ${into.length === 1 ? into[0] : `${count(into.length)} topics`}` : 'no query writes any'],
+    ['Devices', href('devices'), count(connected), 'online', isNaN(devices) ? 'counts are unavailable' : devices === 0 ? 'no devices registered' : `of ${count(devices)} registered`],
+    ['Messages', href('telemetry'), rate(sum(figures, 'messages')), 'per second', missing ?? 'received from devices'],
+    ['Device log', href('topics', log), count(kept?.records), kept?.records === 1 ? 'record' : 'records', kept ? `stored in ${counted(kept.partitions, 'partition')}` : 'size is unavailable'],
+    ['Pipelines', href('pipelines'), count(running.length), 'running', idle ? h('span', { class: 'late' }, `${count(idle)} not running`)
+      : isFinite(behind) ? h('span', { class: 'time' }, `watermark delay ${duration(Math.max(0, behind))}`) : pipelines.length ? 'waiting for records' : 'no pipelines yet'],
+    ['Results', into.length === 1 ? href('topics', into[0]) : href('topics'), into.length ? rate(sum(figures, 'rows')) : '–', 'rows per second', into.length ? missing ?? `written to ${into.length === 1 ? into[0] : `${count(into.length)} topics`}` : 'no result topics yet'],
   ];
-  return h('ol', { class: 'way', 'aria-label': 'The way of the data' }, stops.map(([name, to, value, unit, detail]) => h('li', { key: name },
+  return h('ol', { class: 'way', 'aria-label': 'Data flow' }, stops.map(([name, to, value, unit, detail]) => h('li', { key: name },
     h('a', { href: to }, h('span', { class: 'name' }, name), h('span', { class: 'value' }, value, h('small', {}, ` ${unit}`)), h('small', { class: 'detail' }, detail)))));
 }

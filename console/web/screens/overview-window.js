@@ -20,13 +20,19 @@ const KEPT = 500;
 
 /** @typedef {import('../api').Pipeline} Pipeline @typedef {import('../api').LogRecord} LogRecord */
 
+/** Windows whose rows are kept. Partitions write the rows of a window at different times. */
+const WINDOWS = 8;
+
+/** @param {Pipeline} p */
+const isWindowed = (p) => /\b(Tumbling|Hopping|Sliding|Session|Snapshot)(Window)?\s*\(/i.test(p.query);
+
 /** @param {Pipeline} p */
 const opened = (p) => (p.partitions ?? []).reduce((n, q) => n + q.openWindows, 0);
 
 /** The pipeline whose windows say most: one that is asked for, has the most that are open, or has any. @param {Pipeline[]} all @param {string} wanted */
 const choose = (all, wanted) => all.find((p) => p.name === wanted)
   ?? all.filter((p) => p.state === 'running' && opened(p) > 0).sort((a, b) => opened(b) - opened(a))[0]
-  ?? all.find((p) => /window\s*\(/i.test(p.query)) ?? all[0];
+  ?? all.find(isWindowed) ?? all[0];
 
 /** The end of the window that a row is of: the time among its members, one called end before others. @param {unknown} value */
 function endOf(value) {
@@ -40,7 +46,7 @@ export function lastWindow(place, signal) {
   const node = keep(() => h('section', { class: 'sheet windows', 'aria-label': 'Windows in event time' }));
   const state = {
     name: '', time: /** @type {import('../api').PipelineTime | null} */ (null), error: /** @type {unknown} */ (null),
-    end: NaN, rows: /** @type {LogRecord[]} */ ([]), line: timeline(), picture: /** @type {ReturnType<typeof picture> | null} */ (null),
+    rows: /** @type {Map<number, LogRecord[]>} by the window's end, NaN for rows without a time */ (new Map()), line: timeline(), picture: /** @type {ReturnType<typeof picture> | null} */ (null),
   };
   let visit = new AbortController();
 
@@ -50,7 +56,7 @@ export function lastWindow(place, signal) {
     visit = new AbortController();
     const both = AbortSignal.any([visit.signal, signal]), into = hub.value.pipelines?.find((p) => p.name === name)?.into?.[0];
     const line = timeline(), choose = (/** @type {number} */ end) => go('pipelines', name, { at: iso(end) });
-    Object.assign(state, { name, time: null, error: null, end: NaN, rows: [], line, picture: name ? picture({ line, signal: both, choose, small: true }) : null });
+    Object.assign(state, { name, time: null, error: null, rows: new Map(), line, picture: name ? picture({ line, signal: both, choose, small: true }) : null });
     if (!name) return;
     follow('window', { pipeline: name }, (e) => {
       state.error = e.error ? new Error(e.error.message) : null;
@@ -62,32 +68,39 @@ export function lastWindow(place, signal) {
     if (into) followTopic('rows', { topic: into, last: 200, rate: KEPT }, take, both);
   }
 
+  /** The end of the newest closed window that has rows, NaN if there is none. A window is open until its last partition has closed it. */
+  function lastClosed() {
+    const open = ms(state.time?.windows.find((w) => !w.closed)?.end), ends = [...state.rows.keys()].filter((end) => isFinite(end) && !(end >= open));
+    return ends.length ? Math.max(...ends) : NaN;
+  }
+
   /** @param {any} e an event of the topic with the rows */
   function take(e) {
     if (e.offset === undefined) return;
-    const end = endOf(e.value);
-    if (end < state.end) return;
-    if (end > state.end || (isNaN(state.end) && !isNaN(end))) [state.end, state.rows] = [end, []];
-    state.rows.push(e);
-    if (isNaN(end)) state.rows = state.rows.slice(-ROWS); // rows without a time: the newest
-    else if (state.rows.length > KEPT) state.rows.pop();
+    const end = endOf(e.value), rows = state.rows.get(end) ?? [];
+    if (isNaN(end)) state.rows.set(end, [...rows, e].slice(-ROWS)); // rows without a time: the newest
+    else if (rows.length < KEPT) state.rows.set(end, [...rows, e]);
+    if (state.rows.size > WINDOWS) {
+      const shown = lastClosed();
+      state.rows.delete(Math.min(...[...state.rows.keys()].filter((t) => isFinite(t) && t !== shown)));
+    }
     redraw();
   }
 
   const redraw = view(node, signal, () => {
     const { pipelines } = hub.value, { time, error, name } = state, p = pipelines?.find((q) => q.name === name);
-    if (!pipelines) return waiting('Looking for a window that closes');
+    if (!pipelines) return waiting('Loading pipelines');
     if (!p) {
-      return [h('h2', {}, 'Windows in event time'), empty('A window of time would fill here, close, and give its rows. No query asks for one yet. Write one under Pipelines, or apply it from a file:', 'pipeline', 'apply', '-f', 'recent.yaml'),
-        h('p', { class: 'body' }, h('a', { class: 'button', href: href('pipelines') }, 'Write a query'))];
+      return [h('h2', {}, 'Windows in event time'), empty('There are no pipelines yet. A pipeline runs a SQL query on incoming messages, for example to compute an average per minute. Its windows and latest results appear here.'),
+        h('p', { class: 'body' }, h('a', { class: 'button', href: href('pipelines') }, 'Create a pipeline'))];
     }
     const size = span(time?.size), hop = span(time?.hop), names = pipelines.map((q) => q.name);
     return [
-      h('h2', {}, 'Windows in event time', time && isFinite(size) && h('small', {}, hop < size ? `each holds ${seconds(size)}, one closes every ${seconds(hop)}` : `one closes every ${seconds(size)}`),
+      h('h2', {}, 'Windows in event time', time && isFinite(size) && h('small', {}, hop < size ? `size ${seconds(size)}, hop ${seconds(hop)}` : `size ${seconds(size)}`),
         h('span', { class: 'end' }, names.length > 1 && h('select', { 'aria-label': 'Pipeline', value: name, change: (e) => { amend({ pipeline: e.currentTarget.value }); look(e.currentTarget.value); redraw(); } }, names.map((n) => h('option', { key: n, value: n }, n))),
-          ' ', h('a', { href: href('pipelines', name) }, names.length > 1 ? 'open' : name))),
-      error ? problem(error) : p.state !== 'running' ? h('p', { class: 'body' }, h('span', { class: p.state === 'suspended' ? 'bad' : 'late' }, `${name} is ${p.state}. `), p.cause, ' ', h('a', { href: href('pipelines', name) }, 'What to do')) : null,
-      time?.windows.length ? [state.picture?.node, next(time)] : time && h('p', { class: 'body' }, 'This query has no windows: each record gives its row at once.'),
+          ' ', h('a', { href: href('pipelines', name) }, names.length > 1 ? 'View pipeline' : `View pipeline ${name}`))),
+      error ? problem(error) : p.state !== 'running' ? h('p', { class: 'body' }, h('span', { class: p.state === 'suspended' ? 'bad' : 'late' }, `Pipeline ${name} is ${p.state}. `), p.cause, ' ', h('a', { href: href('pipelines', name) }, 'View details')) : null,
+      time?.windows.length ? [state.picture?.node, next(time)] : time && h('p', { class: 'body' }, time.size || isWindowed(p) ? 'No window is open. A window opens when the next record arrives.' : 'This query uses no windows, so it writes a result as soon as a record arrives.'),
       rows(p),
     ];
   });
@@ -97,25 +110,25 @@ export function lastWindow(place, signal) {
     const w = time.windows.find((w) => !w.closed), slow = state.line.newest?.last;
     if (!w || !slow) return null;
     const left = ms(w.end) - slow.mark, late = ms(time.now) - slow.mark;
-    return h('p', { class: 'next' }, `The window to ${clock(w.end)} closes when all partitions have passed it. `,
-      late > 30_000 ? h('span', { class: 'late' }, `Partition ${slow.partition} holds it: nothing newer than ${clock(slow.mark)} counts there. `) : `Partition ${slow.partition} is the last, ${seconds(left + 499)} before its end. `,
-      h('a', { href: href('pipelines', state.name, { at: iso(w.end) }) }, 'Why is it open?'));
+    return h('p', { class: 'next' }, `The window ending at ${clock(w.end)} closes when the watermark of every partition has passed that time. `,
+      late > 30_000 ? h('span', { class: 'late' }, `Partition ${slow.partition} is delaying the window: its watermark is still at ${clock(slow.mark)}. `) : `Partition ${slow.partition} is the slowest, with ${seconds(left + 499)} to go. `,
+      h('a', { href: href('pipelines', state.name, { at: iso(w.end) }) }, 'Why is this window open?'));
   }
 
   /** @param {Pipeline} p */
   function rows({ into = [] }) {
-    const { end, rows, time } = state, closed = time?.windows.find((w) => ms(w.end) === end), all = closed?.rows ?? rows.length;
+    const { time } = state, end = lastClosed(), rows = state.rows.get(end) ?? [], closed = time?.windows.find((w) => ms(w.end) === end), all = closed?.rows ?? rows.length;
     const list = [...rows].sort((a, b) => byName(String(a.key), String(b.key))).slice(0, ROWS);
     const names = [...new Set(list.flatMap((r) => (typeof r.value === 'object' && r.value ? Object.keys(r.value) : [])))].slice(0, 5);
     const to = href('topics', into[0] ?? '');
     return [
-      h('h2', { class: 'rows-of' }, isFinite(end) ? `Rows of the window to ${clock(end)}` : 'Newest rows',
-        closed && h('small', {}, `${counted(closed.records, 'record')} gave ${counted(closed.rows, 'row')}, ${seconds(now() - end)} ago`), into[0] && h('a', { href: to }, into[0])),
+      h('h2', { class: 'rows-of' }, isFinite(end) ? `Results of the window ending at ${clock(end)}` : 'Latest results',
+        closed && h('small', {}, `${counted(closed.rows, 'row')} from ${counted(closed.records, 'record')}, ${seconds(now() - end)} ago`), into[0] && h('a', { href: to }, `View topic ${into[0]}`)),
       list.length ? h('div', { class: 'scroll' }, h('table', { key: end },
         h('thead', {}, h('tr', {}, names.map((n) => h('th', { key: n, class: typeof list[0].value === 'object' && typeof (/** @type {any} */ (list[0].value))?.[n] === 'number' ? 'n' : '' }, n)))),
         h('tbody', { class: 'm' }, list.map((r) => h('tr', { key: `${r.partition}:${r.offset}` }, names.length ? names.map((n) => cell(/** @type {any} */ (r.value)?.[n])) : h('td', {}, json(r.value, { longest: 200 })))))))
-        : h('p', { class: 'more' }, 'They appear when the next window closes.'),
-      all > list.length && h('p', { class: 'more' }, h('a', { href: to }, `${count(all - list.length)} more`)),
+        : h('p', { class: 'more' }, time?.windows.length ? 'Results appear here when the next window closes.' : 'No results yet.'),
+      all > list.length && h('p', { class: 'more' }, h('a', { href: to }, `View ${counted(all - list.length, 'more row')}`)),
       into[0] && command('tail', operand(into[0])),
     ];
   }

@@ -1,5 +1,5 @@
-// What the hub does, in the order in which data pass through it: the way from the devices to the
-// topics, the window that closed last, how all fares, and how a device of one's own joins.
+// The first screen: the data flow from devices to result topics, the latest window, the health of
+// the whole cluster, and help with connecting a first device.
 
 import { current } from '../base/address.js';
 import { follow } from '../base/live.js';
@@ -9,6 +9,7 @@ import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { connect } from './overview-connect.js';
 import { health } from './overview-health.js';
+import { nodes } from './overview-nodes.js';
 import { way } from './overview-way.js';
 import { lastWindow } from './overview-window.js';
 
@@ -19,13 +20,13 @@ export function open(page, place, signal) {
   const redraw = view(page, signal, () => {
     const { status } = hub.value;
     return [
-      h('div', { class: 'title' }, h('h1', {}, 'Overview'), status && h('span', {}, `hub ${status.hub}, node ${status.node}`)),
-      status ? way(hub.value, state.figures) : waiting('Waiting for the node’s figures'),
-      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours.node), how()),
+      h('div', { class: 'title' }, h('h1', {}, 'Overview'), status && h('span', {}, 'Hub ', h('span', { class: 'm' }, status.hub), status.members || status.absent ? ', totals for all nodes. Connected to node ' : ' on node ', h('span', { class: 'm' }, status.node))),
+      status ? way(hub.value, state.figures) : waiting('Loading the hub’s status'),
+      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours.node), h('div', { class: 'stack' }, how(), status && nodes(status))),
     ];
   });
   hub.watch(redraw, signal);
-  follow('figures', { metrics: ['messages', 'rows'] }, (e) => {
+  follow('figures', { metrics: ['messages', 'rows'], scope: 'cluster' }, (e) => {
     if (!e.error) state.figures = e;
     redraw();
   }, signal);

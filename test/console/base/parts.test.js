@@ -38,12 +38,12 @@ test('what can’t be undone is done once its id is typed', async () => {
 
 test('a problem says what, why and how to go on', async () => {
   const got = await inPage(async (load) => {
-    const { Failure } = await load('base/api.js'), { empty, problem, twin } = await load('base/parts.js');
+    const { Failure } = await load('base/api.js'), { empty, presence, problem } = await load('base/parts.js');
     const text = (/** @type {Element} */ e) => e.textContent;
     return [
       text(problem(new Failure(501, { message: 'exports to files', trackingId: 'x1' }))), text(problem(new Failure(400, { message: 'No such word.', expected: 'FROM' }), () => {})),
-      text(empty('No jobs yet.', 'job', 'create')), twin({ drift: true, online: false }).getAttribute('aria-label'),
+      text(empty('No jobs yet.', 'job', 'create')), ...[{ connectionState: 'Connected' }, { connectionState: 'Disconnected' }, { status: 'disabled' }].map((d) => text(presence(d))),
     ];
   });
-  deepEqual(got, ['This hub does not support this feature: exports to filesFor details, search the node’s log for the tracking ID x1', 'No such word. Expected: FROM.Try again', 'No jobs yet.gemello job createCopy', 'not as desired, not connected']);
+  deepEqual(got, ['This hub does not support this feature: exports to filesFor details, search the node’s log for the tracking ID x1', 'No such word. Expected: FROM.Try again', 'No jobs yet.gemello job createCopy', 'Online', 'Offline', 'Disabled']);
 });

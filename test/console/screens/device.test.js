@@ -19,19 +19,19 @@ const at = (/** @type {string} */ id) => `#/devices/${id}`;
 /** @param {import('playwright-core').Page} page @param {string} name @param {string} text */
 async function type(page, name, text) {
   await page.getByRole('button', { name: `Edit ${name},` }).click();
-  await page.getByLabel(`Desired ${name}`, { exact: true }).fill(text);
+  await page.getByLabel(new RegExp(`^(Desired|Tag) ${name}$`)).fill(text);
   await page.keyboard.press('Enter');
 }
 
 test('an edit is shown as the patch before it is sent', async () => {
   const id = await device(), page = await visit(at(id));
   await type(page, 'interval', '2');
-  match(await page.getByLabel('The patch').innerText(), /"desired":\{"interval":2\}/);
+  match(await page.getByLabel('Twin patch', { exact: true }).innerText(), /"desired":\{"interval":2\}/);
   equal((await call('GET', `twins/${id}`)).properties.desired.interval, 5);
-  await page.getByText(`gemello twin patch ${id} '{"properties":{"desired":{"interval":2}}}' --if-match`).waitFor();
-  await page.getByRole('button', { name: 'Send to device' }).click();
+  await page.getByText(` twin patch ${id} '{"properties":{"desired":{"interval":2}}}' --if-match`).waitFor();
+  await page.getByRole('button', { name: 'Save changes' }).click();
   await until(async () => (await call('GET', `twins/${id}`)).properties.desired.interval === 2, 'the change');
-  await page.getByLabel('The patch').waitFor({ state: 'detached' });
+  await page.getByLabel('Twin patch', { exact: true }).waitFor({ state: 'detached' });
 });
 
 test('a twin that changed meanwhile is said at once, and nothing is overwritten', async () => {
@@ -39,11 +39,11 @@ test('a twin that changed meanwhile is said at once, and nothing is overwritten'
   await type(page, 'interval', '2');
   await type(page, 'site', '"lyon"');
   await call('PATCH', `twins/${id}`, { properties: { desired: { interval: 7, net: { rate: 100 } } } });
-  await page.getByText('interval: yours 2, there 7').waitFor();
-  await page.getByText('Changed meanwhile: net.rate is 100').waitFor();
-  const send = page.getByRole('button', { name: 'Send to device' });
+  await page.getByText('interval: your value 2, current value 7').waitFor();
+  await page.getByText('Someone else changed other values: net.rate = 100').waitFor();
+  const send = page.getByRole('button', { name: 'Save changes' });
   assert(await send.isDisabled());
-  await page.getByRole('button', { name: 'Take theirs' }).click();
+  await page.getByRole('button', { name: 'Keep current value' }).click();
   await send.click();
   await until(async () => (await call('GET', `twins/${id}`)).tags.site === 'lyon', 'the rest of the edit');
   const { interval, net } = (await call('GET', `twins/${id}`)).properties.desired;
@@ -53,12 +53,12 @@ test('a twin that changed meanwhile is said at once, and nothing is overwritten'
 test('a device that is deleted while it is edited keeps what was typed', async () => {
   const id = await device(), page = await visit(at(id));
   await type(page, 'net.rate', '9');
-  await page.getByLabel('body', { exact: true }).fill('half a command');
+  await page.getByLabel('Message body').fill('half a command');
   await call('DELETE', `devices/${id}`);
   await page.getByText(`${id} was deleted`).waitFor();
-  match(await page.getByLabel('The patch').innerText(), /"rate":9/);
-  equal(await page.getByLabel('body', { exact: true }).inputValue(), 'half a command');
-  assert(await page.getByRole('button', { name: 'Send to device' }).isDisabled());
+  match(await page.getByLabel('Twin patch', { exact: true }).innerText(), /"rate":9/);
+  equal(await page.getByLabel('Message body').inputValue(), 'half a command');
+  assert(await page.getByRole('button', { name: 'Save changes' }).isDisabled());
   await call('PUT', `devices/${id}`, {});
   await page.getByText(`${id} was deleted`).waitFor({ state: 'detached' });
 });
@@ -66,18 +66,18 @@ test('a device that is deleted while it is edited keeps what was typed', async (
 test('the past shows the twin as it was, who changed it, and when', async () => {
   const id = await device(), page = await visit(at(id));
   await call('PATCH', `twins/${id}`, { properties: { desired: { interval: 6 } } });
-  await page.getByText('As it is now. Go back to see it as it was: 3 changes').waitFor();
+  await page.getByText('History: 3 changes').waitFor();
   await page.keyboard.press('[');
-  await page.locator('.past').getByText(/interval is to be 6.*admin/).waitFor();
+  await page.locator('.past').getByText(/interval = 6.*admin/).waitFor();
   await page.keyboard.press('[');
   const row = page.getByRole('row', { name: /^interval/ });
-  await row.getByText('now 6').waitFor();
+  await row.getByText('Current value: 6').waitFor();
   match(await row.innerText(), /interval\s+5/);
   match(page.url(), /[?&]at=2/);
   const link = await visit(new URL(page.url()).hash);
-  await link.getByRole('row', { name: /^interval/ }).getByText('now 6').waitFor();
+  await link.getByRole('row', { name: /^interval/ }).getByText('Current value: 6').waitFor();
   await page.keyboard.press('.');
-  await page.getByText(/As it is now/).waitFor();
+  await page.getByText(/^History: /).waitFor();
 });
 
 test('keys appear after a click, are copied without being shown, and replaced after typing the id', async () => {
@@ -91,10 +91,10 @@ test('keys appear after a click, are copied without being shown, and replaced af
   await page.getByText('Connection string copied').waitFor();
   match(await page.evaluate(() => navigator.clipboard.readText()), new RegExp(`DeviceId=${id};SharedAccessKey=`));
   equal((await page.content()).includes(before.primaryKey), false);
-  await page.getByRole('button', { name: 'Show the key' }).click();
+  await page.getByRole('button', { name: 'Show key' }).click();
   await page.getByText(before.primaryKey).first().waitFor();
-  await page.getByRole('button', { name: 'Replace primary key' }).click();
-  const act = page.getByRole('button', { name: 'Replace the key' });
+  await page.getByRole('button', { name: 'Regenerate primary key' }).click();
+  const act = page.getByRole('button', { name: 'Regenerate key' });
   assert(await act.isDisabled());
   await page.getByRole('dialog').getByRole('textbox').fill(id);
   await act.click();
@@ -109,18 +109,18 @@ test('a method is answered, and a command says what became of it', async () => {
   await page.keyboard.type('call demo-0001 reboot {"delay":5}');
   await page.keyboard.press('Enter');
   await page.locator('.methods :focus').waitFor();
-  equal(await page.getByLabel('payload, JSON').inputValue(), '{"delay":5}');
+  equal(await page.getByLabel('Payload (JSON)').inputValue(), '{"delay":5}');
   await page.keyboard.press('Enter');
   await page.getByRole('status').getByText('{"delay":5}').waitFor();
-  await page.getByRole('img', { name: 'as desired' }).first().waitFor();
+  await page.locator('.title').getByText('Online').waitFor();
   await page.locator('.charts canvas').first().waitFor();
   const id = await device(), away = await visit(at(id));
-  await away.getByLabel('method', { exact: true }).fill('reboot');
-  await away.getByRole('button', { name: 'Call' }).click();
+  await away.getByLabel('Method name').fill('reboot');
+  await away.getByRole('button', { name: 'Invoke method' }).click();
   await away.locator('.methods .problem').waitFor();
-  await away.getByLabel('body', { exact: true }).fill('{"led":"on"}');
-  await away.getByRole('button', { name: 'Send', exact: true }).click();
-  await away.getByText('waits for the device').last().waitFor();
+  await away.getByLabel('Message body').fill('{"led":"on"}');
+  await away.getByRole('button', { name: 'Send message' }).click();
+  await away.getByText('Queued', { exact: true }).last().waitFor();
   equal((await call('GET', `devices/${id}/commands`)).commands.length, 1);
 });
 
@@ -136,20 +136,20 @@ function ask(id, method, path, key = 'AAAA') {
 
 test('a device that is refused says why', async () => {
   const id = await device(), page = await visit(at(id));
-  await page.getByText('has never connected').waitFor();
+  await page.getByText('Never connected').waitFor();
   equal((await ask(id, 'POST', 'events')).status, 401);
-  await page.getByText('It was not let in').waitFor();
+  await page.getByText('The hub rejected this device').waitFor();
 });
 
 test('a command tells what the device did with it', async () => {
   const id = await device(), page = await visit(at(id)), key = (await call('GET', `devices/${id}`)).authentication.symmetricKey.primaryKey;
-  for (const [query, words] of [['', 'taken'], ['?reject=true', 'rejected by the device']]) {
-    await page.getByLabel('body', { exact: true }).fill(`to be ${words}`);
-    await page.getByRole('button', { name: 'Send', exact: true }).click();
+  for (const [query, words] of [['', 'Completed by the device'], ['?reject=true', 'Rejected by the device']]) {
+    await page.getByLabel('Message body').fill(`to be ${words}`);
+    await page.getByRole('button', { name: 'Send message' }).click();
     const row = page.getByRole('listitem').filter({ hasText: `to be ${words}` });
-    await row.getByText('waits for the device').waitFor();
+    await row.getByText('Queued', { exact: true }).waitFor();
     const got = await ask(id, 'GET', 'devicebound', key);
-    await row.getByText('is with the device').waitFor();
+    await row.getByText('Delivered, waiting').waitFor();
     equal((await ask(id, 'DELETE', `devicebound/${got.headers.etag.replaceAll('"', '')}${query}`, key)).status, 204);
     await row.locator('small').getByText(words).waitFor();
   }
@@ -157,12 +157,12 @@ test('a command tells what the device did with it', async () => {
 
 test('a queue that is read while a command ends says nothing wrong of it', async () => {
   const id = await device(), page = await visit(at(id)), key = (await call('GET', `devices/${id}`)).authentication.symmetricKey.primaryKey;
-  await page.getByLabel('body', { exact: true }).fill('the first');
-  await page.getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByLabel('Message body').fill('the first');
+  await page.getByRole('button', { name: 'Send message' }).click();
   const row = page.getByRole('listitem').filter({ hasText: 'the first' });
-  await row.getByText('waits for the device').waitFor();
+  await row.getByText('Queued', { exact: true }).waitFor();
   const got = await ask(id, 'GET', 'devicebound', key);
-  await row.getByText('is with the device').waitFor();
+  await row.getByText('Delivered, waiting').waitFor();
   let ended = () => {};
   const end = new Promise((resolve) => { ended = () => resolve(undefined); });
   await page.route(`**/devices/${id}/commands`, async (route) => { await end; await route.continue(); });
@@ -171,7 +171,7 @@ test('a queue that is read while a command ends says nothing wrong of it', async
   await asked;
   equal((await ask(id, 'DELETE', `devicebound/${got.headers.etag.replaceAll('"', '')}?reject=true`, key)).status, 204);
   ended();
-  await row.getByText('rejected by the device').waitFor();
+  await row.getByText('Rejected by the device').waitFor();
 });
 
 test('disabling and deleting ask first', async () => {
@@ -193,7 +193,7 @@ test('what devices and services wrote is text', async () => {
   await page.getByText('"<img src=x onerror=alert(1)>"').first().waitFor();
   await page.getByText('‹U+202E›').first().waitFor();
   await type(page, '__proto__.polluted', '2');
-  await page.getByRole('button', { name: 'Send to device' }).click();
+  await page.getByRole('button', { name: 'Save changes' }).click();
   await until(async () => JSON.stringify(await call('GET', `twins/${id}`)).includes('"__proto__":{"polluted":2}'), 'the change');
   equal(await page.evaluate(() => /** @type {any} */ ({}).polluted), undefined);
 });
@@ -206,11 +206,11 @@ for (const theme of /** @type {const} */ (['light', 'dark'])) {
     await page.evaluate((to) => { location.hash = to; }, at(id));
     await type(page, 'interval', '2');
     await call('PATCH', `twins/${id}`, { properties: { desired: { interval: 7 } } });
-    await page.getByText('Keep mine').waitFor();
+    await page.getByText('Keep my value').waitFor();
     await page.getByRole('button', { name: 'Connection string' }).click();
     await accessible(page);
     await page.evaluate(() => { location.hash = '#/devices/nobody'; });
-    await page.getByText('This hub has no device nobody').waitFor();
+    await page.getByText('This hub has no device with the ID nobody').waitFor();
     await accessible(page);
   });
 }

@@ -49,14 +49,15 @@ test('rows are live, and tell whether a device is as desired', async () => {
   const page = await visit(where(`tags.ring = 'a' AND STARTSWITH(deviceId, '${own}')`));
   await page.getByText('12 devices').waitFor();
   const row = page.getByRole('row', { name: `${own}-a-0003` });
-  await row.getByRole('img', { name: 'as desired, not connected', exact: true }).waitFor();
+  await row.getByText('Offline').waitFor();
+  await row.getByText('In sync').waitFor();
   await call('PATCH', `twins/${own}-a-0003`, { properties: { desired: { rate: 9 } } });
-  await row.getByRole('img', { name: 'not as desired, not connected' }).waitFor();
+  await row.getByText('Out of sync').waitFor();
   await call('PATCH', `twins/${own}-a-0004`, { tags: { ring: 'b' } });
   await page.getByText('11 devices').waitFor();
   await call('PATCH', `twins/${own}-a-0004`, { tags: { ring: 'a' } });
   await page.getByText('12 devices').waitFor();
-  await page.getByRole('button', { name: 'Not as desired' }).click();
+  await page.getByRole('button', { name: 'Out of sync only' }).click();
   await page.getByText('3 devices').waitFor();
   match(page.url(), /lag=1/);
 });
@@ -76,7 +77,7 @@ test('a condition is completed from what the devices hold, and its errors stand 
   await page.getByText('12 devices').waitFor();
   await bar(page).fill('');
   await bar(page).pressSequentially('ri');
-  await page.getByRole('option', { name: 'tags.ring as' }).click();
+  await page.getByRole('option', { name: 'tags.ring e.g.' }).click();
   await bar(page).press('End');
   await bar(page).pressSequentially(" = 'a");
   await page.getByRole('option', { name: "a'" }).click();
@@ -108,7 +109,7 @@ test('a list of any length is reached at any place, and is live there', async ()
   await page.getByText('1,200 devices').waitFor();
   await rows.evaluate((node) => { node.scrollTop = 700 * 28; });
   const row = page.getByRole('row', { name: `${own}-long-0705` });
-  await row.getByRole('img').waitFor();
+  await row.getByText('Offline').waitFor();
   assert(await page.locator('.rows .body > *').count() < 100);
   await until(async () => {
     await call('PATCH', `twins/${own}-long-0705`, { properties: { desired: { rate: Math.random() } } });
@@ -124,19 +125,19 @@ test('a selection, or all, becomes a job that first counts what it would touch',
   await page.getByLabel(`Select ${own}-a-0001`).check();
   await page.getByLabel(`Select ${own}-a-0002`).check();
   await page.getByText('2 of 12 selected').waitFor();
-  await page.getByRole('button', { name: 'Change twins' }).click();
-  await page.getByRole('button', { name: 'Change 2 devices' }).waitFor();
+  await page.getByRole('button', { name: 'Update selected twins' }).click();
+  await page.getByRole('button', { name: 'Update 2 devices' }).waitFor();
   await page.goBack();
-  await page.getByRole('button', { name: 'Change all twins' }).click();
-  await page.getByRole('button', { name: 'Change 12 devices' }).waitFor();
+  await page.getByRole('button', { name: 'Update twins' }).click();
+  await page.getByRole('button', { name: 'Update 12 devices' }).waitFor();
 });
 
 test('a device is created with what it connects with', async () => {
   const page = await visit('#/devices'), id = `${own}-new`;
-  await page.getByRole('button', { name: 'Create a device' }).click();
-  await page.getByRole('textbox', { name: 'Id' }).fill(id);
+  await page.getByRole('button', { name: 'Create device' }).click();
+  await page.getByRole('textbox', { name: 'Device ID', exact: true }).fill(id);
   await page.keyboard.press('Enter');
-  await page.getByText(`${id} is there`).waitFor();
+  await page.getByText(`Device ${id} created`).waitFor();
   const { primaryKey } = (await call('GET', `devices/${id}`)).authentication.symmetricKey;
   for (const language of ['Python', 'Node']) {
     await page.getByRole('button', { name: language }).click();
@@ -144,8 +145,8 @@ test('a device is created with what it connects with', async () => {
     await until(async () => (await page.evaluate(() => navigator.clipboard.readText())).includes(primaryKey), 'the program');
   }
   equal((await page.content()).includes(primaryKey), false);
-  await page.getByRole('button', { name: 'Open its page' }).click();
-  await page.getByText('has never connected').waitFor();
+  await page.getByRole('button', { name: 'View device' }).click();
+  await page.getByText('Never connected').waitFor();
 });
 
 test('a SELECT has the columns that it names', async () => {
@@ -157,7 +158,7 @@ test('a SELECT has the columns that it names', async () => {
   equal((await page.getByRole('columnheader').allInnerTexts()).join(), 'line,n');
   await bar(page).fill(`SELECT deviceId, tags.line AS line FROM devices WHERE STARTSWITH(deviceId, '${own}-a-0000')`);
   await bar(page).press('Enter');
-  await page.getByText('1 row, live').waitFor();
+  await page.getByText('1 row, updated live').waitFor();
   await call('PATCH', `twins/${own}-a-0000`, { tags: { line: 77 } });
   await page.getByRole('gridcell', { name: '77' }).waitFor();
   await call('PATCH', `twins/${own}-a-0000`, { tags: { line: 0 } });
@@ -172,7 +173,7 @@ for (const theme of /** @type {const} */ (['light', 'dark'])) {
     await page.getByLabel(`Select ${own}-a-0001`).check();
     await accessible(page);
     await page.evaluate(() => { location.hash = '#/devices?where=nothing%20%3D%201'; });
-    await page.getByText('No device meets this condition').waitFor();
+    await page.getByText('No device matches this filter').waitFor();
     await accessible(page);
   });
 }

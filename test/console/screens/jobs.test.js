@@ -44,18 +44,18 @@ test('a job is made by keyboard, after it was shown what it would touch', async 
   const page = await visit('#/jobs');
   await page.getByRole('button', { name: 'New job' }).waitFor();
   await page.keyboard.press('n');
-  await page.getByLabel('Condition that picks the devices').waitFor();
+  await page.getByLabel('Target condition').waitFor();
   await page.keyboard.type("deviceId IN ['job-a', 'job-b'");
-  await page.getByText('The condition can’t be read yet.').waitFor();
+  await page.getByText('The target condition has an error.').waitFor();
   await page.keyboard.type(']');
-  const touched = page.getByLabel('What it would touch');
+  const touched = page.getByLabel('Affected devices');
   await touched.getByText('job-a').waitFor();
   await page.getByLabel('desired properties').fill('{"interval": 7');
-  await page.getByText(/Desired isn’t JSON/).waitFor();
+  await page.getByText(/Invalid JSON in the desired properties/).waitFor();
   await page.getByLabel('desired properties').fill('{"interval": 7}');
   await touched.getByText('desired.interval').first().waitFor();
-  await page.getByLabel('name', { exact: true }).fill('by-hand');
-  await page.getByRole('button', { name: 'Change 2 devices' }).waitFor();
+  await page.getByLabel('Job ID').fill('by-hand');
+  await page.getByRole('button', { name: 'Update 2 devices' }).waitFor();
   await page.keyboard.press('Enter');
   await page.waitForFunction(() => location.hash === '#/jobs/by-hand');
   await page.getByText('completed').waitFor();
@@ -63,8 +63,8 @@ test('a job is made by keyboard, after it was shown what it would touch', async 
   await accessible(page);
 
   // Done again, the form is filled and says that nothing would change.
-  await page.getByRole('link', { name: 'New job like this' }).click();
-  await touched.getByText('7 already').first().waitFor();
+  await page.getByRole('link', { name: 'Duplicate job' }).click();
+  await touched.getByText('7 (unchanged)').first().waitFor();
   await accessible(page);
 });
 
@@ -73,7 +73,7 @@ test('the list fills by itself, and its filter is in the address', async () => {
   await page.getByLabel('Configurations').waitFor();
   await call('PUT', 'jobs/from-elsewhere', { type: 'scheduleUpdateTwin', updateTwin: { etag: '*', tags: { a: 1 } }, queryCondition: "deviceId = 'nobody'" });
   await page.getByRole('link', { name: 'from-elsewhere' }).waitFor();
-  await page.getByRole('button', { name: /^completed/ }).click();
+  await page.getByRole('button', { name: /^Completed/ }).click();
   match(page.url(), /status=completed/);
   await accessible(page);
 });
@@ -101,11 +101,11 @@ test('failures stand by their reason with their devices, and a job is cancelled 
   await page.waitForSelector('header.frame');
   await page.evaluate(() => { location.hash = '#/jobs/big'; });
   const failures = page.getByLabel('Failures by reason');
-  await failures.getByText('Not online while the job ran').waitFor();
+  await failures.getByText('the device was offline').waitFor();
   equal(await failures.getByRole('link').count(), 4);
-  await failures.getByText('answered 500').waitFor();
+  await failures.getByText('Returned status 500').waitFor();
   await failures.getByRole('link', { name: evil }).waitFor();
-  await page.getByText('4 more in a row would halt it').waitFor(); // 7 of 64 are more than 10 %
+  await page.getByText('would stop if the next 4 devices failed').waitFor(); // 7 of 64 are more than 10 %
   await page.getByRole('button', { name: 'Cancel job' }).click();
   const act = page.getByRole('button', { name: 'Cancel the job' });
   equal(await act.isDisabled(), true);
@@ -119,7 +119,7 @@ test('failures stand by their reason with their devices, and a job is cancelled 
   await page.getByRole('dialog').waitFor();
   await page.keyboard.type('big');
   await page.keyboard.press('Enter');
-  await page.getByText('cancelled', { exact: true }).waitFor();
+  await page.locator('.title').getByText('Cancelled', { exact: true }).waitFor();
 });
 
 test('more than 100 devices need their number typed, and what isn’t there says so', async (t) => {
@@ -134,11 +134,11 @@ test('more than 100 devices need their number typed, and what isn’t there says
   const page = await stranger('#0123456789abcdef', { from: node.url });
   await page.waitForSelector('header.frame');
   await page.evaluate(() => { location.hash = '#/jobs'; });
-  await page.getByText('This hub can’t do that yet: jobs').waitFor();
+  await page.getByText('This hub does not support this feature: jobs').waitFor();
   await accessible(page);
   await page.evaluate(() => { location.hash = '#/jobs?do=create&where=*&method=reboot&type=method'; });
-  await page.getByLabel('name', { exact: true }).fill('wide');
-  await page.getByRole('button', { name: 'Call 1,234 devices' }).click();
+  await page.getByLabel('Job ID').fill('wide');
+  await page.getByRole('button', { name: 'Invoke on 1,234 devices' }).click();
   await page.getByRole('dialog').waitFor();
   await page.keyboard.type('123');
   await page.keyboard.press('Enter');

@@ -4,15 +4,16 @@ import { equal, match, ok } from 'node:assert/strict';
 import { connect as dial } from 'node:tls';
 import { accessible, call, home, node, stranger, test, visit } from '../console.js';
 import { mock, until } from '../mock.js';
+import { lagging } from '../states.js';
 
 test('a window closes and its rows appear', async () => {
   const page = await visit('#/overview'), rows = page.locator('.windows tbody tr');
   await rows.first().waitFor();
   const heading = page.locator('.windows .rows-of'), before = await heading.textContent(), began = Date.now();
-  await page.waitForFunction((old) => document.querySelector('.windows .rows-of')?.textContent?.slice(0, 35) !== old?.slice(0, 35), before);
-  match(await heading.textContent() ?? '', /^Rows of the window to \d\d:\d\d:\d\d/);
+  await page.waitForFunction((old) => document.querySelector('.windows .rows-of')?.textContent?.slice(0, 40) !== old?.slice(0, 40), before);
+  match(await heading.textContent() ?? '', /^Results of the window ending at \d\d:\d\d:\d\d/);
   ok(await rows.count() > 0, `no rows ${Date.now() - began} ms after the last ones`);
-  for (const [stop, to] of [['devices', '#/devices'], ['messages', '#/telemetry'], ['pipelines', '#/pipelines'], ['topics', '#/topics']]) {
+  for (const [stop, to] of [['Devices', '#/devices'], ['Messages', '#/telemetry'], ['Pipelines', '#/pipelines'], ['Results', '#/topics']]) {
     ok((await page.locator(`.way li:has(.name:text-is("${stop}")) a`).getAttribute('href'))?.startsWith(to), stop);
   }
 });
@@ -40,28 +41,28 @@ function send(user, password, topic) {
 
 test('a device of one’s own is ticked off, from made to counted in a window', async () => {
   const page = await visit('#/overview'), id = `own-${Date.now()}`, steps = page.locator('.connect .steps li');
-  await page.getByLabel('Device id').fill(id);
+  await page.getByLabel('Device ID').fill(id);
   await page.keyboard.press('Enter');
   await page.waitForFunction(() => document.querySelector('.connect .steps'));
-  match(await steps.nth(0).textContent() ?? '', /^done: Made/);
+  match(await steps.nth(0).textContent() ?? '', /^done: Device created/);
   equal(new URL(page.url()).hash, `#/overview?connect=${id}`);
 
   // The key is copied without being shown.
   const { connectionString } = await call('GET', `connection-string?device=${id}`), key = connectionString.split('SharedAccessKey=')[1];
-  for (const name of ['Node', 'Python']) {
+  for (const name of ['Node.js', 'Python']) {
     await page.getByRole('button', { name, exact: true }).click();
     ok(!(await page.content()).includes(key), `${name}: the key is on the page`);
     await page.getByRole('button', { name: /^Copy device/ }).click();
     const copied = await until(async () => { const text = await page.evaluate(() => navigator.clipboard.readText()); return text.includes(connectionString) && text; }, `${name}: the connection string in the copied program`);
-    match(copied, name === 'Node' ? /fromConnectionString/ : /create_from_connection_string/);
+    match(copied, name === 'Node.js' ? /fromConnectionString/ : /create_from_connection_string/);
   }
-  await page.getByRole('button', { name: 'Show the key' }).click();
+  await page.getByRole('button', { name: 'Show key' }).click();
   await page.waitForFunction((k) => document.querySelector('.connect .code')?.textContent?.includes(k), key);
 
   // Refused first, with the reason; then with what the page gives.
   const host = node.hostnames[0], user = `${host}/${id}/?api-version=2021-04-12`;
   ok(await send(user, `SharedAccessSignature sr=${host}%2Fdevices%2F${id}&sig=AAAA&se=${Math.floor(Date.now() / 1000) + 600}`, '') !== 0);
-  await page.waitForFunction(() => /^failed: Refused: .+/.test(document.querySelectorAll('.connect .steps li')[1].textContent ?? ''));
+  await page.waitForFunction(() => /^failed: Connection rejected: .+/.test(document.querySelectorAll('.connect .steps li')[1].textContent ?? ''));
   await page.getByRole('button', { name: 'mosquitto' }).click();
   await page.locator('.connect .bar .go').click();
   const program = await until(async () => { const text = await page.evaluate(() => navigator.clipboard.readText()); return text.includes('mosquitto_pub') && text; }, 'the copied command');
@@ -69,21 +70,22 @@ test('a device of one’s own is ticked off, from made to counted in a window', 
   equal(name, user);
   equal(await send(name, password, topic), 0);
   await page.waitForFunction(() => [...document.querySelectorAll('.connect .steps li')].every((li) => li.className === 'done'), undefined, { timeout: 30_000 });
-  match(await steps.nth(3).textContent() ?? '', /Counted in a window/);
+  match(await steps.nth(3).textContent() ?? '', /Message counted in a window/);
   await call('DELETE', `devices/${id}`);
 });
 
 test('devices that lag behind are one step away', async () => {
-  await call('PATCH', 'twins/demo-0004', { properties: { desired: { pace: 7 } } });
+  const id = `out-of-sync-${process.pid}`;
+  await lagging(id);
   try {
     const page = await visit('#/overview');
-    await page.locator('.health li', { hasText: /behind (its|their) desired state/ }).getByRole('link').click();
+    await page.locator('.health li', { hasText: /(is|are) out of sync\.The reported/ }).getByRole('link').click();
     await page.waitForFunction(() => location.hash.startsWith('#/devices?where='));
     const where = new URLSearchParams((await page.evaluate(() => location.hash)).split('?')[1]).get('where');
     const found = await call('POST', 'query', { query: `SELECT deviceId FROM devices WHERE ${where}` });
-    ok(found.some((/** @type {any} */ d) => d.deviceId === 'demo-0004'), JSON.stringify(found)); // other tests may have left some
+    ok(found.some((/** @type {any} */ d) => d.deviceId === id), JSON.stringify(found)); // other tests may have left some
   } finally {
-    await call('PATCH', 'twins/demo-0004', { properties: { desired: { pace: null } } });
+    await call('DELETE', `devices/${id}`);
   }
 });
 
@@ -101,10 +103,10 @@ test('what isn’t well says the fact, what follows and what to do; without data
       { name: 'pipeline p1', state: 'unavailable', cause: `topic ${evil} was deleted`, impact: 'no results', next: 'create the topic, then gemello pipeline apply -f p1.yaml' }, { name: 'log', state: 'available' }] } });
     await page.locator('.health li.bad').first().waitFor();
     const bad = page.locator('.health li.bad', { hasText: 'p1' });
-    match(await bad.textContent() ?? '', /pipeline p1 is unavailable: topic <img.*No results\..*Create the topic.*gemello pipeline apply/s);
+    match(await bad.textContent() ?? '', /Pipeline p1 is unavailable\.Topic <img.*No results\..*Create the topic.*gemello pipeline apply/s);
     equal(await bad.getByRole('link').getAttribute('href'), '#/pipelines/p1');
     await page.locator('.health li', { hasText: 'signature is wrong' }).waitFor();
-    match(await page.locator('.windows').textContent() ?? '', /A window of time would fill here.*gemello pipeline apply/s);
+    match(await page.locator('.windows').textContent() ?? '', /There are no pipelines yet.*Create a pipeline/s);
     equal(await page.locator('main img').count(), 0);
     await accessible(page);
   } finally {

@@ -1,0 +1,125 @@
+// The console must not state anything false, and numbers that describe the same thing must agree.
+import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
+import { cluster } from './cluster.js';
+import { test, visit } from './console.js';
+import { connectDevice } from './device.js';
+import { until } from './mock.js';
+import { own } from './own.js';
+
+test('the overview counts the whole cluster, and keeps a dead node visible', async (t) => {
+  const [a, b, c] = await cluster(t, 3);
+  await until(async () => (await a.call('GET', 'status')).members?.length === 3, 'three members');
+  await until(() => a.call('PUT', 'devices/d1', {}).catch(() => null), 'the device');
+  const page = await visit('#/overview', {}, a);
+  const health = page.getByRole('region', { name: 'Health' });
+  await health.getByText('All 3 nodes are online.').waitFor();
+
+  // The device sends to node b only, while the page is connected to node a.
+  const device = await connectDevice(b, 'd1');
+  const rate = page.locator('.way li', { hasText: 'Messages' }).locator('.value');
+  await until(async () => {
+    await device.send({ temperature: 21 });
+    return parseFloat((await rate.textContent()) ?? '') > 0;
+  }, 'the message rate of another node');
+  await health.getByRole('heading', { name: 'No problems found' }).waitFor();
+
+  const { node: dead } = await c.call('GET', 'status');
+  await c.end('SIGKILL');
+  const nodes = page.getByRole('region', { name: 'Nodes' }).getByRole('listitem');
+  const check = async () => {
+    await nodes.filter({ hasText: dead }).getByText('Offline').waitFor();
+    await health.getByText(`Node ${dead} is unavailable.`).waitFor();
+    match((await health.getByRole('heading').textContent()) ?? '', /needs? attention/);
+    equal(await nodes.count(), 3);
+  };
+  await check();
+
+  // The node stays listed after the others have taken over, and rejections on any node are shown.
+  await until(() => a.call('GET', 'statistics').catch(() => null), 'the failover');
+  await rejects(connectDevice(b, 'd1', 'AAAA'), /rejected/);
+  await page.reload();
+  await check();
+  await health.getByText('The hub rejected device d1.').waitFor();
+
+  await a.end('SIGKILL');
+  await health.getByText('The hub’s current state is unknown.').waitFor();
+}, 300_000);
+
+test('the overview reports offline devices and describes an idle pipeline correctly', async (t) => {
+  const n = await own(t);
+  for (const id of ['d1', 'd2', 'd3']) await n.call('PUT', `devices/${id}`, {});
+  await n.call('PUT', 'pipelines/idle', {
+    query: 'SELECT COUNT(*) AS n INTO [idle] FROM devices GROUP BY TumblingWindow(second, 5)',
+  });
+  const page = await visit('#/overview', {}, n);
+  const health = page.getByRole('region', { name: 'Health' });
+  await health.getByText('All 3 devices are offline.').waitFor();
+  await health.getByRole('heading', { name: '1 problem needs attention' }).waitFor();
+  await page.getByText('No window is open.').waitFor();
+  doesNotMatch(await page.locator('.windows').innerText(), /no windows/);
+  await connectDevice(n, 'd1');
+  await health.getByText('2 of 3 devices are offline.').waitFor();
+});
+
+test('the overview never lists results of a window that it calls open', async () => {
+  const page = await visit();
+  await page.locator('.windows tbody tr').first().waitFor();
+  const seen = new Set();
+  await until(async () => {
+    const [open, shown] = await page.evaluate(() =>
+      ['.next', '.rows-of'].map(
+        (s) => /\d\d:\d\d:\d\d/.exec(document.querySelector(`.windows ${s}`)?.textContent)?.[0],
+      ),
+    );
+    ok(!open || open !== shown, `the window ending at ${open} is open and has results`);
+    return seen.add(shown).size > 2;
+  }, 'two windows to close');
+});
+
+test('last activity is that of the newest message, and a disconnect is no loss', async (t) => {
+  const n = await own(t);
+  await n.call('PUT', 'devices/d1', {});
+  const device = await connectDevice(n, 'd1');
+  const page = await visit('#/devices/d1', {}, n);
+  await page.locator('.title').getByText('Online').waitFor();
+  await device.send({ temperature: 21 });
+  await page.locator('.charts canvas').waitFor();
+  const stored = Date.parse((await n.call('GET', 'twins/d1')).lastActivityTime);
+  const shown = page.locator('dt:text-is("Last activity") + dd time');
+  await until(
+    async () => Date.parse((await shown.getAttribute('datetime')) ?? '') > stored,
+    'a last activity that is newer than the twin’s',
+  );
+
+  const list = await visit('#/devices', {}, n);
+  await list.getByRole('row', { name: /d1.*Online.*In the last minute/ }).waitFor();
+  device.disconnect();
+  await page.locator('.title').getByText('Offline').waitFor();
+  await page.locator('.life').getByText('Disconnected').waitFor();
+  doesNotMatch(await page.locator('main').innerText(), /lost/);
+  await list.getByRole('row', { name: /d1.*Offline/ }).waitFor();
+});
+
+test('a time range reads further back than the latest messages', async (t) => {
+  const n = await own(t);
+  await n.call('PUT', 'devices/d1', {});
+  const device = await connectDevice(n, 'd1');
+  await device.send({ early: 1 });
+  for (let i = 0; i < 600; i++) await device.send({ temperature: i % 7 });
+  const page = await visit('#/devices/d1', {}, n);
+  const names = () => page.locator('.charts p span:first-child').allTextContents();
+  await page.locator('.charts canvas').waitFor();
+  deepEqual(await names(), ['temperature']);
+  await page.getByLabel('Time range').selectOption('Last hour');
+  await until(async () => (await names()).includes('early'), 'the first message');
+  await page.reload();
+  equal(await page.getByLabel('Time range').inputValue(), '1h');
+  await until(async () => (await names()).includes('early'), 'the first message after a reload');
+
+  const kept = await page.evaluate(async () => {
+    const { downsample } = await import('/screens/device-charts.js');
+    const points = [5, 9, 6, 1, 5, 4, 4, 4].map((value, time) => [time, value]);
+    return downsample(points, 5).map(([, value]) => value);
+  });
+  deepEqual(kept, [9, 1, 4, 4]);
+});
