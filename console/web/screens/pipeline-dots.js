@@ -18,9 +18,9 @@ export const lateBy = (reason, by) => (reason === 'early' ? `${duration(-by)} ea
 /** @param {boolean} timed */
 export const dotsHeight = (timed) => (timed ? 96 : 16);
 
-/** @param {Stage} s @param {Axis} a @param {import('./pipeline-time.js').Shown} shown @param {Map<string, Dot>} all @param {number} top @param {Times} o */
-export function dots(s, a, shown, all, top, o) {
-  const { g, ink } = s, high = dotsHeight(o.timed), { late } = shown.moment.policies, now = a.x(shown.now), t = performance.now();
+/** @param {Stage} s @param {Axis} a @param {import('./pipeline-time.js').Shown} shown @param {Map<string, Dot>} all @param {number} top @param {Times} o @param {number} [t] the moment of the animation */
+export function dots(s, a, shown, all, top, o, t = performance.now()) {
+  const { g, ink } = s, high = dotsHeight(o.timed), { late } = shown.moment.policies, now = a.x(shown.now);
   const edge = Math.min(now, a.right), room = a.right - edge > 190;
   /** @param {string} text @param {number} y @param {string} colour */
   const say = (text, y, colour) => (room ? write(s, text, edge + 8, y, colour) : write(s, text, a.left + 4, y, colour));
@@ -87,9 +87,9 @@ export function dots(s, a, shown, all, top, o) {
 export const FLOW = 168;
 
 /** Records that came and rows that they gave, a second, on both sides of a line.
- * @param {Stage} s @param {Axis} a @param {import('./pipeline-time.js').Timeline} line @param {number} top @param {number} now */
-export function flow(s, a, line, top, now) {
-  const { g, ink, sharp } = s, middle = sharp(top + FLOW / 2), high = FLOW / 2 - 12, { counts } = line;
+ * @param {Stage} s @param {Axis} a @param {import('./pipeline-time.js').Timeline['counts']} counts @param {number} top @param {number} now */
+export function flow(s, a, counts, top, now) {
+  const { g, ink, sharp } = s, middle = sharp(top + FLOW / 2), high = FLOW / 2 - 12;
   let most = 1;
   const bars = counts.slice(1).map((c, i) => {
     const from = counts[i], over = (c.now - from.now) / 1000, bar = { from: a.x(from.now), to: a.x(c.now), in: (c.in - from.in) / over, out: (c.out - from.out) / over };

@@ -29,6 +29,8 @@ export function picture(o) {
   /** @type {import('./pipeline-axis.js').Axis | null} */
   let at = null;
   let toldAt = -Infinity;
+  /** What the timeline had when the picture was paused, as it keeps receiving records. */
+  let frozen = /** @type {{ dots: typeof o.line.dots, counts: typeof o.line.counts, at: number } | null} */ (null);
 
   const top = () => (small ? TOP + 6 : TOP + 8 + clocksHeight(shown?.moment.partitions.filter((p) => !p.merges).length ?? 1) + 20);
   const middle = () => (shown?.step ? reach(shown.step, small).rows * ROW : FLOW);
@@ -44,6 +46,7 @@ export function picture(o) {
         if (shown && !apart(shown.step)) shown.step = undefined;
       }
       if (!shown) return;
+      frozen = setting.paused ? frozen ?? { dots: new Map(o.line.dots), counts: [...o.line.counts], at: performance.now() } : null;
       const { step } = shown, mark = isFinite(shown.mark) ? shown.mark : shown.now;
       const r = step ? reach(step, small) : { past: 60_000, future: s.width > 600 ? 16_000 : 2000 };
       at = axis(s.width, mark, r.past, r.future);
@@ -51,10 +54,10 @@ export function picture(o) {
       const y = top(), bottom = y + middle() + rest();
       grid(s, at, mark, bottom);
       if (!small) clocks(s, at, shown);
-      if (!step) flow(s, at, o.line, y, at.x(shown.now));
+      if (!step) flow(s, at, (frozen ?? o.line).counts, y, at.x(shown.now));
       else if (instants(step)) strokes(s, at, shown, step, y, memory);
       else windows(s, at, shown, step, y, memory);
-      if (rest() > 10) dots(s, at, shown, o.line.dots, y + middle() + 22, setting);
+      if (rest() > 10) dots(s, at, shown, (frozen ?? o.line).dots, y + middle() + 22, setting, frozen?.at);
       marks(s, at, shown, bottom, setting.tried ? 'newest record' : 'now');
       if (performance.now() - toldAt > 1000) tell();
       return shown.pace > FAST ? 1000 : undefined;
