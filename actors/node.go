@@ -89,7 +89,7 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	specs := eventlog.HubTopics(o.Hub, o.Partitions, o.Topics)
 	if err := n.log.EnsureTopics(ctx, specs...); err != nil {
-		return nil, fmt.Errorf("set up the hub's topics: %w", err)
+		return nil, fmt.Errorf("cannot set up the hub's topics: %w", err)
 	}
 	info, err := n.log.Topic(ctx, n.topics.DeviceLog)
 	if err != nil {

@@ -37,7 +37,7 @@ type PeerNeeds struct {
 }
 
 // errNotOwner: a message came to a process that does not have the partition.
-var errNotOwner = errors.New("the partition has another owner")
+var errNotOwner = errors.New("another node owns the partition")
 
 // askProcess sends a message to another process and returns its answer.
 func (n *Node) askProcess(ctx context.Context, process string, p int32, claim int64, m any) (any, error) {
@@ -76,7 +76,7 @@ func (n *Node) tellProcess(process string, p int32, claim int64, m any) error {
 func (n *Node) handle(in *peers.Incoming) {
 	m, err := n.codec.Decode(in.Body)
 	if err != nil {
-		n.logger.Warn("a message of another process can't be read", "process", in.From, "err", err)
+		n.logger.Warn("cannot decode a message from another node", "process", in.From, "err", err)
 		n.respond(in, nil, err)
 		return
 	}
@@ -108,7 +108,7 @@ func (n *Node) handle(in *peers.Incoming) {
 		}
 	default:
 		if !n.TakeReplies(m) {
-			n.logger.Warn("another process sent a message that only has an answer", "process", in.From, "type", fmt.Sprintf("%T", m))
+			n.logger.Warn("another node sent a request as a one-way message; ignoring it", "process", in.From, "type", fmt.Sprintf("%T", m))
 		}
 	}
 }
@@ -192,7 +192,7 @@ func (n *Node) send(entity string, m any) {
 	}
 	if err != nil {
 		// The new owner, or the same one after a broken link, is told what matters of it.
-		n.logger.Debug("a message to a device's actor was not sent", "device", entity, "type", reflect.TypeOf(m), "err", err)
+		n.logger.Debug("cannot forward a message to the node that owns a device", "device", entity, "type", reflect.TypeOf(m), "err", err)
 		n.CountRefused()
 	}
 }
@@ -241,7 +241,7 @@ func (n *Node) sendReplies(process string, p int32, m any, tries int) {
 		}
 		n.replyWaits.Add(-1)
 	}
-	n.logger.Debug("answers were not sent", "process", process, "partition", p, "err", err)
+	n.logger.Debug("cannot send replies to another node", "process", process, "partition", p, "err", err)
 	n.CountRefused()
 }
 

@@ -112,7 +112,7 @@ func (f *Figure) UnmarshalJSON(text []byte) error {
 func checkFigureNames(names []string) error {
 	for _, name := range names {
 		if !slices.Contains(figureNames, name) {
-			return fmt.Errorf("%w: there are no figures %.40q, allowed are %s", device.ErrArgument, name, strings.Join(figureNames, ", "))
+			return fmt.Errorf("%w: unknown metric %.40q; use one of %s", device.ErrArgument, name, strings.Join(figureNames, ", "))
 		}
 	}
 	return nil
@@ -159,7 +159,7 @@ func (a *Admin) figuresRequest(q url.Values) (r FiguresRequest, err error) {
 	if v := q.Get("step"); v != "" {
 		r.Step, err = duration.Parse(v)
 		if err != nil || r.Step < FiguresStep || r.Step > 24*time.Hour || r.Step%FiguresStep != 0 {
-			return r, fmt.Errorf("%w: step %.20q, allowed are multiples of 5s up to 24h, such as 1m", device.ErrArgument, v)
+			return r, fmt.Errorf("%w: step must be a multiple of 5s up to 24h, such as 1m, not %.20q", device.ErrArgument, v)
 		}
 	}
 	return r, nil

@@ -59,7 +59,7 @@ func (a *Admin) liveRoutes() []adminRoute {
 		case open <- struct{}{}:
 			defer func() { <-open }()
 		default:
-			return fmt.Errorf("%w: %d pages are open, which is the limit of a node; close one", device.ErrBusy, maxLive)
+			return fmt.Errorf("%w: this node has reached its limit of %d open console pages; close a browser tab", device.ErrBusy, maxLive)
 		}
 		return a.live(c)
 	}}}}}
@@ -74,12 +74,12 @@ func (a *Admin) live(c *call) error {
 		return err
 	}
 	if len(in.Follow) == 0 || len(in.Follow) > maxFollowed {
-		return fmt.Errorf("%w: follow has %d names, allowed are 1 to %d", device.ErrArgument, len(in.Follow), maxFollowed)
+		return fmt.Errorf("%w: follow has %d entries; it must have 1 to %d", device.ErrArgument, len(in.Follow), maxFollowed)
 	}
 	names := slices.Sorted(maps.Keys(in.Follow))
 	for _, name := range names {
 		if !followName.MatchString(name) {
-			return fmt.Errorf("%w: follow has the name %.40q, allowed are 1 to 32 letters, digits, - and _", device.ErrArgument, name)
+			return fmt.Errorf("%w: the name %.40q in follow must consist of 1 to 32 letters, digits, - and _", device.ErrArgument, name)
 		}
 	}
 	resume, err := parseLivePositions(c.r.Header.Get(headerLastID))
@@ -124,7 +124,7 @@ func (a *Admin) follow(ctx context.Context, c *call, l *liveFollow, f *liveFeed)
 		}
 	}
 	if kinds != 1 {
-		return fmt.Errorf("%w: %s has to name one of query, topic, pipeline, status and metrics", device.ErrArgument, f.name)
+		return fmt.Errorf("%w: the entry %s in follow must have exactly one of query, topic, pipeline, status and metrics", device.ErrArgument, f.name)
 	}
 	switch {
 	case l.Query != "":
