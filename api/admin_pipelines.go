@@ -79,7 +79,7 @@ func (a *Admin) applyPipelines(ctx context.Context, c *call) error {
 		return err
 	}
 	if n := len(body.Pipelines); n == 0 || n > maxPipelines {
-		return fmt.Errorf("%w: pipelines has %d members, want 1 to %d", device.ErrArgument, n, maxPipelines)
+		return fmt.Errorf("%w: the request lists %d pipelines; expected 1 to %d", device.ErrArgument, n, maxPipelines)
 	}
 	list, err := a.apply(ctx, c, body.Pipelines...)
 	if err != nil {

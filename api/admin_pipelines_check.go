@@ -91,7 +91,7 @@ func (c *call) pipelineInto(name string, body any, own *string) error {
 		return err
 	}
 	if *own != "" && *own != name {
-		return fmt.Errorf("%w: the body is of pipeline %.70q, the path of %q", device.ErrArgument, *own, name)
+		return fmt.Errorf("%w: the request body names the pipeline %.70q, but the path names %q; use the same name in both", device.ErrArgument, *own, name)
 	}
 	*own = name
 	return nil

@@ -73,7 +73,7 @@ func (a *Admin) tryPipeline(ctx context.Context, c *call) error {
 	limit := tryRows
 	if text := q.Get("limit"); text != "" {
 		if limit, err = strconv.Atoi(text); err != nil || limit < 1 || limit > maxTryRows {
-			return fmt.Errorf("%w: limit %.20q is not 1 to %d", device.ErrArgument, text, maxTryRows)
+			return fmt.Errorf("%w: invalid limit %.20q; expected an integer from 1 to %d", device.ErrArgument, text, maxTryRows)
 		}
 	}
 	t, err := a.o.Pipelines.Try(ctx, defs[0], since.UTC())

@@ -66,7 +66,7 @@ func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition,
 		out = append(out, one)
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%w: it was deleted meanwhile", device.ErrNoObject)
+		return nil, fmt.Errorf("%w: the pipeline was deleted while it was being applied", device.ErrNoObject)
 	}
 	return out, nil
 }
@@ -145,7 +145,7 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 		}
 		if pt.Source != source {
 			source = pt.Source
-			fmt.Fprintf(&b, "of %s\n", source)
+			fmt.Fprintf(&b, "source %s\n", source)
 		}
 		fmt.Fprintf(&b, "%9d  %8d  %8d  %-28s  %12d  %5d\n", pt.Partition, pt.Position, pt.Lag, mark, pt.Figures.OpenWindows, pt.Figures.OpenKeys)
 	}

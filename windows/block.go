@@ -113,7 +113,9 @@ func (b *blockRows) name(i int) []byte {
 	return b.key[b.ends[i-1]:b.ends[i]]
 }
 
-func badBlock(what string) error { return fmt.Errorf("block: %s: %w", what, ErrState) }
+func badBlock(what string) error {
+	return fmt.Errorf("cannot decode a block of window state: %s: %w", what, ErrState)
+}
 
 // decode replaces b by a block's content. Errors wrap ErrState.
 func (b *blockRows) decode(sh *shape, p []byte) error {
@@ -124,7 +126,7 @@ func (b *blockRows) decode(sh *shape, p []byte) error {
 	p = p[9:]
 	n, p, ok := uvarint(p)
 	if !ok || n != uint64(len(sh.cols)) || uint64(len(p)) < n {
-		return badBlock("it has other columns")
+		return badBlock("its columns differ from those of the query")
 	}
 	modes := make([]mode, n)
 	for i := range modes {
@@ -136,7 +138,7 @@ func (b *blockRows) decode(sh *shape, p []byte) error {
 	l := sh.layout(modes)
 	n, p, ok = uvarint(p[n:])
 	if !ok || n == 0 || n > uint64(len(p)) {
-		return badBlock("number of rows")
+		return badBlock("invalid number of rows")
 	}
 	b.rows.reset(l)
 	b.key, b.ends = b.key[:0], b.ends[:0]
@@ -147,7 +149,7 @@ func (b *blockRows) decode(sh *shape, p []byte) error {
 		}
 	}
 	if len(p) != 0 {
-		return badBlock("bytes after the end")
+		return badBlock("unexpected bytes after the end")
 	}
 	return nil
 }
@@ -167,7 +169,7 @@ func (b *blockRows) decodeRow(sh *shape, p []byte) ([]byte, error) {
 		before = b.name(n - 1)
 	}
 	if shared > uint64(len(before)) {
-		return nil, badBlock("key shares too much")
+		return nil, badBlock("a key prefix is longer than the previous key")
 	}
 	at := len(b.key)
 	b.key = append(append(b.key, before[:shared]...), p[:rest]...)
@@ -193,7 +195,7 @@ func (b *blockRows) decodeRow(sh *shape, p []byte) ([]byte, error) {
 			continue
 		}
 		if p, ok = sh.cols[i].readTexts(w[l.at[i]:], &b.rows.texts, p); !ok {
-			return nil, badBlock("damaged texts")
+			return nil, badBlock("damaged strings")
 		}
 	}
 	return p, nil

@@ -9,8 +9,8 @@ import (
 // Errors of aggregates over multisets. ErrManyValues leaves no value, ErrLongList that of the
 // first ones.
 var (
-	ErrManyValues = errors.New("a group has more different values than fit into memory, use a shorter window or more groups")
-	ErrLongList   = errors.New("the list has more than 10,000 values or 1 MiB, the first ones are given")
+	ErrManyValues = errors.New("the group has too many distinct values to keep in memory; use a shorter window, smaller groups or an APPROX_ aggregate")
+	ErrLongList   = errors.New("the list exceeds 10,000 values or 1 MiB, so the row contains only the first values")
 )
 
 // MaxListed bounds the values of a list.

@@ -62,7 +62,7 @@ func New(o Options) (*Operator, error) {
 		return nil, err
 	}
 	if len(o.Aggregates) > MaxAggregates {
-		return nil, fmt.Errorf("%d aggregates, at most %d are possible: %w", len(o.Aggregates), MaxAggregates, ErrOptions)
+		return nil, fmt.Errorf("the query has %d aggregates, and the limit is %d: %w", len(o.Aggregates), MaxAggregates, ErrOptions)
 	}
 	for _, a := range o.Aggregates {
 		if a.Kind > Collect || a.Overflow > OverflowSaturate || a.Kind != CountAll && a.Arg < 0 ||
@@ -71,13 +71,13 @@ func New(o Options) (*Operator, error) {
 		}
 	}
 	if o.Grace < 0 || o.Grace > MaxSpan || o.Grace > 0 && !o.AcceptLate {
-		return nil, fmt.Errorf("grace %d needs the action accept and at most %d days: %w", o.Grace, MaxSpan/Day, ErrOptions)
+		return nil, fmt.Errorf("the grace period %v requires the action accept and must be at most %d days: %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
 	}
 	if o.Partials && o.Window.Hop < o.Window.Size {
-		return nil, fmt.Errorf("partials of overlapping windows would be counted twice, use Window.Slices: %w", ErrOptions)
+		return nil, fmt.Errorf("partial results of overlapping windows would be counted twice; use Window.Slices: %w", ErrOptions)
 	}
 	if o.Partials && o.AcceptLate && o.PerKey {
-		return nil, fmt.Errorf("partials with a timeline a key are not possible with the action accept, use adjust or drop: %w", ErrOptions)
+		return nil, fmt.Errorf("the action accept cannot be combined with TIMESTAMP BY … OVER when a group spans several partitions; use adjust or drop: %w", ErrOptions)
 	}
 	o.Aggregates, o.Prefix = slices.Clone(o.Aggregates), slices.Clone(o.Prefix)
 	op := &Operator{

@@ -146,7 +146,7 @@ func (sh *shape) further(dst []byte, l *layout, w []uint64, t *texts, emit func(
 func (sh *shape) decodeFurther(p []byte) (column int, m *multiset, err error) {
 	at, p, ok := uvarint(p[1:])
 	if !ok || at >= uint64(len(sh.cols)) || sh.cols[at].parts&partValues == 0 {
-		return 0, nil, badPartial("it has other columns")
+		return 0, nil, badPartial("its columns differ from those of the query")
 	}
 	m, p, ok = sh.cols[at].readMultiset(p)
 	if !ok || m == nil || len(p) != 0 {
@@ -167,7 +167,9 @@ func appendExtreme(dst []byte, k Kind, w uint64, t *texts) []byte {
 	return binary.AppendVarint(dst, int64(w))
 }
 
-func badPartial(what string) error { return fmt.Errorf("partial: %s: %w", what, ErrState) }
+func badPartial(what string) error {
+	return fmt.Errorf("cannot decode a partial result: %s: %w", what, ErrState)
+}
 
 // decodePartial replaces r by the one row of a partial, in the layout of its own
 // modes. Errors wrap ErrState.
@@ -177,15 +179,15 @@ func (sh *shape) decodePartial(r *rows, p []byte) error {
 	}
 	records, p, ok := uvarint(p[1:])
 	if !ok || recordsOf(records) == 0 {
-		return badPartial("number of records")
+		return badPartial("invalid number of records")
 	}
 	if len(p) < len(sh.cols) {
-		return badPartial("it has other columns")
+		return badPartial("its columns differ from those of the query")
 	}
 	for i := range sh.cols {
 		m := mode(p[i] & 3)
 		if parts(p[i]>>2) != sh.cols[i].parts || sh.cols[i].parts == 0 && m != modeFloat || sh.cols[i].parts&partValues != 0 && m != modeNone && m != modeWide {
-			return badPartial("it has other columns")
+			return badPartial("its columns differ from those of the query")
 		}
 		sh.modes[i] = m
 	}

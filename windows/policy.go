@@ -58,20 +58,20 @@ func (p *Policy) Validate(perKey bool) error {
 		v    Tick
 	}{{"late", p.Late}, {"out_of_order", p.OutOfOrder}, {"early", p.Early}} {
 		if b.v < 0 || b.v > MaxSpan && !(b.name == "early" && b.v == Unlimited) {
-			return fmt.Errorf("%s tolerance %d must lie between 0 and %d days: %w", b.name, b.v, MaxSpan/Day, ErrPolicy)
+			return fmt.Errorf("the %s tolerance %v must be between 0 and %d days: %w", b.name, b.v.Duration(), MaxSpan/Day, ErrPolicy)
 		}
 	}
 	if p.Early == Unlimited && !perKey {
-		return fmt.Errorf("early tolerance can be unlimited only with a timeline a key (TIMESTAMP BY … OVER): %w", ErrPolicy)
+		return fmt.Errorf("early tolerance can be unlimited only with TIMESTAMP BY … OVER: %w", ErrPolicy)
 	}
 	if p.ProducerTime && (p.Early == Unlimited || p.Early == 0) {
-		return fmt.Errorf("early tolerance must be positive and limited on a topic with producers' timestamps: %w", ErrPolicy)
+		return fmt.Errorf("early tolerance must be positive and limited on a topic whose producers set the timestamps: %w", ErrPolicy)
 	}
 	if p.OnLate > Accept || p.OnOutOfOrder > Accept {
-		return fmt.Errorf("late and out_of_order take adjust, drop, side_output or accept: %w", ErrPolicy)
+		return fmt.Errorf("on_late and on_out_of_order must be adjust, drop, side_output or accept: %w", ErrPolicy)
 	}
 	if p.OnEarly == Adjust || p.OnEarly == Accept || p.OnEarly > Clamp {
-		return fmt.Errorf("early takes drop, side_output or clamp: %w", ErrPolicy)
+		return fmt.Errorf("on_early must be drop, side_output or clamp: %w", ErrPolicy)
 	}
 	return nil
 }

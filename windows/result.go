@@ -8,8 +8,8 @@ import (
 // Errors of single aggregates of a row, whose value is then NULL. All such errors go to
 // the dead letters beside the row.
 var (
-	ErrOverflow  = errors.New("sum is outside the range of bigint")
-	ErrNotFinite = errors.New("result is not a finite number")
+	ErrOverflow  = errors.New("the sum is outside the range of bigint; cast the values to float")
+	ErrNotFinite = errors.New("the result is not a finite number")
 )
 
 // ResultKind says whether a row is the first of its window and group.

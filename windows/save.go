@@ -193,16 +193,16 @@ func (o *Operator) Load(s State) error {
 	o.store = s
 	meta, err := s.Get(o.key(kindOperator))
 	if err != nil {
-		return o.fail(fmt.Errorf("load operator: %w", err))
+		return o.fail(fmt.Errorf("cannot load the open windows: %w", err))
 	}
 	if meta == nil {
 		return nil
 	}
 	if len(meta) < 9 || meta[0] != stateVersion {
-		return o.fail(fmt.Errorf("operator: unknown version: %w", ErrState))
+		return o.fail(fmt.Errorf("the open windows were saved in an unknown format version: %w", ErrState))
 	}
 	if !bytes.Equal(meta[9:], o.appendShape(nil)) {
-		return o.fail(fmt.Errorf("operator: saved by a query with other windows or aggregates: %w", ErrState))
+		return o.fail(fmt.Errorf("the open windows were saved by a query with different windows or aggregates: %w", ErrState))
 	}
 	o.watermark = tickOf(meta[1:])
 	for _, step := range []struct {
@@ -212,12 +212,12 @@ func (o *Operator) Load(s State) error {
 		lo, n := o.key(step.kind), len(o.opt.Prefix)+1
 		err := s.Scan(lo, o.key(step.kind+1), func(k, v []byte) error {
 			if len(k) < n {
-				return fmt.Errorf("operator: short key: %w", ErrState)
+				return fmt.Errorf("a key of the open windows is too short: %w", ErrState)
 			}
 			return step.read(k[n:], v)
 		})
 		if err != nil {
-			return o.fail(fmt.Errorf("load operator: %w", err))
+			return o.fail(fmt.Errorf("cannot load the open windows: %w", err))
 		}
 	}
 	return o.loaded()
@@ -225,11 +225,11 @@ func (o *Operator) Load(s State) error {
 
 func (o *Operator) loadBlock(key, value []byte) error {
 	if len(key) < 8 {
-		return fmt.Errorf("operator: short block key: %w", ErrState)
+		return fmt.Errorf("a block key of the open windows is too short: %w", ErrState)
 	}
 	hi := tickOf(key)
 	if hi < MinTick-MaxSpan || hi > MaxTick+2*MaxSpan {
-		return fmt.Errorf("operator: slice out of range: %w", ErrState)
+		return fmt.Errorf("the time of a saved window slice is out of range: %w", ErrState)
 	}
 	var br blockRows
 	if err := br.decode(o.sh, value); err != nil {
@@ -242,7 +242,7 @@ func (o *Operator) loadBlock(key, value []byte) error {
 	if s == nil || s.hi != hi {
 		lo, edge := o.edges.slice(hi)
 		if first, last := o.edges.windowsOf(lo, hi); edge != hi || first > last {
-			return fmt.Errorf("operator: slice without a window: %w", ErrState)
+			return fmt.Errorf("a saved window slice belongs to no window: %w", ErrState)
 		}
 		o.settle()
 		s = o.newSlice(lo, hi, br.pos)
@@ -266,7 +266,7 @@ func (o *Operator) absorb(s *slice, br *blockRows) {
 }
 
 func (o *Operator) loadLine(key, value []byte) error {
-	bad := fmt.Errorf("timeline of an operator: %w", ErrState)
+	bad := fmt.Errorf("cannot decode the saved progress of the open windows: %w", ErrState)
 	if len(value) < 9 || value[0] != stateVersion {
 		return bad
 	}
@@ -288,7 +288,7 @@ func (o *Operator) loadLine(key, value []byte) error {
 }
 
 func (o *Operator) loadRevision(key, value []byte) error {
-	bad := fmt.Errorf("revision of a row: %w", ErrState)
+	bad := fmt.Errorf("cannot decode the saved revision of a row: %w", ErrState)
 	if len(key) < 8 || len(value) < 2 || value[0] != stateVersion {
 		return bad
 	}
@@ -317,7 +317,7 @@ func (o *Operator) loaded() error {
 	for _, ln := range o.lines {
 		for _, n := range ln.groups {
 			if o.keys.refs[n] == 0 {
-				return o.fail(fmt.Errorf("timeline of an operator: group without rows: %w", ErrState))
+				return o.fail(fmt.Errorf("a saved group has no rows: %w", ErrState))
 			}
 		}
 		ln.next = max(ln.watermark, o.watermark) // not later than the true one
@@ -325,7 +325,7 @@ func (o *Operator) loaded() error {
 	if o.opt.PerKey {
 		for n, ln := range o.keys.lines {
 			if ln == nil && o.keys.refs[n] > 0 {
-				return o.fail(fmt.Errorf("group of an operator without its timeline: %w", ErrState))
+				return o.fail(fmt.Errorf("a saved group has no watermark: %w", ErrState))
 			}
 		}
 	}

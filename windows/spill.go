@@ -72,7 +72,7 @@ func (o *Operator) evict(s *slice) {
 			}
 		})
 		if err = errors.Join(err, werr); err != nil {
-			_ = o.fail(fmt.Errorf("spill slice %v: %w", s.hi, err))
+			_ = o.fail(fmt.Errorf("cannot write the window state up to %v to disk: %w", s.hi, err))
 			return
 		}
 	}
@@ -116,10 +116,10 @@ func (o *Operator) restore(s *slice) {
 		return nil
 	})
 	if err == nil && s.live != live {
-		err = fmt.Errorf("%d rows of %d: %w", s.live, live, ErrState)
+		err = fmt.Errorf("found %d rows, expected %d: %w", s.live, live, ErrState)
 	}
 	if err != nil {
-		_ = o.fail(fmt.Errorf("read slice %v back: %w", s.hi, err))
+		_ = o.fail(fmt.Errorf("cannot read the window state up to %v from disk: %w", s.hi, err))
 		return
 	}
 	for _, k := range s.kept {
@@ -144,7 +144,7 @@ func (o *Operator) reader(s *slice) State {
 func (o *Operator) unscratch(s *slice) {
 	lo, hi := o.span(s.hi)
 	if err := o.opt.Scratch.DeleteRange(lo, hi); err != nil {
-		_ = o.fail(fmt.Errorf("clear scratch space: %w", err))
+		_ = o.fail(fmt.Errorf("cannot delete temporary window state: %w", err))
 	}
 }
 
@@ -201,7 +201,7 @@ func (o *Operator) fireStreams(last Tick, ws []*slice, emit func(*Result) error)
 			st.rows = &st.block.rows
 		}
 		if err := st.fill(o.sh); err != nil {
-			return fmt.Errorf("read slice %v: %w", s.hi, err)
+			return fmt.Errorf("cannot read the window state up to %v from disk: %w", s.hi, err)
 		}
 		streams[i] = st
 	}
@@ -234,7 +234,7 @@ func (o *Operator) fireStreams(last Tick, ws []*slice, emit func(*Result) error)
 		}
 		for i, st := range streams {
 			if err := st.fill(o.sh); err != nil {
-				return fmt.Errorf("read slice %v: %w", ws[i].hi, err)
+				return fmt.Errorf("cannot read the window state up to %v from disk: %w", ws[i].hi, err)
 			}
 		}
 	}

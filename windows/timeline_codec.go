@@ -9,7 +9,7 @@ import (
 
 // ErrState is wrapped by errors about saved bytes that can't be read: damage,
 // or another version's format.
-var ErrState = errors.New("unreadable saved state")
+var ErrState = errors.New("the saved state of the pipeline is corrupt")
 
 // Versions of saved clocks; the second has a look at the node's clocks. Clocks
 // without one are written in the first.
@@ -56,7 +56,9 @@ func (t *Timeline) AppendBinary(dst []byte) []byte {
 // Restore sets the clocks to what AppendBinary wrote. On error, which wraps
 // ErrState, the timeline is unchanged.
 func (t *Timeline) Restore(b []byte) error {
-	bad := func(what string) error { return fmt.Errorf("timeline: %s: %w", what, ErrState) }
+	bad := func(what string) error {
+		return fmt.Errorf("cannot decode the saved watermarks: %s: %w", what, ErrState)
+	}
 	if len(b) < 26 {
 		return bad("truncated")
 	}
@@ -64,7 +66,7 @@ func (t *Timeline) Restore(b []byte) error {
 		return bad(fmt.Sprintf("version %d is unknown", b[0]))
 	}
 	if TimeMode(b[1]) != t.mode {
-		return bad("it was kept in another time mode")
+		return bad("they were saved with a different TIMESTAMP BY clause")
 	}
 	tick := func(b []byte) Tick { return Tick(binary.BigEndian.Uint64(b)) }
 	inRange := func(x Tick) bool { return x == Unset || x >= MinTick-MaxSpan && x <= MaxTick }
@@ -80,14 +82,14 @@ func (t *Timeline) Restore(b []byte) error {
 		}
 		guard = Guard{tick(b[26:]), tick(b[34:])}
 		if guard == (Guard{}) || !inRange(guard.Wall) || !inRange(guard.Idle) {
-			return bad("the guard is out of range")
+			return bad("the saved node time is out of range")
 		}
 		b = b[16:]
 	}
 	r.SetGuard(guard)
 	n, used := binary.Uvarint(b[26:])
 	if used <= 0 || n > uint64(len(b)) {
-		return bad("number of keys")
+		return bad("invalid number of keys")
 	}
 	b = b[26+used:]
 	r.keys = make(map[string]clock, n)
@@ -105,7 +107,7 @@ func (t *Timeline) Restore(b []byte) error {
 		b = b[l+16:]
 	}
 	if len(b) != 0 {
-		return bad("bytes after the end")
+		return bad("unexpected bytes after the end")
 	}
 	r.sweepAt = max(leastKeySweep, 2*len(r.keys))
 	*t = r

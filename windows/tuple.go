@@ -152,7 +152,9 @@ func DecodeTuple(b []byte, dst []Value) ([]Value, error) {
 	return dst, nil
 }
 
-func malformed(what string) error { return fmt.Errorf("decode: %s: %w", what, ErrTuple) }
+func malformed(what string) error {
+	return fmt.Errorf("cannot decode a group key: %s: %w", what, ErrTuple)
+}
 
 func decodeKey(b []byte, depth int, floats bool) (Value, []byte, error) {
 	if depth > maxTupleDepth {

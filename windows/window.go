@@ -36,7 +36,7 @@ func (w *Window) Validate() error {
 	case w.Size > MaxSpan || w.Hop > MaxSpan:
 		return fmt.Errorf("size and hop must be at most %d days: %w", MaxSpan/Day, ErrWindow)
 	case w.Origin < MinTick || w.Origin > MaxTick:
-		return fmt.Errorf("origin must lie between %v and %v: %w", MinTick, MaxTick, ErrWindow)
+		return fmt.Errorf("origin must be between %v and %v: %w", MinTick, MaxTick, ErrWindow)
 	}
 	return nil
 }

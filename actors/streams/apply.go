@@ -14,7 +14,7 @@ import (
 )
 
 // ErrNoPipeline: there is no pipeline of that name.
-var ErrNoPipeline = fmt.Errorf("%w: no such pipeline", device.ErrNoObject)
+var ErrNoPipeline = fmt.Errorf("%w: the pipeline does not exist", device.ErrNoObject)
 
 // ApplyPipelines creates or changes pipelines, all or none. The error is a *sql.Error or
 // wraps pipelines.ErrDefinition when a definition is wrong. The audit records of the

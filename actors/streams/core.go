@@ -98,7 +98,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 func (c *pipelinesCore) Check(cp *eventlog.Checkpoint) error {
 	c.skipped.load(cp)
 	if got, want := c.Barriers(), barriersOf(cp); !slices.Equal(got, want) {
-		return fmt.Errorf("the core has passed the barriers %v, the checkpoint lists %v", got, want)
+		return fmt.Errorf("recovery does not match the checkpoint: the processing rules changed at %v, but the checkpoint lists %v", got, want)
 	}
 	return c.Core.Check(pipelineClocks(cp))
 }

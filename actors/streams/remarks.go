@@ -85,7 +85,7 @@ func (rn *Runner) missingSource(ctx context.Context, d *pipelines.Definition) st
 		if _, err := rn.log.Topic(ctx, q.Source); !errors.Is(err, eventlog.ErrNoTopic) {
 			continue
 		}
-		text := fmt.Sprintf("there is no topic %s: the pipeline waits until somebody creates it", q.Source)
+		text := fmt.Sprintf("the topic %s does not exist, so the pipeline waits until the topic is created", q.Source)
 		names, err := rn.log.TopicNames(ctx)
 		if err != nil {
 			return text
@@ -100,8 +100,8 @@ func (rn *Runner) missingSource(ctx context.Context, d *pipelines.Definition) st
 
 // strayText is the warning about records whose key is not that of their group.
 func strayText(records, topic, key string) string {
-	return fmt.Sprintf("%s of topic %s have no key, or another one than their %s: a group can come out in several rows for one window; "+
-		"set the pipeline's key to none, or produce them with %s as the key", records, topic, key, key)
+	return fmt.Sprintf("%s of topic %s have no key, or a key that differs from their %s field, so one group can produce several rows per window; "+
+		"set key to none for this pipeline, or produce the records with %s as their key", records, topic, key, key)
 }
 
 // Remarks returns what a user should know about a pipeline beside its state: the warnings
@@ -131,10 +131,10 @@ func (s *Status) RecordRemarks() (list []string) {
 		list = append(list, strayText(plural(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key))
 	}
 	if untimed > 0 {
-		list = append(list, fmt.Sprintf("%s had no usable time and became dead letters: %s", plural(untimed, "record"), reason))
+		list = append(list, fmt.Sprintf("%s had no valid event time and went to the dead-letter topic: %s", plural(untimed, "record"), reason))
 	}
 	if others > 0 {
-		list = append(list, fmt.Sprintf("%s had another deviceId in the payload than the device that sent them: deviceId is the sender; for the payload's own write payload.deviceId beside it",
+		list = append(list, fmt.Sprintf("in %s, the deviceId in the payload differs from the device that sent the message; the column deviceId is the sender, so write payload.deviceId to read the payload field",
 			plural(others, "record")))
 	}
 	return list

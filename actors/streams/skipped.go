@@ -122,10 +122,10 @@ func (s *Status) skippedText() string {
 		parts = append(parts, plural(records, "record"))
 	}
 	if partials > 0 {
-		parts = append(parts, plural(partials, "partial result")+" (each with the records of one group, partition and time slice)")
+		parts = append(parts, plural(partials, "partial result")+" (each summarizes the records of one group in one partition for part of a window)")
 	}
 	if len(parts) == 0 {
 		return ""
 	}
-	return "skipped " + strings.Join(parts, " and ") + " while it was suspended: skipped input gives no rows and is not read again"
+	return "skipped " + strings.Join(parts, " and ") + " while the pipeline was suspended; skipped input produces no rows and is not read again"
 }

@@ -96,7 +96,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 			}
 		}
 		if err := s.readProgress(ctx); err != nil && ctx.Err() == nil {
-			rn.Group.Logger.Warn("read how far the partitions of a source have come", "topic", topic, "err", err)
+			rn.Group.Logger.Warn("cannot read the progress of the partitions of a pipeline source", "topic", topic, "err", err)
 		}
 		return nil
 	}
@@ -121,7 +121,7 @@ func (rn *Runner) begin(s *source) error {
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
 	if rn.stopped {
-		return fmt.Errorf("the node stops: %w", device.ErrUnavailable)
+		return fmt.Errorf("the node is shutting down: %w", device.ErrUnavailable)
 	}
 	rn.sources[s.topic] = s
 	for _, h := range s.hosts {
@@ -144,9 +144,9 @@ func (rn *Runner) sinkFailed(s *source, p int32, err *eventlog.SinkError) bool {
 	if !found {
 		return false
 	}
-	next := "apply the pipeline again when the topic takes rows"
+	next := "apply the pipeline again when the topic accepts records"
 	if err.Gone() {
-		next = "apply the pipeline again, which creates it"
+		next = "apply the pipeline again to create the topic"
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -52,7 +52,7 @@ type Start struct {
 func (rn *Runner) deviceLogEnds(ctx context.Context) ([]int64, error) {
 	ranges, err := rn.log.Offsets(ctx, rn.topics.DeviceLog)
 	if err != nil {
-		return nil, fmt.Errorf("find the end of the device log: %w", err)
+		return nil, fmt.Errorf("cannot find the end of the device log: %w", err)
 	}
 	ends := make([]int64, len(ranges))
 	for p := range ends {
@@ -178,7 +178,7 @@ func (rn *Runner) starts(ctx context.Context, s *Status, before *pipelines.Defin
 		start := Start{Source: topic}
 		switch {
 		case s.State == "waiting":
-			start.Kind, start.Text = StartUnknown, fmt.Sprintf("does not read %s yet: the pipeline is waiting", name)
+			start.Kind, start.Text = StartUnknown, fmt.Sprintf(`does not read %s yet, because the pipeline is waiting; "gemello pipeline list" shows the cause`, name)
 		case before != nil && rn.reads(before, topic):
 			start.Kind, start.Text = StartGoesOn, "continues at its current position in "+name
 		case topic == rn.topics.DeviceLog:
@@ -189,7 +189,7 @@ func (rn *Runner) starts(ctx context.Context, s *Status, before *pipelines.Defin
 			start.Kind, start.Text = rn.startInTopic(ctx, s, topic)
 		}
 		if unconfirmed[topic] && s.State != "waiting" {
-			start.Text += "; not all partitions have confirmed the change yet: wait until pipeline list shows running"
+			start.Text += `; some partitions have not confirmed the change yet, so wait until "gemello pipeline list" shows running`
 		}
 		list = append(list, start)
 	}
@@ -213,6 +213,6 @@ func (rn *Runner) startInTopic(ctx context.Context, s *Status, topic string) (ki
 	if ahead == 0 {
 		return StartOldest, "starts at the oldest record of topic " + topic
 	}
-	return StartPosition, fmt.Sprintf("starts at the position that earlier pipelines have reached in topic %s, %s after its oldest record; the records before are not read",
+	return StartPosition, fmt.Sprintf("starts at the position that earlier pipelines have reached in topic %s, %s after its oldest record; earlier records are not read",
 		topic, plural(ahead, "offset"))
 }

@@ -12,7 +12,7 @@ import (
 // ErrOwnTopic is wrapped by the error of a pipeline that writes a topic of the hub, or reads one
 // that is not meant for pipelines. Rows in the device log would come back as messages for ever,
 // and a copy of the hub's state would be open to every Kafka client.
-var ErrOwnTopic = errors.New("the topic is the hub's own")
+var ErrOwnTopic = errors.New("the topic is reserved for the hub")
 
 // ownTopicError adds ErrOwnTopic and pipelines.ErrDefinition to an error without changing its text.
 type ownTopicError struct{ error }
@@ -32,9 +32,9 @@ func (rn *Runner) refuseTopics(d *pipelines.Definition, queries []*sql.Query) er
 	err := pipelines.RefuseTopics(d, queries, func(topic string, output bool) (cause, expected string) {
 		switch {
 		case output && eventlog.OwnTopic(rn.Hub, topic):
-			return "is not allowed: only the hub writes this topic", "a topic of your own"
+			return "is not allowed, because only the hub writes to this topic", "a different topic name"
 		case !output && topic == rn.topics.DeviceLog:
-			return "is the device log", "FROM " + sql.DevicesSource + ", which reads its messages"
+			return "is the device log, which a query cannot read directly", "FROM " + sql.DevicesSource + ", which reads the device messages in that log"
 		}
 		return rn.unreadable(topic, output)
 	})
@@ -51,7 +51,7 @@ func (rn *Runner) unreadable(topic string, output bool) (cause, expected string)
 	case output:
 		return "", ""
 	case eventlog.ClosedTopic(rn.Hub, topic):
-		return "holds internal state of the hub and can't be read", sql.DevicesSource + " or a topic that gemello topic list shows"
+		return "holds internal state of the hub and cannot be read", sql.DevicesSource + ` or one of the topics that "gemello topic list" shows`
 	}
 	return pipelines.InvalidTopicName(topic, false)
 }

@@ -196,7 +196,7 @@ func (rn *Runner) findTopicsOf(p *prepared, topics eventlog.Topics) (missing []e
 	for _, q := range p.queries {
 		info, err := topics.Info(q.source)
 		if errors.Is(err, eventlog.ErrNoTopic) {
-			err = fmt.Errorf("source topic %q does not exist; create it, the pipeline starts by itself then: %w", q.source, errNoSource)
+			err = fmt.Errorf("the source topic %q does not exist; the pipeline starts automatically when the topic is created: %w", q.source, errNoSource)
 		} else if err == nil && info.Partitions != 1 {
 			err = p.several
 		}
@@ -237,7 +237,7 @@ func (rn *Runner) createResults(ctx context.Context, list []prepared, missing []
 		err := rn.log.EnsureTopics(ctx, s)
 		for i := range list {
 			if err != nil && list[i].err == nil && list[i].writes(s.Name, rn.Shuffle.Name) {
-				list[i].err = fmt.Errorf("create topic %q: %w", s.Name, err)
+				list[i].err = fmt.Errorf("cannot create the topic %q: %w", s.Name, err)
 			}
 		}
 	}

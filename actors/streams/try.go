@@ -35,7 +35,7 @@ const (
 var ErrTooMuch = fmt.Errorf("%w: too many records", device.ErrArgument)
 
 // errTrialTimeout is the cause of the end of a trial's context after tryTimeout.
-var errTrialTimeout = fmt.Errorf("%w: the trial did not end within %s; begin later, or use a longer hop", device.ErrArgument, tryTimeout)
+var errTrialTimeout = fmt.Errorf("%w: the dry run did not finish within %s; choose a later start time, or use a longer hop", device.ErrArgument, tryTimeout)
 
 // Tried is the result of Try.
 type Tried struct {
@@ -140,7 +140,7 @@ func (*budget) begin(windows.Tick, int32) {}
 
 func (b *budget) take(_ windows.Tick, size int) error {
 	if b.records, b.bytes = b.records-1, b.bytes-size; b.records < 0 || b.bytes < 0 {
-		return fmt.Errorf("%w: a trial takes %d, or %d MiB; begin later", ErrTooMuch, maxTried, maxTriedBytes>>20)
+		return fmt.Errorf("%w: a dry run reads at most %d records or %d MiB; choose a later start time", ErrTooMuch, maxTried, maxTriedBytes>>20)
 	}
 	return nil
 }

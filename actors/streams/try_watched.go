@@ -44,7 +44,7 @@ func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since 
 	case rn.watched <- struct{}{}:
 		defer func() { <-rn.watched }()
 	default:
-		return end, fmt.Errorf("%d trials run already, try again when one has ended: %w", maxWatched, device.ErrBusy)
+		return end, fmt.Errorf("%d dry runs are already in progress; retry when one has finished: %w", maxWatched, device.ErrBusy)
 	}
 	running, stop := context.WithTimeoutCause(ctx, tryTimeout, errTrialTimeout)
 	defer stop()

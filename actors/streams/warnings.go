@@ -22,7 +22,7 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []prepared) {
 			continue
 		}
 		for _, w := range list[i].warnings {
-			rn.Group.Logger.Warn("the query of a pipeline may not do what was intended", "pipeline", d.Name, "warning", w.String())
+			rn.Group.Logger.Warn("a pipeline may not do what you intended", "pipeline", d.Name, "warning", w.String())
 		}
 	}
 	rn.warned = logged

@@ -35,7 +35,7 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 	src := rn.sources[topic]
 	rn.mu.Unlock()
 	if src == nil {
-		return pipelines.Why{Pipeline: name, Text: fmt.Sprintf("Pipeline %q does not run: %s\n", name, s.Cause)}, nil
+		return pipelines.Why{Pipeline: name, Text: fmt.Sprintf("The pipeline %q is not running: %s\n", name, s.Cause)}, nil
 	}
 	first, last := 0, len(src.hosts)
 	if p, ok := homeOf(q, key, len(src.hosts)); ok {
@@ -50,11 +50,11 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 	for p := first; p < last; p++ {
 		r, err := askOwner[*explanation](ctx, rn, int32(p), &explain{Source: src.topic, Partition: int32(p), Pipeline: name, Key: key, WindowEnd: at})
 		if err != nil {
-			return pipelines.Why{Pipeline: name, Partition: int32(p), Text: fmt.Sprintf("Partition %d of %s does not answer: %v\n", p, topic, err)}, nil
+			return pipelines.Why{Pipeline: name, Partition: int32(p), Text: fmt.Sprintf("Partition %d of %s does not respond: %v\n", p, topic, err)}, nil
 		}
 		if r.State != "running" || r.Failed != "" {
 			return pipelines.Why{Pipeline: name, Partition: int32(p), Lag: r.Lag,
-				Text: fmt.Sprintf("Partition %d of %s is %s: %s\n", p, topic, r.State, cmp.Or(r.Cause, r.Failed, "ask again in some seconds"))}, nil
+				Text: fmt.Sprintf("Partition %d of %s is %s: %s\n", p, topic, r.State, cmp.Or(r.Cause, r.Failed, "retry in a few seconds"))}, nil
 		}
 		if r.Known && (found == nil || r.Least < least) {
 			found, least = &r.Why, r.Least
@@ -62,7 +62,7 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 		}
 	}
 	if found == nil {
-		return pipelines.Why{Pipeline: name, Text: "The pipeline starts.\n"}, nil
+		return pipelines.Why{Pipeline: name, Text: "The pipeline is starting. Retry in a few seconds.\n"}, nil
 	}
 	if q.Window != nil && len(q.Keys) == 0 {
 		key = windowKey

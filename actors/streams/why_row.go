@@ -30,7 +30,7 @@ func (rn *Runner) findRow(ctx context.Context, w *pipelines.Why, q *sql.Query, s
 	topic := q.Into
 	end := q.Column("System.Timestamp()", "System.WindowEnd()")
 	if end == "" {
-		w.Text += fmt.Sprintf("Rows of %s don't say which window they are of; select System.Timestamp() to see it.\n", topic)
+		w.Text += fmt.Sprintf("The row cannot be looked up, because the rows in %s do not contain the end of their window. Add System.Timestamp() to the SELECT list.\n", topic)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, findRowTimeout)
@@ -41,23 +41,23 @@ func (rn *Runner) findRow(ctx context.Context, w *pipelines.Why, q *sql.Query, s
 	}
 	switch {
 	case w.Row != nil:
-		text := "yes: "
+		text := "The window produced a row"
 		if w.Row.Records > 0 {
-			text += plural(w.Row.Records, "record") + ", "
+			text += " from " + plural(w.Row.Records, "record")
 		}
-		w.Text = fmt.Sprintf("%srow at %s[%d]@%d\n", text, topic, w.Row.Partition, w.Row.Offset) + w.Text
+		w.Text = fmt.Sprintf("%s: topic %s, partition %d, offset %d.\n", text, topic, w.Row.Partition, w.Row.Offset) + w.Text
 	case err != nil:
-		w.Text += fmt.Sprintf("Whether there is a row could not be seen in time: %v; look for it: gemello tail --from start -- %s\n", err, topic)
+		w.Text += fmt.Sprintf("The search for the row did not finish: %v. To look for the row yourself, run: gemello tail --from start -- %s\n", err, topic)
 	default:
-		why := "no record of it was in the window"
+		why := "the window had no matching record"
 		if q.Having != nil {
-			why += ", or HAVING refused its row"
+			why += ", or HAVING filtered the row out"
 		}
-		of := fmt.Sprintf(" of %q", key)
+		of := fmt.Sprintf(" with the key %q", key)
 		if len(q.Keys) == 0 {
 			of = ""
 		}
-		w.Text = fmt.Sprintf("no: %s[%d] has no row%s for this window: %s, or the row is as old as the topic lets records get\n", topic, part, of, why) + w.Text
+		w.Text = fmt.Sprintf("Partition %d of the topic %s has no row%s for this window. Either %s, or the topic's retention has deleted the row.\n", part, topic, of, why) + w.Text
 	}
 }
 

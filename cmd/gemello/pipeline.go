@@ -22,7 +22,7 @@ import (
 )
 
 func newPipelineCmd(a *app) *cobra.Command {
-	return commandGroup("pipeline", "Run, list and explain queries over streams",
+	return commandGroup("pipeline", "Create, inspect and test SQL pipelines",
 		newPipelineApplyCmd(a), newPipelineListCmd(a), newPipelineShowCmd(a), newPipelineTimeCmd(a), newPipelineDeleteCmd(a),
 		newPipelineExplainCmd(a), newPipelineWhyCmd(a), newPipelineTryCmd(a), newPipelineTestCmd(a), newPipelineCheckCmd(a))
 }
@@ -31,13 +31,16 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply (NAME [-f QUERY.sql | --query TEXT] | -f PIPELINES.yaml)",
 		Short: "Create or change pipelines",
-		Long: "Create or change one pipeline from SQL text, or all pipelines of a YAML file that has\n" +
-			"the form of the configuration's pipelines section. Without -f and --query, or with\n-f -, standard input is read.",
+		Long: "Create or change one pipeline from SQL text. Without NAME, create or change all pipelines\n" +
+			"in a YAML file, which has the same format as the pipelines section of the configuration file.\n" +
+			"Without -f and --query, or with -f -, the command reads standard input.\n\n" +
+			"Warnings go to standard error, for example when the query reads a field that no recent\n" +
+			"record has, or when time policies are set without TIMESTAMP BY.",
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	file := cmd.Flags().StringP("file", "f", "", "file of the query, or of pipelines as YAML")
-	query := cmd.Flags().String("query", "", "the query itself")
+	file := cmd.Flags().StringP("file", "f", "", "SQL file with the query, or YAML file with pipelines; - reads standard input")
+	query := cmd.Flags().String("query", "", "text of the query, instead of a file")
 	p := pipeline.Default()
 	settings := pipelineFlags(cmd, &p)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -94,7 +97,7 @@ func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.D
 		spec := api.SpecOf(&pipelines[0])
 		out := make([]json.RawMessage, 1)
 		if err := c.Call(ctx, "PUT", pipelinePath(spec.Name), nil, nil, &spec, &out[0]); err != nil {
-			return nil, fmt.Errorf("apply %s: %w", spec.Name, err)
+			return nil, fmt.Errorf("cannot apply the pipeline %s: %w", spec.Name, err)
 		}
 		return out, nil
 	}
@@ -106,7 +109,7 @@ func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.D
 	}
 	var out struct{ Pipelines []json.RawMessage }
 	if err := c.Call(ctx, "PUT", "/pipelines", nil, nil, &body, &out); err != nil {
-		return nil, fmt.Errorf("apply %d pipelines, none of which was changed: %w", len(pipelines), err)
+		return nil, fmt.Errorf("cannot apply the %d pipelines, so none was changed: %w", len(pipelines), err)
 	}
 	return out.Pipelines, nil
 }
@@ -136,12 +139,12 @@ func (f *adminFlags) readPipelines(cmd *cobra.Command, args []string, file, quer
 				return nil, &config.Error{Origin: "--" + name, Key: name, Value: text, Allowed: allowed}
 			}
 			if len(args) == 0 {
-				return nil, config.Usagef("pipeline %s: --%s needs NAME; in a YAML file each pipeline has its own", cmd.Name(), name)
+				return nil, config.Usagef("pipeline %s: --%s requires a pipeline NAME; with a YAML file, put the setting in the file", cmd.Name(), name)
 			}
 		}
 	}
 	if query != "" && (file != "" || len(args) == 0) {
-		return nil, config.Usagef("pipeline %s: --query needs NAME and excludes -f", cmd.Name())
+		return nil, config.Usagef("pipeline %s: --query requires a pipeline NAME and cannot be combined with -f", cmd.Name())
 	}
 	if err := typed("pipeline "+cmd.Name()+": --query", query); err != nil {
 		return nil, err
@@ -154,7 +157,7 @@ func (f *adminFlags) readPipelines(cmd *cobra.Command, args []string, file, quer
 		}
 		var err error
 		if file, text, err = f.app.readText(cmp.Or(file, "-"), comments); err != nil {
-			return nil, config.Usagef("pipeline %s: -f: %v; name a readable file", cmd.Name(), err)
+			return nil, config.Usagef("pipeline %s: cannot read the file given with -f: %v", cmd.Name(), err)
 		}
 	}
 	if len(args) == 1 {
@@ -179,7 +182,7 @@ func parsePipelines(file string, text []byte) ([]pipeline.Definition, error) {
 		return nil, err
 	}
 	if root == nil {
-		return nil, config.Usagef("%s: no pipelines in it", file)
+		return nil, config.Usagef("%s contains no pipelines; to apply a single SQL query, give the pipeline a NAME", file)
 	}
 	c := &config.Config{Origin: make(map[string]string)}
 	var document struct {
@@ -198,7 +201,7 @@ func parsePipelines(file string, text []byte) ([]pipeline.Definition, error) {
 		return nil, err
 	}
 	if c.Pipelines = document.Pipelines; len(c.Pipelines) == 0 {
-		return nil, config.Usagef("%s: no pipelines in it", file)
+		return nil, config.Usagef("%s contains no pipelines; to apply a single SQL query, give the pipeline a NAME", file)
 	}
 	return c.Pipelines, c.ValidatePipelines()
 }
@@ -221,7 +224,7 @@ func isPipeline(n *yaml.Node) bool {
 }
 
 func newPipelineListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List pipelines and where they stand", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List pipelines with their state, lag and watermark", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -237,7 +240,7 @@ func newPipelineListCmd(a *app) *cobra.Command {
 			for _, raw := range out.Pipelines {
 				var p api.Pipeline
 				if err := json.Unmarshal(raw, &p); err != nil {
-					return fmt.Errorf("read pipelines: %w", err)
+					return fmt.Errorf("cannot decode the pipelines in the node's response: %w", err)
 				}
 				lag, watermark := pipelineProgress(&p)
 				w.printf("%s\t%s\t%s\t%s\t%d\t%s\t%s\n", p.Name, p.State, p.Source, strings.Join(p.Into, ","), lag, watermark, config.OneLine(pipelineNotes(&p)))
@@ -274,7 +277,7 @@ func pipelineProgress(p *api.Pipeline) (lag int64, watermark string) {
 }
 
 func newPipelineDeleteCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete NAME", Short: "Stop a pipeline and forget its state; its result topics stay", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete a pipeline and its open windows, but keep its result topics", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.deleteNamed(cmd, pipelinePath(args[0]), args[0])

@@ -19,21 +19,22 @@ import (
 func newPipelineTestCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test CASE.yaml|DIRECTORY...",
-		Short: "Run queries over files and compare their rows, without a node",
-		Long: "Run queries over records of files and compare the rows with those expected. No node is\n" +
-			"needed, and nothing is written but what --update and --junit say.\n\n" +
-			"The least case:\n\n" +
+		Short: "Test queries against input files and expected rows, without a node",
+		Long: "Run queries over records from files, and compare the results with the expected rows. The\n" +
+			"command needs no running node, and writes files only with --update or --junit.\n\n" +
+			"A minimal test case:\n\n" +
 			"    query: alarms.asaql\n" +
 			"    inputs: {telemetry: in.jsonl}\n" +
 			"    expect: {alarms: out.jsonl}\n\n" +
-			"Of a directory all files called case.yaml, NAME.case.yaml and testConfig.json are run.\n" +
-			"The exit code is 0 when all rows are as expected, 1 when some differ, and 2 when a case\ncan't run, for example because a record of its input can't be read.",
+			"For a DIRECTORY, the command runs all files in it and in its subdirectories that are named\n" +
+			"case.yaml, NAME.case.yaml or testConfig.json.\n\n" +
+			"The exit code is 0 if all rows are as expected, 1 if some rows differ, and 2 if a test case\ncannot run, for example because an input record is unreadable.",
 		Args: cobra.MinimumNArgs(1),
 	}
 	fs := cmd.Flags()
-	update := fs.Bool("update", false, "write the rows to the files of those expected, where they differ")
-	junit := fs.String("junit", "", "also write the outcome to this file, as JUnit XML")
-	allowRefused := fs.Bool("allow-refused", false, "only count unreadable records, instead of ending with exit code 2")
+	update := fs.Bool("update", false, "overwrite the files of expected rows with the actual rows where they differ")
+	junit := fs.String("junit", "", "also write the results to this file as JUnit XML")
+	allowRefused := fs.Bool("allow-refused", false, "count unreadable input records instead of failing with exit code 2")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		// The process ends before most of its garbage is worth collecting.
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
@@ -121,13 +122,13 @@ func (t *caseRun) end() error {
 		parts = append(parts, fmt.Sprintf("%d differ", t.differ))
 	}
 	if t.stopped > 0 {
-		parts = append(parts, fmt.Sprintf("%d can't run", t.stopped))
+		parts = append(parts, fmt.Sprintf("%d cannot run", t.stopped))
 	}
 	switch {
 	case t.refused == 1:
-		parts = append(parts, "1 record refused")
+		parts = append(parts, "1 record rejected")
 	case t.refused > 1:
-		parts = append(parts, fmt.Sprintf("%d records refused", t.refused))
+		parts = append(parts, fmt.Sprintf("%d records rejected", t.refused))
 	}
 	text := strings.Join(parts, ", ")
 	switch {

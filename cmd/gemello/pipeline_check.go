@@ -25,14 +25,14 @@ type checkedScript struct {
 func newPipelineCheckCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check FILE...",
-		Short: "Say of queries whether they run, and what hinders those that don't",
-		Long: "Say of each file with a query whether a hub runs it, with line and column of everything\n" +
-			"that hinders it, and warn about what runs but is probably not meant.\n" +
-			"No node is needed. - is standard input. The exit code is 0 when all run,\n" +
-			"1 when one does not, and 2 when a file can't be read.",
+		Short: "Check query files for errors, without a node",
+		Long: "Check the query in each FILE, and print every error and warning with its line and column.\n" +
+			"The command needs no running node. The file name - reads standard input.\n\n" +
+			"The exit code is 0 if all queries are valid, 1 if a query has an error, and 2 if a file\n" +
+			"cannot be read.",
 		Args: cobra.MinimumNArgs(1),
 	}
-	asJSON := cmd.Flags().Bool("json", false, "print one JSON document")
+	asJSON := cmd.Flags().Bool("json", false, "print the result as one JSON document")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		var checked []checkedScript
 		run, unread := 0, error(nil)
@@ -56,11 +56,11 @@ func newPipelineCheckCmd(a *app) *cobra.Command {
 		case unread != nil:
 			return unread
 		case run < len(checked):
-			return fmt.Errorf("pipeline check: %d of %d run", run, len(checked))
+			return fmt.Errorf("pipeline check: %d of %d valid", run, len(checked))
 		case *asJSON:
 			return nil
 		}
-		_, err := fmt.Fprintf(a.stdout, "%d of %d run\n", run, len(checked))
+		_, err := fmt.Fprintf(a.stdout, "%d of %d valid\n", run, len(checked))
 		return err
 	}
 	return cmd

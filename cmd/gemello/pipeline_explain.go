@@ -15,7 +15,7 @@ import (
 )
 
 func newPipelineExplainCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "explain NAME", Short: "Say how a pipeline is computed and where it stands", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "explain NAME", Short: "Show the query plan of a pipeline and its progress per partition", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.printExplanation(cmd, pipelinePath(args[0])+"/explain", nil)
@@ -26,19 +26,19 @@ func newPipelineExplainCmd(a *app) *cobra.Command {
 func newPipelineWhyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why NAME --key KEY --end TIME",
-		Short: "Say how a result row came about, or why there is none yet",
+		Short: "Explain why a window has or has not produced a row",
 		Args:  cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	key := cmd.Flags().String("key", "", "the row's group key, such as a device id")
-	end := cmd.Flags().String("end", "", "the window's end, such as 2026-01-02T03:04:05Z")
+	key := cmd.Flags().String("key", "", "group key of the row, such as a device ID")
+	end := cmd.Flags().String("end", "", "end of the window, such as 2026-01-02T03:04:05Z")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *end == "" {
-			return config.Usagef("pipeline why: --end is needed, and --key unless the query groups by the window alone: they name one row of the results")
+			return config.Usagef("pipeline why: --end is required; also set --key, unless the query groups only by the window")
 		}
 		t, err := time.Parse(time.RFC3339Nano, *end)
 		if err != nil {
-			return config.Usagef("pipeline why: --end: %s is not allowed; allowed: a UTC time such as 2026-01-02T03:04:05Z", config.QuoteValue(*end))
+			return config.Usagef("pipeline why: --end: invalid value %s; expected a UTC time such as 2026-01-02T03:04:05Z", config.QuoteValue(*end))
 		}
 		q := url.Values{"key": {*key}, "end": {t.UTC().Format(time.RFC3339Nano)}}
 		return f.printExplanation(cmd, pipelinePath(args[0])+"/why", q)
@@ -58,7 +58,7 @@ func (f *adminFlags) printExplanation(cmd *cobra.Command, path string, q url.Val
 		}
 		var out struct{ Text string }
 		if err := json.Unmarshal(raw, &out); err != nil {
-			return fmt.Errorf("read explanation: %w", err)
+			return fmt.Errorf("cannot decode the explanation in the node's response: %w", err)
 		}
 		_, err := fmt.Fprintln(f.app.stdout, printable.Lines(strings.TrimRight(out.Text, "\n")))
 		return err

@@ -17,7 +17,7 @@ import (
 )
 
 func newPipelineShowCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "show NAME", Short: "Print a pipeline with its query and where it stands", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "show NAME", Short: "Show the query, settings and state of a pipeline", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -30,7 +30,7 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 			}
 			var p api.Pipeline
 			if err := json.Unmarshal(raw, &p); err != nil {
-				return fmt.Errorf("read pipeline: %w", err)
+				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 			}
 			lag, watermark := pipelineProgress(&p)
 			w := newTable(a.stdout)
@@ -55,9 +55,9 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 
 func newPipelineTimeCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "time NAME", Short: "Print how far a pipeline has come in event time, and what its windows hold",
-		Long: "Print the clocks of a pipeline's partitions and its windows: the newest closed ones with the rows\n" +
-			"that they gave, and the open ones with what they hold so far.",
+		Use: "time NAME", Short: "Show the watermarks and windows of a pipeline",
+		Long: "Show the watermark and the newest event time of each partition of a pipeline. Then list the\n" +
+			"recently closed windows with their row counts, and the open windows with their record counts.",
 		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
@@ -72,7 +72,7 @@ func newPipelineTimeCmd(a *app) *cobra.Command {
 			}
 			var t api.PipelineTime
 			if err := json.Unmarshal(raw, &t); err != nil {
-				return fmt.Errorf("read time: %w", err)
+				return fmt.Errorf("cannot decode the watermarks in the node's response: %w", err)
 			}
 			return a.printTime(&t)
 		})

@@ -21,16 +21,16 @@ import (
 func newPipelineTryCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "try (-f QUERY.sql | --query TEXT)",
-		Short: "Print the rows that a query would have given; nothing is changed",
-		Long: "Run a query over the records that its topics have got lately, and print its rows. Nothing is\n" +
-			"written and no pipeline is made. Windows that are still open give no rows.",
+		Short: "Dry-run a query over recent records and print its rows",
+		Long: "Run a query over the recent records of its sources, and print the result rows. The command\n" +
+			"writes nothing and creates no pipeline. Windows that are still open produce no rows.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
-	file := cmd.Flags().StringP("file", "f", "", "file of the query; - is standard input")
-	query := cmd.Flags().String("query", "", "the query itself")
-	from := cmd.Flags().String("from", "-1h", "since when: -1h, -90s, or a time such as 2026-01-02T03:04:05Z")
-	limit := cmd.Flags().Int("limit", 100, "rows to print of each output")
+	file := cmd.Flags().StringP("file", "f", "", "SQL file with the query; - reads standard input")
+	query := cmd.Flags().String("query", "", "text of the query, instead of a file")
+	from := cmd.Flags().String("from", "-1h", "read the records since this time: -1h, -90s, or a time such as 2026-01-02T03:04:05Z")
+	limit := cmd.Flags().Int("limit", 100, "maximum number of rows to print per output")
 	p := pipeline.Default()
 	settings := pipelineFlags(cmd, &p)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -47,7 +47,7 @@ func newPipelineTryCmd(a *app) *cobra.Command {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
 			if err := c.Call(ctx, "POST", pipelinePath(spec.Name)+"/try", q, nil, &spec, &raw); err != nil {
-				return fmt.Errorf("try: %w", err)
+				return fmt.Errorf("cannot try the query: %w", err)
 			}
 			var t api.Trial
 			if err := json.Unmarshal(raw, &t); err != nil {
@@ -77,7 +77,7 @@ func sinceTime(text string, now time.Time) (time.Time, error) {
 	if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
 		return t, nil
 	}
-	return time.Time{}, config.Usagef("pipeline try: --from: %s is not allowed; allowed: -1h, -90s, or a UTC time such as 2026-01-02T03:04:05Z", config.QuoteValue(text))
+	return time.Time{}, config.Usagef("pipeline try: --from: invalid value %s; expected -1h, -90s, or a UTC time such as 2026-01-02T03:04:05Z", config.QuoteValue(text))
 }
 
 // printTrial prints rows as they would be on their topics, and beside them what is in none.
@@ -92,10 +92,10 @@ func (a *app) printTrial(t *api.Trial) error {
 			}
 		}
 		if o.More > 0 {
-			fmt.Fprintf(a.stderr, "%d more rows of %s; see them with --limit\n", o.More, printable.Text(o.Topic))
+			fmt.Fprintf(a.stderr, "the output %[2]s has %[1]d more rows; raise --limit to see them\n", o.More, printable.Text(o.Topic))
 		}
 		if len(o.Rows) == 0 {
-			fmt.Fprintf(a.stderr, "no rows of %s\n", printable.Text(o.Topic))
+			fmt.Fprintf(a.stderr, "the output %s has no rows\n", printable.Text(o.Topic))
 		}
 	}
 	for _, list := range [][]api.Refusal{t.Refused, t.Late} {
@@ -104,7 +104,7 @@ func (a *app) printTrial(t *api.Trial) error {
 				fmt.Fprintf(a.stderr, "… and %d more\n", len(list)-i)
 				break
 			}
-			fmt.Fprintf(a.stderr, "not in any row: record of %s, %s\n", printable.Text(r.Key), printable.Text(cmp.Or(r.Detail, r.Reason)))
+			fmt.Fprintf(a.stderr, "a record with the key \"%s\" was rejected: %s\n", printable.Text(r.Key), printable.Text(cmp.Or(r.Detail, r.Reason)))
 		}
 	}
 	return nil

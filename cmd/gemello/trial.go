@@ -24,11 +24,11 @@ type trial struct {
 }
 
 func (t *trial) add(fs *pflag.FlagSet) {
-	fs.StringVar(&t.fault, "break", "", "plant a fault")
-	fs.Int64Var(&t.flushRecords, "flush-records", 0, "records between flushes of a core; 0: the default")
+	fs.StringVar(&t.fault, "break", "", "inject this fault, to check that gemello verify detects it")
+	fs.Int64Var(&t.flushRecords, "flush-records", 0, "number of records between two flushes of a partition's state; 0 uses the default")
 	t.clock.add(fs)
-	fs.StringVar(&t.disk, "disk-set-by", "", "file with the number of bytes that are free on the disk from then on; followed while the process runs")
-	fs.StringVar(&t.cuts, "net-cut-by", "", "file with lines such as \"to HOST:PORT\", \"from HOST:PORT\" or \"to log\", which name what can't be reached; followed while the process runs")
+	fs.StringVar(&t.disk, "disk-set-by", "", "file that sets the simulated free disk space in bytes; changes apply while the process runs")
+	fs.StringVar(&t.cuts, "net-cut-by", "", "file with lines such as \"to HOST:PORT\", \"from HOST:PORT\" or \"to log\", which name the connections to block; changes apply while the process runs")
 	for _, name := range []string{"break", "flush-records", "disk-set-by", "net-cut-by"} {
 		_ = fs.MarkHidden(name) // it was added above
 	}
@@ -36,7 +36,7 @@ func (t *trial) add(fs *pflag.FlagSet) {
 
 func (t *trial) check(hub string) error {
 	if (*t != trial{}) && !strings.HasPrefix(hub, sim.HubPrefix) {
-		return config.Usagef("--break, --flush-records, --clock-set-by, --disk-set-by, --net-cut-by: only for hubs that gemello verify makes, whose names begin with %q", sim.HubPrefix)
+		return config.Usagef("--break, --flush-records, --clock-set-by, --disk-set-by and --net-cut-by are allowed only for the test hubs that gemello verify creates, whose names start with %q", sim.HubPrefix)
 	}
 	if _, err := parseFault(t.fault); err != nil {
 		return config.Usagef("--break: %v", err)
@@ -61,7 +61,7 @@ func (t *trial) network(ctx context.Context) (*cutnet.Net, error) {
 type trialClock struct{ file string }
 
 func (t *trialClock) add(fs *pflag.FlagSet) {
-	fs.StringVar(&t.file, "clock-set-by", "", "file with a duration by which the clock is set, such as 8h or -90s; followed while the process runs")
+	fs.StringVar(&t.file, "clock-set-by", "", "file with an offset for the clock of the process, such as 8h or -90s; changes apply while the process runs")
 	_ = fs.MarkHidden("clock-set-by") // it was added above
 }
 

@@ -98,28 +98,28 @@ func (c *Case) String() string {
 }
 
 // errNothing is a case that would hold whatever the query does.
-var errNothing = errors.New("it expects nothing; name the rows of an output under expect, for none an empty file")
+var errNothing = errors.New("the test case has no expected output; list the expected rows under expect, or name an empty file if you expect no rows")
 
 // prepare reads the query and finds what keeps a case from running before any record is read.
 func (c *Case) prepare() error {
 	if c.QueryFile != "" {
 		text, err := textfile.Text(c.QueryFile, textfile.SQLComments)
 		if err != nil {
-			return fmt.Errorf("query: %w", err)
+			return fmt.Errorf("cannot read the query file: %w", err)
 		}
 		c.Definition.Query = strings.TrimRight(string(text), " \t\n")
 	}
 	bound := map[string]string{}
 	for i := range c.Inputs {
 		if in := &c.Inputs[i]; in.From != "" && in.Name == "" {
-			return fmt.Errorf("inputs: from: %s needs the name that the query has for it", in.From)
+			return fmt.Errorf(`inputs: "from: %s" must be listed under the input name that the query uses`, in.From)
 		} else if in.From != "" {
 			bound[in.Name] = in.From
 		}
 	}
 	c.Definition.Inputs = pipeline.NamesOf(bound)
 	if c.Definition.Query == "" {
-		return errors.New("it has no query")
+		return errors.New("the test case has no query; set query to a file name or to SQL text")
 	}
 	if len(c.Expect) == 0 && !c.RunOnly {
 		return errNothing
@@ -131,7 +131,7 @@ func (c *Case) prepare() error {
 		return wrong
 	}
 	if c.Partitions < 0 || c.Partitions > maxPartitions {
-		return fmt.Errorf("partitions: %d is not allowed; allowed: 1 to %d", c.Partitions, maxPartitions)
+		return fmt.Errorf("partitions: invalid value %d; expected 1 to %d", c.Partitions, maxPartitions)
 	}
 	return nil
 }

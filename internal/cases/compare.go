@@ -111,7 +111,7 @@ func compact(rows []row) error {
 	for i := range rows {
 		r, from := &rows[i], b.Len()
 		if err := json.Compact(&b, r.text); err != nil {
-			return fmt.Errorf("row %d: %.80q is not JSON: %w", r.number, r.text, err)
+			return fmt.Errorf("row %d: %.80q is not valid JSON: %w", r.number, r.text, err)
 		}
 		if b.Bytes()[from] != '{' {
 			return fmt.Errorf("row %d: %.80q is not a JSON object", r.number, r.text)

@@ -53,7 +53,7 @@ func (o *oddRows) observe(r *csvRow) error {
 func (o *oddRows) end() error {
 	switch {
 	case o.marked > 0 && o.marked < o.rows:
-		return errorInLine(o.firstMarked, "the row begins with #; remove it if it is a comment, or put its first value in quotation marks")
+		return errorInLine(o.firstMarked, "the row starts with #; remove it if it is a comment, or put its first value in quotation marks")
 	case o.totals == 1 && o.lastTotal > 0 && o.rows > 1:
 		return errorInLine(o.lastTotal, "the row looks like a total; remove it, or put its first value in quotation marks if it is a record")
 	}

@@ -92,7 +92,7 @@ func (s *csvScanner) cell() (cell, error) {
 	}
 	value, rest := s.text[1:end-1], strings.TrimLeft(s.text[end:], s.blanks)
 	if rest != "" && rest[0] != '\n' && !strings.HasPrefix(rest, s.delimiter) {
-		return cell{}, errorInLine(s.line, "text follows the closing quotation mark of %.40q; write a quotation mark inside a value twice", value)
+		return cell{}, errorInLine(s.line, "unexpected text after the closing quotation mark of %.40q; double each quotation mark inside a value", value)
 	}
 	s.text, s.line = rest, s.line+strings.Count(value, "\n")
 	return cell{strings.ReplaceAll(value, `""`, `"`), true}, nil

@@ -97,7 +97,7 @@ func findTable(text string, line int, o csvOptions) (*table, error) {
 	}
 	switch {
 	case len(found) > 1:
-		return nil, errorInLine(found[0].header.line, "both %q and %q could be the delimiter; name it with delimiter in the case, or with a first line such as sep=;",
+		return nil, errorInLine(found[0].header.line, "both %q and %q could be the delimiter; set delimiter in the test case, or add a first line such as sep=;",
 			found[0].delimiter, found[1].delimiter)
 	case len(found) == 1 && len(found[0].header.cells) >= widest:
 		return found[0], nil
@@ -146,7 +146,7 @@ func (t *table) checkSingleColumn() error {
 		}
 		if rows > 0 && like == rows {
 			return errorInLine(t.header.line, "the header %.60q is one column, but the rows seem to have several with %q between them; "+
-				"remove any title above the header, name the delimiter in the case, or put the name in quotation marks if it is one column", name, d)
+				"remove any title above the header, set delimiter in the test case, or put the name in quotation marks if it is one column", name, d)
 		}
 	}
 	return nil
@@ -165,14 +165,14 @@ func checkTable(text string, line int, delimiter rune) (*table, error) {
 	for i := range t.columns {
 		name := strings.TrimSpace(t.header.cells[i].text)
 		if seen[name] {
-			return t, errorInLine(t.header.line, "column %d is called %q: each needs a name of its own", i+1, name)
+			return t, errorInLine(t.header.line, "column %d repeats the name %q; each column needs a unique name", i+1, name)
 		}
 		if name != "" {
 			seen[name], t.columns[i].member = true, append(quoted(name), ':')
 		}
 	}
 	if len(seen) == 0 {
-		return t, errorInLine(t.header.line, "the header has no names")
+		return t, errorInLine(t.header.line, "the header has no column names")
 	}
 	odd := oddRows{header: &t.header, width: len(t.columns)}
 	err := t.eachRow(func(r *csvRow) error {
@@ -234,7 +234,7 @@ func (t *table) fits(r *csvRow) error {
 	}
 	for i := range t.columns {
 		if t.columns[i].member == nil && r.cells[i].text != "" {
-			return errorInLine(t.header.line, "column %d has no name, but a value in line %d; each column needs a name of its own", i+1, r.line)
+			return errorInLine(t.header.line, "column %d has no name, but has a value in line %d; add a name to the header", i+1, r.line)
 		}
 	}
 	return nil

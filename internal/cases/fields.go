@@ -27,7 +27,7 @@ type fields struct {
 func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 	f := &fields{device: in.Device, needs: s.Devices && in.Device == "", arrives: in.ArrivalBy != ""}
 	if in.Device != "" && !s.Devices {
-		return nil, fmt.Errorf("device is for the source %s: the records of a topic have no sender", sql.DevicesSource)
+		return nil, fmt.Errorf("the key device applies only to the source %s, because the records of a topic have no sender; remove the key", sql.DevicesSource)
 	}
 	keyed := f.needs || !s.Devices && c.Partitions > 1 && c.Definition.Key != sql.NoKey
 	if !keyed && !f.arrives {
@@ -46,7 +46,7 @@ func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 	if err != nil {
 		if f.arrives {
 			// The place is one of a text that nobody has written.
-			return nil, fmt.Errorf("arrival_by: %q is no expression of a time: %s", in.ArrivalBy, Findings(err)[0].Message)
+			return nil, fmt.Errorf("arrival_by: %q is not a valid time expression: %s", in.ArrivalBy, Findings(err)[0].Message)
 		}
 		return nil, fmt.Errorf("key %q: %w", key, err)
 	}
@@ -80,7 +80,7 @@ func (f *fields) fill(r *trial.Record) error {
 		r.Key = fmt.Append(nil, key.Bigint())
 	}
 	if f.needs && len(r.Key) == 0 {
-		return errors.New("it has no deviceId; name the sender of all records with device")
+		return errors.New("the record has no deviceId; add that field, or set device in the test case to name the sender of all records")
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func Findings(err error) (all []Finding) {
 		}
 		text := at.Msg
 		if at.Expected != "" {
-			text += ", expected " + at.Expected
+			text += "; expected " + at.Expected
 		}
 		all = append(all, Finding{at.Line, at.Column, text})
 	}

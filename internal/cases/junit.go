@@ -66,9 +66,9 @@ func (r *Report) Add(o *Outcome, took time.Duration) error {
 		}
 	}
 	if o.Err != nil {
-		t.Error = &problem{Message: "the case can't run", Text: text.String()}
+		t.Error = &problem{Message: "the test case cannot run", Text: text.String()}
 	} else if !o.Passed() {
-		t.Failure = &problem{Message: "the rows are not those expected", Text: text.String()}
+		t.Failure = &problem{Message: "the rows differ from the expected rows", Text: text.String()}
 	} else {
 		t.Output = text.String()
 	}

@@ -29,12 +29,12 @@ func Find(path string) ([]string, error) {
 			return err
 		}
 		if files = append(files, name); len(files) > maxFiles {
-			return fmt.Errorf("%s has more than %d files of cases", path, maxFiles)
+			return fmt.Errorf("the directory %s has more than %d test case files", path, maxFiles)
 		}
 		return nil
 	})
 	if err == nil && len(files) == 0 {
-		err = fmt.Errorf("%s: no cases in it; their files are called case.yaml, NAME.case.yaml or testConfig.json", path)
+		err = fmt.Errorf("%s: the directory has no test cases; expected files named case.yaml, NAME.case.yaml or testConfig.json", path)
 	}
 	return files, err
 }

@@ -26,7 +26,7 @@ func (o *Outcome) Print(w io.Writer) error {
 	var b bytes.Buffer
 	switch {
 	case o.Err != nil:
-		fmt.Fprintf(&b, "can't run: %s\n", o.Case)
+		fmt.Fprintf(&b, "cannot run: %s\n", o.Case)
 		for _, line := range o.reasons() {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
@@ -36,10 +36,10 @@ func (o *Outcome) Print(w io.Writer) error {
 			o.difference(&b, &o.Differences[i])
 		}
 		if want := o.Case.Refused; want != nil && *want != o.Refused() {
-			fmt.Fprintf(&b, "  %s refused, expected %d\n", count(o.Refused(), "record"), *want)
+			fmt.Fprintf(&b, "  %s rejected, expected %d\n", count(o.Refused(), "record"), *want)
 		}
-		o.putAside(&b, "refused", o.Result.Refused)
-		o.putAside(&b, "put aside by a policy", o.Result.Late)
+		o.putAside(&b, "rejected", o.Result.Refused)
+		o.putAside(&b, "sent to the late topic by a time policy", o.Result.Late)
 	default:
 		for _, file := range o.Updated {
 			fmt.Fprintf(&b, "written: %s\n", file)
@@ -50,11 +50,11 @@ func (o *Outcome) Print(w io.Writer) error {
 			}
 		}
 		if o.Case.RunOnly {
-			fmt.Fprintf(&b, "ran, but expects no output: %s\n", o.Case)
+			fmt.Fprintf(&b, "ran, but has no expected output to compare: %s\n", o.Case)
 		}
 		if n := o.Refused(); n > 0 && o.Case.Refused == nil {
-			fmt.Fprintf(&b, "passed with %s refused: %s\n", count(n, "record"), o.Case)
-			o.putAside(&b, "refused", o.Result.Refused)
+			fmt.Fprintf(&b, "passed with %s rejected: %s\n", count(n, "record"), o.Case)
+			o.putAside(&b, "rejected", o.Result.Refused)
 		}
 	}
 	_, err := io.WriteString(w, printable.Lines(b.String()))
@@ -79,7 +79,7 @@ func (o *Outcome) reasons() []string {
 
 func (o *Outcome) difference(b *bytes.Buffer, d *Difference) {
 	if d.Misplaced > 0 {
-		fmt.Fprintf(b, "  %s: the rows are there in another order, from row %d on\n", d.Output, d.Misplaced)
+		fmt.Fprintf(b, "  %s: the rows are correct but in a different order, starting at row %d\n", d.Output, d.Misplaced)
 		fmt.Fprintf(b, "    - %s\n    + %s\n", shown(d.Pair.Want), shown(d.Pair.Got))
 		return
 	}
@@ -128,7 +128,7 @@ func columnsText(columns []Column) string {
 		case c.Got == nil:
 			parts[i] = fmt.Sprintf("%s is missing, expected %s", c.Name, shown(c.Want))
 		case c.Want == nil:
-			parts[i] = fmt.Sprintf("%s is %s, expected none", c.Name, shown(c.Got))
+			parts[i] = fmt.Sprintf("%s is %s, but the expected row has no such column", c.Name, shown(c.Got))
 		default:
 			parts[i] = fmt.Sprintf("%s is %s, expected %s", c.Name, shown(c.Got), shown(c.Want))
 		}

@@ -132,7 +132,7 @@ func readFile(name string) ([]byte, error) {
 		return nil, err
 	}
 	if b.Len() > maxFile {
-		return nil, fmt.Errorf("%s is larger than %dMiB", name, maxFile>>20)
+		return nil, fmt.Errorf("the file %s is larger than the limit of %d MiB", name, maxFile>>20)
 	}
 	text, err := textfile.Decode(b.Bytes(), nil)
 	if err != nil {

@@ -63,15 +63,15 @@ func (c *jsonCursor) broken(end int) error {
 	value := bytes.TrimRight(c.text[c.at:end], " \t\r\n")
 	wrong, ok := errors.AsType[*textfile.JSONError](textfile.CheckJSON(value))
 	if !ok {
-		return errorInLine(c.line, "not JSON")
+		return errorInLine(c.line, "invalid JSON")
 	}
 	within := ""
 	if wrong.Line == 1 {
 		wrong.Column += utf8.RuneCount(c.text[bytes.LastIndexByte(c.text[:c.at], '\n')+1 : c.at])
 	} else if value[0] == '{' {
-		within = fmt.Sprintf(", in the record that begins in line %d", c.line)
+		within = fmt.Sprintf(", in the record that starts in line %d", c.line)
 	}
-	return errorInLine(c.line+wrong.Line-1, "not JSON at column %d%s: %s", wrong.Column, within, wrong.Cause)
+	return errorInLine(c.line+wrong.Line-1, "invalid JSON at column %d%s: %s", wrong.Column, within, wrong.Cause)
 }
 
 // splitJSON finds the records of a text: the items of one array, or values one after the other,

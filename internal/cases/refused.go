@@ -83,16 +83,16 @@ func (o *Outcome) checkRead(update bool) error {
 
 // lacksTime reports whether TIMESTAMP BY gave NULL without any other error.
 func lacksTime(r *trial.Refusal) bool {
-	return !strings.Contains(r.Detail, "\n") && strings.HasSuffix(r.Detail, "TIMESTAMP BY gives NULL")
+	return !strings.Contains(r.Detail, "\n") && strings.HasSuffix(r.Detail, "the value of TIMESTAMP BY is NULL or missing")
 }
 
 func (o *Outcome) unread(r *trial.Refusal) error {
 	n, cause := o.Refused(), shown([]byte(r.Detail))
-	if strings.HasSuffix(cause, "gives no datetime") {
-		cause += "; write times as in ISO 8601, such as 2024-03-04T10:00:01Z"
+	if strings.HasSuffix(cause, "TIMESTAMP BY is not a datetime") {
+		cause += "; write times in ISO 8601 format, such as 2024-03-04T10:00:01Z"
 	}
 	return errors.Join(
 		fmt.Errorf("input %s: %s: %s: %s", r.Source, o.place(r), r.Reason, cause),
-		fmt.Errorf("%s refused; correct the input, or if that is what the case tests, write refused: %d in it or use --allow-refused", count(n, "record"), n),
+		fmt.Errorf(`%s rejected; fix the input, or, if the rejection is intended, add "refused: %d" to the test case or use --allow-refused`, count(n, "record"), n),
 	)
 }

@@ -84,17 +84,17 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 		in := c.Inputs[i]
 		if in.Name == "" {
 			if len(sources) != 1 || len(c.Inputs) != 1 {
-				return nil, fmt.Errorf("inputs: name the records of each of %s", names(sources))
+				return nil, fmt.Errorf("inputs: list the records under the name of each source that the query reads: %s", names(sources))
 			}
 			in.Name = sources[0].Name
 		}
 		in.Name = cmp.Or(in.From, in.Name)
 		at := slices.IndexFunc(sources, func(s trial.Source) bool { return strings.EqualFold(s.Name, in.Name) })
 		if at < 0 {
-			return nil, fmt.Errorf("inputs: the query does not read %s%s; it reads %s", in.Name, spelling.DidYouMean(in.Name, sourceNames(sources)), names(sources))
+			return nil, fmt.Errorf("inputs: the query does not read %s%s (its sources are %s)", in.Name, spelling.DidYouMean(in.Name, sourceNames(sources)), names(sources))
 		}
 		if _, twice := inputs[sources[at].Name]; twice {
-			return nil, fmt.Errorf("inputs: %s is given twice", in.Name)
+			return nil, fmt.Errorf("inputs: %s is listed twice", in.Name)
 		}
 		records, lines, err := in.records(&sources[at], c, keepBroken)
 		if err != nil {
@@ -153,7 +153,7 @@ func (c *Case) expectations(outputs []string) ([]Expectation, error) {
 		e := &all[i]
 		if e.Output == "" {
 			if len(outputs) != 1 {
-				return nil, fmt.Errorf("expect: name the output, one of %s", strings.Join(outputs, ", "))
+				return nil, fmt.Errorf("expect: the query has several outputs, so list the rows under the name of their output: %s", strings.Join(outputs, ", "))
 			}
 			e.Output = outputs[0]
 		}
@@ -162,10 +162,10 @@ func (c *Case) expectations(outputs []string) ([]Expectation, error) {
 			at = slices.IndexFunc(outputs, func(name string) bool { return strings.EqualFold(name, e.Output) })
 		}
 		if at < 0 {
-			return nil, fmt.Errorf("expect: the query has no output %s%s; it has %s", e.Output, spelling.DidYouMean(e.Output, outputs), strings.Join(outputs, ", "))
+			return nil, fmt.Errorf("expect: the query has no output %s%s (its outputs are %s)", e.Output, spelling.DidYouMean(e.Output, outputs), strings.Join(outputs, ", "))
 		}
 		if e.Output = outputs[at]; seen[e.Output] {
-			return nil, fmt.Errorf("expect: %s is given twice", e.Output)
+			return nil, fmt.Errorf("expect: %s is listed twice", e.Output)
 		}
 		seen[e.Output] = true
 	}
@@ -193,7 +193,7 @@ func (o *Outcome) compare(e *Expectation, opt Options) error {
 		return nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("expected rows of %s: %w; --update writes it", e.Output, err)
+		return fmt.Errorf("expected rows of %s: %w; run the test with --update to create the file", e.Output, err)
 	}
 	if err != nil {
 		return fmt.Errorf("expected rows of %s: %w", e.Output, err)

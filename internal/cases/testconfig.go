@@ -45,7 +45,7 @@ func unmarshalRelaxed(text []byte, v any) error {
 	}
 	err := json.Unmarshal(text, v)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("%s: %s can't be a JSON %s", textfile.Position(text, int(wrong.Offset)), cmp.Or(wrong.Field, "the document"), wrong.Value)
+		return fmt.Errorf("%s: %s cannot be a JSON %s", textfile.Position(text, int(wrong.Offset)), cmp.Or(wrong.Field, "the document"), wrong.Value)
 	}
 	return err
 }
@@ -60,7 +60,7 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if len(config.TestCases) == 0 {
-		return nil, fmt.Errorf("%s: no case in it", file)
+		return nil, fmt.Errorf("%s: the file contains no test case", file)
 	}
 	dir := filepath.Dir(file)
 	script, err := findScript(dir, config.Script)
@@ -81,7 +81,7 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 			case strings.EqualFold(in.Type, "Reference Data"):
 				c.Unsupported = fmt.Errorf("input %s: reference data is not supported yet", in.InputAlias)
 			case in.FilePath == "":
-				c.Unsupported = fmt.Errorf("input %s has no FilePath; name the file of its records", in.InputAlias)
+				c.Unsupported = fmt.Errorf("input %s has no FilePath; set it to the file that holds the input records", in.InputAlias)
 			case content.Format != "" && content.Format != JSON && content.Format != CSV:
 				c.Unsupported = fmt.Errorf("input %s: the format %s is not supported; convert its file to JSON", in.InputAlias, in.Format)
 			}
@@ -91,7 +91,7 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 		for _, out := range t.ExpectedOutputs {
 			if out.Required == nil || *out.Required {
 				if c.RunOnly = false; out.FilePath == "" {
-					c.Unsupported = fmt.Errorf("output %s has no FilePath; name the file of its rows", out.OutputAlias)
+					c.Unsupported = fmt.Errorf("output %s has no FilePath; set it to the file that holds the expected rows", out.OutputAlias)
 				}
 				c.Expect = append(c.Expect, Expectation{
 					Output: out.OutputAlias, Content: Content{File: findFile(dir, out.FilePath), Format: JSON}, Ignore: out.IgnoreFields,
@@ -125,7 +125,7 @@ func findScript(dir, script string) (string, error) {
 			return findFile(d, project.StartFile), nil
 		}
 	}
-	return "", fmt.Errorf("script %q is not there, and no asaproj.json names another; write the path of the query, from this file on", script)
+	return "", fmt.Errorf("cannot find the script %q, and no asaproj.json names another; set Script to the path of the query, relative to this file", script)
 }
 
 // maxParts bounds how many ends of a path are looked up.

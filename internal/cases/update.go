@@ -17,7 +17,7 @@ func (e *Expectation) update(rows [][]byte) error {
 		return errInline
 	}
 	if e.format() == CSV {
-		return errors.New("rows are not written as CSV; name a file of JSON lines, such as out.jsonl")
+		return errors.New("cannot update a CSV file of expected rows; use a JSON Lines file, such as out.jsonl")
 	}
 	array, mode := false, fs.FileMode(0o644)
 	if before, err := os.ReadFile(e.File); err == nil {

@@ -44,7 +44,7 @@ func parseYAML(file string, text []byte) ([]*Case, error) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: not YAML: %s", file, strings.TrimPrefix(err.Error(), "yaml: "))
+			return nil, fmt.Errorf("%s: invalid YAML: %s", file, strings.TrimPrefix(err.Error(), "yaml: "))
 		}
 		if len(doc.Content) == 0 {
 			continue
@@ -56,7 +56,7 @@ func parseYAML(file string, text []byte) ([]*Case, error) {
 		}
 	}
 	if len(r.cases) == 0 {
-		return nil, fmt.Errorf("%s: no case in it", file)
+		return nil, fmt.Errorf("%s: the file contains no test case", file)
 	}
 	return r.cases, nil
 }
@@ -101,7 +101,7 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			if text, err = r.text(key, v); err == nil {
 				n, wrong := strconv.ParseInt(text, 10, 32)
 				if c.Partitions = int32(n); wrong != nil {
-					err = r.wrong(v, key, text, "a whole number")
+					err = r.wrong(v, key, text, "an integer")
 				}
 			}
 		case "refused":
@@ -109,7 +109,7 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			if text, err = r.text(key, v); err == nil {
 				n, wrong := strconv.Atoi(text)
 				if c.Refused = &n; wrong != nil || n < 0 {
-					err = r.wrong(v, key, text, "the number of records that the query refuses")
+					err = r.wrong(v, key, text, "the number of records that the query should reject")
 				}
 			}
 		case "arrival_by":
@@ -134,14 +134,14 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 	}
 	if list == nil {
 		if len(r.cases) == maxCases {
-			return fmt.Errorf("%s: more than %d cases", r.file, maxCases)
+			return fmt.Errorf("%s: the file has more than %d test cases", r.file, maxCases)
 		}
 		c.settle()
 		r.cases = append(r.cases, c)
 		return nil
 	}
 	if list.Kind != yaml.SequenceNode || len(list.Content) == 0 || depth == 1 {
-		return r.wrong(list, "cases", list.Value, "a list of cases, which have none of their own")
+		return r.wrong(list, "cases", list.Value, "a list of test cases, without another cases key inside them")
 	}
 	for i, item := range list.Content {
 		if err := r.read(item, c, depth+1); err != nil {
@@ -162,16 +162,16 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 func (r *reader) each(n *yaml.Node, allowed []string, visit func(key string, v *yaml.Node) error) error {
 	n = resolve(n)
 	if n.Kind != yaml.MappingNode {
-		return fmt.Errorf("%s:%d: a mapping with the keys %s is needed here", r.file, n.Line, strings.Join(allowed, ", "))
+		return fmt.Errorf("%s:%d: expected a mapping with the keys %s", r.file, n.Line, strings.Join(allowed, ", "))
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, v := n.Content[i], resolve(n.Content[i+1])
 		if allowed != nil && !slices.Contains(allowed, key.Value) {
-			return fmt.Errorf("%s:%d: %s: unknown key%s; allowed: %s", r.file, key.Line, key.Value, spelling.DidYouMean(key.Value, allowed), strings.Join(allowed, ", "))
+			return fmt.Errorf("%s:%d: unknown key %q%s (the keys are %s)", r.file, key.Line, key.Value, spelling.DidYouMean(key.Value, allowed), strings.Join(allowed, ", "))
 		}
 		if seen[key.Value] {
-			return fmt.Errorf("%s:%d: %s: given twice; remove one", r.file, key.Line, key.Value)
+			return fmt.Errorf("%s:%d: the key %q appears twice; remove one of them", r.file, key.Line, key.Value)
 		}
 		seen[key.Value] = true
 		if err := visit(key.Value, v); err != nil {

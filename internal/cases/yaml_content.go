@@ -62,7 +62,7 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 	switch n.Kind {
 	case yaml.ScalarNode:
 		if n.Tag == "!!null" {
-			return c, r.wrong(n, key, "", "a file, or a list of records; [] for none")
+			return c, r.wrong(n, key, "", "a file name or a list of records ([] for no records)")
 		}
 		if text := strings.TrimSpace(n.Value); strings.Contains(text, "\n") || strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") {
 			c.Text, c.textLines = []byte(text), linesOf(n)
@@ -105,7 +105,7 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 		return visit(key, v)
 	})
 	if err == nil && given != 1 {
-		err = fmt.Errorf("%s:%d: %s: either file or rows is needed here; rows: [] for none", r.file, n.Line, key)
+		err = fmt.Errorf("%s:%d: %s: set either file or rows; for no records, write rows: []", r.file, n.Line, key)
 	}
 	return c, err
 }
@@ -132,7 +132,7 @@ var leadingZero = regexp.MustCompile(`^[+-]?0\d+$`)
 func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 	n = resolve(n)
 	if r.nodes++; r.nodes > maxNodes || depth > maxDepth {
-		return nil, fmt.Errorf("%s:%d: more records than a case may hold; give them in a file", r.file, n.Line)
+		return nil, fmt.Errorf("%s:%d: the inline records are too large or too deeply nested; move them to a file", r.file, n.Line)
 	}
 	var err error
 	switch n.Kind {
@@ -143,9 +143,9 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 				dst = append(dst, ',')
 			}
 			if key := n.Content[i]; key.Tag == "!!merge" {
-				return nil, fmt.Errorf("%s:%d: << is not supported in records; write the members out", r.file, key.Line)
+				return nil, fmt.Errorf("%s:%d: << is not supported in records; write out the fields", r.file, key.Line)
 			} else if key.Style == 0 && strings.Contains(key.Value, ":") && n.Content[i+1].Value == "" && n.Content[i+1].Tag == "!!null" {
-				return nil, fmt.Errorf("%s:%d: %q is a name without a value; YAML needs a blank after the colon", r.file, key.Line, key.Value)
+				return nil, fmt.Errorf("%s:%d: %q is a name without a value; YAML needs a space after the colon", r.file, key.Line, key.Value)
 			}
 			dst = append(append(dst, quoted(n.Content[i].Value)...), ':')
 			if dst, err = r.json(dst, n.Content[i+1], depth+1); err != nil {
@@ -187,7 +187,7 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 			b, err = json.Marshal(v)
 		}
 		if err != nil {
-			return nil, r.wrong(n, "a value", n.Value, "a number of JSON")
+			return nil, r.wrong(n, "a value", n.Value, "a number that is valid in JSON")
 		}
 		return append(dst, b...), nil
 	}

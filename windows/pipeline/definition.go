@@ -16,17 +16,17 @@ import (
 type Definition struct {
 	Name         string       `json:"name" yaml:"name"`
 	Query        string       `json:"query" yaml:"query"`
-	Late         windows.Tick `json:"late" yaml:"late" usage:"how late a record may be"`
-	OutOfOrder   windows.Tick `json:"outOfOrder" yaml:"out_of_order" usage:"how far records may be out of order"`
-	Early        windows.Tick `json:"early" yaml:"early" usage:"how far ahead of its arrival a record's time may be"`
-	OnLate       string       `json:"onLate,omitempty" yaml:"on_late" usage:"adjust, drop, side_output or accept"`
-	OnOutOfOrder string       `json:"onOutOfOrder,omitempty" yaml:"on_out_of_order" usage:"adjust, drop, side_output or accept"`
-	OnEarly      string       `json:"onEarly,omitempty" yaml:"on_early" usage:"side_output, drop or clamp"`
-	Key          string       `json:"key,omitempty" yaml:"key" usage:"column that the topic is partitioned by, none if its keys say nothing"`
-	Arrival      string       `json:"arrival,omitempty" yaml:"arrival" usage:"record (its timestamp) or read (when it was first read)"`
+	Late         windows.Tick `json:"late" yaml:"late" usage:"how far the event time of a record may be behind its arrival time"`
+	OutOfOrder   windows.Tick `json:"outOfOrder" yaml:"out_of_order" usage:"how far the event time of a record may be behind the newest event time"`
+	Early        windows.Tick `json:"early" yaml:"early" usage:"how far the event time of a record may be ahead of its arrival time"`
+	OnLate       string       `json:"onLate,omitempty" yaml:"on_late" usage:"what to do with a late record: adjust, drop, side_output or accept"`
+	OnOutOfOrder string       `json:"onOutOfOrder,omitempty" yaml:"on_out_of_order" usage:"what to do with an out-of-order record: adjust, drop, side_output or accept"`
+	OnEarly      string       `json:"onEarly,omitempty" yaml:"on_early" usage:"what to do with an early record: side_output, drop or clamp"`
+	Key          string       `json:"key,omitempty" yaml:"key" usage:"field that the source topic is partitioned by, or none if the record keys match no field"`
+	Arrival      string       `json:"arrival,omitempty" yaml:"arrival" usage:"arrival time of a record: record (its timestamp in the log) or read (when the hub first read it)"`
 	// Inputs and Outputs say what names of the query stand for.
-	Inputs  Names `json:"inputs,omitempty" yaml:"inputs" usage:"topics of the names that the query reads, such as iot-in=devices"`
-	Outputs Names `json:"outputs,omitempty" yaml:"outputs" usage:"topics of the names that the query writes"`
+	Inputs  Names `json:"inputs,omitempty" yaml:"inputs" usage:"map the names after FROM to topics or to devices, such as iot-in=devices"`
+	Outputs Names `json:"outputs,omitempty" yaml:"outputs" usage:"map the names after INTO to topics, such as AlarmQueue=alarms"`
 	// Grace is how long closed windows still take late records. The configuration says
 	// it in the query.
 	Grace windows.Tick `json:"grace,omitempty"`

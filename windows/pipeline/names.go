@@ -91,13 +91,13 @@ func (n *Names) UnmarshalText(b []byte) error {
 	return nil
 }
 
-var errNames = errors.New("name=topic, more of them after commas, each name once")
+var errNames = errors.New("comma-separated name=topic pairs, with each name only once")
 
 // validate checks the topics of names.
 func (n Names) validate(key string) *Error {
 	for name, topic := range n.Map() {
 		if name == "" || topic == "" || len(topic) > 249 {
-			return &Error{Key: key, Value: fmt.Sprintf("%s=%s", name, topic), Allowed: "a name of the query and the topic that it stands for"}
+			return &Error{Key: key, Value: fmt.Sprintf("%s=%s", name, topic), Allowed: "name=topic, where the name appears in the query and the topic has 1 to 249 characters"}
 		}
 	}
 	return nil

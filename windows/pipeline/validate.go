@@ -21,7 +21,7 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("%s: %.80q is not allowed; allowed: %s", e.Key, e.Value, e.Allowed)
+	return fmt.Sprintf("%s: invalid value %.80q; expected %s", e.Key, e.Value, e.Allowed)
 }
 
 func (e *Error) Unwrap() error { return ErrDefinition }
@@ -48,18 +48,18 @@ func (d *Definition) Validate() *Error {
 		return e
 	}
 	if strings.TrimSpace(d.Query) == "" {
-		return &Error{Key: "query", Value: d.Query, Allowed: "SELECT … INTO … FROM …"}
+		return &Error{Key: "query", Value: d.Query, Allowed: "a query such as SELECT … INTO … FROM …"}
 	}
 	for _, s := range []struct {
 		key  string
 		span windows.Tick
 	}{{"late", d.Late}, {"out_of_order", d.OutOfOrder}, {"early", d.Early}, {"grace", d.Grace}} {
 		if s.span < 0 || s.span > maxSpan {
-			return &Error{Key: s.key, Value: duration.Format(s.span.Duration()), Allowed: "0s to 20 days 23:59:59"}
+			return &Error{Key: s.key, Value: duration.Format(s.span.Duration()), Allowed: "a duration of at least 0s and less than 21 days"}
 		}
 	}
 	if d.Early == 0 {
-		return &Error{Key: "early", Value: "0s", Allowed: "more than 0s: a record is never read before its time"}
+		return &Error{Key: "early", Value: "0s", Allowed: "a duration greater than 0s, because device clocks can be slightly ahead"}
 	}
 	for key, names := range map[string]Names{"inputs": d.Inputs, "outputs": d.Outputs} {
 		if e := names.validate(key); e != nil {
@@ -76,7 +76,7 @@ func (d *Definition) Validate() *Error {
 		{"arrival", d.Arrival, []string{"record", "read"}},
 	} {
 		if !slices.Contains(a.allowed, a.value) {
-			return &Error{Key: a.key, Value: a.value, Allowed: strings.Join(a.allowed, ", ")}
+			return &Error{Key: a.key, Value: a.value, Allowed: "one of " + strings.Join(a.allowed, ", ")}
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func ValidateAll(defs []Definition) (int, *Error) {
 			return i, e
 		}
 		if name := defs[i].Name; seen[name] {
-			return i, &Error{Key: "name", Value: name, Allowed: "each name once"}
+			return i, &Error{Key: "name", Value: name, Allowed: "a name that no other pipeline in the list has"}
 		}
 		seen[defs[i].Name] = true
 	}

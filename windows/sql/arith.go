@@ -19,7 +19,7 @@ func (e *Env) arithmetic(op byte, a, b *windows.Value, expr expr) windows.Value 
 		x, y := asFloat(a), asFloat(b)
 		switch op {
 		case '&', '|', '^':
-			return e.fail(expr, *a, "bitwise operators take bigints, not floats")
+			return e.fail(expr, *a, "bitwise operators require bigint values, not floats")
 		}
 		return e.floats(op, x, y)
 	case a.IsNull() || b.IsNull():
@@ -40,7 +40,7 @@ func (e *Env) arithmetic(op byte, a, b *windows.Value, expr expr) windows.Value 
 	if x := e.unquoted(*a); isNumber(&x) {
 		bad = b
 	}
-	return e.fail(expr, *bad, "no arithmetic on "+bad.Kind().String()+": CAST it first")
+	return e.fail(expr, *bad, "cannot do arithmetic on this "+bad.Kind().String()+" value; convert it to a number with CAST or TRY_CAST")
 }
 
 func asFloat(v *windows.Value) float64 {

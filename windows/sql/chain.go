@@ -42,7 +42,7 @@ func (c *compiler) inputColumn(x *columnRef) (code, error) {
 		return varying(func(e *Env) windows.Value { return e.member(e.row[at], path[1:]) }), nil
 	}
 	if len(stars) == 0 {
-		return code{}, errorAt(x.Pos, "a column of the step", "the step has no column %s", clip(x.path[0]))
+		return code{}, errorAt(x.Pos, "a column that the step selects", "the step has no column %s", clip(x.path[0]))
 	}
 	return varying(func(e *Env) (v windows.Value) {
 		for i := 0; i < len(stars) && v.IsNull(); i++ {

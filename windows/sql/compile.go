@@ -114,8 +114,8 @@ func (u *compilation) spend(at Pos, work int) error {
 	if u.work += work; u.work <= maxCompileWork {
 		return nil
 	}
-	return u.giveUp(errorAt(at, "several pipelines, of which the later ones read the output of the earlier ones",
-		"the script is too large: with its steps put into each query and each part of a UNION, it has more than %d operators and operands", maxCompileWork))
+	return u.giveUp(errorAt(at, "",
+		"the script is too large: it has more than %d operators and operands once its steps are expanded; split it into pipelines that read each other's output", maxCompileWork))
 }
 
 // giveUp ends the compilation; the first reason counts.
@@ -131,8 +131,8 @@ func (u *compilation) manyQueries(at Pos, n int) error {
 	if n <= MaxQueries {
 		return nil
 	}
-	return u.giveUp(errorAt(at, "fewer steps with UNION that read one another, or several pipelines",
-		"the script has more than %d queries, counting each part of each UNION that a query reads", MaxQueries))
+	return u.giveUp(errorAt(at, "",
+		"the script has more than %d queries once each UNION is expanded; nest fewer UNION steps, or split the script into several pipelines", MaxQueries))
 }
 
 // check finds the faults of a step, also if nobody reads it or only some of its columns. What the

@@ -70,7 +70,7 @@ func (e *Env) member(v windows.Value, path []string) windows.Value {
 func (q *Query) Applies() bool { return len(q.applies) > 0 }
 
 // ErrTooMuch ends [Query.EachApplied] when a record goes beyond a limit. Env.Errors names the limit.
-var ErrTooMuch = errors.New("the record gives too much")
+var ErrTooMuch = errors.New("the record produces too much output")
 
 // EachApplied calls f for each row that the APPLYs of the query make of the record in env. It
 // stops at the first error of f, and with ErrTooMuch after MaxApplied rows or too much work.
@@ -78,7 +78,7 @@ func (q *Query) EachApplied(env *Env, f func() error) error {
 	rows := 0
 	return q.apply(env, 0, func() error {
 		if rows++; rows > MaxApplied {
-			env.refuse(q.applies[0].arg.text, "more than "+decimal(MaxApplied)+" rows of one record")
+			env.refuse(q.applies[0].arg.text, "one record produces more than "+decimal(MaxApplied)+" rows")
 			return ErrTooMuch
 		}
 		return f()

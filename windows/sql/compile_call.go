@@ -65,14 +65,14 @@ func (c *compiler) call(x *call) (code, error) {
 		return c.aggregate(x, kind)
 	}
 	if x.star || x.distinct {
-		return code{}, errorAt(x.Pos, "", "only aggregates take * or DISTINCT")
+		return code{}, errorAt(x.Pos, "", "* and DISTINCT are allowed only as arguments of COUNT")
 	}
 	switch name {
 	case "System.Timestamp":
 		return code{eval: func(e *Env) windows.Value { return windows.DatetimeOf(e.Timestamp) }, on: c.onTime()}, nil
 	case "System.WindowStart", "System.WindowEnd":
 		if !c.windowed {
-			return code{}, errorAt(x.Pos, "SELECT or HAVING of a query with GROUP BY", "%s() outside of a window", name)
+			return code{}, errorAt(x.Pos, "", "%s() is allowed only in SELECT and HAVING of a query that groups by a window", name)
 		}
 		if name == "System.WindowStart" {
 			return code{eval: func(e *Env) windows.Value { return windows.DatetimeOf(e.Start) }, on: onWindow}, nil
@@ -138,11 +138,11 @@ func checkArgs(x *call, name string, least, most int) error {
 	case n >= least && (most < 0 || n <= most):
 		return nil
 	case least == most:
-		return errorAt(x.Pos, plural(least, "argument"), "%s with %s", name, plural(n, "argument"))
+		return errorAt(x.Pos, plural(least, "argument"), "%s is called with %s", name, plural(n, "argument"))
 	case most < 0:
-		return errorAt(x.Pos, "at least "+plural(least, "argument"), "%s with %s", name, plural(n, "argument"))
+		return errorAt(x.Pos, "at least "+plural(least, "argument"), "%s is called with %s", name, plural(n, "argument"))
 	}
-	return errorAt(x.Pos, decimal(least)+" to "+plural(most, "argument"), "%s with %s", name, plural(n, "argument"))
+	return errorAt(x.Pos, decimal(least)+" to "+plural(most, "argument"), "%s is called with %s", name, plural(n, "argument"))
 }
 
 func (c *compiler) aggregate(x *call, kind windows.AggregateKind) (code, error) {
@@ -151,9 +151,9 @@ func (c *compiler) aggregate(x *call, kind windows.AggregateKind) (code, error) 
 	}
 	switch {
 	case x.distinct && kind != windows.Count:
-		return code{}, errorAt(x.Pos, "COUNT(DISTINCT …), or a step that groups by the value", "%v(DISTINCT …) is not part of the language", kind)
+		return code{}, errorAt(x.Pos, "", "%v(DISTINCT …) is not supported; only COUNT takes DISTINCT, so group by the value in an earlier step instead", kind)
 	case x.star && kind != windows.Count:
-		return code{}, errorAt(x.Pos, "an expression", "%v(*)", kind)
+		return code{}, errorAt(x.Pos, "a column or another expression", "%v cannot take * as its argument", kind)
 	case !x.star:
 		if err := checkArgs(x, kind.String(), 1, 1); err != nil {
 			return code{}, err
@@ -199,7 +199,7 @@ func (c *compiler) add(x *call, a windows.Aggregate) (int, error) {
 	if at < 0 {
 		if at = len(c.q.Aggregates); at == windows.MaxAggregates {
 			c.manyAggregates = true
-			return 0, errorAt(x.Pos, "", "more than %d aggregates", windows.MaxAggregates)
+			return 0, errorAt(x.Pos, "", "the query has more than %d aggregates; split it into several queries", windows.MaxAggregates)
 		}
 		c.q.Aggregates = append(c.q.Aggregates, a)
 	}

@@ -228,7 +228,7 @@ func (c *compiler) pattern(in, x expr) (func(*Env) *pattern, dependence, error) 
 			return nil
 		}
 		if len(s) > maxPattern {
-			e.fail(in, v, "pattern of more than "+decimal(maxPattern)+" bytes")
+			e.fail(in, v, "the pattern is longer than "+decimal(maxPattern)+" bytes")
 			return nil
 		}
 		if !e.spend(len(s) * parseWork) {

@@ -10,7 +10,7 @@ func datePart(x *call) (unit, error) {
 		}
 	}
 	return noUnit, errorAt(x.args[0].position(), "year, quarter, month, day, hour, minute, second, millisecond, …",
-		"%s is no date part", printExpr(x.args[0]))
+		"%s is not a date part", printExpr(x.args[0]))
 }
 
 // dateOperand compiles a datetime argument; a literal is read now.

@@ -202,8 +202,7 @@ func (c *compiler) resultColumn(x *columnRef) (code, error) {
 			return c.member(&memberExpr{x.Pos, key, rest})
 		}
 	}
-	return code{}, errorAt(x.Pos, "an expression of GROUP BY or an aggregate",
-		"column %s is neither in GROUP BY nor inside an aggregate", printExpr(x))
+	return code{}, errorAt(x.Pos, "", "the column %s is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX", printExpr(x))
 }
 
 // prefixes yields the columns that a column is a member of, the longest first, each with the path
@@ -243,7 +242,7 @@ func (c *compiler) unary(x *unaryExpr) (code, error) {
 		case isNumber(&v) && op == '+':
 			return v
 		}
-		return e.fail(x, v, "no "+x.op+" of "+v.Kind().String())
+		return e.fail(x, v, "the operator "+x.op+" cannot be applied to a value of the type "+v.Kind().String())
 	}, v), nil
 }
 
@@ -282,6 +281,6 @@ func (c *compiler) cast(x *castExpr) (code, error) {
 		if try {
 			return windows.Value{}
 		}
-		return e.fail(x, v, v.Kind().String()+" value can't be cast to "+to.String())
+		return e.fail(x, v, "cannot cast this "+v.Kind().String()+" value to "+to.String()+"; use TRY_CAST to get NULL instead")
 	}, v), nil
 }

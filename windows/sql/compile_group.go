@@ -41,11 +41,11 @@ func (c *compiler) group(s *selectStmt) error {
 	case slices.ContainsFunc(s.group, func(g groupItem) bool { return isUnknown(g.expr) }):
 		return nil // the call has its own error, and may be a misspelled window
 	case len(s.group) > 0:
-		return errorAt(s.group[0].pos, "TumblingWindow(…) or HoppingWindow(…)", "GROUP BY without a window: a window must be specified")
+		return errorAt(s.group[0].pos, "TumblingWindow(…) or HoppingWindow(…) among its items", "GROUP BY has no window")
 	case s.grace != nil:
-		return errorAt(s.grace.pos, "GROUP BY", "GRACE without a window")
+		return errorAt(s.grace.pos, "", "GRACE requires GROUP BY with a window")
 	case s.bounds != nil:
-		return errorAt(*s.bounds, "GROUP BY", "WINDOW BOUNDS without a window")
+		return errorAt(*s.bounds, "", "WINDOW BOUNDS requires GROUP BY with a window")
 	default:
 		return nil
 	}
@@ -57,7 +57,7 @@ func (c *compiler) group(s *selectStmt) error {
 	for i, o := range c.q.Over {
 		if _, ok := c.groups[o.folded]; !ok {
 			text := printExpr(s.from.over[i])
-			return errorAt(s.from.over[i].position(), text+" in GROUP BY", "OVER key %s is not a grouping key", text)
+			return errorAt(s.from.over[i].position(), "", "the OVER key %s is missing from GROUP BY; add it there", text)
 		}
 	}
 	return c.stages(s)
@@ -76,7 +76,7 @@ func refuseWindow(g *groupItem, second bool) error {
 	case g.multi:
 		return unsupported(g.pos, "Windows(…)")
 	case second:
-		return errorAt(g.pos, "Windows(…)", "a second window")
+		return errorAt(g.pos, "", "GROUP BY can have only one window; write one query per window")
 	case w.kind == sliding || w.kind == session:
 		return unsupported(g.pos, w.kind.String())
 	}
@@ -180,11 +180,11 @@ func spanTicks(s span, least windows.Tick) (windows.Tick, error) {
 	t, ok := s.ticks()
 	switch {
 	case !ok || t > maxSpan:
-		return 0, errorAt(s.pos, "at most "+decimal(int(maxSpan/windows.Day))+" days", "%s is too long", s.text("Duration"))
+		return 0, errorAt(s.pos, "at most "+decimal(int(maxSpan/windows.Day))+" days", "the duration %s is too long", s.text("Duration"))
 	case t < least && least > 0:
-		return 0, errorAt(s.pos, "a positive number", "%s is no span", s.text("Duration"))
+		return 0, errorAt(s.pos, "a positive number", "the duration %s is zero or negative", s.text("Duration"))
 	case t < least:
-		return 0, errorAt(s.pos, "at most "+decimal(int(maxSpan/windows.Day))+" days either way", "%s is out of range", s.text("Duration"))
+		return 0, errorAt(s.pos, "at most "+decimal(int(maxSpan/windows.Day))+" days in either direction", "the duration %s is out of range", s.text("Duration"))
 	}
 	return t, nil
 }

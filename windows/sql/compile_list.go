@@ -22,13 +22,13 @@ func (c *compiler) list(x *call, name string) (code, error) {
 		a = windows.Aggregate{Kind: windows.Collect}
 		l, ok := released(x.args[1]).(*literal)
 		if !ok || l.value.Kind() != windows.String {
-			return code{}, errorAt(x.args[1].position(), "a string such as ', '", "the separator of STRING_AGG is not a literal")
+			return code{}, errorAt(x.args[1].position(), "a string such as ', '", "the separator of STRING_AGG is not a string literal")
 		}
 		value, separator = 0, l.value.Str()
 	case "COLLECTTOP":
 		l, ok := released(x.args[0]).(*literal)
 		if !ok || l.value.Kind() != windows.Bigint || l.value.Bigint() < 1 || l.value.Bigint() > windows.MaxListed {
-			return code{}, errorAt(x.args[0].position(), "a whole number from 1 to "+decimal(windows.MaxListed), "CollectTop of %s records", printExpr(x.args[0]))
+			return code{}, errorAt(x.args[0].position(), "an integer from 1 to "+decimal(windows.MaxListed), "CollectTop cannot return %s records", printExpr(x.args[0]))
 		}
 		a.Limit = int(l.value.Bigint())
 		if value == 0 {

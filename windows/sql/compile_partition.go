@@ -13,7 +13,7 @@ func (c *compiler) partitioned(s *selectStmt) {
 		}
 		if len(s.group) > 0 {
 			if _, isKey := c.groups[c.folded(x)]; !isKey && !c.isPartitionKey(x) {
-				c.faults.add(errorAt(x.position(), printExpr(x)+" in GROUP BY, too", "PARTITION BY %s with groups of several partitions", printExpr(x)))
+				c.faults.add(errorAt(x.position(), "", "the PARTITION BY key %s is missing from GROUP BY; add it there, or remove PARTITION BY", printExpr(x)))
 			}
 			continue
 		}

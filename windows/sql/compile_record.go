@@ -22,7 +22,7 @@ func (c *compiler) recordOr(x expr) (code, error) {
 	}
 	if in := c.q.Input; in != nil {
 		if slices.ContainsFunc(in.outputs, func(o output) bool { return o.star }) {
-			return code{}, unsupported(x.position(), "the record of a step with *")
+			return code{}, unsupported(x.position(), "using the whole record of a step that has a window and selects *")
 		}
 		return varying(func(e *Env) windows.Value {
 			o := &windows.Object{Fields: make([]windows.Field, len(in.outputs))}

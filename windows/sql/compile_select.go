@@ -26,7 +26,7 @@ func (c *compiler) selectList(s *selectStmt) {
 			continue
 		}
 		if taken[name] {
-			c.faults.add(errorAt(item.pos, "AS another name", "a second column called %s", clip(name)))
+			c.faults.add(errorAt(item.pos, "", "the query has two columns named %s; rename one of them with AS", clip(name)))
 		}
 		taken[name] = true
 		if !item.added {
@@ -48,7 +48,7 @@ func (c *compiler) star(item *selectItem) {
 	case item.expr != nil:
 		q.outputs = append(q.outputs, output{star: true, expr: c.compileExpr(item.expr)})
 	case c.windowed:
-		c.faults.add(errorAt(item.pos, "columns of GROUP BY and aggregates", "* in a query with GROUP BY"))
+		c.faults.add(errorAt(item.pos, "grouping columns and aggregates", "SELECT * is not allowed in a query with GROUP BY"))
 	default:
 		q.outputs = append(q.outputs, c.starOutput())
 	}

@@ -58,9 +58,9 @@ func isRecord(x expr) bool {
 func (c *compiler) place(x *call, name string) error {
 	switch {
 	case c.inside:
-		return errorAt(x.Pos, "", "aggregate %s inside an aggregate", name)
+		return errorAt(x.Pos, "", "the aggregate %s cannot be used inside another aggregate; compute it in an earlier step", name)
 	case !c.windowed:
-		return errorAt(x.Pos, "GROUP BY with a window, and the aggregate in SELECT or HAVING", "aggregate %s where there is no window", name)
+		return errorAt(x.Pos, "", "the aggregate %s is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1)", name)
 	}
 	return nil
 }
@@ -74,14 +74,14 @@ func (c *compiler) valueAggregate(x *call, name string) (code, error) {
 		return code{}, err
 	}
 	if x.star || x.distinct {
-		return code{}, errorAt(x.Pos, "", "only COUNT takes * or DISTINCT")
+		return code{}, errorAt(x.Pos, "", "* and DISTINCT are allowed only as arguments of COUNT")
 	}
 	ordered := name == "COLLECTTOP" || name == "TOPONE" || strings.HasPrefix(name, "PERCENTILE")
 	switch {
 	case ordered && (x.over == nil || len(x.over.order) == 0):
-		return code{}, errorAt(x.Pos, name+"(…) OVER (ORDER BY …)", "%s without an order", name)
+		return code{}, errorAt(x.Pos, name+"(…) OVER (ORDER BY …)", "%s requires a sort order", name)
 	case !ordered && x.over != nil:
-		return code{}, errorAt(x.over.pos, "", "%s with OVER: it has the order of time", name)
+		return code{}, errorAt(x.over.pos, "", "%s does not take an OVER clause; remove it", name)
 	}
 	switch name {
 	case "APPROX_COUNT_DISTINCT":
@@ -104,7 +104,7 @@ func (c *compiler) percentile(x *call, name string) (code, error) {
 		return code{}, err
 	}
 	if len(x.over.order) > 1 {
-		return code{}, errorAt(x.over.order[1].x.position(), "", "%s with a second order", name)
+		return code{}, errorAt(x.over.order[1].x.position(), "", "%s takes only one ORDER BY expression", name)
 	}
 	by := x.over.order[0]
 	a := windows.Aggregate{Kind: windows.PercentileCont, Share: share, Desc: by.desc}
@@ -121,7 +121,7 @@ func shareOf(x expr, name string) (float64, error) {
 			return share, nil
 		}
 	}
-	return 0, errorAt(x.position(), "a number from 0 to 1, such as 0.95", "%s of %s", name, printExpr(x))
+	return 0, errorAt(x.position(), "a number from 0 to 1, such as 0.95", "%s cannot compute the percentile %s", name, printExpr(x))
 }
 
 // single compiles an aggregate of one expression.

@@ -35,7 +35,7 @@ func epochReason(x *Expr, v *windows.Value) string {
 	if n.Kind() == windows.Bigint {
 		f = float64(n.Bigint())
 	}
-	const gives = "TIMESTAMP BY gives a number"
+	const gives = "the value of TIMESTAMP BY is a number, not a datetime"
 	for _, e := range epochUnits {
 		if math.Abs(f) < e.least {
 			continue
@@ -44,7 +44,7 @@ func epochReason(x *Expr, v *windows.Value) string {
 		if u == unitSecond && f != math.Trunc(f) { // as Python's time.time()
 			u, text = unitMicrosecond, text+" * 1000000"
 		}
-		return gives + ", by its size " + e.name + " since 1970: write DATEADD(" + u.String() + ", " + text + ", '1970-01-01T00:00:00Z')"
+		return gives + "; it looks like " + e.name + " since 1970, so write DATEADD(" + u.String() + ", " + text + ", '1970-01-01T00:00:00Z')"
 	}
-	return gives + " that is no time since 1970: name a column that holds one, or leave TIMESTAMP BY out for the time of arrival"
+	return gives + ", and is too small for a Unix time; name a field that holds a time, or remove TIMESTAMP BY to use the arrival time"
 }

@@ -18,12 +18,12 @@ type Error struct {
 	Expected string
 }
 
-// Error formats as one line: "line L, column C: …, expected …".
+// Error formats as one line: "line L, column C: …; expected …".
 func (e *Error) Error() string {
 	if e.Expected == "" {
 		return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Msg)
 	}
-	return fmt.Sprintf("line %d, column %d: %s, expected %s", e.Line, e.Column, e.Msg, e.Expected)
+	return fmt.Sprintf("line %d, column %d: %s; expected %s", e.Line, e.Column, e.Msg, e.Expected)
 }
 
 // Warning describes something in a script that is valid but probably a mistake.
@@ -54,7 +54,7 @@ type DataError struct {
 }
 
 func (e *DataError) Error() string {
-	return fmt.Sprintf("payload byte %d: %s", e.Offset, e.Reason)
+	return fmt.Sprintf("cannot read the payload at byte %d: %s", e.Offset, e.Reason)
 }
 
 // RowError says which expression failed for a row, on which value and why.

@@ -50,14 +50,14 @@ func (s *Scanner) elements(i int) bool {
 			}
 		}
 		if !objects {
-			s.fail(0, "payload is an array without a JSON object")
+			s.fail(0, "the payload is an array that contains no JSON object")
 			return false
 		}
 	} else {
 		i++
 	}
 	if i = s.space(i); i < len(s.data) {
-		s.fail(i, "more text after the JSON array")
+		s.fail(i, "unexpected text after the JSON array")
 		return false
 	}
 	return true
@@ -96,7 +96,7 @@ func (s *Scanner) isObject(text []byte) bool {
 
 func (s *Scanner) event(text []byte, at int) bool {
 	if len(s.events) == MaxEvents {
-		s.fail(at, "payload has more than "+strconv.Itoa(MaxEvents)+" events: send them in several messages")
+		s.fail(at, "the payload has more than "+strconv.Itoa(MaxEvents)+" events; send them in several messages")
 		return false
 	}
 	s.events = append(s.events, text)

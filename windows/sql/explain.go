@@ -26,20 +26,20 @@ func (q *Query) Explain() string {
 	line("fields       %s", strings.Join(names, ", "))
 	switch {
 	case q.Timestamp == nil:
-		line("time         arrival")
+		line("time         arrival time, because the query has no TIMESTAMP BY")
 	case len(q.Over) == 0:
-		line("time         %s, one timeline a partition", q.Timestamp)
+		line("time         event time from %s, one watermark per partition", q.Timestamp)
 	default:
-		line("time         %s, a timeline for each (%s)", q.Timestamp, joinExprs(q.Over))
+		line("time         event time from %s, one watermark per (%s)", q.Timestamp, joinExprs(q.Over))
 	}
 	if q.Where != nil {
 		line("filter       %s", q.Where)
 	}
 	if w := q.Window; w != nil {
 		if q.TwoStages {
-			line("stages       2: each partition sends partials, which are merged by group")
+			line("stages       2: each partition computes partial results, which are then merged per group")
 		} else {
-			line("stages       1, no shuffle: every group lies in one partition")
+			line("stages       1: all records of a group are in the same partition")
 		}
 		if len(q.Keys) > 0 {
 			line("keys         %s", joinExprs(q.Keys))
@@ -51,17 +51,17 @@ func (q *Query) Explain() string {
 			aggregates[i] = q.AggregateText(i)
 		}
 		line("aggregates   %s", strings.Join(aggregates, ", "))
-		line("retention    %s of event time", spanText(w.Size+q.Grace))
+		line("retention    state is kept for %s of event time", spanText(w.Size+q.Grace))
 		if q.Grace > 0 {
-			line("emit         final, then revisions for %s", spanText(q.Grace))
+			line("emit         one row per group when the window closes, then updated rows for %s", spanText(q.Grace))
 		} else {
-			line("emit         final")
+			line("emit         one row per group when the window closes")
 		}
 		if q.Having != nil {
 			line("having       %s", q.Having)
 		}
 	} else {
-		line("stages       1, a row for each record, no state")
+		line("stages       1: one row per record, without state")
 	}
 	line("output       %s (%s)", quoteName(q.Into), q.outputNames())
 	for _, w := range q.Warnings {
@@ -98,7 +98,7 @@ func describeWindow(w *windows.Window) string {
 		kind = "tumbling " + spanText(w.Size)
 	}
 	if w.Size == 1 {
-		return "snapshot: what has the same time"
+		return "snapshot: all records with the same timestamp"
 	}
 	if w.Offset != 0 {
 		kind += " offset " + spanText(w.Offset)
@@ -111,11 +111,11 @@ func describeSlices(w *windows.Window) string {
 	r := w.Size % w.Hop
 	switch {
 	case w.Hop > w.Size:
-		return "one of " + spanText(w.Size) + " in every " + spanText(w.Hop) + ", records between belong to no window"
+		return "one slice of " + spanText(w.Size) + " every " + spanText(w.Hop) + "; records in the gaps belong to no window"
 	case r == 0:
-		return "edges every " + spanText(w.Hop) + ", " + decimal(int(w.Size/w.Hop)) + " slices a window"
+		return "records are aggregated in slices of " + spanText(w.Hop) + ", " + plural(int(w.Size/w.Hop), "slice") + " per window"
 	}
-	return "edges in pairs, slices of " + spanText(r) + " and " + spanText(w.Hop-r) + " by turns"
+	return "records are aggregated in alternating slices of " + spanText(r) + " and " + spanText(w.Hop-r)
 }
 
 // spanText writes a span in its largest whole unit.

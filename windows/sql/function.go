@@ -50,7 +50,7 @@ func (e *Env) number(expr expr, v *windows.Value) (float64, bool) {
 	if isNumber(v) {
 		return asFloat(v), true
 	}
-	e.fail(expr, *v, "expected a number, got "+v.Kind().String())
+	e.fail(expr, *v, "expected a number, but the value has the type "+v.Kind().String())
 	return 0, false
 }
 
@@ -64,7 +64,7 @@ func (e *Env) whole(expr expr, v *windows.Value) (int64, bool) {
 			return int64(f), true
 		}
 	}
-	e.fail(expr, *v, "expected a whole number, got "+v.Kind().String())
+	e.fail(expr, *v, "expected an integer, but the value has the type "+v.Kind().String())
 	return 0, false
 }
 
@@ -74,7 +74,7 @@ func (e *Env) text(expr expr, v *windows.Value) (string, bool) {
 	case windows.String:
 		return v.Str(), true
 	case windows.Record, windows.Array:
-		e.fail(expr, *v, "expected nvarchar, got "+v.Kind().String())
+		e.fail(expr, *v, "expected a string, but the value has the type "+v.Kind().String())
 		return "", false
 	}
 	return string(appendText(nil, v)), true
@@ -92,9 +92,9 @@ func (e *Env) datetime(expr expr, v *windows.Value) (windows.Tick, bool) {
 		if t, ok := parseDatetime(v.Str()); ok {
 			return t, true
 		}
-		e.fail(expr, *v, "not a datetime")
+		e.fail(expr, *v, "the string is not a datetime in ISO 8601 format")
 	default:
-		e.fail(expr, *v, "expected a datetime, got "+v.Kind().String())
+		e.fail(expr, *v, "expected a datetime, but the value has the type "+v.Kind().String())
 	}
 	return 0, false
 }

@@ -42,7 +42,7 @@ func translate(e *Env, expr expr, a []windows.Value) windows.Value {
 		return windows.Value{}
 	}
 	if utf8.RuneCountInString(from) != utf8.RuneCountInString(to) {
-		return e.fail(expr, a[2], "expected as many characters as there are to replace")
+		return e.fail(expr, a[2], "the second and third arguments must have the same number of characters")
 	}
 	places := map[rune]rune{}
 	for _, r := range from {
@@ -77,7 +77,7 @@ func stuff(e *Env, expr expr, a []windows.Value) windows.Value {
 		return windows.Value{}
 	}
 	if n < 0 {
-		return e.fail(expr, a[2], "expected a length that is not negative")
+		return e.fail(expr, a[2], "the length must not be negative")
 	}
 	insert, ok := e.text(expr, &a[3])
 	if !ok {

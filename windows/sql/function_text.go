@@ -137,7 +137,7 @@ func (e *Env) concat(expr expr, separator string, a []windows.Value) windows.Val
 		case windows.Null:
 			continue
 		case windows.Record, windows.Array:
-			return e.fail(expr, a[i], "expected nvarchar, got "+a[i].Kind().String())
+			return e.fail(expr, a[i], "expected a string, but the value has the type "+a[i].Kind().String())
 		}
 		if !first {
 			b = append(b, separator...)
@@ -157,7 +157,7 @@ func (e *Env) textAndCount(expr expr, a []windows.Value) (string, int64, bool) {
 	}
 	n, ok := e.whole(expr, &a[1])
 	if ok && n < 0 {
-		e.fail(expr, a[1], "expected a number that is not negative")
+		e.fail(expr, a[1], "the count must not be negative")
 		ok = false
 	}
 	return s, n, ok
@@ -193,7 +193,7 @@ func substring(e *Env, expr expr, a []windows.Value) windows.Value {
 		return windows.Value{}
 	}
 	if n < 0 {
-		return e.fail(expr, a[2], "expected a length that is not negative")
+		return e.fail(expr, a[2], "the length must not be negative")
 	}
 	from := 0
 	if start > 0 {

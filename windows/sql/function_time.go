@@ -46,11 +46,11 @@ func datetimeFromParts(e *Env, expr expr, a []windows.Value) windows.Value {
 	limits := [7][2]int64{{1, 9999}, {1, 12}, {1, 31}, {0, 23}, {0, 59}, {0, 59}, {0, 999}}
 	for i, l := range limits {
 		if n[i] < l[0] || n[i] > l[1] {
-			return e.fail(expr, a[i], "no such date or time")
+			return e.fail(expr, a[i], "the parts do not form a valid date and time")
 		}
 	}
 	if n[2] > windows.DaysInMonth(n[0], n[1]) {
-		return e.fail(expr, a[2], "no such date or time")
+		return e.fail(expr, a[2], "the parts do not form a valid date and time")
 	}
 	t := windows.Tick(windows.DaysFromCivil(n[0], n[1], n[2]))*windows.Day +
 		windows.Tick(n[3])*windows.Hour + windows.Tick(n[4])*windows.Minute +

@@ -10,13 +10,13 @@ var valueFunctions = []function{
 	}},
 	{name: "GetArrayLength", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.Array {
-			return e.fail(expr, a[0], "expected an array, got "+a[0].Kind().String())
+			return e.fail(expr, a[0], "expected an array, but the value has the type "+a[0].Kind().String())
 		}
 		return windows.BigintOf(int64(len(a[0].Array())))
 	}},
 	{name: "GetArrayElement", min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.Array {
-			return e.fail(expr, a[0], "expected an array, got "+a[0].Kind().String())
+			return e.fail(expr, a[0], "expected an array, but the value has the type "+a[0].Kind().String())
 		}
 		i, ok := e.whole(expr, &a[1])
 		if !ok || i < 0 || i >= int64(len(a[0].Array())) {
@@ -26,7 +26,7 @@ var valueFunctions = []function{
 	}},
 	{name: "GetRecordPropertyValue", min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.Record {
-			return e.fail(expr, a[0], "expected a record, got "+a[0].Kind().String())
+			return e.fail(expr, a[0], "expected a record, but the value has the type "+a[0].Kind().String())
 		}
 		name, ok := e.text(expr, &a[1])
 		if !ok {
@@ -36,7 +36,7 @@ var valueFunctions = []function{
 	}},
 	{name: "JSON_PARSE", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.String {
-			return e.noJSON(expr, &a[0], "expected nvarchar, got "+a[0].Kind().String())
+			return e.noJSON(expr, &a[0], "expected a string, but the value has the type "+a[0].Kind().String())
 		}
 		if !e.spend(len(a[0].Str()) * parseWork) {
 			return windows.Value{}
@@ -48,7 +48,7 @@ var valueFunctions = []function{
 			e.Counts.Overflows += t.overflows
 			return v
 		}
-		return e.noJSON(expr, &a[0], "not JSON")
+		return e.noJSON(expr, &a[0], "the string is not valid JSON")
 	}},
 }
 

@@ -23,7 +23,7 @@ func (t *jsonText) skipNumber(i int) int {
 		return t.unexpected(i, "a digit")
 	}
 	if data[begin] == '0' && i > begin+1 {
-		return t.unexpected(begin+1, "no digit after a leading zero")
+		return t.unexpected(begin+1, "a number without leading zeros")
 	}
 	if i < len(data) && data[i] == '.' {
 		i++
@@ -83,7 +83,7 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 	}
 	if data[lead] == '0' {
 		if n > 1 {
-			return t.unexpected(lead+1, "no digit after a leading zero")
+			return t.unexpected(lead+1, "a number without leading zeros")
 		}
 		n = 0
 	}

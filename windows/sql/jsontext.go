@@ -38,9 +38,9 @@ func (t *jsonText) fail(at int, reason string) int {
 
 func (t *jsonText) unexpected(at int, expected string) int {
 	if at >= len(t.data) {
-		return t.fail(at, "ends early, expected "+expected)
+		return t.fail(at, "the JSON is incomplete; expected "+expected)
 	}
-	return t.fail(at, "unexpected character, expected "+expected)
+	return t.fail(at, "unexpected character in the JSON; expected "+expected)
 }
 
 func (t *jsonText) space(i int) int {
@@ -73,16 +73,16 @@ func (t *jsonText) stringEnd(i int) (end int, escaped bool) {
 			}
 			i += bits.TrailingZeros64(m) >> 3
 		} else if i >= len(data) {
-			return t.fail(i, "ends inside a string"), false
+			return t.fail(i, "the JSON ends inside a string"), false
 		}
 		switch c := data[i]; {
 		case c == '"':
 			if wide && !utf8.Valid(data[begin:i]) {
-				return t.fail(begin, "string is not valid UTF-8"), false
+				return t.fail(begin, "a string is not valid UTF-8"), false
 			}
 			return i, escaped
 		case c < ' ':
-			return t.fail(i, "control character in a string"), false
+			return t.fail(i, "a string contains an unescaped control character"), false
 		case c == '\\':
 			escaped = true
 			if i = t.escape(i); i < 0 {
@@ -98,18 +98,18 @@ func (t *jsonText) stringEnd(i int) (end int, escaped bool) {
 // escape checks the escape at i and returns the place after it.
 func (t *jsonText) escape(i int) int {
 	if i+1 >= len(t.data) {
-		return t.fail(i, "ends inside a string")
+		return t.fail(i, "the JSON ends inside a string")
 	}
 	switch t.data[i+1] {
 	case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
 		return i + 2
 	case 'u':
 		if i+6 > len(t.data) || hex4(t.data[i+2:i+6]) < 0 {
-			return t.fail(i, "escape without four hexadecimal digits")
+			return t.fail(i, `\u in a string must be followed by four hexadecimal digits`)
 		}
 		return i + 6
 	}
-	return t.fail(i, "unknown escape")
+	return t.fail(i, "a string contains an invalid escape sequence")
 }
 
 func hex4(b []byte) rune {
@@ -228,7 +228,7 @@ func (t *jsonText) tooDeep(i, depth int) bool {
 	if depth <= MaxDepth {
 		return false
 	}
-	t.fail(i, "nested more than "+strconv.Itoa(MaxDepth)+" deep")
+	t.fail(i, "the JSON is nested more than "+strconv.Itoa(MaxDepth)+" levels deep")
 	return true
 }
 
@@ -266,7 +266,7 @@ func (t *jsonText) skipObject(i, depth int) int {
 	}
 	for more := true; more; {
 		if i >= len(t.data) || t.data[i] != '"' {
-			return t.unexpected(i, "a name in quotes")
+			return t.unexpected(i, "a field name in double quotes")
 		}
 		end, _ := t.stringEnd(i + 1)
 		if end < 0 {
@@ -350,7 +350,7 @@ func (t *jsonText) record(i, depth int, v *windows.Value) int {
 	var places map[string]int // of names, once there are many
 	for more := true; more; {
 		if i >= len(t.data) || t.data[i] != '"' {
-			return t.unexpected(i, "a name in quotes")
+			return t.unexpected(i, "a field name in double quotes")
 		}
 		end, escaped := t.stringEnd(i + 1)
 		if end < 0 {

@@ -45,7 +45,7 @@ func (l *lexer) space() *Error {
 			for {
 				switch {
 				case n >= len(rest):
-					return errorAt(begin, "*/", "comment does not end")
+					return errorAt(begin, "*/", "the comment is not closed")
 				case strings.HasPrefix(rest[n:], "/*"):
 					depth++
 					n += 2
@@ -92,13 +92,13 @@ func (l *lexer) next() token {
 	case r == '[':
 		t := l.quoted(tokBracket, 1, ']', "name in brackets")
 		if t.kind == tokBracket && t.text == "" {
-			return invalid(errorAt(t.pos, "a name", "empty brackets"))
+			return invalid(errorAt(t.pos, "a name between [ and ]", "the brackets are empty"))
 		}
 		return t
 	case r == '"':
 		t := l.quoted(tokQuoted, 1, '"', "name in double quotes")
 		if t.kind == tokQuoted && t.text == "" {
-			return invalid(errorAt(t.pos, "''", "text is written in single quotes"))
+			return invalid(errorAt(t.pos, "''", "strings take single quotes, not double quotes"))
 		}
 		return t
 	case isDigit(byte(r)) && r < utf8.RuneSelf || r == '.' && len(rest) > 1 && isDigit(rest[1]):
@@ -118,11 +118,11 @@ func (l *lexer) next() token {
 	}
 	if n == 1 && !strings.ContainsRune("()+-*/%&|^~=<>,.;", r) {
 		l.advance(size)
-		expected := "[name] for a name with such characters"
+		expected := "square brackets around a name that contains this character"
 		if strings.ContainsRune("‘’“”´`", r) {
-			expected = "straight quotes: 'text' or [name]"
+			expected = "straight quotes around a string ('text'), or square brackets around a name ([name])"
 		}
-		return invalid(errorAt(t.pos, expected, "character %q is not part of the language", r))
+		return invalid(errorAt(t.pos, expected, "unexpected character %q", r))
 	}
 	t.kind, t.text = tokSymbol, rest[:n]
 	switch t.text {
@@ -171,7 +171,7 @@ func (l *lexer) quoted(kind tokenKind, open int, quote byte, what string) token 
 		n := strings.IndexByte(rest[i:], quote)
 		if n < 0 {
 			l.advance(len(rest))
-			return invalid(errorAt(t.pos, "closing "+string(quote), "%s does not end", what))
+			return invalid(errorAt(t.pos, "a closing "+string(quote), "the %s is not closed", what))
 		}
 		b.WriteString(rest[i : i+n])
 		i += n + 1
@@ -213,7 +213,7 @@ func (l *lexer) number(rest string) token {
 	}
 	if name := nameLength(rest[n:]); name > 0 {
 		l.advance(n + name)
-		return invalid(errorAt(t.pos, "a number, or ["+clip(rest[:n+name])+"] for a name", "%s runs into a name", clip(rest[:n])))
+		return invalid(errorAt(t.pos, "a number, or ["+clip(rest[:n+name])+"] if this is a name", "%s is not a number, and a name cannot start with a digit", clip(rest[:n+name])))
 	}
 	t.text = rest[:n]
 	l.advance(n)
@@ -224,7 +224,7 @@ func (l *lexer) number(rest string) token {
 // the text can't be read at all.
 func tokenize(text string) ([]token, *Error) {
 	if len(text) > MaxText {
-		return nil, errorAt(Pos{1, 1}, "several shorter texts", "text of %d bytes is longer than the limit of %d", len(text), MaxText)
+		return nil, errorAt(Pos{1, 1}, "", "the script has %d bytes, and the limit is %d; split it into several pipelines", len(text), MaxText)
 	}
 	l := &lexer{text: text, line: 1, column: 1}
 	if !utf8.ValidString(text) {
@@ -234,7 +234,7 @@ func tokenize(text string) ([]token, *Error) {
 				break
 			}
 		}
-		return nil, errorAt(l.pos(), "a file saved as UTF-8", "text is not valid UTF-8")
+		return nil, errorAt(l.pos(), "", "the script is not valid UTF-8; save the file as UTF-8")
 	}
 	var tokens []token
 	for {
@@ -243,7 +243,7 @@ func tokenize(text string) ([]token, *Error) {
 		if t.kind == tokEnd {
 			return tokens, nil
 		}
-		if t.kind == tokInvalid && t.err.Expected == "closing '" {
+		if t.kind == tokInvalid && t.err.Expected == "a closing '" {
 			tokens = cutAtUnclosed(tokens)
 		}
 	}

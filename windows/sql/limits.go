@@ -79,7 +79,7 @@ func (q *Query) limitWindow(at Pos) {
 	if overlap > MaxOverlap {
 		q.limits.key = -1
 		q.limits.overlap = errorAt(at, "a longer hop or a shorter window",
-			"each record would be in %d windows, and the limit is %d", overlap, MaxOverlap)
+			"each record would belong to %d windows, and the limit is %d", overlap, MaxOverlap)
 	}
 }
 
@@ -88,7 +88,7 @@ func (q *Query) refuseKey(e *Env) {
 		e.refuse("GROUP BY", q.limits.overlap.Msg)
 		return
 	}
-	e.refuse("GROUP BY", "the group key is longer than the limit of "+decimal(q.limits.key)+" bytes for this window")
+	e.refuse("GROUP BY", "the group key exceeds the limit of "+decimal(q.limits.key)+" bytes for this window; group by shorter values")
 }
 
 // Bounded reports whether the limits apply. The builds before them had none, and what they put
@@ -113,7 +113,7 @@ func (e *Env) mayGoOn() bool {
 		return true
 	}
 	if len(e.Errors) == 0 {
-		e.refuse("the query", "the record takes more work than the limit allows: shorten its texts and arrays, or simplify the query's patterns and APPLYs")
+		e.refuse("the query", "processing the record exceeds the work limit; send shorter strings and arrays, or simplify the patterns and APPLY clauses of the query")
 	}
 	return false
 }
@@ -151,7 +151,7 @@ func (e *Env) copies(v *windows.Value) bool {
 		return false
 	}
 	if size > maxValue && e.Bounded() {
-		e.refuse("the query", "a value is larger than the limit of "+mebibytes(maxValue)+", or is nested more than "+decimal(maxNestedIn)+" deep")
+		e.refuse("the query", "a value is larger than the limit of "+mebibytes(maxValue)+", or is nested more than "+decimal(maxNestedIn)+" levels deep")
 		return false
 	}
 	return true
@@ -162,7 +162,7 @@ func (e *Env) tooLong(x expr) windows.Value {
 	if e.Legacy {
 		return e.overflow()
 	}
-	return e.fail(x, windows.Value{}, "the text would be longer than the limit of "+mebibytes(maxString))
+	return e.fail(x, windows.Value{}, "the resulting string would be longer than the limit of "+mebibytes(maxString))
 }
 
 // SizeOf returns about how many bytes a value takes when it is written. It stops counting beyond

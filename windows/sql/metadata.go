@@ -27,19 +27,19 @@ func (c *compiler) sourceRecord(x *call) expr {
 // metadata compiles GetMetadataPropertyValue(source, 'name'): what is known of a record besides
 // its payload.
 func (c *compiler) metadata(x *call) (code, error) {
-	const allowed = "'EventId', 'IoTHub.…', 'EventHub.…', a built-in column, or '[User].[…]' for a property of the message"
+	const allowed = "'EventId', 'IoTHub.…', 'EventHub.…', a built-in column, or '[User].[…]' for an application property"
 	if err := checkArgs(x, "GetMetadataPropertyValue", 2, 2); err != nil {
 		return code{}, err
 	}
 	lit, ok := released(x.args[1]).(*literal)
 	if !ok || lit.value.Kind() != windows.String {
-		return code{}, errorAt(x.args[1].position(), allowed, "the name is not a literal")
+		return code{}, errorAt(x.args[1].position(), allowed, "the property name of GetMetadataPropertyValue is not a string literal")
 	}
 	if c.windowed {
-		return code{}, errorAt(x.Pos, "it in GROUP BY, too", "metadata of a record where there are groups")
+		return code{}, errorAt(x.Pos, "", "GetMetadataPropertyValue is neither in GROUP BY nor inside an aggregate; add the same call to GROUP BY")
 	}
 	if c.q.Input != nil {
-		return code{}, errorAt(x.Pos, "it in the step that reads the input", "metadata of a row that comes from a window")
+		return code{}, errorAt(x.Pos, "", "the result rows of a window have no metadata; call GetMetadataPropertyValue in the step that reads the source")
 	}
 	name := strings.NewReplacer("[", "", "]", "").Replace(lit.value.Str())
 	first, rest, dotted := strings.Cut(name, ".")
@@ -78,7 +78,7 @@ func (c *compiler) metadata(x *call) (code, error) {
 		b = builtinOf(name, true)
 	}
 	if b == noBuiltin {
-		return code{}, errorAt(lit.Pos, allowed, "no metadata is called %s", clip(name))
+		return code{}, errorAt(lit.Pos, allowed, "unknown metadata property %s", clip(name))
 	}
 	return varying(func(e *Env) windows.Value { return e.envelope.column(b) }), nil
 }

@@ -57,7 +57,7 @@ func parse(text string) (*script, []*Error) {
 		}
 	}
 	if len(s.statements) == 0 && len(p.errors) == 0 {
-		p.report(errorAt(p.peek().pos, "SELECT", "nothing to run"))
+		p.report(errorAt(p.peek().pos, "SELECT", "the script contains no query"))
 	}
 	if len(p.errors) > 0 {
 		// Some mistakes are noted only when what follows them is read.
@@ -158,7 +158,7 @@ func (p *parser) symbol(s string) bool {
 
 // foreign are operators of other languages, with what to write instead.
 var foreign = map[string]string{
-	"==": "=", "&&": "AND", "||": "OR, or + to join texts", "//": "-- before a comment",
+	"==": "=", "&&": "AND", "||": "OR, or + to join strings", "//": "-- to start a comment",
 }
 
 // unexpected is the error of the next token, which is not what may stand there.
@@ -167,14 +167,14 @@ func (p *parser) unexpected(expected string) error {
 	for i := max(p.at-1, 0); i <= p.at && i+1 < len(p.tokens); i++ {
 		a, b := &p.tokens[i], &p.tokens[i+1]
 		if instead, ok := foreign[a.text+b.text]; ok && a.is(b.text) {
-			return errorAt(a.pos, instead, "'%s' is not part of the language", a.text+b.text)
+			return errorAt(a.pos, instead, "the operator '%s' is not supported", a.text+b.text)
 		}
 	}
 	switch {
 	case t.kind == tokInvalid:
 		return t.err
 	case t.kind == tokBracket && strings.Trim(t.text, "0123456789") == "":
-		expected = "GetArrayElement(array, " + clip(t.text) + ")"
+		expected = "GetArrayElement(array, " + clip(t.text) + ") to read an element of an array"
 	}
 	return errorAt(t.pos, expected, "unexpected %s", t.describe())
 }
@@ -185,7 +185,7 @@ func (p *parser) noName(expected string) error {
 		// What follows tells a column called group from a clause.
 		next := p.ahead(1)
 		if next.is(",") || next.is(".") || next.is(")") || isComparison(next) || next.upper() == "FROM" || next.upper() == "AS" {
-			expected = "[" + t.text + "] for that name"
+			expected = "[" + t.text + "], because a name that is also a keyword needs square brackets"
 		}
 	}
 	return p.unexpected(expected)
@@ -219,7 +219,7 @@ func (p *parser) name(what string) (nameRef, error) {
 func (p *parser) handle(what string) (nameRef, error) {
 	n, err := p.name(what)
 	if err == nil && (p.isSymbol(".") || p.isSymbol("-")) {
-		err = p.unexpected("[" + n.name + p.peek().text + "…] in brackets")
+		err = p.unexpected("square brackets around a name that contains this character, as in [" + n.name + p.peek().text + "…]")
 	}
 	return n, err
 }

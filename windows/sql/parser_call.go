@@ -32,7 +32,7 @@ func (p *parser) call(pos Pos, name string) (expr, error) {
 		}
 	}
 	if p.is("WITHIN") && p.ahead(1).upper() == "GROUP" {
-		p.report(errorAt(p.take().pos, "OVER (ORDER BY …)", "WITHIN GROUP is not part of the language"))
+		p.report(errorAt(p.take().pos, "OVER (ORDER BY …)", "WITHIN GROUP is not supported"))
 		o, err := p.overClause()
 		c.over = o
 		return c, err
@@ -122,7 +122,7 @@ func (p *parser) overClause() (*overClause, error) {
 		}
 	}
 	if !p.symbol(")") {
-		return o, p.unexpected("')' after PARTITION BY, ORDER BY, LIMIT DURATION and WHEN in this order")
+		return o, p.unexpected("')'; the clauses of OVER must be in the order PARTITION BY, ORDER BY, LIMIT DURATION, WHEN")
 	}
 	return o, nil
 }

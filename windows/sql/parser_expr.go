@@ -26,14 +26,14 @@ func (p *parser) exprs() ([]expr, error) {
 func (p *parser) node(pos Pos) error {
 	if p.nodes++; p.nodes > maxNodes {
 		p.at = len(p.tokens) - 1
-		return errorAt(pos, "several shorter texts", "more than %d operators and operands", maxNodes)
+		return errorAt(pos, "", "the script has more than %d operators and operands; split it into several pipelines", maxNodes)
 	}
 	return nil
 }
 
 func (p *parser) enter() error {
 	if p.depth == maxNesting {
-		return errorAt(p.peek().pos, "a step of WITH for a part of it", "nested more than %d deep", maxNesting)
+		return errorAt(p.peek().pos, "", "the query is nested more than %d levels deep; move a part of it into a WITH step", maxNesting)
 	}
 	p.depth++
 	return nil
@@ -119,7 +119,7 @@ func (p *parser) predicate() (expr, error) {
 		p.at++
 		y, err := p.value(p.sum)
 		if err == nil && isComparison(p.peek()) {
-			err = errorAt(p.peek().pos, "AND, or the first one in parentheses", "a second comparison")
+			err = errorAt(p.peek().pos, "", "comparisons cannot be chained; join them with AND, or put the first comparison in parentheses")
 		}
 		return &binaryExpr{t.pos, t.text, x, y}, err
 	}
@@ -162,7 +162,7 @@ func (p *parser) inList() ([]expr, error) {
 		return nil, err
 	}
 	if p.is("SELECT") {
-		return nil, errorAt(p.peek().pos, "a list of values", "subqueries are not part of the language")
+		return nil, errorAt(p.peek().pos, "a list of values", "subqueries are not supported in expressions")
 	}
 	var list []expr
 	for {
@@ -190,7 +190,7 @@ func (p *parser) value(operand func() (expr, error)) (expr, error) {
 }
 
 func textInDoubleQuotes(t *token) *Error {
-	return errorAt(t.pos, quoteString(clip(t.text))+", or ["+clip(t.text)+"] for a column", "text is written in single quotes")
+	return errorAt(t.pos, quoteString(clip(t.text))+", or ["+clip(t.text)+"] if you mean a column", "strings take single quotes, not double quotes")
 }
 
 func (p *parser) sum() (expr, error) {
@@ -240,7 +240,7 @@ func (p *parser) numeral(pos Pos, sign string) (expr, error) {
 	}
 	f, err := strconv.ParseFloat(sign+t.text, 64)
 	if err != nil || math.IsInf(f, 0) {
-		return nil, errorAt(pos, "a number within ±1.8e308", "number %s is out of range", clip(t.text))
+		return nil, errorAt(pos, "a number from -1.8e308 to 1.8e308", "the number %s is out of range", clip(t.text))
 	}
 	return &literal{pos, windows.FloatOf(f)}, nil
 }

@@ -62,7 +62,7 @@ func (p *parser) operand() (expr, error) {
 		if t.text == "(" {
 			p.at++
 			if p.is("SELECT") {
-				return nil, errorAt(p.peek().pos, "an expression", "subqueries are not part of the language")
+				return nil, errorAt(p.peek().pos, "an expression", "subqueries are not supported in expressions")
 			}
 			x, err := p.expr()
 			if err != nil {
@@ -108,8 +108,8 @@ func (p *parser) reference() (expr, error) {
 	if t.kind == tokName && len(path) == 2 && strings.EqualFold(path[0], "system") {
 		name := systemName(path[1])
 		if name == "" {
-			return nil, errorAt(t.pos, "System.Timestamp(), System.WindowStart(), System.WindowEnd(), or [system] for a column",
-				"System has no %s", clip(path[1]))
+			return nil, errorAt(t.pos, "System.Timestamp(), System.WindowStart(), System.WindowEnd(), or [system] if you mean a column",
+				"System.%s does not exist", clip(path[1]))
 		}
 		c := &call{Pos: t.pos, name: name}
 		if called {

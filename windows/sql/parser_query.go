@@ -9,7 +9,7 @@ func (p *parser) query() (*selectStmt, error) {
 		return nil, err
 	}
 	if p.is("DISTINCT") && (isName(p.ahead(1)) || p.ahead(1).is("*")) {
-		return nil, errorAt(p.peek().pos, "GROUP BY", "SELECT DISTINCT is not part of the language")
+		return nil, errorAt(p.peek().pos, "", "SELECT DISTINCT is not supported; use GROUP BY with a window")
 	}
 	for {
 		item, err := p.selectItem()
@@ -58,7 +58,7 @@ func (p *parser) query() (*selectStmt, error) {
 			}
 		}
 		if _, ok := windowWord(p.peek().upper()); ok {
-			return nil, p.unexpected("',' before it")
+			return nil, p.unexpected("a comma before the window")
 		}
 	}
 	if p.word("HAVING") {
@@ -70,8 +70,8 @@ func (p *parser) query() (*selectStmt, error) {
 		return nil, err
 	}
 	if p.is("ORDER") {
-		return nil, errorAt(p.peek().pos, "CollectTop(n) OVER (ORDER BY …) for the first rows of a window",
-			"ORDER BY is not part of the language: rows of a stream come in the order of time")
+		return nil, errorAt(p.peek().pos, "",
+			"ORDER BY is not supported, because a stream has no end to sort; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)")
 	}
 	return q, nil
 }
@@ -84,7 +84,7 @@ func (p *parser) top(q *selectStmt) error {
 	}
 	p.at++
 	p.symbol("(")
-	n, err := p.integer("a whole number", false)
+	n, err := p.integer("an integer", false)
 	if err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (p *parser) selectItem() (selectItem, error) {
 	if p.is("AS") && p.ahead(1).kind == tokString {
 		p.at++
 		if item.alias = p.take().text; item.alias == "" {
-			return item, errorAt(t.pos, "a name", "empty alias")
+			return item, errorAt(t.pos, "a column name", "the alias is empty")
 		}
 		return item, nil
 	}

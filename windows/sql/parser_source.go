@@ -16,9 +16,9 @@ func (p *parser) sources(q *selectStmt) error {
 		t := p.peek()
 		switch {
 		case p.isSymbol(","):
-			return errorAt(t.pos, "JOIN … ON …", "a second source after a comma")
+			return errorAt(t.pos, "", "FROM takes only one source; to read several sources, combine one SELECT per source with UNION")
 		case p.is("RIGHT"), p.is("FULL"), p.is("OUTER") && p.ahead(1).upper() == "JOIN":
-			return errorAt(t.pos, "INNER JOIN or LEFT JOIN", "%s JOIN is not part of the language", t.upper())
+			return errorAt(t.pos, "", "%s JOIN is not supported", t.upper())
 		case p.is("OUTER"), p.is("CROSS") && p.ahead(1).upper() != "JOIN":
 			a, err := p.apply()
 			if err != nil {

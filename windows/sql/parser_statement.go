@@ -26,7 +26,7 @@ func (p *parser) statement(s *script) error {
 	}
 	for _, q := range queries[1:] {
 		if q.into != nil {
-			p.report(errorAt(q.into.pos, "INTO in the first SELECT, for all of the union", "INTO after UNION"))
+			p.report(errorAt(q.into.pos, "", "INTO is not allowed after UNION; the INTO of the first SELECT applies to the whole union"))
 		}
 	}
 	st := s.statements[len(s.statements)-1]
@@ -36,11 +36,11 @@ func (p *parser) statement(s *script) error {
 
 // places says where the clauses stand that can't stand after a query.
 var places = map[string]string{
-	"INTO": "INTO between SELECT and FROM", "FROM": "one FROM, with JOIN for a second source",
+	"INTO": "INTO between SELECT and FROM", "FROM": "only one FROM per SELECT",
 	"JOIN": "JOIN before WHERE", "INNER": "JOIN before WHERE", "LEFT": "JOIN before WHERE",
 	"CROSS": "CROSS APPLY before WHERE", "OUTER": "OUTER APPLY before WHERE",
-	"TIMESTAMP": "TIMESTAMP BY after the name of its source", "PARTITION": "PARTITION BY after the name of its source",
-	"WHERE": "WHERE before GROUP BY and HAVING", "GROUP": "GROUP BY before HAVING", "HAVING": "one HAVING",
+	"TIMESTAMP": "TIMESTAMP BY directly after the source in FROM", "PARTITION": "PARTITION BY directly after the source in FROM",
+	"WHERE": "WHERE before GROUP BY and HAVING", "GROUP": "GROUP BY before HAVING", "HAVING": "only one HAVING per SELECT",
 	"UNION": "UNION between two queries",
 }
 
@@ -52,11 +52,11 @@ func (p *parser) misplaced() error {
 	case p.at == 0 || p.tokens[p.at-1].is(";") && !clause:
 		return p.unexpected("SELECT, WITH or CREATE TABLE")
 	case !clause:
-		return p.unexpected("the next clause, or the next query")
+		return p.unexpected("another clause such as WHERE or GROUP BY, or the next SELECT")
 	case p.tokens[p.at-1].is(";"):
-		return errorAt(p.tokens[p.at-1].pos, "no ';' before "+t.upper(), "the ';' ends the query")
+		return errorAt(p.tokens[p.at-1].pos, "", "the semicolon ends the query before %s; remove the semicolon", t.upper())
 	}
-	return errorAt(t.pos, place, "%s in the wrong place", t.upper())
+	return errorAt(t.pos, place, "%s is in the wrong place", t.upper())
 }
 
 // steps reads WITH name AS (queries), ….
@@ -80,22 +80,22 @@ func (p *parser) steps(st *statement) error {
 			break
 		}
 		if p.startsQuery() {
-			p.report(errorAt(comma, "no comma after the last step", "a comma before %s", p.peek().text))
+			p.report(errorAt(comma, "", "unexpected comma after the last WITH step; remove the comma"))
 			break
 		}
 	}
 	switch {
 	case p.isSymbol(";"):
-		p.report(errorAt(p.peek().pos, "the SELECT that reads the steps, without ';' before it", "the ';' ends the WITH"))
+		p.report(errorAt(p.peek().pos, "", "a SELECT must follow the WITH steps directly; remove the semicolon"))
 		for p.symbol(";") {
 		}
 		if !p.startsQuery() {
 			return errReported
 		}
 	case p.is("WITH"):
-		return errorAt(p.peek().pos, "',' and the next step", "a second WITH before the first one's SELECT")
+		return errorAt(p.peek().pos, "", "unexpected second WITH; write WITH once, and separate the steps with commas")
 	case !p.startsQuery():
-		return p.unexpected("',' and the next step, or SELECT")
+		return p.unexpected("a comma and another step, or SELECT")
 	}
 	return nil
 }

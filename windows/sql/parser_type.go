@@ -50,6 +50,6 @@ func (p *parser) typeName() (windows.Kind, error) {
 		}
 		name += "(…)"
 	}
-	p.report(errorAt(t.pos, k.String()+"; the types are "+all, "%s is not a type of the language", name))
+	p.report(errorAt(t.pos, k.String()+" (the types are "+all+")", "the type %s is not supported", name))
 	return k, nil
 }

@@ -39,7 +39,7 @@ func (p *parser) groupItem() (groupItem, error) {
 			}
 		}
 		if word == "WINDOW" {
-			return g, errorAt(g.pos, "Windows(…)", "Window('id', …) outside of Windows(…)")
+			return g, errorAt(g.pos, "", "Window('id', …) is allowed only inside Windows(…)")
 		}
 	}
 	x, err := p.expr()
@@ -60,11 +60,11 @@ func (p *parser) namedWindow() (*windowDef, error) {
 		return nil, err
 	}
 	if k := p.peek().kind; k != tokString && k != tokQuoted {
-		return nil, p.unexpected("the window's id as a string")
+		return nil, p.unexpected("the window id as a string")
 	}
 	id := p.take()
 	if id.kind == tokQuoted {
-		p.report(errorAt(id.pos, quoteString(clip(id.text)), "text is written in single quotes"))
+		p.report(errorAt(id.pos, quoteString(clip(id.text)), "strings take single quotes, not double quotes"))
 	}
 	if err := p.needSymbol(","); err != nil {
 		return nil, err
@@ -172,7 +172,7 @@ func (p *parser) part(name string, shared unit, signed bool) (span, error) {
 		s.pos = pos
 		return s, p.needSymbol(")")
 	}
-	n, err := p.integer("a whole number or "+name+"(unit, n)", signed)
+	n, err := p.integer("an integer or "+name+"(unit, n)", signed)
 	return span{pos, shared, n.n}, err
 }
 
@@ -203,6 +203,6 @@ func (p *parser) unitAndCount(signed bool) (span, error) {
 	if err := p.needSymbol(","); err != nil {
 		return span{}, err
 	}
-	n, err := p.integer("a whole number", signed)
+	n, err := p.integer("an integer", signed)
 	return span{t.pos, u, n.n}, err
 }

@@ -167,10 +167,10 @@ func (q *Query) EventTime(env *Env) (windows.Tick, bool) {
 			return t, true
 		}
 	}
-	reason := "TIMESTAMP BY gives no datetime"
+	reason := "the value of TIMESTAMP BY is not a datetime"
 	switch {
 	case v.IsNull():
-		reason = "TIMESTAMP BY gives NULL"
+		reason = "the value of TIMESTAMP BY is NULL or missing"
 	case isNumber(&v):
 		reason = epochReason(q.Timestamp, &v)
 	case v.Kind() == windows.String:

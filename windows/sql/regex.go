@@ -38,7 +38,7 @@ func parseRegex(pattern string) (r regex, source string) {
 	if bad, ok := errors.AsType[*syntax.Error](err); ok {
 		r.classify(bad)
 	} else if r.size = regexSize(tree); r.size > maxRegexSize {
-		r.size, r.unsupported = 0, "a pattern that repeats to more than "+decimal(maxRegexSize)+" characters"
+		r.size, r.unsupported = 0, "a pattern whose repetitions expand to more than "+decimal(maxRegexSize)+" characters"
 	}
 	return r, source
 }
@@ -147,7 +147,7 @@ func (e *Env) regexOf(x expr, v windows.Value) *regex {
 		return nil
 	}
 	if len(pattern) > maxPattern {
-		e.fail(x, v, "pattern of more than "+decimal(maxPattern)+" bytes")
+		e.fail(x, v, "the pattern is longer than "+decimal(maxPattern)+" bytes")
 		return nil
 	}
 	// The work is the same whether or not the pattern is known already, because a replay may
@@ -217,7 +217,7 @@ func (c *compiler) literalRegex(lit *literal) (r, legacy *regex, err error) {
 		return nil, nil, errorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
 	}
 	if parsed.malformed != "" {
-		c.warn(lit.Pos, "the pattern of REGEXMATCH is malformed ("+parsed.malformed+"), so it always gives 0")
+		c.warn(lit.Pos, "the pattern of REGEXMATCH is malformed ("+parsed.malformed+"), so the call always returns 0")
 	}
 	if err := c.spend(lit.Pos, parsed.size/2); err != nil || c.checking {
 		return &parsed, nil, err
@@ -241,6 +241,6 @@ func (c *compiler) warnOfMatch(x, with expr) {
 	}
 	first := windows.BigintOf(1)
 	if order, ok := compare(&one.value, &first); ok && order == 0 {
-		c.warn(f.Pos, "REGEXMATCH(…) = 1 is true only for a match at the first character, because REGEXMATCH returns the position of the match: write REGEXMATCH(…) > 0 to find a match anywhere")
+		c.warn(f.Pos, "REGEXMATCH(…) = 1 is true only for a match at the first character, because REGEXMATCH returns the position of the match; write REGEXMATCH(…) > 0 to find a match anywhere")
 	}
 }

@@ -15,7 +15,7 @@ func (c *compiler) resolve(x *columnRef) (field, error) {
 		return field{}, nil // the whole record
 	}
 	if len(path) > MaxDepth {
-		return field{}, errorAt(x.Pos, "", "column nested more than %d deep", MaxDepth)
+		return field{}, errorAt(x.Pos, "", "the column is nested more than %d levels deep", MaxDepth)
 	}
 	if c.devices && !c.bound && equalNames(path[0], "payload") {
 		return field{path: path[1:]}, nil
@@ -38,9 +38,9 @@ func (c *compiler) resolve(x *columnRef) (field, error) {
 			return field{builtin: m}, nil
 		}
 		return field{}, errorAt(x.Pos, "MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, EnqueuedTime or StreamId",
-			"IoTHub has no %s", clip(path[1]))
+			"IoTHub has no field %s", clip(path[1]))
 	case c.devices:
-		return field{}, errorAt(x.Pos, "payload."+path[0]+" for the member of the payload", "%s is not a record", builtinNames[b])
+		return field{}, errorAt(x.Pos, "", "the built-in column %s has no fields; to read the payload field of that name, write payload.%s", builtinNames[b], path[0])
 	}
 	return field{path: path}, nil
 }

@@ -219,7 +219,7 @@ func (s *Scanner) Read(payload []byte, e *Envelope) error {
 	s.data = payload
 	s.arena = s.arena[:0]
 	if len(payload) > MaxPayload {
-		return &DataError{Reason: "payload of " + strconv.Itoa(len(payload)) + " bytes is longer than the limit of " + strconv.Itoa(MaxPayload)}
+		return &DataError{Reason: "the payload has " + strconv.Itoa(len(payload)) + " bytes, and the limit is " + strconv.Itoa(MaxPayload)}
 	}
 	if s.payload() < 0 {
 		clear(s.values)
@@ -245,10 +245,10 @@ func (s *Scanner) TakeCounts() (bigintToFloat, overflow int) {
 func (s *Scanner) payload() int {
 	i := s.space(0)
 	if i >= len(s.data) {
-		return s.fail(i, "payload is empty, expected a JSON object")
+		return s.fail(i, "the payload is empty; expected a JSON object")
 	}
 	if s.data[i] != '{' {
-		return s.fail(i, "payload is not a JSON object")
+		return s.fail(i, "the payload is not a JSON object")
 	}
 	if s.root.slot >= 0 {
 		var v windows.Value
@@ -262,7 +262,7 @@ func (s *Scanner) payload() int {
 		return i
 	}
 	if i = s.space(i); i < len(s.data) {
-		return s.fail(i, "more text after the JSON object")
+		return s.fail(i, "unexpected text after the JSON object")
 	}
 	return i
 }
@@ -321,7 +321,7 @@ func (s *Scanner) name(i int, n *node, e *shapeEntry) int {
 	begin := i
 	e.raw = append(e.raw[:0], 0xff) // matches nothing until the name is known
 	if i >= len(s.data) || s.data[i] != '"' {
-		return s.unexpected(i, "a name in quotes")
+		return s.unexpected(i, "a field name in double quotes")
 	}
 	end, escaped := s.stringEnd(i + 1)
 	if end < 0 {

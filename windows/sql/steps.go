@@ -65,12 +65,12 @@ func (ss *steps) find(name string) *step { return ss.byName[strings.ToLower(name
 // define adds a step of WITH. Its queries may read those before it.
 func (u *compilation) define(c *cte) error {
 	if old := u.find(c.name); old != nil && !old.table {
-		return errorAt(c.pos, "another name", "a second step called %s", clip(c.name))
+		return errorAt(c.pos, "a different name", "a step named %s already exists", clip(c.name))
 	}
 	st := &step{name: c.name}
 	for _, q := range c.queries {
 		if q.into != nil {
-			return errorAt(q.into.pos, "INTO in the query that reads the step", "INTO within the step %s", clip(c.name))
+			return errorAt(q.into.pos, "", "INTO is not allowed inside the step %s; move INTO to the query that reads the step", clip(c.name))
 		}
 		expanded, err := u.expand(q)
 		if err != nil {
@@ -136,13 +136,13 @@ func (s *selectStmt) aliased(x *columnRef) expr {
 // declare adds a table.
 func (ss *steps) declare(t *createTable) error {
 	if ss.find(t.name) != nil {
-		return errorAt(t.pos, "one CREATE TABLE for each input", "a second table called %s", clip(t.name))
+		return errorAt(t.pos, "one CREATE TABLE per input", "a table named %s already exists", clip(t.name))
 	}
 	q := &selectStmt{pos: t.pos, from: &sourceItem{pos: t.pos, name: t.name}}
 	for _, c := range t.columns {
 		x := &castExpr{Pos: t.pos, x: &columnRef{Pos: t.pos, path: []string{c.name}, own: true}, typ: c.typ}
 		if slices.ContainsFunc(q.items, func(i selectItem) bool { return equalNames(i.alias, c.name) }) {
-			return errorAt(t.pos, "each name once", "table %s has two columns called %s", clip(t.name), clip(c.name))
+			return errorAt(t.pos, "", "the table %s has two columns named %s; rename or remove one of them", clip(t.name), clip(c.name))
 		}
 		q.items = append(q.items, selectItem{pos: t.pos, expr: x, alias: c.name})
 		q.fits = append(q.fits, x)
@@ -178,7 +178,7 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 		return []*selectStmt{q}, nil // which compile refuses
 	}
 	if t := q.from.timestamp; t != nil && !st.table && slices.ContainsFunc(st.queries, (*selectStmt).needsTime) {
-		return nil, errorAt(t.position(), "TIMESTAMP BY where the step reads its input", "TIMESTAMP BY on the step %s", clip(st.name))
+		return nil, errorAt(t.position(), "", "TIMESTAMP BY cannot be applied to the step %s; move TIMESTAMP BY into the step, after its source", clip(st.name))
 	}
 	outer, err := u.resolve(q)
 	if err != nil {

@@ -56,7 +56,7 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 // multiplies the rows. Its columns are those of the step.
 func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	if inner.parts > 0 {
-		return nil, unsupported(outer.pos, "windows or APPLY on the windows over a UNION")
+		return nil, unsupported(outer.pos, "a window or APPLY over a step that itself has a window over a UNION")
 	}
 	check := func(x *columnRef) (expr, error) {
 		if x.apply == 0 && x.own && len(x.path) > 0 {
@@ -75,7 +75,7 @@ func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	}
 	for i, item := range m.items {
 		if item.star && item.expr == nil && len(m.group) == 0 {
-			return nil, unsupported(m.items[i].pos, "* beside APPLY on the windows of the step "+clip(st.name))
+			return nil, unsupported(m.items[i].pos, "SELECT * with APPLY over the step "+clip(st.name)+", which has a window")
 		}
 	}
 	m.input = inner
@@ -162,7 +162,7 @@ func (s *selectStmt) column(x *columnRef, st *step) (expr, error) {
 	if st.table {
 		what = "table"
 	}
-	return nil, errorAt(x.Pos, "one of "+clip(st.columns()), "%s %s has no column %s", what, clip(st.name), clip(name))
+	return nil, errorAt(x.Pos, "one of "+clip(st.columns()), "the %s %s has no column %s", what, clip(st.name), clip(name))
 }
 
 // starMember is the column x among those that a star gives.

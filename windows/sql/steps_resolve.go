@@ -34,7 +34,7 @@ func (u *compilation) prepare(q *selectStmt, st *step) (size int, err error) {
 	}
 	for _, item := range q.items {
 		if q.membersOfColumn(item) && len(item.qualifier) == 1 && equalNames(item.qualifier[0], q.from.name) {
-			return 0, errorAt(item.pos, "the alias of the source", "no source is called %s", clip(item.qualifier[0]))
+			return 0, errorAt(item.pos, "the alias of the source before .*", "the source %s has an alias, so its name cannot be used here", clip(item.qualifier[0]))
 		}
 	}
 	u.markHidden(q)

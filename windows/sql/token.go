@@ -43,7 +43,7 @@ func (t *token) is(symbol string) bool { return t.kind == tokSymbol && t.text ==
 func (t *token) describe() string {
 	switch t.kind {
 	case tokEnd:
-		return "the end of the text"
+		return "end of the query"
 	case tokString:
 		return "string '" + clip(t.text) + "'"
 	case tokBracket:

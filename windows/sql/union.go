@@ -83,7 +83,7 @@ func (c *faults) unite(parts []*selectStmt, queries []*Query) {
 		for at, q := range union {
 			q.Union, q.TwoStages = union, true
 			if !slices.Equal(q.Aggregates, union[0].Aggregates) {
-				c.add(errorAt(parts[i+at].pos, "the same CAST in all parts", "an aggregate over columns that one part of the UNION casts to text"))
+				c.add(errorAt(parts[i+at].pos, "the same CAST in all parts", "only some parts of the UNION cast the aggregated column to nvarchar(max)"))
 			}
 		}
 		i += n - 1

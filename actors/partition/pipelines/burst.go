@@ -52,7 +52,7 @@ func (p *pipeline) writeOverlapping(q *sql.Query, env *sql.Env, res *windows.Res
 		b.omitted = map[string]bool{}
 	}
 	b.omitted[string(res.Key)] = true
-	p.windowError(q, env, res, fmt.Sprintf("the group's rows in the later windows that close together with this one are left out: "+
-		"its row has %d bytes, and the limit is %d for windows that overlap %d times; select shorter columns or use a longer hop", size, limit, q.Overlap()))
+	p.windowError(q, env, res, fmt.Sprintf("the rows of this group are omitted from the later windows that close at the same time, because "+
+		"the row has %d bytes and the limit is %d for windows that overlap %d times; select shorter columns or use a longer hop", size, limit, q.Overlap()))
 	return nil
 }

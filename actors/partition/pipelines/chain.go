@@ -77,7 +77,7 @@ func steps(q *sql.Query) (n int) {
 }
 
 func tooManySteps(d *Definition) error {
-	return fmt.Errorf("pipeline %q: more than %d steps over the first one with windows, one over the other: %w", d.Name, len(linkKinds), ErrDefinition)
+	return fmt.Errorf("pipeline %q: more than %d steps with a window or APPLY are stacked on the first step with a window; split the script into several pipelines: %w", d.Name, len(linkKinds), ErrDefinition)
 }
 
 // chain adds the links of a pipeline for the queries after its first.
@@ -123,7 +123,7 @@ func (p *pipeline) hand(res *windows.Result) (err error) {
 // handOn gives a row of a query's windows to the link that reads it.
 func (p *pipeline) handOn(q *sql.Query, env *sql.Env, row []windows.Value, to *link, res *windows.Result) ([]windows.Value, error) {
 	if err := env.Show(res); err != nil {
-		return row, fmt.Errorf("group key %x: %w", res.Key, err)
+		return row, fmt.Errorf("cannot decode the group key %x: %w", res.Key, err)
 	}
 	keep := q.Keep(env)
 	if len(env.Errors) == 0 && keep {
@@ -181,7 +181,7 @@ func (l *link) give(res *windows.Result, bytes int) error {
 		return nil
 	}
 	l.refused = false
-	l.refuse(res, "APPLY makes more than the limit of "+limit+" of one row, and the rest is left out")
+	l.refuse(res, "APPLY produces more than the limit of "+limit+" from one result row, so the remaining rows are omitted")
 	return sql.ErrTooMuch
 }
 

@@ -31,19 +31,19 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 		}
 		windowed = true
 		if q.Grace != 0 && d.Grace != 0 && q.Grace != d.Grace {
-			return nil, fmt.Errorf("pipeline %q: grace is %s, the query says %s: leave one of them out: %w", d.Name, span(d.Grace), span(q.Grace), ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: the setting grace is %s, but GRACE in the query is %s; remove one of them: %w", d.Name, span(d.Grace), span(q.Grace), ErrDefinition)
 		}
 		q.Grace = max(q.Grace, d.Grace)
 		accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 		if accepts && (q.Input != nil || q.TwoStages && len(q.Over) > 0) {
-			return nil, fmt.Errorf("pipeline %q: not supported yet: on_late and on_out_of_order set to accept with windows over windows, or with OVER where the records of a group lie in several partitions: %w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: not supported yet: the action accept in a query with a window over another window, or with TIMESTAMP BY … OVER when a group spans several partitions; choose another action for on_late and on_out_of_order: %w", d.Name, ErrDefinition)
 		}
 		if q.Grace > 0 && !accepts {
-			return nil, fmt.Errorf("pipeline %q: GRACE needs on_late or on_out_of_order set to accept: %w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: GRACE requires that on_late or on_out_of_order is set to accept: %w", d.Name, ErrDefinition)
 		}
 	}
 	if d.Grace != 0 && !windowed {
-		return nil, fmt.Errorf("pipeline %q: grace is for queries with a window: leave it out: %w", d.Name, ErrDefinition)
+		return nil, fmt.Errorf("pipeline %q: the setting grace requires a query with a window; remove the setting: %w", d.Name, ErrDefinition)
 	}
 	return queries, nil
 }

@@ -336,5 +336,5 @@ func (c *Core) Replay(e partition.Entry) error {
 	case partition.EntryPlans, partition.EntrySuspend, partition.EntryGap:
 		return nil // their outcome stands in the checkpoint
 	}
-	return fmt.Errorf("journal entry of unknown kind %d at %d", e.Kind, e.Position)
+	return fmt.Errorf("cannot recover the pipelines: the recovery journal has an entry of the unknown kind %d at offset %d; upgrade this node", e.Kind, e.Position)
 }

@@ -79,7 +79,7 @@ func (p *pipeline) latePartial(s *shuffled, r *partition.Record) {
 	}
 	partition.DeadLetter(c.effects, c.o.Late, partition.Refusal{
 		Reason: partition.ReasonPastGrace, Pipeline: p.def.Name, Source: c.o.Source, Partition: c.o.Partition, Offset: r.Offset,
-		Detail:  fmt.Sprintf("the records of a group in partition %d of the source came after their windows had closed", int(s.from)/max(len(p.query.Union), 1)),
+		Detail:  fmt.Sprintf("the partial result of a group from source partition %d arrived after its windows had closed", int(s.from)/max(len(p.query.Union), 1)),
 		Arrival: r.Arrival, EventTime: s.time, Timestamp: s.time, Watermark: p.timeline.Watermark(nil), Timed: true,
 	})
 }
@@ -159,7 +159,7 @@ func (p *pipeline) appendUpstreams(dst []byte) []byte {
 }
 
 func (p *pipeline) decodeUpstreams(b []byte) error {
-	bad := fmt.Errorf("%w: upstreams of a pipeline", partition.ErrCorrupt)
+	bad := fmt.Errorf("%w: cannot decode the saved watermarks of a pipeline's source partitions", partition.ErrCorrupt)
 	if len(b) == 0 || b[0] != upstreamsVersion1 && b[0] != upstreamsVersion2 {
 		return bad
 	}

@@ -49,7 +49,7 @@ func (p *pipeline) project(r *partition.Record) error {
 
 // tooLarge describes a row beyond MaxRow. Writing stops at some point, so it may be larger still.
 func (c *Core) tooLarge(size int) string {
-	return fmt.Sprintf("row of %d bytes, the limit is %d", size, c.o.MaxRow)
+	return fmt.Sprintf("the result row has %d bytes, and the limit is %d; select fewer or shorter columns", size, c.o.MaxRow)
 }
 
 // emit writes the row of one closed window and group.
@@ -66,7 +66,7 @@ func (p *pipeline) emitOf(q *sql.Query, env *sql.Env, res *windows.Result) error
 		return nil
 	}
 	if err := env.Show(res); err != nil {
-		return fmt.Errorf("group key %x: %w", res.Key, err)
+		return fmt.Errorf("cannot decode the group key %x: %w", res.Key, err)
 	}
 	if keep := q.Keep(env); len(env.Errors) == 0 && !keep {
 		return nil
@@ -125,7 +125,7 @@ func (p *pipeline) windowError(q *sql.Query, env *sql.Env, res *windows.Result, 
 		return
 	}
 	partition.DeadLetter(p.core.effects, p.core.o.DeadLetter, partition.Refusal{
-		Reason: partition.ReasonRowError, Detail: fmt.Sprintf("window that ends at %s: %s", res.End, text), Pipeline: p.def.Name,
+		Reason: partition.ReasonRowError, Detail: fmt.Sprintf("in the window that ends at %s: %s", res.End, text), Pipeline: p.def.Name,
 		Source: p.core.o.Source, Partition: p.core.o.Partition, Offset: p.core.position - 1, Key: q.AppendRowKey(nil, env),
 		Arrival: p.timeline.Arrival(),
 	})
@@ -142,7 +142,7 @@ func refusedText(q *sql.Query, set uint64) string {
 			argument = q.Args[a.Arg].String()
 		}
 	}
-	return strings.Join(names, ", ") + ": the argument is not a number; to leave such values out write TRY_CAST(" + argument + " AS float)"
+	return strings.Join(names, ", ") + ": the argument is not a number; to skip such values, write TRY_CAST(" + argument + " AS float)"
 }
 
 // refuse sends a record or event that this pipeline can't take to the dead letters.

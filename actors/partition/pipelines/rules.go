@@ -98,7 +98,7 @@ func (c *Core) passBarrier(e partition.Entry) error {
 // known returns an error for rules that only a newer build can follow.
 func known(rules partition.Rules) error {
 	if rules > partition.NewestRules {
-		return fmt.Errorf("the pipelines follow version %d of the rules, and this build knows versions up to %d: upgrade this node", rules, partition.NewestRules)
+		return fmt.Errorf("the pipelines use version %d of the processing rules, but this node supports only versions up to %d; upgrade this node", rules, partition.NewestRules)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (p *pipeline) encode(dst []byte) []byte {
 
 func (p *pipeline) decode(b []byte) error {
 	if len(b) == 0 || b[0] != pipelineVersion1 && b[0] != pipelineVersion2 {
-		return fmt.Errorf("%w: version of a pipeline", partition.ErrCorrupt)
+		return fmt.Errorf("%w: the saved state of a pipeline has an unknown version", partition.ErrCorrupt)
 	}
 	version := b[0]
 	b = b[1:]
@@ -91,7 +91,7 @@ func (p *pipeline) decode(b []byte) error {
 	p.from = next()
 	count, n := binary.Uvarint(b)
 	if bad || n <= 0 || count > uint64(len(b)) {
-		return fmt.Errorf("%w: rewind marks of a pipeline", partition.ErrCorrupt)
+		return fmt.Errorf("%w: cannot decode the saved replay offsets of a pipeline", partition.ErrCorrupt)
 	}
 	b = b[n:]
 	p.rewind.marks = nil
@@ -105,7 +105,7 @@ func (p *pipeline) decode(b []byte) error {
 		p.rewind.marks = append(p.rewind.marks, m)
 	}
 	if bad {
-		return fmt.Errorf("%w: rewind marks of a pipeline", partition.ErrCorrupt)
+		return fmt.Errorf("%w: cannot decode the saved replay offsets of a pipeline", partition.ErrCorrupt)
 	}
 	return p.timeline.Restore(b)
 }

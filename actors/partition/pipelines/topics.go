@@ -28,7 +28,7 @@ func InvalidTopicName(topic string, output bool) (cause, expected string) {
 	if output {
 		setting = "outputs"
 	}
-	return fmt.Sprintf("can't be a topic: %v", err), fmt.Sprintf("%s; rename it, or bind the name to a topic with the setting %s", topicname.Allowed, setting)
+	return fmt.Sprintf("is not a valid topic name: %v", err), fmt.Sprintf("%s; change the name, or map it to a topic with the setting %s", topicname.Allowed, setting)
 }
 
 // TopicRule returns why a pipeline must not read or write a topic, and what is expected instead.
@@ -63,7 +63,7 @@ func RefuseTopics(d *Definition, queries []*sql.Query, rule TopicRule) error {
 			subject = fmt.Sprintf("the output %.80q", u.Name)
 		}
 		if u.Bound {
-			subject += fmt.Sprintf(" is bound to %.80q, which", u.Topic)
+			subject += fmt.Sprintf(" is mapped to %.80q, which", u.Topic)
 		}
 		cause, expected := rule(u.Topic, u.Output)
 		faults = append(faults, &sql.Error{Line: u.Line, Column: u.Column, Msg: subject + " " + cause, Expected: expected})

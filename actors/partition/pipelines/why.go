@@ -68,12 +68,12 @@ func (p *pipeline) why(key string, end windows.Tick, lag int64) Why {
 	var b strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	if p.op == nil {
-		w.Text = "The query has no windows: each record gives its row at once.\n"
+		w.Text = "The query has no window, so each record produces its row immediately.\n"
 		return w
 	}
 	if end == 0 {
 		if clocks.Arrival == windows.Unset {
-			w.Text = fmt.Sprintf("Partition %d has not read a record yet: there is no window.\n", w.Partition)
+			w.Text = fmt.Sprintf("Partition %d has not read any record yet, so no window is open.\n", w.Partition)
 			return w
 		}
 		end = p.query.Window.FirstEnd(max(mark, windows.MinTick))
@@ -87,15 +87,15 @@ func (p *pipeline) why(key string, end windows.Tick, lag int64) Why {
 	say("Window (%s, %s] of pipeline %q on partition %d of %s:", instant(end-p.query.Window.Size), instant(end), p.def.Name, w.Partition, p.core.o.Source)
 	switch {
 	case p.suspended:
-		say("the pipeline is suspended: %s", p.cause)
+		say("The pipeline is suspended: %s", p.cause)
 	case w.Closed:
-		say("it has closed: the watermark %s has passed its last instant.", instant(mark))
+		say("The window has closed, because the watermark %s has passed its end.", instant(mark))
 	default:
-		say("it is open: it closes when the watermark passes its last instant %s, and the watermark is %s.", instant(last), instant(mark))
+		say("The window is open. It closes when the watermark passes %s. The watermark is now %s.", instant(last), instant(mark))
 		p.hold(say, &w, clocks, last, over != nil, key)
 	}
 	if lag > 0 {
-		say("The partition is %d records behind the end of its log; the idle clock does not run until they are read.", lag)
+		say("The pipeline has %d unread records in this partition. Until they are read, only records advance the watermark.", lag)
 	}
 	w.Text = b.String()
 	return w
@@ -104,7 +104,7 @@ func (p *pipeline) why(key string, end windows.Tick, lag int64) Why {
 // hold says what keeps the watermark back.
 func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks, last windows.Tick, perKey bool, key string) {
 	if p.core.o.Merges {
-		say("The records of a group lie in several partitions of the source, and all of them must have passed that instant.")
+		say("The groups of this query span several source partitions, so the watermarks of all those partitions must pass that time.")
 		from, least := p.silent()
 		last := fmt.Sprintf("partition %d", from)
 		if parts := len(p.query.Union); parts > 0 && from >= 0 {
@@ -112,33 +112,33 @@ func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks,
 		}
 		switch {
 		case from < 0:
-			say("None has said yet how far it is.")
+			say("No partition has reported its watermark yet.")
 		case least == windows.Unset:
-			say("The last one is %s, which has not said yet how far it is.", last)
+			say("The window is waiting for %s, which has not reported its watermark yet.", last)
 		default:
-			say("The last one is %s: its watermark was %s when it told it. Records there move it on, and the idle clock does when none come.", last, instant(least))
+			say("The window is waiting for %s, whose last reported watermark is %s. That watermark advances with new records, or with the clock while the partition is idle.", last, instant(least))
 		}
 		return
 	}
 	if clocks.Arrival == windows.Unset {
-		say("No record was read yet.")
+		say("The pipeline has not read any record in this partition yet.")
 		return
 	}
 	if p.query.Timestamp == nil {
 		wait := last - clocks.Arrival
 		w.FiresAfter = span(wait)
-		say("Time is arrival time here, and the arrival clock is at %s. Records move it on, and the idle clock does when none come: the window closes in %s.", instant(clocks.Arrival), span(max(0, wait)))
+		say("The query has no TIMESTAMP BY, so the watermark is the arrival time, now %s. It also advances while no records arrive, so the window closes in %s.", instant(clocks.Arrival), span(max(0, wait)))
 		return
 	}
-	holder := "the partition's newest event"
+	holder := "this partition"
 	if perKey {
-		holder = fmt.Sprintf("key %q, whose own newest event", key)
+		holder = fmt.Sprintf("the key %q", key)
 	}
-	say("It is held by %s: newest time %s less out-of-order tolerance %s, or arrival clock %s less late tolerance %s, whichever is later.",
+	say("The watermark of %s is the later of two times: the newest event time (%s) minus out_of_order (%s), and the arrival time (%s) minus late (%s).",
 		holder, instant(clocks.Newest), span(p.def.OutOfOrder), instant(clocks.Arrival), span(p.def.Late))
 	wait := last + p.def.Late - clocks.Arrival
 	w.FiresAfter = span(max(0, wait))
-	say("An event later than %s closes it; if nothing arrives, the idle clock does in %s, when the partition is caught up.",
+	say("A record with an event time after %s closes the window. If no record arrives, the window closes %s after the pipeline has read all records of the partition.",
 		instant(last+p.def.OutOfOrder), span(max(0, wait)))
 }
 

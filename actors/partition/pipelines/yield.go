@@ -46,7 +46,7 @@ func (g *given) add(q *sql.Query, bytes int) (limit string) {
 // refuseExcess refuses an event whose rows go beyond a limit.
 func (p *pipeline) refuseExcess(r *partition.Record, limit string) {
 	p.core.applied.reason = "" // the limit matters more than an earlier row's error
-	p.refuse(r, partition.ReasonRowLarge, "the record gives more than the limit of "+limit+": select fewer or shorter columns, or send smaller messages")
+	p.refuse(r, partition.ReasonRowLarge, "the record produces more than the limit of "+limit+"; select fewer or shorter columns, or send smaller messages")
 }
 
 // maxLetters is how many events of a record become dead letters of their own, for each pipeline.
@@ -85,7 +85,7 @@ func (c *Core) summarize(r *partition.Record) {
 	for _, l := range c.omitted {
 		f := *l.first
 		if l.omitted > 1 {
-			f.Detail = fmt.Sprintf("%d more events of this record were refused, the first of them event %d: %s", l.omitted, f.Event, f.Detail)
+			f.Detail = fmt.Sprintf("%d more events of this record were rejected, starting with event %d: %s", l.omitted, f.Event, f.Detail)
 			f.Event, f.Events, f.Payload = 0, l.omitted, r.Value
 		}
 		partition.DeadLetter(c.effects, c.o.DeadLetter, f)

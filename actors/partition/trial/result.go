@@ -87,7 +87,7 @@ func (r *Result) add(e *partition.Effects) error {
 func (r *Result) refusal(text []byte) (Refusal, error) {
 	var f Refusal
 	if err := json.Unmarshal(text, &f); err != nil {
-		return f, fmt.Errorf("row of a record that was put aside: %w", err)
+		return f, fmt.Errorf("cannot decode a dead letter or late record: %w", err)
 	}
 	for _, s := range r.sources {
 		if s.name != f.Source || f.Offset < 0 || int(f.Partition) >= len(s.places) {

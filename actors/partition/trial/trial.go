@@ -24,13 +24,13 @@ const (
 const DefaultMaxRows = 1_000_000
 
 // ErrMemory is wrapped by the error of a trial whose rows or windows exceed Options.MaxBytes.
-var ErrMemory = errors.New("the trial needs too much memory")
+var ErrMemory = errors.New("the dry run needs too much memory")
 
 // DefaultMaxBytes bounds the rows, and separately the windows, of a trial that does not say otherwise.
 const DefaultMaxBytes = 1 << 30
 
 // ErrOptions is wrapped by the errors of options that don't fit the definition.
-var ErrOptions = errors.New("the trial can't run")
+var ErrOptions = errors.New("cannot complete the dry run")
 
 // Options say what runs over which records.
 type Options struct {
@@ -137,14 +137,14 @@ func (r *run) take(inputs map[string][]Record) error {
 	for _, s := range r.sources {
 		name, ok := nameAmong(s.name, inputs)
 		if !ok {
-			return fmt.Errorf("the query reads %s, of which there are no records: %w", s.name, ErrOptions)
+			return fmt.Errorf("the query reads %s, but no input has that name: %w", s.name, ErrOptions)
 		}
 		used[name] = true
 		names = append(names, s.name)
 		s.records = slices.Clone(inputs[name])
 		for i := range s.records {
 			if p := s.records[i].Partition; p < 0 || p >= r.o.Partitions {
-				return fmt.Errorf("record %d of %s is of partition %d, and there are %d: %w", i+1, s.name, p, r.o.Partitions, ErrOptions)
+				return fmt.Errorf("record %d of %s is in partition %d, but the source has only %d partitions: %w", i+1, s.name, p, r.o.Partitions, ErrOptions)
 			}
 		}
 		s.arrive(r.ctx, r.o.InOrder)

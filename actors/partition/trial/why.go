@@ -26,7 +26,7 @@ func (r *Result) Why(output string, row []byte) string {
 			continue
 		}
 		if q.Input != nil {
-			return "its windows are over the rows of a step: select those INTO an output of their own to see them"
+			return "this window aggregates the rows of an earlier step; to see those rows, select them INTO a separate output"
 		}
 		if key, end, ok := windowOf(q, row); ok {
 			return r.explain(q, key, end)
@@ -52,13 +52,13 @@ func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
 			sources = append(sources, s.name)
 		}
 	}
-	window := fmt.Sprintf("the window of %q that ends at %s", key, end)
+	window := fmt.Sprintf("the window of the group %q that ends at %s", key, end)
 	if len(q.Keys) == 0 {
 		window = "the window that ends at " + end.String()
 	}
 	first := fmt.Sprintf("no record of %s is in %s", strings.Join(sources, " or "), window)
 	if len(in) > 0 {
-		first = fmt.Sprintf("in %s: %s", window, strings.Join(in, ", "))
+		first = fmt.Sprintf("%s contains %s", window, strings.Join(in, ", "))
 	}
 	if len(other) == 0 {
 		return first
@@ -154,13 +154,13 @@ func (s *source) explain(q *sql.Query, d *pipelines.Definition, key string, end 
 		switch {
 		case string(text) != key || !own && !counts:
 		case !verdict.Processed():
-			other = append(other, fmt.Sprintf("%s of %s was put aside or dropped: %s", name, e, verdict.Reason))
+			other = append(other, fmt.Sprintf("%s (event time %s) was dropped or sent to the late topic as %s", name, e, verdict.Reason))
 		case !q.Accept(env):
-			other = append(other, name+" does not pass WHERE")
+			other = append(other, name+" does not match the WHERE condition")
 		case !counts:
-			other = append(other, fmt.Sprintf("%s of %s counts as %s: %s", name, e, ts, verdict.Reason))
+			other = append(other, fmt.Sprintf("%s (event time %s) was moved to %s as %s", name, e, ts, verdict.Reason))
 		case !own:
-			in = append(in, fmt.Sprintf("%d (of %s, %s)", s.index(i)+1, e, verdict.Reason))
+			in = append(in, fmt.Sprintf("%d (event time %s, moved here as %s)", s.index(i)+1, e, verdict.Reason))
 		default:
 			in = append(in, fmt.Sprint(s.index(i)+1))
 		}
