@@ -103,7 +103,7 @@ func TestTheBarrierWaitsForTheLastNodeOfAnEarlierBuild(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return strings.Join(status.Remarks(), "\n")
+		return strings.Join(status.RecordRemarks(), "\n")
 	}
 	h.waitFor("the remark", func() bool { return strings.HasSuffix(remarks(), "waiting for: old") })
 	if got, _ := h.barriers("tele"); len(got) > 0 {

@@ -291,7 +291,7 @@ func TestWhyNamesWhatHoldsTheWatermark(t *testing.T) {
 		t.Errorf("closed %v, partition %d, fires after %s; want open on partition 0, 13s after the newest arrival (20 + 5 − 12)", w.Closed, w.Partition, w.FiresAfter)
 	}
 	newest, arrival := windows.TickOf(l.second(11)).String(), windows.TickOf(l.second(12)).String()
-	for _, want := range []string{"held by the partition's newest event", newest, "out-of-order tolerance 2s", arrival, "late tolerance 5s"} {
+	for _, want := range []string{"The watermark of this partition", newest, "out_of_order (2s)", arrival, "late (5s)"} {
 		if !strings.Contains(w.Text, want) {
 			t.Errorf("why does not name %q:\n%s", want, w.Text)
 		}
@@ -307,8 +307,8 @@ func TestWhyNamesWhatHoldsTheWatermark(t *testing.T) {
 		other += "x"
 	}
 	for key, want := range map[string]string{
-		l.keys[0]: "yes: 1 record, row at live[0]@0\n",
-		other:     fmt.Sprintf("no: live[0] has no row of %q for this window: no record of it was in the window", other),
+		l.keys[0]: "The window produced a row from 1 record: topic live, partition 0, offset 0.\n",
+		other:     fmt.Sprintf("Partition 0 of the topic live has no row with the key %q for this window. Either the window had no matching record", other),
 	} {
 		if w, err = l.node.Why(t.Context(), "live", key, l.second(20)); err != nil || !strings.HasPrefix(w.Text, want) {
 			t.Errorf("of %s: %v, want %q in front of\n%s", key, err, want, w.Text)

@@ -57,11 +57,11 @@ func TestAMissingSourceIsSpokenOf(t *testing.T) {
 	for from, want := range map[string]string{
 		"devcies": "did you mean devices?",
 		"tlee":    "did you mean " + rigTopic + "?",
-		"orders":  "somebody creates it",
+		"orders":  "the topic is created",
 	} {
 		d := pipelines.Definition{Name: "p", Query: "SELECT * INTO rows FROM " + from, Early: pipelines.DefaultEarly}
 		got := n.Remarks(t.Context(), d)
-		if len(got) != 1 || !strings.Contains(got[0], "no topic "+from) || !strings.HasSuffix(got[0], want) {
+		if len(got) != 1 || !strings.Contains(got[0], "topic "+from+" does not exist") || !strings.HasSuffix(got[0], want) {
 			t.Errorf("%s: %q", from, got)
 		}
 	}

@@ -86,7 +86,7 @@ func TestAnyNodeTellsOfPipelinesInAllProcesses(t *testing.T) {
 	is("narrow", "suspended", 30)
 	a.rows("sums", 30)
 	for _, n := range s.nodes {
-		why(n, 10, "yes: 1 record, row at sums[", "it has closed")
+		why(n, 10, "The window produced a row from 1 record: topic sums,", "The window has closed")
 	}
 	s.stop("b")
 	is("sums", "running", -1) // its new cores count from zero

@@ -14,7 +14,7 @@ func TestCheckOfAPipeline(t *testing.T) {
 	if w := b.call("POST", "/api/v1/pipelines/temp/check", `{"query":"SELECT 1"}`); w.Code != 200 || w.Body.String() != want || b.pipelines.def.Name != "temp" {
 		t.Errorf("%d %s, of %+v", w.Code, w.Body, b.pipelines.def)
 	}
-	want = `{"errors":[{"message":"pipeline \"temp\": late: \"soon\" is not allowed; allowed: a duration such as 500ms, 5s, 2m or 7d"}],"warnings":[],"source":"","into":[],"keepsWindows":false,"warningDetails":[]}`
+	want = `{"errors":[{"message":"pipeline \"temp\": late: invalid value \"soon\"; expected a duration such as 500ms, 5s, 2m or 7d"}],"warnings":[],"source":"","into":[],"keepsWindows":false,"warningDetails":[]}`
 	if w := b.call("POST", "/api/v1/pipelines/temp/check", `{"query":"SELECT 1","late":"soon"}`); w.Body.String() != want {
 		t.Errorf("%s\nwant %s", w.Body, want)
 	}

@@ -170,7 +170,7 @@ func TestAdminAppliesPipelinesAsOneChange(t *testing.T) {
 		{`{"pipelines":[]}`, 400, "1 to 1000"},
 		{`{"pipelines":[{"name":"a/b","query":"SELECT 1"}]}`, 400, "a/b"},
 		{`{"pipelines":[{"name":"c"}]}`, 400, `pipeline \"c\": query: `},
-		{`{"pipelines":[{"name":"c","query":"SELECT 1"},{"name":"c","query":"SELECT 2"}]}`, 400, "each name once"},
+		{`{"pipelines":[{"name":"c","query":"SELECT 1"},{"name":"c","query":"SELECT 2"}]}`, 400, "no other pipeline in the list"},
 		{`{"pipelines":[{"name":"c","query":"SELECT 1"},{"name":"d","query":"SELEC 2"}]}`, 400, "unexpected SELEC"},
 	} {
 		if w := b.call("PUT", "/api/v1/pipelines", tt.body); w.Code != tt.status || !strings.Contains(w.Body.String(), tt.says) {

@@ -144,7 +144,7 @@ func (f *adminFlags) readPipelines(cmd *cobra.Command, args []string, file, quer
 		}
 	}
 	if query != "" && (file != "" || len(args) == 0) {
-		return nil, config.Usagef("pipeline %s: --query requires a pipeline NAME and cannot be combined with -f", cmd.Name())
+		return nil, config.Usagef("pipeline %s: --query needs NAME, the name of the pipeline, and cannot be combined with -f", cmd.Name())
 	}
 	if err := typed("pipeline "+cmd.Name()+": --query", query); err != nil {
 		return nil, err

@@ -27,9 +27,9 @@ func TestPipelineTestTellsByItsExitCode(t *testing.T) {
 	}{
 		{[]string{good}, exitDone, "1 of 1 passed\n", ""},
 		{[]string{good, other}, exitFailed, "differs: ", "1 of 2 passed, 1 differs"},
-		{[]string{good, other, broken}, exitUsage, "can't run: ", "1 of 3 passed, 1 differs, 1 can't run"},
+		{[]string{good, other, broken}, exitUsage, "cannot run: ", "1 of 3 passed, 1 differs, 1 cannot run"},
 		{[]string{filepath.Join(good, "none.yaml")}, exitUsage, "", "none.yaml"},
-		{[]string{t.TempDir()}, exitUsage, "", "no cases in it"},
+		{[]string{t.TempDir()}, exitUsage, "", "has no test cases"},
 		{nil, exitUsage, "", "requires at least 1 arg"},
 	} {
 		code, out, errOut := shell{}.run(t, append([]string{"pipeline", "test"}, c.args...)...)

@@ -20,11 +20,11 @@ func TestPipelineCheckNamesWhatHinders(t *testing.T) {
 	good := put("good.asaql", "\ufeffSELECT deviceId\r\nINTO o FROM devices -- caf\xe9\r\n")
 	bad := put("bad.asaql", "SELECT a\r\nINTO o FROM s\r\nGROUP BY a")
 	code, out, errOut := shell{}.run(t, "pipeline", "check", good)
-	if code != exitDone || out != "1 of 1 run\n" {
+	if code != exitDone || out != "1 of 1 valid\n" {
 		t.Errorf("%d, %s%s", code, out, errOut)
 	}
 	code, out, errOut = shell{}.run(t, "pipeline", "check", good, bad)
-	if code != exitFailed || !strings.HasPrefix(out, bad+":3:") || !strings.Contains(errOut, "1 of 2 run") {
+	if code != exitFailed || !strings.HasPrefix(out, bad+":3:") || !strings.Contains(errOut, "1 of 2 valid") {
 		t.Errorf("%d, %s%s", code, out, errOut)
 	}
 	code, out, errOut = shell{}.run(t, "pipeline", "check", filepath.Join(dir, "none"), bad)

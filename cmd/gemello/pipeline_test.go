@@ -43,8 +43,8 @@ func TestPipelineApplySaysWhatIsProbablyNotMeant(t *testing.T) {
 func TestPipelineApplyNamesTheMistake(t *testing.T) {
 	f := newFakeAdmin(t)
 	for stdin, part := range map[string]string{
-		"":                               "no pipelines in it",
-		"pipelines: []\n":                "no pipelines in it",
+		"":                               "contains no pipelines",
+		"pipelines: []\n":                "contains no pipelines",
 		"- {name: a, qery: q}\n":         `did you mean "query"?`,
 		"name: x\nquerry: q\n":           `did you mean "query"?`,
 		"nmae: x\nquerry: q\n":           `did you mean "name"?`,

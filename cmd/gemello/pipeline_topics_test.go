@@ -18,18 +18,18 @@ func TestTopicsThatAPipelineCannotUseAreRefusedWithTheirPosition(t *testing.T) {
 		flags          []string
 		want           string
 	}{
-		{"apply", "SELECT n\nINTO [hot rooms] FROM devices", nil, `line 2, column 6: the output "hot rooms" can't be a topic: it has the character ' '`},
-		{"apply", "SELECT n INTO [café] FROM devices", nil, `line 1, column 15: the output "café" can't be a topic: it has the character 'é'`},
-		{"apply", "SELECT n INTO a FROM devices", []string{"--outputs", "a=x/y"}, `line 1, column 15: the output "a" is bound to "x/y", which can't be a topic`},
-		{"apply", "SELECT n FROM devices", []string{"--outputs", "output=.."}, `line 1, column 1: the output "output" is bound to ".."`},
-		{"apply", "WITH s AS (SELECT n FROM [iot in]) SELECT n INTO a FROM s", nil, `line 1, column 26: the input "iot in" can't be a topic`},
-		{"apply", "SELECT n INTO a FROM (SELECT n FROM i) s", []string{"--inputs", "i=a b"}, `line 1, column 37: the input "i" is bound to "a b"`},
+		{"apply", "SELECT n\nINTO [hot rooms] FROM devices", nil, `line 2, column 6: the output "hot rooms" is not a valid topic name: the name contains the character ' '`},
+		{"apply", "SELECT n INTO [café] FROM devices", nil, `line 1, column 15: the output "café" is not a valid topic name: the name contains the character 'é'`},
+		{"apply", "SELECT n INTO a FROM devices", []string{"--outputs", "a=x/y"}, `line 1, column 15: the output "a" is mapped to "x/y", which is not a valid topic name`},
+		{"apply", "SELECT n FROM devices", []string{"--outputs", "output=.."}, `line 1, column 1: the output "output" is mapped to ".."`},
+		{"apply", "WITH s AS (SELECT n FROM [iot in]) SELECT n INTO a FROM s", nil, `line 1, column 26: the input "iot in" is not a valid topic name`},
+		{"apply", "SELECT n INTO a FROM (SELECT n FROM i) s", []string{"--inputs", "i=a b"}, `line 1, column 37: the input "i" is mapped to "a b"`},
 		{"apply", "SELECT * INTO a FROM [gemello.settings]", nil, `line 1, column 22: the input "gemello.settings" holds internal state`},
-		{"apply", "SELECT * INTO a FROM i", []string{"--inputs", "i=gemello.state"}, `is bound to "gemello.state", which holds internal state`},
+		{"apply", "SELECT * INTO a FROM i", []string{"--inputs", "i=gemello.state"}, `is mapped to "gemello.state", which holds internal state`},
 		{"apply", "SELECT * INTO a FROM [gemello.device-log]", nil, "expected FROM devices"},
-		{"apply", "SELECT * INTO [gemello.events] FROM devices", nil, "line 1, column 15: the output \"gemello.events\" is not allowed: only the hub writes"},
+		{"apply", "SELECT * INTO [gemello.events] FROM devices", nil, "line 1, column 15: the output \"gemello.events\" is not allowed, because only the hub writes"},
 		{"try", "SELECT * INTO a FROM [gemello.checkpoints]", nil, `line 1, column 22: the input "gemello.checkpoints" holds internal state`},
-		{"try", "SELECT * INTO a FROM [iot in]", nil, `line 1, column 22: the input "iot in" can't be a topic`},
+		{"try", "SELECT * INTO a FROM [iot in]", nil, `line 1, column 22: the input "iot in" is not a valid topic name`},
 	} {
 		args := []string{"pipeline", c.command, "--query", c.query}
 		if c.command == "apply" {
@@ -59,7 +59,7 @@ func TestAConfiguredOutputThatCannotBeATopicIsRefusedWithItsPosition(t *testing.
 		t.Fatal(err)
 	}
 	code, stdout, stderr := shell{}.run(t, "serve", "--config", file, "--print-config")
-	wantOneLine(t, code, exitUsage, stdout, stderr, "gemello.yaml:3", "line 1, column 15", `"hot rooms" can't be a topic`)
+	wantOneLine(t, code, exitUsage, stdout, stderr, "gemello.yaml:3", "line 1, column 15", `"hot rooms" is not a valid topic name`)
 }
 
 func TestCheckApplyAndListShowWarnings(t *testing.T) {

@@ -100,13 +100,13 @@ func TestBadConfigurationIsOneLine(t *testing.T) {
 		{name: "unknown format", flags: []string{"--logging.format=xml"}, parts: []string{"logging.format", `"xml"`}},
 
 		{name: "pipeline without name", yaml: "pipelines:\n- query: q\n", parts: []string{"pipelines[0].name", "letters, digits"}},
-		{name: "pipeline name twice", yaml: "pipelines:\n- {name: a, query: q}\n- {name: a, query: q}\n", parts: []string{"F:3", "pipelines[1].name", "each name once"}},
+		{name: "pipeline name twice", yaml: "pipelines:\n- {name: a, query: q}\n- {name: a, query: q}\n", parts: []string{"F:3", "pipelines[1].name", "no other pipeline in the list"}},
 		{name: "pipeline without query", yaml: "pipelines:\n- name: a\n", parts: []string{"pipelines[0].query", "SELECT"}},
 		{name: "unknown late action", yaml: "pipelines:\n- {name: a, query: q, on_late: forget}\n", parts: []string{"F:2", "pipelines[0].on_late", `"forget"`, "side_output"}},
 		{name: "accept early", yaml: "pipelines:\n- {name: a, query: q, on_early: accept}\n", parts: []string{"pipelines[0].on_early", "clamp"}},
 		{name: "unknown arrival", yaml: "pipelines:\n- {name: a, query: q, arrival: guess}\n", parts: []string{"pipelines[0].arrival", `"guess"`}},
-		{name: "tolerance too long", yaml: "pipelines:\n- {name: a, query: q, late: 21d}\n", parts: []string{"pipelines[0].late", `"21d"`, "20 days 23:59:59"}},
-		{name: "nothing may be early", yaml: "pipelines:\n- {name: a, query: q, early: 0s}\n", parts: []string{"pipelines[0].early", "more than 0s"}},
+		{name: "tolerance too long", yaml: "pipelines:\n- {name: a, query: q, late: 21d}\n", parts: []string{"pipelines[0].late", `"21d"`, "less than 21 days"}},
+		{name: "nothing may be early", yaml: "pipelines:\n- {name: a, query: q, early: 0s}\n", parts: []string{"pipelines[0].early", "greater than 0s"}},
 		{name: "not SQL", yaml: "pipelines:\n- name: a\n  query: |\n    SELECT deviceId\n    INTO x FORM devices\n", parts: []string{"F:3", "pipelines[0].query", "line 2, column", "expected"}},
 		{name: "pipelines file missing", flags: []string{"--pipelines=@/nonexistent"}, parts: []string{"--pipelines", "/nonexistent"}},
 	} {

@@ -18,8 +18,8 @@ func TestEachErrorOfAQueryIsAFinding(t *testing.T) {
 		{nil, nil},
 		{errors.New("early: 0s"), []Finding{{Message: "early: 0s"}}},
 		{fmt.Errorf("pipeline: %w", join), []Finding{{2, 3, "not supported yet: JOIN"}}},
-		{fmt.Errorf("pipeline: %w", errors.Join(top, join)), []Finding{{1, 8, "x, expected y"}, {2, 3, "not supported yet: JOIN"}}},
-		{errors.Join(fmt.Errorf("a: %w", top), errors.New("b")), []Finding{{1, 8, "x, expected y"}, {Message: "b"}}},
+		{fmt.Errorf("pipeline: %w", errors.Join(top, join)), []Finding{{1, 8, "x; expected y"}, {2, 3, "not supported yet: JOIN"}}},
+		{errors.Join(fmt.Errorf("a: %w", top), errors.New("b")), []Finding{{1, 8, "x; expected y"}, {Message: "b"}}},
 		{fmt.Errorf("a: %w", errors.New("b")), []Finding{{Message: "a: b"}}},
 	} {
 		if got := Findings(c.err); !slices.Equal(got, c.want) {

@@ -26,7 +26,7 @@ func TestAReportIsJUnitXML(t *testing.T) {
 		`<testsuites tests="3" failures="0" errors="1" time="0.004500">`,
 		`<testsuite name="a.yaml" tests="2" failures="0" errors="1" time="0.003000">`,
 		`<testcase name="one" classname="a.yaml" time="0.001500"></testcase>`,
-		`<error message="the case can&#39;t run">can&#39;t run: a.yaml: two`, `no &lt;query&gt;`,
+		`<error message="the test case cannot run">cannot run: a.yaml: two`, `no &lt;query&gt;`,
 		`<testcase name="b.yaml" classname="b.yaml"`,
 	} {
 		if !strings.Contains(string(got), want) {

@@ -37,10 +37,10 @@ func TestRecordsAreFoundInAllFormsOfJSON(t *testing.T) {
 		"// x\n[/* y */{\"a\":1,} # z\n]":  `2:{"a":1 }`,
 		"[{\"a\":1},{\"a\":2}]\n{\"a\":3}": `1:[{"a":1},{"a":2}] 2:{"a":3}`, // two events in the first record
 
-		"[\n{\"a\":1},\n{\"a\":NaN}\n]":  "line 3: not JSON at column 6: NaN is no value of JSON: write null or a text",
-		"[\n{\"a\":1},\n{\"a\":2}\n":     "line 3: not JSON at column 8: it ends too early: a bracket or quotation mark is not closed",
-		"{\"a\":1} {'a':2}":              `line 1: not JSON at column 10: names and texts stand in straight double quotation marks (")`,
-		"{\"a\":1}\n{\"a\":2\n{\"a\":3}": "line 3: not JSON at column 1, in the record that begins in line 2: invalid character '{' after object key:value pair",
+		"[\n{\"a\":1},\n{\"a\":NaN}\n]":  "line 3: invalid JSON at column 6: NaN is not a JSON value; write null or a string",
+		"[\n{\"a\":1},\n{\"a\":2}\n":     "line 3: invalid JSON at column 8: unexpected end of JSON: a bracket or quotation mark is not closed",
+		"{\"a\":1} {'a':2}":              `line 1: invalid JSON at column 10: JSON names and strings must be in straight double quotation marks (")`,
+		"{\"a\":1}\n{\"a\":2\n{\"a\":3}": "line 3: invalid JSON at column 1, in the record that starts in line 2: invalid character '{' after object key:value pair",
 	} {
 		if got := joined(splitJSON([]byte(text), false)); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
@@ -106,8 +106,8 @@ func TestValuesOfCSVKeepWhatWasWritten(t *testing.T) {
 
 func TestCSVThatCannotBeReadIsRefusedWithItsLine(t *testing.T) {
 	for text, want := range map[string]string{
-		"a,a\n1,2":               `line 1: column 2 is called "a"`,
-		"a,,c\n1,2,3":            "line 1: column 2 has no name, but a value in line 2",
+		"a,a\n1,2":               `line 1: column 2 repeats the name "a"`,
+		"a,,c\n1,2,3":            "line 1: column 2 has no name, but has a value in line 2",
 		"a,b\n\"x\ny\",1\n1":     "line 4: the row has 1 value",
 		"sep=;\na;b\n1;2;3":      "line 3: the row has 3 values with ';' between them",
 		"a;b\n1;2\n3,4":          "line 3: the row has 1 value with ';' between them",
@@ -118,7 +118,7 @@ func TestCSVThatCannotBeReadIsRefusedWithItsLine(t *testing.T) {
 		"id  room\n1   hall":     "line 1: the header \"id  room\" is one column",
 		"1,hall\n2,lab":          "line 1: the first row looks like values",
 		"a;b,c\n1;2,5":           "line 1: both ',' and ';' could be the delimiter",
-		"a,b\n1,x\n#2,y":         "line 3: the row begins with #",
+		"a,b\n1,x\n#2,y":         "line 3: the row starts with #",
 		"a;b\nx;1,234":           `line 2: "1,234" in column 2 may have a thousands separator`,
 		"a;b\n0,5;7\n1,5;1.234":  `line 3: "1.234" in column 2 may have a thousands separator`,
 		"a,b\nx,1\ny,(3.25)":     `line 3: "(3.25)" in column 2 is a formatted number`,

@@ -12,14 +12,14 @@ const timedCase = "query: SELECT 10 / CAST(v AS bigint) AS v INTO o FROM s TIMES
 func TestUnreadableInputNeverPassesAndUpdatesNothing(t *testing.T) {
 	const good = `{"t":"2024-03-04T10:00:00Z","v":5}`
 	for _, c := range []struct{ file, text, want string }{
-		{"in.jsonl", good + "\n{broken\n", "in.jsonl: line 2: not JSON"},
+		{"in.jsonl", good + "\n{broken\n", "in.jsonl: line 2: invalid JSON"},
 		{"in.jsonl", good + "\n\n5\n", "in.jsonl: line 3: malformed"},
-		{"in.json", "[\n" + good + ",\n" + good + "\n", "in.json: line 3: not JSON"},
-		{"in.txt", "hello\n", "in.txt: line 1: not JSON"},
+		{"in.json", "[\n" + good + ",\n" + good + "\n", "in.json: line 3: invalid JSON"},
+		{"in.txt", "hello\n", "in.txt: line 1: invalid JSON"},
 		{"in.txt", "t;v\n1;2;3\n", "in.txt: line 2: the row has 3 values"},
 		{"in.csv", "t,v\n2024-03-04T10:00:00Z,5\n\n04.03.2024 10:00:01,5\n", "in.csv: line 4: ts_invalid"},
-		{"in.csv", "time,v\n2024-03-04T10:00:00Z,5\n", "in.csv: line 2: ts_invalid: t: TIMESTAMP BY gives NULL"},
-		{"", "|\n  " + good + "\n  {broken\n", "case.yaml: line 5: not JSON"},
+		{"in.csv", "time,v\n2024-03-04T10:00:00Z,5\n", "in.csv: line 2: ts_invalid: t: the value of TIMESTAMP BY is NULL or missing"},
+		{"", "|\n  " + good + "\n  {broken\n", "case.yaml: line 5: invalid JSON"},
 		{"", "\n  - " + good + "\n  - {t: yesterday, v: 5}\n", "case.yaml: line 5: ts_invalid"},
 	} {
 		files := map[string]string{"case.yaml": timedCase + "inputs: " + c.text, "out.jsonl": `{"v":2}`}
@@ -28,7 +28,7 @@ func TestUnreadableInputNeverPassesAndUpdatesNothing(t *testing.T) {
 		}
 		dir := put(t, files)
 		for _, opt := range []Options{{}, {Update: true}} {
-			if got := runFile(t, filepath.Join(dir, "case.yaml"), opt)[0]; !strings.HasPrefix(got, "can't run") || !strings.Contains(got, c.want) {
+			if got := runFile(t, filepath.Join(dir, "case.yaml"), opt)[0]; !strings.HasPrefix(got, "cannot run") || !strings.Contains(got, c.want) {
 				t.Errorf("%q with %+v: %s\nwant %s", c.text, opt, got, c.want)
 			}
 		}
@@ -45,13 +45,13 @@ func TestRefusedRecordsAreCounted(t *testing.T) {
 		opt        Options
 		want       string
 	}{
-		{"", good + failing + `{"v":1}`, Options{}, "passed with 2 records refused"},
-		{"", good + good + failing, Options{Update: true}, "out.jsonl\npassed with 1 record refused"},
-		{"", failing, Options{Update: true}, "can't run"},
+		{"", good + failing + `{"v":1}`, Options{}, "passed with 2 records rejected"},
+		{"", good + good + failing, Options{Update: true}, "out.jsonl\npassed with 1 record rejected"},
+		{"", failing, Options{Update: true}, "cannot run"},
 		{"", "", Options{Update: true}, "passed with no records in "},
-		{"", broken + good, Options{AllowRefused: true}, "passed with 1 record refused"},
+		{"", broken + good, Options{AllowRefused: true}, "passed with 1 record rejected"},
 		{"refused: 2\n", broken + good + failing, Options{}, ""},
-		{"refused: 0\n", good + failing, Options{}, "1 record refused, expected 0"},
+		{"refused: 0\n", good + failing, Options{}, "1 record rejected, expected 0"},
 		{"refused: 1\n", broken + broken, Options{Update: true}, "1 row missing"},
 	} {
 		dir := put(t, map[string]string{"case.yaml": timedCase + c.key + "inputs: in.jsonl", "in.jsonl": c.input, "out.jsonl": `{"v":2}`})
@@ -70,8 +70,8 @@ func TestRowsInACaseAreNotMisread(t *testing.T) {
 	for inputs, want := range map[string]string{
 		"[{a:1}]":                  `:2: "a:1" is a name without a value`,
 		"[&r {a: 1}, {<<: *r}]":    ":2: << is not supported",
-		"{s: {format: csv}}":       ":2: inputs: either file or rows",
-		"{s: {file: a, rows: []}}": ":2: inputs: either file or rows",
+		"{s: {format: csv}}":       ":2: inputs: set either file or rows",
+		"{s: {file: a, rows: []}}": ":2: inputs: set either file or rows",
 	} {
 		if _, err := parseYAML("case.yaml", []byte(query+"inputs: "+inputs)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", inputs, err, want)
@@ -90,7 +90,7 @@ func TestATestConfigIsReadAsAzureReadsIt(t *testing.T) {
 			{"Inputs": [{"InputAlias": "s", "File": "in.csv"}], "ExpectedOutputs": []},
 		]}`}
 	got := runFile(t, filepath.Join(put(t, files), "testConfig.json"), Options{})
-	if len(got) != 4 || got[0] != "" || !strings.HasPrefix(got[1], "ran, but expects no output") || !strings.Contains(got[2], "expects nothing") || !strings.Contains(got[3], "no FilePath") {
+	if len(got) != 4 || got[0] != "" || !strings.HasPrefix(got[1], "ran, but has no expected output to compare") || !strings.Contains(got[2], "case has no expected output") || !strings.Contains(got[3], "no FilePath") {
 		t.Errorf("%q", got)
 	}
 	files["testConfig.json"] = "{\n\"Script\": \"q.asaql\"\n\"TestCases\": []}"

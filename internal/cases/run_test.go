@@ -72,7 +72,7 @@ func TestADifferenceSaysWhatAndWhy(t *testing.T) {
 	got := runFile(t, filepath.Join(dir, "case.yaml"), Options{})[0]
 	for _, want := range []string{
 		"differs: " + filepath.Join(dir, "case.yaml"), "alarms: 1 row missing (-), 1 row unexpected (+)",
-		`- {"deviceId":"d1","n":3,`, `+ {"deviceId":"d1","n":2,`, "n is 2, expected 3", `why: in the window of "d1"`, "record 1, 2 of telemetry",
+		`- {"deviceId":"d1","n":3,`, `+ {"deviceId":"d1","n":2,`, "n is 2, expected 3", `why: the window of the group "d1"`, "record 1, 2 of telemetry",
 		"record 4 of telemetry: ts_invalid",
 	} {
 		if !strings.Contains(got, want) {
@@ -84,10 +84,10 @@ func TestADifferenceSaysWhatAndWhy(t *testing.T) {
 func TestUpdateWritesWhatDiffersAlone(t *testing.T) {
 	dir := put(t, map[string]string{"case.yaml": least, "alarms.asaql": alarms, "in.jsonl": events})
 	file, out := filepath.Join(dir, "case.yaml"), filepath.Join(dir, "out.jsonl")
-	if got := runFile(t, file, Options{})[0]; !strings.Contains(got, "can't run") || !strings.Contains(got, "out.jsonl: no such file or directory; --update writes it") {
+	if got := runFile(t, file, Options{})[0]; !strings.Contains(got, "cannot run") || !strings.Contains(got, "out.jsonl: no such file or directory; run the test with --update") {
 		t.Errorf("without a file: %s", got)
 	}
-	if got := runFile(t, file, Options{Update: true})[0]; !strings.HasPrefix(got, "written: "+out+"\npassed with 1 record refused") {
+	if got := runFile(t, file, Options{Update: true})[0]; !strings.HasPrefix(got, "written: "+out+"\npassed with 1 record rejected") {
 		t.Errorf("update: %s", got)
 	}
 	want := `{"deviceId":"d1","n":2,"ends":"2000-01-01T00:00:10.0000000Z"}` + "\n" + `{"deviceId":"d2","n":1,"ends":"2000-01-01T00:00:10.0000000Z"}` + "\n"
@@ -114,8 +114,8 @@ func TestUpdateWritesWhatDiffersAlone(t *testing.T) {
 
 func TestWhatCanNotRunSaysWhy(t *testing.T) {
 	for text, want := range map[string]string{
-		"query: alarms.asaql\ninputs: {telemetry: in.jsonl}":                         "expects nothing",
-		"query: alarms.asaql\ninputs: {telemetry: in.jsonl}\nexpect: {}":             "expects nothing",
+		"query: alarms.asaql\ninputs: {telemetry: in.jsonl}":                         "has no expected output",
+		"query: alarms.asaql\ninputs: {telemetry: in.jsonl}\nexpect: {}":             "has no expected output",
 		"query: alarms.asaql\ninputs: {telemetry: in.jsonl}\nexpect: {alarm: []}":    "no output alarm; did you mean alarms?",
 		"query: alarms.asaql\ninputs: {telemetri: in.jsonl}\nexpect: {alarms: []}":   "does not read telemetri; did you mean telemetry?",
 		"query: alarms.asaql\nexpect: {alarms: []}":                                  "reads telemetry",
@@ -124,7 +124,7 @@ func TestWhatCanNotRunSaysWhy(t *testing.T) {
 		"query: SELECT FROM\ninputs: {telemetry: in.jsonl}\nexpect: {alarms: []}":    "query, line 1, column 8",
 		"query: none.asaql\ninputs: {telemetry: in.jsonl}\nexpect: {alarms: []}":     "none.asaql",
 		"inputs: {telemetry: in.jsonl}\nexpect: {alarms: []}":                        "no query",
-		"query: SELECT * FROM devices\ninputs: [{v: 1}]\nexpect: []":                 "record 1: it has no deviceId",
+		"query: SELECT * FROM devices\ninputs: [{v: 1}]\nexpect: []":                 "record 1: the record has no deviceId",
 		"query: SELECT * FROM s\ninputs: [{v: 1}]\ndevice: d1\nexpect: []":           "no sender",
 		"query: SELECT * FROM s\ninputs: [{v: 1}]\narrival_by: v\nexpect: []":        "arrival_by",
 		"query: SELECT * FROM s\ninputs: [{v: 1}]\narrival_by: v +\nexpect: []":      "arrival_by",
@@ -132,7 +132,7 @@ func TestWhatCanNotRunSaysWhy(t *testing.T) {
 		"query: SELECT * FROM s\ninputs: [{v: 1}]\npartitions: 5000\nexpect: []":     "partitions",
 	} {
 		dir := put(t, map[string]string{"case.yaml": text, "alarms.asaql": alarms, "in.jsonl": events, "bad.asaql": "SELECT a\nFROM s GROUP BY a"})
-		if got := runFile(t, filepath.Join(dir, "case.yaml"), Options{})[0]; !strings.HasPrefix(got, "can't run: ") || !strings.Contains(got, want) {
+		if got := runFile(t, filepath.Join(dir, "case.yaml"), Options{})[0]; !strings.HasPrefix(got, "cannot run: ") || !strings.Contains(got, want) {
 			t.Errorf("%s\ngives %s\nwant %s", text, got, want)
 		}
 	}

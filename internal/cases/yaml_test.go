@@ -53,24 +53,24 @@ expect: '{"a":1}'
 
 func TestMistakesInACaseNameTheirLine(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                      "no case",
-		"a: [":                                  "not YAML",
-		"- a":                                   "case.yaml:1: a mapping",
-		"query: SELECT 1 FROM s\nexpects: x":    "case.yaml:2: expects: unknown key; did you mean expect?",
-		"late: 5s\nlate: 6s":                    "case.yaml:2: late: given twice",
+		"":                                      "no test case",
+		"a: [":                                  "invalid YAML",
+		"- a":                                   "case.yaml:1: expected a mapping",
+		"query: SELECT 1 FROM s\nexpects: x":    `case.yaml:2: unknown key "expects"; did you mean expect?`,
+		"late: 5s\nlate: 6s":                    `case.yaml:2: the key "late" appears twice`,
 		"late: soon":                            `case.yaml:1: late: invalid value "soon"; expected a duration`,
 		"partitions: x":                         "partitions",
 		"ordered: maybe":                        "true or false",
-		"inputs:":                               "a file, or a list",
+		"inputs:":                               "a file name or a list",
 		"inputs: {s: {fil: x}}":                 "did you mean file?",
 		"inputs: {s: {file: x, format: avro}}":  "json or csv",
 		"inputs: {s: {file: x, delimiter: ab}}": "one character",
-		"expect: {o: {file: x, device: d}}":     "device: unknown key",
-		"cases: []":                             "a list of cases",
-		"cases: [{cases: [{name: x}]}]":         "none of their own",
-		"inputs: &a [*a]":                       "more records than",
-		"x: &a [1,1,1,1]":                       "x: unknown key",
-		"inputs: [" + strings.Repeat("[", 100) + strings.Repeat("]", 100) + "]": "more records than",
+		"expect: {o: {file: x, device: d}}":     `unknown key "device"`,
+		"cases: []":                             "a list of test cases",
+		"cases: [{cases: [{name: x}]}]":         "without another cases key",
+		"inputs: &a [*a]":                       "too large or too deeply nested",
+		"x: &a [1,1,1,1]":                       `unknown key "x"`,
+		"inputs: [" + strings.Repeat("[", 100) + strings.Repeat("]", 100) + "]": "too large or too deeply nested",
 	} {
 		if _, err := parseYAML("case.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
@@ -81,7 +81,7 @@ func TestMistakesInACaseNameTheirLine(t *testing.T) {
 	for i := range 9 {
 		bomb += fmt.Sprintf(", &a%d [%s*a%d]", i+1, strings.Repeat(fmt.Sprintf("*a%d, ", i), 9), i)
 	}
-	if _, err := parseYAML("case.yaml", []byte(bomb+"]")); err == nil || !strings.Contains(err.Error(), "more records than") {
+	if _, err := parseYAML("case.yaml", []byte(bomb+"]")); err == nil || !strings.Contains(err.Error(), "too large or too deeply nested") {
 		t.Errorf("a text that repeats itself: %v", err)
 	}
 }

@@ -28,7 +28,7 @@ func evaluate(t testing.TB, x, payload string) (string, *Env) {
 	return v, env
 }
 
-const tooLongText = "!the text would be longer than the limit of 1 MiB null"
+const tooLongText = "!the resulting string would be longer than the limit of 1 MiB null"
 
 const evalPayload = `{"i":7,"j":-3,"big":9223372036854775807,"small":-9223372036854775808,"f":2.5,"z":0,"zf":0.0,
 	"s":"Abc","n":null,"num":"12","bad":"x1","t":true,"no":false,"at":"2024-05-01T12:00:00+02:00",
@@ -46,9 +46,9 @@ func TestExpressions(t *testing.T) {
 		{"i / z", "null"}, {"i % z", "null"}, {"f / zf", "null"}, {"1e308 * 10", "null"},
 		{"n + 1", "null"}, {"1 + n * z", "null"},
 		{"i & 3", "3"}, {"i | 8", "15"}, {"i ^ 1", "6"}, {"~i", "-8"}, {"-f", "-2.5"}, {"+f", "2.5"},
-		{"s + w", `"Abca b"`}, {"s + 1", "!no arithmetic on nvarchar(max): CAST it first null"},
-		{"t + 1", "!no arithmetic on bit: CAST it first null"}, {"-s", "!no - of nvarchar(max) null"},
-		{"i & f", "!bitwise operators take bigints, not floats null"},
+		{"s + w", `"Abca b"`}, {"s + 1", "!cannot do arithmetic on this nvarchar(max) value; convert it to a number with CAST or TRY_CAST null"},
+		{"t + 1", "!cannot do arithmetic on this bit value; convert it to a number with CAST or TRY_CAST null"}, {"-s", "!the operator - cannot be applied to a value of the type nvarchar(max) null"},
+		{"i & f", "!bitwise operators require bigint values, not floats null"},
 		{"missing", "null"}, {"r.missing.x", "null"}, {"s.x", "null"},
 		// comparison (semantics 6.3)
 		{"exact = 9007199254740992.0", "false"}, {"exact > 9007199254740992.0", "true"}, {"exact = 9007199254740993", "true"},
@@ -72,12 +72,12 @@ func TestExpressions(t *testing.T) {
 		// LIKE
 		{"s LIKE 'A%'", "true"}, {"s LIKE 'a%'", "false"}, {"s LIKE '_b_'", "true"}, {"s LIKE '%c'", "true"}, {"s LIKE '[A-C]bc'", "true"},
 		{"s LIKE '[^A-C]bc'", "false"}, {"'50%' LIKE '50[%]'", "true"}, {"'a[b' LIKE 'a[b'", "true"}, {"u LIKE 'žl_ť'", "true"}, {"n LIKE 'a'", "null"},
-		{"i LIKE '7'", "true"}, {"s NOT LIKE '%x%'", "true"}, {"r LIKE 'a'", "!expected nvarchar, got record null"},
+		{"i LIKE '7'", "true"}, {"s NOT LIKE '%x%'", "true"}, {"r LIKE 'a'", "!expected a string, but the value has the type record null"},
 		// CAST (semantics 6.5, 6.7)
-		{"CAST(num AS bigint)", "12"}, {"CAST(' 12 ' AS bigint)", "12"}, {"CAST('1.5' AS bigint)", "!nvarchar(max) value can't be cast to bigint null"},
-		{"TRY_CAST('1.5' AS bigint)", "null"}, {"CAST(f AS bigint)", "2"}, {"CAST(-2.5 AS bigint)", "-2"}, {"CAST(1e300 AS bigint)", "!float value can't be cast to bigint null"},
+		{"CAST(num AS bigint)", "12"}, {"CAST(' 12 ' AS bigint)", "12"}, {"CAST('1.5' AS bigint)", "!cannot cast this nvarchar(max) value to bigint; use TRY_CAST to get NULL instead null"},
+		{"TRY_CAST('1.5' AS bigint)", "null"}, {"CAST(f AS bigint)", "2"}, {"CAST(-2.5 AS bigint)", "-2"}, {"CAST(1e300 AS bigint)", "!cannot cast this float value to bigint; use TRY_CAST to get NULL instead null"},
 		{"CAST('1e3' AS float)", "1000"}, {"TRY_CAST('NaN' AS float)", "null"}, {"TRY_CAST('Infinity' AS float)", "null"}, {"TRY_CAST('0x10' AS float)", "null"},
-		{"TRY_CAST('1_0' AS float)", "null"}, {"TRY_CAST('1e999' AS float)", "null"}, {"CAST('NaN' AS float)", "!nvarchar(max) value can't be cast to float null"},
+		{"TRY_CAST('1_0' AS float)", "null"}, {"TRY_CAST('1e999' AS float)", "null"}, {"CAST('NaN' AS float)", "!cannot cast this nvarchar(max) value to float; use TRY_CAST to get NULL instead null"},
 		{"CAST(f AS nvarchar(max))", `"2.5"`}, {"CAST(big AS nvarchar(max))", `"9223372036854775807"`}, {"CAST(t AS nvarchar(max))", `"1"`},
 		{"CAST(r.list AS nvarchar(max))", `"[10,20,{\"k\":\"v\"}]"`}, {"CAST(at AS datetime)", `"2024-05-01T10:00:00.0000000Z"`},
 		{"CAST(System.Timestamp() AS nvarchar(max))", `"2024-02-29T12:34:56.1234567Z"`}, {"TRY_CAST(i AS datetime)", "null"},
@@ -86,34 +86,34 @@ func TestExpressions(t *testing.T) {
 		{"ABS(j)", "3"}, {"ABS(-2.5)", "2.5"}, {"ABS(small)", "null"}, {"CEILING(f)", "3"}, {"FLOOR(-2.5)", "-3"}, {"FLOOR(i)", "7"},
 		{"EXP(0)", "1"}, {"EXP(1000)", "null"}, {"SQRT(9)", "3"}, {"SQRT(-1)", "null"}, {"SQUARE(j)", "9"}, {"POWER(2, 10)", "1024"}, {"POWER(10, 400)", "null"},
 		{"SIGN(j)", "-1"}, {"SIGN(-2.5)", "-1"}, {"ROUND(2.345, 2)", "2.35"}, {"ROUND(-2.5)", "-3"}, {"ROUND(1250, -2)", "1300"}, {"ROUND(1249, -2)", "1200"}, {"ROUND(big, -1)", "null"},
-		{"ROUND(12345.678, -2)", "12300"}, {"ROUND(1e300, 5)", "1e+300"}, {"ABS(s)", "!expected a number, got nvarchar(max) null"}, {"ABS(n)", "null"},
+		{"ROUND(12345.678, -2)", "12300"}, {"ROUND(1e300, 5)", "1e+300"}, {"ABS(s)", "!expected a number, but the value has the type nvarchar(max) null"}, {"ABS(n)", "null"},
 		// strings
 		{"LEN(u)", "4"}, {"UPPER(u)", `"ŽLUŤ"`}, {"LOWER(s)", `"abc"`}, {"TRIM('  a ')", `"a"`}, {"LTRIM('  a ')", `"a "`}, {"RTRIM('  a ')", `"  a"`},
 		{"REVERSE(u)", `"ťulž"`}, {"UNICODE(u)", "382"}, {"NCHAR(382)", `"ž"`}, {"NCHAR(55296)", "null"}, {"CONCAT(s, n, i, t)", `"Abc71"`}, {"CONCAT_WS('-', s, n, i)", `"Abc-7"`},
 		{"LEFT(u, 2)", `"žl"`}, {"RIGHT(u, 2)", `"uť"`}, {"LEFT(s, 99)", `"Abc"`}, {"RIGHT(s, 0)", `""`}, {"RIGHT(u, 9223372036854775807)", `"žluť"`},
 		{"SUBSTRING(s, 2, 1)", `"b"`}, {"SUBSTRING(s, 0, 2)", `"A"`}, {"SUBSTRING(s, 3, 99)", `"c"`}, {"SUBSTRING(s, 9, 1)", `""`}, {"SUBSTRING(s, -9223372036854775808, 9223372036854775807)", `""`},
-		{"SUBSTRING(s, 1, -1)", "!expected a length that is not negative null"},
+		{"SUBSTRING(s, 1, -1)", "!the length must not be negative null"},
 		{"REPLACE(s, 'b', 'XX')", `"AXXc"`}, {"REPLACE(s, '', 'X')", `"Abc"`}, {"REPLICATE('ab', 3)", `"ababab"`}, {"REPLICATE('ab', 9999999)", tooLongText}, {"SPACE(2)", `"  "`},
 		{"CHARINDEX('c', s)", "3"}, {"CHARINDEX('x', s)", "0"}, {"CHARINDEX('u', u)", "3"}, {"CHARINDEX('b', 'abcb', 3)", "4"},
 		{"PATINDEX('%b%', s)", "2"}, {"PATINDEX('b%', s)", "0"}, {"PATINDEX('%u_', u)", "3"}, {"PATINDEX('%', s)", "1"},
-		{"REGEXMATCH(s, '^[A-Z]')", "1"}, {"REGEXMATCH(s, '^z')", "0"}, {"REGEXMATCH(n, 'a')", "null"}, {"LEN(r)", "!expected nvarchar, got record null"},
+		{"REGEXMATCH(s, '^[A-Z]')", "1"}, {"REGEXMATCH(s, '^z')", "0"}, {"REGEXMATCH(n, 'a')", "null"}, {"LEN(r)", "!expected a string, but the value has the type record null"},
 		// dates
 		{"DATEADD(day, 1, at)", `"2024-05-02T10:00:00.0000000Z"`}, {"DATEADD(month, 1, '2024-01-31')", `"2024-02-29T00:00:00.0000000Z"`},
 		{"DATEADD(yy, -1, '2024-02-29')", `"2023-02-28T00:00:00.0000000Z"`}, {"DATEADD(quarter, 1, '2023-11-30')", `"2024-02-29T00:00:00.0000000Z"`},
 		{"DATEADD(ms, i, '1970-01-01T00:00:00Z')", `"1970-01-01T00:00:00.0070000Z"`}, {"DATEADD(ms, big, '1970-01-01')", "null"}, {"DATEADD(year, 8000, at)", "null"},
 		{"DATEADD(mcs, 1, '0001-01-01')", `"0001-01-01T00:00:00.0000010Z"`}, {"DATEADD(second, -1, '0001-01-01')", "null"}, {"DATEADD(second, f, '2024-01-01')", `"2024-01-01T00:00:02.0000000Z"`},
-		{"DATEADD(day, 1, s)", "!not a datetime null"}, {"DATEADD(day, s, at)", "!expected a whole number, got nvarchar(max) null"}, {"DATEADD(ms, s, '1970-01-01')", "!expected a whole number, got nvarchar(max) null"},
+		{"DATEADD(day, 1, s)", "!the string is not a datetime in ISO 8601 format null"}, {"DATEADD(day, s, at)", "!expected an integer, but the value has the type nvarchar(max) null"}, {"DATEADD(ms, s, '1970-01-01')", "!expected an integer, but the value has the type nvarchar(max) null"},
 		{"DATEDIFF(minute, '2024-01-01T00:00:59.9Z', '2024-01-01T00:01:00.1Z')", "1"}, {"DATEDIFF(year, '2023-12-31', '2024-01-01')", "1"},
 		{"DATEDIFF(second, '1969-12-31T23:59:59.5Z', '1970-01-01T00:00:00.5Z')", "1"}, {"DATEDIFF(week, '2024-05-04', '2024-05-05')", "1"}, {"DATEDIFF(day, at, '2024-05-01')", "0"},
 		{"DATEDIFF(nanosecond, '0001-01-01', '9999-12-31')", "null"}, {"DATEDIFF(quarter, '2024-03-31', '2024-04-01')", "1"},
 		{"DATEPART(year, at)", "2024"}, {"DATEPART(dayofyear, '2024-12-31')", "366"}, {"DATEPART(weekday, '2024-05-05')", "1"}, {"DATEPART(week, '2024-01-01')", "1"},
 		{"DATEPART(week, '2024-01-07')", "2"}, {"DATEPART(iso_week, '2024-12-30')", "1"}, {"DATEPART(isowk, '2021-01-03')", "53"}, {"DATEPART(ms, System.Timestamp())", "123"}, {"DATEPART(mcs, System.Timestamp())", "123456"},
 		{"DATEPART(ns, System.Timestamp())", "123456700"}, {"DATENAME(month, at)", `"May"`}, {"DATENAME(dw, '2024-05-05')", `"Sunday"`}, {"DATENAME(hour, at)", `"10"`},
-		{"DAY(at)", "1"}, {"MONTH(at)", "5"}, {"YEAR(at)", "2024"}, {"DATETIMEFROMPARTS(2024, 2, 29, 1, 2, 3, 4)", `"2024-02-29T01:02:03.0040000Z"`}, {"DATETIMEFROMPARTS(2023, 2, 29, 1, 2, 3, 4)", "!no such date or time null"},
+		{"DAY(at)", "1"}, {"MONTH(at)", "5"}, {"YEAR(at)", "2024"}, {"DATETIMEFROMPARTS(2024, 2, 29, 1, 2, 3, 4)", `"2024-02-29T01:02:03.0040000Z"`}, {"DATETIMEFROMPARTS(2023, 2, 29, 1, 2, 3, 4)", "!the parts do not form a valid date and time null"},
 		// records and arrays
 		{"r.a", "1"}, {"R.b.C", `"deep"`}, {"r.B", `{"c":"deep"}`}, {"GetArrayElement(r.list, 1)", "20"}, {"GetArrayElement(r.list, 5)", "null"}, {"GetArrayLength(r.list)", "3"},
 		{"GetRecordPropertyValue(GetArrayElement(r.list, 2), 'K')", `"v"`}, {"GetRecordPropertyValue(r, 'nope')", "null"}, {"GetType(r)", `"record"`}, {"GetType(r.list)", `"array"`}, {"GetType(i)", `"bigint"`}, {"GetType(n)", `"null"`},
-		{"GetArrayLength(r)", "!expected an array, got record null"}, {"JSON_PARSE('{\"a\":[1,2.0]}')", `{"a":[1,2]}`}, {"JSON_PARSE(s)", "null"}, {"JSON_PARSE('1 2')", "null"},
+		{"GetArrayLength(r)", "!expected an array, but the value has the type record null"}, {"JSON_PARSE('{\"a\":[1,2.0]}')", `{"a":[1,2]}`}, {"JSON_PARSE(s)", "null"}, {"JSON_PARSE('1 2')", "null"},
 		{"System.Timestamp", `"2024-02-29T12:34:56.1234567Z"`},
 	} {
 		got, _ := evaluate(t, c.x, evalPayload)

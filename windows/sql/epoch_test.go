@@ -37,9 +37,9 @@ func TestNumbersUnderTimestampByHaveAHintThatHolds(t *testing.T) {
 		if got := at("t"); got != "" {
 			t.Errorf("%s is %s", payload, got)
 		}
-		unit, x, found := strings.Cut(hint, " since 1970: write ")
+		unit, x, found := strings.Cut(hint, " since 1970, so write ")
 		if !found {
-			if want != "" || !strings.Contains(hint, "no time since 1970") {
+			if want != "" || !strings.Contains(hint, "too small for a Unix time") {
 				t.Errorf("%s: %s", payload, hint)
 			}
 			continue

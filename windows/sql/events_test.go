@@ -25,12 +25,12 @@ func TestPayloadsOfSeveralEvents(t *testing.T) {
 		"":                             "one",
 		" \n ":                         "one",
 
-		`[{"a":1},{"a":2]`: "payload byte 15: unexpected character, expected ',' or the closing bracket",
-		`[{"a":1},`:        "payload byte 9: ends early, expected a value",
-		`[1,2,"x"]`:        "payload byte 0: payload is an array without a JSON object",
-		`[{"a":1}] x`:      "payload byte 10: more text after the JSON array",
-		`[{},` + strings.Repeat(`{},`, MaxEvents) + `{}]`:   "payload byte 30001: payload has more than 10000 events: send them in several messages",
-		"{}\n" + strings.Repeat("{}\n", MaxEvents) + "{}\n": "payload byte 30000: payload has more than 10000 events: send them in several messages",
+		`[{"a":1},{"a":2]`: "cannot read the payload at byte 15: unexpected character in the JSON; expected ',' or the closing bracket",
+		`[{"a":1},`:        "cannot read the payload at byte 9: the JSON is incomplete; expected a value",
+		`[1,2,"x"]`:        "cannot read the payload at byte 0: the payload is an array that contains no JSON object",
+		`[{"a":1}] x`:      "cannot read the payload at byte 10: unexpected text after the JSON array",
+		`[{},` + strings.Repeat(`{},`, MaxEvents) + `{}]`:   "cannot read the payload at byte 30001: the payload has more than 10000 events; send them in several messages",
+		"{}\n" + strings.Repeat("{}\n", MaxEvents) + "{}\n": "cannot read the payload at byte 30000: the payload has more than 10000 events; send them in several messages",
 	} {
 		events, several, err := scannerOf("a").Events([]byte(payload))
 		got := "one"

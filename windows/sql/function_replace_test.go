@@ -24,8 +24,8 @@ func TestTranslate(t *testing.T) {
 		{"TRANSLATE(s, '', '')", `"Abc"`},
 		{"TRANSLATE(i, '7', '8')", `"8"`},
 		{"TRANSLATE(n, 'a', 'b')", "null"}, {"TRANSLATE(s, n, 'b')", "null"}, {"TRANSLATE(s, 'a', n)", "null"},
-		{"TRANSLATE(s, 'ab', 'x')", "!expected as many characters as there are to replace null"},
-		{"TRANSLATE(r, 'a', 'x')", "!expected nvarchar, got record null"},
+		{"TRANSLATE(s, 'ab', 'x')", "!the second and third arguments must have the same number of characters null"},
+		{"TRANSLATE(r, 'a', 'x')", "!expected a string, but the value has the type record null"},
 	})
 }
 
@@ -38,7 +38,7 @@ func TestStuff(t *testing.T) {
 		{"STUFF('abc', 0, 1, 'x')", `"xbc"`}, {"STUFF('abc', -5, 1, 'x')", `"xbc"`},
 		{"STUFF('abc', 4, 1, 'x')", `""`}, {"STUFF('', 1, 0, 'x')", `""`},
 		{"STUFF('abc', 2, 9223372036854775807, i)", `"a7"`},
-		{"STUFF('abc', 2, -1, 'x')", "!expected a length that is not negative null"},
+		{"STUFF('abc', 2, -1, 'x')", "!the length must not be negative null"},
 		{"STUFF(n, 1, 1, 'x')", "null"}, {"STUFF('abc', n, 1, 'x')", "null"}, {"STUFF('abc', 1, 1, n)", "null"},
 	})
 }

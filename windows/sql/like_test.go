@@ -24,7 +24,7 @@ func TestPatternsOfRecordsAreBounded(t *testing.T) {
 	if got, _ := evaluate(t, "PATINDEX(p, s)", `{"s":"abc","p":"%b%"}`); got != "2" {
 		t.Errorf("short pattern: %s", got)
 	}
-	if got, _ := evaluate(t, "s LIKE p", `{"s":"abc","p":"`+strings.Repeat("%a", 200)+`"}`); got != "!pattern of more than 256 bytes null" {
+	if got, _ := evaluate(t, "s LIKE p", `{"s":"abc","p":"`+strings.Repeat("%a", 200)+`"}`); got != "!the pattern is longer than 256 bytes null" {
 		t.Errorf("long pattern: %s", got)
 	}
 }

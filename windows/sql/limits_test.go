@@ -85,7 +85,7 @@ func TestScriptsThatMultiplyAreRefused(t *testing.T) {
 		{chained("SELECT a FROM s", 10, "SELECT a FROM p UNION SELECT a FROM p", "SELECT a"+strings.Repeat(" + a", 1500)+" FROM p"), "the script is too large"},
 		{"SELECT 0" + strings.Repeat(" + REGEXMATCH(a, '"+strings.Repeat("[ab]{1000}", 50)+"')", 100) + " FROM s", "the script is too large"},
 		{chained("SELECT f(a) AS a FROM s", 100, "SELECT a + a + a AS a FROM p", "SELECT a FROM p"), "unknown function f"},
-		{chained("SELECT a FROM s", 100, "SELECT a + a + a AS a FROM p", "SELECT COUNT(*) FROM p PARTITION BY a GROUP BY"+byMinute), "PARTITION BY a + a + a"},
+		{chained("SELECT a FROM s", 100, "SELECT a + a + a AS a FROM p", "SELECT COUNT(*) FROM p PARTITION BY a GROUP BY"+byMinute), "PARTITION BY key a + a + a"},
 	} {
 		var err error
 		if n := allocated(func() { _, err = Compile(c.script, Options{}) }); n > 256<<20 {
@@ -128,7 +128,7 @@ func TestTheWorkOfARecordIsBounded(t *testing.T) {
 }
 
 func TestWindowsThatOverlapTooMuchAreRefused(t *testing.T) {
-	const want = "line 1, column 33: each record would be in 604800000000 windows, and the limit is 1000000, expected a longer hop or a shorter window"
+	const want = "line 1, column 33: each record would belong to 604800000000 windows, and the limit is 1000000; expected a longer hop or a shorter window"
 	if err := compileOne(t, "SELECT COUNT(*) FROM s GROUP BY Hopping(Duration(day, 7), Hop(microsecond, 1))").CheckLimits(); err == nil || err.Error() != want {
 		t.Error(err)
 	}

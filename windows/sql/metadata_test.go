@@ -18,7 +18,7 @@ func TestMetadataAndTheRecordOfASource(t *testing.T) {
 		}
 	}
 	_, err := Compile("SELECT GetMetadataPropertyValue(devices, 'Color') INTO o FROM devices", Options{})
-	if err == nil || err.Error() != "line 1, column 42: no metadata is called Color, expected 'EventId', 'IoTHub.…', 'EventHub.…', a built-in column, or '[User].[…]' for a property of the message" {
+	if err == nil || err.Error() != "line 1, column 42: unknown metadata property Color; expected 'EventId', 'IoTHub.…', 'EventHub.…', a built-in column, or '[User].[…]' for an application property" {
 		t.Error(err)
 	}
 }

@@ -103,21 +103,21 @@ func TestTables(t *testing.T) {
 
 func TestErrorsOfStatements(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"WITH a AS (SELECT 1 FROM s); SELECT 1 FROM a", "line 1, column 28: the ';' ends the WITH, expected the SELECT that reads the steps, without ';' before it"},
-		{"WITH a AS (SELECT 1 FROM s), SELECT 1 FROM a", "line 1, column 28: a comma before SELECT, expected no comma after the last step"},
-		{"WITH a AS (SELECT 1 FROM s) b AS (SELECT 1 FROM a)", "line 1, column 29: unexpected 'b', expected ',' and the next step, or SELECT"},
-		{"WITH a AS (SELECT 1 FROM s) WITH b AS (SELECT 1 FROM a) SELECT 1 FROM b", "line 1, column 29: a second WITH before the first one's SELECT, expected ',' and the next step"},
-		{"SELECT 1 INTO o FROM s UNION SELECT 1 INTO o FROM u", "line 1, column 44: INTO after UNION, expected INTO in the first SELECT, for all of the union"},
-		{"SELECT 1 FROM s; UNION SELECT 1 FROM u", "line 1, column 16: the ';' ends the query, expected no ';' before UNION"},
-		{"SELECT 1 FROM s UNION u", "line 1, column 23: unexpected 'u', expected SELECT"},
-		{"SELECT 1 FROM s INTO o", "line 1, column 17: INTO in the wrong place, expected INTO between SELECT and FROM"},
-		{"SELECT 1 FROM s GROUP BY a WHERE a = 1", "line 1, column 28: WHERE in the wrong place, expected WHERE before GROUP BY and HAVING"},
-		{"SELECT 1 FROM s WHERE a = 1 b", "line 1, column 29: unexpected 'b', expected the next clause, or the next query"},
-		{"CREATE s (a bigint)", "line 1, column 8: unexpected 's', expected TABLE"},
-		{"CREATE TABLE s (a bigint NOT NULL)", "line 1, column 26: unexpected 'NOT', expected ',' or ')'"},
-		{"CREATE TABLE s (a money)", "line 1, column 19: unexpected 'money', expected bigint, float, nvarchar(max), datetime, bit, record or array"},
-		{"CREATE TABLE s (a nvarchar(50)) SELECT a FROM s", "line 1, column 19: nvarchar(…) is not a type of the language, expected nvarchar(max); the types are bigint, float, nvarchar(max), datetime, bit, record or array"},
-		{"SELECT CAST(a AS datetime2) FROM s", "line 1, column 18: datetime2 is not a type of the language, expected datetime; the types are bigint, float, nvarchar(max), datetime, bit, record or array"},
+		{"WITH a AS (SELECT 1 FROM s); SELECT 1 FROM a", "line 1, column 28: a SELECT must follow the WITH steps directly; remove the semicolon"},
+		{"WITH a AS (SELECT 1 FROM s), SELECT 1 FROM a", "line 1, column 28: unexpected comma after the last WITH step; remove the comma"},
+		{"WITH a AS (SELECT 1 FROM s) b AS (SELECT 1 FROM a)", "line 1, column 29: unexpected 'b'; expected a comma and another step, or SELECT"},
+		{"WITH a AS (SELECT 1 FROM s) WITH b AS (SELECT 1 FROM a) SELECT 1 FROM b", "line 1, column 29: unexpected second WITH; write WITH once, and separate the steps with commas"},
+		{"SELECT 1 INTO o FROM s UNION SELECT 1 INTO o FROM u", "line 1, column 44: INTO is not allowed after UNION; the INTO of the first SELECT applies to the whole union"},
+		{"SELECT 1 FROM s; UNION SELECT 1 FROM u", "line 1, column 16: the semicolon ends the query before UNION; remove the semicolon"},
+		{"SELECT 1 FROM s UNION u", "line 1, column 23: unexpected 'u'; expected SELECT"},
+		{"SELECT 1 FROM s INTO o", "line 1, column 17: INTO is in the wrong place; expected INTO between SELECT and FROM"},
+		{"SELECT 1 FROM s GROUP BY a WHERE a = 1", "line 1, column 28: WHERE is in the wrong place; expected WHERE before GROUP BY and HAVING"},
+		{"SELECT 1 FROM s WHERE a = 1 b", "line 1, column 29: unexpected 'b'; expected another clause such as WHERE or GROUP BY, or the next SELECT"},
+		{"CREATE s (a bigint)", "line 1, column 8: unexpected 's'; expected TABLE"},
+		{"CREATE TABLE s (a bigint NOT NULL)", "line 1, column 26: unexpected 'NOT'; expected ',' or ')'"},
+		{"CREATE TABLE s (a money)", "line 1, column 19: unexpected 'money'; expected bigint, float, nvarchar(max), datetime, bit, record or array"},
+		{"CREATE TABLE s (a nvarchar(50)) SELECT a FROM s", "line 1, column 19: the type nvarchar(…) is not supported; expected nvarchar(max) (the types are bigint, float, nvarchar(max), datetime, bit, record or array)"},
+		{"SELECT CAST(a AS datetime2) FROM s", "line 1, column 18: the type datetime2 is not supported; expected datetime (the types are bigint, float, nvarchar(max), datetime, bit, record or array)"},
 	} {
 		expectErrors(t, c.text, c.want)
 	}

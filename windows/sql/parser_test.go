@@ -112,43 +112,43 @@ func TestExpressionsPrintInOneSpelling(t *testing.T) {
 
 func TestParseErrorsNameThePlaceAndWhatMayStandThere(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"", "line 1, column 1: nothing to run, expected SELECT"},
-		{"SELEC 1", "line 1, column 1: unexpected 'SELEC', expected SELECT, WITH or CREATE TABLE"},
-		{"SELECT a FROM", "line 1, column 14: unexpected the end of the text, expected a source name"},
-		{"SELECT a,\n  FROM s", "line 2, column 3: unexpected 'FROM', expected an expression"},
-		{"SELECT a b c FROM s", "line 1, column 12: unexpected 'c', expected ',', INTO or FROM"},
-		{"SELECT a FROM s WHERE a = 1 = 2", "line 1, column 29: a second comparison, expected AND, or the first one in parentheses"},
-		{"SELECT a FROM s WHERE a == 1", "line 1, column 25: '==' is not part of the language, expected ="},
-		{"SELECT a FROM s WHERE a = 1 && b = 2", "line 1, column 29: '&&' is not part of the language, expected AND"},
-		{"SELECT a || b FROM s", "line 1, column 10: '||' is not part of the language, expected OR, or + to join texts"},
-		{"SELECT a FROM s // all", "line 1, column 17: '//' is not part of the language, expected -- before a comment"},
-		{"SELECT a, group FROM s", "line 1, column 11: unexpected 'group', expected [group] for that name"},
-		{"SELECT a AS order, b AS by FROM s", "line 1, column 25: unexpected 'by', expected [by] for that name"},
-		{"SELECT a FROM s WHERE a.b[0] = 1", "line 1, column 26: unexpected [0], expected GetArrayElement(array, 0)"},
-		{"SELECT LAG(a) OVER (LIMIT DURATION(hour, 1) PARTITION BY b) FROM s", "line 1, column 45: unexpected 'PARTITION', expected ')' after PARTITION BY, ORDER BY, LIMIT DURATION and WHEN in this order"},
-		{"SELECT a FROM s GROUP BY a Tumbling(second, 1)", "line 1, column 28: unexpected 'Tumbling', expected ',' before it"},
-		{"SELECT a FROM s WHERE (a", "line 1, column 25: unexpected the end of the text, expected ')'"},
-		{"SELECT 'é' + 'a FROM s", "line 1, column 14: string does not end, expected closing '"},
-		{"SELECT [a FROM s", "line 1, column 8: name in brackets does not end, expected closing ]"},
-		{"SELECT [] FROM s", "line 1, column 8: empty brackets, expected a name"},
-		{"SELECT a FROM a-b", "line 1, column 16: unexpected '-', expected [a-…] in brackets"},
-		{"SELECT a INTO my-out FROM s", "line 1, column 17: unexpected '-', expected [my-…] in brackets"},
-		{"SELECT a # b FROM s", "line 1, column 10: character '#' is not part of the language, expected [name] for a name with such characters"},
-		{"SELECT a FROM s WHERE b = ‘x’", "line 1, column 27: character '‘' is not part of the language, expected straight quotes: 'text' or [name]"},
-		{"SELECT 12ab FROM s", "line 1, column 8: 12 runs into a name, expected a number, or [12ab] for a name"},
-		{"SELECT 1e999 FROM s", "line 1, column 8: number 1e999 is out of range, expected a number within ±1.8e308"},
-		{"SELECT a FROM s /* x", "line 1, column 17: comment does not end, expected */"},
-		{"SELECT System.Now() FROM s", "line 1, column 8: System has no Now, expected System.Timestamp(), System.WindowStart(), System.WindowEnd(), or [system] for a column"},
-		{"SELECT a FROM s WHERE a IN (SELECT 1)", "line 1, column 29: subqueries are not part of the language, expected a list of values"},
-		{"SELECT a FROM s GROUP BY TumblingWindow(month, 1)", "line 1, column 41: unexpected 'month', expected day, hour, minute, second, millisecond or microsecond"},
-		{"SELECT a FROM s GROUP BY Tumbling(second, 1.5)", "line 1, column 43: unexpected number 1.5, expected a whole number"},
-		{"SELECT a FROM s GROUP BY Windows(Window(\"x\", Tumbling(second, 1)))", "line 1, column 41: text is written in single quotes, expected 'x'"},
+		{"", "line 1, column 1: the script contains no query; expected SELECT"},
+		{"SELEC 1", "line 1, column 1: unexpected 'SELEC'; expected SELECT, WITH or CREATE TABLE"},
+		{"SELECT a FROM", "line 1, column 14: unexpected end of the query; expected a source name"},
+		{"SELECT a,\n  FROM s", "line 2, column 3: unexpected 'FROM'; expected an expression"},
+		{"SELECT a b c FROM s", "line 1, column 12: unexpected 'c'; expected ',', INTO or FROM"},
+		{"SELECT a FROM s WHERE a = 1 = 2", "line 1, column 29: comparisons cannot be chained; join them with AND, or put the first comparison in parentheses"},
+		{"SELECT a FROM s WHERE a == 1", "line 1, column 25: the operator '==' is not supported; expected ="},
+		{"SELECT a FROM s WHERE a = 1 && b = 2", "line 1, column 29: the operator '&&' is not supported; expected AND"},
+		{"SELECT a || b FROM s", "line 1, column 10: the operator '||' is not supported; expected OR, or + to join strings"},
+		{"SELECT a FROM s // all", "line 1, column 17: the operator '//' is not supported; expected -- to start a comment"},
+		{"SELECT a, group FROM s", "line 1, column 11: unexpected 'group'; expected [group], because a name that is also a keyword needs square brackets"},
+		{"SELECT a AS order, b AS by FROM s", "line 1, column 25: unexpected 'by'; expected [by], because a name that is also a keyword needs square brackets"},
+		{"SELECT a FROM s WHERE a.b[0] = 1", "line 1, column 26: unexpected [0]; expected GetArrayElement(array, 0) to read an element of an array"},
+		{"SELECT LAG(a) OVER (LIMIT DURATION(hour, 1) PARTITION BY b) FROM s", "line 1, column 45: unexpected 'PARTITION'; expected ')'; the clauses of OVER must be in the order PARTITION BY, ORDER BY, LIMIT DURATION, WHEN"},
+		{"SELECT a FROM s GROUP BY a Tumbling(second, 1)", "line 1, column 28: unexpected 'Tumbling'; expected a comma before the window"},
+		{"SELECT a FROM s WHERE (a", "line 1, column 25: unexpected end of the query; expected ')'"},
+		{"SELECT 'é' + 'a FROM s", "line 1, column 14: the string is not closed; expected a closing '"},
+		{"SELECT [a FROM s", "line 1, column 8: the name in brackets is not closed; expected a closing ]"},
+		{"SELECT [] FROM s", "line 1, column 8: the brackets are empty; expected a name between [ and ]"},
+		{"SELECT a FROM a-b", "line 1, column 16: unexpected '-'; expected square brackets around a name that contains this character, as in [a-…]"},
+		{"SELECT a INTO my-out FROM s", "line 1, column 17: unexpected '-'; expected square brackets around a name that contains this character, as in [my-…]"},
+		{"SELECT a # b FROM s", "line 1, column 10: unexpected character '#'; expected square brackets around a name that contains this character"},
+		{"SELECT a FROM s WHERE b = ‘x’", "line 1, column 27: unexpected character '‘'; expected straight quotes around a string ('text'), or square brackets around a name ([name])"},
+		{"SELECT 12ab FROM s", "line 1, column 8: 12ab is not a number, and a name cannot start with a digit; expected a number, or [12ab] if this is a name"},
+		{"SELECT 1e999 FROM s", "line 1, column 8: the number 1e999 is out of range; expected a number from -1.8e308 to 1.8e308"},
+		{"SELECT a FROM s /* x", "line 1, column 17: the comment is not closed; expected */"},
+		{"SELECT System.Now() FROM s", "line 1, column 8: System.Now does not exist; expected System.Timestamp(), System.WindowStart(), System.WindowEnd(), or [system] if you mean a column"},
+		{"SELECT a FROM s WHERE a IN (SELECT 1)", "line 1, column 29: subqueries are not supported in expressions; expected a list of values"},
+		{"SELECT a FROM s GROUP BY TumblingWindow(month, 1)", "line 1, column 41: unexpected 'month'; expected day, hour, minute, second, millisecond or microsecond"},
+		{"SELECT a FROM s GROUP BY Tumbling(second, 1.5)", "line 1, column 43: unexpected number 1.5; expected an integer"},
+		{"SELECT a FROM s GROUP BY Windows(Window(\"x\", Tumbling(second, 1)))", "line 1, column 41: strings take single quotes, not double quotes; expected 'x'"},
 		{"SELECT a FROM s GROUP BY Windows(Tumbling(second, 1), System.Timestamp())", "line 1, column 55: not supported yet: System.Timestamp() in Windows(…)"},
-		{"SELECT a\xff FROM s", "line 1, column 9: text is not valid UTF-8, expected a file saved as UTF-8"},
-		{"SELECT " + strings.Repeat("(", 500) + "a", "line 1, column 136: nested more than 128 deep, expected a step of WITH for a part of it"},
-		{"SELECT " + strings.Repeat("- ", 500) + "a", "line 1, column 264: nested more than 128 deep, expected a step of WITH for a part of it"},
-		{"SELECT a" + strings.Repeat("+a", 5000) + " FROM s;\nSELECT 1+1 FROM s", "line 1, column 4104: more than 4096 operators and operands, expected several shorter texts"},
-		{strings.Repeat(" ", MaxText+1), "line 1, column 1: text of 65537 bytes is longer than the limit of 65536, expected several shorter texts"},
+		{"SELECT a\xff FROM s", "line 1, column 9: the script is not valid UTF-8; save the file as UTF-8"},
+		{"SELECT " + strings.Repeat("(", 500) + "a", "line 1, column 136: the query is nested more than 128 levels deep; move a part of it into a WITH step"},
+		{"SELECT " + strings.Repeat("- ", 500) + "a", "line 1, column 264: the query is nested more than 128 levels deep; move a part of it into a WITH step"},
+		{"SELECT a" + strings.Repeat("+a", 5000) + " FROM s;\nSELECT 1+1 FROM s", "line 1, column 4104: the script has more than 4096 operators and operands; split it into several pipelines"},
+		{strings.Repeat(" ", MaxText+1), "line 1, column 1: the script has 65537 bytes, and the limit is 65536; split it into several pipelines"},
 	} {
 		expectErrors(t, c.text, c.want)
 	}
@@ -170,7 +170,7 @@ func expectErrors(t *testing.T, text string, want ...string) {
 }
 
 func TestTextsInDoubleQuotesAreRefusedWhereNoColumnIsMeant(t *testing.T) {
-	const refused = ": text is written in single quotes, expected 'WA', or [WA] for a column"
+	const refused = ": strings take single quotes, not double quotes; expected 'WA', or [WA] if you mean a column"
 	for _, text := range []string{
 		`a = "WA"`, `a <> "WA"`, `UPPER(a) >= "WA"`, `a BETWEEN "WA" AND 1`, `a BETWEEN 1 AND "WA"`, `a IN (1, "WA")`, `a LIKE "WA"`,
 		`CASE WHEN a THEN "WA" END`, `CASE WHEN a THEN 1 ELSE "WA" END`, `CASE a WHEN "WA" THEN 1 END`,
@@ -180,8 +180,8 @@ func TestTextsInDoubleQuotesAreRefusedWhereNoColumnIsMeant(t *testing.T) {
 		expectErrors(t, "SELECT a FROM s WHERE "+text, "line 1, column "+column+refused)
 	}
 	expectErrors(t, `SELECT CONCAT(a, ", ", "b") FROM s WHERE a = "" AND b = "x"`,
-		"line 1, column 18: text is written in single quotes, expected ', ', or [, ] for a column",
-		"line 1, column 46: text is written in single quotes, expected ''")
+		"line 1, column 18: strings take single quotes, not double quotes; expected ', ', or [, ] if you mean a column",
+		"line 1, column 46: strings take single quotes, not double quotes; expected ''")
 	// Elsewhere they are names.
 	for _, text := range []string{
 		`SELECT "a b" AS "c d", "x" = 1, "s t".*, "s t"."u".* INTO "out" FROM "in put" "s t" TIMESTAMP BY "my time" WHERE "a" > 1`,
@@ -200,13 +200,13 @@ WITH one AS (SELECT (a FROM s),
      three AS (SELECT a FROM s LEFT s)
 SELECT a FROM two ORDER BY a
 SELECT a FROM s`,
-		"line 1, column 19: int is not a type of the language, expected bigint; the types are bigint, float, nvarchar(max), datetime, bit, record or array",
-		"line 1, column 26: varchar(…) is not a type of the language, expected nvarchar(max); the types are bigint, float, nvarchar(max), datetime, bit, record or array",
-		"line 2, column 10: unexpected ',', expected an expression",
-		"line 3, column 27: text is written in single quotes, expected '1', or [1] for a column",
-		"line 3, column 39: text is written in single quotes, expected '2', or [2] for a column",
-		"line 3, column 51: unexpected 'FROM', expected an expression",
-		"line 4, column 24: unexpected 'FROM', expected ')'")
+		"line 1, column 19: the type int is not supported; expected bigint (the types are bigint, float, nvarchar(max), datetime, bit, record or array)",
+		"line 1, column 26: the type varchar(…) is not supported; expected nvarchar(max) (the types are bigint, float, nvarchar(max), datetime, bit, record or array)",
+		"line 2, column 10: unexpected ','; expected an expression",
+		"line 3, column 27: strings take single quotes, not double quotes; expected '1', or [1] if you mean a column",
+		"line 3, column 39: strings take single quotes, not double quotes; expected '2', or [2] if you mean a column",
+		"line 3, column 51: unexpected 'FROM'; expected an expression",
+		"line 4, column 24: unexpected 'FROM'; expected ')'")
 	// Brackets that match let the other steps be read.
 	expectErrors(t, `WITH one AS (SELECT a + FROM s),
      two AS (SELECT a FROM s),
@@ -214,10 +214,10 @@ SELECT a FROM s`,
      four AS (SELECT a FROM s WHERE)
 SELECT a FROM two ORDER BY a
 SELECT a FROM s`,
-		"line 1, column 25: unexpected 'FROM', expected an expression",
-		"line 3, column 30: unexpected 'FROM', expected an output name",
-		"line 4, column 36: unexpected ')', expected an expression",
-		"line 5, column 19: ORDER BY is not part of the language: rows of a stream come in the order of time, expected CollectTop(n) OVER (ORDER BY …) for the first rows of a window")
+		"line 1, column 25: unexpected 'FROM'; expected an expression",
+		"line 3, column 30: unexpected 'FROM'; expected an output name",
+		"line 4, column 36: unexpected ')'; expected an expression",
+		"line 5, column 19: ORDER BY is not supported, because a stream has no end to sort; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)")
 }
 
 func TestOneMistakeGivesOneError(t *testing.T) {

@@ -166,7 +166,7 @@ func TestNothingIsAllocatedInSteadyState(t *testing.T) {
 			}
 			env := s.Env(0)
 			if _, ok := q.EventTime(env); !ok || !p.Accept(s.Env(1)) {
-				t.Fatal("record refused")
+				t.Fatal("record rejected")
 			}
 			key = q.AppendKey(key[:0], env)
 			args = q.AppendArgs(args[:0], env)

@@ -55,11 +55,11 @@ func TestUnionsGiveSeveralQueriesWithOneOutput(t *testing.T) {
 
 func TestErrorsOfSteps(t *testing.T) {
 	for _, c := range []struct{ script, want string }{
-		{"WITH a AS (SELECT v FROM s) SELECT w FROM a", "line 1, column 36: step a has no column w, expected one of v"},
-		{"WITH a AS (SELECT v FROM s), a AS (SELECT v FROM s) SELECT v FROM a", "line 1, column 30: a second step called a, expected another name"},
-		{"WITH a AS (SELECT v FROM s) SELECT v FROM a TIMESTAMP BY v", "line 1, column 58: TIMESTAMP BY on the step a, expected TIMESTAMP BY where the step reads its input"},
-		{"WITH a AS (SELECT v INTO x FROM s) SELECT v FROM a", "line 1, column 26: INTO within the step a, expected INTO in the query that reads the step"},
-		{"CREATE TABLE s (v bigint); SELECT w FROM s", "line 1, column 35: table s has no column w, expected one of v"},
+		{"WITH a AS (SELECT v FROM s) SELECT w FROM a", "line 1, column 36: the step a has no column w; expected one of v"},
+		{"WITH a AS (SELECT v FROM s), a AS (SELECT v FROM s) SELECT v FROM a", "line 1, column 30: a step named a already exists; expected a different name"},
+		{"WITH a AS (SELECT v FROM s) SELECT v FROM a TIMESTAMP BY v", "line 1, column 58: TIMESTAMP BY cannot be applied to the step a; move TIMESTAMP BY into the step, after its source"},
+		{"WITH a AS (SELECT v INTO x FROM s) SELECT v FROM a", "line 1, column 26: INTO is not allowed inside the step a; move INTO to the query that reads the step"},
+		{"CREATE TABLE s (v bigint); SELECT w FROM s", "line 1, column 35: the table s has no column w; expected one of v"},
 		{"WITH a AS (SELECT TOP 5 v, LAG(w) OVER (LIMIT DURATION(hour, 1)) AS l FROM s JOIN r ON s.x = r.x) SELECT v INTO o FROM a",
 			"line 1, column 23: not supported yet: TOP\nline 1, column 28: not supported yet: LAG with OVER (analytic functions)\nline 1, column 78: not supported yet: JOIN"},
 		{"SELECT LAG(v) OVER (LIMIT DURATION(hour, 1)) + udf.f(v), TOPONE() OVER (ORDER BY v LIMIT DURATION(hour, 1)) INTO a FROM s; SELECT x INTO b FROM s JOIN r ON s.x = r.x",
@@ -94,7 +94,7 @@ func TestWindowsOverWindowsAreAChain(t *testing.T) {
 		}
 	}
 	_, err := Compile(minutes+"SELECT MAX(x) INTO o FROM m GROUP BY Tumbling(hour, 1)", Options{})
-	if err == nil || err.Error() != "line 1, column 131: step m has no column x, expected one of d, site, a, n" {
+	if err == nil || err.Error() != "line 1, column 131: the step m has no column x; expected one of d, site, a, n" {
 		t.Error(err)
 	}
 }

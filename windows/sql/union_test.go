@@ -40,9 +40,9 @@ func TestWindowsOverAUnionHaveOneQueryForEachPart(t *testing.T) {
 func TestUnionsThatWindowsCannotRead(t *testing.T) {
 	for _, c := range []struct{ script, want string }{
 		{"WITH u AS (SELECT v FROM s UNION SELECT v FROM r), w AS (SELECT COUNT(*) AS n FROM u GROUP BY Tumbling(second, 5)) SELECT MAX(n) AS m FROM w GROUP BY Tumbling(minute, 1)",
-			"not supported yet: windows or APPLY on the windows over a UNION"},
+			"not supported yet: a window or APPLY over a step that itself has a window over a UNION"},
 		{"WITH u AS (SELECT CAST(v AS nvarchar(max)) AS v FROM s UNION SELECT v FROM r) SELECT MAX(v) AS m FROM u GROUP BY Tumbling(second, 5)",
-			"an aggregate over columns that one part of the UNION casts to text, expected the same CAST in all parts"},
+			"only some parts of the UNION cast the aggregated column to nvarchar(max); expected the same CAST in all parts"},
 		{"WITH u AS (SELECT v FROM s UNION SELECT v FROM r) SELECT v, COUNT(*) AS n FROM u GROUP BY Tumbling(second, 5)", "column v is neither in GROUP BY nor inside an aggregate"},
 	} {
 		if _, err := Compile(c.script, Options{}); err == nil || !strings.Contains(err.Error(), c.want) {

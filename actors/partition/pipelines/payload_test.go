@@ -30,17 +30,17 @@ func TestEventsOfOneRecord(t *testing.T) {
 			reason, detail, event, partitiontest.Base, payload, len(payload))
 	}
 	o := func(v string) string { return `o "d" {"v":` + v + `}` }
-	const noObject = "payload byte 0: payload is not a JSON object"
+	const noObject = "cannot read the payload at byte 0: the payload is not a JSON object"
 	for payload, want := range map[string][]string{
 		`[{"v":1},{"v":2},{"v":3}]`:   {o("1"), o("2"), o("3")},
 		"{\"v\":1}\n{\"v\":2}\n":      {o("1"), o("2")},
 		`[{"v":1},7,{"v":3}]`:         {o("1"), dead("malformed", noObject, `"event":2,`, "7"), o("3")},
 		"{\"v\":1}\nno\n{\"v\":3}":    {o("1"), dead("malformed", noObject, `"event":2,`, "no"), o("3")},
 		`[]`:                          nil,
-		`[{"v":1},{"v":2}`:            {dead("malformed", "payload byte 16: ends early, expected ',' or the closing bracket", "", `[{"v":1},{"v":2}`)},
+		`[{"v":1},{"v":2}`:            {dead("malformed", "cannot read the payload at byte 16: the JSON is incomplete; expected ',' or the closing bracket", "", `[{"v":1},{"v":2}`)},
 		"\ufeff{\"v\":1}\r\n\x00\x00": {o("1")},
 		"\ufeff[{\"v\":1}]\x00":       {o("1")},
-		`{"v":1} {"v":2}`:             {dead("malformed", "payload byte 8: more text after the JSON object", "", `{"v":1} {"v":2}`)},
+		`{"v":1} {"v":2}`:             {dead("malformed", "cannot read the payload at byte 8: unexpected text after the JSON object", "", `{"v":1} {"v":2}`)},
 	} {
 		if got := projected(t, Options{Source: "s", SinglePartition: true}, payload); !slices.Equal(got, want) {
 			t.Errorf("%q:\n%s\nwant\n%s", payload, strings.Join(got, "\n"), strings.Join(want, "\n"))

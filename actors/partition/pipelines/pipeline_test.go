@@ -16,9 +16,9 @@ func TestGraceBesideTheQuery(t *testing.T) {
 	}{
 		{windowed, "accept", 20 * windows.Second, ""},
 		{windowed + " GRACE Duration(second, 20)", "accept", 20 * windows.Second, ""},
-		{windowed + " GRACE Duration(second, 30)", "accept", 0, "grace is 20s, the query says 30s"},
-		{windowed, "adjust", 0, "GRACE needs on_late"},
-		{"SELECT v INTO o FROM s", "accept", 0, "queries with a window"},
+		{windowed + " GRACE Duration(second, 30)", "accept", 0, "grace is 20s, but GRACE in the query is 30s"},
+		{windowed, "adjust", 0, "GRACE requires that on_late"},
+		{"SELECT v INTO o FROM s", "accept", 0, "requires a query with a window"},
 	} {
 		d := Definition{Name: "p", Query: c.query, Early: DefaultEarly, OnLate: c.late, Grace: 20 * windows.Second}
 		q, err := Compile(&d, true)

@@ -29,11 +29,11 @@ func TestWhyNamesThePartitionThatGroupsOfSeveralWaitFor(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	says("None has said yet how far it is")
+	says("No partition has reported its watermark yet")
 	hear(0, end-20*windows.Second)
-	says("The last one is partition 1, which has not said yet how far it is")
+	says("waiting for partition 1, which has not reported its watermark yet")
 	hear(1, end-30*windows.Second)
-	says("The last one is partition 1: its watermark was " + (end - 30*windows.Second).String())
+	says("waiting for partition 1, whose last reported watermark is " + (end - 30*windows.Second).String())
 	hear(1, end)
-	says("The last one is partition 0")
+	says("waiting for partition 0")
 }

@@ -67,7 +67,7 @@ func TestATrialEndsWhenRowsOrWindowsExceedItsMemory(t *testing.T) {
 
 	state := boundedOptions("SELECT COUNT(*) AS n INTO o FROM s GROUP BY k, TumblingWindow(hour, 1)", 300, long)
 	state.MaxState = 1 << 20
-	if _, err := trial.Run(state); !errors.Is(err, trial.ErrMemory) || !strings.Contains(err.Error(), "1 MiB of open windows") {
+	if _, err := trial.Run(state); !errors.Is(err, trial.ErrMemory) || !strings.Contains(err.Error(), "open windows take more than 1 MiB") {
 		t.Errorf("3 MB of group keys: %v", err)
 	}
 }

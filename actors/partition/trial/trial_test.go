@@ -118,9 +118,9 @@ func TestWhyNamesTheRecordsOfAWindow(t *testing.T) {
 	}
 	for row, want := range map[string]string{
 		string(r.Outputs["o"][0].Value):                     "record 1 of s",
-		`{"d":"a","ends":"2000-01-01T00:00:10Z","total":4}`: "record 4 of 2000-01-01T00:00:09.0000000Z was put aside or dropped: out_of_order",
-		`{"d":"a","ends":"2000-01-01T00:00:10Z"}`:           "record 2 does not pass WHERE",
-		`{"d":"c","ends":"2000-01-01T00:00:10Z"}`:           `no record of s is in the window of "c"`,
+		`{"d":"a","ends":"2000-01-01T00:00:10Z","total":4}`: "record 4 (event time 2000-01-01T00:00:09.0000000Z) was dropped or sent to the late topic as out_of_order",
+		`{"d":"a","ends":"2000-01-01T00:00:10Z"}`:           "record 2 does not match the WHERE condition",
+		`{"d":"c","ends":"2000-01-01T00:00:10Z"}`:           `no record of s is in the window of the group "c"`,
 		`{"d":"b","ends":"2000-01-01T00:00:20.0000000Z"}`:   "record 3 of s",
 		`{"ends":"2000-01-01T00:00:10Z"}`:                   "",
 		`{"d":"a"}`:                                         "",
@@ -150,7 +150,7 @@ func TestWindowsOverWindows(t *testing.T) {
 	if got := rows(r.Outputs["o"]); got != "a "+row+"\n" || len(r.Late) > 0 {
 		t.Errorf("%s%v\nwant %s", got, r.Late, row)
 	}
-	if got := r.Why("o", []byte(row)); !strings.Contains(got, "rows of a step") {
+	if got := r.Why("o", []byte(row)); !strings.Contains(got, "rows of an earlier step") {
 		t.Errorf("why: %q", got)
 	}
 }

@@ -17,7 +17,7 @@ func TestTheOutputOfARecordIsBounded(t *testing.T) {
 		{"SELECT 1 AS v" + apply + " CROSS APPLY GetArrayElements(a) y", "more than 100000 rows"},
 		{"SELECT COUNT(*) AS n" + apply + " GROUP BY site, x.ArrayIndex, System.Timestamp()", "more than the limit of 16384 KiB of rows"},
 		{"SELECT Collect() AS n" + apply + " GROUP BY System.Timestamp()", "more than the limit of 16384 KiB of rows"},
-		{"SELECT 1 AS v" + apply + " WHERE UPPER(site) = 'S'", "more work than the limit allows"},
+		{"SELECT 1 AS v" + apply + " WHERE UPPER(site) = 'S'", "exceeds the work limit"},
 	} {
 		r, err := Run(Options{Definition: definition(c.script), Inputs: map[string][]Record{"s": records(small, huge, small)}})
 		if err != nil {
@@ -58,9 +58,9 @@ func TestTheDeadLettersOfARecordAreBounded(t *testing.T) {
 		letters         int
 		last            string
 	}{
-		{"SELECT v FROM s TIMESTAMP BY t", "[" + repeated("{}", 10_000) + "]", 11, "9990 more events of this record were refused, the first of them event 11: t: TIMESTAMP BY gives NULL"},
-		{"SELECT v FROM s", "[{}," + repeated("1", 9_999) + "]", 11, "9989 more events of this record were refused"},
-		{"SELECT v FROM s TIMESTAMP BY t", "[" + repeated("{}", 11) + "]", 11, "t: TIMESTAMP BY gives NULL"},
+		{"SELECT v FROM s TIMESTAMP BY t", "[" + repeated("{}", 10_000) + "]", 11, "9990 more events of this record were rejected, starting with event 11: t: the value of TIMESTAMP BY is NULL or missing"},
+		{"SELECT v FROM s", "[{}," + repeated("1", 9_999) + "]", 11, "9989 more events of this record were rejected"},
+		{"SELECT v FROM s TIMESTAMP BY t", "[" + repeated("{}", 11) + "]", 11, "t: the value of TIMESTAMP BY is NULL or missing"},
 		{"SELECT SUM(x.ArrayValue) AS v FROM s CROSS APPLY GetArrayElements(a) x GROUP BY Tumbling(minute, 1)", `{"a":[` + repeated(`"x"`, 10_000) + "]}", 1, "SUM(ArrayValue): the argument is not a number"},
 	} {
 		r, err := Run(Options{Definition: definition(c.script), Inputs: map[string][]Record{"s": records(c.payload)}})
@@ -84,7 +84,7 @@ func TestALargeRowIsNotRepeatedInAllWindows(t *testing.T) {
 	for _, row := range r.Outputs["output"] {
 		count[string(row.Key)]++
 	}
-	if count["1"] > 400 || count["2"] != 10_000 || len(r.Refused) == 0 || !strings.Contains(r.Refused[0].Detail, "left out") {
+	if count["1"] > 400 || count["2"] != 10_000 || len(r.Refused) == 0 || !strings.Contains(r.Refused[0].Detail, "are omitted") {
 		t.Errorf("rows %v, dead letters %.300v", count, r.Refused)
 	}
 }
