@@ -90,6 +90,7 @@ type Refusal struct {
 	Detail string `json:"detail,omitempty"`
 	Source string `json:"source"`
 	Key    string `json:"key,omitempty"`
+	Events int    `json:"events,omitempty"` // how many rejected events of one record this stands for, if several
 }
 
 // PipelinePartition is where a pipeline stands in one partition.

@@ -96,7 +96,7 @@ func (p pipelinesAdapter) Try(ctx context.Context, d pipeline.Definition, since 
 func refusals(list []trial.Refusal) []api.Refusal {
 	out := make([]api.Refusal, len(list))
 	for i, r := range list {
-		out[i] = api.Refusal{Reason: r.Reason, Detail: r.Detail, Source: r.Source, Key: r.Key}
+		out[i] = api.Refusal{Reason: r.Reason, Detail: r.Detail, Source: r.Source, Key: r.Key, Events: r.Events}
 	}
 	return out
 }

@@ -3,7 +3,6 @@ package hub
 import (
 	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -51,7 +50,7 @@ func (t topicsAdapter) Condition(topic, text string) (func(*api.TopicRecord) boo
 		c.query = queries[0]
 	}
 	c.scanner = sql.NewScanner(c.query)
-	c.envelope.Property = c.property
+	c.envelope.Property, c.envelope.Properties = c.property, c.eachProperty
 	return c.accept, nil
 }
 
@@ -99,7 +98,7 @@ func (c *topicCondition) accept(r *api.TopicRecord) bool {
 func (c *topicCondition) describe(r *api.TopicRecord) bool {
 	at := windows.TickOf(r.Timestamp)
 	c.record = r
-	c.envelope = sql.Envelope{Enqueued: at, Processed: at, Partition: r.Partition, Key: r.Key, Offset: r.Offset, Property: c.envelope.Property}
+	c.envelope = sql.Envelope{Enqueued: at, Processed: at, Partition: r.Partition, Key: r.Key, Offset: r.Offset, Property: c.envelope.Property, Properties: c.envelope.Properties}
 	e := &c.envelope
 	if !c.deviceLog {
 		e.DeviceID, _ = headerOf(r, partition.EventConnDevice)
@@ -115,8 +114,7 @@ func (c *topicCondition) describe(r *api.TopicRecord) bool {
 	e.DeviceID = string(r.Key)
 	e.ModuleID, _ = headerOf(r, device.HeaderModule)
 	e.GenerationID, _ = headerOf(r, device.HeaderGeneration)
-	e.MessageID, _ = c.property("$.mid")
-	e.CorrelationID, _ = c.property("$.cid")
+	e.MessageID, e.CorrelationID = c.bag().IDs()
 	return true
 }
 
@@ -125,18 +123,25 @@ func (c *topicCondition) property(name string) (string, bool) {
 	if !c.deviceLog {
 		return headerOf(c.record, name)
 	}
-	bag, _ := headerOf(c.record, device.HeaderBag)
-	for pair := range strings.SplitSeq(bag, "&") {
-		key, value, _ := strings.Cut(pair, "=")
-		if key, err := url.PathUnescape(key); err != nil || key != name {
-			continue
-		}
-		if v, err := url.PathUnescape(value); err == nil {
-			value = v
-		}
-		return value, true
+	return c.bag().Property(name)
+}
+
+// eachProperty calls yield for each application property, until yield returns false.
+func (c *topicCondition) eachProperty(yield func(name, value string) bool) {
+	if c.deviceLog {
+		c.bag().EachApplicationProperty(yield)
+		return
 	}
-	return "", false
+	for _, h := range c.record.Headers {
+		if !yield(h.Key, string(h.Value)) {
+			return
+		}
+	}
+}
+
+func (c *topicCondition) bag() device.Bag {
+	bag, _ := headerOf(c.record, device.HeaderBag)
+	return device.Bag(bag)
 }
 
 func headerOf(r *api.TopicRecord, name string) (string, bool) {

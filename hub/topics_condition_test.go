@@ -24,6 +24,8 @@ func TestConditionsSeePayloadAndColumns(t *testing.T) {
 		{"h.events", "missing > 31 OR room.name = 'b'", message, true},
 		{"h.events", "deviceId = 'd1' AND PartitionId = 3", message, true},
 		{"h.events", "GetMetadataPropertyValue(input, '[User].[site]') = 'north'", message, true},
+		{"h.events", "GetMetadataPropertyValue(input, '[User]').site = 'north'", message, true},
+		{"h.device-log", `CAST(GetMetadataPropertyValue(devices, '[User]') AS nvarchar(max)) = '{"site":"north"}'`, logged, true},
 		{"h.events", "[__proto__].x = 1", message, true},
 		{"h.events", "-- a remark\ntemperature > 30", message, true},
 		{"other", "n = 2", &api.TopicRecord{Value: []byte(`[{"n":1},{"n":2}]`)}, true},

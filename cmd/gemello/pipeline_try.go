@@ -101,7 +101,11 @@ func (a *app) printTrial(t *api.Trial) error {
 	for _, list := range [][]api.Refusal{t.Refused, t.Late} {
 		for i, r := range list {
 			if i == 10 {
-				fmt.Fprintf(a.stderr, "… and %d more\n", len(list)-i)
+				more := 0
+				for _, r := range list[i:] {
+					more += max(r.Events, 1)
+				}
+				fmt.Fprintf(a.stderr, "… and %d more\n", more)
 				break
 			}
 			fmt.Fprintf(a.stderr, "a record with the key \"%s\" was rejected: %s\n", printable.Text(r.Key), printable.Text(cmp.Or(r.Detail, r.Reason)))

@@ -112,7 +112,7 @@ func TestCSVThatCannotBeReadIsRefusedWithItsLine(t *testing.T) {
 		"sep=;\na;b\n1;2;3":      "line 3: the row has 3 values with ';' between them",
 		"a;b\n1;2\n3,4":          "line 3: the row has 1 value with ';' between them",
 		"a\n\"x":                 "line 2: a quotation mark is not closed",
-		"a,b\n\"x\"y,1":          "line 2: text follows the closing quotation mark",
+		"a,b\n\"x\"y,1":          "line 2: unexpected text after the closing quotation mark",
 		"Report\na,b\n1,2":       "line 2: the row has 2 values with ',' between them, but the header in line 1 has 1 name; remove any title",
 		"Report\na;b\n1;2":       "line 1: the header \"Report\" is one column",
 		"id  room\n1   hall":     "line 1: the header \"id  room\" is one column",

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 )
 
@@ -24,22 +25,37 @@ func (o *Outcome) place(r *trial.Refusal) string {
 	return from.content.place(from.lines[r.Record])
 }
 
-// Refused counts the records that would be dead letters. A record counts once, however many
-// queries refuse it.
-func (o *Outcome) Refused() int {
+// Refused counts the records that would be dead letters. Each event of a record with several events
+// counts as a record, and counts once, however many queries reject it.
+//
+// Beyond pipelines.MaxLetters, a query only says how many events of a record it rejects. If several
+// queries do so, the greatest number counts.
+func (o *Outcome) Refused() (n int) {
 	if o.Result == nil {
 		return 0
 	}
-	type event struct {
-		source        string
-		record, event int
+	type record struct {
+		source     string
+		index      int
+		unreadable bool // no query sees these events
 	}
-	seen := map[event]bool{}
+	named, summarized := map[record]map[int]bool{}, map[record]int{}
 	for i := range o.Result.Refused {
 		r := &o.Result.Refused[i]
-		seen[event{r.Source, r.Record, r.Event}] = true
+		key := record{r.Source, r.Record, r.Reason == partition.ReasonMalformed}
+		if named[key] == nil {
+			named[key] = map[int]bool{}
+		}
+		if r.Events > 0 {
+			summarized[key] = max(summarized[key], pipelines.MaxLetters+r.Events)
+		} else {
+			named[key][r.Event] = true
+		}
 	}
-	return len(seen)
+	for key, events := range named {
+		n += max(len(events), summarized[key])
+	}
+	return n
 }
 
 // checkRead returns an error if the input was not read as its author meant it: a record is no
@@ -68,7 +84,7 @@ func (o *Outcome) checkRead(update bool) error {
 				continue
 			}
 		}
-		if r.Event > 0 {
+		if r.Event > 0 || r.Events > 0 {
 			continue // the other events of its record may have been read
 		}
 		if refused[r.Source] == nil {

@@ -98,3 +98,13 @@ func TestATestConfigIsReadAsAzureReadsIt(t *testing.T) {
 		t.Errorf("a missing comma: %v", err)
 	}
 }
+
+func TestAllRejectedEventsOfOneRecordAreCounted(t *testing.T) {
+	dir := put(t, map[string]string{
+		"case.yaml": "query: SELECT CAST(v AS bigint) AS v INTO a FROM s SELECT CAST(v AS float) AS v INTO b FROM s\ninputs: in.jsonl\nexpect: {a: [{v: 1}, {v: 1}]}\nrefused: 45\n",
+		"in.jsonl":  `{"v":1}` + "\n[" + strings.Repeat(`{"v":"x"},`, 30) + strings.Repeat("7,", 15) + `{"v":1}]`,
+	})
+	if got := runFile(t, filepath.Join(dir, "case.yaml"), Options{})[0]; got != "" {
+		t.Error(got)
+	}
+}

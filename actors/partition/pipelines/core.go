@@ -220,7 +220,7 @@ func (c *Core) describe(r *partition.Record) bool {
 			case device.HeaderGeneration:
 				e.GenerationID = partition.Text(h.Value)
 			case device.HeaderBag:
-				e.MessageID, e.CorrelationID = messageIDs(partition.Text(h.Value))
+				e.MessageID, e.CorrelationID = device.Bag(partition.Text(h.Value)).IDs()
 			}
 		}
 	}

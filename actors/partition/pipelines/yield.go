@@ -49,9 +49,9 @@ func (p *pipeline) refuseExcess(r *partition.Record, limit string) {
 	p.refuse(r, partition.ReasonRowLarge, "the record produces more than the limit of "+limit+"; select fewer or shorter columns, or send smaller messages")
 }
 
-// maxLetters is how many events of a record become dead letters of their own, for each pipeline.
+// MaxLetters is how many events of a record become dead letters of their own, for each pipeline.
 // One more dead letter stands for all others, and has the whole record.
-const maxLetters = 10
+const MaxLetters = 10
 
 // letters counts the refused events of a record.
 type letters struct {
@@ -68,7 +68,7 @@ func (c *Core) deadLetter(l *letters, r *partition.Record, f partition.Refusal) 
 	f.Source, f.Partition, f.Offset, f.Event = c.o.Source, c.o.Partition, r.Offset, r.Event
 	f.Key, f.Payload, f.Arrival = r.Key, r.Value, r.Arrival
 	if r.Event > 0 {
-		if l.written == maxLetters {
+		if l.written == MaxLetters {
 			if l.omitted++; l.omitted == 1 {
 				first := f
 				l.first, c.omitted = &first, append(c.omitted, l)

@@ -36,7 +36,8 @@ type Refusal struct {
 	Reason string `json:"reason"`
 	Detail string `json:"detail"`
 	Source string `json:"source"`
-	Event  int    `json:"event"` // of several in the record, from 1
+	Event  int    `json:"event"`  // of several in the record, from 1
+	Events int    `json:"events"` // how many rejected events a summary stands for; 0: it is no summary
 	Key    string `json:"key"`
 	// EventTime is the time that a late record has itself.
 	EventTime string `json:"eventTime"`
