@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/internal/child"
+	"github.com/gemello/gemello/internal/nodelist"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -62,7 +63,7 @@ func startNodeBy(ctx context.Context, command []string, dir, host string, args .
 		return nil, err
 	}
 	free := net.JoinHostPort(host, "0")
-	o := child.Options{Name: "gemello serve", Log: filepath.Join(dir, "serve.log")}
+	o := child.Options{Name: "gemello serve", Log: filepath.Join(dir, "serve.log"), Env: append(os.Environ(), nodelist.Off)}
 	p, err := child.Start(o, command[0], slices.Concat(command[1:], []string{
 		"serve", "--data", data, "--hostnames", host, "--listeners.mqtt", free, "--listeners.mqtts", free,
 		"--listeners.https", "", "--listeners.admin", free, "--log.listen", free, "--logging.level", "warn",

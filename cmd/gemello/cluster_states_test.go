@@ -86,7 +86,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 	}
 	a, b, c := member("a"), member("b"), member("c")
 	alone := start("alone", "--hub", "other")
-	a.says(t, `^available(?s:.*)nodes: 3, see`, "status")
+	a.says(t, `^available(?s:.*)nodes: 3; run`, "status")
 
 	b.kill()
 	if code, _ := a.says(t, `^degraded(?s:.*)nodes: 3, 1 gone(?s:.*)gemello node forget `+b.name, "status"); code != exitDone {

@@ -109,15 +109,14 @@ func dataFlags(nodes []nodelist.Node) string {
 	return text
 }
 
-// list adds this node to the user's list of running nodes until remove is called. Nodes
-// that bench and verify start as child processes are not listed.
+// list adds this node to the user's list of running nodes until remove is called.
 func (s *server) list(cfg *config.Config, logger *slog.Logger) (remove func()) {
 	dir := nodelist.Dir(s.app.lookupEnv)
-	if dir == "" || bool(s.parent) && !s.demo {
+	if dir == "" {
 		return func() {}
 	}
 	n := nodelist.Node{Data: hub.Absolute(cfg.Data), PID: os.Getpid(), Hub: cfg.Hub}
-	if s.parent {
+	if s.demo && bool(s.parent) {
 		n.Demo = filepath.Dir(n.Data)
 	}
 	remove, err := nodelist.Add(hub.Absolute(dir), n)

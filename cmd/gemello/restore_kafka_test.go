@@ -76,7 +76,7 @@ func TestAHubMovesToAKafka(t *testing.T) {
 		t.Fatalf("restore: %d %s %s", code, stdout, stderr)
 	}
 	code, stdout, stderr = shell{}.run(t, "restore", file, "--kafka", kafka, "--data", filepath.Join(dir, "again"))
-	wantOneLine(t, code, exitUsage, stdout, stderr, "gemello.", "is there already", "delete")
+	wantOneLine(t, code, exitUsage, stdout, stderr, "gemello.", "already exists", "delete")
 	if _, err := os.Stat(filepath.Join(dir, "again")); err == nil {
 		t.Error("the refused restore has made a directory")
 	}

@@ -84,6 +84,7 @@ func (a *app) root() *cobra.Command {
 		SilenceErrors: true,
 		Version:       versionText(),
 	}
+	root.Flags().BoolP("version", "v", false, "print the version of gemello")
 	root.SetVersionTemplate("gemello {{.Version}}\n")
 	root.DisableSuggestions = true // they take more than a line; see meant
 	root.SetIn(a.stdin)

@@ -203,5 +203,7 @@ func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []stri
 		return err
 	}
 	defer remove()
+	// The demo ends by killing its nodes. Reading the list deletes their stale entries.
+	defer nodelist.List(nodelist.Dir(s.app.lookupEnv))
 	return runDemoHub(ctx, &demoHub{hub: cfg.Hub, binary: binary, args: args, dir: cfg.Data, restart: demoRestart, stdout: s.app.stdout, logger: logger}, s.nodes)
 }

@@ -121,7 +121,7 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	}
 	s.printNodes(&b)
 	if d := s.Devices; d != nil {
-		fmt.Fprintf(&b, "devices: %d, %d connected, %d disabled\n", d.Total, d.Connected, d.Disabled)
+		fmt.Fprintf(&b, "devices: %d registered, %d connected, %d disabled\n", d.Total, d.Connected, d.Disabled)
 	} else if cause := s.Unknown["devices"]; cause != "" {
 		fmt.Fprintf(&b, "devices: unknown: %s\n", config.OneLine(cause))
 	}

@@ -23,7 +23,7 @@ func TestAHubWithoutHTTPSIsUsedFromAShell(t *testing.T) {
 	if !strings.Contains(line, `"topic":"gemello.events"`) || !strings.Contains(line, "sim-000") {
 		t.Errorf("tail without a topic: %s", line)
 	}
-	if got := n.must(t, "status"); !strings.Contains(got, "hub gemello on localhost") || !strings.Contains(got, "  kafka     127.0.0.1:") || !strings.Contains(got, "devices: 2, ") {
+	if got := n.must(t, "status"); !strings.Contains(got, "hub gemello on localhost") || !strings.Contains(got, "  kafka     127.0.0.1:") || !strings.Contains(got, "devices: 2 registered, ") {
 		t.Errorf("status: %s", got)
 	}
 	n.must(t, "pipeline", "apply", "warm", "--query", "SELECT deviceId INTO rows FROM devices")

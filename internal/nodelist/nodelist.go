@@ -15,6 +15,10 @@ import (
 // An empty value turns the list off.
 const DirVariable = "GEMELLO_NODES_DIR"
 
+// Off is the environment entry that keeps a child process out of the list. Benchmarks and
+// fault tests set it, so that the user's commands never find their nodes.
+const Off = DirVariable + "="
+
 // Node is an entry of the list.
 type Node struct {
 	Data string `json:"data"` // absolute path of the data directory
@@ -103,7 +107,9 @@ func List(dir string) []Node {
 		if text, err := os.ReadFile(name); err != nil || json.Unmarshal(text, &n) != nil || n.Data == "" {
 			continue // its node is still writing it
 		}
-		if !removeIfStale(name) {
+		if removeIfStale(name) {
+			os.Remove(dir) // fails unless that was the last entry
+		} else {
 			nodes = append(nodes, n)
 		}
 	}

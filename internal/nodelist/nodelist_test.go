@@ -132,3 +132,17 @@ func TestDir(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDirectoryGoesWithTheLastStaleEntry(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "nodes")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "node-1.json"), []byte(`{"data":"/a"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	List(dir)
+	if _, err := os.Stat(dir); !os.IsNotExist(err) {
+		t.Errorf("the empty directory was kept: %v", err)
+	}
+}

@@ -11,13 +11,14 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/child"
+	"github.com/gemello/gemello/internal/nodelist"
 )
 
 // processOptions returns the options of a child process, whose output is appended to NAME.log.
 func processOptions(o *Options, name string) child.Options {
 	// The settings of the user who runs the verification must not reach the nodes.
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GEMELLO_") })
-	return child.Options{Name: "node " + name, Log: filepath.Join(o.Dir, name+".log"), Env: env}
+	return child.Options{Name: "node " + name, Log: filepath.Join(o.Dir, name+".log"), Env: append(env, nodelist.Off)}
 }
 
 // loopback is an address of this run's own, so that the ports of two runs never

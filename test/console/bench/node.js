@@ -34,7 +34,7 @@ export async function start({ demo = false, args = [] } = {}) {
 
   async function up() {
     const out = openSync(`${data}.log`, 'a');
-    const mine = child = spawn(binary, all, { stdio: ['ignore', out, out] });
+    const mine = child = spawn(binary, all, { stdio: ['ignore', out, out], env: { ...process.env, GEMELLO_NODES_DIR: '' } });
     running.add(mine);
     mine.once('exit', () => running.delete(mine));
     for (const end = Date.now() + 120_000; ;) {
