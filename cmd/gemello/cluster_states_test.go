@@ -93,7 +93,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 		t.Errorf("status exits with %d while a node is gone", code)
 	}
 	c.says(t, b.name+`.* gone since `, "cluster")
-	if a.output.find(`(node is gone).*`+b.name) == "" {
+	if a.output.find(`(node went down without being drained).*`+b.name) == "" {
 		t.Error("the log of the node has no line about the dead one")
 	}
 	for name, want := range map[string]string{c.name: "the node is running", "nobody": "the nodes that are gone are: " + b.name} {
