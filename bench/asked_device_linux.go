@@ -26,7 +26,7 @@ type askedDevice struct {
 func dialAsked(ctx context.Context, node *nodeProcess, c *mqttClient) (*askedDevice, error) {
 	conn, err := dialIdle(ctx, node, c, []string{twinAnswers, methodRequests}, false)
 	if err != nil {
-		return nil, fmt.Errorf("connect %s: %w", c.id, err)
+		return nil, fmt.Errorf("cannot connect device %s: %w", c.id, err)
 	}
 	return askDevice(c.id, conn), nil
 }
@@ -56,7 +56,7 @@ func (d *askedDevice) serve() error {
 		}
 		size, err := binary.ReadUvarint(in) // the same coding
 		if err != nil || size > 1<<20 {
-			return errors.Join(fmt.Errorf("a packet of %d bytes", size), err)
+			return errors.Join(fmt.Errorf("the node sent an unexpectedly large MQTT packet of %d bytes", size), err)
 		}
 		body := make([]byte, size)
 		if _, err := io.ReadFull(in, body); err != nil {
@@ -73,7 +73,7 @@ func (d *askedDevice) serve() error {
 			continue
 		}
 		if !bytes.HasPrefix(topic, []byte("$iothub/twin/res/204/")) {
-			return fmt.Errorf("the node sends %s %s", topic, payload)
+			return fmt.Errorf("the node sent an unexpected message on %s: %s", topic, payload)
 		}
 		select {
 		case d.answers <- struct{}{}:
@@ -93,6 +93,6 @@ func (d *askedDevice) patch(patch []byte) error {
 	case <-d.ended:
 		return d.err
 	case <-time.After(time.Minute):
-		return fmt.Errorf("no answer to a patch of %s", d.id)
+		return fmt.Errorf("the node did not respond to a twin update of device %s", d.id)
 	}
 }

@@ -232,7 +232,7 @@ func (h *hubNodes) settled(ctx context.Context, ok func(*clusterPartition) bool)
 		}
 		again = ready
 		if e := sleep(ctx, 200*time.Millisecond); e != nil {
-			return nil, fmt.Errorf("%d of %d partitions are not ready, and %d of %d nodes are there: %w",
+			return nil, fmt.Errorf("the cluster did not become ready: %d of %d partitions are not ready, and %d of %d nodes have joined: %w",
 				waits, len(s.Partitions), len(s.Members), len(h.nodes), errors.Join(err, e))
 		}
 	}
@@ -250,7 +250,7 @@ func (h *hubNodes) owners(s *clusterStatus) ([]int, error) {
 	for i, p := range s.Partitions {
 		node, ok := at[p.Owner]
 		if !ok && len(h.nodes) > 1 {
-			return nil, fmt.Errorf("partition %d belongs to %s, which is none of the nodes", p.Partition, p.Owner)
+			return nil, fmt.Errorf("partition %d is owned by %s, which is not one of the benchmark's nodes", p.Partition, p.Owner)
 		}
 		owners[i] = node
 	}

@@ -17,7 +17,7 @@ type diskFile struct {
 func openDisk(dir string, size int) (f *diskFile, end func(), err error) {
 	file, err := os.CreateTemp(dir, "sync-")
 	if err != nil {
-		return nil, nil, fmt.Errorf("measure the disk: %w", err)
+		return nil, nil, fmt.Errorf("cannot measure the disk's sync time: %w", err)
 	}
 	return &diskFile{file, make([]byte, size)}, func() { file.Close(); os.Remove(file.Name()) }, nil
 }
@@ -31,7 +31,7 @@ func (f *diskFile) append() (time.Duration, error) {
 		err = f.Sync()
 	}
 	if err != nil {
-		return 0, fmt.Errorf("measure the disk: %w", err)
+		return 0, fmt.Errorf("cannot measure the disk's sync time: %w", err)
 	}
 	return time.Since(start), nil
 }

@@ -32,7 +32,7 @@ func Events(ctx context.Context, o EventsOptions, out io.Writer) error {
 	}
 	o.Window = 2
 	if _, err := runRound(ctx, n, amqpWire{batch: 100}, devices, &o.LoadOptions); err != nil {
-		return fmt.Errorf("fill the log: %w", err)
+		return fmt.Errorf("cannot fill the log with test messages: %w", err)
 	}
 	if err := n.rest(ctx); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (o *EventsOptions) watchEnd(ctx context.Context, n *nodeProcess, from *even
 	}
 	select {
 	case err := <-failed:
-		return cpu, fmt.Errorf("a device that sends: %w", err)
+		return cpu, fmt.Errorf("a simulated device could not send: %w", err)
 	default:
 		return cpu, nil
 	}

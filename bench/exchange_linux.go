@@ -43,7 +43,7 @@ func openExchange(addr string, clients []mqttClient, filter string) (x *exchange
 	for i := range clients {
 		fd, err := dialRaw(to, &clients[i])
 		if err != nil {
-			return nil, fmt.Errorf("connect %s to %s: %w", clients[i].id, addr, err)
+			return nil, fmt.Errorf("cannot connect %s to %s: %w", clients[i].id, addr, err)
 		}
 		x.clients = append(x.clients, exchangeClient{fd: fd})
 		if err := writeAll(fd, subscribe); err != nil {
@@ -57,7 +57,7 @@ func openExchange(addr string, clients []mqttClient, filter string) (x *exchange
 	for granted := 0; granted < len(clients); {
 		n, err := x.poll(10_000, func(_ int, kind byte, body []byte) error {
 			if kind != 0x90 || len(body) != 3 || body[2] > 2 {
-				return fmt.Errorf("the broker answers SUBSCRIBE to %s with % x", filter, body)
+				return fmt.Errorf("the broker rejected the subscription to %s with the packet % x", filter, body)
 			}
 			granted++
 			return nil
@@ -66,7 +66,7 @@ func openExchange(addr string, clients []mqttClient, filter string) (x *exchange
 			return nil, err
 		}
 		if n == 0 {
-			return nil, errors.New("no answer to SUBSCRIBE for 10 s")
+			return nil, errors.New("the broker did not respond to SUBSCRIBE within 10 s")
 		}
 	}
 	return x, nil
@@ -110,7 +110,7 @@ func (x *exchange) serve(i int, handle func(int, byte, []byte) error) error {
 		b = b[size:]
 	}
 	if len(b) == len(x.buf) {
-		return errors.New("the broker sends a packet that is larger than a run's can be")
+		return errors.New("the broker sent a packet that is larger than any packet this benchmark expects")
 	}
 	c.in = append(c.in[:0], b...)
 	return x.flush(i)
@@ -146,7 +146,7 @@ func appendPublish(b []byte, topic string, payload []byte) []byte {
 // publication returns topic and payload of a QoS 0 PUBLISH.
 func publication(kind byte, body []byte) (topic, payload []byte, err error) {
 	if kind != 0x30 || len(body) < 2 || len(body) < 2+int(binary.BigEndian.Uint16(body)) {
-		return nil, nil, fmt.Errorf("the broker sends a packet % x, want a PUBLISH with QoS 0", kind)
+		return nil, nil, fmt.Errorf("the broker sent the packet % x; expected a PUBLISH with QoS 0", kind)
 	}
 	end := 2 + int(binary.BigEndian.Uint16(body))
 	return body[2:end], body[end:], nil

@@ -100,7 +100,7 @@ func (r *fleetRun) start(ctx context.Context) error {
 func (r *fleetRun) explain(err error) error {
 	if r.group != nil {
 		if n := r.group.kills(); n > 0 {
-			return fmt.Errorf("the system ended the node %d times for want of memory: %w", n, err)
+			return fmt.Errorf("the kernel killed the node %d times because it ran out of memory: %w", n, err)
 		}
 	}
 	return err
@@ -125,7 +125,7 @@ func (r *fleetRun) prepare(ctx context.Context) error {
 			return err
 		}
 		if err := node.call(ctx, http.MethodPut, "/pipelines/"+fleetTopic(i), body, nil); err != nil {
-			return r.explain(fmt.Errorf("apply pipeline %d: %w", i, err))
+			return r.explain(fmt.Errorf("cannot apply pipeline %d: %w", i, err))
 		}
 	}
 	return r.running(ctx)
@@ -150,7 +150,7 @@ func (r *fleetRun) running(ctx context.Context) error {
 			return nil
 		}
 		if err := sleep(ctx, 200*time.Millisecond); err != nil {
-			return fmt.Errorf("%d of %d pipelines run: %w", n, r.Pipelines, err)
+			return fmt.Errorf("only %d of %d pipelines are running: %w", n, r.Pipelines, err)
 		}
 	}
 }
@@ -187,7 +187,7 @@ func (r *fleetRun) lives(ctx context.Context) error {
 		}
 		r.node.Load().Kill()
 		if err := r.start(ctx); err != nil {
-			return fmt.Errorf("start after kill %d: %w", life+1, err)
+			return fmt.Errorf("the node did not restart after kill number %d: %w", life+1, err)
 		}
 	}
 	return nil

@@ -66,7 +66,7 @@ func (r *fleetRun) compare(ctx context.Context, log *eventlog.Log) error {
 	}
 	report(r.out, fmt.Sprintf("Fleet/devices=%d/rate=%g/pipelines=%d/kills=%d", r.Devices, r.Rate, r.Pipelines, r.Kills), acked, metrics...)
 	if lost > 0 || wrong > 0 {
-		return fmt.Errorf("%d acknowledged messages are lost, %d of %d pipelines count wrong", lost, wrong, r.Pipelines)
+		return fmt.Errorf("%d acknowledged messages were lost, and %d of %d pipelines have wrong counts", lost, wrong, r.Pipelines)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (r *fleetRun) counted(ctx context.Context, log *eventlog.Log, topic string,
 				N        int64  `json:"n"`
 			}
 			if err := json.Unmarshal(rec.Value, &row); err != nil {
-				return fmt.Errorf("row of %s: %w", topic, err)
+				return fmt.Errorf("cannot read a result row of %s: %w", topic, err)
 			}
 			got[numbers[row.DeviceID]] += row.N
 			sum += row.N

@@ -55,7 +55,7 @@ func Flood(ctx context.Context, o FloodOptions, out io.Writer) error {
 				stop()
 				wg.Wait()
 				if err != nil {
-					return fmt.Errorf("beside a device of kind %s: %w", kind, err)
+					return fmt.Errorf("the round with a misbehaving device of kind %s failed: %w", kind, err)
 				}
 				beside = append(beside, micros(both.lat.quantile(0.99))/1e3)
 			}

@@ -129,7 +129,7 @@ func (r *hoppingRun) committed(ctx context.Context, hub string) error {
 		}
 		c, err := eventlog.DecodeCheckpoint(rec.Value)
 		if err != nil {
-			unread = fmt.Errorf("checkpoint at offset %d: %w", rec.Offset, err)
+			unread = fmt.Errorf("cannot read the checkpoint at offset %d: %w", rec.Offset, err)
 			cancel()
 			return
 		}
@@ -139,7 +139,7 @@ func (r *hoppingRun) committed(ctx context.Context, hub string) error {
 		}
 	}, nil)
 	if err == nil && len(left) > 0 {
-		err = fmt.Errorf("%d partitions are not done: %w", len(left), errors.Join(unread, ctx.Err()))
+		err = fmt.Errorf("%d partitions did not finish: %w", len(left), errors.Join(unread, ctx.Err()))
 	}
 	return err
 }

@@ -96,7 +96,7 @@ func connectIdle(ctx context.Context, node *nodeProcess, clients []mqttClient, f
 		g.Go(func() (err error) {
 			conns[i], err = dialIdle(ctx, node, &clients[i], filters, secure)
 			if err != nil {
-				err = fmt.Errorf("connect %s: %w", clients[i].id, err)
+				err = fmt.Errorf("cannot connect device %s: %w", clients[i].id, err)
 			}
 			return err
 		})
@@ -136,7 +136,7 @@ func subscribeIdle(nc net.Conn, c *mqttClient, filters []string) error {
 		return err
 	}
 	if ack[3] != 0 {
-		return fmt.Errorf("CONNECT is answered with % x", ack[:4])
+		return fmt.Errorf("the node rejected the MQTT connection with the packet % x", ack[:4])
 	}
 	for _, filter := range filters {
 		if _, err := nc.Write(appendSubscribe(nil, strings.Replace(filter, "%s", c.id, 1))); err != nil {
@@ -146,7 +146,7 @@ func subscribeIdle(nc net.Conn, c *mqttClient, filters []string) error {
 			return err
 		}
 		if ack[0] != 0x90 || ack[4] > 1 {
-			return fmt.Errorf("SUBSCRIBE to %s is answered with % x", filter, ack)
+			return fmt.Errorf("the node rejected the subscription to %s with the packet % x", filter, ack)
 		}
 	}
 	return nc.SetDeadline(time.Time{})

@@ -21,7 +21,7 @@ const (
 	commandsHandle = 1
 )
 
-var errLinkEnded = errors.New("the node has ended a link")
+var errLinkEnded = errors.New("the node closed an AMQP link")
 
 // signIn speaks SASL, opens the connection and attaches its links.
 func (amqpWire) signIn(c *loadConn, d mqttClient, listen bool) error {
@@ -77,7 +77,7 @@ func awaitAMQP(c *loadConn, done func(codec.Body) bool) error {
 		switch f := body.(type) {
 		case *codec.SASLOutcome:
 			if f.Code != codec.SASLOK {
-				return fmt.Errorf("SASL is answered with %d", f.Code)
+				return fmt.Errorf("SASL authentication failed with code %d", f.Code)
 			}
 			if _, err := c.r.Discard(8); err != nil {
 				return err
@@ -154,7 +154,7 @@ func (amqpWire) acked(c *loadConn) (int, error) {
 	switch f := body.(type) {
 	case *codec.Disposition:
 		if f.State.Outcome != codec.Accepted {
-			return 0, fmt.Errorf("the node answers a message with outcome %d: %w", f.State.Outcome, f.State.Error)
+			return 0, fmt.Errorf("the node did not accept a message (AMQP outcome %d): %w", f.State.Outcome, f.State.Error)
 		}
 		return int(f.Last-f.First) + 1, nil
 	case *codec.Detach:

@@ -62,7 +62,7 @@ func openLoad(addr string, clients []mqttClient, window int, payload []byte) (l 
 		c := loadClient{sent: make([]int64, window)}
 		c.frame, c.idAt = publishFrame(clients[i].topic, payload)
 		if c.fd, err = dialRaw(to, &clients[i]); err != nil {
-			return nil, fmt.Errorf("connect %s to %s: %w", clients[i].id, addr, err)
+			return nil, fmt.Errorf("cannot connect %s to %s: %w", clients[i].id, addr, err)
 		}
 		l.clients = append(l.clients, c)
 		ev := unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(i)}
@@ -117,7 +117,7 @@ func dialRaw(to netip.AddrPort, c *mqttClient) (fd int, err error) {
 		n += m
 	}
 	if ack != [4]byte{0x20, 2, 0, 0} {
-		return 0, fmt.Errorf("the broker answers CONNECT with % x", ack)
+		return 0, fmt.Errorf("the broker rejected the MQTT connection with the packet % x", ack)
 	}
 	return fd, nil
 }
@@ -151,7 +151,7 @@ func (l *mqttLoad) run(warm, measured time.Duration) (*loadResult, error) {
 			return nil, fmt.Errorf("epoll: %w", err)
 		}
 		if n == 0 {
-			return nil, fmt.Errorf("no acknowledgement for 10 s, %d messages are in flight", open)
+			return nil, fmt.Errorf("the broker sent no acknowledgement for 10 s while %d messages were in flight", open)
 		}
 		now := time.Now()
 		switch since := now.Sub(start); {
@@ -187,7 +187,7 @@ func (l *mqttLoad) serve(c *loadClient, now int64, stopping bool) (acked int, er
 	for len(b) >= 4 {
 		id := int(binary.BigEndian.Uint16(b[2:]))
 		if b[0] != 0x40 || b[1] != 2 || id < 1 || id > l.window || c.sent[id-1] == 0 {
-			return 0, fmt.Errorf("the broker sends % x, which acknowledges nothing that is in flight", b[:4])
+			return 0, fmt.Errorf("the broker sent the packet % x, which does not acknowledge any message in flight", b[:4])
 		}
 		l.lat.add(time.Duration(now - c.sent[id-1]))
 		c.sent[id-1] = 0
@@ -229,9 +229,9 @@ func readSome(fd int, b []byte) (int, error) {
 		switch {
 		case err == unix.EINTR:
 		case err != nil:
-			return 0, fmt.Errorf("read from the broker: %w", err)
+			return 0, fmt.Errorf("cannot read from the broker: %w", err)
 		case n == 0:
-			return 0, fmt.Errorf("read from the broker: %w", io.ErrUnexpectedEOF)
+			return 0, fmt.Errorf("cannot read from the broker: %w", io.ErrUnexpectedEOF)
 		default:
 			return n, nil
 		}
@@ -245,7 +245,7 @@ func writeAll(fd int, b []byte) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("write to the broker: %w", err)
+			return fmt.Errorf("cannot write to the broker: %w", err)
 		}
 		b = b[n:]
 	}

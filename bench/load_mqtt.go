@@ -41,7 +41,7 @@ func (mqttWire) acked(c *loadConn) (int, error) {
 		return 0, err
 	}
 	if b[0] != 0x40 || b[1] != 2 {
-		return 0, fmt.Errorf("the node sends % x in place of an acknowledgement", b)
+		return 0, fmt.Errorf("the node sent the packet % x instead of an acknowledgement", b)
 	}
 	return 1, nil
 }

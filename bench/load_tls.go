@@ -83,7 +83,7 @@ func connectAll(ctx context.Context, n *nodeProcess, wire loadWire, devices []mq
 		g.Go(func() error {
 			nc, err := (&tls.Dialer{Config: n.tls}).DialContext(ctx, "tcp", addrs[0])
 			if err != nil {
-				return fmt.Errorf("connect %s: %w", d.id, err)
+				return fmt.Errorf("cannot connect device %s: %w", d.id, err)
 			}
 			c := &loadConn{Conn: nc, r: bufio.NewReader(nc)}
 			conns[i] = c
@@ -91,7 +91,7 @@ func connectAll(ctx context.Context, n *nodeProcess, wire loadWire, devices []mq
 				err = wire.signIn(c, d, listen)
 			}
 			if err != nil {
-				return fmt.Errorf("connect %s: %w", d.id, err)
+				return fmt.Errorf("cannot connect device %s: %w", d.id, err)
 			}
 			return nc.SetDeadline(time.Time{})
 		})
@@ -191,7 +191,7 @@ func (r *roundResult) send(c *loadConn, wire loadWire, number func([]byte, uint3
 				return err
 			}
 			if acked += n; acked > sent {
-				return fmt.Errorf("%d messages were sent and %d acknowledged", sent, acked)
+				return fmt.Errorf("only %d messages were sent, but the node acknowledged %d", sent, acked)
 			}
 			if now == measuring {
 				r.acked += int64(n)

@@ -111,7 +111,7 @@ func (o *LogOptions) targets(dir string) ([]*logTarget, error) {
 	for _, p := range o.Peers {
 		name, binary, ok := strings.Cut(p, "=")
 		if !ok || name == "" || binary == "" {
-			return nil, fmt.Errorf("peer %q: want NAME=PATH of a gemello", p)
+			return nil, fmt.Errorf("invalid peer %q; use NAME=PATH, where PATH is another gemello binary", p)
 		}
 		builds = append(builds, build{name, binary})
 	}

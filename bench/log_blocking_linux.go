@@ -33,7 +33,7 @@ func (l *logLoad) blocking(ctx context.Context, addr string) error {
 func (l *logLoad) aloneFromThread(way string, to netip.AddrPort, topic string) error {
 	fd, err := dialBlocking(to)
 	if err != nil {
-		return fmt.Errorf("connect to %s: %w", to, err)
+		return fmt.Errorf("cannot connect to %s: %w", to, err)
 	}
 	defer unix.Close(fd)
 	runtime.LockOSThread()
@@ -92,10 +92,10 @@ func (p *blockingProducer) write(value []byte) error {
 	resp := kmsg.NewProduceResponse()
 	resp.Version = produceVersion
 	if err := resp.ReadFrom(body); err != nil {
-		return fmt.Errorf("answer to produce: %w", err)
+		return fmt.Errorf("cannot read the response to a produce request: %w", err)
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return fmt.Errorf("answer to produce has %d topics, want one with one partition", len(resp.Topics))
+		return fmt.Errorf("the response to a produce request lists %d topics; expected one topic with one partition", len(resp.Topics))
 	}
 	if code := resp.Topics[0].Partitions[0].ErrorCode; code != 0 {
 		return fmt.Errorf("produce to %s: %w with error code %d", p.topic, errRefused, code)
@@ -114,12 +114,12 @@ func (p *blockingProducer) answer() ([]byte, error) {
 		if n += m; n >= 4 {
 			want = 4 + int(binary.BigEndian.Uint32(p.in[:]))
 			if want < 8 || want > len(p.in) {
-				return nil, fmt.Errorf("answer of %d bytes", want-4)
+				return nil, fmt.Errorf("the log's response has an invalid size of %d bytes", want-4)
 			}
 		}
 	}
 	if number := int32(binary.BigEndian.Uint32(p.in[4:])); number != p.number {
-		return nil, fmt.Errorf("answer to request %d, want %d", number, p.number)
+		return nil, fmt.Errorf("the log responded to request %d; expected a response to request %d", number, p.number)
 	}
 	return p.in[8:n], nil
 }

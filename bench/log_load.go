@@ -140,7 +140,7 @@ func (l *logLoad) produce(ctx context.Context, n int) error {
 		case <-t.C:
 			return nil
 		case err := <-ended:
-			return errors.Join(err, ctx.Err(), errors.New("the producers ended too early"))
+			return errors.Join(err, ctx.Err(), errors.New("the producers stopped before the round was over"))
 		}
 	}
 	if err := wait(l.Warm); err != nil {
@@ -247,7 +247,7 @@ func (l *logLoad) consume(ctx context.Context, topic string, n int) error {
 	}
 	elapsed := time.Since(from)
 	if read.Load() != total {
-		return fmt.Errorf("topic %s: %d records were read, %d are there", topic, read.Load(), total)
+		return fmt.Errorf("topic %s: read %d records, but the topic contains %d", topic, read.Load(), total)
 	}
 	l.report(fmt.Sprintf("LogConsume/log=%s/consumers=%d", l.target.name, n), fmt.Sprintf("consume_%d_records_s", n),
 		total, elapsed, processCPU()-client, l.serverCPU()-server)

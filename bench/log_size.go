@@ -167,7 +167,7 @@ func (s *sizedLog) crash(ctx context.Context) error {
 	for s.acked.Load()-from < 500_000 {
 		select {
 		case err := <-ended:
-			return errors.Join(err, errors.New("the producer ended too early"))
+			return errors.Join(err, errors.New("the producer stopped before the log was killed"))
 		case <-s.process.Exited():
 			return s.process.Failure()
 		case <-time.After(time.Millisecond):
@@ -223,7 +223,7 @@ func (s *sizedLog) check(ctx context.Context) error {
 		records += r.High - r.Start
 	}
 	if acked := s.acked.Load(); records < acked {
-		return fmt.Errorf("%d records were acknowledged, after the kill %d are there", acked, records)
+		return fmt.Errorf("%d records were acknowledged, but the log contains %d after the kill", acked, records)
 	}
 	s.acked.Store(records)
 	return nil

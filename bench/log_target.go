@@ -107,19 +107,19 @@ func (t *logTarget) round(ctx context.Context, o *LogOptions, round int, out io.
 		}
 	}
 	if err := load.single(ctx, aloneClient); err != nil {
-		return fmt.Errorf("one record at a time: %w", err)
+		return fmt.Errorf("cannot measure single writes: %w", err)
 	}
 	if err := load.blocking(ctx, seeds[0]); err != nil {
-		return fmt.Errorf("one record at a time from one thread: %w", err)
+		return fmt.Errorf("cannot measure single writes from one thread: %w", err)
 	}
 	if t.binary == o.Binary && t.syncDelay == 0 {
 		if err := load.floor(); err != nil {
-			return fmt.Errorf("the floor of one record at a time: %w", err)
+			return fmt.Errorf("cannot measure the baseline for single writes: %w", err)
 		}
 	}
 	topic, err := load.fill(ctx, o.Records)
 	if err != nil {
-		return fmt.Errorf("fill a topic: %w", err)
+		return fmt.Errorf("cannot fill a topic with test records: %w", err)
 	}
 	for _, n := range o.Consumers {
 		if err := load.consume(ctx, topic, n); err != nil {

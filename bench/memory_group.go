@@ -31,7 +31,7 @@ func newMemoryGroup(limit int64) (*memoryGroup, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make a memory group; run as root on Linux, or without --memory: %w", err)
+		return nil, fmt.Errorf("cannot create a memory cgroup; run as root on Linux, or omit --memory: %w", err)
 	}
 	return g, nil
 }

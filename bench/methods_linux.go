@@ -56,7 +56,7 @@ func answerMethods(x *exchange, answer []byte) *answering {
 				}
 				_, rid, ok := bytes.Cut(topic, []byte("?$rid="))
 				if !ok {
-					return fmt.Errorf("the node sends %s", topic)
+					return fmt.Errorf("the node sent an unexpected message on %s", topic)
 				}
 				c := &x.clients[i]
 				c.out = appendPublish(c.out, "$iothub/methods/res/200/?$rid="+string(rid), answer)

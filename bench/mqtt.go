@@ -71,11 +71,11 @@ func (n *nodeProcess) createDevices(ctx context.Context, prefix string, count in
 			}
 			body := fmt.Appendf(nil, `{"deviceId":%q,"status":"enabled","authentication":{"type":"sas","symmetricKey":{"primaryKey":"","secondaryKey":""}}}`, id)
 			if err := n.call(ctx, http.MethodPut, "/devices/"+id, body, &d); err != nil {
-				return fmt.Errorf("create device %s: %w", id, err)
+				return fmt.Errorf("cannot create device %s: %w", id, err)
 			}
 			key, err := credential.ParseKey(d.Authentication.SymmetricKey.PrimaryKey)
 			if err != nil {
-				return fmt.Errorf("create device %s: %w", id, err)
+				return fmt.Errorf("cannot create device %s: %w", id, err)
 			}
 			clients[i] = mqttClient{
 				id: id, host: n.hostname, user: n.hostname + "/" + id + "/?api-version=2021-04-12",

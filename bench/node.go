@@ -144,7 +144,7 @@ func (n *nodeProcess) rest(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("cores that have not caught up: %w", ctx.Err())
+			return fmt.Errorf("the node's partitions did not catch up with the log: %w", ctx.Err())
 		case <-n.Exited():
 			return n.Failure()
 		case <-time.After(250 * time.Millisecond):

@@ -60,7 +60,7 @@ func startMosquitto(ctx context.Context, dir string) (p *process, addr string, e
 		}
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("mosquitto is not installed; apt-get install mosquitto, or leave the peer out: %w", err)
+		return nil, "", fmt.Errorf("mosquitto is not installed; install it, or run with --peer=false: %w", err)
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -162,7 +162,7 @@ func (q *queryRun) index(ctx context.Context, path string) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the index on %s is not built: %w", path, ctx.Err())
+			return fmt.Errorf("the index on %s did not become ready: %w", path, ctx.Err())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
@@ -187,7 +187,7 @@ func (q *queryRun) find(ctx context.Context, f find) error {
 			return err
 		}
 		if rows != want {
-			return fmt.Errorf("%s: %d rows, want %d", where, rows, want)
+			return fmt.Errorf("%s returned %d rows; expected %d", where, rows, want)
 		}
 		if i >= warm {
 			lat.add(time.Since(began))

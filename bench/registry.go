@@ -128,7 +128,7 @@ func (r *registryRun) readable(ctx context.Context, node *nodeProcess) error {
 			}
 			select {
 			case <-ctx.Done():
-				return fmt.Errorf("twin %s of partition %d: %w", id, p, errors.Join(last, ctx.Err()))
+				return fmt.Errorf("cannot read twin %s in partition %d: %w", id, p, errors.Join(last, ctx.Err()))
 			case <-node.Exited():
 				return node.Failure()
 			case <-time.After(5 * time.Millisecond):
@@ -146,7 +146,7 @@ func (r *registryRun) count(ctx context.Context, node *nodeProcess) error {
 		return err
 	}
 	if len(rows) != 1 || rows[0].N != r.Devices {
-		return fmt.Errorf("%+v devices are there after the kill, want %d", rows, r.Devices)
+		return fmt.Errorf("the device count after the kill is %+v; expected %d", rows, r.Devices)
 	}
 	var twin struct {
 		Properties struct {

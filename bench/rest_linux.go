@@ -127,11 +127,11 @@ func (c *restConn) ask(request []byte) error {
 		}
 	}
 	if length < 0 {
-		return fmt.Errorf("an answer %q without a length", status)
+		return fmt.Errorf("the HTTP response %q has no Content-Length", status)
 	}
 	if len(status) < 12 || status[9:12] != "200" {
 		text, _ := io.ReadAll(io.LimitReader(c.in, int64(min(length, 512))))
-		return fmt.Errorf("the node answers %s: %s", status, text)
+		return fmt.Errorf("the node responded with %s: %s", status, text)
 	}
 	_, err = c.in.Discard(length)
 	return err

@@ -120,13 +120,13 @@ func (r *takeoverRun) kills(ctx context.Context) error {
 			victim = (victim + 1) % takeoverNodes
 		}
 		if err := r.kill(ctx, kill, victim, lost); err != nil {
-			return fmt.Errorf("kill %d, of node %d: %w", kill, victim+1, err)
+			return fmt.Errorf("failover failed after kill number %d, of node %d: %w", kill, victim+1, err)
 		}
 		if err := r.hub.start(ctx, victim); err != nil {
-			return fmt.Errorf("start after kill %d: %w", kill, err)
+			return fmt.Errorf("the node did not restart after kill number %d: %w", kill, err)
 		}
 		if owners, err = r.settled(ctx); err != nil {
-			return fmt.Errorf("after kill %d: %w", kill, err)
+			return fmt.Errorf("the cluster did not recover after kill number %d: %w", kill, err)
 		}
 		victim = (victim + 1) % takeoverNodes
 	}
@@ -221,7 +221,7 @@ func (r *takeoverRun) patch(ctx context.Context, others []*nodeProcess, id strin
 			if e := last.Load(); e != nil {
 				err = errors.Join(err, *e)
 			}
-			return 0, fmt.Errorf("no patch of %s is answered: %w", id, err)
+			return 0, fmt.Errorf("no twin update of device %s succeeded: %w", id, err)
 		}
 	}
 }
@@ -238,7 +238,7 @@ func (r *takeoverRun) message(ctx context.Context, id string, number int, began 
 			return newest.at.Sub(began), nil
 		}
 		if err := sleep(ctx, 10*time.Millisecond); err != nil {
-			return 0, fmt.Errorf("no row of %s: %w", id, err)
+			return 0, fmt.Errorf("no result row arrived for device %s: %w", id, err)
 		}
 	}
 }

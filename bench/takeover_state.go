@@ -45,7 +45,7 @@ func (r *takeoverRun) prepare(ctx context.Context) error {
 			return err
 		}
 		if err := node.call(ctx, http.MethodPut, "/pipelines/"+name, body, nil); err != nil {
-			return fmt.Errorf("apply pipeline %s: %w", name, err)
+			return fmt.Errorf("cannot apply pipeline %s: %w", name, err)
 		}
 	}
 	if err := r.fill(ctx); err != nil {

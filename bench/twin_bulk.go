@@ -213,7 +213,7 @@ func (b *twinBulk) verify(ctx context.Context) error {
 			}
 		}
 		if got := twin.Properties.Reported; got.N != last || got.Version != 1+patches {
-			return fmt.Errorf("twin %s has patch %d and version %d, want %d and %d", b.ids[i], got.N, got.Version, last, 1+patches)
+			return fmt.Errorf("twin %s shows update %d and version %d; expected update %d and version %d", b.ids[i], got.N, got.Version, last, 1+patches)
 		}
 	}
 	return nil
@@ -248,7 +248,7 @@ func (n *nodeProcess) caughtUp(ctx context.Context, topic string, ends map[int32
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%d partitions have not applied all: %w", behind, ctx.Err())
+			return fmt.Errorf("%d partitions have not applied all twin updates: %w", behind, ctx.Err())
 		case <-n.Exited():
 			return n.Failure()
 		case <-t.C:
@@ -285,7 +285,7 @@ func (n *nodeProcess) importDevices(ctx context.Context, ids []string, line func
 			return err
 		}
 		if r.Imported != k {
-			return fmt.Errorf("%d of %d devices were imported: %.300s", r.Imported, k, bytes.TrimSpace(r.Refused))
+			return fmt.Errorf("only %d of %d devices were imported: %.300s", r.Imported, k, bytes.TrimSpace(r.Refused))
 		}
 	}
 	return nil

@@ -75,7 +75,7 @@ func (r *twinRun) round(ctx context.Context) error {
 		return err
 	}
 	if err := r.same.round(&asMQTT, r.out); err != nil {
-		return fmt.Errorf("telemetry over the same connections: %w", err)
+		return fmt.Errorf("cannot measure telemetry over the same connections: %w", err)
 	}
 	if err := r.node.rest(ctx); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (r *twinRun) round(ctx context.Context) error {
 		return err
 	}
 	if l, err = readTwins(ctx, r.node, r.clients, r.o, 0, r.out); err != nil {
-		return fmt.Errorf("twins over REST: %w", err)
+		return fmt.Errorf("cannot measure twin reads over REST: %w", err)
 	}
 	r.reads = append(r.reads, l.rate())
 	return nil
@@ -103,14 +103,14 @@ func (r *twinRun) half(ctx context.Context) error {
 	}
 	patches, err := r.load.round(ctx, r.node, r.clients, r.pace(r.patches), r.out)
 	if err != nil {
-		return fmt.Errorf("reported patches at half the rate: %w", err)
+		return fmt.Errorf("cannot measure twin updates at a fixed rate: %w", err)
 	}
 	if err := r.node.rest(ctx); err != nil {
 		return err
 	}
 	reads, err := readTwins(ctx, r.node, r.clients, r.o, r.pace(r.reads), r.out)
 	if err != nil {
-		return fmt.Errorf("twins over REST at half the rate: %w", err)
+		return fmt.Errorf("cannot measure twin reads over REST at a fixed rate: %w", err)
 	}
 	r.patchTail, r.readTail = patches.lat, reads.lat
 	return nil
@@ -217,7 +217,7 @@ func (l *patchLoad) run() (*loadResult, error) {
 			return nil, err
 		}
 		if n == 0 {
-			return nil, fmt.Errorf("no answer for 10 s, %d patches are in flight", open)
+			return nil, fmt.Errorf("the node did not respond for 10 s while %d twin updates were in flight", open)
 		}
 		now = time.Now()
 		switch since := now.Sub(start); {
@@ -255,11 +255,11 @@ func (l *patchLoad) answered(client int, kind byte, body []byte) (int, error) {
 	rid, version, also := bytes.Cut(rest, []byte("&$version="))
 	slot, err := strconv.Atoi(string(rid))
 	if !ok || !also || err != nil || slot < 0 || slot >= l.o.Window {
-		return 0, fmt.Errorf("a patch is answered with %s %s", topic, payload)
+		return 0, fmt.Errorf("the node rejected a twin update with %s %s", topic, payload)
 	}
 	v, err := strconv.ParseInt(string(version), 10, 64)
 	if err != nil || v != l.versions[client]+1 {
-		return 0, fmt.Errorf("device %d: a patch is answered with version %s after %d", client, version, l.versions[client])
+		return 0, fmt.Errorf("device %d: a twin update returned version %s after version %d", client, version, l.versions[client])
 	}
 	l.versions[client] = v
 	return slot, nil

@@ -67,7 +67,7 @@ func (p *pacing) run() (*loadResult, error) {
 		if n > 0 || p.open == 0 {
 			quiet = time.Now()
 		} else if time.Since(quiet) > 10*time.Second {
-			return nil, fmt.Errorf("no answer for 10 s, %d patches are in flight", p.open)
+			return nil, fmt.Errorf("the node did not respond for 10 s while %d twin updates were in flight", p.open)
 		}
 	}
 }

@@ -113,13 +113,13 @@ func (o *Options) ensureDefaults() error {
 	o.TLS.ServerName = peer
 	switch c := o.Connection; {
 	case o.Protocol != MQTT && o.Protocol != AMQP:
-		return fmt.Errorf("%w: protocol: %q is not allowed; allowed: mqtt, amqp", ErrOptions, o.Protocol)
+		return fmt.Errorf("%w: unknown protocol %q; use mqtt or amqp", ErrOptions, o.Protocol)
 	case o.Thermostats && o.Protocol != MQTT:
 		return fmt.Errorf("%w: thermostats require the protocol mqtt", ErrOptions)
 	case o.Devices < 1:
-		return fmt.Errorf("%w: devices: %d is not allowed; allowed: 1 or more", ErrOptions, o.Devices)
+		return fmt.Errorf("%w: invalid number of devices %d; use 1 or more", ErrOptions, o.Devices)
 	case !(o.Rate > 0 && o.Rate <= 1e7):
-		return fmt.Errorf("%w: rate: %g is not allowed; allowed: above 0, up to 1e7 messages per second", ErrOptions, o.Rate)
+		return fmt.Errorf("%w: invalid rate %g; use more than 0 and at most 1e7 messages per second", ErrOptions, o.Rate)
 	case c.HostName == "":
 		return fmt.Errorf("%w: a connection string is required", ErrOptions)
 	case c.Key.IsZero() && c.Signature == "":

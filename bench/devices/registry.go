@@ -86,7 +86,7 @@ func (r *registry) ensureOne(ctx context.Context, id string) (credential.Key, er
 	case status == http.StatusUnauthorized || status == http.StatusForbidden:
 		return credential.Key{}, errNoRight
 	case status >= 300:
-		return credential.Key{}, fmt.Errorf("create device %s: %d %s: %s", id, status, http.StatusText(status), firstLine(answer))
+		return credential.Key{}, fmt.Errorf("cannot create device %s: %d %s: %s", id, status, http.StatusText(status), firstLine(answer))
 	}
 	var d struct {
 		Authentication struct {
@@ -94,7 +94,7 @@ func (r *registry) ensureOne(ctx context.Context, id string) (credential.Key, er
 		}
 	}
 	if err := json.Unmarshal(answer, &d); err != nil {
-		return credential.Key{}, fmt.Errorf("create device %s: %w", id, err)
+		return credential.Key{}, fmt.Errorf("cannot create device %s: %w", id, err)
 	}
 	key, err := credential.ParseKey(d.Authentication.SymmetricKey.PrimaryKey)
 	if err != nil {

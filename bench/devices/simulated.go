@@ -80,7 +80,7 @@ func (d *simulated) connect(ctx context.Context) error {
 	client, err := signIn(ctx, conn)
 	if err != nil {
 		conn.Close()
-		return fmt.Errorf("connect %s: %w", d.id, err)
+		return fmt.Errorf("cannot connect device %s: %w", d.id, err)
 	}
 	lives, lost := context.WithCancel(context.Background())
 	go func() {

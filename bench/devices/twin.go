@@ -44,7 +44,7 @@ func (d *simulated) followTwin(m paho.PublishReceived) (bool, error) {
 	}
 	var twin struct{ Desired, Reported map[string]any }
 	if err := json.Unmarshal(m.Packet.Payload, &twin); err != nil {
-		return true, fmt.Errorf("read the twin of %s: %w", d.id, err)
+		return true, fmt.Errorf("cannot read the twin of device %s: %w", d.id, err)
 	}
 	if target, ok := twin.Desired[TargetTemperature].(float64); ok {
 		d.sky.target.Store(&target)

@@ -32,8 +32,8 @@ const (
 	// demoRows is how many rows of each window are printed.
 	demoRows = 5
 
-	// demoQuery closes every five seconds, which is soon enough to wait for.
-	demoQuery = "HoppingWindow(second, 60, 5)"
+	// demoWindow closes every five seconds, which is soon enough to wait for.
+	demoWindow = "HoppingWindow(second, 60, 5)"
 )
 
 // demoPipelines returns the demo's pipelines: one per device and one per site. Both use the time

@@ -26,8 +26,8 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// demoHubQuery closes every second, so that a gap in the results is visible.
-const demoHubQuery = "HoppingWindow(second, 10, 1)"
+// demoHubWindow closes every second, so that a gap in the results is visible.
+const demoHubWindow = "HoppingWindow(second, 10, 1)"
 
 const (
 	minDemoNodes, maxDemoNodes = 2, 5

@@ -14,7 +14,7 @@ import (
 
 func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	c := config.Default()
-	if err := demoConfig(c, demoQuery); err != nil {
+	if err := demoConfig(c, demoWindow); err != nil {
 		t.Fatal(err)
 	}
 	if len(c.Pipelines) != 2 || c.Pipelines[0].Name != demoPipeline || c.Pipelines[1].Name != demoSitePipeline {
@@ -33,7 +33,7 @@ func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	p := pipeline.Default()
 	p.Name, p.Query = "mine", "SELECT deviceId INTO x FROM devices"
 	mine.Pipelines = []pipeline.Definition{p}
-	if err := demoConfig(mine, demoQuery); err != nil || len(mine.Pipelines) != 1 || mine.Pipelines[0].Name != "mine" {
+	if err := demoConfig(mine, demoWindow); err != nil || len(mine.Pipelines) != 1 || mine.Pipelines[0].Name != "mine" {
 		t.Errorf("pipelines %+v, %v", mine.Pipelines, err)
 	}
 	for name, args := range map[string][]string{
@@ -93,7 +93,7 @@ func TestTheReadmePrintsTheQueryOfTheDemo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if query := demoPipelines(demoQuery)[1].Query; !strings.Contains(string(readme), query) {
+	if query := demoPipelines(demoWindow)[1].Query; !strings.Contains(string(readme), query) {
 		t.Errorf("README.md does not contain the demo's query:\n%s", query)
 	}
 }

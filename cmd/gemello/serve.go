@@ -56,11 +56,11 @@ func newServeCmd(a *app) *cobra.Command {
 			}
 		}
 		if s.demo {
-			query := demoQuery
+			window := demoWindow
 			if several || bool(s.parent) {
-				query = demoHubQuery
+				window = demoHubWindow
 			}
-			if err := demoConfig(cfg, query); err != nil {
+			if err := demoConfig(cfg, window); err != nil {
 				return err
 			}
 		}
