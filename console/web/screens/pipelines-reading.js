@@ -43,11 +43,11 @@ export function pipelineRates(signal, changed) {
   const output = new Map();
   /** @param {string} name @param {(number | null)[]} values the newest last */
   const take = (name, values) => output.set(name, [...output.get(name) ?? [], ...values.flatMap((v) => v ?? [])].slice(-ROW_SAMPLES));
-  follow('rates', { metrics: ['rows'] }, (e) => {
+  follow('rates', { metrics: ['rows'], scope: 'cluster' }, (e) => {
     for (const s of e.series ?? []) take(s.labels.pipeline, [s.value]);
     changed();
   }, signal);
-  get('metrics', { query: { name: 'rows', since: iso(now() - 60_000) }, signal }).then((/** @type {import('../api').MetricsOverTime} */ m) => {
+  get('metrics', { query: { name: 'rows', scope: 'cluster', since: iso(now() - 60_000) }, signal }).then((/** @type {import('../api').MetricsOverTime} */ m) => {
     for (const s of m.series) take(s.labels.pipeline, s.values.slice(0, -1)); // The last step is incomplete.
     changed();
   }, () => {}); // The stream brings new values every 5 s.

@@ -15,6 +15,6 @@ export function open(page, place, signal) {
     begun = true;
     const topic = `${status.hub}.device-log`, partitions = () => hub.value.status?.topics?.find((t) => t.topic === topic)?.partitions ?? 0;
     const all = records(page, place, signal, { topic, partitions, messages: true, title: () => [h('h1', {}, 'Telemetry'), h('span', {}, 'Messages from all devices')] });
-    follow('rate', { metrics: ['messages'] }, (e) => { if (!e.error) all.all(Number(e.series[0]?.value ?? NaN)); }, signal);
+    follow('rate', { metrics: ['messages'], scope: 'cluster' }, (e) => { if (!e.error) all.all(Number(e.series[0]?.value ?? NaN)); }, signal);
   }, signal);
 }
