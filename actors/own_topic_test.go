@@ -38,6 +38,6 @@ func TestNoPipelineWritesATopicOfTheHub(t *testing.T) {
 	defer n.end()
 	r.eventually("the cause", func() bool {
 		s, _, err := n.Pipeline(t.Context(), "p")
-		return err == nil && s.State == "waiting" && strings.Contains(s.Cause, "only the hub writes this topic") && len(s.Partitions) == 0
+		return err == nil && s.State == "waiting" && strings.Contains(s.Cause, "only the hub writes to this topic") && len(s.Partitions) == 0
 	})
 }
