@@ -54,9 +54,9 @@ test('a node that has no room for more readers', async (t) => {
   ok(answers.some((a) => a.status === 429), 'there is room for 33');
   const page = await visit('#/telemetry', {}, n);
   await page.getByRole('textbox', { name: 'Condition' }).fill('temperature > 2');
-  await page.getByText(/at a time|limiting requests/).first().waitFor();
+  await page.getByText(/limit of \d+ topic readers|limiting requests/).first().waitFor();
   over.abort();
-  await page.getByText(/at a time|limiting requests/).first().waitFor({ state: 'detached' });
+  await page.getByText(/limit of \d+ topic readers|limiting requests/).first().waitFor({ state: 'detached' });
   equal(await page.getByRole('textbox', { name: 'Condition' }).inputValue(), 'temperature > 2');
 });
 

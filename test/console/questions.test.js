@@ -61,7 +61,7 @@ test('why a device can’t connect', async () => {
   const { page, health, click } = await overview();
   await click(health.getByRole('listitem').filter({ hasText: wrongKey }).getByRole('link', { name: 'View device' }));
   await page.getByText('The hub rejected this device').waitFor();
-  await page.getByText(/signature matches no key.*compare the device's key/).first().waitFor();
+  await page.getByText(/not signed with the primary or the secondary key.*compare the device's key/).first().waitFor();
 });
 
 test('what to do about a suspended pipeline', async () => {

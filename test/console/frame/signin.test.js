@@ -19,7 +19,7 @@ test('a link opens the console once, and its code stays nowhere', async () => {
   equal(await page.locator('dialog').count(), 0);
 
   const other = await stranger(at);
-  match(await other.textContent('dialog') ?? '', /This sign-in link is not valid.*used before/);
+  match(await other.textContent('dialog') ?? '', /This sign-in link is not valid.*already been used/);
   await accessible(other);
   await other.fill('dialog input', `${home}/${await link()}`);
   await other.keyboard.press('Enter');
