@@ -64,7 +64,7 @@ export function table(ctx, past) {
           : h('button', { type: 'button', title: 'Click to edit', click: () => begin(path) }, h('span', { class: 'unseen' }, `Edit ${short(path)}, `),
             changed ? [changed.base !== undefined && h('del', {}, shown(changed.base)), ' ', h('ins', {}, mine === null ? 'removed' : shown(mine))] : shown(value))),
       h('td', { class: 'seam' }, answered && value !== undefined ? seam(!late) : ''),
-      h('td', { class: 'reported m' }, there === undefined ? '' : shown(there)),
+      h('td', { class: 'reported m' }, there !== undefined ? shown(there) : late && h('small', {}, 'not reported')),
       h('td', { class: 'changed' }, h('small', {}, clash ? h('span', { class: 'late' }, `Someone else changed this to ${shown(read(ctx.twin, path))}`)
         : other ? h('span', { class: 'time' }, `Current value: ${shown(other.to)}`)
           : changed ? 'Not saved' : [noted && time(noted), late && h('b', {}, ' Out of sync')])));
