@@ -37,14 +37,14 @@ func (a *app) benchCommand(use, short string, run func(context.Context, io.Write
 
 func (a *app) newBenchOverlapCmd() *cobra.Command {
 	o := bench.OverlapOptions{}
-	cmd := a.benchCommand("overlap", "Measure the cost per record as windows overlap more",
+	cmd := a.benchCommand("overlap", "Measure how window overlap affects the processing time per record",
 		func(ctx context.Context, out io.Writer) error { return bench.Overlap(ctx, o, out) })
 	f := cmd.Flags()
 	f.StringVar(&o.Dir, "dir", "", "directory for the benchmark's data (default: a temporary directory)")
-	f.IntVar(&o.Devices, "number of devices", 1000, "number of devices; each sends one record per hop")
+	f.IntVar(&o.Devices, "devices", 1000, "number of devices; each sends one record per hop")
 	f.DurationVar(&o.Hop, "hop", 0, "hop size of the windows (default 5s)")
 	f.DurationSliceVar(&o.Sizes, "sizes", nil, "window sizes to compare (default 5s, 1m, 5m, 50m)")
-	f.Int64Var(&o.Records, "number of records", 1_000_000, "number of records to measure per round and window size")
+	f.Int64Var(&o.Records, "records", 1_000_000, "number of records to measure per round and window size")
 	f.IntVar(&o.Rounds, "rounds", 5, "number of rounds; each round measures every window size")
 	return cmd
 }
@@ -55,9 +55,9 @@ func (a *app) newBenchMemoryCmd() *cobra.Command {
 		func(ctx context.Context, out io.Writer) error { return bench.Memory(ctx, o, out) })
 	f := cmd.Flags()
 	f.StringVar(&o.Dir, "dir", "", "directory for the benchmark's data (default: a temporary directory)")
-	f.Int64Var(&o.Records, "number of records", 50_000_000, "number of records")
-	f.IntVar(&o.Devices, "number of devices", 100_000, "number of devices")
-	f.DurationVar(&o.Every, "every", 0, "event time between two records of the same device (default 20m)")
+	f.Int64Var(&o.Records, "records", 50_000_000, "number of records")
+	f.IntVar(&o.Devices, "devices", 100_000, "number of devices")
+	f.DurationVar(&o.Every, "every", 0, "interval between the event times of two consecutive records of a device (default 20m)")
 	f.DurationVar(&o.Size, "size", 0, "window size (default 1h)")
 	f.DurationVar(&o.Hop, "hop", 0, "hop size of the windows (default 30m)")
 	f.IntVar(&o.Partitions, "partitions", 8, "number of partitions")
@@ -74,7 +74,7 @@ func (a *app) newBenchIsolationCmd() *cobra.Command {
 		})
 	f := cmd.Flags()
 	f.StringVar(&o.Dir, "dir", "", "directory for the benchmark's data (default: the system's temporary directory)")
-	f.IntVar(&o.Devices, "number of devices", 200, "number of devices")
+	f.IntVar(&o.Devices, "devices", 200, "number of devices")
 	f.Float64Var(&o.Telemetry, "telemetry", 2000, "total number of messages per second")
 	f.IntVar(&o.Patchers, "patchers", 8, "number of concurrent twin patches")
 	f.Float64Var(&o.Slow, "slow", 100, "records per second that the slowed-down pipeline can process")
