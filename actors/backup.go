@@ -122,7 +122,7 @@ func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*eventlog.Ch
 			return c, nil
 		}
 		if !pause.For(ctx, backupPollInterval) {
-			return nil, fmt.Errorf("cannot start the backup: %s has committed only up to offset %d of %d: %w", n.CoreName(p), c.Offset, at, device.ErrUnavailable)
+			return nil, fmt.Errorf("cannot start the backup: %s has committed its input only up to offset %d, but must reach offset %d: %w", n.CoreName(p), c.Offset, at, device.ErrUnavailable)
 		}
 	}
 }

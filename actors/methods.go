@@ -209,7 +209,7 @@ func (n *Node) InvokeMethod(ctx context.Context, ref device.Ref, c device.Method
 	n.metrics.inFlight.Dec()
 	n.metrics.calls.WithLabelValues(methodResult(err)).Inc()
 	if err != nil {
-		return device.MethodResult{}, fmt.Errorf("direct method call to %s: %w", ref, err)
+		return device.MethodResult{}, fmt.Errorf("the direct method call to %s failed: %w", ref, err)
 	}
 	n.metrics.seconds.Observe(n.now().Sub(start).Seconds())
 	return r, nil

@@ -17,7 +17,7 @@ import (
 // node that starts later never hears of them.
 
 // ErrNodeRuns is returned for a node that cannot be forgotten because its process is alive.
-var ErrNodeRuns = errors.New("the node is running")
+var ErrNodeRuns = errors.New("the node is still running")
 
 // Resign takes this node off the roster, so that the others do not report it as gone. Call it
 // once, before Stop, when the node stops because it was told to.

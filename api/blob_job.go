@@ -106,7 +106,7 @@ func parseBlobJob(body []byte) (BlobJob, error) {
 			return BlobJob{}, fmt.Errorf("%w: the import's error log would overwrite the input blob %.80q; choose another outputBlobName", device.ErrArgument, j.InputBlob)
 		}
 	default:
-		return BlobJob{}, fmt.Errorf("%w: type must be %s or %s, not %.40q", device.ErrArgument, BlobJobImport, BlobJobExport, in.Type)
+		return BlobJob{}, fmt.Errorf("%w: the job type must be %s or %s, not %.40q", device.ErrArgument, BlobJobImport, BlobJobExport, in.Type)
 	}
 	if err := checkContainer("outputBlobContainerUri", j.Output); err != nil {
 		return BlobJob{}, err
@@ -132,7 +132,7 @@ func checkContainer(member, address string) error {
 	u, err := url.Parse(address)
 	switch {
 	case address == "":
-		return fmt.Errorf("%w: %s is missing", errContainer, member)
+		return fmt.Errorf("%w: the request has no container URL in the field %s", errContainer, member)
 	case err != nil, u.Scheme != "https" && u.Scheme != "http", u.Host == "", strings.Trim(u.Path, "/") == "":
 		return fmt.Errorf("%w: %s must be a container URL such as https://HOST/CONTAINER?SAS", errContainer, member)
 	case u.User != nil, u.Fragment != "":

@@ -52,7 +52,7 @@ var (
 	errAPIVersion = errors.New("api-version is missing or unknown")
 	errRoute      = errors.New("no such resource")
 	errMethod     = errors.New("method not allowed")
-	errTooMany    = fmt.Errorf("more than %d devices in one request", maxBulk)
+	errTooMany    = fmt.Errorf("a bulk request can contain at most %d devices", maxBulk)
 	errTwice      = errors.New("the request lists the same device twice")
 	errHost       = errors.New("the Host header does not match any host name of this node")
 )

@@ -159,7 +159,7 @@ func (a *Admin) pastTwin(c *call, ref device.Ref) error {
 	if v := q.Get("version"); v != "" {
 		n, err := strconv.ParseInt(v, 10, 64)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%w: version must be a positive number, not %.20q", device.ErrArgument, v)
+			return fmt.Errorf("%w: the parameter version must be a positive number, not %.20q", device.ErrArgument, v)
 		}
 		condition = func(s *device.TwinStep) bool { return s.Document != nil && s.Document.Twin.Version == n }
 	} else {

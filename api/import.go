@@ -24,7 +24,7 @@ func (a *Admin) importDevices(_ context.Context, c *call) error {
 	if v := q.Get("line"); v != "" {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%w: line must be a positive number, not %.20q", device.ErrArgument, v)
+			return fmt.Errorf("%w: the parameter line must be a positive number, not %.20q", device.ErrArgument, v)
 		}
 		first = n
 	}
@@ -34,7 +34,7 @@ func (a *Admin) importDevices(_ context.Context, c *call) error {
 	case "createorupdate":
 		overwrite = true
 	default:
-		return fmt.Errorf("%w: mode must be create or createOrUpdate, not %.40q", device.ErrArgument, mode)
+		return fmt.Errorf("%w: the import mode must be create or createOrUpdate, not %.40q", device.ErrArgument, mode)
 	}
 	done, err := a.beginMove()
 	if err != nil {

@@ -307,7 +307,7 @@ func (r *importRun) reported(ctx context.Context, record *importRecord) error {
 	}
 	err := r.mover.o.Moves.ImportReported(ctx, record.ref(), record.Properties.Reported, r.o.Audit)
 	if err != nil {
-		return fmt.Errorf("reported properties: %w", err)
+		return fmt.Errorf("cannot import the reported properties: %w", err)
 	}
 	return nil
 }

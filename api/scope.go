@@ -48,7 +48,7 @@ func (a *Admin) Report(request []byte) ([]byte, error) {
 	case r.Refusals != nil && a.o.Refusals != nil:
 		return marshal(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit)), nil
 	}
-	return nil, fmt.Errorf("%w: this kind of report", ErrNotYet)
+	return nil, fmt.Errorf("%w: this node cannot produce the requested kind of report", ErrNotYet)
 }
 
 // isClusterScope reports whether the value of a scope parameter selects all nodes.

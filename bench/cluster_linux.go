@@ -163,7 +163,7 @@ func (r *clusterRun) rates(ctx context.Context) error {
 			cpu, number := r.hub.cpu(), load.number
 			l, err := load.round(ctx, r.hub.nodes[(owner+i)%clusterNodes], clients, 0, io.Discard)
 			if err != nil {
-				return fmt.Errorf("twin updates through the %s failed: %w", name, err)
+				return fmt.Errorf("the benchmark's twin updates through the %s failed: %w", name, err)
 			}
 			if _, err := r.hub.settled(ctx, (*clusterPartition).atHome); err != nil { // what is left to do belongs to the cost
 				return err

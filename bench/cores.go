@@ -184,7 +184,7 @@ const benchStart = 1_700_006_400_000
 // checkRows fails a run whose windows did not do what they are measured for.
 func checkRows(what string, got, want int64) error {
 	if got != want {
-		return fmt.Errorf("%s returned %d rows; expected %d", what, got, want)
+		return fmt.Errorf("the %s of the benchmark produced %d rows; expected %d", what, got, want)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func openExchange(addr string, clients []mqttClient, filter string) (x *exchange
 		}
 	}()
 	if x.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
-		return nil, fmt.Errorf("epoll: %w", err)
+		return nil, fmt.Errorf("an epoll system call failed: %w", err)
 	}
 	subscribe := appendSubscribe(nil, filter)
 	for i := range clients {
@@ -51,7 +51,7 @@ func openExchange(addr string, clients []mqttClient, filter string) (x *exchange
 		}
 		ev := unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(i)}
 		if err := unix.EpollCtl(x.epoll, unix.EPOLL_CTL_ADD, fd, &ev); err != nil {
-			return nil, fmt.Errorf("epoll: %w", err)
+			return nil, fmt.Errorf("an epoll system call failed: %w", err)
 		}
 	}
 	for granted := 0; granted < len(clients); {
@@ -81,7 +81,7 @@ func (x *exchange) poll(wait int, handle func(client int, kind byte, body []byte
 		return x.poll(wait, handle)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("epoll: %w", err)
+		return 0, fmt.Errorf("an epoll system call failed: %w", err)
 	}
 	for _, ev := range x.events[:n] {
 		if err := x.serve(int(ev.Fd), handle); err != nil {

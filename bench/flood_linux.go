@@ -43,7 +43,7 @@ func Flood(ctx context.Context, o FloodOptions, out io.Writer) error {
 				if half == round%2 {
 					alone, err := load.round(ctx, node, clients, o.Rate, out)
 					if err != nil {
-						return fmt.Errorf("alone: %w", err)
+						return fmt.Errorf("the round without a misbehaving device failed: %w", err)
 					}
 					quiet = append(quiet, micros(alone.lat.quantile(0.99))/1e3)
 					continue

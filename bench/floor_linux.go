@@ -30,19 +30,19 @@ func startAckServer() (*ackServer, error) {
 	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		l.Close()
-		return nil, fmt.Errorf("epoll: %w", err)
+		return nil, fmt.Errorf("an epoll system call failed: %w", err)
 	}
 	stop, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
 	if err != nil {
 		l.Close()
 		unix.Close(epoll)
-		return nil, fmt.Errorf("eventfd: %w", err)
+		return nil, fmt.Errorf("cannot create an eventfd: %w", err)
 	}
 	add := func(fd int) error {
 		return unix.EpollCtl(epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
 	}
 	if err := add(stop); err != nil {
-		return nil, fmt.Errorf("epoll: %w", err)
+		return nil, fmt.Errorf("an epoll system call failed: %w", err)
 	}
 	s.wg.Go(func() {
 		defer unix.Close(epoll)

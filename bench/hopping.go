@@ -196,7 +196,7 @@ func awaitCommitted(ctx context.Context, node *actors.Node, topic string, ends m
 		progress(float64(committed) / float64(max(1, all)))
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("only %d of %d partitions finished: %w", done, len(ends), ctx.Err())
+			return fmt.Errorf("only %d of %d partitions finished processing the benchmark's input: %w", done, len(ends), ctx.Err())
 		case <-tick.C:
 		}
 	}

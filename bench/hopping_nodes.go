@@ -45,7 +45,7 @@ func HoppingNodes(ctx context.Context, o HoppingNodesOptions, out io.Writer) err
 	defer r.log.Close()
 	if ownLog {
 		if err := r.fill(ctx); err != nil {
-			return fmt.Errorf("fill %s: %w", o.Job.In, err)
+			return fmt.Errorf("cannot fill the topic %s with test records: %w", o.Job.In, err)
 		}
 	}
 	if r.ends, err = r.log.Offsets(ctx, o.Job.In); err != nil {
@@ -56,7 +56,7 @@ func HoppingNodes(ctx context.Context, o HoppingNodesOptions, out io.Writer) err
 		for i, nodes := range []int{1, o.Nodes} {
 			rate, err := r.once(ctx, fmt.Sprintf("hopping-%d-%d", nodes, round), nodes, out)
 			if err != nil {
-				return fmt.Errorf("%d nodes: %w", nodes, err)
+				return fmt.Errorf("the run with %d nodes failed: %w", nodes, err)
 			}
 			rates[i] = append(rates[i], rate)
 		}
@@ -139,7 +139,7 @@ func (r *hoppingRun) committed(ctx context.Context, hub string) error {
 		}
 	}, nil)
 	if err == nil && len(left) > 0 {
-		err = fmt.Errorf("%d partitions did not finish: %w", len(left), errors.Join(unread, ctx.Err()))
+		err = fmt.Errorf("%d partitions did not finish processing the benchmark's input: %w", len(left), errors.Join(unread, ctx.Err()))
 	}
 	return err
 }

@@ -64,7 +64,7 @@ func Isolation(ctx context.Context, o IsolationOptions, out io.Writer) error {
 				r.delay = time.Duration(isolationPartitions / o.Slow * float64(time.Second))
 			}
 			if err := r.run(ctx, filepath.Join(dir, fmt.Sprintf("%s-%d", name, round))); err != nil {
-				return fmt.Errorf("round %d, pipeline %s: %w", round, name, err)
+				return fmt.Errorf("benchmark round %d with the %s pipeline failed: %w", round, name, err)
 			}
 			all[i].merge(&r.lat)
 			p99[i] = append(p99[i], micros(r.lat.quantile(0.99)))
@@ -220,7 +220,7 @@ func (r *isolationRound) load(ctx context.Context) error {
 	}
 	r.sent = sent.Load()
 	if failed.Load() > 0 {
-		return fmt.Errorf("%d of %d messages failed", failed.Load(), r.sent)
+		return fmt.Errorf("%d of %d messages could not be sent", failed.Load(), r.sent)
 	}
 	return nil
 }

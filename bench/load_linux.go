@@ -56,7 +56,7 @@ func openLoad(addr string, clients []mqttClient, window int, payload []byte) (l 
 		}
 	}()
 	if l.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
-		return nil, fmt.Errorf("epoll: %w", err)
+		return nil, fmt.Errorf("an epoll system call failed: %w", err)
 	}
 	for i := range clients {
 		c := loadClient{sent: make([]int64, window)}
@@ -67,7 +67,7 @@ func openLoad(addr string, clients []mqttClient, window int, payload []byte) (l 
 		l.clients = append(l.clients, c)
 		ev := unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(i)}
 		if err = unix.EpollCtl(l.epoll, unix.EPOLL_CTL_ADD, c.fd, &ev); err != nil {
-			return nil, fmt.Errorf("epoll: %w", err)
+			return nil, fmt.Errorf("an epoll system call failed: %w", err)
 		}
 	}
 	return l, nil
@@ -148,7 +148,7 @@ func (l *mqttLoad) run(warm, measured time.Duration) (*loadResult, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("epoll: %w", err)
+			return nil, fmt.Errorf("an epoll system call failed: %w", err)
 		}
 		if n == 0 {
 			return nil, fmt.Errorf("the broker sent no acknowledgement for 10 s while %d messages were in flight", open)

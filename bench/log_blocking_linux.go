@@ -98,7 +98,7 @@ func (p *blockingProducer) write(value []byte) error {
 		return fmt.Errorf("the response to a produce request lists %d topics; expected one topic with one partition", len(resp.Topics))
 	}
 	if code := resp.Topics[0].Partitions[0].ErrorCode; code != 0 {
-		return fmt.Errorf("produce to %s: %w with error code %d", p.topic, errRefused, code)
+		return fmt.Errorf("cannot produce to topic %s: the request was %w with Kafka error code %d", p.topic, errRefused, code)
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (s *syncServer) serve(disk *diskFile) error {
 		case err != nil:
 			return err
 		case n < 12:
-			return fmt.Errorf("a request has an invalid size of %d bytes", n)
+			return fmt.Errorf("a Kafka request has an invalid size of %d bytes", n)
 		}
 		if _, err := disk.append(); err != nil {
 			return err

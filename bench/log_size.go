@@ -61,7 +61,7 @@ func LogSize(ctx context.Context, o LogSizeOptions, out io.Writer) (err error) {
 	for _, size := range o.Sizes {
 		p, err := s.point(ctx, size)
 		if err != nil {
-			return fmt.Errorf("at %s: %w", gib(size), err)
+			return fmt.Errorf("the measurement at the log size %s failed: %w", gib(size), err)
 		}
 		points = append(points, p)
 	}

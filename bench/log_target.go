@@ -103,18 +103,18 @@ func (t *logTarget) round(ctx context.Context, o *LogOptions, round int, out io.
 	}
 	for _, n := range o.Producers {
 		if err := load.produce(ctx, n); err != nil {
-			return fmt.Errorf("%d producers: %w", n, err)
+			return fmt.Errorf("the run with %d producers failed: %w", n, err)
 		}
 	}
 	if err := load.single(ctx, aloneClient); err != nil {
-		return fmt.Errorf("cannot measure single writes: %w", err)
+		return fmt.Errorf("cannot measure single-record writes: %w", err)
 	}
 	if err := load.blocking(ctx, seeds[0]); err != nil {
-		return fmt.Errorf("cannot measure single writes from one thread: %w", err)
+		return fmt.Errorf("cannot measure single-record writes from one thread: %w", err)
 	}
 	if t.binary == o.Binary && t.syncDelay == 0 {
 		if err := load.floor(); err != nil {
-			return fmt.Errorf("cannot measure the baseline for single writes: %w", err)
+			return fmt.Errorf("cannot measure the baseline for single-record writes: %w", err)
 		}
 	}
 	topic, err := load.fill(ctx, o.Records)
@@ -123,7 +123,7 @@ func (t *logTarget) round(ctx context.Context, o *LogOptions, round int, out io.
 	}
 	for _, n := range o.Consumers {
 		if err := load.consume(ctx, topic, n); err != nil {
-			return fmt.Errorf("%d consumers: %w", n, err)
+			return fmt.Errorf("the run with %d consumers failed: %w", n, err)
 		}
 	}
 	return nil

@@ -79,7 +79,7 @@ func sumSamples(text []byte, name string) (float64, error) {
 		if len(f) > 0 {
 			v, err := strconv.ParseFloat(f[0], 64)
 			if err != nil {
-				return 0, fmt.Errorf("metric %s: %w", name, err)
+				return 0, fmt.Errorf("cannot parse the value of the metric %s: %w", name, err)
 			}
 			sum += v
 		}

@@ -62,7 +62,7 @@ func (o *OverlapOptions) measure(ctx context.Context, dir string, durable bool, 
 			}
 			c, err := o.once(filepath.Join(dir, fmt.Sprintf("%d-%d", round, i)), size, durable, warm)
 			if err != nil {
-				return fmt.Errorf("size %s: %w", size, err)
+				return fmt.Errorf("the run with the window size %s failed: %w", size, err)
 			}
 			costs[i] = append(costs[i], c.cpu)
 			report(out, fmt.Sprintf("Overlap/size=%s/hop=%s/flushed=%t", size, o.Hop, durable), o.Records,

@@ -187,7 +187,7 @@ func (q *queryRun) find(ctx context.Context, f find) error {
 			return err
 		}
 		if rows != want {
-			return fmt.Errorf("%s returned %d rows; expected %d", where, rows, want)
+			return fmt.Errorf("the query %s returned %d rows; expected %d", where, rows, want)
 		}
 		if i >= warm {
 			lat.add(time.Since(began))

@@ -146,7 +146,7 @@ func (r *registryRun) count(ctx context.Context, node *nodeProcess) error {
 		return err
 	}
 	if len(rows) != 1 || rows[0].N != r.Devices {
-		return fmt.Errorf("the device count after the kill is %+v; expected %d", rows, r.Devices)
+		return fmt.Errorf("after the node was killed and restarted, the device count is %+v; expected %d", rows, r.Devices)
 	}
 	var twin struct {
 		Properties struct {

@@ -120,7 +120,7 @@ func (r *takeoverRun) kills(ctx context.Context) error {
 			victim = (victim + 1) % takeoverNodes
 		}
 		if err := r.kill(ctx, kill, victim, lost); err != nil {
-			return fmt.Errorf("failover failed after kill number %d, of node %d: %w", kill, victim+1, err)
+			return fmt.Errorf("failover failed after kill number %d (the benchmark killed node %d): %w", kill, victim+1, err)
 		}
 		if err := r.hub.start(ctx, victim); err != nil {
 			return fmt.Errorf("the node did not restart after kill number %d: %w", kill, err)

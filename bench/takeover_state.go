@@ -85,7 +85,7 @@ func (r *takeoverRun) fill(ctx context.Context) error {
 		return err
 	}
 	if err := r.refused.Load(); err != nil {
-		return fmt.Errorf("fill %s: %w", r.input, *err)
+		return fmt.Errorf("cannot fill the topic %s with test records: %w", r.input, *err)
 	}
 	return nil
 }

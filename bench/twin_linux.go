@@ -75,14 +75,14 @@ func (r *twinRun) round(ctx context.Context) error {
 		return err
 	}
 	if err := r.same.round(&asMQTT, r.out); err != nil {
-		return fmt.Errorf("cannot measure telemetry over the same connections: %w", err)
+		return fmt.Errorf("cannot measure telemetry throughput on the twin benchmark's connections: %w", err)
 	}
 	if err := r.node.rest(ctx); err != nil {
 		return err
 	}
 	l, err := r.load.round(ctx, r.node, r.clients, 0, r.out)
 	if err != nil {
-		return fmt.Errorf("reported patches: %w", err)
+		return fmt.Errorf("cannot measure updates of reported properties: %w", err)
 	}
 	r.patches = append(r.patches, l.rate())
 	if err := r.node.rest(ctx); err != nil {

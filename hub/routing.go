@@ -105,7 +105,7 @@ func (a routingAdapter) putWebhook(r *devices.Routing, w *api.Webhook) error {
 	i := slices.IndexFunc(r.Webhooks, func(o devices.Webhook) bool { return o.Name == w.Name })
 	x, same, err := a.webhookAt(r, i, w)
 	if err != nil {
-		return fmt.Errorf("%w: webhook %.70q: %w", devices.ErrRouting, w.Name, err)
+		return fmt.Errorf("%w: cannot configure webhook %.70q: %w", devices.ErrRouting, w.Name, err)
 	}
 	switch {
 	case w.Authorization == nil:

@@ -35,7 +35,7 @@ type topicCondition struct {
 // refuse what is more than a condition.
 func (t topicsAdapter) Condition(topic, text string) (func(*api.TopicRecord) bool, error) {
 	if len(text) > maxCondition {
-		return nil, fmt.Errorf("%w: the condition has %d bytes, at most %d are allowed", api.ErrSQL, len(text), maxCondition)
+		return nil, fmt.Errorf("%w: the filter condition has %d bytes, at most %d are allowed", api.ErrSQL, len(text), maxCondition)
 	}
 	c := &topicCondition{deviceLog: topic == eventlog.HubTopic(t.hub, eventlog.TopicDeviceLog)}
 	source, options := "input", sql.Options{Inputs: map[string]string{"input": sql.DevicesSource}}
@@ -45,7 +45,7 @@ func (t topicsAdapter) Condition(topic, text string) (func(*api.TopicRecord) boo
 	for _, form := range []string{"SELECT 1 AS n FROM %s WHERE\n%s", "SELECT 1 AS n FROM %s WHERE (\n%s\n)"} {
 		queries, err := sql.Compile(fmt.Sprintf(form, source, text), options)
 		if err != nil {
-			return nil, fmt.Errorf("%w: condition: %w", api.ErrSQL, placeInCondition(err, text))
+			return nil, fmt.Errorf("%w: cannot compile the filter condition: %w", api.ErrSQL, placeInCondition(err, text))
 		}
 		c.query = queries[0]
 	}

@@ -67,11 +67,11 @@ func New(o Options) (*Operator, error) {
 	for _, a := range o.Aggregates {
 		if a.Kind > Collect || a.Overflow > OverflowSaturate || a.Kind != CountAll && a.Arg < 0 ||
 			!(a.Share >= 0 && a.Share <= 1) || a.Limit < 0 || a.Limit > MaxListed || a.Kind == Lowest && a.Limit == 0 {
-			return nil, fmt.Errorf("aggregate %+v is unknown: %w", a, ErrOptions)
+			return nil, fmt.Errorf("the aggregate function %+v is unknown: %w", a, ErrOptions)
 		}
 	}
 	if o.Grace < 0 || o.Grace > MaxSpan || o.Grace > 0 && !o.AcceptLate {
-		return nil, fmt.Errorf("the grace period %v requires the action accept and must be at most %d days: %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
+		return nil, fmt.Errorf("the grace period %v requires on_late or on_out_of_order to be accept and must be at most %d days: %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
 	}
 	if o.Partials && o.Window.Hop < o.Window.Size {
 		return nil, fmt.Errorf("partial results of overlapping windows would be counted twice; use Window.Slices: %w", ErrOptions)

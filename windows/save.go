@@ -212,7 +212,7 @@ func (o *Operator) Load(s State) error {
 		lo, n := o.key(step.kind), len(o.opt.Prefix)+1
 		err := s.Scan(lo, o.key(step.kind+1), func(k, v []byte) error {
 			if len(k) < n {
-				return fmt.Errorf("a key of the open windows is too short: %w", ErrState)
+				return fmt.Errorf("a storage key in the saved window state is too short: %w", ErrState)
 			}
 			return step.read(k[n:], v)
 		})
@@ -225,11 +225,11 @@ func (o *Operator) Load(s State) error {
 
 func (o *Operator) loadBlock(key, value []byte) error {
 	if len(key) < 8 {
-		return fmt.Errorf("a block key of the open windows is too short: %w", ErrState)
+		return fmt.Errorf("the storage key of a block of saved window state is too short: %w", ErrState)
 	}
 	hi := tickOf(key)
 	if hi < MinTick-MaxSpan || hi > MaxTick+2*MaxSpan {
-		return fmt.Errorf("the time of a saved window slice is out of range: %w", ErrState)
+		return fmt.Errorf("a time interval in the saved window state is outside the supported range: %w", ErrState)
 	}
 	var br blockRows
 	if err := br.decode(o.sh, value); err != nil {
@@ -242,7 +242,7 @@ func (o *Operator) loadBlock(key, value []byte) error {
 	if s == nil || s.hi != hi {
 		lo, edge := o.edges.slice(hi)
 		if first, last := o.edges.windowsOf(lo, hi); edge != hi || first > last {
-			return fmt.Errorf("a saved window slice belongs to no window: %w", ErrState)
+			return fmt.Errorf("a time interval in the saved window state belongs to no window: %w", ErrState)
 		}
 		o.settle()
 		s = o.newSlice(lo, hi, br.pos)
@@ -288,7 +288,7 @@ func (o *Operator) loadLine(key, value []byte) error {
 }
 
 func (o *Operator) loadRevision(key, value []byte) error {
-	bad := fmt.Errorf("cannot decode the saved revision of a row: %w", ErrState)
+	bad := fmt.Errorf("cannot decode the saved revision number of a result row: %w", ErrState)
 	if len(key) < 8 || len(value) < 2 || value[0] != stateVersion {
 		return bad
 	}
@@ -317,7 +317,7 @@ func (o *Operator) loaded() error {
 	for _, ln := range o.lines {
 		for _, n := range ln.groups {
 			if o.keys.refs[n] == 0 {
-				return o.fail(fmt.Errorf("a saved group has no rows: %w", ErrState))
+				return o.fail(fmt.Errorf("a GROUP BY group in the saved window state has no rows: %w", ErrState))
 			}
 		}
 		ln.next = max(ln.watermark, o.watermark) // not later than the true one
@@ -325,7 +325,7 @@ func (o *Operator) loaded() error {
 	if o.opt.PerKey {
 		for n, ln := range o.keys.lines {
 			if ln == nil && o.keys.refs[n] > 0 {
-				return o.fail(fmt.Errorf("a saved group has no watermark: %w", ErrState))
+				return o.fail(fmt.Errorf("a GROUP BY group in the saved window state has no watermark: %w", ErrState))
 			}
 		}
 	}

@@ -32,11 +32,11 @@ const MaxSpan = 1000 * 366 * Day
 func (w *Window) Validate() error {
 	switch {
 	case w.Size <= 0 || w.Hop <= 0:
-		return fmt.Errorf("size %d and hop %d must be positive: %w", w.Size, w.Hop, ErrWindow)
+		return fmt.Errorf("the window size %d and the hop size %d must be positive: %w", w.Size, w.Hop, ErrWindow)
 	case w.Size > MaxSpan || w.Hop > MaxSpan:
-		return fmt.Errorf("size and hop must be at most %d days: %w", MaxSpan/Day, ErrWindow)
+		return fmt.Errorf("the window size and hop must be at most %d days: %w", MaxSpan/Day, ErrWindow)
 	case w.Origin < MinTick || w.Origin > MaxTick:
-		return fmt.Errorf("origin must be between %v and %v: %w", MinTick, MaxTick, ErrWindow)
+		return fmt.Errorf("the window origin (the time that windows are aligned to) must be between %v and %v: %w", MinTick, MaxTick, ErrWindow)
 	}
 	return nil
 }

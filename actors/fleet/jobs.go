@@ -27,7 +27,7 @@ func (js *JobRunner) jobCall(ctx context.Context, kind, key, id, action string, 
 // condition can't be read, ErrJobExists or ErrJobQuota.
 func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit) (device.JobView, error) {
 	if _, err := query.ParseCondition(j.Condition); err != nil {
-		return device.JobView{}, fmt.Errorf("%w: queryCondition: %w", device.ErrArgument, err)
+		return device.JobView{}, fmt.Errorf("%w: invalid queryCondition: %w", device.ErrArgument, err)
 	}
 	active := 0
 	all, err := js.allJobs(ctx)

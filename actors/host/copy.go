@@ -40,7 +40,7 @@ type warm struct {
 
 // errPlans: the owner runs other pipelines or routes since a checkpoint; the copy begins
 // anew from its store.
-var errPlans = errors.New("the partition's owner has switched to different pipelines or routes")
+var errPlans = errors.New("the node that owns the partition has switched to different pipelines or routes")
 
 // minCopyPause is the first pause between attempts to read the state of a core whose owner
 // commits all the time.
@@ -144,7 +144,7 @@ func (w *warm) follow(ctx context.Context) error {
 		for {
 			c, entries, ok := w.news.next(w.journalSeq)
 			if !ok {
-				return errors.New("the standby copy cannot continue because entries are missing from the partition's journal topic")
+				return errors.New("the standby copy cannot continue because entries are missing from the partition's journal topic (its recovery log)")
 			}
 			if c == nil || c.Offset == w.at.Offset && c.JournalSeq == w.at.JournalSeq {
 				w.lagging.Store(false)

@@ -18,7 +18,7 @@ const (
 )
 
 // errEnough ends a slice early.
-var errEnough = errors.New("the response is full")
+var errEnough = errors.New("the page of query results has reached its size limit")
 
 // errNoQuery: another process has sent a request that lacks what it is about.
 var errNoQuery = fmt.Errorf("%w: the request contains no query", device.ErrArgument)

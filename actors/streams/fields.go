@@ -37,7 +37,7 @@ func (rn *Runner) Fields(ctx context.Context, source string) (*fields.Sample, er
 	if strings.EqualFold(source, sql.DevicesSource) {
 		topic = rn.topics.DeviceLog
 	} else if cause, _ := rn.unreadable(topic, false); cause != "" {
-		return nil, fmt.Errorf("%w: the source %.80q %s", device.ErrNoObject, source, cause)
+		return nil, fmt.Errorf("%w: the query's source topic %.80q %s", device.ErrNoObject, source, cause)
 	}
 	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
 	defer cancel()

@@ -102,7 +102,7 @@ func (c *Codec) EncodeValue(v any) ([]byte, error) { return c.enc.Marshal(v) }
 // wrap ErrFormat.
 func (c *Codec) DecodeValue(b []byte, v any) error {
 	if err := c.dec.Unmarshal(b, v); err != nil {
-		return fmt.Errorf("%w: a %T: %w", ErrFormat, v, err)
+		return fmt.Errorf("%w: cannot decode a value of type %T: %w", ErrFormat, v, err)
 	}
 	return nil
 }

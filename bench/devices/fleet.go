@@ -94,7 +94,7 @@ func (f *fleet) run(ctx context.Context) (Stats, error) {
 		connect.Go(func() error {
 			if f.o.Prepare != nil {
 				if err := f.o.Prepare(connectCtx, d.id, d.sky.site); err != nil {
-					return fmt.Errorf("prepare %s: %w", d.id, err)
+					return fmt.Errorf("cannot prepare the simulated device %s: %w", d.id, err)
 				}
 			}
 			return d.connect(connectCtx)

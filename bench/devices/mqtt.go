@@ -53,7 +53,7 @@ func (d *simulated) signInMQTT(ctx context.Context, conn net.Conn) (client, erro
 	}
 	if err != nil {
 		c.close()
-		return nil, fmt.Errorf("subscribe: %w", err)
+		return nil, fmt.Errorf("cannot subscribe to the device's MQTT topics: %w", err)
 	}
 	return c, nil
 }

@@ -115,7 +115,7 @@ func (o *Options) ensureDefaults() error {
 	case o.Protocol != MQTT && o.Protocol != AMQP:
 		return fmt.Errorf("%w: unknown protocol %q; use mqtt or amqp", ErrOptions, o.Protocol)
 	case o.Thermostats && o.Protocol != MQTT:
-		return fmt.Errorf("%w: thermostats require the protocol mqtt", ErrOptions)
+		return fmt.Errorf("%w: simulated thermostats can only use the protocol mqtt", ErrOptions)
 	case o.Devices < 1:
 		return fmt.Errorf("%w: invalid number of devices %d; use 1 or more", ErrOptions, o.Devices)
 	case !(o.Rate > 0 && o.Rate <= 1e7):
@@ -127,7 +127,7 @@ func (o *Options) ensureDefaults() error {
 	case c.ModuleID != "":
 		return fmt.Errorf("%w: the connection string belongs to a module; use the connection string of a device or of a shared access policy", ErrOptions)
 	case c.DeviceID != "" && o.Devices != 1:
-		return fmt.Errorf("%w: devices: %d is not allowed with the connection string of a single device; use the connection string of a shared access policy", ErrOptions, o.Devices)
+		return fmt.Errorf("%w: cannot simulate %d devices with the connection string of a single device; use the connection string of a shared access policy", ErrOptions, o.Devices)
 	case c.DeviceID == "" && c.Key.IsZero():
 		return fmt.Errorf("%w: a connection string with a SAS token cannot sign tokens for devices; use a connection string with SharedAccessKey", ErrOptions)
 	}

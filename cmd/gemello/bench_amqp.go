@@ -32,8 +32,8 @@ func (a *app) newBenchAMQPCmd() *cobra.Command {
 	f.IntVar(&o.Payload, "payload", 110, "message size in bytes")
 	f.IntVar(&o.Batch, "batch", 100, "number of messages per batch")
 	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per workload")
-	f.DurationVar(&o.Warm, "warm", 2*time.Second, "warm-up time per round")
-	f.DurationVar(&o.Measured, "duration", 10*time.Second, "measured time per round")
+	f.DurationVar(&o.Warm, "warm", 2*time.Second, "how long each round runs before the measurement starts")
+	f.DurationVar(&o.Measured, "duration", 10*time.Second, "how long each round of the benchmark is measured")
 	f.IntVar(&o.Idle, "idle", 0, "measure the memory used by this many idle connections instead")
 	f.DurationVar(&o.Settle, "settle", 45*time.Second, "with --idle, how long to wait before measuring memory")
 	return cmd

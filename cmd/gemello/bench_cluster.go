@@ -48,9 +48,9 @@ func (a *app) newBenchTakeoverCmd() *cobra.Command {
 	})
 	f := cmd.Flags()
 	f.IntVar(&o.Kills, "kills", 50, "number of times to kill a node")
-	f.TextVar(&state, "state", state, "total size of the hub's state, half twins and half windows")
+	f.TextVar(&state, "state", state, "total size of the hub's state; half is device twins and half is open windows")
 	f.IntVar(&o.Standbys, "standbys", 1, "number of standby copies of each partition's state")
-	f.Float64Var(&o.Rate, "rate", 500, "records per second to send to the windows during the run")
+	f.Float64Var(&o.Rate, "rate", 500, "records per second to send to the windowed pipeline during the run")
 	return cmd
 }
 
@@ -60,12 +60,12 @@ func (a *app) newBenchClusterCmd() *cobra.Command {
 	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) error { return bench.Cluster(ctx, o, a.stdout) })
 	f := cmd.Flags()
 	f.IntVar(&o.Standbys, "standbys", 1, "number of standby copies of each partition's state")
-	f.IntVar(&o.Devices, "devices", 600, "number of devices; the devices of one node send patches as fast as they can")
-	f.IntVar(&o.Window, "window", 8, "number of patches in flight per device")
-	f.IntVar(&o.Patch, "patch", 200, "patch size in bytes")
-	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds of patches for each path (local and remote)")
-	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 2s)")
-	f.DurationVar(&o.Measured, "duration", 0, "measured time per round and per request type (default 8s)")
+	f.IntVar(&o.Devices, "devices", 600, "number of devices; those connected to one of the nodes send twin patches as fast as they can")
+	f.IntVar(&o.Window, "window", 8, "number of unacknowledged twin patches per device")
+	f.IntVar(&o.Patch, "patch", 200, "size of each twin patch in bytes")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds of twin patches, both for partitions on the device's own node and for partitions on other nodes")
+	f.DurationVar(&o.Warm, "warm", 0, "how long each round runs before the measurement starts (default 2s)")
+	f.DurationVar(&o.Measured, "duration", 0, "how long each type of request is measured in each round (default 8s)")
 	return cmd
 }
 

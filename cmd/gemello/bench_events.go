@@ -29,7 +29,7 @@ func (a *app) newBenchEventsCmd() *cobra.Command {
 	f.IntVar(&o.Connections, "devices", 200, "number of devices, each with its own connection")
 	f.IntVar(&o.Payload, "payload", 110, "message size in bytes")
 	f.DurationVar(&o.Measured, "fill", 10*time.Second, "how long the devices send messages to build the backlog")
-	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per client")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds for each type of client (AMQP and Kafka)")
 	f.IntVar(&o.Readers, "readers", 10, "number of readers of live traffic")
 	f.IntVar(&o.Rate, "rate", 2000, "messages per second of live traffic")
 	return cmd

@@ -27,13 +27,13 @@ func (a *app) newBenchLogCmd() *cobra.Command {
 	f.DurationVar(&o.SyncDelay, "sync-delay", 0, "repeat the measurement with disk syncs that take at least this long")
 	f.IntVar(&o.Payload, "payload", 150, "record size in bytes")
 	f.Int32Var(&o.Partitions, "partitions", 8, "number of partitions per topic")
-	f.IntSliceVar(&o.Producers, "producers", nil, "numbers of producers to test (default 1, 8)")
-	f.IntSliceVar(&o.Consumers, "consumers", nil, "numbers of consumers to test (default 1, 8)")
+	f.IntSliceVar(&o.Producers, "producers", nil, "producer counts to measure, one after another (default 1, 8)")
+	f.IntSliceVar(&o.Consumers, "consumers", nil, "consumer counts to measure, one after another (default 1, 8)")
 	f.DurationVar(&o.Linger, "linger", 0, "how long a producer waits to fill a batch (default 5ms)")
 	f.Int32Var(&o.BatchBytes, "batch-bytes", 0, "maximum batch size in bytes (default 16384)")
 	f.Int64Var(&o.Records, "records", 2_000_000, "number of records to consume")
-	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per log")
-	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 1s)")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds for each log implementation that is measured")
+	f.DurationVar(&o.Warm, "warm", 0, "how long each round runs before the measurement starts (default 1s)")
 	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 5s)")
 	return cmd
 }

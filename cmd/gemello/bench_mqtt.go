@@ -26,7 +26,7 @@ func (a *app) newBenchMQTTCmd() *cobra.Command {
 	f.IntVar(&o.Window, "window", 20, "number of messages in flight per device")
 	f.IntVar(&o.Payload, "payload", 110, "message size in bytes")
 	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds per server")
-	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 2s)")
+	f.DurationVar(&o.Warm, "warm", 0, "how long each round runs before the measurement starts (default 2s)")
 	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 10s)")
 	f.BoolVar(&o.Peer, "peer", true, "also measure Mosquitto")
 	f.BoolVar(&o.Floor, "floor", false, "measure only the load generator, against a server that acknowledges immediately")

@@ -27,12 +27,12 @@ func (a *app) newBenchTwinCmd() *cobra.Command {
 	f.StringArrayVar(&logArgs, "log-arg", nil, "with --bulk, an extra argument for \"gemello log\"; can be repeated")
 	f.IntVar(&o.Connections, "devices", 1000, "number of devices, each with its own connection")
 	f.IntVar(&o.Window, "window", 8, "number of patches or messages in flight per device; a node allows at most 10")
-	f.IntVar(&o.Patch, "patch", 200, "patch size in bytes")
+	f.IntVar(&o.Patch, "patch", 200, "size of each twin patch in bytes")
 	f.IntVar(&o.Payload, "payload", 110, "telemetry message size in bytes")
 	f.IntVar(&o.Readers, "readers", 32, "number of connections that read twins")
 	f.Float64Var(&o.Rate, "rate", 0, "patches and reads per second in the final, rate-limited rounds (default: half the measured throughput)")
 	f.IntVar(&o.Rounds, "rounds", 2, "number of rounds per workload")
-	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 2s)")
+	f.DurationVar(&o.Warm, "warm", 0, "how long each round runs before the measurement starts (default 2s)")
 	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 8s)")
 	return cmd
 }
@@ -48,7 +48,7 @@ func (a *app) newBenchMethodsCmd() *cobra.Command {
 	f.IntVar(&o.Callers, "callers", 64, "number of concurrent callers")
 	f.IntVar(&o.Payload, "payload", 64, "size of each request and response in bytes")
 	f.IntVar(&o.Rounds, "rounds", 2, "number of rounds")
-	f.DurationVar(&o.Warm, "warm", 0, "warm-up time per round (default 2s)")
+	f.DurationVar(&o.Warm, "warm", 0, "how long each round runs before the measurement starts (default 2s)")
 	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 8s)")
 	return cmd
 }

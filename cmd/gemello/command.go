@@ -55,7 +55,7 @@ func newCommandSendCmd(a *app) *cobra.Command {
 			}
 			var err error
 			if content, err = textfile.Read(*file); err != nil {
-				return config.Usagef("command send: --file: %v", err)
+				return config.Usagef("command send: cannot read the file given with --file: %v", err)
 			}
 		}
 		in := newCommand{MessageID: *messageID, Ack: *ack}

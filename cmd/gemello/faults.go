@@ -37,7 +37,7 @@ func parseFault(name string) (fault, error) {
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
-	return "", fmt.Errorf("unknown fault %q; use one of %v", name, all)
+	return "", fmt.Errorf("cannot inject the unknown test fault %q; use one of %v", name, all)
 }
 
 // plant gives a node the parts that break the guarantee.

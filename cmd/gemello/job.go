@@ -34,7 +34,7 @@ func addJobFlags(cmd *cobra.Command) *jobFlags {
 	fs.StringVar(&f.condition, "where", "*", "condition that selects the devices, such as \"tags.site = 'a'\"; use * for all devices, or FROM devices.modules WHERE … for modules")
 	fs.StringVar(&f.start, "start", "", "when to start the job, such as 2026-01-02T03:04:05Z (default: now)")
 	fs.DurationVar(&f.limit, "max-time", time.Hour, "how long the job may run after it starts")
-	fs.IntVar(&f.rate, "rate", 0, "maximum number of devices to start on per second (default: no limit)")
+	fs.IntVar(&f.rate, "rate", 0, "maximum number of devices per second on which the job starts its operation (default: no limit)")
 	fs.IntVar(&f.halt, "halt-above", 0, "stop the job if more than this percentage of the finished devices have failed (default: never stop)")
 	return f
 }

@@ -84,7 +84,7 @@ const maxColumns = 6
 func printFigures(out io.Writer, name string, h *api.FiguresHistory) error {
 	every, err := duration.Parse(h.Step)
 	if err != nil {
-		return fmt.Errorf("cannot decode the step of the metrics: %w", err)
+		return fmt.Errorf("cannot decode the interval between samples in the node's metrics response: %w", err)
 	}
 	list, more := h.Series, h.LeftOut
 	if len(list) > maxColumns {

@@ -48,7 +48,7 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 				return err
 			}
 			if err := wholefile.Write(*junit, text, 0o644); err != nil {
-				return config.Usagef("pipeline test: --junit: %v", err)
+				return config.Usagef("pipeline test: cannot write the file given with --junit: %v", err)
 			}
 		}
 		return t.end()
@@ -84,7 +84,7 @@ func (t *caseRun) run(ctx context.Context, args []string) error {
 				start := time.Now()
 				o := c.RunContext(ctx, t.options)
 				if err := ctx.Err(); err != nil {
-					return errors.Join(fmt.Errorf("pipeline test: interrupted in %s", c), out.Flush())
+					return errors.Join(fmt.Errorf("pipeline test: interrupted while running the test case %s", c), out.Flush())
 				}
 				if err := t.add(out, o, time.Since(start)); err != nil {
 					return err

@@ -56,7 +56,7 @@ func newPipelineCheckCmd(a *app) *cobra.Command {
 		case unread != nil:
 			return unread
 		case run < len(checked):
-			return fmt.Errorf("pipeline check: %d of %d valid", run, len(checked))
+			return fmt.Errorf("pipeline check: only %d of %d queries are valid", run, len(checked))
 		case *asJSON:
 			return nil
 		}

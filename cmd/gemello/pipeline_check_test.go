@@ -24,7 +24,7 @@ func TestPipelineCheckNamesWhatHinders(t *testing.T) {
 		t.Errorf("%d, %s%s", code, out, errOut)
 	}
 	code, out, errOut = shell{}.run(t, "pipeline", "check", good, bad)
-	if code != exitFailed || !strings.HasPrefix(out, bad+":3:") || !strings.Contains(errOut, "1 of 2 valid") {
+	if code != exitFailed || !strings.HasPrefix(out, bad+":3:") || !strings.Contains(errOut, "only 1 of 2 queries are valid") {
 		t.Errorf("%d, %s%s", code, out, errOut)
 	}
 	code, out, errOut = shell{}.run(t, "pipeline", "check", filepath.Join(dir, "none"), bad)

@@ -47,7 +47,7 @@ func newPipelineTryCmd(a *app) *cobra.Command {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
 			if err := c.Call(ctx, "POST", pipelinePath(spec.Name)+"/try", q, nil, &spec, &raw); err != nil {
-				return fmt.Errorf("cannot try the query: %w", err)
+				return fmt.Errorf("the dry run of the query failed: %w", err)
 			}
 			var t api.Trial
 			if err := json.Unmarshal(raw, &t); err != nil {

@@ -28,7 +28,7 @@ type positionFlags struct {
 // addPositionFlags declares them on a command.
 func (f *adminFlags) addPositionFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.positions.after, "after", "", "wait until the node has applied this log position (PARTITION:OFFSET[,…]), for example to read your own write")
+	fs.StringVar(&f.positions.after, "after", "", "before reading, wait until the node has processed the log up to this position (PARTITION:OFFSET[,…]), for example to read your own write")
 	fs.BoolVar(&f.positions.show, "position", false, `also print the log position of the result, for use with --after; it goes to standard error, or with --json into {"position":…,"result":…}`)
 	f.positions.at = &device.Positions{}
 }

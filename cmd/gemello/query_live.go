@@ -161,7 +161,7 @@ func (l *liveFollower) take(event, data string) error {
 	if event == "cut" {
 		end := &liveEnd{Message: "the node closed the live query"}
 		if err := json.Unmarshal([]byte(data), end); err != nil {
-			return fmt.Errorf("cannot decode why the node closed the live query: %w", err)
+			return fmt.Errorf("cannot decode the reason why the node closed the live query: %w", err)
 		}
 		return end
 	}

@@ -42,7 +42,7 @@ func newRefusalsCmd(a *app) *cobra.Command {
 			}
 			var list struct{ Refusals []api.RefusedSignIn }
 			if err := json.Unmarshal(raw, &list); err != nil {
-				return fmt.Errorf("cannot decode the list of refusals: %w", err)
+				return fmt.Errorf("cannot decode the list of rejected and disconnected devices: %w", err)
 			}
 			if len(list.Refusals) == 0 {
 				_, err := fmt.Fprintln(a.stdout, "this node has no rejected connections to show")

@@ -233,7 +233,7 @@ func newRouteTestCmd(a *app) *cobra.Command {
 		Long: "Show which routes would match a message, and why. The test uses the device's current twin and sends nothing. " +
 			"To test a new route before you apply it, specify --endpoint and --condition.\n\n" +
 			"Unless you use --system, the test message has the content type application/json and the encoding utf-8. " +
-			"Conditions on $body need both, so the command warns when a result depends on them.",
+			"Conditions on $body need that content type and encoding, so the command warns when a result depends on them.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -251,7 +251,7 @@ func newRouteTestCmd(a *app) *cobra.Command {
 		if *body == "-" {
 			_, b, err := a.readText("-", nil)
 			if err != nil {
-				return config.Usagef("route test: --body: %v", err)
+				return config.Usagef("route test: cannot read the message body for --body: %v", err)
 			}
 			if len(b) > devices.MaxMessage {
 				return config.Usagef("route test: the body on standard input is larger than the message size limit of %s", config.Size(devices.MaxMessage))

@@ -38,7 +38,7 @@ func newStatusCmd(a *app) *cobra.Command {
 				err = s.print(a.stdout, time.Now())
 			}
 			if cause := s.Unknown["topics"]; err == nil && cause != "" {
-				return fmt.Errorf("the status is incomplete: %s", cause)
+				return fmt.Errorf("could not get all parts of the node's status: %s", cause)
 			}
 			return err
 		})

@@ -16,7 +16,7 @@ func newTopicCmd(a *app) *cobra.Command {
 	return commandGroup("topic", "List the hub's topics", newTopicListCmd(a))
 }
 
-const offsetsNote = "OFFSETS is an upper limit for the number of records, because transaction markers also use offsets."
+const offsetsNote = "The OFFSETS column can be higher than the number of records, because transaction markers also use offsets."
 
 func newTopicListCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List topics with their sizes and what writes to them", Args: cobra.NoArgs}

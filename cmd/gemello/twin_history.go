@@ -29,8 +29,8 @@ func newTwinLogCmd(a *app) *cobra.Command {
 func newTwinDiffCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "diff ID", Short: "Show how a twin changed between two points in time", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
-	from := cmd.Flags().String("from", "", "the earlier time, such as 2026-01-02T03:04:05Z")
-	to := cmd.Flags().String("to", "", "the later time (default: now)")
+	from := cmd.Flags().String("from", "", "compare the twin as it was at this time, such as 2026-01-02T03:04:05Z")
+	to := cmd.Flags().String("to", "", "compare with the twin as it was at this later time (default: now)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *from == "" {
 			return config.Usagef("twin diff: --from is required; use a time such as 2026-01-02T03:04:05Z")

@@ -22,11 +22,11 @@ type clusterFlags struct {
 }
 
 func (f *clusterFlags) add(fs *pflag.FlagSet) {
-	fs.IntVar(&f.nodes, "nodes", 0, "test a cluster of this many nodes (default: a single node that is replaced by others)")
+	fs.IntVar(&f.nodes, "nodes", 0, "test a cluster of this many nodes (default: one node at a time, which the test replaces with new nodes)")
 	fs.StringSliceVar(&f.only, "only", nil, "with --nodes, inject only these failures: "+strings.Join(sim.ClusterIncidents(), ", ")+" (default: all)")
 	fs.StringVar(&f.with, "with", "", "with --nodes, test a rolling upgrade from this older gemello binary")
-	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes, how long each network partition lasts; device access is checked after the first 20s")
-	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes, the total number of messages per second; at %d or more, the test runs fewer queries", sim.LoadRate))
+	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes, the duration of each network partition. From 20 s into the partition, verify checks that devices can still connect")
+	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes, the total number of messages per second; at a rate of %d or more, the test runs fewer queries", sim.LoadRate))
 }
 
 // check refuses flags that don't go together.

@@ -84,11 +84,11 @@ func eachOfBatch(payload []byte, visit func(ingest.Message) error) error {
 	return codec.EachData(payload, func(data []byte) error {
 		i++
 		if err := m.Read(data); err != nil {
-			return fmt.Errorf("%w: message %d of the batch: %w", ingest.ErrInvalid, i, err)
+			return fmt.Errorf("%w: cannot decode message %d of the batch: %w", ingest.ErrInvalid, i, err)
 		}
 		one, err := telemetryMessage(&m)
 		if err != nil {
-			return fmt.Errorf("message %d of the batch: %w", i, err)
+			return fmt.Errorf("message %d of the batch is invalid: %w", i, err)
 		}
 		return visit(one)
 	})

@@ -30,8 +30,8 @@ func TestTelemetryBeyondTheLimitsIsRejected(t *testing.T) {
 		{"properties", 0, withProperty(ingest.MaxBag + 1), peer.TooLarge, "8193 bytes when encoded; at most 8192 are allowed"},
 		{"properties in a batch", codec.FormatBatch, batch(plain(nil), withProperty(200_000)), peer.TooLarge, "message 1 of the batch"},
 		{"messages of a batch", codec.FormatBatch, bytes.Repeat(batch(plain(nil)), 32_769), peer.TooLarge, "32769 messages; at most 32768 are allowed"},
-		{"values that take no bytes", 0, bytes.Repeat(nulls, 100), peer.ArgumentError, "for a message of 1300 bytes"},
-		{"such values in a batch", codec.FormatBatch, bytes.Repeat(batch(nulls), 100), peer.ArgumentError, "for a message of 13 bytes"},
+		{"values that take no bytes", 0, bytes.Repeat(nulls, 100), peer.ArgumentError, "too many for its size of 1300 bytes"},
+		{"such values in a batch", codec.FormatBatch, bytes.Repeat(batch(nulls), 100), peer.ArgumentError, "too many for its size of 13 bytes"},
 	} {
 		f.transfer(codec.Transfer{Handle: 2, MessageFormat: c.format}, uint32(i+1), c.payload)
 		e := await[*codec.Disposition](f).State.Error

@@ -38,10 +38,10 @@ func decodeBatch(b []byte) ([]ingest.Message, error) {
 	for i := range items {
 		m, size, err := items[i].message()
 		if err != nil {
-			return nil, fmt.Errorf("message %d of the batch: %w", i, err)
+			return nil, fmt.Errorf("message %d of the batch is invalid: %w", i, err)
 		}
 		if total += size; total > ingest.MaxMessage {
-			return nil, fmt.Errorf("%w: the batch has more than the %d bytes of bodies and properties allowed", ingest.ErrTooLarge, ingest.MaxMessage)
+			return nil, fmt.Errorf("%w: the message bodies and properties in the batch exceed the limit of %d bytes", ingest.ErrTooLarge, ingest.MaxMessage)
 		}
 		messages = append(messages, m)
 	}

@@ -19,14 +19,14 @@ type Definition struct {
 	Late         windows.Tick `json:"late" yaml:"late" usage:"how far the event time of a record may be behind its arrival time"`
 	OutOfOrder   windows.Tick `json:"outOfOrder" yaml:"out_of_order" usage:"how far the event time of a record may be behind the newest event time"`
 	Early        windows.Tick `json:"early" yaml:"early" usage:"how far the event time of a record may be ahead of its arrival time"`
-	OnLate       string       `json:"onLate,omitempty" yaml:"on_late" usage:"what to do with a late record: adjust, drop, side_output or accept"`
+	OnLate       string       `json:"onLate,omitempty" yaml:"on_late" usage:"what to do with a record whose event time is further behind than --late allows: adjust, drop, side_output or accept"`
 	OnOutOfOrder string       `json:"onOutOfOrder,omitempty" yaml:"on_out_of_order" usage:"what to do with an out-of-order record: adjust, drop, side_output or accept"`
-	OnEarly      string       `json:"onEarly,omitempty" yaml:"on_early" usage:"what to do with an early record: side_output, drop or clamp"`
+	OnEarly      string       `json:"onEarly,omitempty" yaml:"on_early" usage:"what to do with a record whose event time is further ahead than --early allows: side_output, drop or clamp"`
 	Key          string       `json:"key,omitempty" yaml:"key" usage:"field that the source topic is partitioned by, or none if the record keys match no field"`
-	Arrival      string       `json:"arrival,omitempty" yaml:"arrival" usage:"arrival time of a record: record (its timestamp in the log) or read (when the hub first read it)"`
+	Arrival      string       `json:"arrival,omitempty" yaml:"arrival" usage:"which time counts as a record's arrival time: record (its timestamp in the log) or read (when the hub first read it)"`
 	// Inputs and Outputs say what names of the query stand for.
-	Inputs  Names `json:"inputs,omitempty" yaml:"inputs" usage:"map the names after FROM to topics or to devices, such as iot-in=devices"`
-	Outputs Names `json:"outputs,omitempty" yaml:"outputs" usage:"map the names after INTO to topics, such as AlarmQueue=alarms"`
+	Inputs  Names `json:"inputs,omitempty" yaml:"inputs" usage:"map the input names in the query's FROM clauses to topics or to devices (the device messages), such as iot-in=devices"`
+	Outputs Names `json:"outputs,omitempty" yaml:"outputs" usage:"map the output names in the query's INTO clauses to topics, such as AlarmQueue=alarms"`
 	// Grace is how long closed windows still take late records. The configuration says
 	// it in the query.
 	Grace windows.Tick `json:"grace,omitempty"`

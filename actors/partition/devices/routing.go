@@ -184,7 +184,7 @@ func (r *Routing) Validate(l RoutingLimits, ownTopics string) error {
 			return bad("%s: the condition has %d bytes; at most %d are allowed", what, len(x.Condition), maxCondition)
 		}
 		if _, err := query.ParseRoute(x.Condition); err != nil {
-			return fmt.Errorf("%w: %s: condition: %w", ErrRouting, what, err)
+			return fmt.Errorf("%w: %s: invalid condition: %w", ErrRouting, what, err)
 		}
 		if err := endpoints(what, x.Endpoints); err != nil {
 			return err
@@ -366,7 +366,7 @@ func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
 		}
 		condition, err := query.ParseRoute(r.Condition)
 		if err != nil {
-			return nil, fmt.Errorf("%w: route %q: %w", ErrRouting, r.Name, err)
+			return nil, fmt.Errorf("%w: cannot parse the condition of route %q: %w", ErrRouting, r.Name, err)
 		}
 		x := compiledRoute{name: r.Name, condition: condition, former: namesFormer(r.Condition)}
 		for _, e := range r.Endpoints {

@@ -77,7 +77,7 @@ func steps(q *sql.Query) (n int) {
 }
 
 func tooManySteps(d *Definition) error {
-	return fmt.Errorf("pipeline %q: more than %d steps with a window or APPLY are stacked on the first step with a window; split the script into several pipelines: %w", d.Name, len(linkKinds), ErrDefinition)
+	return fmt.Errorf("pipeline %q: the query has more than %d steps with a window or APPLY after its first step with a window; split the script into several pipelines: %w", d.Name, len(linkKinds), ErrDefinition)
 }
 
 // chain adds the links of a pipeline for the queries after its first.

@@ -24,7 +24,7 @@ func TestCompileRefusesMoreStepsThanACoreRuns(t *testing.T) {
 		if _, err := Compile(script(len(linkKinds)+1), single); err != nil {
 			t.Errorf("%d steps: %v", len(linkKinds)+1, err)
 		}
-		if _, err := Compile(script(len(linkKinds)+2), single); !errors.Is(err, ErrDefinition) || !strings.Contains(err.Error(), "are stacked on the first step") {
+		if _, err := Compile(script(len(linkKinds)+2), single); !errors.Is(err, ErrDefinition) || !strings.Contains(err.Error(), "after its first step with a window") {
 			t.Errorf("%d steps: %v", len(linkKinds)+2, err)
 		}
 	}

@@ -67,7 +67,7 @@ func (c *Core) look(position int64) {
 func (c *Core) judgeBy(e partition.Entry) error {
 	idle, n := binary.Varint(e.Payload)
 	if n <= 0 || n != len(e.Payload) {
-		return fmt.Errorf("%w: cannot decode the clock reading in the journal at offset %d", partition.ErrCorrupt, e.Position)
+		return fmt.Errorf("%w: cannot decode the saved wall-clock time in the recovery journal at offset %d", partition.ErrCorrupt, e.Position)
 	}
 	c.inForce(windows.Guard{Wall: e.Time, Idle: windows.Tick(idle)}, e.Position)
 	return nil

@@ -141,7 +141,7 @@ func (c *Core) TickApart(idle, wall windows.Tick, peers Peers) error {
 func (c *Core) idleOf(e partition.Entry) error {
 	const tagBytes = len(pipeline{}.tag)
 	if len(e.Payload)%tagBytes != 0 {
-		return fmt.Errorf("%w: cannot decode the idle advance in the journal at offset %d", partition.ErrCorrupt, e.Position)
+		return fmt.Errorf("%w: cannot decode the recovery journal entry at offset %d, which advances the watermarks of idle pipelines", partition.ErrCorrupt, e.Position)
 	}
 	named := map[[tagBytes]byte]bool{}
 	for tag := range slices.Chunk(e.Payload, tagBytes) {

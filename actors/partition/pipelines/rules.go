@@ -79,7 +79,7 @@ func (c *Core) Adopt(rules partition.Rules) (bool, error) {
 func (c *Core) passBarrier(e partition.Entry) error {
 	v, n := binary.Uvarint(e.Payload)
 	if n <= 0 || n != len(e.Payload) || v != uint64(partition.Rules(v)) {
-		return fmt.Errorf("%w: cannot decode the barrier in the journal at offset %d", partition.ErrCorrupt, e.Position)
+		return fmt.Errorf("%w: cannot decode the recovery journal entry at offset %d, which switches the pipelines to new processing rules", partition.ErrCorrupt, e.Position)
 	}
 	rules := partition.Rules(v)
 	if err := known(rules); err != nil || rules <= c.rules {

@@ -80,7 +80,7 @@ func (s *shuffled) append(dst []byte) []byte {
 const maxUpstreams = 1 << 16
 
 func (s *shuffled) decode(b []byte) error {
-	bad := fmt.Errorf("%w: cannot decode a record of the shuffle topic", partition.ErrCorrupt)
+	bad := fmt.Errorf("%w: cannot decode a record of the shuffle topic, which carries partial results between partitions", partition.ErrCorrupt)
 	if len(b) < 10 || b[0] != shuffleVersion1 && b[0] != shuffleVersion2 || b[1] != shufflePartial && b[1] != shuffleWatermark {
 		return bad
 	}

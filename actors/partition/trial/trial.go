@@ -195,7 +195,7 @@ func (r *run) apply(s *source) error {
 		Offset: core.Position(), Arrival: rec.Arrival, ByLog: true, Key: rec.Key, Value: rec.Payload, Headers: rec.Headers,
 	}
 	if err := core.Apply(&r.record); err != nil {
-		return fmt.Errorf("record %d of %s: %w", s.next, s.name, err)
+		return fmt.Errorf("cannot process record %d of the input %s: %w", s.next, s.name, err)
 	}
 	if err := r.collect(core); err != nil {
 		return err
@@ -228,7 +228,7 @@ func (r *run) finish() error {
 			return err
 		}
 	}
-	return fmt.Errorf("windows are still open at %s: %w", clock, ErrOptions)
+	return fmt.Errorf("the dry run cannot finish because windows are still open at the simulated time %s: %w", clock, ErrOptions)
 }
 
 // tick moves the clock of all cores, and returns how many windows are open then.

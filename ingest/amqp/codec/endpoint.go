@@ -20,7 +20,7 @@ func (f *Fields) enter() (descriptor uint64, fields Fields, ok bool) {
 		return 0, Fields{}, false
 	}
 	if code != codeDescribed {
-		f.r.fail("expected a described list, found type 0x%02x", code)
+		f.r.fail("expected an AMQP described list (a list with a type descriptor), found type 0x%02x", code)
 		return 0, Fields{}, false
 	}
 	switch d := f.r.Value().(type) {

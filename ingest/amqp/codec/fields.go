@@ -45,7 +45,7 @@ func (r *Reader) descriptor() uint64 {
 		return uint64(b[2])
 	}
 	if r.byte() != codeDescribed {
-		r.fail("expected a described value")
+		r.fail("expected an AMQP described value (a value with a type descriptor)")
 		return 0
 	}
 	switch d := r.Value().(type) {

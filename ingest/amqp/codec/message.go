@@ -73,7 +73,7 @@ func (m *Message) read(b []byte, visit func([]byte) error) error {
 		r.read = 0 // the bound is for a section: a batch has one for each of its messages
 		m.section(&r, r.descriptor())
 		if values += r.read; values > len(b)+spareValues {
-			r.fail("too many values (%d) for a message of %d bytes", values, len(b))
+			r.fail("the AMQP message declares %d values, which is too many for its size of %d bytes", values, len(b))
 		}
 		if visit != nil && len(m.Data) > 0 && r.err == nil {
 			r.err, m.Data = visit(m.Data[0]), m.Data[:0]

@@ -57,7 +57,7 @@ func (s *session) attach(a *codec.Attach) error {
 		return Errorf(Framing, "link handle %d exceeds the maximum of %d", a.Handle, maxHandle)
 	case c.links >= most:
 		c.unlock()
-		return Errorf(LimitExceeded, "the limit of %d links is reached", most)
+		return Errorf(LimitExceeded, "this AMQP connection has reached its limit of %d links", most)
 	}
 	l := &Link{Attach: a, s: s}
 	if s.links == nil {
