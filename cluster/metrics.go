@@ -26,15 +26,15 @@ func newMetrics(r prometheus.Registerer, members func() int) (*metrics, error) {
 		actors: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "gemello_cluster_device_actors", Help: "Device actors running on this node. A device actor is the in-memory handler of one active device."}),
 		started: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_device_actors_activated_total", Help: "Device actors that were started."}),
+			Name: "gemello_cluster_device_actors_activated_total", Help: "Device actors (the in-memory handlers of devices) that this node started."}),
 		passivated: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_device_actors_passivated_total", Help: "Device actors that were stopped because they were idle."}),
+			Name: "gemello_cluster_device_actors_passivated_total", Help: "Device actors (the in-memory handlers of devices) that were stopped because they were idle."}),
 		failed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_device_actors_failed_total", Help: "Device actors that were stopped because they panicked or could not start."}),
+			Name: "gemello_cluster_device_actors_failed_total", Help: "Device actors (the in-memory handlers of devices) that were stopped because they panicked or could not start."}),
 		dropped: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "gemello_cluster_messages_dropped_total", Help: "Internal messages that were accepted but never reached a device actor, because the actor failed to start or the node stopped."}),
+			Name: "gemello_cluster_messages_dropped_total", Help: "Internal messages that were accepted but never reached a device actor (the in-memory handler of a device), because the actor failed to start or the node stopped."}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_cluster_messages_refused_total", Help: "Internal messages to device actors that were rejected as busy, by the limit that was reached: mailbox, held or activations."}, []string{"reason"}),
+			Name: "gemello_cluster_messages_refused_total", Help: "Internal messages to device actors (the in-memory handlers of devices) that were rejected, by reason: mailbox (the actor's queue was full), held (too many messages were waiting for the actor to start) or activations (the node had its maximum number of actors)."}, []string{"reason"}),
 	}
 	for _, reason := range []string{refusedMailbox, refusedHeld, refusedActivations} {
 		m.refused.WithLabelValues(reason)

@@ -29,7 +29,7 @@ func newCoreMetrics(r prometheus.Registerer) *coreMetrics {
 		commitSeconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "core_commit_seconds", Help: "Time that a partition takes to commit its output and checkpoint in one transaction.", Buckets: prometheus.ExponentialBuckets(0.002, 2, 14)}, kind),
 		replayed:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_replayed_records_total", Help: "Committed records that partitions replayed at startup to rebuild their state. A replay produces no output."}, kind),
 		terms:         prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_terms_total", Help: "Times that this node started or restarted as the owner of a partition. Each start blocks commits by the previous owner."}, kind),
-		fences:        prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_fences_total", Help: "Times that this node lost the right to commit to a partition because another owner took over."}, kind),
+		fences:        prometheus.NewCounterVec(prometheus.CounterOpts{Name: "core_fences_total", Help: "Times that this node could no longer commit the results of a partition because a new owner took over the partition."}, kind),
 		stateBytes:    prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "core_store_bytes", Help: "Size of the local state store of a partition after its last flush."}, []string{"core", "partition"}),
 		retention:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "core_input_retention_broken", Help: "1 if the log has deleted records that are needed to rebuild the state of a partition after a disk loss, otherwise 0. Only the node that owns the partition reports it."}, []string{"core", "partition"}),
 	}
