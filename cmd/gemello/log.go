@@ -24,7 +24,7 @@ import (
 func newLogCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "log --data DIR [--listen ADDR] [--auth FILE]",
-		Short: "Run or inspect the built-in Kafka-compatible log",
+		Short: "Run or inspect the embedded Kafka-compatible log",
 		Long: "Run the embedded Kafka-compatible log as a separate process, so that several nodes can share it. Start each " +
 			"node with --kafka ADDR to connect it to the log.\n\n" +
 			"On a loopback address, any local user can connect without a password. Any other address requires --auth with " +
@@ -38,7 +38,7 @@ func newLogCmd(a *app) *cobra.Command {
 	fs := cmd.Flags()
 	fs.StringVar(&f.data, "data", "", "directory where the log is stored; only one process can use it at a time")
 	fs.StringVar(&f.listen, "listen", "127.0.0.1:9092", "address to listen on, or several addresses separated by commas")
-	fs.StringVar(&f.advertise, "advertise", "", "host:port to advertise to clients, one per listen address (default: the listen address)")
+	fs.StringVar(&f.advertise, "advertise", "", "address (host:port) to advertise to clients, one per listen address (default: the listen address)")
 	fs.StringVar(&f.auth, "auth", "", "users file; clients must then authenticate with SASL/SCRAM")
 	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with the TLS certificate (default: no TLS)")
 	fs.StringVar(&f.key, "tls-key", "", "PEM file with the private key of the TLS certificate")

@@ -43,10 +43,10 @@ func newSimulateCmd(a *app) *cobra.Command {
 	fs.StringVar(&o.Prefix, "prefix", "sim", "prefix of the device IDs")
 	secrets := a.secretFlags("simulate")
 	secrets.add(fs, &hub, "hub", "connection string of a shared access policy, or of a single device with --devices 1")
-	fs.StringVar(&o.MQTT, "mqtt", "", "host:port for MQTT over TLS (default: the hub's host name and port 8883)")
+	fs.StringVar(&o.MQTT, "mqtt", "", "address (host:port) for MQTT over TLS (default: the hub's host name and port 8883)")
 	fs.StringVar(&o.Protocol, "protocol", devices.MQTT, "protocol that the devices use: mqtt or amqp")
-	fs.StringVar(&o.AMQP, "amqp", "", "host:port for AMQP over TLS (default: the hub's host name and port 5671)")
-	fs.StringVar(&o.HTTPS, "https", "", "host:port of the service REST API (default: the hub's host name and port 443)")
+	fs.StringVar(&o.AMQP, "amqp", "", "address (host:port) for AMQP over TLS (default: the hub's host name and port 5671)")
+	fs.StringVar(&o.HTTPS, "https", "", "address (host:port) of the service REST API (default: the hub's host name and port 443)")
 	fs.DurationVar(&duration, "duration", 0, "stop after this long (default: run until interrupted)")
 	fs.DurationVar(&o.ReportEvery, "report", 5*time.Second, "how often to print statistics")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
