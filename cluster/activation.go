@@ -140,7 +140,7 @@ func (c *Cluster) activate(a *activation) {
 func (c *Cluster) spawn(a *activation) (pid *actor.PID, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("creating the device actor panicked: %v", r)
+			err = fmt.Errorf("cannot create the actor that handles the device, because its constructor panicked: %v", r)
 		}
 	}()
 	props := c.opts.DeviceProps(a.id).Clone(

@@ -42,7 +42,7 @@ type Cluster struct {
 func Start(o Options) (c *Cluster, err error) {
 	o, err = o.withDefaults()
 	if err != nil {
-		return nil, fmt.Errorf("cluster: %w", err)
+		return nil, fmt.Errorf("invalid cluster options: %w", err)
 	}
 	m, err := newMetrics(o.Registerer, o.Members)
 	if err != nil {
@@ -157,7 +157,7 @@ func (c *Cluster) Request(ctx context.Context, deviceID string, msg any) (any, e
 		err = fmt.Errorf("%w: %w", ErrFailed, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cluster: device %q: %w", deviceID, err)
+		return nil, fmt.Errorf("the request to device %q failed: %w", deviceID, err)
 	}
 	return answer, nil
 }
@@ -185,7 +185,7 @@ func (c *Cluster) Send(deviceID string, msg any) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("cluster: device %q: %w", deviceID, err)
+		return fmt.Errorf("cannot deliver a message to the actor of device %q: %w", deviceID, err)
 	}
 	return nil
 }
@@ -205,7 +205,7 @@ func (c *Cluster) Notify(deviceID string, msg any) error {
 
 func (c *Cluster) check(deviceID string) error {
 	if c.opts.Partitions(deviceID) < 0 {
-		return fmt.Errorf("cluster: device %q: %w", deviceID, ErrNoPartition)
+		return fmt.Errorf("cannot route a message to device %q: %w", deviceID, ErrNoPartition)
 	}
 	return nil
 }

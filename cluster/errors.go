@@ -10,7 +10,7 @@ var (
 	// which may not import this one can recognise it.
 	ErrBusy error = busy{}
 	// ErrStopped: the cluster is stopping or has stopped.
-	ErrStopped = errors.New("cluster is stopped")
+	ErrStopped = errors.New("the cluster is stopped")
 	// ErrFailed: the device actor ended before it answered, most often because it
 	// panicked. Whether the message took effect is not known.
 	ErrFailed = errors.New("the device actor stopped before it responded")

@@ -63,7 +63,7 @@ func (o Options) withDefaults() (Options, error) {
 		missing = append(missing, errors.New("the option DeviceProps is required; set it to the function that creates device actors"))
 	}
 	if o.IdleTimeout < 0 || o.RequestTimeout < 0 || o.MaxActivations < 0 || o.MaxHeld < 0 {
-		missing = append(missing, errors.New("limits and timeouts must not be negative; use 0 for the default"))
+		missing = append(missing, errors.New("the options IdleTimeout, RequestTimeout, MaxActivations and MaxHeld must not be negative; use 0 for the default"))
 	}
 	o.IdleTimeout = cmp.Or(o.IdleTimeout, 5*time.Minute)
 	o.RequestTimeout = cmp.Or(o.RequestTimeout, 30*time.Second)

@@ -152,7 +152,7 @@ func (q *CommandQueue) Settle(session, lock string, o Outcome) ([]EndedCommand, 
 		return c.release()
 	})
 	if !found {
-		return nil, fmt.Errorf("%w: %.64q", ErrLockLost, lock)
+		return nil, fmt.Errorf("%w: the lock token is %.64q", ErrLockLost, lock)
 	}
 	return ended, nil
 }

@@ -20,12 +20,12 @@ const (
 
 // Errors of configurations.
 var (
-	ErrConfigurationExists   = errors.New("configuration already exists")                   // 409, ConfigurationAlreadyExists
-	ErrConfigurationNotFound = errors.New("configuration not found")                        // 404, ConfigurationNotFound
-	ErrConfigurationQuota    = errors.New("too many configurations")                        // 403, ConfigurationCountLimitExceeded
-	ErrConfigurationContent  = fmt.Errorf("%w: invalid configuration content", ErrArgument) // 400, InvalidConfigurationContent
-	ErrTargetCondition       = fmt.Errorf("%w: invalid target condition", ErrArgument)      // 400, InvalidConfigurationTargetCondition
-	ErrMetricQuery           = fmt.Errorf("%w: invalid custom metric query", ErrArgument)   // 400, InvalidConfigurationCustomMetricsQuery
+	ErrConfigurationExists   = errors.New("configuration already exists")                                                                        // 409, ConfigurationAlreadyExists
+	ErrConfigurationNotFound = errors.New("configuration not found")                                                                             // 404, ConfigurationNotFound
+	ErrConfigurationQuota    = errors.New("too many configurations")                                                                             // 403, ConfigurationCountLimitExceeded
+	ErrConfigurationContent  = fmt.Errorf("%w: invalid configuration content (the twin properties or modules to apply to devices)", ErrArgument) // 400, InvalidConfigurationContent
+	ErrTargetCondition       = fmt.Errorf("%w: invalid target condition in the device configuration", ErrArgument)                               // 400, InvalidConfigurationTargetCondition
+	ErrMetricQuery           = fmt.Errorf("%w: invalid custom metric query in the device configuration", ErrArgument)                            // 400, InvalidConfigurationCustomMetricsQuery
 )
 
 // Configuration is desired properties for all devices, or modules, that a
@@ -79,7 +79,7 @@ func ParseConfiguration(id string, body []byte) (Configuration, error) {
 		if errors.As(err, &kind) {
 			return Configuration{}, fmt.Errorf("%w: the field %q cannot be a JSON %s", ErrArgument, kind.Field, kind.Value)
 		}
-		return Configuration{}, fmt.Errorf("%w: %w", ErrFormat, err)
+		return Configuration{}, fmt.Errorf("%w: cannot parse the device configuration: %w", ErrFormat, err)
 	}
 	c := Configuration{ID: id, Condition: in.Condition, Priority: int(in.Priority), Schema: in.Schema, Queries: in.Metrics.Queries}
 	switch {
@@ -146,7 +146,7 @@ func DesiredOf(members map[string]json.RawMessage) (map[string]any, error) {
 		}
 		value, err := decodeAny(members[key])
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", ErrConfigurationContent, clipText(key), err)
+			return nil, fmt.Errorf("%w: cannot parse the value of the key %s: %w", ErrConfigurationContent, clipText(key), err)
 		}
 		if rest != "" {
 			names := strings.Split(rest[1:], ".")
@@ -162,10 +162,10 @@ func DesiredOf(members map[string]json.RawMessage) (map[string]any, error) {
 	}
 	text, err := json.Marshal(all)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrConfigurationContent, err)
+		return nil, fmt.Errorf("%w: cannot encode the desired properties as JSON: %w", ErrConfigurationContent, err)
 	}
 	if _, err := parsePatch(text); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrConfigurationContent, err)
+		return nil, fmt.Errorf("%w: the desired properties are not a valid twin patch: %w", ErrConfigurationContent, err)
 	}
 	return all, nil
 }
@@ -201,11 +201,11 @@ func (c *Configuration) Deployment() (map[string]ModuleContent, error) {
 	all := map[string]ModuleContent{}
 	for _, id := range sortedKeys(in.Modules) {
 		if err := (Ref{Device: "d", Module: id}).Valid(); err != nil {
-			return nil, fmt.Errorf("%w: modulesContent: %w", ErrConfigurationContent, err)
+			return nil, fmt.Errorf("%w: cannot use the value of modulesContent: %w", ErrConfigurationContent, err)
 		}
 		desired, err := DesiredOf(in.Modules[id])
 		if err != nil {
-			return nil, fmt.Errorf("module %s: %w", clipText(id), err)
+			return nil, fmt.Errorf("invalid desired properties for module %s: %w", clipText(id), err)
 		}
 		_, whole := in.Modules[id][desiredPath]
 		all[id] = ModuleContent{Whole: whole, Desired: desired}

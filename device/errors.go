@@ -20,7 +20,7 @@ var (
 	ErrBusy                 = errors.New("too many requests")                                                   // 429001; slow down and try again
 	ErrUnavailable          = errors.New("temporarily unavailable")                                             // 503001; try again
 	ErrNoObject             = errors.New("not found")                                                           // 404, admin only: pipeline, topic, policy, index
-	ErrNoHistory            = errors.New("history is no longer available")                                      // 410, admin only
+	ErrNoHistory            = errors.New("the requested history is no longer available")                        // 410, admin only
 	ErrCorrupt              = errors.New("corrupt record")                                                      // stored bytes that this code can't read
 )
 

@@ -108,7 +108,7 @@ func ParseJob(id string, body []byte) (Job, error) {
 		if errors.As(err, &kind) {
 			return Job{}, fmt.Errorf("%w: the field %q cannot be a JSON %s", ErrArgument, kind.Field, kind.Value)
 		}
-		return Job{}, fmt.Errorf("%w: %w", ErrFormat, err)
+		return Job{}, fmt.Errorf("%w: cannot parse the job: %w", ErrFormat, err)
 	}
 	if err := ValidID(id); err != nil {
 		return Job{}, fmt.Errorf("invalid job ID: %w", err)
@@ -123,7 +123,7 @@ func ParseJob(id string, body []byte) (Job, error) {
 	if in.Start != nil && *in.Start != "" {
 		at, err := ParseTime(*in.Start)
 		if err != nil {
-			return Job{}, fmt.Errorf("startTime: %w", err)
+			return Job{}, fmt.Errorf("invalid startTime: %w", err)
 		}
 		j.Start = at
 	}
@@ -172,10 +172,10 @@ func (j *Job) TwinChange() (body []byte, ifMatch string, err error) {
 		ETag *string `json:"etag"`
 	}
 	if err := json.Unmarshal(j.Twin, &in); err != nil {
-		return nil, "", fmt.Errorf("%w: updateTwin: %w", ErrArgument, err)
+		return nil, "", fmt.Errorf("%w: cannot parse the job's updateTwin: %w", ErrArgument, err)
 	}
 	if _, err := parseServicePatch(j.Twin); err != nil {
-		return nil, "", fmt.Errorf("updateTwin: %w", err)
+		return nil, "", fmt.Errorf("the job has an invalid twin patch in updateTwin: %w", err)
 	}
 	if in.ETag != nil {
 		ifMatch = *in.ETag
@@ -187,7 +187,7 @@ func (j *Job) TwinChange() (body []byte, ifMatch string, err error) {
 func (j *Job) MethodCall() (MethodCall, error) {
 	var in jobMethod
 	if err := json.Unmarshal(j.Method, &in); err != nil {
-		return MethodCall{}, fmt.Errorf("%w: cloudToDeviceMethod: %w", ErrArgument, err)
+		return MethodCall{}, fmt.Errorf("%w: cannot parse the job's cloudToDeviceMethod: %w", ErrArgument, err)
 	}
 	response := int(DefaultMethodResponse / time.Second)
 	if in.Response != 0 {

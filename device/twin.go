@@ -147,7 +147,7 @@ func (t *Twin) ReplaceDesired(doc []byte, at time.Time) (DesiredChange, error) {
 // on error, neither. Errors are those of ApplyReported and ErrPrecondition.
 func (t *Twin) Apply(c *TwinChange, at time.Time) (DesiredChange, error) {
 	if err := t.Match(c.IfMatch); err != nil {
-		return DesiredChange{}, fmt.Errorf("device %s: %w", c.DeviceID, err)
+		return DesiredChange{}, fmt.Errorf("cannot update the twin of device %s: %w", c.DeviceID, err)
 	}
 	p, err := parseServicePatch(c.Body)
 	if err != nil {

@@ -64,4 +64,4 @@ func (w *run) stream(ctx context.Context, blob string, lines func(line func([]by
 }
 
 // errReader ends the making of lines that nobody reads any more.
-var errReader = errors.New("writing the export blob has stopped")
+var errReader = errors.New("cannot continue the device export, because the upload of the export file has stopped")

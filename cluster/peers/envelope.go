@@ -79,7 +79,7 @@ func readEnvelope(b []byte) (envelope, error) {
 	}
 	e.kind = kind(r.byte())
 	if e.kind >= kinds {
-		return e, fmt.Errorf("cluster message of unknown kind %d", e.kind)
+		return e, fmt.Errorf("received a cluster message of unknown kind %d", e.kind)
 	}
 	e.more = r.byte()&flagMore != 0
 	e.to, e.from = r.string(maxProcess), r.string(maxProcess)
@@ -90,7 +90,7 @@ func readEnvelope(b []byte) (envelope, error) {
 		e.id = r.uvarint(math.MaxUint64)
 		partition := r.varint()
 		if partition < math.MinInt32 || partition > math.MaxInt32 {
-			return e, fmt.Errorf("cluster message with the invalid partition number %d", partition)
+			return e, fmt.Errorf("received a cluster message with the invalid partition number %d", partition)
 		}
 		e.Partition, e.Claim = int32(partition), r.varint()
 		e.Body = r.rest
@@ -99,7 +99,7 @@ func readEnvelope(b []byte) (envelope, error) {
 		return e, fmt.Errorf("cannot decode a cluster message: %w", r.err)
 	}
 	if e.from == "" || e.to == "" || e.epoch == 0 || e.seq == 0 {
-		return e, errors.New("cluster message without a sender, recipient or sequence number")
+		return e, errors.New("received a cluster message without a sender, recipient or sequence number")
 	}
 	return e, nil
 }

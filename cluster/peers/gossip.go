@@ -83,7 +83,7 @@ func (g *gossip) update(f func(*Member)) error {
 	allowed := g.self
 	allowed.Weight, allowed.Leaving, allowed.Full, allowed.NoLog = m.Weight, m.Leaving, m.Full, m.NoLog
 	if m != allowed {
-		return errors.New("only Weight, Leaving, Full and NoLog can be changed while a cluster member is running")
+		return errors.New("only the fields Weight, Leaving, Full and NoLog of a cluster member can be changed while the member is running")
 	}
 	if err := m.check(); err != nil {
 		return err

@@ -106,13 +106,13 @@ func (s *inStream) RecvMsg(m any) error {
 func (s *inStream) check(b *remote.MessageBatch) error {
 	for _, name := range b.TypeNames {
 		if name != bytesValue {
-			return fmt.Errorf("cluster message of type %q; only %s is accepted", name, bytesValue)
+			return fmt.Errorf("received a cluster message of type %q; only %s is accepted", name, bytesValue)
 		}
 	}
 	size := 0
 	for _, e := range b.Envelopes {
 		if e.TypeId < 0 || int(e.TypeId) >= len(b.TypeNames) || e.SerializerId != 0 || e.Sender != 0 || e.MessageHeader != nil {
-			return errors.New("cluster message with an invalid type, or with unexpected sender, header or serializer fields")
+			return errors.New("received a cluster message with an invalid type, or with unexpected sender, header or serializer fields")
 		}
 		e.Target, e.TargetRequestId, e.SenderRequestId = 0, 0, 0
 		size += len(e.MessageData)

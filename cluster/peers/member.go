@@ -42,7 +42,7 @@ func (m Member) check() error {
 	case len(m.Process) > maxProcess || len(m.Node) > maxNode || len(m.Zone) > maxZone:
 		return fmt.Errorf("the process, node and zone names can have at most %d, %d and %d bytes; shorten them", maxProcess, maxNode, maxZone)
 	case m.Weight < 0 || m.Weight > maxNumber || m.Formats < 0 || m.Formats > maxNumber:
-		return fmt.Errorf("the cluster member's weight (%d) and formats (%d) must be from 0 to %d", m.Weight, m.Formats, maxNumber)
+		return fmt.Errorf("the cluster member's weight (%d) and data format version (%d) must each be from 0 to %d", m.Weight, m.Formats, maxNumber)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ type linkBroke string
 func Start(o Options) (*Peers, error) {
 	o, err := o.withDefaults()
 	if err != nil {
-		return nil, fmt.Errorf("cluster: %w", err)
+		return nil, fmt.Errorf("invalid cluster options: %w", err)
 	}
 	m, err := newMetrics(o.Registerer)
 	if err != nil {
@@ -60,7 +60,7 @@ func Start(o Options) (*Peers, error) {
 	if err := p.start(); err != nil {
 		p.cancel()
 		m.unregister(o.Registerer)
-		return nil, fmt.Errorf("cluster: %w", err)
+		return nil, fmt.Errorf("cannot start this node's cluster networking: %w", err)
 	}
 	return p, nil
 }
@@ -138,7 +138,7 @@ func (p *Peers) Subscribe(f func(View)) (cancel func()) { return p.views.subscri
 // Update changes Weight, Leaving, Full and NoLog of this process and tells the others.
 func (p *Peers) Update(f func(*Member)) error {
 	if err := p.gossip.update(f); err != nil {
-		return fmt.Errorf("cluster: %w", err)
+		return fmt.Errorf("cannot update this node's cluster membership data: %w", err)
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func (p *Peers) Request(ctx context.Context, process string, m Message) ([]byte,
 	select {
 	case r := <-c.done:
 		if r.err != nil {
-			return nil, fmt.Errorf("node %s: %w", process, r.err)
+			return nil, fmt.Errorf("the request to node %s failed: %w", process, r.err)
 		}
 		return r.body, nil
 	case <-ctx.Done():
@@ -195,7 +195,7 @@ func (p *Peers) with(process string, m Message, f func(*session) error) (s *sess
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("node %s: %w", process, err)
+		return nil, fmt.Errorf("cannot send a request to node %s: %w", process, err)
 	}
 	return s, nil
 }
@@ -347,7 +347,7 @@ func (p *Peers) Stop(ctx context.Context) (err error) {
 		p.leaving.Store(true)
 		p.gossip.leave(ctx)
 		if err = p.end(ctx); err != nil {
-			err = fmt.Errorf("cluster: %w", err)
+			err = fmt.Errorf("cannot close the connections to the other cluster nodes: %w", err)
 		}
 	})
 	return err

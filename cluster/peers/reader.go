@@ -12,7 +12,7 @@ type reader struct {
 	err  error
 }
 
-var errTruncated = errors.New("unexpected end of data")
+var errTruncated = errors.New("unexpected end of data in a message from another node")
 
 func (r *reader) take(n uint64) []byte {
 	if r.err == nil && n > uint64(len(r.rest)) {
@@ -43,7 +43,7 @@ func (r *reader) uvarint(most uint64) uint64 {
 		r.err = errTruncated
 		return 0
 	case v > most:
-		r.err = fmt.Errorf("the number %d exceeds the maximum of %d", v, most)
+		r.err = fmt.Errorf("the number %d in a message from another node exceeds the maximum of %d", v, most)
 		return 0
 	}
 	r.rest = r.rest[n:]

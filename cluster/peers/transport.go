@@ -87,7 +87,7 @@ func advertised(o *Options, bound *net.TCPAddr) (*net.TCPAddr, error) {
 	if o.Advertise != "" {
 		a, err := net.ResolveTCPAddr("tcp", o.Advertise)
 		if err != nil {
-			return nil, fmt.Errorf("advertised address %s: %w; specify an address that other nodes can reach", o.Advertise, err)
+			return nil, fmt.Errorf("cannot use the advertised address %s: %w; specify an address that other nodes can reach", o.Advertise, err)
 		}
 		return a, nil
 	}

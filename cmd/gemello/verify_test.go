@@ -22,7 +22,7 @@ func TestVerifyPassesAHubAndFindsAPlantedFault(t *testing.T) {
 		{"acknowledges before the log does", []string{"--rounds", "6", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 6 rounds", "was acknowledged but is not in the log"}},
 		{"passes a slice before its partials are sent", []string{"--rounds", "1", "--seed", "7", "--break", "shuffle"}, exitFailed, []string{"FAILED: 1 rounds", "sites: the window that ends at"}},
 		{"twins", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7"}, exitDone, []string{"PASSED: 40 twins, 1200 patches", "0 lost, 0 doubled, 0 wrong"}},
-		{"answers patches before the log has them", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 40 twins", "an accepted patch was lost"}},
+		{"answers patches before the log has them", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "ack"}, exitFailed, []string{"FAILED: 40 twins", "a twin patch that the hub had accepted was lost"}},
 		{"tells of changes twice", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "notice"}, exitFailed, []string{"FAILED: 40 twins", "came after"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

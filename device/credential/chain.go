@@ -41,7 +41,7 @@ func VerifyChain(chain []*x509.Certificate, roots *x509.CertPool, name string, n
 		Roots: roots, Intermediates: between, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	})
 	if err != nil {
-		return until, fmt.Errorf("%w: %w", ErrCertificate, err)
+		return until, fmt.Errorf("%w: cannot verify the certificate chain: %w", ErrCertificate, err)
 	}
 	return chain[0].NotAfter, nil
 }

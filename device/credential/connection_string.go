@@ -55,7 +55,7 @@ func ParseConnectionString(s string) (ConnectionString, error) {
 		case "SharedAccessKey":
 			var err error
 			if c.Key, err = ParseKey(value); err != nil {
-				return ConnectionString{}, fmt.Errorf("%w: SharedAccessKey: %w", ErrConnectionString, err)
+				return ConnectionString{}, fmt.Errorf("%w: invalid SharedAccessKey: %w", ErrConnectionString, err)
 			}
 		case "SharedAccessSignature":
 			c.Signature = value

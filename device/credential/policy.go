@@ -87,7 +87,7 @@ func BuiltinPolicies(random io.Reader) ([]Policy, error) {
 	for i := range out {
 		var err error
 		if out[i].Keys, err = NewKeys(random); err != nil {
-			return nil, fmt.Errorf("policy %s: %w", out[i].Name, err)
+			return nil, fmt.Errorf("cannot create the keys of shared access policy %s: %w", out[i].Name, err)
 		}
 	}
 	return out, nil
@@ -148,7 +148,7 @@ func WithoutPolicy(set []Policy, name string) (out []Policy, found bool, err err
 
 func mustOwn(set []Policy) error {
 	if !slices.ContainsFunc(set, func(p Policy) bool { return p.Permissions.Has(AllPermissions) }) {
-		return fmt.Errorf("%w: give %s to another policy first", ErrLastOwner, AllPermissions)
+		return fmt.Errorf("%w: give the permissions %s to another policy first", ErrLastOwner, AllPermissions)
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func (s *Sealer) OpenPolicy(b []byte) (Policy, error) {
 	}
 	perm, err := ParsePermission(in.Permissions)
 	if err != nil {
-		return Policy{}, fmt.Errorf("%w: %s: %w", ErrPolicy, in.Name, err)
+		return Policy{}, fmt.Errorf("%w: cannot parse the permissions of policy %s: %w", ErrPolicy, in.Name, err)
 	}
 	p := Policy{Name: in.Name, Permissions: perm}
 	if p.Keys.Primary, err = s.OpenKey(in.Primary, policyScope(in.Name), Primary); err != nil {

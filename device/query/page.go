@@ -27,7 +27,7 @@ type Page struct {
 const cursorFormat = 1
 
 // ErrCursor means bytes that are no cursor.
-var ErrCursor = fmt.Errorf("%w: the continuation token does not belong to this query", device.ErrArgument)
+var ErrCursor = fmt.Errorf("%w: the continuation token does not belong to this query; repeat the query without the token", device.ErrArgument)
 
 // AppendBinary appends the cursor's bytes.
 func (c *Cursor) AppendBinary(dst []byte) ([]byte, error) {

@@ -217,7 +217,7 @@ func (p *parser) primary() (Expr, error) {
 		}
 		return p.pathFrom(t)
 	}
-	return nil, p.fail("found %s; expected a path, a constant, a function or (", &t)
+	return nil, p.fail("found %s; expected a path, a constant, a function or an opening parenthesis", &t)
 }
 
 func (p *parser) call(name token) (Expr, error) {
@@ -253,7 +253,7 @@ func (p *parser) call(name token) (Expr, error) {
 func (p *parser) path() (*Path, error) {
 	t := p.tok
 	if t.kind != tokenName && t.kind != tokenQuoted {
-		return nil, p.fail("found %s; expected a path", &t)
+		return nil, p.fail("found %s; expected a path to a property, such as tags.site", &t)
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
@@ -294,7 +294,7 @@ func (p *parser) pathFrom(first token) (*Path, error) {
 			step := Step{Name: p.tok.text} // tags['a b']
 			if p.tok.kind != tokenString {
 				if p.tok.kind != tokenNumber || p.tok.num != float64(int32(p.tok.num)) {
-					return nil, p.fail("found %s; expected an index", &p.tok)
+					return nil, p.fail("found %s; expected an index into the array, such as 0", &p.tok)
 				}
 				step = Step{Index: int(p.tok.num), IsIndex: true}
 			}

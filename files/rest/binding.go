@@ -26,7 +26,7 @@ func (x *exchange) checkBound() (since time.Time, err error) {
 		return since, nil
 	}
 	if x.checkBinding == nil {
-		return since, fmt.Errorf("%w: this endpoint does not accept device upload URLs", sas.ErrRefused)
+		return since, fmt.Errorf("%w: this endpoint does not accept the signed URLs that devices receive for file uploads", sas.ErrRefused)
 	}
 	// Not the request's context: store.Commit may finish after its client has gone.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), bindingTimeout)

@@ -90,7 +90,7 @@ func readBlockList(r io.Reader) ([]store.Listed, error) {
 			if depth--; depth == 1 {
 				text := strings.TrimSpace(string(id))
 				if len(text) > maxListedID {
-					return nil, fmt.Errorf("%w: %.100q…", store.ErrBlockMissing, text)
+					return nil, fmt.Errorf("%w: the block ID that starts with %.100q… is too long", store.ErrBlockMissing, text)
 				}
 				list[len(list)-1].ID, in.left = text, maxListEntry
 			}

@@ -17,7 +17,7 @@ type Key struct {
 // NewKey returns a key with a secret of at least 16 bytes.
 func NewKey(account string, secret []byte) (Key, error) {
 	if account == "" || len(secret) < 16 {
-		return Key{}, errors.New("a storage account key requires an account name and at least 16 bytes")
+		return Key{}, errors.New("a storage account key requires an account name and at least 16 bytes of key data")
 	}
 	return Key{account, secret}, nil
 }

@@ -340,7 +340,7 @@ func resolve(list []Listed, old, waiting []Block) (pieces []piece, reused bool, 
 			reused = reused || ok
 		}
 		if !ok {
-			return nil, false, fmt.Errorf("%w: %.100q", ErrBlockMissing, l.ID)
+			return nil, false, fmt.Errorf("%w: the block ID is %.100q", ErrBlockMissing, l.ID)
 		}
 		pieces = append(pieces, b)
 	}
@@ -365,7 +365,7 @@ func (s *Store) assemble(ctx context.Context, ref Ref, at string, pieces []piece
 				name = dir + "/" + pieces[0].file
 			}
 			if err := s.copyPieces(ctx, f, name, pieces[:run]); err != nil {
-				return fmt.Errorf("block %.100q: %w", pieces[0].ID, err)
+				return fmt.Errorf("cannot copy block %.100q into the blob: %w", pieces[0].ID, err)
 			}
 			pieces = pieces[run:]
 		}

@@ -48,7 +48,7 @@ func (r Ref) Check() error {
 // can still be read and deleted.
 func (r Ref) CheckNew() error {
 	if n := strings.Count(r.Blob, "/"); n > maxFolders {
-		return fmt.Errorf("%w: %.60q… has %d slashes; at most %d are allowed; use fewer folders", ErrName, r.Blob, n, maxFolders)
+		return fmt.Errorf("%w: the blob name %.60q… has %d slashes; at most %d are allowed; use fewer folders", ErrName, r.Blob, n, maxFolders)
 	}
 	return r.Check()
 }

@@ -15,7 +15,7 @@ type csvOptions struct {
 	leastColumns int  // a text with fewer is errNoTable
 }
 
-var errNoTable = errors.New("the text is not a table")
+var errNoTable = errors.New("the text is not a table in CSV format")
 
 // delimiters are those that are found without being named.
 const delimiters = ",;\t|"

@@ -27,7 +27,7 @@ type fields struct {
 func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 	f := &fields{device: in.Device, needs: s.Devices && in.Device == "", arrives: in.ArrivalBy != ""}
 	if in.Device != "" && !s.Devices {
-		return nil, fmt.Errorf("the key device applies only to the source %s, because the records of a topic have no sender; remove the key", sql.DevicesSource)
+		return nil, fmt.Errorf("the key device in a test case applies only to the source %s, because the records of a topic have no sender; remove the key", sql.DevicesSource)
 	}
 	keyed := f.needs || !s.Devices && c.Partitions > 1 && c.Definition.Key != sql.NoKey
 	if !keyed && !f.arrives {
@@ -48,7 +48,7 @@ func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 			// The place is one of a text that nobody has written.
 			return nil, fmt.Errorf("arrival_by: %q is not a valid time expression: %s", in.ArrivalBy, Findings(err)[0].Message)
 		}
-		return nil, fmt.Errorf("key %q: %w", key, err)
+		return nil, fmt.Errorf("cannot use the key %q of the test input: %w", key, err)
 	}
 	f.query = queries[0]
 	f.scanner = sql.NewScanner(f.query)
@@ -66,7 +66,7 @@ func (f *fields) fill(r *trial.Record) error {
 	if f.arrives {
 		t, ok := f.query.EventTime(env)
 		if !ok {
-			return fmt.Errorf("arrival_by: %w", errors.New(env.Errors[len(env.Errors)-1].Reason))
+			return fmt.Errorf("arrival_by: cannot compute the record's arrival time: %w", errors.New(env.Errors[len(env.Errors)-1].Reason))
 		}
 		r.Arrival = t
 	}

@@ -98,7 +98,7 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 		}
 		records, lines, err := in.records(&sources[at], c, keepBroken)
 		if err != nil {
-			return nil, fmt.Errorf("input %s: %w", in.Name, err)
+			return nil, fmt.Errorf("cannot load the test input %s: %w", in.Name, err)
 		}
 		inputs[sources[at].Name], o.origins[sources[at].Name] = records, origin{&in.Content, lines}
 	}
@@ -187,16 +187,16 @@ func (o *Outcome) compare(e *Expectation, opt Options) error {
 	}
 	if opt.Update && (err != nil || d != nil) {
 		if err := e.update(got); err != nil {
-			return fmt.Errorf("output %s: %w", e.Output, err)
+			return fmt.Errorf("cannot update the expected rows of output %s: %w", e.Output, err)
 		}
 		o.Updated = append(o.Updated, e.File)
 		return nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("expected rows of %s: %w; run the test with --update to create the file", e.Output, err)
+		return fmt.Errorf("cannot read the expected rows of %s: %w; run the test with --update to create the file", e.Output, err)
 	}
 	if err != nil {
-		return fmt.Errorf("expected rows of %s: %w", e.Output, err)
+		return fmt.Errorf("cannot read the expected rows of %s: %w", e.Output, err)
 	}
 	if d != nil {
 		o.Differences = append(o.Differences, *d)
@@ -216,4 +216,4 @@ func (e *Expectation) rows() ([][]byte, error) {
 }
 
 // errInline is a text that can't be rewritten.
-var errInline = errors.New("cannot update inline expected rows; move them to a file")
+var errInline = errors.New("cannot update inline expected rows, which are written in the test case itself; move them to a file")

@@ -143,7 +143,7 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 				dst = append(dst, ',')
 			}
 			if key := n.Content[i]; key.Tag == "!!merge" {
-				return nil, fmt.Errorf("%s:%d: << is not supported in records; write out the fields", r.file, key.Line)
+				return nil, fmt.Errorf("%s:%d: << is not supported in records; write out the fields instead of using a YAML merge key", r.file, key.Line)
 			} else if key.Style == 0 && strings.Contains(key.Value, ":") && n.Content[i+1].Value == "" && n.Content[i+1].Tag == "!!null" {
 				return nil, fmt.Errorf("%s:%d: %q is a name without a value; YAML needs a space after the colon", r.file, key.Line, key.Value)
 			}

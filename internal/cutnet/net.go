@@ -67,7 +67,7 @@ func (n *Net) read(file string) error {
 	}
 	c, err := parse(string(b))
 	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
+		return fmt.Errorf("cannot parse the simulated network faults in %s: %w", file, err)
 	}
 	n.set(c)
 	return nil

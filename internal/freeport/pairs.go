@@ -22,7 +22,7 @@ func Pairs(host string, n int) (addresses []string, err error) {
 		}
 	}
 	if len(addresses) < n {
-		return nil, fmt.Errorf("%d pairs of ports are free at %s, %d are needed", len(addresses), host, n)
+		return nil, fmt.Errorf("only %d pairs of ports are free at %s, but %d are needed", len(addresses), host, n)
 	}
 	return addresses, nil
 }

@@ -133,7 +133,7 @@ func loadAuthority(dir string, kind *keyKind) (*authority, error) {
 	}
 	cert, err := kind.find(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+		return nil, fmt.Errorf("cannot parse the CA certificate %s: %w", file, err)
 	}
 	keyPEM, err := os.ReadFile(filepath.Join(dir, kind.caKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -144,7 +144,7 @@ func loadAuthority(dir string, kind *keyKind) (*authority, error) {
 	}
 	key, err := parseKey(keyPEM)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, kind.caKeyFile), err)
+		return nil, fmt.Errorf("cannot parse the CA key %s: %w", filepath.Join(dir, kind.caKeyFile), err)
 	}
 	a := &authority{kind: kind, cert: cert, key: key}
 	if !a.owns(cert) {

@@ -81,7 +81,7 @@ func Open(o Options) (*Identity, error) {
 		return id, nil
 	}
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("server certificate: %w", err)
+		return nil, fmt.Errorf("cannot create the directory for the server certificate: %w", err)
 	}
 	cas, replaced, err := openAuthorities(o.Dir, o.Names, o.Now())
 	if errors.Is(err, errAlone) {
@@ -128,7 +128,7 @@ func (id *Identity) stampFiles() (stamp [2]fileStamp, err error) {
 	for i, name := range []string{id.o.Cert, id.o.Key} {
 		st, err := os.Stat(name)
 		if err != nil {
-			return stamp, fmt.Errorf("server certificate: %w", err)
+			return stamp, fmt.Errorf("cannot access the server certificate or its key: %w", err)
 		}
 		stamp[i] = fileStamp{st.ModTime(), st.Size()}
 	}

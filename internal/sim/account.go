@@ -43,7 +43,7 @@ func readTopic(ctx context.Context, log *eventlog.Log, topic string, visit func(
 	}
 	for p, r := range ranges {
 		if err := log.ReadRange(ctx, topic, p, r.Start, r.Stable, visit); err != nil {
-			return fmt.Errorf("read %s: %w", topic, err)
+			return fmt.Errorf("cannot read topic %s: %w", topic, err)
 		}
 	}
 	return nil
@@ -58,7 +58,7 @@ type payload struct {
 func factOf(rec *eventlog.Record) (fact, error) {
 	var p payload
 	if err := json.Unmarshal(rec.Value, &p); err != nil {
-		return fact{}, fmt.Errorf("record %s/%d@%d: %w", rec.Topic, rec.Partition, rec.Offset, err)
+		return fact{}, fmt.Errorf("cannot parse the record in topic %s, partition %d, at offset %d: %w", rec.Topic, rec.Partition, rec.Offset, err)
 	}
 	return fact{device: string(rec.Key), seq: p.Seq, v: p.V, t: p.T, site: p.Site}, nil
 }
@@ -127,7 +127,7 @@ func (a *account) readOutputs(ctx context.Context, log *eventlog.Log, hub string
 			}
 			at := fmt.Sprintf("%s/%d@%d", rec.Topic, rec.Partition, rec.Offset)
 			if err := json.Unmarshal(rec.Value, &r); err != nil {
-				return fmt.Errorf("row %s: %s: %w", at, rec.Value, err)
+				return fmt.Errorf("cannot parse the result row at %s (content: %s): %w", at, rec.Value, err)
 			}
 			a.rows[q.name] = append(a.rows[q.name], result{group{r.E.UTC(), q.by.member(r.DeviceID, r.Site)}, row{r.N, r.S, r.Lo, r.Hi}, at})
 			return nil

@@ -85,7 +85,7 @@ func (a *amqpWire) attachTwin(ctx context.Context, links *amqp.Session, at strin
 	select {
 	case status := <-subscribed:
 		if status != 200 {
-			return fmt.Errorf("subscribe to desired properties: %w: status %d", errRefused, status)
+			return fmt.Errorf("cannot subscribe to desired properties: %w: the hub returned status %d", errRefused, status)
 		}
 		return nil
 	case <-ctx.Done():
@@ -196,7 +196,7 @@ func (a *amqpWire) commanded(r *amqp.Receiver, m *amqp.Message) {
 	a.of.hears.command(a.of, number, id)
 }
 
-var errSettled = errors.New("the command is settled or was never delivered")
+var errSettled = errors.New("the cloud-to-device message was already acknowledged or was never delivered")
 
 func (a *amqpWire) settle(number uint16) error {
 	a.mu.Lock()

@@ -93,7 +93,7 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 	}
 	for i, p := range rounds {
 		if err := r.round(ctx, i, p); err != nil {
-			return &r.verdict, fmt.Errorf("round %d (%s): %w", i+1, p, err)
+			return &r.verdict, fmt.Errorf("round %d of the simulation (incident: %s) failed: %w", i+1, p, err)
 		}
 	}
 	rest()

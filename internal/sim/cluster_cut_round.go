@@ -130,7 +130,7 @@ func (r *clusterRun) sweep(ctx context.Context, number int, end time.Time) error
 	ready := r.front.ready()
 	for deadline := time.Now().Add(sweepEvery); len(ready) == 0; ready = r.front.ready() {
 		if time.Now().After(deadline) || !pause.For(ctx, lookEvery) {
-			return errors.New("no node is ready")
+			return errors.New("no node of the simulated cluster is ready")
 		}
 	}
 	var all errgroup.Group

@@ -19,7 +19,7 @@ func (r *clusterRun) judge(ctx context.Context) error {
 	r.history.add("verify", "waiting for the last result rows and cloud-to-device messages")
 	last := r.base.Add(time.Duration(r.verdict.Rounds) * roundSpan)
 	if err := r.close(ctx, last); err != nil {
-		return fmt.Errorf("cannot close the remaining windows: %w", err)
+		return fmt.Errorf("cannot close the pipeline's remaining time windows at the end of the simulation: %w", err)
 	}
 	r.awaitCommands(ctx)
 	for ends := time.Now(); ; {

@@ -127,9 +127,9 @@ func (r *clusterRun) whole(ctx context.Context, since time.Time) error {
 		}
 		if !pause.For(ctx, lookEvery) {
 			if ok {
-				return fmt.Errorf("some nodes are still not ready %s after the incident", wholeWithin)
+				return fmt.Errorf("some nodes are still not ready %s after the simulated failure", wholeWithin)
 			}
-			return fmt.Errorf("partition %d still does not process twin patches or commit results %s after the incident", silent, wholeWithin)
+			return fmt.Errorf("partition %d still does not process twin patches or commit results %s after the simulated failure", silent, wholeWithin)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (r *clusterRun) suffer(ctx context.Context, p plan) error {
 	case Mix:
 		return r.mix(ctx, p.all)
 	}
-	return fmt.Errorf("the incident %s is not supported in a cluster", p.kind)
+	return fmt.Errorf("the simulated incident %s is not supported in a cluster", p.kind)
 }
 
 func (r *clusterRun) kill(n *node) {

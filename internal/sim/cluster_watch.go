@@ -56,7 +56,7 @@ type messageRow struct {
 
 func eachRow(rec *eventlog.Record) (row messageRow, err error) {
 	if err = json.Unmarshal(rec.Value, &row); err != nil {
-		err = fmt.Errorf("row %s: %w", rec.Value, err)
+		err = fmt.Errorf("cannot parse the result row %s: %w", rec.Value, err)
 	}
 	return row, err
 }
@@ -74,12 +74,12 @@ func (r *clusterRun) follow(ctx context.Context, topic string, visit func(*event
 	var first error
 	err = r.log.FollowCommits(ctx, topic, from, func(rec *eventlog.Record) {
 		if err := visit(rec); err != nil && first == nil {
-			first = fmt.Errorf("record %d of %s: %w", rec.Offset, topic, err)
+			first = fmt.Errorf("cannot process the record at offset %d of topic %s: %w", rec.Offset, topic, err)
 			r.history.add("verify", "%v", first)
 		}
 	}, nil)
 	if err != nil {
-		return fmt.Errorf("follow %s: %w", topic, err)
+		return fmt.Errorf("cannot read new records from topic %s: %w", topic, err)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (f *feeder) write(ctx context.Context, key string, t time.Time) error {
 			return nil
 		}
 		if !pause.For(ctx, reconnect) {
-			return fmt.Errorf("write %s: %w", f.topic, err)
+			return fmt.Errorf("cannot write to topic %s: %w", f.topic, err)
 		}
 	}
 }

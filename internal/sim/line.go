@@ -49,7 +49,7 @@ func (l *line) connected(ctx context.Context) (*session, error) {
 			again = l.wait(attempts)
 		}
 		if !pause.For(ctx, again) {
-			return nil, fmt.Errorf("connect: %w", errors.Join(err, ctx.Err()))
+			return nil, fmt.Errorf("the simulated device cannot connect to the hub: %w", errors.Join(err, ctx.Err()))
 		}
 	}
 }
@@ -77,7 +77,7 @@ func (l *line) dialLocked(ctx context.Context, at *endpoint) error {
 	return nil
 }
 
-var errNowhere = errors.New("no node is known")
+var errNowhere = errors.New("the simulated device has no node address to connect to")
 
 // node is the one that the device is connected to.
 func (l *line) node() string {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-var errNoAnswer = errors.New("no answer")
+var errNoAnswer = errors.New("the hub did not respond to the device twin request")
 
 // sections are both sections of a twin, as a device and as a service read them.
 type sections struct{ Desired, Reported view }
@@ -51,7 +51,7 @@ func (l *line) ask(ctx context.Context, topic string, body []byte, good int) (in
 	select {
 	case a := <-answered:
 		if a.status != good {
-			return 0, nil, fmt.Errorf("status %d: %s", a.status, a.body)
+			return 0, nil, fmt.Errorf("the hub responded to the device twin request with status %d: %s", a.status, a.body)
 		}
 		return a.version, a.body, nil
 	case <-s.done:

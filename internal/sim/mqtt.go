@@ -68,7 +68,7 @@ func (m *mqttWire) begin(e *endpoint, id, token string) error {
 		return err
 	}
 	if kind>>4 != packetConnack || len(body) < 2 || body[1] != 0 {
-		return fmt.Errorf("%w: %x", errRefused, body)
+		return fmt.Errorf("%w: expected a successful MQTT CONNACK, but received a packet with the body %x", errRefused, body)
 	}
 	filters := append(text([]byte{0, 1}, twinAnswers), 0)
 	if m.of.hears.desired != nil {
@@ -84,7 +84,7 @@ func (m *mqttWire) begin(e *endpoint, id, token string) error {
 		return err
 	}
 	if kind, _, err = readPacket(r); err != nil || kind>>4 != packetSuback {
-		return fmt.Errorf("subscribe: packet %d: %w", kind>>4, errors.Join(errRefused, err))
+		return fmt.Errorf("cannot subscribe: expected an MQTT SUBACK, but received packet type %d: %w", kind>>4, errors.Join(errRefused, err))
 	}
 	m.next = 1
 	m.conn.SetDeadline(time.Time{})
@@ -216,7 +216,7 @@ func readPacket(r *bufio.Reader) (kind byte, body []byte, err error) {
 		return 0, nil, err
 	}
 	if length > maxPacket {
-		return 0, nil, fmt.Errorf("packet of %d bytes", length)
+		return 0, nil, fmt.Errorf("the received MQTT packet is too large (%d bytes)", length)
 	}
 	body = make([]byte, length)
 	_, err = io.ReadFull(r, body)

@@ -96,7 +96,7 @@ func (n *node) ready(ctx context.Context) (*endpoint, error) {
 	defer cancel()
 	info, err := n.process.AwaitNode(ctx, n.data)
 	if err != nil {
-		return nil, fmt.Errorf("%w; see %s", err, processOptions(n.o, n.name).Log)
+		return nil, fmt.Errorf("%w; see the node's log file %s", err, processOptions(n.o, n.name).Log)
 	}
 	return n.endpoint(info)
 }
@@ -114,7 +114,7 @@ func (n *node) endpoint(info *hub.RunInfo) (*endpoint, error) {
 		}
 	}
 	if len(info.Hostnames) == 0 || e.addr == "" {
-		return nil, fmt.Errorf("run.json of node %s names no host or no listener of %s", n.name, listeners[len(listeners)-1])
+		return nil, fmt.Errorf("the file run.json of node %s lacks the host or the address of the %s listener", n.name, listeners[len(listeners)-1])
 	}
 	token, err := os.ReadFile(info.TokenFile)
 	if err != nil {

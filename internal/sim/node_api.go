@@ -29,7 +29,7 @@ func (n *node) call(ctx context.Context, method, path string, body, out any) err
 			why = err // else it says only that the time is over
 		}
 		if !pause.For(ctx, 10*lookEvery) {
-			return fmt.Errorf("%s %s of node %s: %w", method, path, n.name, why)
+			return fmt.Errorf("the request %s %s to node %s failed: %w", method, path, n.name, why)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func (n *node) ask(ctx context.Context, method, path string, body, out any, h ht
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
 	if err == nil && resp.StatusCode >= 300 {
-		err = fmt.Errorf("%s: %s", resp.Status, answer)
+		err = fmt.Errorf("the node returned HTTP status %s: %s", resp.Status, answer)
 	}
 	if err != nil || out == nil {
 		return resp.Header, err
@@ -116,7 +116,7 @@ func (n *node) fenced(ctx context.Context) error {
 		cores, err := n.cores(ctx)
 		for _, c := range cores {
 			if err == nil && c.State != "fenced" {
-				err = fmt.Errorf("core %s of node %s is %s %s", c.Core, n.name, c.State, c.Cause)
+				err = fmt.Errorf("the partition processor %s on node %s should have stopped because another node took over, but its state is %s %s", c.Core, n.name, c.State, c.Cause)
 			}
 		}
 		if err == nil && len(cores) > 0 {
@@ -126,7 +126,7 @@ func (n *node) fenced(ctx context.Context) error {
 			why = err // else it says only that the time is over
 		}
 		if !pause.For(ctx, 5*lookEvery) {
-			return fmt.Errorf("not fenced within %s: %w", fencedWithin, why)
+			return fmt.Errorf("the old node did not stop processing its partitions within %s after another node took them over: %w", fencedWithin, why)
 		}
 	}
 }

@@ -47,7 +47,7 @@ var ErrOptions = errors.New("invalid options")
 
 func (o Options) ensureDefaults() (Options, error) {
 	if o.Binary == "" || o.Dir == "" || o.Out == nil {
-		return o, fmt.Errorf("%w: Binary, Dir and Out are required", ErrOptions)
+		return o, fmt.Errorf("%w: the simulation options Binary, Dir and Out are required", ErrOptions)
 	}
 	if o.OneProcess && (len(o.Kafka) > 0 || o.Compact || o.Disturb != nil) {
 		return o, fmt.Errorf("%w: --one-process cannot be used with --kafka, --compact or --disturb", ErrOptions)
@@ -67,7 +67,7 @@ func (o Options) ensureDefaults() (Options, error) {
 			*d.v = d.to
 		}
 		if *d.v < 0 {
-			return o, fmt.Errorf("%w: counts must not be negative", ErrOptions)
+			return o, fmt.Errorf("%w: a numeric option of the simulation is %d; it must not be negative", ErrOptions, *d.v)
 		}
 	}
 	if o.Spread == 0 {

@@ -75,7 +75,7 @@ func Run(ctx context.Context, o Options) (*Verdict, error) {
 	}
 	for i, incident := range schedule(o.Rounds, d, r.rng) {
 		if err := r.round(ctx, i, incident); err != nil {
-			return &r.verdict, fmt.Errorf("round %d (%s): %w", i+1, incident, err)
+			return &r.verdict, fmt.Errorf("round %d of the simulation (incident: %s) failed: %w", i+1, incident, err)
 		}
 	}
 	err = r.judge(ctx)
@@ -369,7 +369,7 @@ func (r *run) takeOver(ctx context.Context, frozen bool) error {
 func (r *run) judge(ctx context.Context) error {
 	last := r.base.Add(time.Duration(r.verdict.Rounds) * roundSpan)
 	if err := r.close(ctx, last); err != nil {
-		return fmt.Errorf("close the windows: %w", err)
+		return fmt.Errorf("cannot close the pipeline's remaining time windows at the end of the simulation: %w", err)
 	}
 	ends := time.Now()
 	if r.o.OneProcess {

@@ -190,7 +190,7 @@ func (f *fleet) batch(ctx context.Context, from time.Time, n int) error {
 	for _, d := range f.senders {
 		all.Go(func() {
 			if err := d.batch(ctx, from, n); err != nil {
-				errs <- fmt.Errorf("device %s: %w", d.id, err)
+				errs <- fmt.Errorf("the simulated device %s failed: %w", d.id, err)
 			}
 		})
 	}

@@ -89,7 +89,7 @@ func dial(ctx context.Context, e *endpoint, id string, key credential.Key, hears
 	}
 	if err != nil {
 		conn.Close()
-		return nil, fmt.Errorf("connect %s: %w", id, err)
+		return nil, fmt.Errorf("cannot connect the simulated device %s: %w", id, err)
 	}
 	return s, nil
 }

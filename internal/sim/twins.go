@@ -49,7 +49,7 @@ func RunTwins(ctx context.Context, o TwinsOptions) (*TwinsVerdict, error) {
 		return nil, err
 	}
 	if o.Patches < 0 || o.Writers < 0 {
-		return nil, fmt.Errorf("%w: counts must not be negative", ErrOptions)
+		return nil, fmt.Errorf("%w: the number of twin patches (%d) and of writers (%d) must not be negative", ErrOptions, o.Patches, o.Writers)
 	}
 	if o.Patches == 0 {
 		o.Patches = 1000
@@ -72,7 +72,7 @@ func RunTwins(ctx context.Context, o TwinsOptions) (*TwinsVerdict, error) {
 	}
 	for i := range o.Rounds {
 		if err := r.round(ctx, i); err != nil {
-			return &r.verdict, fmt.Errorf("round %d: %w", i+1, err)
+			return &r.verdict, fmt.Errorf("round %d of the device twin simulation failed: %w", i+1, err)
 		}
 	}
 	err = r.judge(ctx)
@@ -201,7 +201,7 @@ func (r *twinsRun) writer(ctx context.Context, w, patches int, rng *rand.Rand) e
 			})
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", d.id, err)
+			return fmt.Errorf("the twin simulation failed for device %s: %w", d.id, err)
 		}
 		r.done.Add(1)
 	}
@@ -225,7 +225,7 @@ func (r *twinsRun) patch(ctx context.Context, d *twinDevice, s *section, name st
 	})
 	if known {
 		if known, err = s.answered(version); err != nil {
-			r.find(fmt.Errorf("%s of %s: %w", name, d.id, err))
+			r.find(fmt.Errorf("found an inconsistency in the twin section %s of device %s: %w", name, d.id, err))
 		}
 	}
 	for !known {
@@ -247,10 +247,10 @@ func (r *twinsRun) compare(d *twinDevice, s *section, name string, got view) {
 	before := len(s.history)
 	err := s.read(got.version, got.doc)
 	if err == nil && len(s.open) > maxOpen {
-		err = fmt.Errorf("%w: %d patches in a row were not answered", errTwinWrong, len(s.open))
+		err = fmt.Errorf("%w: the hub did not respond to %d twin patches in a row", errTwinWrong, len(s.open))
 	}
 	if err != nil {
-		r.find(fmt.Errorf("%s of %s: %w", name, d.id, err))
+		r.find(fmt.Errorf("found an inconsistency in the twin section %s of device %s: %w", name, d.id, err))
 		s.version, s.floor, s.doc, s.open = got.version, got.version, got.doc, nil
 		return
 	}
@@ -278,7 +278,7 @@ func (r *twinsRun) judge(ctx context.Context) error {
 					break
 				}
 				if !pause.For(reading, 10*lookEvery) {
-					return fmt.Errorf("read twin %s: %w", d.id, err)
+					return fmt.Errorf("cannot read the twin of device %s: %w", d.id, err)
 				}
 			}
 			r.compare(d, &d.reported, "reported", got.Reported)

@@ -49,7 +49,7 @@ func (s *section) next() int64 {
 // says that nothing is left to read: all before it is known as well.
 func (s *section) answered(version int64) (known bool, err error) {
 	if version <= s.version || version > s.version+int64(len(s.open)) {
-		return false, fmt.Errorf("patch %d was answered with version %d, after version %d and %d patches without an answer", s.last, version, s.version, len(s.open)-1)
+		return false, fmt.Errorf("the hub returned version %[2]d for twin patch %[1]d, which is impossible after version %[3]d and %[4]d unacknowledged patches", s.last, version, s.version, len(s.open)-1)
 	}
 	s.floor = version
 	if version > s.version+1 && len(s.open) > int(version-s.version) {

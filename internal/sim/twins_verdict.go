@@ -8,9 +8,9 @@ import (
 
 // What can be wrong with a twin.
 var (
-	errTwinLost    = errors.New("an accepted patch was lost")
-	errTwinDoubled = errors.New("a patch was applied more than once")
-	errTwinWrong   = errors.New("no order of the patches explains the twin's content")
+	errTwinLost    = errors.New("a twin patch that the hub had accepted was lost")
+	errTwinDoubled = errors.New("a twin patch was applied more than once")
+	errTwinWrong   = errors.New("the device twin's content does not match the patches that were sent, in any order")
 )
 
 // TwinsVerdict is what a run of twins found.

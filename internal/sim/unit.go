@@ -78,7 +78,7 @@ func (u *unit) publish(ctx context.Context, from time.Time, perSecond float64, o
 		default:
 		}
 		if err := u.sender.batch(ctx, from, n); err != nil {
-			return fmt.Errorf("device %s: %w", u.id, err)
+			return fmt.Errorf("the simulated device %s failed: %w", u.id, err)
 		}
 	}
 }

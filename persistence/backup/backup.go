@@ -139,7 +139,7 @@ func (w *Writer) Close() (Summary, error) {
 
 func (w *Writer) frame(k Kind, payload []byte) error {
 	if len(payload) > maxFrame {
-		return fmt.Errorf("backup: an entry has %d bytes; at most %d are allowed", len(payload), maxFrame)
+		return fmt.Errorf("cannot write the backup: an entry has %d bytes; at most %d are allowed", len(payload), maxFrame)
 	}
 	head := binary.BigEndian.AppendUint32([]byte{byte(k)}, uint32(len(payload)))
 	sum := crc32.Update(crc32.Checksum(head, castagnoli()), castagnoli(), payload)

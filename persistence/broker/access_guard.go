@@ -61,13 +61,13 @@ func newGuard(o Options, nodePassword string) (*guard, error) {
 	}
 	var err error
 	if g.users, err = access.NewUsers(logins, 0, rand.Reader); err != nil {
-		return nil, fmt.Errorf("log users: %w", err)
+		return nil, fmt.Errorf("cannot set up the log's users: %w", err)
 	}
 	g.names = g.users.Names()
 	// Without rules all who are let in may do everything.
 	if len(rules) > 0 {
 		if g.rules, err = access.NewRules(rules); err != nil {
-			return nil, fmt.Errorf("log: %w", err)
+			return nil, fmt.Errorf("cannot set up the log's access rules: %w", err)
 		}
 	}
 	return g, nil

@@ -175,7 +175,7 @@ func (c *conn) serve(f frame) error {
 	resp, err := r.serve()
 	if err != nil {
 		r.reply(nil)
-		return fmt.Errorf("%s version %d: %w", r.handler.key.Name(), r.header.version, err)
+		return fmt.Errorf("cannot handle the Kafka request %s version %d: %w", r.handler.key.Name(), r.header.version, err)
 	}
 	if resp != nil {
 		r.reply(resp)

@@ -84,7 +84,7 @@ func (c *conn) decode(f frame) (*request, error) {
 		err = r.body.ReadFrom(rest)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s version %d: %w", h.key.Name(), f.header.version, err)
+		return nil, fmt.Errorf("cannot decode the Kafka request %s version %d: %w", h.key.Name(), f.header.version, err)
 	}
 	return r, nil
 }

@@ -25,7 +25,7 @@ const maxTags = 16
 
 var (
 	errShortHeader = errors.New("the Kafka request header is truncated")
-	errHeaderTags  = errors.New("request header has too many tagged fields")
+	errHeaderTags  = errors.New("the Kafka request header has too many tagged fields")
 )
 
 // parseHeaderStart reads what all headers share. b has headerStart bytes.

@@ -152,7 +152,7 @@ func (o Options) ensureDefaults() Options {
 
 func (o Options) validate() error {
 	if o.Dir == "" {
-		return errors.New("log: a data directory is required; set data")
+		return errors.New("cannot start the embedded log: a data directory is required; set data in the configuration file")
 	}
 	if err := o.validateEndpoint(o.Listen, o.Advertise); err != nil {
 		return err

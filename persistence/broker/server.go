@@ -149,7 +149,7 @@ func (s *Server) start(ctx context.Context) error {
 	s.groups = newGroups(s)
 	if s.log, err = storage.Open(ctx, s.storageOptions()); err != nil {
 		ln.Close()
-		return fmt.Errorf("log data directory %s: %w; restore it from a backup or start with an empty one", s.opts.Dir, err)
+		return fmt.Errorf("cannot load the log data directory %s: %w; restore it from a backup or start with an empty one", s.opts.Dir, err)
 	}
 	s.groups.restore()
 	s.table = s.handlers()
@@ -286,7 +286,7 @@ func (s *Server) close() error {
 	s.tasks.Wait()
 	err := s.log.Close()
 	if err != nil {
-		err = fmt.Errorf("log data directory %s: %w", s.opts.Dir, err)
+		err = fmt.Errorf("cannot close the log data directory %s: %w", s.opts.Dir, err)
 	}
 	s.lock.release()
 	return err
@@ -303,7 +303,7 @@ func listen(ctx context.Context, address string) (net.Listener, error) {
 	case errors.Is(err, syscall.EACCES):
 		return nil, fmt.Errorf("log.listen %s: this user has no permission to listen on the port; choose a port above 1023", address)
 	}
-	return nil, fmt.Errorf("log.listen %s: %w", address, err)
+	return nil, fmt.Errorf("cannot listen on the address log.listen %s: %w", address, err)
 }
 
 func splitHostPort(address string) (host string, port int32, err error) {

@@ -81,7 +81,7 @@ func (l *Log) FollowCommits(ctx context.Context, topic string, from map[int32]in
 				open.forget(b.Partition)
 				assignments[b.Partition] = r.Assign(topic, b.Partition, logStart)
 			default:
-				return fmt.Errorf("cannot follow the checkpoints topic: %w", b.Err)
+				return fmt.Errorf("cannot read new records from the checkpoints topic: %w", b.Err)
 			}
 		}
 	}

@@ -108,7 +108,7 @@ func scanJournal(b []byte, visit func(JournalEntry) error) error {
 			e.Payload = nil
 		}
 		if w.err == nil && (e.Kind == 0 || e.Kind > kindMax) {
-			w.fail("unknown entry type %d, written by a newer release", e.Kind)
+			w.fail("the log record has the unknown entry type %d, written by a newer release", e.Kind)
 		}
 		if w.err != nil {
 			return w.err

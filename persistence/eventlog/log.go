@@ -61,7 +61,7 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 	}
 	cl, err := kgo.NewClient(o.client()...)
 	if err != nil {
-		return nil, fmt.Errorf("log %s: %w", strings.Join(o.Seeds, ","), err)
+		return nil, fmt.Errorf("cannot create a Kafka client for the log %s: %w", strings.Join(o.Seeds, ","), err)
 	}
 	l := &Log{opts: o, cl: cl, adm: kadm.NewClient(cl), reads: newReadBudget(o.ReadBytes, o.Clock.Now)}
 	if err := l.awaitBroker(ctx); err != nil {
@@ -99,7 +99,7 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 			return fmt.Errorf("log %s: the broker rejected the login with %s (%w); check log.sasl and the broker's users", strings.Join(l.opts.Seeds, ","), l.opts.SASL, err)
 		}
 		if eof, ok := errors.AsType[*kgo.ErrFirstReadEOF](err); ok {
-			return fmt.Errorf("log %s: %w", strings.Join(l.opts.Seeds, ","), eof)
+			return fmt.Errorf("cannot connect to the log %s: %w", strings.Join(l.opts.Seeds, ","), eof)
 		}
 		// The end of ctx says less than what the brokers answered before.
 		if last == nil || ctx.Err() == nil {

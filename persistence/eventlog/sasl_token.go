@@ -87,19 +87,19 @@ func (t *tokenSource) fetch(ctx context.Context) (token string, life time.Durati
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.sasl.TokenURL, strings.NewReader(form.Encode()))
 	if err != nil {
-		return "", 0, &SignInError{fmt.Errorf("log.sasl.token_url: %w", err)}
+		return "", 0, &SignInError{fmt.Errorf("cannot create the OAuth token request for log.sasl.token_url: %w", err)}
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	req.Header.Set("Accept", "application/json")
 	req.SetBasicAuth(url.QueryEscape(t.sasl.User), url.QueryEscape(t.sasl.Password))
 	resp, err := t.client.Do(req)
 	if err != nil {
-		return "", 0, fmt.Errorf("log.sasl.token_url: %w", err)
+		return "", 0, fmt.Errorf("cannot get an OAuth token from log.sasl.token_url: %w", err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxToken))
 	if err != nil {
-		return "", 0, fmt.Errorf("log.sasl.token_url %s: %w", t.sasl.TokenURL, err)
+		return "", 0, fmt.Errorf("cannot read the response of log.sasl.token_url %s: %w", t.sasl.TokenURL, err)
 	}
 	if resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests {
 		return "", 0, fmt.Errorf("log.sasl.token_url %s returned %s", t.sasl.TokenURL, resp.Status)

@@ -26,7 +26,7 @@ func newScram(name string, hash scram.HashGeneratorFcn, s SASL) (sasl.Mechanism,
 	// The password counts as it is written, as in the clients of other makers.
 	client, err := hash.NewClientUnprepped(s.User, s.Password, "")
 	if err != nil {
-		return nil, fmt.Errorf("log.sasl.user: %w", err)
+		return nil, fmt.Errorf("cannot set up SCRAM authentication for log.sasl.user: %w", err)
 	}
 	return scramMechanism{name, client}, nil
 }

@@ -51,7 +51,7 @@ func newDecoder(what string, newest byte, b []byte) *decoder {
 	}
 	body := b[:len(b)-crcSize]
 	if got, want := crc(body), binary.BigEndian.Uint32(b[len(body):]); got != want {
-		w.fail("the checksum is %08x, but should be %08x", got, want)
+		w.fail("the record's checksum is %08x, but should be %08x", got, want)
 		return w
 	}
 	w.b = body[1:]
@@ -86,7 +86,7 @@ func (d *decoder) byte() byte {
 func (d *decoder) uvarint() uint64 {
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 || n > 1 && d.b[n-1] == 0 {
-		d.fail("invalid variable-length integer")
+		d.fail("the record contains an invalid variable-length integer")
 		return 0
 	}
 	d.b = d.b[n:]
@@ -127,7 +127,7 @@ func (d *decoder) count(size int) int {
 func (d *decoder) flags(known byte) byte {
 	v := d.byte()
 	if v&^known != 0 {
-		d.fail("unknown flags %08b", v)
+		d.fail("the record has unknown flags %08b", v)
 	}
 	return v
 }

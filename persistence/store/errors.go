@@ -25,7 +25,7 @@ var (
 	// another program.
 	ErrFormat = errors.New("this version cannot read the format of the local state store")
 	// ErrReservedKey means that a batch sets or deletes a key of stage 0.
-	ErrReservedKey = errors.New("the key uses the prefix (stage 0) that the state store reserves for itself")
+	ErrReservedKey = errors.New("the key starts with the prefix 0, which the state store reserves for its own metadata")
 )
 
 // classify puts err into one of the classes above, where it belongs to one.

@@ -44,10 +44,10 @@ func (s *Store) flush(b *Batch, a Applied) error {
 	}
 	points, ranges := b.normalize()
 	if len(points) > 0 && less(points[0].key, minUserKey) {
-		return fmt.Errorf("%w: %x", ErrReservedKey, points[0].key)
+		return fmt.Errorf("%w: the key is %x", ErrReservedKey, points[0].key)
 	}
 	if len(ranges) > 0 && less(ranges[0].lo, minUserKey) {
-		return fmt.Errorf("%w: %x", ErrReservedKey, ranges[0].lo)
+		return fmt.Errorf("%w: the key range starts at %x", ErrReservedKey, ranges[0].lo)
 	}
 	if err := s.fs.checkFree(s.opts.Dir, 2*b.Bytes()+s.opts.ReserveBytes); err != nil {
 		return err

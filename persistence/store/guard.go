@@ -13,7 +13,7 @@ import (
 )
 
 // errDetached is the error of all writes after detach.
-var errDetached = errors.New("the state store was disconnected from the disk after a failure")
+var errDetached = errors.New("the state store can no longer access the disk, because access was blocked after an earlier failure")
 
 // fullDiskPause slows down whoever meets a full disk: Pebble tries a failed
 // compaction or flush again at once, for as long as it fails.

@@ -60,7 +60,7 @@ func NewUsers(logins []Login, iterations int, random io.Reader) (*Users, error) 
 			}
 			v, err := NewVerifier(mechanism, l.Password, salt, iterations)
 			if err != nil {
-				return nil, fmt.Errorf("user %q: %w", l.Name, err)
+				return nil, fmt.Errorf("cannot hash the password of user %q: %w", l.Name, err)
 			}
 			entry.verifiers[mechanism] = v
 		}

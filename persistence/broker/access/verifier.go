@@ -51,7 +51,7 @@ func hashOf(mechanism string) (func() hash.Hash, error) {
 	case ScramSHA512:
 		return sha512.New, nil
 	}
-	return nil, fmt.Errorf("%q: %w", mechanism, ErrMechanism)
+	return nil, fmt.Errorf("cannot use the mechanism %q: %w", mechanism, ErrMechanism)
 }
 
 // NewVerifier salts and hashes a password. As in Apache Kafka the password is

@@ -64,7 +64,7 @@ func (u *Unpacker) decompress(c Codec, block []byte, limit int) ([]byte, error) 
 			// In one go: it is what this log itself writes.
 			records, err := s2.Decode(u.block.AvailableBuffer()[:n], block)
 			if err != nil {
-				return nil, fmt.Errorf("%w: %s: %w", ErrRecords, c, err)
+				return nil, fmt.Errorf("%w: cannot decompress the %s data: %w", ErrRecords, c, err)
 			}
 			return records, nil
 		}
@@ -78,7 +78,7 @@ func (u *Unpacker) decompress(c Codec, block []byte, limit int) ([]byte, error) 
 	out.Reset()
 	out.Grow(min(4*len(block), limit))
 	if _, err := io.Copy(out, io.LimitReader(r, int64(limit)+1)); err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrRecords, c, err)
+		return nil, fmt.Errorf("%w: cannot decompress the %s data: %w", ErrRecords, c, err)
 	}
 	if out.Len() > limit {
 		return nil, fmt.Errorf("%w: more than %d bytes when decompressed", ErrTooLarge, limit)
@@ -96,7 +96,7 @@ func open(c Codec, block []byte) (r io.Reader, done func(), err error) {
 	case Gzip:
 		z, err := gzip.NewReader(bytes.NewReader(block))
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w: gzip: %w", ErrRecords, err)
+			return nil, nil, fmt.Errorf("%w: cannot decompress the gzip data: %w", ErrRecords, err)
 		}
 		return z, done, nil
 	case Snappy:
@@ -107,11 +107,11 @@ func open(c Codec, block []byte) (r io.Reader, done func(), err error) {
 		z, err := zstd.NewReader(bytes.NewReader(block), zstd.WithDecoderConcurrency(1),
 			zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w: zstd: %w", ErrRecords, err)
+			return nil, nil, fmt.Errorf("%w: cannot decompress the zstd data: %w", ErrRecords, err)
 		}
 		return z, z.Close, nil
 	}
-	return nil, nil, fmt.Errorf("%w: %s", ErrRecords, c)
+	return nil, nil, fmt.Errorf("%w: unsupported compression type: %s", ErrRecords, c)
 }
 
 var xerialMagic = []byte{130, 'S', 'N', 'A', 'P', 'P', 'Y', 0}
@@ -232,7 +232,7 @@ func (u *Unpacker) Compress(c Codec, records []byte) ([]byte, error) {
 	w := u.writers[c]
 	if w == nil {
 		if w = newWriter(c); w == nil {
-			return nil, fmt.Errorf("%w: %s", ErrRecords, c)
+			return nil, fmt.Errorf("%w: unsupported compression type: %s", ErrRecords, c)
 		}
 		if u.writers == nil {
 			u.writers = make(map[Codec]resetWriter)
@@ -242,10 +242,10 @@ func (u *Unpacker) Compress(c Codec, records []byte) ([]byte, error) {
 	out := bytes.NewBuffer(u.packed[:0])
 	w.Reset(out)
 	if _, err := w.Write(records); err != nil {
-		return nil, fmt.Errorf("%s: %w", c, err)
+		return nil, fmt.Errorf("cannot compress the records with %s: %w", c, err)
 	}
 	if err := w.Close(); err != nil {
-		return nil, fmt.Errorf("%s: %w", c, err)
+		return nil, fmt.Errorf("cannot compress the records with %s: %w", c, err)
 	}
 	u.packed = out.Bytes()
 	return u.packed, nil

@@ -192,7 +192,7 @@ func (g *consumer) restore(now time.Time, saved map[string][]byte) error {
 			continue
 		}
 		if err := g.restoreMember(now, id, saved[id]); err != nil {
-			return fmt.Errorf("member %s: %w", id, err)
+			return fmt.Errorf("cannot restore the consumer group member %s: %w", id, err)
 		}
 	}
 	for _, m := range g.members {

@@ -121,7 +121,7 @@ func parseConfig(set map[string]string) (*config, error) {
 		}
 		left--
 		if err := k.Check(v); err != nil {
-			return nil, fmt.Errorf("%s = %q: %w", k.Name, v, err)
+			return nil, fmt.Errorf("invalid topic setting %s = %q: %w", k.Name, v, err)
 		}
 		if k.set != nil {
 			k.set(c, v)

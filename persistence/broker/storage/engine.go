@@ -35,7 +35,7 @@ const (
 )
 
 // errCut is what a database that was cut off from its disk gets on writing.
-var errCut = errors.New("the log's database was disconnected from the disk after a failure")
+var errCut = errors.New("the log's database can no longer access the disk, because access was blocked after an earlier failure")
 
 // engine is the Pebble database, which is opened anew after a failure.
 type engine struct {
@@ -133,7 +133,7 @@ func (e *engine) openWith(fs *guardedFS, readOnly bool) (db *pebble.DB, err erro
 	defer o.Cache.Unref()
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("%v", r)
+			err = fmt.Errorf("the log's database panicked: %v", r)
 		}
 		if err != nil {
 			fs.cut(err)

@@ -48,7 +48,7 @@ func (s *state) loadTopic(key, value []byte) error {
 	}
 	conf, err := parseConfig(v.configs)
 	if err != nil {
-		return fmt.Errorf("topic %q: %w", name, err)
+		return fmt.Errorf("invalid stored settings of topic %q: %w", name, err)
 	}
 	t := &topic{Topic: Topic{Name: name, ID: v.id, Partitions: int32(len(v.uids)), Configs: v.configs}, conf: conf}
 	for i, uid := range v.uids {

@@ -104,7 +104,7 @@ func (l *Log) readBatches(db pebble.Reader, p *partition, r Read, end int64, f *
 			l.metrics.damaged.Inc()
 			l.opts.Logger.Error("a stored record batch is damaged and was not sent to the consumer",
 				"topic", p.tp.Topic, "partition", p.tp.Partition, "offset", base, "bytes", len(value), "err", err.Error())
-			l.engine.damaged("a record batch", fmt.Errorf("%s-%d at offset %d: %w", p.tp.Topic, p.tp.Partition, base, err))
+			l.engine.damaged("a record batch", fmt.Errorf("cannot read the record batch of partition %s-%d at offset %d: %w", p.tp.Topic, p.tp.Partition, base, err))
 			if len(f.Batches) > begin {
 				return false, nil
 			}
@@ -165,7 +165,7 @@ func eachBatch(db pebble.Reader, uid uint32, from, end int64, visit func(base in
 // abortedIn lists the aborted transactions with records in [from, end).
 func abortedIn(db pebble.Reader, uid uint32, from, end int64) ([]Aborted, error) {
 	var out []Aborted
-	done := errors.New("the scan of aborted transactions is complete")
+	done := errors.New("the scan of aborted transactions is complete (a signal to stop scanning, not a failure)")
 	err := scan(db, keyAborted(uid, from), keyUID(tagAborted, uid+1), func(key, value []byte) error {
 		v, err := decodeAborted(value)
 		if err != nil {

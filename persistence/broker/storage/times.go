@@ -63,7 +63,7 @@ func (l *Log) OffsetFor(tp TopicPartition, timestamp int64, committed bool) (off
 	return offset, ts, nil
 }
 
-var errStop = errors.New("the scan has found its record")
+var errStop = errors.New("the scan has found the record it was looking for (a signal to stop scanning, not a failure)")
 
 // eachMark visits the runs of batches that overlap [start, end) by offset; what
 // follows the last mark, up to end, is one more run of unknown time.
