@@ -1,672 +1,1070 @@
-// The shapes of the admin API's answers, as api/openapi/*.json describes them. A test holds
-// answers of a node against them. Times are ISO 8601 in UTC.
+// Code generated from api/openapi by `make docs`. DO NOT EDIT.
 
 export type JSONObject = { [name: string]: any };
+export type Permission = components["schemas"]["Permission"];
+export type Policy = components["schemas"]["Policy"];
+export type IPFilter = components["schemas"]["IPFilter"];
+export type AuditLine = components["schemas"]["AuditLine"];
+export type AuditNext = components["schemas"]["AuditNext"];
+export type Command = components["schemas"]["Command"];
+export type QueuedCommand = components["schemas"]["QueuedCommand"];
+export type Device = components["schemas"]["Device"];
+export type DeviceInput = components["schemas"]["DeviceInput"];
+export type Module = components["schemas"]["Module"];
+export type ModuleInput = components["schemas"]["ModuleInput"];
+export type Error = components["schemas"]["Error"];
+export type Authentication = components["schemas"]["Authentication"];
+export type Capabilities = components["schemas"]["Capabilities"];
+export type MethodCall = components["schemas"]["MethodCall"];
+export type MetricsOverTime = components["schemas"]["MetricsOverTime"];
+export type RefusedSignIn = components["schemas"]["RefusedSignIn"];
+export type FigureName = components["schemas"]["FigureName"];
+export type File = components["schemas"]["File"];
+export type Job = components["schemas"]["Job"];
+export type JobInput = components["schemas"]["JobInput"];
+export type Configuration = components["schemas"]["Configuration"];
+export type ConfigurationInput = components["schemas"]["ConfigurationInput"];
+export type Metrics = components["schemas"]["Metrics"];
+export type Health = components["schemas"]["Health"];
+export type State = components["schemas"]["State"];
+export type AbsentNode = components["schemas"]["AbsentNode"];
+export type Status = components["schemas"]["Status"];
+export type Cluster = components["schemas"]["Cluster"];
+export type PipelineInput = components["schemas"]["PipelineInput"];
+export type Trial = components["schemas"]["Trial"];
+export type Refusal = components["schemas"]["Refusal"];
+export type Pipeline = components["schemas"]["Pipeline"];
+export type PipelineCheck = components["schemas"]["PipelineCheck"];
+export type PipelineWarning = components["schemas"]["PipelineWarning"];
+export type SourceFields = components["schemas"]["SourceFields"];
+export type SourceField = components["schemas"]["SourceField"];
+export type PipelineTime = components["schemas"]["PipelineTime"];
+export type TimeWindow = components["schemas"]["TimeWindow"];
+export type Explanation = components["schemas"]["Explanation"];
+export type Route = components["schemas"]["Route"];
+export type Enrichment = components["schemas"]["Enrichment"];
+export type Webhook = components["schemas"]["Webhook"];
+export type WebhookInput = components["schemas"]["WebhookInput"];
+export type Routing = components["schemas"]["Routing"];
+export type RoutingChange = components["schemas"]["RoutingChange"];
+export type RoutingTest = components["schemas"]["RoutingTest"];
+export type RoutingVerdict = components["schemas"]["RoutingVerdict"];
+export type SignInCode = components["schemas"]["SignInCode"];
+export type NewSession = components["schemas"]["NewSession"];
+export type Session = components["schemas"]["Session"];
+export type Follow = components["schemas"]["Follow"];
+export type StatusEvent = components["schemas"]["StatusEvent"];
+export type MetricsEvent = components["schemas"]["MetricsEvent"];
+export type Topic = components["schemas"]["Topic"];
+export type Skipped = components["schemas"]["Skipped"];
+export type Record = components["schemas"]["Record"];
+export type ImportRecord = components["schemas"]["ImportRecord"];
+export type ImportReport = components["schemas"]["ImportReport"];
+export type RefusedLine = components["schemas"]["RefusedLine"];
+export type StoppedImport = components["schemas"]["StoppedImport"];
+export type Twin = components["schemas"]["Twin"];
+export type TwinPatch = components["schemas"]["TwinPatch"];
+export type TwinChange = components["schemas"]["TwinChange"];
+export type Index = components["schemas"]["Index"];
 
-/** POST /session answers it; GET /session the same without key, and without end for the admin token. */
-export interface Session { key: string; actor: string; expires: string }
-
-/** GET /statistics */
-export interface Statistics { devices: number; enabled: number; disabled: number; connected: number }
-
-/** What POST /live follows under one name. */
-export type Follow =
-  | { query: string }
-  | {
-      topic: string;
-      last?: number;
-      since?: string;
-      /** `partition:offset`, several with commas: goes on after these records */
-      after?: string;
-      /** a condition as pipelines have it */
-      where?: string;
-      key?: string;
-      partition?: number;
-      /** records a second at most; what is left out comes as `{ skipped }` */
-      rate?: number;
-    }
-  | { pipeline: string; samples?: boolean }
-  | { status: true }
-  | { metrics: string[]; scope?: 'node' | 'cluster' };
-
-export interface FailedFollow { error: { code: string; message: string; trackingId: string } }
-/** Events of `{ query }`. */
-export type QueryEvent =
-  | { kind: 'added' | 'changed' | 'removed'; deviceId: string; moduleId?: string; position?: string; row?: JSONObject }
-  | { kind: 'ready' }
-  | { kind: 'reset'; reason: string }
-  | { kind: 'cut'; reason: string; message: string };
-/** Events of `{ topic }`; end: the records that were there are out. */
-export type TopicEvent = LogRecord | { skipped: number } | { end: true };
-/** Events of `{ status }`: only the members that changed, each whole. */
-export interface StatusEvent { status?: Status; health?: Health; statistics?: Statistics; pipelines?: Pipeline[] }
-/** Events of `{ metrics }`, every 5 s. */
-export interface MetricsEvent { time: string; step: string; missingNodes?: string[]; series: { name: string; labels: { [label: string]: string }; value: number | null }[] }
-
-/** GET /topics */
-export interface Topic {
-  topic: string;
-  partitions: number;
-  records: number;
-  bytes?: number;
-  newest?: string;
-  /** `devices`, `hub`, `pipeline NAME`; other programs are not known */
-  writers: string[];
-}
-
-export interface PipelineWarning {
-  kind: 'query' | 'unused_time_policy' | 'unknown_field' | 'source';
-  line?: number;
-  column?: number;
-  length?: number;
-  message: string;
-  field?: string;
-  suggestion?: string;
-}
-
-/** GET /topics/{topic}/fields */
-export interface SourceFields { source: string; records: number; truncated: boolean; fields: SourceField[]; builtins: SourceField[] }
-export interface SourceField { name: string; path: string[]; types: string[]; records?: number }
-
-/** GET /files */
-export interface File { name: string; size: number; modified: string }
-
-/** POST /pipelines/{name}/check */
-export interface Check {
-  errors: { line?: number; column?: number; message: string; expected?: string }[];
-  warnings: string[];
-  warningDetails: PipelineWarning[];
-  source: string;
-  into: string[];
-  keepsWindows: boolean;
-}
-
-/** GET /pipelines/{name}/time, and the events of `{ pipeline }`. */
-export interface PipelineTime {
-  /** the node's clock */
-  now: string;
-  size?: string;
-  /** equals size when the window tumbles */
-  hop?: string;
-  policies: { late?: string; outOfOrder?: string; early?: string };
-  partitions: PartitionTime[];
-  windows: EventWindow[];
-  sample: Sample[];
-  /** when there is more than one windowed step; the first one's are above */
-  steps?: { name?: string; size?: string; hop?: string; partitions?: number; windows: EventWindow[] }[];
-}
-export interface PartitionTime {
-  /** topic, where there are several */
-  source?: string;
-  partition: number;
-  arrival?: string;
-  newest?: string;
-  watermark?: string;
-  lag: number;
-  in: number;
-  out: number;
-  adjusted: number;
-  dropped: number;
-}
-export interface EventWindow { end: string; start: string; closed: boolean; records: number; keys?: number; rows?: number }
-export interface Sample {
-  event: string;
-  arrival: string;
-  key: string;
-  partition: number;
-  offset: number;
-  ruling: 'in_time' | 'accepted' | 'adjusted' | 'dropped' | 'side_output';
-  reason?: 'late' | 'out_of_order' | 'early' | 'past_grace';
-}
-
-/** GET /refusals */
-export interface RefusedSignIn { time: string; device: string; listener: string; address: string; reason: string; count?: number }
-
-/** GET /metrics */
-export interface MetricsOverTime { from: string; step: string; missingNodes?: string[]; series: { name: string; labels: { [label: string]: string }; values: (number | null)[] }[] }
-
-export type Permission = 'RegistryRead' | 'RegistryWrite' | 'ServiceConnect' | 'DeviceConnect';
-export interface Policy { name: string; permissions: Permission[] }
-
-export interface IPFilter {
-  /** rules of the configuration, which come first */
-  configured: string[];
-  rules: string[];
-}
-
-export interface AuditLine {
-  time: string;
-  kind: string;
-  /** device id, or name of a setting */
-  object: string;
-  module?: string;
-  actor: string;
-  credential: string;
-  address: string;
-  requestId: string;
-  partition: number;
-  offset: number;
-  detail?: unknown;
-}
-
-export interface AuditNext {
-  /** `after` of the next page */
-  next: string;
-  /** `since` of the next page */
-  since: string;
-}
-
-export interface Command {
-  body?: string;
-  /** in place of `body`, for bytes that are no text */
-  bodyBase64?: string;
-  messageId?: string;
-  correlationId?: string;
-  userId?: string;
-  contentType?: string;
-  contentEncoding?: string;
-  ack?: 'none' | 'positive' | 'negative' | 'full';
-  expiry?: string;
-  properties?: Record<string, string>;
-}
-
-export interface QueuedCommand {
-  sequenceNumber: number;
-  messageId?: string;
-  ack: string;
-  /** `invisible`: the device has it and has not settled it */
-  state: 'enqueued' | 'invisible';
-  enqueued: string;
-  expires: string;
-  deliveryCount: number;
-  size: number;
-}
-
-export interface Device {
-  deviceId: string;
-  generationId: string;
-  etag: string;
-  connectionState: 'Connected' | 'Disconnected';
-  /** time in UTC without a zone; year 1: never */
-  connectionStateUpdatedTime: string;
-  /** time in UTC without a zone; year 1: never */
-  lastActivityTime: string;
-  cloudToDeviceMessageCount: number;
-  authentication: Authentication;
-  status: 'enabled' | 'disabled';
-  statusReason: string | null;
-  /** time in UTC without a zone; year 1: never */
-  statusUpdatedTime: string;
-  capabilities: Capabilities;
-  deviceScope: string;
-  parentScopes: string[];
-}
-
-export interface DeviceInput {
-  status?: 'enabled' | 'disabled';
-  statusReason?: string | null;
-  capabilities?: Capabilities;
-  deviceScope?: string;
-  parentScopes?: string[];
-  authentication?: Authentication;
-}
-
-export interface Module {
-  deviceId: string;
-  moduleId: string;
-  managedBy: string | null;
-  generationId: string;
-  etag: string;
-  connectionState: 'Connected' | 'Disconnected';
-  /** time in UTC without a zone; year 1: never */
-  connectionStateUpdatedTime: string;
-  /** time in UTC without a zone; year 1: never */
-  lastActivityTime: string;
-  cloudToDeviceMessageCount: number;
-  authentication: Authentication;
-}
-export interface ModuleInput { managedBy?: string | null; authentication?: Authentication }
-
-export interface ErrorAnswer {
-  error: {
-    code: string;
-    message: string;
-    /** finds the cause in the node's log */
-    trackingId: string;
-  };
-}
-
-export interface Authentication {
-  type?: 'sas' | 'selfSigned' | 'certificateAuthority' | 'none';
-  symmetricKey?: { primaryKey?: string | null; secondaryKey?: string | null };
-  x509Thumbprint?: { primaryThumbprint?: string | null; secondaryThumbprint?: string | null };
-}
-export interface Capabilities { iotEdge?: boolean }
-export interface MethodCall { methodName: string; payload?: unknown; responseTimeoutInSeconds?: number; connectTimeoutInSeconds?: number }
-
-export interface Job {
-  jobId: string;
-  type: string;
-  status: string;
-  queryCondition: string;
-  createdTime: string;
-  startTime: string;
-  endTime?: string;
-  maxExecutionTimeInSeconds: number;
-  cloudToDeviceMethod?: MethodCall;
-  updateTwin?: JSONObject;
-  maxDevicesPerSecond?: number;
-  haltAboveFailedPercent?: number;
-  failureReason?: string;
-  statusMessage?: string;
-  deviceJobStatistics: { deviceCount: number; failedCount: number; succeededCount: number; runningCount: number; pendingCount: number; cancelledCount?: number };
-}
-
-export interface JobInput {
-  type: 'scheduleUpdateTwin' | 'scheduleDeviceMethod';
-  /** with `etag`, `tags` and `properties.desired` */
-  updateTwin?: JSONObject | null;
-  cloudToDeviceMethod?: MethodCall;
-  /** `*`: all devices */
-  queryCondition?: string;
-  startTime?: string;
-  maxExecutionTimeInSeconds?: number;
-  maxDevicesPerSecond?: number;
-  haltAboveFailedPercent?: number;
-}
-
-export interface Configuration {
-  id: string;
-  schemaVersion: string;
-  labels: JSONObject | null;
-  content: JSONObject;
-  targetCondition: string;
-  createdTimeUtc: string;
-  lastUpdatedTimeUtc: string;
-  priority: number;
-  systemMetrics: Metrics;
-  metrics: Metrics;
-  etag: string;
-}
-
-export interface ConfigurationInput {
-  labels?: Record<string, string>;
-  content?: JSONObject;
-  targetCondition?: string;
-  priority?: number;
-  metrics?: { queries?: Record<string, string> };
-}
-export interface Metrics { results: Record<string, number>; queries: Record<string, string> }
-
-export interface Health {
-  status: State;
-  components: {
-    name: string;
-    state: State;
-    since?: string;
-    cause?: string;
-    impact?: string;
-    /** what to do about it */
-    next?: string;
-    critical?: boolean;
-  }[];
-}
-
-export type State = 'available' | 'degraded' | 'unavailable' | 'unknown';
-
-export interface Status {
-  absent?: AbsentNode[];
-  /** why devices or topics is missing */
-  unknown?: { [member: string]: string };
-  version: string;
-  node: string;
-  hub: string;
-  program?: string;
-  data?: string;
-  started: string;
-  hostnames: string[] | null;
-  listeners: Record<string, string> | null;
-  devices?: { total: number; disabled: number; connected: number };
-  topics?: { topic: string; partitions: number; records: number }[];
-  members?: { node: string; address: string; state: string; partitions: number[] }[];
-  cores?: {
-    core: string;
-    topic: string;
-    partition: number;
-    /** next to read */
-    offset: number;
-    /** records */
-    lag: number;
-    owner?: string;
-    committed?: string;
-    state: string;
-    cause?: string;
-  }[];
-}
-
-/** A node that should be among the members and is not. */
-export interface AbsentNode {
-  node: string;
-  /** its newest run */
-  process: string;
-  address?: string;
-  state: 'gone' | 'cut off';
-  /** when the node that was asked noticed it */
-  since: string;
-}
-
-export interface Cluster {
-  absent?: AbsentNode[];
-  members: {
-    node: string;
-    /** this run of the node */
-    process: string;
-    /** of the cluster */
-    address?: string;
-    zone?: string;
-    weight: number;
-    /** it gave this answer */
-    asked?: boolean;
-    leaving?: boolean;
-    diskFull?: boolean;
-    /** it has lost the log */
-    noLog?: boolean;
-    /** it serves nothing because of a network cut */
-    steppedAside?: boolean;
-    /** how it failed to tell of itself; copies, links and connections are not known then */
-    noAnswer?: string;
-    /** that it owns */
-    partitions: number[];
-    /** partitions that it has a copy of */
-    copies: number[];
-    /** to other members */
-    links: number;
-    /** of devices and modules */
-    connections: number;
-  }[];
-  partitions: {
-    partition: number;
-    /** process; absent while the partition moves */
-    owner?: string;
-    /** `running`, or what keeps it from that */
-    state: string;
-    /** records */
-    lag: { devices: number; pipelines: number };
-    copies: {
-      process: string;
-      /** it could go on at once */
-      warm: boolean;
-    }[];
-    /** to the node that should have the partition */
-    move?: {
-      to: string;
-      underWay?: boolean;
-      /** until it begins */
-      seconds?: number;
-      /** it does not begin before there is a warm copy */
-      waitsForCopy?: boolean;
+export interface components {
+    schemas: {
+        /** @enum {unknown} */
+        Permission: "RegistryRead" | "RegistryWrite" | "ServiceConnect" | "DeviceConnect";
+        Policy: {
+            name: string;
+            permissions: components["schemas"]["Permission"][];
+        };
+        IPFilter: {
+            /** @description Rules from the node's configuration. They are checked before `rules`. */
+            configured: string[];
+            rules: string[];
+        };
+        AuditLine: {
+            /** Format: date-time */
+            time: string;
+            kind: string;
+            /** @description The device ID, or the name of the setting that was changed. */
+            object: string;
+            module?: string;
+            actor: string;
+            credential: string;
+            address: string;
+            requestId: string;
+            partition: number;
+            offset: number;
+            detail?: unknown;
+        };
+        AuditNext: {
+            /** @description Send this value as `after` to get the next page. */
+            next: string;
+            /** @description Send this value as `since` to get the next page. */
+            since: string;
+        };
+        Command: {
+            body?: string;
+            /** @description A binary body, encoded as base64. Use it instead of `body`. */
+            bodyBase64?: string;
+            messageId?: string;
+            correlationId?: string;
+            userId?: string;
+            contentType?: string;
+            contentEncoding?: string;
+            /** @enum {unknown} */
+            ack?: "none" | "positive" | "negative" | "full";
+            /** Format: date-time */
+            expiry?: string;
+            properties?: {
+                [key: string]: string;
+            };
+        };
+        QueuedCommand: {
+            sequenceNumber: number;
+            messageId?: string;
+            ack: string;
+            /**
+             * @description `invisible` means that the message was delivered and the device has not acknowledged it yet.
+             * @enum {unknown}
+             */
+            state: "enqueued" | "invisible";
+            /** Format: date-time */
+            enqueued: string;
+            /** Format: date-time */
+            expires: string;
+            deliveryCount: number;
+            size: number;
+        };
+        Device: {
+            deviceId: string;
+            generationId: string;
+            etag: string;
+            /** @enum {unknown} */
+            connectionState: "Connected" | "Disconnected";
+            /** @description A UTC time without a zone suffix. The year 1 means never. */
+            connectionStateUpdatedTime: string;
+            /** @description A UTC time without a zone suffix. The year 1 means never. */
+            lastActivityTime: string;
+            cloudToDeviceMessageCount: number;
+            authentication: components["schemas"]["Authentication"];
+            /** @enum {unknown} */
+            status: "enabled" | "disabled";
+            statusReason: string | null;
+            /** @description A UTC time without a zone suffix. The year 1 means never. */
+            statusUpdatedTime: string;
+            capabilities: components["schemas"]["Capabilities"];
+            deviceScope: string;
+            parentScopes: string[];
+        };
+        DeviceInput: {
+            /** @enum {unknown} */
+            status?: "enabled" | "disabled";
+            statusReason?: string | null;
+            capabilities?: components["schemas"]["Capabilities"];
+            deviceScope?: string;
+            parentScopes?: string[];
+            authentication?: components["schemas"]["Authentication"];
+        };
+        Module: {
+            deviceId: string;
+            moduleId: string;
+            managedBy: string | null;
+            generationId: string;
+            etag: string;
+            /** @enum {unknown} */
+            connectionState: "Connected" | "Disconnected";
+            /** @description A UTC time without a zone suffix. The year 1 means never. */
+            connectionStateUpdatedTime: string;
+            /** @description A UTC time without a zone suffix. The year 1 means never. */
+            lastActivityTime: string;
+            cloudToDeviceMessageCount: number;
+            authentication: components["schemas"]["Authentication"];
+        };
+        ModuleInput: {
+            managedBy?: string | null;
+            authentication?: components["schemas"]["Authentication"];
+        };
+        Error: {
+            error: {
+                code: string;
+                message: string;
+                /** @description Search the node's log messages for this ID to find the cause. */
+                trackingId: string;
+                /** @description The line of the error in the query. `line` and `column` start at 1. */
+                line?: number;
+                column?: number;
+                /** @description The syntax that is valid at this position. */
+                expected?: string;
+            };
+        };
+        Authentication: {
+            /** @enum {unknown} */
+            type?: "sas" | "selfSigned" | "certificateAuthority" | "none";
+            symmetricKey?: {
+                primaryKey?: string | null;
+                secondaryKey?: string | null;
+            };
+            x509Thumbprint?: {
+                primaryThumbprint?: string | null;
+                secondaryThumbprint?: string | null;
+            };
+        };
+        Capabilities: {
+            iotEdge?: boolean;
+        };
+        MethodCall: {
+            methodName: string;
+            payload?: unknown;
+            responseTimeoutInSeconds?: number;
+            connectTimeoutInSeconds?: number;
+        };
+        MetricsOverTime: {
+            /**
+             * Format: date-time
+             * @description The time of the first value in each series.
+             */
+            from: string;
+            step: string;
+            series: {
+                name: components["schemas"]["FigureName"];
+                labels: {
+                    [key: string]: string;
+                };
+                /** @description The average for each step, or null if there is no data. */
+                values: (number | null)[];
+            }[];
+            /** @description With `scope=cluster`, the nodes that did not respond within 2 seconds. */
+            missingNodes?: string[];
+            /** @description The number of pipelines that have no series, because only the busiest pipelines are recorded. */
+            leftOut?: number;
+        };
+        RefusedSignIn: {
+            /**
+             * Format: date-time
+             * @description The time of the most recent attempt.
+             */
+            time: string;
+            /** @description The ID that the client sent, as `DEVICE` or `DEVICE/MODULE`. It is empty if the connection ended before the client sent an ID. */
+            device: string;
+            /**
+             * @description The listener that the client connected to. WebSocket connections use `https`.
+             * @enum {unknown}
+             */
+            listener: "mqtts" | "mqtt" | "amqps" | "https";
+            address: string;
+            /** @description Why the connection was rejected, and how to fix the problem. */
+            reason: string;
+            count: number;
+        };
+        /** @enum {unknown} */
+        FigureName: "messages" | "bytes" | "connections" | "connected" | "rows" | "late" | "dead_letters" | "lag" | "cpu" | "memory" | "disk";
+        File: {
+            /** @description The name of the file, which starts with the device ID. */
+            name: string;
+            size: number;
+            /** Format: date-time */
+            modified: string;
+        };
+        Job: {
+            jobId: string;
+            type: string;
+            status: string;
+            queryCondition: string;
+            /** Format: date-time */
+            createdTime: string;
+            /** Format: date-time */
+            startTime: string;
+            /** Format: date-time */
+            endTime?: string;
+            maxExecutionTimeInSeconds: number;
+            cloudToDeviceMethod?: components["schemas"]["MethodCall"];
+            updateTwin?: JSONObject;
+            maxDevicesPerSecond?: number;
+            haltAboveFailedPercent?: number;
+            failureReason?: string;
+            statusMessage?: string;
+            deviceJobStatistics: {
+                deviceCount: number;
+                failedCount: number;
+                succeededCount: number;
+                runningCount: number;
+                pendingCount: number;
+                cancelledCount?: number;
+            };
+        };
+        JobInput: {
+            /** @enum {unknown} */
+            type: "scheduleUpdateTwin" | "scheduleDeviceMethod";
+            /** @description The twin patch, with `etag`, `tags` and `properties.desired`. */
+            updateTwin?: JSONObject | null;
+            cloudToDeviceMethod?: components["schemas"]["MethodCall"];
+            /** @description The condition that selects the devices. `*` selects all devices. */
+            queryCondition?: string;
+            /** Format: date-time */
+            startTime?: string;
+            maxExecutionTimeInSeconds?: number;
+            maxDevicesPerSecond?: number;
+            haltAboveFailedPercent?: number;
+        };
+        Configuration: {
+            id: string;
+            schemaVersion: string;
+            labels: JSONObject | null;
+            content: JSONObject;
+            targetCondition: string;
+            /** Format: date-time */
+            createdTimeUtc: string;
+            /** Format: date-time */
+            lastUpdatedTimeUtc: string;
+            priority: number;
+            systemMetrics: components["schemas"]["Metrics"];
+            metrics: components["schemas"]["Metrics"];
+            etag: string;
+        };
+        ConfigurationInput: {
+            labels?: {
+                [key: string]: string;
+            };
+            content?: JSONObject;
+            targetCondition?: string;
+            priority?: number;
+            metrics?: {
+                queries?: {
+                    [key: string]: string;
+                };
+            };
+        };
+        Metrics: {
+            results: {
+                [key: string]: number;
+            };
+            queries: {
+                [key: string]: string;
+            };
+        };
+        Health: {
+            status: components["schemas"]["State"];
+            components: {
+                name: string;
+                state: components["schemas"]["State"];
+                /** Format: date-time */
+                since?: string;
+                cause?: string;
+                impact?: string;
+                /** @description The recommended action. */
+                next?: string;
+                critical?: boolean;
+            }[];
+        };
+        /** @enum {unknown} */
+        State: "available" | "degraded" | "unavailable" | "unknown";
+        /** @description A node that is expected in the cluster but is not currently a member. */
+        AbsentNode: {
+            node: string;
+            /** @description The ID of the node's most recent process. */
+            process: string;
+            address?: string;
+            /** @enum {unknown} */
+            state: "gone" | "cut off";
+            /**
+             * Format: date-time
+             * @description When the responding node noticed that this node was missing.
+             */
+            since: string;
+        };
+        Status: {
+            version: string;
+            node: string;
+            hub: string;
+            /** Format: date-time */
+            started: string;
+            hostnames: string[] | null;
+            listeners: {
+                [key: string]: string;
+            } | null;
+            devices?: {
+                total: number;
+                disabled: number;
+                connected: number;
+            };
+            topics?: {
+                topic: string;
+                partitions: number;
+                records: number;
+            }[];
+            members?: {
+                node: string;
+                address: string;
+                state: string;
+                partitions: number[];
+            }[];
+            absent?: components["schemas"]["AbsentNode"][];
+            /** @description How to run the node's binary in a shell: `gemello` if it is on the node's PATH, otherwise its absolute path. */
+            program?: string;
+            /** @description The absolute path of the node's data directory. */
+            data?: string;
+            /** @description The reason why `devices` or `topics` is missing. */
+            unknown?: {
+                [key: string]: string;
+            };
+            cores?: {
+                core: string;
+                topic: string;
+                partition: number;
+                /** @description The next offset to read. */
+                offset: number;
+                /** @description The number of records that have not been processed yet. */
+                lag: number;
+                owner?: string;
+                /** Format: date-time */
+                committed?: string;
+                state: string;
+                cause?: string;
+            }[];
+        };
+        Cluster: {
+            absent?: components["schemas"]["AbsentNode"][];
+            members: {
+                node: string;
+                /** @description The ID of the node's current process. It changes when the node restarts. */
+                process: string;
+                /** @description The address that other nodes use to reach this node. */
+                address?: string;
+                zone?: string;
+                weight: number;
+                /** @description True for the node that sent this response. */
+                asked?: boolean;
+                leaving?: boolean;
+                diskFull?: boolean;
+                /** @description True if the node has lost its connection to the log. */
+                noLog?: boolean;
+                /** @description True if the node has stopped serving because of a network partition. */
+                steppedAside?: boolean;
+                /** @description The error that occurred when the node was asked for its status. If it is set, `copies`, `links` and `connections` are unknown. */
+                noAnswer?: string;
+                /** @description The partitions that the node owns. */
+                partitions: number[];
+                /** @description The partitions of which the node keeps a standby copy. */
+                copies: number[];
+                /** @description The number of open connections to other nodes. */
+                links: number;
+                /** @description The number of open connections from devices and modules. */
+                connections: number;
+            }[];
+            partitions: {
+                partition: number;
+                /** @description The process that owns the partition. It is omitted while the partition is moving. */
+                owner?: string;
+                /** @description `running`, or the reason why the partition is not running. */
+                state: string;
+                /** @description The number of records that have not been processed yet. */
+                lag: {
+                    devices: number;
+                    pipelines: number;
+                };
+                copies: {
+                    process: string;
+                    /** @description True if the copy is up to date and can take over immediately. */
+                    warm: boolean;
+                }[];
+                /** @description A planned move of the partition to another node. */
+                move?: {
+                    to: string;
+                    underWay?: boolean;
+                    /** @description The number of seconds until the move starts. */
+                    seconds?: number;
+                    /** @description True if the move is waiting for an up-to-date standby copy. */
+                    waitsForCopy?: boolean;
+                };
+                /** @description What would happen if the owner of the partition failed. */
+                takeOver?: {
+                    /** @description The process that would take over. This is the current owner if there is no other candidate. */
+                    process: string;
+                    /** @enum {unknown} */
+                    from: "copy" | "store" | "log";
+                    /** @description The number of seconds to wait before a retry. */
+                    storeAge?: number;
+                    /** @description The number of records that the new owner would have to replay. */
+                    records: number;
+                    /** @description The estimated number of seconds from the failure until the partition responds again. */
+                    seconds: number;
+                };
+            }[];
+        };
+        PipelineInput: {
+            name?: string;
+            query: string;
+            /**
+             * Format: date-time
+             * @description The time of the first record to read. It is used only in a dry run.
+             */
+            since?: string;
+            /** @description A duration such as `5s`. The other tolerances use the same format. */
+            late?: string;
+            outOfOrder?: string;
+            early?: string;
+            /** @enum {unknown} */
+            onLate?: "adjust" | "drop" | "side_output" | "accept";
+            /** @enum {unknown} */
+            onOutOfOrder?: "adjust" | "drop" | "side_output" | "accept";
+            /** @enum {unknown} */
+            onEarly?: "side_output" | "drop" | "clamp";
+            grace?: string;
+            key?: string;
+            /** @enum {unknown} */
+            arrival?: "record" | "read";
+            /** @description Maps the input names in the query to topics. */
+            inputs?: {
+                [key: string]: string;
+            };
+            /** @description Maps the output names in the query to topics. */
+            outputs?: {
+                [key: string]: string;
+            };
+        };
+        Trial: {
+            outputs: {
+                topic: string;
+                /** @description The number of additional rows that were not returned. */
+                more?: number;
+                rows: {
+                    key: string;
+                    value: JSONObject;
+                }[];
+            }[];
+            /** @description Probable mistakes in the pipeline. Absent if there are none. */
+            warningDetails?: components["schemas"]["PipelineWarning"][];
+            refused: components["schemas"]["Refusal"][];
+            late: components["schemas"]["Refusal"][];
+        };
+        Refusal: {
+            reason: string;
+            detail?: string;
+            source: string;
+            key?: string;
+            /** @description If the entry summarizes several rejected events of one record, their number. */
+            events?: number;
+        };
+        Pipeline: {
+            name: string;
+            query: string;
+            /** @description A duration such as `5s`. The other tolerances use the same format. */
+            late?: string;
+            outOfOrder?: string;
+            early?: string;
+            /** @enum {unknown} */
+            onLate?: "adjust" | "drop" | "side_output" | "accept";
+            /** @enum {unknown} */
+            onOutOfOrder?: "adjust" | "drop" | "side_output" | "accept";
+            /** @enum {unknown} */
+            onEarly?: "side_output" | "drop" | "clamp";
+            grace?: string;
+            key?: string;
+            /** @enum {unknown} */
+            arrival?: "record" | "read";
+            id?: string;
+            /** @description Maps the input names in the query to topics. */
+            inputs?: {
+                [key: string]: string;
+            };
+            /** @description Maps the output names in the query to topics. */
+            outputs?: {
+                [key: string]: string;
+            };
+            /** @description The topic that the pipeline reads. */
+            source?: string;
+            into?: string[];
+            /** @enum {unknown} */
+            state: "starting" | "running" | "waiting" | "suspended";
+            cause?: string;
+            /** @description Warnings about the query, its input records and any skipped records. */
+            remarks?: string[];
+            /** @description Only in the response to PUT: the warnings among `remarks`, with their positions. */
+            warningDetails?: components["schemas"]["PipelineWarning"][];
+            /** @description The number of records, in all partitions, that were skipped because the pipeline was suspended. */
+            skipped?: number;
+            /** @description Where the pipeline starts reading each source. It is included only in the response to PUT. */
+            starts?: {
+                /** @description The name of the topic. */
+                source: string;
+                /** @enum {unknown} */
+                at: "present" | "oldest" | "position" | "continue" | "unknown";
+                /** @description A human-readable description of the start position. */
+                text: string;
+            }[];
+            partitions?: {
+                /** @description The name of the topic. */
+                source?: string;
+                partition: number;
+                /** @description The next offset to read. */
+                offset: number;
+                /** @description The number of records that have not been processed yet. */
+                lag: number;
+                /** Format: date-time */
+                watermark?: string;
+                openWindows: number;
+                keys: number;
+                late: number;
+                deadLetters: number;
+                keyMismatch: number;
+                /** @description The first offset that the pipeline reads. */
+                startOffset?: number;
+                /** @description The number of records that were skipped because the pipeline was suspended. */
+                skipped?: number;
+            }[];
+        };
+        PipelineCheck: {
+            /** @description The errors that prevent the pipeline from being applied. The list is empty if the pipeline is valid. */
+            errors: {
+                /** @description The line of the error in the query. `line` and `column` start at 1. */
+                line?: number;
+                column?: number;
+                message: string;
+                /** @description The syntax that is valid at this position. */
+                expected?: string;
+            }[];
+            /** @description Probable mistakes that do not prevent the pipeline from being applied. */
+            warnings: string[];
+            /** @description The same entries as `warnings`, with their kinds and positions. */
+            warningDetails: components["schemas"]["PipelineWarning"][];
+            /** @description The topic that the pipeline would read. */
+            source: string;
+            into: string[];
+            /** @description True if a pipeline with this name is running and would keep its open windows. */
+            keepsWindows: boolean;
+        };
+        PipelineWarning: {
+            /** @enum {unknown} */
+            kind: "query" | "unused_time_policy" | "unknown_field" | "source";
+            /** @description The line in the query, from 1. Absent if the warning has no position. */
+            line?: number;
+            /** @description The character in the line, from 1. */
+            column?: number;
+            /** @description How many characters the warning is about, if known. */
+            length?: number;
+            message: string;
+            /** @description The path of the unknown field. */
+            field?: string;
+            /** @description Text that can replace the `length` characters at the position. */
+            suggestion?: string;
+        };
+        SourceFields: {
+            source: string;
+            /** @description How many recent records were read. */
+            records: number;
+            /** @description True if the records may have more fields than are listed. */
+            truncated: boolean;
+            /** @description The fields of the payloads. */
+            fields: components["schemas"]["SourceField"][];
+            /** @description The columns that the hub supplies. */
+            builtins: components["schemas"]["SourceField"][];
+        };
+        SourceField: {
+            /** @description The path as a query writes it, with brackets where they are needed. */
+            name: string;
+            path: string[];
+            types: ("null" | "bigint" | "float" | "nvarchar(max)" | "datetime" | "bit" | "record" | "array")[];
+            /** @description How many of the recent records have the field. Absent for built-in columns. */
+            records?: number;
+        };
+        PipelineTime: {
+            /**
+             * Format: date-time
+             * @description The current time on the node.
+             */
+            now: string;
+            /** @description The length of a window in seconds, such as `60s`. */
+            size?: string;
+            /** @description The time from the start of one window to the start of the next. For tumbling windows it equals `size`. */
+            hop?: string;
+            /** @description The windows of the first query that has windows. */
+            windows: components["schemas"]["TimeWindow"][];
+            /** @description The time tolerances that are not zero. */
+            policies: {
+                late?: string;
+                outOfOrder?: string;
+                early?: string;
+            };
+            partitions: {
+                /** @description The source topic. It is included if there are several sources. */
+                source?: string;
+                partition: number;
+                /**
+                 * Format: date-time
+                 * @description The partition's current arrival time.
+                 */
+                arrival?: string;
+                /**
+                 * Format: date-time
+                 * @description The newest event time that the partition has seen.
+                 */
+                newest?: string;
+                /** Format: date-time */
+                watermark?: string;
+                /** @description The number of records that have not been read yet. */
+                lag: number;
+                /** @description The number of records read. This count and the other counts start when the current owner takes over the partition. */
+                in: number;
+                /** @description The number of rows produced. */
+                out: number;
+                adjusted: number;
+                /** @description The number of records that were dropped or sent to the topic for late records. */
+                dropped: number;
+            }[];
+            /** @description Every query that has windows. It is included if there are several. */
+            steps?: {
+                name?: string;
+                size?: string;
+                hop?: string;
+                /** @description The partitions whose watermarks close the windows of this query. */
+                partitions?: number;
+                windows: components["schemas"]["TimeWindow"][];
+            }[];
+            /** @description A sample of recent records, newest last. Records are sampled only while a client is polling this endpoint. */
+            sample: {
+                /**
+                 * Format: date-time
+                 * @description The event time of the record.
+                 */
+                event: string;
+                /** Format: date-time */
+                arrival: string;
+                key: string;
+                partition: number;
+                offset: number;
+                /** @enum {unknown} */
+                ruling: "in_time" | "accepted" | "adjusted" | "dropped" | "side_output";
+                /** @enum {unknown} */
+                reason?: "late" | "out_of_order" | "early" | "past_grace";
+            }[];
+        };
+        TimeWindow: {
+            /** Format: date-time */
+            end: string;
+            /** Format: date-time */
+            start: string;
+            closed: boolean;
+            records: number;
+            /** @description The number of groups. It is omitted if the groups were not counted. */
+            keys?: number;
+            /** @description The number of rows that the window produced when it closed. */
+            rows?: number;
+        };
+        Explanation: {
+            text: string;
+            detail?: unknown;
+        };
+        Route: {
+            name: string;
+            source?: string;
+            condition?: string;
+            /** @description Each endpoint is `events`, `topic:NAME` or `webhook:NAME`. */
+            endpoints: string[];
+            enabled?: boolean;
+            /** @description The number of messages that have matched since the node started. */
+            matched?: number;
+        };
+        Enrichment: {
+            key: string;
+            value: string;
+            endpoints: string[];
+        };
+        Webhook: {
+            name: string;
+            url: string;
+            /** @description True if an Authorization header is configured for the webhook. */
+            authorized?: boolean;
+            /** @enum {unknown} */
+            state?: "delivering" | "retrying" | "idle";
+            cause?: string;
+            /** @description The number of messages that are waiting to be posted. */
+            lag?: number;
+            delivered?: number;
+            deadLetters?: number;
+        };
+        WebhookInput: {
+            name: string;
+            url: string;
+            /** @description The value of the Authorization header. The API never returns it. */
+            authorization?: string;
+        };
+        Routing: {
+            fallback: boolean;
+            routes: components["schemas"]["Route"][];
+            enrichments: components["schemas"]["Enrichment"][];
+            webhooks: components["schemas"]["Webhook"][];
+            endpoints: {
+                name: string;
+                copies: number;
+                suspended?: boolean;
+                cause?: string;
+                /** @description The number of messages that the webhook has not accepted yet. */
+                waiting?: number;
+                /**
+                 * Format: date-time
+                 * @description When the oldest waiting message was routed. It is omitted if no message is waiting.
+                 */
+                oldest?: string;
+            }[];
+            /** @description Message counts by routing result. */
+            messages: {
+                [key: string]: number;
+            };
+        };
+        RoutingChange: {
+            fallback?: boolean;
+            routes?: components["schemas"]["Route"][];
+            enrichments?: components["schemas"]["Enrichment"][];
+            webhooks?: components["schemas"]["WebhookInput"][];
+        };
+        RoutingTest: {
+            source?: string;
+            deviceId: string;
+            moduleId?: string;
+            properties?: {
+                [key: string]: string;
+            };
+            systemProperties?: {
+                [key: string]: string;
+            };
+            body?: string;
+            /** @description A route to test on its own, instead of the hub's routes. */
+            route?: components["schemas"]["Route"];
+        };
+        RoutingVerdict: {
+            result: string;
+            routes: {
+                name: string;
+                matched: boolean;
+                reason: string;
+                endpoints: string[];
+            }[];
+            copies: {
+                topic: string;
+                headers: {
+                    [key: string]: string;
+                };
+            }[];
+        };
+        SignInCode: {
+            code: string;
+            /** Format: date-time */
+            expires: string;
+        };
+        NewSession: {
+            /** @description Send this value in the `x-gemello-session` header. */
+            key: string;
+            actor: string;
+            /**
+             * Format: date-time
+             * @description When the session expires. It ends earlier after 30 minutes without a request.
+             */
+            expires: string;
+        };
+        Session: {
+            actor: string;
+            /** Format: date-time */
+            expires?: string;
+        };
+        /** @description Set exactly one of `query`, `topic`, `pipeline`, `status` and `metrics`. With `topic`, the other fields work like the parameters for reading the records of a topic. */
+        Follow: {
+            query?: string;
+            topic?: string;
+            last?: number;
+            /** Format: date-time */
+            since?: string;
+            after?: string;
+            where?: string;
+            key?: string;
+            partition?: number;
+            rate?: number;
+            pipeline?: string;
+            samples?: boolean;
+            status?: boolean;
+            metrics?: string[];
+            /**
+             * @description With `metrics`: `cluster` combines the values of all nodes. The default is `node`.
+             * @enum {unknown}
+             */
+            scope?: "node" | "cluster";
+        };
+        /** @description A live event for `status`. It contains only the members that have changed, each in full. */
+        StatusEvent: {
+            status?: components["schemas"]["Status"];
+            health?: components["schemas"]["Health"];
+            statistics?: {
+                devices: number;
+                enabled: number;
+                disabled: number;
+                connected: number;
+            };
+            pipelines?: components["schemas"]["Pipeline"][];
+        };
+        /** @description A live event for `metrics`, sent every 5 seconds. */
+        MetricsEvent: {
+            /** Format: date-time */
+            time: string;
+            step: string;
+            missingNodes?: string[];
+            series: {
+                name: components["schemas"]["FigureName"];
+                labels: {
+                    [key: string]: string;
+                };
+                value: number | null;
+            }[];
+        };
+        Topic: {
+            topic: string;
+            partitions: number;
+            /** @description The difference between the newest and the oldest offset. */
+            records: number;
+            bytes?: number;
+            /** Format: date-time */
+            newest?: string;
+            /** @description Each writer is `devices`, `hub`, `pipeline NAME` or `route NAME`. External producers are not listed. */
+            writers: string[];
+        };
+        Skipped: {
+            skipped: number;
+        };
+        Record: {
+            topic: string;
+            partition: number;
+            offset: number;
+            /** Format: date-time */
+            timestamp: string;
+            key: string | null;
+            /** @constant */
+            keyEncoding?: "base64";
+            value: unknown;
+            /**
+             * @description How the value is encoded, if it is not JSON.
+             * @enum {unknown}
+             */
+            encoding?: "text" | "base64";
+            headers?: {
+                [key: string]: string;
+            };
+        };
+        ImportRecord: {
+            id: string;
+            moduleId?: string;
+            managedBy?: string | null;
+            eTag?: string;
+            /** @description `create`, `createOrUpdate`, `update`, `updateTwin` or `delete`. All except `create` also accept the suffix `IfMatchETag`. */
+            importMode?: string;
+            /** @enum {unknown} */
+            status?: "enabled" | "disabled";
+            statusReason?: string | null;
+            authentication?: components["schemas"]["Authentication"];
+            twinETag?: string;
+            tags?: JSONObject;
+            properties?: {
+                desired?: JSONObject;
+                reported?: JSONObject;
+            };
+            capabilities?: components["schemas"]["Capabilities"];
+            deviceScope?: string;
+            parentScopes?: string[];
+        };
+        ImportReport: {
+            imported: number;
+            unchanged: number;
+            failed: number;
+            refused: components["schemas"]["RefusedLine"][];
+            /** @description The number of the first line that was not read. */
+            next: number;
+        };
+        RefusedLine: {
+            line: number;
+            deviceId?: string;
+            status: number;
+            number: number;
+            code: string;
+            message: string;
+        };
+        StoppedImport: {
+            error: {
+                code: string;
+                message: string;
+                /** @description Search the node's log messages for this ID to find the cause. */
+                trackingId: string;
+            };
+            imported: number;
+            unchanged: number;
+            failed: number;
+            refused: components["schemas"]["RefusedLine"][];
+            /** @description The number of the first line that was not read. */
+            next: number;
+        };
+        Twin: {
+            deviceId: string;
+            moduleId?: string;
+            etag: string;
+            deviceEtag?: string;
+            /** @enum {unknown} */
+            status?: "enabled" | "disabled";
+            statusReason?: string;
+            /** @description A UTC time without a zone suffix. The year 1 means never. */
+            statusUpdateTime?: string;
+            /** @enum {unknown} */
+            connectionState?: "Connected" | "Disconnected";
+            /** @description A UTC time without a zone suffix. The year 1 means never. */
+            lastActivityTime?: string;
+            cloudToDeviceMessageCount?: number;
+            authenticationType?: string;
+            x509Thumbprint?: {
+                primaryThumbprint?: string | null;
+                secondaryThumbprint?: string | null;
+            };
+            modelId?: string;
+            version: number;
+            tags: JSONObject;
+            properties: {
+                desired: JSONObject;
+                reported: JSONObject;
+            };
+            capabilities?: components["schemas"]["Capabilities"];
+            deviceScope?: string;
+            parentScopes?: string[];
+            configurations?: JSONObject;
+        };
+        TwinPatch: {
+            tags?: JSONObject | null;
+            properties?: {
+                desired?: JSONObject | null;
+            };
+        };
+        TwinChange: {
+            /** Format: date-time */
+            time: string;
+            partition: number;
+            offset: number;
+            kind: string;
+            actor?: string;
+            credential?: string;
+            address?: string;
+            requestId?: string;
+            change?: unknown;
+            /** @description The reason why the change was rejected. */
+            refused?: string;
+            /** @description The twin's version after the change. The version fields are omitted after a deletion. */
+            version?: number;
+            desiredVersion?: number;
+            reportedVersion?: number;
+        };
+        Index: {
+            path: string;
+            /** @description The reasons why the index exists. */
+            by: ("operator" | "configurations" | "queries")[];
+            ready: boolean;
+            /** @description The number of partitions in which the index is ready for use. */
+            partitions: number;
+        };
     };
-    /** what would follow if the owner died */
-    takeOver?: {
-      /** that goes on; the owner if there is no other */
-      process: string;
-      from: 'copy' | 'store' | 'log';
-      /** seconds */
-      storeAge?: number;
-      /** to replay */
-      records: number;
-      /** estimate, from the death to the first answer */
-      seconds: number;
-    };
-  }[];
-}
-
-export interface PipelineInput {
-  name?: string;
-  query: string;
-  /** duration such as `5s`, as the others */
-  late?: string;
-  outOfOrder?: string;
-  early?: string;
-  onLate?: 'adjust' | 'drop' | 'side_output' | 'accept';
-  onOutOfOrder?: 'adjust' | 'drop' | 'side_output' | 'accept';
-  onEarly?: 'side_output' | 'drop' | 'clamp';
-  grace?: string;
-  key?: string;
-  arrival?: 'record' | 'read';
-  /** topics of names that the query reads */
-  inputs?: Record<string, string>;
-  /** topics of names that it writes */
-  outputs?: Record<string, string>;
-}
-
-export interface Trial {
-  outputs: {
-    topic: string;
-    /** rows that are left out */
-    more?: number;
-    rows: { key: string; value: JSONObject }[];
-  }[];
-  refused: Refusal[];
-  late: Refusal[];
-}
-export interface Refusal { reason: string; detail?: string; source: string; key?: string }
-
-export interface Pipeline {
-  name: string;
-  query: string;
-  /** duration such as `5s`, as the others */
-  late?: string;
-  outOfOrder?: string;
-  early?: string;
-  onLate?: 'adjust' | 'drop' | 'side_output' | 'accept';
-  onOutOfOrder?: 'adjust' | 'drop' | 'side_output' | 'accept';
-  onEarly?: 'side_output' | 'drop' | 'clamp';
-  grace?: string;
-  key?: string;
-  arrival?: 'record' | 'read';
-  id?: string;
-  /** topics of names that the query reads */
-  inputs?: Record<string, string>;
-  /** topics of names that it writes */
-  outputs?: Record<string, string>;
-  /** topic that is read */
-  source?: string;
-  into?: string[];
-  state: 'starting' | 'running' | 'waiting' | 'suspended';
-  cause?: string;
-  /** warnings about the query and its records, and what was skipped */
-  remarks?: string[];
-  /** records that were not read because the pipeline was suspended; the sum over the partitions */
-  skipped?: number;
-  /** only in the answer of PUT: where the pipeline begins to read each source */
-  starts?: { source: string; at: 'present' | 'oldest' | 'position' | 'continue' | 'unknown'; text: string }[];
-  partitions?: {
-    /** topic */
-    source?: string;
-    partition: number;
-    /** next to read */
-    offset: number;
-    /** records */
-    lag: number;
-    watermark?: string;
-    openWindows: number;
-    keys: number;
-    late: number;
-    deadLetters: number;
-    keyMismatch: number;
-    /** first offset that the pipeline reads */
-    startOffset?: number;
-    skipped?: number;
-  }[];
-}
-export interface Explanation { text: string; detail?: unknown }
-
-export interface LogRecord {
-  topic: string;
-  partition: number;
-  offset: number;
-  timestamp: string;
-  key: string | null;
-  keyEncoding?: 'base64';
-  value: unknown;
-  /** of a value that is not JSON */
-  encoding?: 'text' | 'base64';
-  headers?: Record<string, string>;
-}
-
-export interface Route {
-  name: string;
-  source?: string;
-  condition?: string;
-  /** `events`, `topic:NAME`, `webhook:NAME` */
-  endpoints: string[];
-  enabled?: boolean;
-  /** messages since the node started */
-  matched?: number;
-}
-export interface Enrichment { key: string; value: string; endpoints: string[] }
-
-export interface Webhook {
-  name: string;
-  url: string;
-  /** it has an authorization */
-  authorized?: boolean;
-  state?: 'delivering' | 'retrying' | 'idle';
-  cause?: string;
-  /** messages that wait */
-  lag?: number;
-  delivered?: number;
-  deadLetters?: number;
-}
-
-export interface WebhookInput {
-  name: string;
-  url: string;
-  /** value of the header Authorization; never given back */
-  authorization?: string;
-}
-
-export interface Routing {
-  fallback: boolean;
-  routes: Route[];
-  enrichments: Enrichment[];
-  webhooks: Webhook[];
-  endpoints: { name: string; copies: number; suspended?: boolean; cause?: string; waiting?: number; oldest?: string }[];
-  /** by what became of them */
-  messages: Record<string, number>;
-}
-export interface RoutingChange { fallback?: boolean; routes?: Route[]; enrichments?: Enrichment[]; webhooks?: WebhookInput[] }
-
-export interface RoutingTest {
-  source?: string;
-  deviceId: string;
-  moduleId?: string;
-  properties?: Record<string, string>;
-  systemProperties?: Record<string, string>;
-  body?: string;
-  /** is tried alone */
-  route?: Route;
-}
-
-export interface RoutingVerdict {
-  result: string;
-  routes: { name: string; matched: boolean; reason: string; endpoints: string[] }[];
-  copies: { topic: string; headers: Record<string, string> }[];
-}
-
-export interface ImportRecord {
-  id: string;
-  moduleId?: string;
-  managedBy?: string | null;
-  eTag?: string;
-  /** `create`, `createOrUpdate`, `update`, `updateTwin` or `delete`, some with `IfMatchETag` */
-  importMode?: string;
-  status?: 'enabled' | 'disabled';
-  statusReason?: string | null;
-  authentication?: Authentication;
-  twinETag?: string;
-  tags?: JSONObject;
-  properties?: { desired?: JSONObject; reported?: JSONObject };
-  capabilities?: Capabilities;
-  deviceScope?: string;
-  parentScopes?: string[];
-}
-
-export interface ImportReport {
-  imported: number;
-  unchanged: number;
-  failed: number;
-  refused: RefusedLine[];
-  /** number of the line after the last one read */
-  next: number;
-}
-export interface RefusedLine { line: number; deviceId?: string; status: number; number: number; code: string; message: string }
-
-export interface StoppedImport {
-  error: {
-    code: string;
-    message: string;
-    /** finds the cause in the node's log */
-    trackingId: string;
-  };
-  imported: number;
-  unchanged: number;
-  failed: number;
-  refused: RefusedLine[];
-  /** number of the line after the last one read */
-  next: number;
-}
-
-export interface Twin {
-  deviceId: string;
-  moduleId?: string;
-  etag: string;
-  deviceEtag?: string;
-  status?: 'enabled' | 'disabled';
-  statusReason?: string;
-  /** time in UTC without a zone; year 1: never */
-  statusUpdateTime?: string;
-  connectionState?: 'Connected' | 'Disconnected';
-  /** time in UTC without a zone; year 1: never */
-  lastActivityTime?: string;
-  cloudToDeviceMessageCount?: number;
-  authenticationType?: string;
-  x509Thumbprint?: { primaryThumbprint?: string | null; secondaryThumbprint?: string | null };
-  modelId?: string;
-  version: number;
-  tags: JSONObject;
-  properties: { desired: JSONObject; reported: JSONObject };
-  capabilities?: Capabilities;
-  deviceScope?: string;
-  parentScopes?: string[];
-  configurations?: JSONObject;
-}
-export interface TwinPatch { tags?: JSONObject | null; properties?: { desired?: JSONObject | null } }
-
-export interface TwinChange {
-  time: string;
-  partition: number;
-  offset: number;
-  kind: string;
-  actor?: string;
-  credential?: string;
-  address?: string;
-  requestId?: string;
-  change?: unknown;
-  /** why the change was refused */
-  refused?: string;
-  /** versions after the change; absent after a deletion */
-  version?: number;
-  desiredVersion?: number;
-  reportedVersion?: number;
-}
-
-export interface Index {
-  path: string;
-  /** what it is there for */
-  by: ('operator' | 'configurations' | 'queries')[];
-  ready: boolean;
-  /** in which it is used */
-  partitions: number;
+    responses: never;
+    parameters: never;
+    requestBodies: never;
+    headers: never;
+    pathItems: never;
 }

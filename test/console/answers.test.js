@@ -25,8 +25,8 @@ test('answers have the types that screens are written for', async () => {
   await ask('{ topics: api.Topic[] }', 'topics');
   await ask('api.PipelineTime', 'pipelines/temperature/time');
   await ask('api.Pipeline', 'pipelines/temperature');
-  await ask('api.Check', 'pipelines/temperature/check', 'POST', { query: 'SELECT deviceId FROM devices' });
-  await ask('api.Statistics', 'statistics');
+  await ask('api.PipelineCheck', 'pipelines/temperature/check', 'POST', { query: 'SELECT deviceId FROM devices' });
+  await ask('NonNullable<api.StatusEvent["statistics"]>', 'statistics');
   await ask('{ refusals: api.RefusedSignIn[] }', 'refusals');
   await ask('api.MetricsOverTime', 'metrics?name=messages');
   const file = fileURLToPath(new URL('answers.check.ts', import.meta.url));

@@ -44,7 +44,7 @@ export const skew = new Shared(0);
 /** The time by the node's clock, in ms since 1970. */
 export const now = () => Date.now() + skew.value;
 
-/** Begins a session by the code of a link or the admin token. @param {{ code: string } | { token: string }} by @returns {Promise<import('../api').Session>} */
+/** Begins a session by the code of a link or the admin token. @param {{ code: string } | { token: string }} by @returns {Promise<import('../api').NewSession>} */
 export async function signIn(by) {
   const session = await (await request('POST', 'session', { body: by, open: true, reads: true })).json();
   localStorage.setItem(KEY, session.key);

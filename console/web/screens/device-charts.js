@@ -73,7 +73,7 @@ class Readings {
     this.span = span;
   }
 
-  /** @param {import('../api').LogRecord} record */
+  /** @param {import('../api').Record} record */
   add(record) {
     this.messages++;
     if (record.encoding) return;

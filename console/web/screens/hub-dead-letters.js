@@ -10,7 +10,7 @@ import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 
-/** @typedef {import('../api').LogRecord} LogRecord */
+/** @typedef {import('../api').Record} LogRecord */
 
 /** Records that are read at first, and kept of each reason: one that is frequent doesn't push out the others. */
 const MOST = 500;

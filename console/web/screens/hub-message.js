@@ -2,7 +2,7 @@
 
 import { json } from '../base/format.js';
 
-/** @typedef {import('../api').LogRecord} LogRecord */
+/** @typedef {import('../api').Record} LogRecord */
 
 /** System properties by their keys in a message's bag. @type {Record<string, string>} */
 const system = {

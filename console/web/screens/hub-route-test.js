@@ -10,7 +10,7 @@ import { isMessage, summary, testOf } from './hub-message.js';
 import { CONTENT_TYPE_ADVICE, hasJSONBody, propertyFlags, readsBody } from './hub-route-hints.js';
 
 /** @typedef {import('../api').RoutingVerdict} Verdict */
-/** @typedef {{ record: import('../api').LogRecord, test: import('../api').RoutingTest, verdict?: Verdict, draft?: boolean }} Tested draft: the route that is edited takes it */
+/** @typedef {{ record: import('../api').Record, test: import('../api').RoutingTest, verdict?: Verdict, draft?: boolean }} Tested draft: the route that is edited takes it */
 
 /** Messages that are asked about. */
 const MESSAGES = 20;

@@ -23,7 +23,7 @@ export function connect(place, signal) {
     typed: place.query.get('connect') || 'mine', id: '', busy: false, error: /** @type {unknown} */ (null), there: false,
     language: Object.hasOwn(languages, place.query.get('code') ?? '') ? /** @type {string} */ (place.query.get('code')) : 'node',
     code: '', key: '', shown: false,
-    connected: false, message: /** @type {import('../api').LogRecord | null} */ (null), counted: /** @type {Node | null} */ (null), refusal: /** @type {import('../api').RefusedSignIn | null} */ (null), since: 0,
+    connected: false, message: /** @type {import('../api').Record | null} */ (null), counted: /** @type {Node | null} */ (null), refusal: /** @type {import('../api').RefusedSignIn | null} */ (null), since: 0,
   };
   let visit = new AbortController();
 
@@ -74,7 +74,7 @@ export function connect(place, signal) {
         continue;
       }
       follow('counted', { pipeline: p.name }, (e) => {
-        const at = ms(state.message?.timestamp), w = e.windows?.find((/** @type {import('../api').EventWindow} */ w) => w.closed && ms(w.start) < at && ms(w.end) >= at);
+        const at = ms(state.message?.timestamp), w = e.windows?.find((/** @type {import('../api').TimeWindow} */ w) => w.closed && ms(w.start) < at && ms(w.end) >= at);
         if (!w || state.counted) return;
         state.counted = h('a', { href: href('pipelines', p.name, { at: w.end }) }, `view the window ending at ${clock(w.end)}`);
         redraw();

@@ -18,7 +18,7 @@ const ROWS = 6;
 /** Rows that are kept of a window: those shown are the first by their key. */
 const KEPT = 500;
 
-/** @typedef {import('../api').Pipeline} Pipeline @typedef {import('../api').LogRecord} LogRecord */
+/** @typedef {import('../api').Pipeline} Pipeline @typedef {import('../api').Record} LogRecord */
 
 /** Windows whose rows are kept. Partitions write the rows of a window at different times. */
 const WINDOWS = 8;

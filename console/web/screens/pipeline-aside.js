@@ -14,7 +14,7 @@ import { lateBy } from './pipeline-dots.js';
 import { timeOf } from './pipeline-query.js';
 import { timeField } from './telemetry-time.js';
 
-/** @typedef {import('../api').LogRecord} LogRecord */
+/** @typedef {import('../api').Record} LogRecord */
 /** @typedef {{ id: string, key: string, at: number, reason: string, by: number, ruling: string }} Late at: when it came */
 const KEPT = 200, SHOWN = 8;
 

@@ -32,7 +32,7 @@ export function editing(o) {
   const { name, signal, changed } = o, key = `gemello.draft.${name}`, start = o.pipeline();
   const state = {
     base: start && definition(start), body: start ? definition(start) : /** @type {PipelineInput} */ ({ query: EXAMPLE }),
-    check: /** @type {import('../api').Check | null} */ (null), checking: false, error: /** @type {unknown} */ (null), saving: false, restored: false,
+    check: /** @type {import('../api').PipelineCheck | null} */ (null), checking: false, error: /** @type {unknown} */ (null), saving: false, restored: false,
   };
   try {
     const { base, body } = JSON.parse(sessionStorage.getItem(key) ?? '{}');

@@ -9,7 +9,7 @@ import { command, operand, time } from '../base/parts.js';
 import { endColumn } from './pipeline-query.js';
 import { isTime } from './telemetry-time.js';
 
-/** @typedef {import('../api').LogRecord} LogRecord */
+/** @typedef {import('../api').Record} LogRecord */
 const SHOWN = 12;
 
 /** @param {{ signal: AbortSignal, changed: () => void, news: () => void }} o news: of rows that came by themselves */

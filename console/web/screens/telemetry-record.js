@@ -11,7 +11,7 @@ import { read } from './telemetry-tail.js';
 /** Characters of a value that are shown. */
 const SHOWN = 20_000;
 
-/** @typedef {import('../api').LogRecord} LogRecord */
+/** @typedef {import('../api').Record} LogRecord */
 
 /** @param {AbortSignal} signal */
 export function opened(signal) {

@@ -8,7 +8,7 @@ import { pause } from '../base/state.js';
 const LASTING = ['ArgumentInvalid', 'Forbidden', 'NotImplemented'];
 
 /** Follows a topic. After an error, which the handler gets, it begins anew as soon as the topic can be read.
- * @param {string} name @param {Extract<import('../api').Follow, { topic: string }>} what @param {(e: any) => void} handler @param {AbortSignal} signal */
+ * @param {string} name @param {import('../api').Follow & { topic: string }} what @param {(e: any) => void} handler @param {AbortSignal} signal */
 export function followTopic(name, what, handler, signal) {
   const once = new AbortController();
   follow(name, what, async (e) => {

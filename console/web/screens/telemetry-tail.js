@@ -18,7 +18,7 @@ const PATIENCE = 10_000;
 /** Records of a moment. */
 export const PAGE = 500;
 
-/** @typedef {import('../api').LogRecord} LogRecord
+/** @typedef {import('../api').Record} LogRecord
  *  @typedef {LogRecord & { id: string, at: number, heavy?: boolean }} Entry id: partition:offset; at: arrival; heavy: its value was left out
  *  @typedef {{ topic: string, partitions: number, where?: string, key?: string, last: number, at: number, until: number }} What
  *  partitions: 0 if they aren't known; at: NaN for what comes now; until: nothing that came later, NaN for no end */

@@ -3,7 +3,7 @@
 
 import { duration, ms, span } from '../base/format.js';
 
-/** @typedef {import('../api').LogRecord} LogRecord @typedef {import('../api').Pipeline} Pipeline */
+/** @typedef {import('../api').Record} LogRecord @typedef {import('../api').Pipeline} Pipeline */
 
 /** Later than this counts as late where no pipeline says otherwise, in ms. */
 export const LATE = 5000;

@@ -7,7 +7,7 @@ import { h } from '../base/nodes.js';
 import { hub } from '../frame/hub.js';
 import { eventTime, timeField } from './telemetry-time.js';
 
-/** @typedef {import('../api').LogRecord} LogRecord
+/** @typedef {import('../api').Record} LogRecord
  *  @typedef {{ state: 'done' | 'open' | 'late' | 'bad', words: import('../base/nodes.js').Child, soon?: boolean }} Step soon: more is known in a moment */
 
 /** System properties by their name in the bag of a message, as conditions of routes have them. @type {Record<string, string>} */
