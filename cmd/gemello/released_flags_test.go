@@ -1,0 +1,22 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// Scripts that were written for a released build must keep working.
+func TestEveryReleasedCommandAndFlagStillExists(t *testing.T) {
+	text, err := os.ReadFile("testdata/released/flags.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	root := testRoot(t)
+	root.InitDefaultVersionFlag()
+	for line := range strings.Lines(string(text)) {
+		if err := exists(root, strings.TrimSpace(line)); err != nil {
+			t.Error(err)
+		}
+	}
+}
