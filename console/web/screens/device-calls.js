@@ -148,7 +148,7 @@ export function calls(ctx, typed, tell) {
         h('div', { class: 'row' }, h('label', {}, 'Expires after (minutes)', h('input', input(message, 'minutes', { inputmode: 'numeric', size: 6 }))), h('button', { type: 'submit', disabled: message.busy || ctx.gone !== null }, 'Send message'))),
       message.error ? problem(message.error) : null,
       sent.length > 0 && h('ul', { class: 'life' }, sent.map((one) => h('li', { key: one.id }, time(one.at, { day: false }), h('span', {}, h('span', { class: 'm' }, one.body.slice(0, 200)), h('small', { class: one.words.startsWith('Rejected') || one.state === 'gone' ? 'bad' : one.state === 'taken' ? '' : 'late' }, one.words))))),
-      queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${counted(queue.length, 'message')} in the queue. The oldest was sent at `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'Purge queue'))),
+      queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${counted(queue.length, 'message')} in the queue. The oldest message was sent at `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'Purge queue'))),
       command('command', 'send', operand(ctx.id), ...of(), '--body', message.body || 'BODY', '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
   };
 }

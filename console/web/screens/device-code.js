@@ -46,8 +46,8 @@ export function connecting({ id, module, signal, redraw }) {
       h('div', { class: 'body secret' },
         h('code', {}, string || `HostName=${host()};DeviceId=${id};${module && `ModuleId=${module};`}SharedAccessKey=${HIDDEN}`),
         h('div', { class: 'row' },
-          h('button', { type: 'button', class: 'go', click: tried(async () => copy(await fetched(), 'Connection string copied')) }, 'Copy'),
-          h('button', { type: 'button', click: tried(async () => copy(await fetched('secondary'), 'Secondary connection string copied')) }, 'Copy with the secondary key'),
+          h('button', { type: 'button', class: 'go', click: tried(async () => copy(await fetched(), 'Connection string copied')) }, 'Copy primary connection string'),
+          h('button', { type: 'button', click: tried(async () => copy(await fetched('secondary'), 'Secondary connection string copied')) }, 'Copy secondary connection string'),
           h('button', { type: 'button', 'aria-pressed': string !== '', click: tried(async () => { string = string ? '' : await fetched(); }) }, string ? 'Hide key' : 'Show key'))),
       error ? problem(error) : null,
       !module && [

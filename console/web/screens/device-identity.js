@@ -126,10 +126,10 @@ export function identity(ctx) {
       const fact = (title, value) => (value ? [h('dt', {}, title), h('dd', {}, value)] : null);
       return h('section', { class: 'sheet' }, h('h2', {}, 'Identity'), h('dl', { class: 'facts' },
         fact('Authentication', ways[t?.authenticationType ?? ''] ?? t?.authenticationType),
-        fact('Access', t?.status === 'disabled' ? h('span', { class: 'bad' }, 'Disabled', t.statusReason && `: ${t.statusReason}`) : t?.status && 'Enabled'),
+        fact('Identity status', t?.status === 'disabled' ? h('span', { class: 'bad' }, 'Disabled', t.statusReason && `: ${t.statusReason}`) : t?.status && 'Enabled'),
         fact('Last activity', t && time(ctx.lastActivity())),
         fact('Model ID', t?.modelId && h('span', { class: 'm' }, t.modelId)),
-        fact('Cloud-to-device', `${counted(t?.cloudToDeviceMessageCount ?? 0, 'message')} queued`),
+        fact('Queued', counted(t?.cloudToDeviceMessageCount ?? 0, 'cloud-to-device message')),
         fact(ctx.module ? 'Device' : 'Parent scope', ctx.module ? h('a', { href: href('devices', ctx.id) }, ctx.id) : t?.deviceScope && t.capabilities?.iotEdge !== true && h('span', { class: 'm' }, t.deviceScope)),
         ctx.module ? null : fact('Modules', modules.length ? h('ul', {}, modules.map((m) => h('li', { key: m.moduleId }, h('a', { class: 'm', href: href('devices', [ctx.id, 'modules', m.moduleId]) }, m.moduleId), ' ', presence(m)))) : 'None')),
       command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])));

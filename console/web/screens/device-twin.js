@@ -83,7 +83,7 @@ export function table(ctx, past) {
     return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Twin' }, h('table', { class: ctx.past ? 'then' : '' },
       h('thead', {}, h('tr', {}, h('th', { class: 'path' }, 'Property'), h('th', { class: 'desired' }, 'Desired'), h('th', { class: 'seam' }, h('span', { class: 'unseen' }, 'Sync state')), h('th', { class: 'reported' }, 'Reported'), h('th', {}, 'Last updated'))),
       h('tbody', {}, wanted.map((p) => row(p, true)), told.map((p) => row(p, true)), tags.length > 0 && head('Tags'), tags.map((p) => row(p, false)))),
-    wanted.length + told.length + tags.length === 0 && h('p', { class: 'empty' }, ctx.past ? 'The twin had no tags or properties at that time.' : 'This twin has no tags or properties yet. Click Add to set a desired property or a tag.'),
+    wanted.length + told.length + tags.length === 0 && h('p', { class: 'empty' }, ctx.past ? 'The twin had no tags or properties at that time.' : 'This twin has no tags or properties yet.'),
     told.length + wanted.length >= MOST && h('p', { class: 'empty' }, `Only the first ${MOST} desired properties, reported properties and tags are shown.`));
   }
 
@@ -115,7 +115,7 @@ export function table(ctx, past) {
           h('button', { type: 'button', click: () => { e.base = read(ctx.twin, e.path); if (same(valueOf(e.text) ?? undefined, e.base)) edits.delete(nameOf(e.path)); ctx.redraw(); } }, 'Keep my value'), ' ',
           h('button', { type: 'button', click: () => { edits.delete(nameOf(e.path)); ctx.redraw(); } }, 'Keep current value')))),
       error ? problem(error) : null,
-      others.length > 0 && h('p', { class: 'late', role: 'status' }, `Someone else changed other values: ${others.slice(0, 5).join(', ')}${others.length > 5 ? ` and ${others.length - 5} more` : ''}. Your changes do not overwrite them.`),
+      others.length > 0 && h('p', { class: 'late', role: 'status' }, `Someone else changed other values: ${others.slice(0, 5).join(', ')}${others.length > 5 ? ` and ${others.length - 5} more` : ''}. Saving your changes does not overwrite those values.`),
       h('div', { class: 'row' }, h('span', {}, `${n} unsaved ${n === 1 ? 'change' : 'changes'}`),
         h('button', { type: 'button', click: discard }, 'Discard ', h('kbd', {}, 'esc')), h('button', { type: 'button', class: 'go', disabled: busy || against.length > 0 || ctx.gone !== null, click: send }, 'Save changes')),
       h('pre', { 'aria-label': 'Twin patch' }, json(patch, { indent: n > 1 ? 2 : 0 })),
@@ -155,7 +155,7 @@ export function table(ctx, past) {
     draw: () => h('section', { class: 'sheet twin' },
       h('h2', {}, ctx.module ? 'Module twin ' : 'Device twin ', h('small', {}, ctx.past ? `earlier version ${ctx.past.twin?.version ?? '–'}` : `version ${ctx.twin?.version ?? '–'}`),
         h('span', { class: 'end' },
-          !ctx.past && !asJSON && h('button', { type: 'button', 'aria-expanded': adding, click: () => { adding = !adding; ctx.redraw(); if (adding) focus('.twin .add input'); } }, 'Add'), ' ',
+          !ctx.past && !asJSON && h('button', { type: 'button', 'aria-expanded': adding, click: () => { adding = !adding; ctx.redraw(); if (adding) focus('.twin .add input'); } }, 'Add property or tag'), ' ',
           h('button', { type: 'button', 'aria-pressed': !asJSON, click: () => { asJSON = false; ctx.redraw(); } }, 'Table'), ' ',
           h('button', { type: 'button', 'aria-pressed': asJSON, click: () => { asJSON = true; ctx.redraw(); } }, 'JSON'))),
       asJSON ? h('pre', {}, json(ctx.past?.twin ?? ctx.twin, { indent: 2, longest: 100_000 })) : body(), adding && !asJSON && !ctx.past && adder(),

@@ -82,7 +82,7 @@ export function open(page, place, signal) {
 
   function layout() {
     list.columns([
-      { title: 'Device ID', width: 'minmax(140px, 1.5fr)', class: 'name' }, { title: 'Status', width: '80px' }, { title: 'Twin', width: 'minmax(96px, 1.5fr)' },
+      { title: 'Device ID', width: 'minmax(140px, 1.5fr)', class: 'name' }, { title: 'Status', width: '80px' }, { title: 'Twin state', width: 'minmax(96px, 1.5fr)' },
       ...(state.columns ?? []).map((c) => ({ title: h('span', { title: c }, write(parse(c).slice(/^properties\./.test(c) ? 2 : 1)) || c), width: 'minmax(64px, 1fr)' })),
       { title: h('span', { title: 'While a device sends telemetry, the hub updates this time once per minute. The device’s page shows the exact time.' }, 'Last activity'), width: '152px', class: 'n' },
     ]);
@@ -110,7 +110,7 @@ export function open(page, place, signal) {
       h('div', { class: 'title' }, h('h1', {}, 'Devices'), all && h('span', {}, `${count(all.connected)} of ${count(all.devices)} online`),
         h('span', { class: 'end' }, h('button', { type: 'button', click: () => make('') }, 'Create device'))),
       h('div', { class: 'query' }, h('span', {}, state.query ? 'Query' : 'Filter'), bar.node,
-        !state.query && h('button', { type: 'button', 'aria-pressed': state.lag, title: 'Show only devices whose reported properties differ from their desired properties', click: lag }, 'Out of sync only')),
+        !state.query && h('button', { type: 'button', 'aria-pressed': state.lag, title: 'Show only devices whose reported properties differ from their desired properties', click: lag }, 'Only out-of-sync devices')),
       chosen ? chosen.draw() : h('div', { class: 'split' },
         h('section', { class: 'sheet' },
           h('div', { class: 'bar' },
@@ -119,7 +119,7 @@ export function open(page, place, signal) {
             h('span', { class: 'end' },
               h('button', { type: 'button', disabled: !n, click: () => act('twin') }, state.selected.size ? 'Update selected twins' : 'Update twins'),
               h('button', { type: 'button', disabled: !n, click: () => act('method') }, 'Invoke method'),
-              h('button', { type: 'button', 'aria-expanded': state.picking, click: () => { state.picking = !state.picking; redraw(); } }, 'Columns'))),
+              h('button', { type: 'button', 'aria-expanded': state.picking, click: () => { state.picking = !state.picking; redraw(); } }, 'Choose columns'))),
           state.picking && picker(),
           state.error ? problem(state.error, ask1) : answer ? null : state.unread ? h('p', { class: 'empty' }, 'The filter has an error. See the message above.') : waiting('Loading devices'),
           answer?.error ? problem(answer.error) : null,

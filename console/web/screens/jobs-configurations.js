@@ -26,7 +26,7 @@ export function configurations(place, signal) {
     const { all, error, chosen } = state;
     return [
       h('section', { class: 'sheet', 'aria-label': 'Configurations' },
-        h('h2', {}, 'Configurations ', h('small', {}, 'applied / targeted devices')),
+        h('h2', {}, 'Configurations ', h('small', {}, 'Counts show how many targeted devices have each configuration.')),
         error ? problem(error) : null,
         !all ? !error && waiting('Loading configurations') : !all.length
           ? empty('There are no configurations yet. A configuration sets desired properties on every device that matches a condition, including devices that match later. Create one with a command like this:', 'configuration', 'create', 'net-a', '--target', "tags.site = 'a'", '--desired', '{"rate":5}')

@@ -83,7 +83,7 @@ export function create(page, place, signal) {
             form.type === 'method'
               ? h('div', { class: 'pair', key: 'method' }, h('div', { class: 'stack' }, field('method', 'Method name', { placeholder: 'reboot' }), field('timeout', 'Timeout (seconds)', { type: 'number', min: 5, max: 300 })), area('payload', 'Payload (JSON)', '{"delay": 5}'))
               : h('div', { class: 'pair', key: 'twin' }, area('desired', 'Desired properties (JSON merge patch)', '{"interval": 5}'), area('tags', 'Tags (JSON merge patch)', '{"ring": 2}')),
-            h('div', { class: 'four' }, field('halt', 'Stop if failures exceed (%)', { type: 'number', min: 0, max: 100 }), field('rate', 'Rate limit (devices per second)', { type: 'number', min: 0, placeholder: 'No limit' }),
+            h('div', { class: 'four' }, field('halt', 'Failure threshold (% of devices)', { type: 'number', min: 0, max: 100 }), field('rate', 'Rate limit (devices per second)', { type: 'number', min: 0, placeholder: 'No limit' }),
               field('limit', 'Maximum run time (minutes)', { type: 'number', min: 1 }), field('start', `Start time (${zoneName()})`, { placeholder: 'Now' })),
             h('div', { class: 'end' }, wrong && h('small', {}, wrong),
               h('button', { class: 'go', type: 'submit', disabled: busy || wrong !== '' || !touched?.all }, form.type === 'method' ? 'Invoke on ' : 'Update ', touched ? things(touched) : 'devices'))),
@@ -102,7 +102,7 @@ export function create(page, place, signal) {
           : [
             h('dl', { class: 'figures body' }, h('div', {}, h('dt', {}, touched.modules ? 'Matching modules' : 'Matching devices'), h('dd', {}, count(touched.all))),
               h('div', {}, h('dt', {}, 'Offline'), h('dd', { class: touched.connected < touched.all ? 'late' : '' }, count(touched.all - touched.connected)))),
-            touched.connected < touched.all && h('p', { class: 'empty' }, made.cloudToDeviceMethod ? 'An offline device is invoked if it connects within the maximum run time. Otherwise it counts as failed.' : 'The twins of offline devices are updated too. Those devices can read the change when they connect.'),
+            touched.connected < touched.all && h('p', { class: 'empty' }, made.cloudToDeviceMethod ? 'The job invokes the method on an offline device if the device connects within the maximum run time. Otherwise the device counts as failed.' : 'The twins of offline devices are updated too. Those devices can read the change when they connect.'),
             h('ul', { class: 'touched' }, touched.sample.map((d) => h('li', { key: `${d.deviceId}/${d.moduleId ?? ''}` },
               h('a', { class: 'm', href: href('devices', d.deviceId) }, d.moduleId ? `${d.deviceId}/${d.moduleId}` : d.deviceId), ' ', presence(d),
               patch.slice(0, 4).map(([name, value, way]) => difference(name, at(d, way), value))))),

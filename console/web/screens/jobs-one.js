@@ -34,7 +34,7 @@ export function openJob(page, place, signal) {
               h('dl', { class: 'figures' }, shares(job).map((s) => (s.devices > 0 || s.state !== 'cancelled') && h('div', { key: s.state },
                 h('dt', {}, h('i', { class: `mark-of ${s.state}` }), s.words[0].toUpperCase() + s.words.slice(1)), h('dd', { class: s.state === 'failed' && s.devices ? 'bad' : '' }, count(s.devices))))),
               job.deviceJobStatistics.deviceCount > 0 ? bar(job, { scale: true }) : h('p', {}, ended(job) ? 'No device matched the job’s condition.' : 'The job selects its devices when it starts.'),
-              job.cloudToDeviceMethod && job.status === 'running' && job.deviceJobStatistics.pendingCount > 0 && h('p', {}, 'The method is invoked on offline devices as soon as they connect. The job waits for them until ', time(endOf(job)), '.')),
+              job.cloudToDeviceMethod && job.status === 'running' && job.deviceJobStatistics.pendingCount > 0 && h('p', {}, 'The job invokes the method on offline devices as soon as they connect, and waits for those devices until ', time(endOf(job)), '.')),
             command('job', 'show', operand(id))),
           why.node),
         h('div', { class: 'stack' }, rule(job), facts(job))),

@@ -10,7 +10,7 @@ const states = {
   up: ['good', 'Online'],
   leaving: ['warn', 'Draining'],
   'no log': ['fail', 'Cannot reach the log'],
-  'stepped aside': ['fail', 'Isolated'],
+  'stepped aside': ['fail', 'Cut off from the cluster'],
   'cut off': ['fail', 'Unreachable'],
   gone: ['fail', 'Offline'],
 };
@@ -38,7 +38,7 @@ export function nodes({ node, members, absent = [] }) {
       absent.map((n) => row(n.node, n.state, ['since ', time(n.since)])),
       // The status lists no members when this node is the only one left.
       members?.map((m) => row(m.node, m.state, counted(m.partitions.length, 'partition'))) ??
-        row(node, 'up', 'the only member left'),
+        row(node, 'up', 'the only node still online'),
     ),
     command('cluster'),
   );

@@ -23,9 +23,9 @@ export function way({ status, statistics, pipelines = [] }, figures) {
   const rate = (/** @type {number} */ n) => count(n, n < 100 ? 1 : 0);
   /** @type {[name: string, to: string, value: string, unit: string, detail: import('../base/nodes.js').Child][]} */
   const stops = [
-    ['Devices', href('devices'), count(connected), 'online', isNaN(devices) ? 'counts are unavailable' : devices === 0 ? 'no devices registered' : `of ${count(devices)} registered`],
+    ['Devices', href('devices'), count(connected), 'online', isNaN(devices) ? 'device counts are unavailable' : devices === 0 ? 'no devices registered' : `of ${count(devices)} registered`],
     ['Messages', href('telemetry'), rate(sum(figures, 'messages')), 'per second', missing ?? 'received from devices'],
-    ['Device log', href('topics', log), count(kept?.records), kept?.records === 1 ? 'record' : 'records', kept ? `stored in ${counted(kept.partitions, 'partition')}` : 'size is unavailable'],
+    ['Device log', href('topics', log), count(kept?.records), kept?.records === 1 ? 'record' : 'records', kept ? `stored in ${counted(kept.partitions, 'partition')}` : 'log size is unavailable'],
     ['Pipelines', href('pipelines'), count(running.length), 'running', idle ? h('span', { class: 'late' }, `${count(idle)} not running`)
       : isFinite(behind) ? h('span', { class: 'time' }, `watermark delay ${duration(Math.max(0, behind))}`) : pipelines.length ? 'waiting for records' : 'no pipelines yet'],
     ['Results', into.length === 1 ? href('topics', into[0]) : href('topics'), into.length ? rate(sum(figures, 'rows')) : '–', 'rows per second', into.length ? missing ?? `written to ${into.length === 1 ? into[0] : `${count(into.length)} topics`}` : 'no result topics yet'],

@@ -96,7 +96,7 @@ export function lastWindow(place, signal) {
     }
     const size = span(time?.size), hop = span(time?.hop), names = pipelines.map((q) => q.name);
     return [
-      h('h2', {}, 'Windows in event time', time && isFinite(size) && h('small', {}, hop < size ? `size ${seconds(size)}, hop ${seconds(hop)}` : `size ${seconds(size)}`),
+      h('h2', {}, 'Windows in event time', time && isFinite(size) && h('small', {}, hop < size ? `Each window covers ${seconds(size)}, and a new window starts every ${seconds(hop)}.` : `Each window covers ${seconds(size)}.`),
         h('span', { class: 'end' }, names.length > 1 && h('select', { 'aria-label': 'Pipeline', value: name, change: (e) => { amend({ pipeline: e.currentTarget.value }); look(e.currentTarget.value); redraw(); } }, names.map((n) => h('option', { key: n, value: n }, n))),
           ' ', h('a', { href: href('pipelines', name) }, names.length > 1 ? 'View pipeline' : `View pipeline ${name}`))),
       error ? problem(error) : p.state !== 'running' ? h('p', { class: 'body' }, h('span', { class: p.state === 'suspended' ? 'bad' : 'late' }, `Pipeline ${name} is ${p.state}. `), p.cause, ' ', h('a', { href: href('pipelines', name) }, 'View details')) : null,
@@ -111,7 +111,7 @@ export function lastWindow(place, signal) {
     if (!w || !slow) return null;
     const left = ms(w.end) - slow.mark, late = ms(time.now) - slow.mark;
     return h('p', { class: 'next' }, `The window ending at ${clock(w.end)} closes when the watermark of every partition has passed that time. `,
-      late > 30_000 ? h('span', { class: 'late' }, `Partition ${slow.partition} is delaying the window: its watermark is still at ${clock(slow.mark)}. `) : `Partition ${slow.partition} is the slowest, with ${seconds(left + 499)} to go. `,
+      late > 30_000 ? h('span', { class: 'late' }, `Partition ${slow.partition} is delaying the window: its watermark is still at ${clock(slow.mark)}. `) : `Partition ${slow.partition} is the slowest: its watermark is ${seconds(left + 499)} before the window’s end. `,
       h('a', { href: href('pipelines', state.name, { at: iso(w.end) }) }, 'Why is this window open?'));
   }
 

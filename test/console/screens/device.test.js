@@ -87,7 +87,7 @@ test('keys appear after a click, are copied without being shown, and replaced af
   const answers = [];
   page.on('response', async (r) => answers.push(await r.text().catch(() => '')));
   await page.getByRole('button', { name: 'Connection string' }).click();
-  await page.getByRole('button', { name: 'Copy', exact: true }).first().click();
+  await page.getByRole('button', { name: 'Copy primary connection string' }).click();
   await page.getByText('Connection string copied').waitFor();
   match(await page.evaluate(() => navigator.clipboard.readText()), new RegExp(`DeviceId=${id};SharedAccessKey=`));
   equal((await page.content()).includes(before.primaryKey), false);

@@ -57,7 +57,7 @@ test('rows are live, and tell whether a device is as desired', async () => {
   await page.getByText('11 devices').waitFor();
   await call('PATCH', `twins/${own}-a-0004`, { tags: { ring: 'a' } });
   await page.getByText('12 devices').waitFor();
-  await page.getByRole('button', { name: 'Out of sync only' }).click();
+  await page.getByRole('button', { name: 'Only out-of-sync devices' }).click();
   await page.getByText('3 devices').waitFor();
   match(page.url(), /lag=1/);
 });
