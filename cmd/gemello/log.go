@@ -27,7 +27,7 @@ func newLogCmd(a *app) *cobra.Command {
 		Short: "Run or inspect the embedded Kafka-compatible log",
 		Long: "Run the embedded Kafka-compatible log as a separate process, so that several nodes can share it. Start each " +
 			"node with --kafka ADDR to connect it to the log.\n\n" +
-			"On a loopback address, any local user can connect without a password. Any other address requires --auth with " +
+			"On a loopback address, any local user can connect without a password. An address other than loopback requires --auth with " +
 			"a users file. Each line of that file has the form USER:PASSWORD [GRANT …], and lines that start with # are " +
 			"comments.\n\n" +
 			"A grant is read:PREFIX, write:PREFIX or admin:PREFIX, and applies to the topics whose names start with " +
