@@ -30,7 +30,7 @@ func newPipelineWhyCmd(a *app) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	key := cmd.Flags().String("key", "", "group key of the row, such as a device ID")
+	key := cmd.Flags().String("key", "", "the row's GROUP BY value, such as a device ID")
 	end := cmd.Flags().String("end", "", "end of the window, such as 2026-01-02T03:04:05Z")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *end == "" {
