@@ -132,7 +132,7 @@ func TestADirectoryThatCannotBeWrittenKeepsItsCA(t *testing.T) {
 	if id := mustOpen(t, o); len(id.cas) != 1 || !id.cas[0].cert.Equal(first) {
 		t.Errorf("%d CAs", len(id.cas))
 	}
-	if !strings.Contains(log.String(), "could not be added") {
+	if !strings.Contains(log.String(), "cannot add a CA") {
 		t.Errorf("nobody was told: %s", log.String())
 	}
 }

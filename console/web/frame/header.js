@@ -57,7 +57,7 @@ export function header(signal) {
   const redraw = onceAFrame(signal, () => {
     time.textContent = clock(now());
     const lag = now() - slowest();
-    behind.textContent = isFinite(lag) ? `watermark delay ${duration(Math.max(0, lag))}` : '';
+    behind.textContent = isFinite(lag) ? `slowest watermark −${duration(Math.max(0, lag))}` : '';
     const t = trouble.value, late = Date.now() - waitsSince > 1500, off = skew.value;
     draw(notice, () => [
       (t || late) && h('div', { class: 'notice', key: 'trouble' }, t ? `${t.words} ${t.until > Date.now() ? `Retrying in ${duration(Math.ceil((t.until - Date.now()) / 1000) * 1000)}.` : 'Retrying …'}` : 'Live updates are interrupted. Reconnecting …'),

@@ -1,8 +1,7 @@
 // The data's way through the hub as one line; each stop leads to its place.
 
-import { now } from '../base/api.js';
 import { href } from '../base/address.js';
-import { count, counted, duration } from '../base/format.js';
+import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { slowest } from '../frame/hub.js';
 
@@ -17,7 +16,7 @@ const sum = (figures, name) => {
 export function way({ status, statistics, pipelines = [] }, figures) {
   const log = `${status?.hub}.device-log`, kept = status?.topics?.find((t) => t.topic === log);
   const running = pipelines.filter((p) => p.state === 'running'), into = [...new Set(pipelines.flatMap((p) => p.into ?? []))];
-  const behind = now() - slowest(), idle = pipelines.length - running.length;
+  const idle = pipelines.length - running.length;
   const { devices = NaN, connected = NaN } = statistics ?? {};
   const missing = figures?.missingNodes && h('span', { class: 'late' }, `no data from ${counted(figures.missingNodes.length, 'node')}`);
   const rate = (/** @type {number} */ n) => count(n, n < 100 ? 1 : 0);
@@ -27,7 +26,7 @@ export function way({ status, statistics, pipelines = [] }, figures) {
     ['Messages', href('telemetry'), rate(sum(figures, 'messages')), 'per second', missing ?? 'received from devices'],
     ['Device log', href('topics', log), count(kept?.records), kept?.records === 1 ? 'record' : 'records', kept ? `stored in ${counted(kept.partitions, 'partition')}` : 'log size is unavailable'],
     ['Pipelines', href('pipelines'), count(running.length), 'running', idle ? h('span', { class: 'late' }, `${count(idle)} not running`)
-      : isFinite(behind) ? h('span', { class: 'time' }, `watermark delay ${duration(Math.max(0, behind))}`) : pipelines.length ? 'waiting for records' : 'no pipelines yet'],
+      : isFinite(slowest()) ? `of ${counted(pipelines.length, 'pipeline')}` : pipelines.length ? 'waiting for records' : 'no pipelines yet'],
     ['Results', into.length === 1 ? href('topics', into[0]) : href('topics'), into.length ? rate(sum(figures, 'rows')) : '–', 'rows per second', into.length ? missing ?? `written to ${into.length === 1 ? into[0] : `${count(into.length)} topics`}` : 'no result topics yet'],
   ];
   return h('ol', { class: 'way', 'aria-label': 'Data flow' }, stops.map(([name, to, value, unit, detail]) => h('li', { key: name },

@@ -34,6 +34,6 @@ export function open(page, place, signal) {
   moving(signal, () => {
     if (Math.floor(Date.now() / 1000) === second || current.value.name !== 'overview') return;
     second = Math.floor(Date.now() / 1000);
-    redraw(); // “3 s ago” and how far event time is behind
+    redraw(); // for texts such as “3 s ago”
   });
 }
