@@ -24,7 +24,7 @@ func newBackupCmd(a *app) *cobra.Command {
 		Short: "Back up a running hub to a file",
 		Long: "Back up the device identities, twins, message queues and settings of a running hub. Each partition is saved " +
 			"as a consistent snapshot. The backup does not include telemetry, pipeline results or open windows.\n\n" +
-			"Device and policy keys in the backup are encrypted with the hub key. To restore on another machine, use " +
+			"Device and policy keys in the backup are encrypted with the hub key, which is the hub's master secret. To restore on another machine, use " +
 			"--with-key, which adds the hub key and the node's TLS files.",
 		Args: cobra.ExactArgs(1),
 	}

@@ -60,10 +60,10 @@ func (a *app) newBenchClusterCmd() *cobra.Command {
 	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) error { return bench.Cluster(ctx, o, a.stdout) })
 	f := cmd.Flags()
 	f.IntVar(&o.Standbys, "standbys", 1, "number of standby copies of each partition's state")
-	f.IntVar(&o.Devices, "devices", 600, "number of devices; those connected to one of the nodes send twin patches as fast as they can")
+	f.IntVar(&o.Devices, "devices", 600, "total number of devices. Only the devices that are connected to one chosen node send twin patches, as fast as they can")
 	f.IntVar(&o.Window, "window", 8, "number of unacknowledged twin patches per device")
 	f.IntVar(&o.Patch, "patch", 200, "size of each twin patch in bytes")
-	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds of twin patches, both for partitions on the device's own node and for partitions on other nodes")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds of twin patches for each of two cases: the device is connected to the node that owns its partition, or to another node")
 	f.DurationVar(&o.Warm, "warm", 0, "how long each round runs before the measurement starts (default 2s)")
 	f.DurationVar(&o.Measured, "duration", 0, "how long each type of request is measured in each round (default 8s)")
 	return cmd

@@ -16,8 +16,8 @@ func (a *app) newBenchEventsCmd() *cobra.Command {
 		Use:   "events",
 		Short: "Compare reading messages over AMQP and with a Kafka client",
 		Long: "Start a temporary node and measure how fast AMQP (Event Hubs) clients read device messages.\n\n" +
-			"The benchmark first reads a backlog with one connection per partition, and compares that with a Kafka client " +
-			"on the same topic. It then measures live traffic with no reader, one reader and many readers.",
+			"The benchmark first reads a backlog of messages with one AMQP connection per partition, and compares the throughput with that of a Kafka client " +
+			"on the same topic. The benchmark then measures live traffic with no reader, one reader and many readers.",
 	}
 	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if o.Connections < 1 || o.Rounds < 1 || o.Readers < 2 || o.Rate < 1 {

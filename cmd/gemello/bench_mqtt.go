@@ -29,7 +29,7 @@ func (a *app) newBenchMQTTCmd() *cobra.Command {
 	f.DurationVar(&o.Warm, "warm", 0, "how long each round runs before the measurement starts (default 2s)")
 	f.DurationVar(&o.Measured, "duration", 0, "measured time per round (default 10s)")
 	f.BoolVar(&o.Peer, "peer", true, "also measure Mosquitto")
-	f.BoolVar(&o.Floor, "floor", false, "measure only the load generator, against a server that acknowledges immediately")
+	f.BoolVar(&o.Floor, "floor", false, "measure the load generator's own maximum throughput, using a dummy server that acknowledges every message immediately")
 	return cmd
 }
 

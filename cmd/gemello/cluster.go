@@ -24,9 +24,9 @@ func newClusterCmd(a *app) *cobra.Command {
 	cmd.Long = "Show the nodes of the cluster and the partitions they own.\n\n" +
 		"The first table lists the nodes. The COPIES column is the number of partitions for which the node keeps a standby copy. " +
 		"The LINKS column is the number of other nodes that the node can reach.\n\n" +
-		"The second table lists the partitions. The LAG column counts the log records that the partition has not applied to its devices yet. The PIPELINES column counts the log records that the partition's pipelines " +
-		"have not processed yet. NEXT OWNER is the node that takes over the partition if its owner fails. Three more columns estimate that takeover: the next owner would load the partition's state " +
-		"from the source shown under FROM, replay the number of records in RECORDS, and need about the time in SECONDS."
+		"The second table lists the partitions. The LAG column counts the log records that have not yet been applied to the state of the partition's devices. The PIPELINES column counts the log records that the partition's pipelines " +
+		"have not processed yet. NEXT OWNER is the node that takes over the partition if its owner fails. The FROM column shows where the next owner would load the partition's state from. " +
+		"The RECORDS column shows how many log records the next owner would replay. The SECONDS column estimates how long the failover would take."
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {

@@ -23,7 +23,7 @@ func (c *adminClient) indexes(ctx context.Context) ([]query.Index, error) {
 }
 
 func newIndexListCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the indexes, why each exists and whether it is built", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List the indexes, what requires them and their build state", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {

@@ -128,7 +128,7 @@ func newLogRepairCmd(a *app) *cobra.Command {
 	offline := offlineFlag(cmd)
 	asJSON := cmd.Flags().Bool("json", false, "print the report as JSON")
 	var how storage.Repairs
-	cmd.Flags().BoolVar(&how.DropDamaged, "drop-damaged", false, "also discard damaged batches in the middle of a partition, unreadable state, and the end of a damaged write-ahead log")
+	cmd.Flags().BoolVar(&how.DropDamaged, "drop-damaged", false, "also discard these kinds of damaged data: record batches in the middle of a partition, unreadable log state, and the end of a damaged write-ahead log")
 	cmd.Flags().BoolVar(&how.DryRun, "dry-run", false, "show what would be repaired without changing anything")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o, err := offline()

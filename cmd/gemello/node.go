@@ -25,7 +25,7 @@ func newNodeForgetCmd(a *app) *cobra.Command {
 		Use: "forget NAME", Short: "Remove a permanently lost node from the cluster's list",
 		Long: "Remove a permanently lost node from the cluster's list of nodes.\n\n" +
 			"If a node crashes or is killed, \"gemello cluster\" shows the node as gone and the hub reports degraded " +
-			"health. Health stays degraded until you restart the node or remove it with this command. Run this command against any node that is still " +
+			"health. Health stays degraded until you restart the node or remove it with this command. You can send this command to any node of the cluster that is still " +
 			"running. A forgotten node rejoins the cluster if you start it again.",
 		Args: cobra.ExactArgs(1),
 	}

@@ -122,7 +122,7 @@ func newPolicyRotateCmd(a *app) *cobra.Command {
 		Use: "rotate NAME --key primary|secondary", Short: "Replace a policy's key and disconnect clients that use the old key",
 		Long: "Replace one of a policy's two keys, and disconnect clients that use the old key.\n\n" +
 			"To replace both keys without downtime, switch your clients to the secondary key and rotate the primary key. " +
-			"Then switch the clients to the new primary key and rotate the secondary key.",
+			"After you have rotated the primary key, switch the clients to the new primary key and rotate the secondary key.",
 		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)

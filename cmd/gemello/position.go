@@ -29,7 +29,7 @@ type positionFlags struct {
 func (f *adminFlags) addPositionFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.positions.after, "after", "", "before reading, wait until the node has processed the log up to this position (PARTITION:OFFSET[,…]), for example to read your own write")
-	fs.BoolVar(&f.positions.show, "position", false, `also print the log position of the result, for use with --after; it goes to standard error, or with --json into {"position":…,"result":…}`)
+	fs.BoolVar(&f.positions.show, "position", false, `also print the result's position in the log, which you can pass to --after in a later command. The position is printed to standard error. With --json, the output becomes {"position":…,"result":…}`)
 	f.positions.at = &device.Positions{}
 }
 

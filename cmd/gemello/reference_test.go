@@ -21,7 +21,7 @@ func TestReferencePageOfCommands(t *testing.T) {
 	for _, g := range groups {
 		page.index(g, commandsIn(root, g))
 	}
-	page.WriteString("## Common flags\n\nMany commands accept these flags. Each command lists the ones that it accepts.\n\n")
+	page.WriteString("## Common flags\n\nMany commands accept these flags. The section of each command lists the common flags that the command accepts.\n\n")
 	page.flagTable(page.shared)
 	for _, g := range groups {
 		for _, cmd := range commandsIn(root, g) {

@@ -28,14 +28,14 @@ func newRestoreCmd(a *app) *cobra.Command {
 		Short: "Restore a hub from a backup",
 		Long: "Verify a backup and restore it into an empty data directory. You can then start the hub with \"gemello " +
 			"serve\". If a restore is interrupted, delete the directory and restore again.\n\n" +
-			"To restore a cluster, use --kafka. The hub's data is then written to Kafka. The --data directory receives the " +
-			"hub key and TLS files from the backup, and you start the first node with that directory.\n\n" +
+			"To restore a cluster, use --kafka. With --kafka, the command writes the hub's data to Kafka, and copies the " +
+			"hub key and TLS files from the backup to the --data directory. Start the first node of the cluster with that directory.\n\n" +
 			"With --key-file, the command rejects a backup that has been tampered with.",
 		Args: cobra.ExactArgs(1),
 	}
 	dir := cmd.Flags().String("data", "", "data directory to restore into; it must be empty or not exist yet")
-	keyFile := cmd.Flags().String("key-file", "", "file with the hub key, used to check that the backup is authentic; if the backup was created without "+
-		"--with-key, the key is also copied to the data directory")
+	keyFile := cmd.Flags().String("key-file", "", "file with the hub key (the hub's master secret), used to check that the backup is authentic. If the backup "+
+		"was created without --with-key, the hub key is also copied to the data directory")
 	asJSON := cmd.Flags().Bool("json", false, "print the output as JSON")
 	source := newKafkaSource(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -233,7 +233,7 @@ func newRouteTestCmd(a *app) *cobra.Command {
 		Long: "Show which routes would match a message, and why. The test uses the device's current twin and sends nothing. " +
 			"To test a new route before you apply it, specify --endpoint and --condition.\n\n" +
 			"Unless you use --system, the test message has the content type application/json and the encoding utf-8. " +
-			"Conditions on $body need that content type and encoding, so the command warns when a result depends on them.",
+			"Conditions on $body work only if a message has such a content type and encoding. The command warns you when a result depends on these two properties.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)

@@ -35,7 +35,7 @@ func newServeCmd(a *app) *cobra.Command {
 	s := &server{app: a, drain: hub.NewDrain()}
 	cmd.Flags().BoolVar(&s.demo, "demo", false, "run a demo with simulated devices and sample pipelines; it uses a temporary data directory and free loopback ports")
 	cmd.Flags().IntVar(&s.nodes, "nodes", 0, "with --demo, run a cluster of this many nodes (2 to 5), each in a separate process that you can kill")
-	cmd.Flags().BoolVar(&s.adopt, "adopt", false, "use this hub's topics that already exist in Kafka, even though this data directory did not create them")
+	cmd.Flags().BoolVar(&s.adopt, "adopt", false, "use the hub's existing topics in Kafka, even though they were created by a node with a different data directory")
 	cmd.Flags().StringVar(&s.cpuProfile, "cpuprofile", "", "write a CPU profile of the whole run to this file")
 	cmd.Flags().DurationVar(&s.syncDelay, "sync-delay", 0, "minimum duration of each disk sync of the embedded log")
 	for _, name := range []string{"cpuprofile", "sync-delay"} {

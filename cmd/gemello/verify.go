@@ -26,8 +26,8 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"Afterwards, check that every acknowledged message is in the log and that every pipeline result is correct. " +
 			"Your own hubs are not affected.\n\n" +
 			"--twins tests concurrent twin updates from devices and a service instead.\n\n" +
-			"--nodes tests a cluster, and adds network partitions, log outages, clock jumps and full disks. From 20 " +
-			"seconds into a network partition, every device must be able to connect to a ready node and receive direct " +
+			"--nodes tests a cluster, and adds network partitions, log outages, clock jumps and full disks. Once a network " +
+			"partition has lasted 20 seconds, every device must be able to connect to a ready node and receive direct " +
 			"methods.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
@@ -44,16 +44,17 @@ func newVerifyCmd(a *app) *cobra.Command {
 	fs.Uint64Var(&o.Seed, "seed", 1, "random seed for failures, timing and message values")
 	fs.StringSliceVar(&o.Kafka, "kafka", nil, "addresses of Kafka brokers to use as the log (default: start a \"gemello log\" process, which is never killed)")
 	fs.BoolVar(&o.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
-	fs.StringVar(&o.Fault, "break", "", "inject this deliberate bug, which the test must detect: ack, fence, commit or shuffle; with --twins, ack or notice; with --nodes, ack, notice, fence, route, cut, standby or shuffle")
+	fs.StringVar(&o.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
+		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle")
 	fs.BoolVar(&twins, "twins", false, "test concurrent twin updates instead of telemetry")
 	fs.IntVar(&patches, "patches", 1000, "with --twins, the total number of patches from devices and the service")
-	fs.BoolVar(&o.Compact, "compact", false, "during the test, compact the topic that stores checkpoints every second")
+	fs.BoolVar(&o.Compact, "compact", false, "run log compaction on the checkpoint topic once per second during the test")
 	fs.BoolVar(&o.HoldFlushes, "hold-flushes", false, "prevent the nodes from flushing their state to disk")
 	fs.IntVar(&o.Devices, "devices", 12, "number of simulated devices")
 	fs.IntVar(&o.Batch, "batch", 24, "number of messages that each device sends per round")
 	fs.DurationVar(&o.Spread, "spread", 600*time.Millisecond, "how long each device takes to send its messages in one round")
 	fs.StringVar(&disturb, "disturb", "", "shell command to run while devices are sending, for example to restart a Kafka broker")
-	fs.IntVar(&o.DisturbEvery, "disturb-every", 10, "run the --disturb command once every this many rounds")
+	fs.IntVar(&o.DisturbEvery, "disturb-every", 10, "interval, in rounds, between runs of the --disturb command")
 	fs.StringVar(&dir, "data", "", "directory for the test's data (default: a temporary directory)")
 	fs.BoolVar(&keep, "keep", false, "keep the test's data even if the test passes")
 	cluster.add(fs)

@@ -22,11 +22,12 @@ type clusterFlags struct {
 }
 
 func (f *clusterFlags) add(fs *pflag.FlagSet) {
-	fs.IntVar(&f.nodes, "nodes", 0, "test a cluster of this many nodes (default: one node at a time, which the test replaces with new nodes)")
-	fs.StringSliceVar(&f.only, "only", nil, "with --nodes, inject only these failures: "+strings.Join(sim.ClusterIncidents(), ", ")+" (default: all)")
+	fs.IntVar(&f.nodes, "nodes", 0, "test a cluster of this many nodes (default: test a single node, which is repeatedly replaced by a new node)")
+	fs.StringSliceVar(&f.only, "only", nil, "with --nodes, inject only these kinds of failure: "+strings.Join(sim.ClusterIncidents(), ", ")+
+		". For example, cut interrupts network links, slow delays the log's responses, lose kills a node and deletes its stored state, and mix switches nodes to the --with binary (default: all)")
 	fs.StringVar(&f.with, "with", "", "with --nodes, test a rolling upgrade from this older gemello binary")
-	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes, the duration of each network partition. From 20 s into the partition, verify checks that devices can still connect")
-	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes, the total number of messages per second; at a rate of %d or more, the test runs fewer queries", sim.LoadRate))
+	fs.DurationVar(&f.cutLasts, "cut-lasts", sim.DefaultCut, "with --nodes, the duration of each network partition. Once a network partition has lasted 20 seconds, the test checks that devices can connect")
+	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes, the total number of messages per second. At a rate of %d or more, the test runs only one pipeline query, to save CPU", sim.LoadRate))
 }
 
 // check refuses flags that don't go together.

@@ -79,7 +79,7 @@ export function deadLetters(page, place, signal) {
           h('td', { class: 'n m' }, count(n)),
           h('td', {}, h('button', { type: 'button', class: 'link m', 'aria-pressed': name === reason, click: () => { state.reason = name === reason ? '' : name; amend({ reason: state.reason }); show(); } }, name)),
           h('td', { class: 'wide' }, Object.hasOwn(meanings, name) ? meanings[name] : String(of(found[0]).detail ?? '')), h('td', { class: 'n newest' }, time(found[0].timestamp))))))
-          : !error && (ready ? h('p', { class: 'empty' }, kind === 'late' ? 'There are no late records. A pipeline sends late records here if its policy is side_output.' : 'There are no dead letters. A record that the hub cannot parse, process or deliver appears here with the reason.') : waiting('Loading records')),
+          : !error && (ready ? h('p', { class: 'empty' }, kind === 'late' ? 'There are no late records. Late records appear here if a pipeline’s action for late records is set to side_output.' : 'There are no dead letters. A record that the hub cannot parse, process or deliver appears here with the reason.') : waiting('Loading records')),
         command('tail', topic || `HUB.${kind}`, '--from', 'start')),
       seen > 0 && h('section', { class: 'sheet records letters three-stay', key: 'records' }, h('h2', {}, 'Records', h('small', {}, reason ? `Reason: ${reason}` : 'All reasons'),
         state.newer > 0 && h('span', { class: 'end' }, h('button', { type: 'button', click: show }, `Show ${counted(state.newer, 'new record')}`))), table.node)),

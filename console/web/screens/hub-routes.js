@@ -44,7 +44,7 @@ export function routes(page, place, signal) {
     return h('section', { class: 'sheet', 'aria-label': 'Routes' },
       h('h2', {}, 'Routes', h('span', { class: 'end' }, h('button', { type: 'button', click: () => edit(null) }, 'New route ', h('kbd', { 'aria-hidden': 'true' }, 'n')))),
       h('div', { class: 'scroll' }, h('table', {},
-        h('thead', {}, h('tr', {}, h('th', {}, 'Route'), h('th', {}, 'Condition'), h('th', {}, 'Endpoints'), h('th', { class: 'n' }, all ? `Matches in last ${counted(all, 'message')}` : 'Recent matches'), h('th', { class: 'n', title: 'The count restarts when a node restarts.' }, 'Total matches'))),
+        h('thead', {}, h('tr', {}, h('th', {}, 'Route'), h('th', {}, 'Condition'), h('th', {}, 'Endpoints'), h('th', { class: 'n' }, all ? `Matches in last ${counted(all, 'message')}` : 'Recent matches'), h('th', { class: 'n', title: 'The number of matches is reset when a node restarts.' }, 'Total matches'))),
         h('tbody', {}, r.routes.slice(0, 1000).map((route) => routeRow(route, taken(route.name))),
           h('tr', { key: '$fallback' }, h('td', { class: 'm' }, '$fallback'),
             h('td', { class: 'wide' }, 'Messages that match no route ', h('button', { type: 'button', class: 'small', click: fallback }, r.fallback ? 'Disable' : 'Enable'), h('div', { class: r.fallback ? 'narrow m' : 'narrow late' }, r.fallback ? 'Endpoint: events' : 'These messages are dropped.')),
@@ -70,7 +70,7 @@ export function routes(page, place, signal) {
     /** @type {Map<string, Endpoint>} */
     const all = new Map(r.endpoints.map((e) => [e.name, e]));
     for (const w of r.webhooks) if (!all.has(`webhook:${w.name}`)) all.set(`webhook:${w.name}`, { name: `webhook:${w.name}`, copies: 0 });
-    return h('section', { class: 'sheet', 'aria-label': 'Endpoints' }, h('h2', {}, 'Endpoints', h('small', {}, 'The counts restart when a node restarts.')),
+    return h('section', { class: 'sheet', 'aria-label': 'Endpoints' }, h('h2', {}, 'Endpoints', h('small', {}, 'The message counts are reset when a node restarts.')),
       !all.size ? empty('No message has been routed to an endpoint yet. For example, this command creates a route to the topic alarms:', 'route', 'apply', 'hot', '--endpoint', 'topic:alarms', '--condition', '$body.temperature > 30')
         : h('div', { class: 'scroll' }, h('table', {},
           h('thead', {}, h('tr', {}, h('th', {}, 'Endpoint'), h('th', {}, 'State'), h('th', { class: 'n' }, 'Messages routed'), h('th', { class: 'n' }, 'Pending'), h('th', { class: 'n' }, 'Oldest pending'))),

@@ -58,5 +58,5 @@ export function haltRule(job) {
       h('small', { style: { left: place(above) } }, `${above} %`)),
     h('p', {}, rule.reached ? h('span', { class: 'bad' }, `${count(failed)} of ${count(finished)} finished devices failed. That exceeds the threshold of ${above} %, so the job was stopped.`)
       : [`The job stops if more than ${above} % of the finished devices have failed. `, finished > 0 && `${count(failed)} of ${count(finished)} failed (${count(share, 1)} %). `,
-        !ended(job) && all > 0 && (!rule.possible ? 'Too few devices remain to reach the threshold.' : `The job would stop if the ${finished ? 'next' : 'first'} ${counted(more, 'device')} failed.`)]));
+        !ended(job) && all > 0 && (!rule.possible ? 'The job would stay within its failure threshold even if all remaining devices failed.' : `The job would stop if the ${finished ? 'next' : 'first'} ${counted(more, 'device')} failed.`)]));
 }

@@ -14,7 +14,7 @@ import { ask } from './jobs-make.js';
 
 /** What the codes that jobs alone have mean for who reads them. @type {Record<string, string>} */
 const meanings = {
-  JobDeadlineExceeded: 'The job reached its deadline first: the device was offline, or the job had not reached it yet.',
+  JobDeadlineExceeded: 'The job timed out before it processed this device. Either the device was offline, or the job was still processing other devices.',
   JobOutcomeUnknown: 'The node stopped before the device responded, so the method may have run. Check the device before you invoke the method again.',
   DeviceNotFound: 'The device was deleted after the job started.',
   ModuleNotFound: 'The module was deleted after the job started.',

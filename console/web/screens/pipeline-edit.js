@@ -22,7 +22,7 @@ GROUP BY deviceId, TumblingWindow(second, 10)
 const WAIT = 250;
 /** What each policy action does with a record. @type {Record<string, string>} */
 const ACTIONS = {
-  adjust: 'The event time is moved to the tolerance limit.', clamp: 'The event time is moved to the tolerance limit.', drop: 'The record is discarded.',
+  adjust: 'The record’s event time is changed to the nearest time that the tolerance allows.', clamp: 'The record’s event time is changed to the nearest time that the tolerance allows.', drop: 'The record is discarded.',
   side_output: 'The record goes to the topic for late records.', accept: 'The record keeps its event time.',
 };
 const same = (/** @type {PipelineInput} */ a, /** @type {PipelineInput} */ b) => JSON.stringify(a) === JSON.stringify(b);

@@ -36,7 +36,7 @@ export function why(o) {
   if (closed) {
     return [
       h('p', {}, key ? (row ? ['Closed. The row for ', h('code', {}, key), ` is based on ${counted(row.records, 'record')}.`] : ['Closed. This window produced no row for ', h('code', {}, key), '.'])
-        : w ? `Closed. This window produced ${counted(rows, 'row')}.` : 'Closed. This window had no records, or it is too old for the node to have its statistics.'),
+        : w ? `Closed. This window produced ${counted(rows, 'row')}.` : 'Closed. Either this window had no records, or the node no longer keeps statistics for a window this old.'),
       row && h('p', {}, h('a', { href: href('topics', row.topic, { key, record: `${row.partition}:${row.offset}` }) }, `Show the row in topic ${row.topic}`)),
       w && h('dl', {}, fact('Records', count(w.records)), w.keys !== undefined && fact('Groups', count(w.keys)), fact('Rows', count(w.rows))),
     ];
@@ -50,7 +50,7 @@ export function why(o) {
     h('dl', {},
       fact(key && detail ? 'Partition of this key' : 'Slowest partition', String(held.partition)),
       sum(held, o.timed).map(([name, value, tone]) => fact(name, value, tone)),
-      held.lag > 0 ? fact('Lag', counted(held.lag, 'record'), 'late') : wait > 0 && fact('Without new data, closes at', clock(idle)),
+      held.lag > 0 ? fact('Lag', counted(held.lag, 'record'), 'late') : wait > 0 && fact('Closing time if no data arrives', clock(idle)),
       w && fact('Records so far', count(w.records))),
   ];
 }
