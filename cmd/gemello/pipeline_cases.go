@@ -34,7 +34,7 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 	fs := cmd.Flags()
 	update := fs.Bool("update", false, "overwrite the files of expected rows with the actual rows where they differ")
 	junit := fs.String("junit", "", "also write the results to this file as JUnit XML")
-	allowRefused := fs.Bool("allow-refused", false, "skip and count unreadable input records instead of failing with exit code 2")
+	allowRefused := fs.Bool("allow-refused", false, "run the test even if some input records are unreadable, and count those records (default: fail with exit code 2)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		// The process ends before most of its garbage is worth collecting.
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
