@@ -104,7 +104,7 @@ export const waiting = (words) => h('p', { class: 'waiting', role: 'status' }, `
 export const confirm = (o) => new Promise((resolve) => keep(() => {
   const wanted = o.type === undefined ? '' : visible(o.type, 100); // as it is shown
   const act = h('button', { class: 'go', type: 'submit', disabled: wanted !== '' }, o.action);
-  const field = wanted && h('label', {}, 'Type ', h('code', {}, wanted), ' to confirm',
+  const field = wanted && h('label', {}, h('span', {}, 'Type ', h('code', {}, wanted), ' to confirm'),
     h('input', { autocomplete: 'off', spellcheck: 'false', input: (e) => { act.disabled = e.currentTarget.value !== wanted; } }));
   const box = h('dialog', { class: 'confirm', 'aria-label': o.title, close: () => { box.remove(); resolve(box.returnValue === 'yes'); } },
     h('form', { submit: (e) => { e.preventDefault(); if (!act.disabled) box.close('yes'); } },

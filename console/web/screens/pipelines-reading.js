@@ -55,6 +55,7 @@ export function pipelineRates(signal, changed) {
   return {
     /** @param {import('../api').Pipeline} p in its current state */
     note(p) {
+      if (p.state === 'suspended') output.set(p.name, [0]); // The last minute's mean would mislead.
       const offset = (p.partitions ?? []).reduce((n, q) => n + (q.source?.endsWith('.shuffle') ? 0 : q.offset), 0);
       // The first state was cached for an unknown time. Measuring from it would overstate the rate.
       if (!initial.has(p.name)) initial.set(p.name, p);
