@@ -31,7 +31,7 @@ func newLogCmd(a *app) *cobra.Command {
 			"a users file. Each line of that file has the form USER:PASSWORD [GRANT …], and lines that start with # are " +
 			"comments.\n\n" +
 			"A grant is read:PREFIX, write:PREFIX or admin:PREFIX, and applies to the topics whose names start with " +
-			"PREFIX. A user without any grants has full access.",
+			"PREFIX. If a line in the users file lists no grants, that user can read and write every topic.",
 		Args: cobra.NoArgs,
 	}
 	f := &logFlags{app: a}

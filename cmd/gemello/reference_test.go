@@ -118,14 +118,14 @@ func (p *commandsPage) flags(cmd *cobra.Command) {
 	var common []string
 	for _, row := range ownFlags(cmd) {
 		if slices.Contains(p.shared, row) {
-			common = append(common, refdocs.Code(strings.TrimSpace(row[0])))
+			common = append(common, refdocs.Code(strings.Fields(row[0])[0]))
 		} else {
 			own = append(own, row)
 		}
 	}
 	p.flagTable(own)
 	if len(common) > 0 {
-		fmt.Fprintf(p, "[Common flags](#common-flags): %s.\n\n", strings.Join(common, ", "))
+		fmt.Fprintf(p, "This command also accepts the following flags, which are described under [Common flags](#common-flags): %s.\n\n", strings.Join(common, ", "))
 	}
 	if cmd.CommandPath() == "gemello serve" {
 		p.WriteString("Every [configuration key](configuration.md) is also a flag of this command.\n\n")
