@@ -79,7 +79,7 @@ func TestAnyNodeTellsOfPipelinesInAllProcesses(t *testing.T) {
 		}
 	}
 	for _, n := range s.nodes {
-		why(n, 10, "it is open")
+		why(n, 10, "The window is open")
 	}
 	send(40)
 	is("sums", "running", 60)

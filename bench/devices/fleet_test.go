@@ -209,6 +209,14 @@ func (h *testHub) wait(cond func() bool) {
 	}
 }
 
+// received returns the messages so far. The server may still be adding some after a fleet has
+// stopped.
+func (h *testHub) received() []message {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.messages
+}
+
 // start runs a fleet until stop, which returns what Run returned.
 func start(t *testing.T, o Options) (stop func() (Stats, error)) {
 	t.Helper()
@@ -241,7 +249,7 @@ func TestFleetCreatesConnectsAndSends(t *testing.T) {
 		t.Errorf("stats %+v", stats)
 	}
 	last := make(map[string]int64)
-	for _, m := range h.messages {
+	for _, m := range h.received() {
 		var r struct {
 			DeviceID string
 			Seq      int64
@@ -266,7 +274,7 @@ func TestFleetTakesDevicesThatExist(t *testing.T) {
 	h := newTestHub(t)
 	for range 2 {
 		stop := start(t, h.options(t, 3, 100))
-		n := len(h.messages)
+		n := len(h.received())
 		h.wait(func() bool { return len(h.messages) > n+3 })
 		if _, err := stop(); err != nil {
 			t.Fatal(err)
@@ -291,7 +299,7 @@ func TestOneDeviceWithItsOwnConnectionString(t *testing.T) {
 	o.Connection = credential.ConnectionString{HostName: hubName, DeviceID: "mine", Key: h.keys["mine"].Primary}
 	stop := start(t, o)
 	h.wait(func() bool { return len(h.messages) > 3 })
-	if _, err := stop(); err != nil || h.messages[0].device != "mine" {
+	if _, err := stop(); err != nil || h.received()[0].device != "mine" {
 		t.Fatal(err)
 	}
 }
