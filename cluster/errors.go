@@ -20,7 +20,7 @@ var (
 
 // errUndelivered: the actor had stopped when the message reached it, so nobody
 // has seen the message and it may be sent again.
-var errUndelivered = errors.New("the device actor had already stopped")
+var errUndelivered = errors.New("the message was not delivered, because the device actor had already stopped")
 
 type busy struct{}
 

@@ -22,7 +22,7 @@ const keyPeriod = 7 * 24 * time.Hour
 
 var (
 	errNoKey = errors.New("the other node does not have this hub's key")
-	errClock = errors.New("the other node's cluster key, which changes weekly, is for a different week; check both clocks, then restart the node whose clock is wrong")
+	errClock = errors.New("cannot authenticate the other node, because its clock is in a different week and the cluster key changes weekly; check both clocks, then restart the node whose clock is wrong")
 )
 
 // keys are what both ports speak with: one for the packets of the gossip and one

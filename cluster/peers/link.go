@@ -120,7 +120,7 @@ func (l *link) tick() {
 			l.heard, l.silent = heard, 0
 		}
 		if l.silent > silentBeats {
-			l.breakLocked(errors.New("the other node has stopped sending"))
+			l.breakLocked(errors.New("the connection timed out, because the other node has stopped sending"))
 			if l.in != nil {
 				l.in.cut()
 				l.in = nil
@@ -158,7 +158,7 @@ func (l *link) attach(in *inbound) {
 		return
 	}
 	if l.in != nil {
-		l.breakLocked(errors.New("the other node has opened a new connection"))
+		l.breakLocked(errors.New("the connection was closed, because the other node has opened a new connection"))
 		if l.in != nil {
 			l.in.cut()
 		}

@@ -232,7 +232,7 @@ func (p *Peers) streamOpened(in *inbound) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if last := p.streams[in.process]; last != nil && last.epoch >= in.epoch {
-		return errors.New("the other node has already opened a newer connection")
+		return errors.New("the connection was rejected, because the other node has already opened a newer connection")
 	}
 	p.streams[in.process] = in
 	if l := p.links[in.process]; l != nil {

@@ -27,7 +27,7 @@ type fields struct {
 func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 	f := &fields{device: in.Device, needs: s.Devices && in.Device == "", arrives: in.ArrivalBy != ""}
 	if in.Device != "" && !s.Devices {
-		return nil, fmt.Errorf("the key device in a test case applies only to the source %s, because the records of a topic have no sender; remove the key", sql.DevicesSource)
+		return nil, fmt.Errorf("the key \"device\" in a test case applies only to the source %s, because the records of a topic have no sender; remove the key", sql.DevicesSource)
 	}
 	keyed := f.needs || !s.Devices && c.Partitions > 1 && c.Definition.Key != sql.NoKey
 	if !keyed && !f.arrives {

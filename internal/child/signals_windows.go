@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-var errNoSignal = errors.New("processes cannot be frozen on Windows")
+var errNoSignal = errors.New("cannot suspend or resume a process on Windows")
 
 // terminate kills the process: a process without a console cannot be asked to stop.
 func terminate(p *os.Process) error { return p.Kill() }

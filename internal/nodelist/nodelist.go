@@ -44,7 +44,7 @@ func Dir(lookupEnv func(string) (string, bool)) string {
 func Add(dir string, n Node) (remove func(), err error) {
 	// A service's home is often its data directory, which must hold the node's files only.
 	if inside, err := filepath.Rel(n.Data, dir); err == nil && filepath.IsLocal(inside) {
-		return nil, fmt.Errorf("cannot record the running node in %s, because that path is inside the data directory", dir)
+		return nil, fmt.Errorf("cannot add this node to the list of running nodes in %s, because that path is inside the data directory, which is reserved for the node's data", dir)
 	}
 	text, err := json.Marshal(n)
 	if err != nil {

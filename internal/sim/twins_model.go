@@ -105,7 +105,7 @@ func (s *section) read(version int64, got properties) error {
 		s.open = slices.Clone(s.open[bits.Len(set):])
 		return nil
 	}
-	return fmt.Errorf("%w: at version %d the twin is %+v; it was %+v at version %d, with the patches %v pending", errTwinWrong, version, got, s.doc, s.version, s.open)
+	return fmt.Errorf("%w: version %d of the twin has the content %+v, which cannot result from the content %+v of version %d and the pending patches %v", errTwinWrong, version, got, s.doc, s.version, s.open)
 }
 
 // view is a section as the hub shows it.

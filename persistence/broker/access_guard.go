@@ -45,7 +45,7 @@ func newGuard(o Options, nodePassword string) (*guard, error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.Grants)) {
 		if !slices.ContainsFunc(o.Users, func(u User) bool { return u.Name == name }) {
-			return nil, fmt.Errorf("the log has grants for the unknown user %q; correct the user name", name)
+			return nil, fmt.Errorf("cannot grant permissions on the log to the unknown user %q; correct the user name", name)
 		}
 	}
 	if g.anonymous && !o.Reserved.Empty() {

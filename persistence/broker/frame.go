@@ -43,7 +43,7 @@ const (
 	roomTimeout  = 20 * time.Second
 )
 
-var errBusy = errors.New("the server has too many bytes of Kafka requests in progress")
+var errBusy = errors.New("cannot accept the Kafka request, because the requests in progress have reached the server's memory limit")
 
 // readFrame reads the next request whole. Only as much memory is taken as has
 // arrived.

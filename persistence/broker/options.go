@@ -188,7 +188,7 @@ func (o Options) validateEndpoint(listen, advertise string) error {
 	}
 	if advertise != "" {
 		if _, _, err := splitHostPort(advertise); err != nil {
-			return fmt.Errorf("log advertised address %q: expected host:port", advertise)
+			return fmt.Errorf("the log's advertised address %q is invalid: expected host:port", advertise)
 		}
 	}
 	return nil

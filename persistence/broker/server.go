@@ -303,7 +303,7 @@ func listen(ctx context.Context, address string) (net.Listener, error) {
 	case errors.Is(err, syscall.EACCES):
 		return nil, fmt.Errorf("log.listen %s: this user has no permission to listen on the port; choose a port above 1023", address)
 	}
-	return nil, fmt.Errorf("cannot listen on the address log.listen %s: %w", address, err)
+	return nil, fmt.Errorf("cannot listen on %s (set by log.listen): %w", address, err)
 }
 
 func splitHostPort(address string) (host string, port int32, err error) {

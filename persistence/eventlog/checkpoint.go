@@ -202,7 +202,7 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 		for range w.count(barrierMinBytes) {
 			rules := w.uvarint()
 			if rules > math.MaxUint32 {
-				w.fail("the checkpoint's version number for the stream processing rules (%d) is out of range", rules)
+				w.fail("the checkpoint has an invalid stream processing version: %d is out of range", rules)
 			}
 			c.Barriers = append(c.Barriers, Barrier{uint32(rules), w.varint()})
 		}

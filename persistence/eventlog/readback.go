@@ -217,7 +217,7 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 		case <-pause.C:
 		}
 		if at < f.first {
-			return kgo.FetchPartition{}, at, fmt.Errorf("the partition starts at offset %d: %w", f.first, ErrOffsetOutOfRange)
+			return kgo.FetchPartition{}, at, fmt.Errorf("cannot read older records, because the partition starts at offset %d: %w", f.first, ErrOffsetOutOfRange)
 		}
 		p, err := f.request(ctx, at-f.first, readBackBytes, fetchMaxWait)
 		if err == nil {
@@ -226,7 +226,7 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 		switch {
 		case err == nil:
 			if to-f.first > p.HighWatermark && p.HighWatermark >= 0 {
-				return kgo.FetchPartition{}, at, fmt.Errorf("the partition ends at offset %d: %w", p.HighWatermark+f.first, ErrOffsetOutOfRange)
+				return kgo.FetchPartition{}, at, fmt.Errorf("cannot read further, because the partition ends at offset %d: %w", p.HighWatermark+f.first, ErrOffsetOutOfRange)
 			}
 			fp, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 				Offset: at - f.first, IsolationLevel: f.level, Topic: f.topic, Partition: f.partition,

@@ -101,7 +101,7 @@ func (d *decoder) varint() int64 {
 // take returns the next n bytes, shared with the record.
 func (d *decoder) take(n uint64) []byte {
 	if n > uint64(len(d.b)) {
-		d.fail("the length %d exceeds the size of the record", n)
+		d.fail("a field's declared length %d exceeds the size of the record", n)
 		return nil
 	}
 	v := d.b[:n:n]

@@ -40,10 +40,10 @@ func appendApplied(dst []byte, a Applied) []byte {
 func decodeApplied(b []byte) (Applied, error) {
 	var a Applied
 	if len(b) == 0 {
-		return a, fmt.Errorf("%w: the store's record of its log position is empty", ErrCorrupt)
+		return a, fmt.Errorf("%w: the saved log position is empty", ErrCorrupt)
 	}
 	if b[0] != appliedVersion {
-		return a, fmt.Errorf("%w: the store's record of its log position has the unknown version %d", ErrFormat, b[0])
+		return a, fmt.Errorf("%w: the saved log position has the unknown version %d", ErrFormat, b[0])
 	}
 	d := decoder{b: b[1:]}
 	a.Offset = d.varint()
@@ -55,7 +55,7 @@ func decodeApplied(b []byte) (Applied, error) {
 		a.Extra = append([]byte(nil), x...)
 	}
 	if d.bad || len(d.b) > 0 {
-		return Applied{}, fmt.Errorf("%w: cannot decode the store's record of its log position (%d bytes)", ErrCorrupt, len(b))
+		return Applied{}, fmt.Errorf("%w: cannot decode the saved log position (%d bytes)", ErrCorrupt, len(b))
 	}
 	return a, nil
 }

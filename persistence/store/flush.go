@@ -40,14 +40,14 @@ func (s *Store) flush(b *Batch, a Applied) error {
 	}
 	meta := appendApplied(nil, a)
 	if len(meta) > maxAppliedBytes {
-		return fmt.Errorf("the store's record of its log position has %d bytes; at most %d are allowed", len(meta), maxAppliedBytes)
+		return fmt.Errorf("cannot save the state store's log position, because it has %d bytes; at most %d are allowed", len(meta), maxAppliedBytes)
 	}
 	points, ranges := b.normalize()
 	if len(points) > 0 && less(points[0].key, minUserKey) {
-		return fmt.Errorf("%w: the key is %x", ErrReservedKey, points[0].key)
+		return fmt.Errorf("%w: cannot write the key %x", ErrReservedKey, points[0].key)
 	}
 	if len(ranges) > 0 && less(ranges[0].lo, minUserKey) {
-		return fmt.Errorf("%w: the key range starts at %x", ErrReservedKey, ranges[0].lo)
+		return fmt.Errorf("%w: cannot delete the key range that starts at %x", ErrReservedKey, ranges[0].lo)
 	}
 	if err := s.fs.checkFree(s.opts.Dir, 2*b.Bytes()+s.opts.ReserveBytes); err != nil {
 		return err

@@ -43,7 +43,7 @@ func (s *Store) Scratch() (*Scratch, error) {
 	e.EventListener.CompactionEnd = func(i pebble.CompactionInfo) { c.fs.backgroundDone(i.Err) }
 	var err error
 	if c.db, err = pebble.Open(c.dir, e); err != nil {
-		return nil, fmt.Errorf("cannot open the directory for temporary state %s: %w", c.dir, classify(err))
+		return nil, fmt.Errorf("cannot open the temporary state directory %s: %w", c.dir, classify(err))
 	}
 	s.scratch = c
 	return c, nil
@@ -115,7 +115,7 @@ func (s *Scratch) reserveMemory(n int) error {
 			if err := s.fs.background(); err != nil {
 				return s.wrap("write", err)
 			}
-			return s.wrap("write", errors.New("a disk write failed a moment ago; try again"))
+			return s.wrap("write", errors.New("the write was aborted, because an earlier write to the disk has just failed; try again"))
 		}
 	}
 	var err error

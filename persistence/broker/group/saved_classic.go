@@ -62,7 +62,7 @@ func (g *classic) restore(now time.Time, saved []byte) error {
 		return err
 	}
 	if len(v.Members) == 0 {
-		return errors.New("the saved consumer group has no members")
+		return errors.New("the saved consumer group is invalid, because it has no members")
 	}
 	g.state, g.entered, g.saved = stable, time.UnixMilli(v.Since), true
 	g.generation, g.protocolType, g.protocolName = v.Generation, v.ProtocolType, v.Protocol

@@ -176,7 +176,7 @@ func (g *consumer) restore(now time.Time, saved map[string][]byte) error {
 		return err
 	}
 	if len(saved) == 1 {
-		return errors.New("the saved consumer group has no members")
+		return errors.New("the saved consumer group is invalid, because it has no members")
 	}
 	g.epoch, g.targetEpoch, g.assignor = v.Epoch, v.TargetEpoch, v.Assignor
 	g.saved, g.savedEpoch, g.savedTarget = true, v.Epoch, v.TargetEpoch

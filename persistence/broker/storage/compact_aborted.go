@@ -11,7 +11,7 @@ import (
 // abortedChunk is how many aborted transactions are read at once.
 const abortedChunk = 4096
 
-var errEnough = errors.New("the scan for aborted transactions has reached its limit of entries for one pass")
+var errEnough = errors.New("the scan for aborted transactions has reached its limit of entries for one pass (a signal to stop scanning, not a failure)")
 
 // abortedRanges tells which records of a partition belong to aborted
 // transactions, for offsets that are asked for in ascending order.

@@ -10,7 +10,7 @@ import (
 
 // errMoved means that a partition has changed since a step was planned, so that
 // it has to be planned again.
-var errMoved = errors.New("the partition was changed by another operation in the meantime")
+var errMoved = errors.New("the operation must be retried, because another operation changed the partition at the same time")
 
 // planAttempts bounds how often a step is planned: the growing run ends while a
 // step is under way once in many megabytes.
