@@ -120,7 +120,7 @@ func apply(o object, path []string, value any) error {
 		next, ok := o[name].(object)
 		if !ok {
 			if o[name] != nil {
-				return fmt.Errorf("%w: cannot follow the path /%.100s because %q is not an object", errPatchPath, strings.Join(path, "/"), name)
+				return fmt.Errorf("%w: cannot patch the path /%.100s because %q is not an object", errPatchPath, strings.Join(path, "/"), name)
 			}
 			if value == nil {
 				return nil // nothing to remove

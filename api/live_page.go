@@ -74,12 +74,12 @@ func (a *Admin) live(c *call) error {
 		return err
 	}
 	if len(in.Follow) == 0 || len(in.Follow) > maxFollowed {
-		return fmt.Errorf("%w: the request's follow list has %d entries; it must have 1 to %d", device.ErrArgument, len(in.Follow), maxFollowed)
+		return fmt.Errorf("%w: the request's \"follow\" field has %d entries; it must have 1 to %d", device.ErrArgument, len(in.Follow), maxFollowed)
 	}
 	names := slices.Sorted(maps.Keys(in.Follow))
 	for _, name := range names {
 		if !followName.MatchString(name) {
-			return fmt.Errorf("%w: the name %.40q in the request's follow list must consist of 1 to 32 letters, digits, - and _", device.ErrArgument, name)
+			return fmt.Errorf("%w: the name %.40q in the request's \"follow\" field must consist of 1 to 32 letters, digits, - and _", device.ErrArgument, name)
 		}
 	}
 	resume, err := parseLivePositions(c.r.Header.Get(headerLastID))
@@ -124,7 +124,7 @@ func (a *Admin) follow(ctx context.Context, c *call, l *liveFollow, f *liveFeed)
 		}
 	}
 	if kinds != 1 {
-		return fmt.Errorf("%w: the entry %s in the request's follow list must have exactly one of the fields query, topic, pipeline, status and metrics", device.ErrArgument, f.name)
+		return fmt.Errorf("%w: the entry %s in the request's \"follow\" field must have exactly one of the fields query, topic, pipeline, status and metrics", device.ErrArgument, f.name)
 	}
 	switch {
 	case l.Query != "":

@@ -77,7 +77,7 @@ func (a *Admin) endless(c *call) (context.Context, context.CancelFunc) {
 }
 
 // errEnough ends a stream before the topic does.
-var errEnough = errors.New("the requested number of records has been read")
+var errEnough = errors.New("the stream ended because the requested number of records has been read")
 
 // errTails refuses to read one topic more.
 var errTails = fmt.Errorf("%w: this node has reached its limit of %d topic readers; stop a gemello tail command or close a console page", device.ErrBusy, maxTails)

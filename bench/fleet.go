@@ -187,7 +187,7 @@ func (r *fleetRun) lives(ctx context.Context) error {
 		}
 		r.node.Load().Kill()
 		if err := r.start(ctx); err != nil {
-			return fmt.Errorf("the node did not restart after kill number %d: %w", life+1, err)
+			return fmt.Errorf("the node did not restart after kill number %d of the crash test: %w", life+1, err)
 		}
 	}
 	return nil

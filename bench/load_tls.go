@@ -191,7 +191,7 @@ func (r *roundResult) send(c *loadConn, wire loadWire, number func([]byte, uint3
 				return err
 			}
 			if acked += n; acked > sent {
-				return fmt.Errorf("only %d messages were sent, but the node acknowledged %d", sent, acked)
+				return fmt.Errorf("too many acknowledgements: only %d messages were sent, but the node acknowledged %d", sent, acked)
 			}
 			if now == measuring {
 				r.acked += int64(n)

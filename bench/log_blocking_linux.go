@@ -114,12 +114,12 @@ func (p *blockingProducer) answer() ([]byte, error) {
 		if n += m; n >= 4 {
 			want = 4 + int(binary.BigEndian.Uint32(p.in[:]))
 			if want < 8 || want > len(p.in) {
-				return nil, fmt.Errorf("the log's response has an invalid size of %d bytes", want-4)
+				return nil, fmt.Errorf("the Kafka response has an invalid size of %d bytes", want-4)
 			}
 		}
 	}
 	if number := int32(binary.BigEndian.Uint32(p.in[4:])); number != p.number {
-		return nil, fmt.Errorf("the log responded to request %d; expected a response to request %d", number, p.number)
+		return nil, fmt.Errorf("the Kafka response has the correlation ID %d; expected %d", number, p.number)
 	}
 	return p.in[8:n], nil
 }

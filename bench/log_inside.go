@@ -36,7 +36,7 @@ func (t *logTarget) inside(ctx context.Context, o *LogOptions, out io.Writer) (e
 	load := t.load(o, out)
 	load.log = log
 	if err := load.single(ctx, aloneInside); err != nil {
-		return fmt.Errorf("cannot measure single-record writes within the log's process: %w", err)
+		return fmt.Errorf("cannot measure single-record writes made directly to the log, without the network: %w", err)
 	}
 	return nil
 }

@@ -167,7 +167,7 @@ func (s *sizedLog) crash(ctx context.Context) error {
 	for s.acked.Load()-from < 500_000 {
 		select {
 		case err := <-ended:
-			return errors.Join(err, errors.New("the producer stopped before the log was killed"))
+			return errors.Join(err, errors.New("the crash test failed because the producer stopped before the benchmark killed the log server"))
 		case <-s.process.Exited():
 			return s.process.Failure()
 		case <-time.After(time.Millisecond):
@@ -223,7 +223,7 @@ func (s *sizedLog) check(ctx context.Context) error {
 		records += r.High - r.Start
 	}
 	if acked := s.acked.Load(); records < acked {
-		return fmt.Errorf("%d records were acknowledged, but the log contains %d after the kill", acked, records)
+		return fmt.Errorf("records were lost: %d records were acknowledged, but the log contains %d after the benchmark killed and restarted the log server", acked, records)
 	}
 	s.acked.Store(records)
 	return nil

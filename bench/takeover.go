@@ -123,7 +123,7 @@ func (r *takeoverRun) kills(ctx context.Context) error {
 			return fmt.Errorf("failover failed after kill number %d (the benchmark killed node %d): %w", kill, victim+1, err)
 		}
 		if err := r.hub.start(ctx, victim); err != nil {
-			return fmt.Errorf("the node did not restart after kill number %d: %w", kill, err)
+			return fmt.Errorf("the node did not restart after kill number %d of the failover test: %w", kill, err)
 		}
 		if owners, err = r.settled(ctx); err != nil {
 			return fmt.Errorf("the cluster did not recover after kill number %d: %w", kill, err)

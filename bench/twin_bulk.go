@@ -213,7 +213,7 @@ func (b *twinBulk) verify(ctx context.Context) error {
 			}
 		}
 		if got := twin.Properties.Reported; got.N != last || got.Version != 1+patches {
-			return fmt.Errorf("twin %s shows update %d and version %d; expected update %d and version %d", b.ids[i], got.N, got.Version, last, 1+patches)
+			return fmt.Errorf("twin %s has the wrong reported properties: it shows update %d and version %d; expected update %d and version %d", b.ids[i], got.N, got.Version, last, 1+patches)
 		}
 	}
 	return nil

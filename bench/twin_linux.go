@@ -259,7 +259,7 @@ func (l *patchLoad) answered(client int, kind byte, body []byte) (int, error) {
 	}
 	v, err := strconv.ParseInt(string(version), 10, 64)
 	if err != nil || v != l.versions[client]+1 {
-		return 0, fmt.Errorf("device %d: a twin update returned version %s after version %d", client, version, l.versions[client])
+		return 0, fmt.Errorf("device %d: a twin update returned version %s after version %d; each update must increase the version by 1", client, version, l.versions[client])
 	}
 	l.versions[client] = v
 	return slot, nil

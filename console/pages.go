@@ -91,7 +91,7 @@ func load(dir fs.FS, compress bool) (pages, error) {
 func (p pages) join() error {
 	script, sheet := p[entry], p[style]
 	if script == nil || sheet == nil {
-		return fmt.Errorf("%s or %s is missing", entry, style)
+		return fmt.Errorf("cannot build the web console because the file %s or %s is missing", entry, style)
 	}
 	modules, styles := map[string][]byte{}, []byte(nil)
 	for _, name := range slices.Sorted(maps.Keys(p)) {

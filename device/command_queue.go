@@ -152,7 +152,7 @@ func (q *CommandQueue) Settle(session, lock string, o Outcome) ([]EndedCommand, 
 		return c.release()
 	})
 	if !found {
-		return nil, fmt.Errorf("%w: the lock token is %.64q", ErrLockLost, lock)
+		return nil, fmt.Errorf("%w: no message is locked with the lock token %.64q", ErrLockLost, lock)
 	}
 	return ended, nil
 }

@@ -71,13 +71,13 @@ func New(o Options) (*Operator, error) {
 		}
 	}
 	if o.Grace < 0 || o.Grace > MaxSpan || o.Grace > 0 && !o.AcceptLate {
-		return nil, fmt.Errorf("the grace period %v requires on_late or on_out_of_order to be accept and must be at most %d days: %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
+		return nil, fmt.Errorf("invalid grace period %v; a grace period requires on_late or on_out_of_order to be set to accept and must be at most %d days: %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
 	}
 	if o.Partials && o.Window.Hop < o.Window.Size {
-		return nil, fmt.Errorf("partial results of overlapping windows would be counted twice; use Window.Slices: %w", ErrOptions)
+		return nil, fmt.Errorf("cannot compute partial results for overlapping windows, because events would be counted twice; use Window.Slices: %w", ErrOptions)
 	}
 	if o.Partials && o.AcceptLate && o.PerKey {
-		return nil, fmt.Errorf("the action accept cannot be combined with TIMESTAMP BY … OVER when a group spans several partitions; use adjust or drop: %w", ErrOptions)
+		return nil, fmt.Errorf("setting on_late or on_out_of_order to accept cannot be combined with TIMESTAMP BY … OVER when a group spans several partitions; use adjust or drop: %w", ErrOptions)
 	}
 	o.Aggregates, o.Prefix = slices.Clone(o.Aggregates), slices.Clone(o.Prefix)
 	op := &Operator{

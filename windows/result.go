@@ -9,7 +9,7 @@ import (
 // the dead letters beside the row.
 var (
 	ErrOverflow  = errors.New("the sum is outside the range of bigint; cast the values to float")
-	ErrNotFinite = errors.New("the result is not a finite number")
+	ErrNotFinite = errors.New("the aggregate's result is not a finite number (it is infinite or NaN)")
 )
 
 // ResultKind says whether a row is the first of its window and group.

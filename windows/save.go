@@ -202,7 +202,7 @@ func (o *Operator) Load(s State) error {
 		return o.fail(fmt.Errorf("the open windows were saved in an unknown format version: %w", ErrState))
 	}
 	if !bytes.Equal(meta[9:], o.appendShape(nil)) {
-		return o.fail(fmt.Errorf("the open windows were saved by a query with different windows or aggregates: %w", ErrState))
+		return o.fail(fmt.Errorf("cannot restore the pipeline's state because the open windows were saved by a query with different windows or aggregates: %w", ErrState))
 	}
 	o.watermark = tickOf(meta[1:])
 	for _, step := range []struct {

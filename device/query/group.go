@@ -17,7 +17,7 @@ const (
 )
 
 // ErrGroups means that a query has more groups than are kept.
-var ErrGroups = errors.Join(errors.New("the query has too many groups; narrow it with WHERE"), device.ErrArgument)
+var ErrGroups = errors.Join(errors.New("the query has too many groups in its GROUP BY result; narrow it with WHERE"), device.ErrArgument)
 
 // Groups are the partial results of a query with aggregates. Those of parts of
 // the rows merge to those of all, in any order.

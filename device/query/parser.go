@@ -44,7 +44,7 @@ func ParseCondition(text string) (*Query, error) {
 			return nil, err
 		}
 		if q.From == Jobs {
-			return nil, p.fail("a condition must select from devices or devices.modules")
+			return nil, p.fail("a condition must select from devices or devices.modules, not from devices.jobs")
 		}
 		if p.tok.kind != tokenEnd {
 			if err := p.expect("WHERE"); err != nil {

@@ -70,7 +70,7 @@ func (e *Env) member(v windows.Value, path []string) windows.Value {
 func (q *Query) Applies() bool { return len(q.applies) > 0 }
 
 // ErrTooMuch ends [Query.EachApplied] when a record goes beyond a limit. Env.Errors names the limit.
-var ErrTooMuch = errors.New("the record produces too much output")
+var ErrTooMuch = errors.New("the record produces too much output when CROSS APPLY or OUTER APPLY expands it into rows")
 
 // EachApplied calls f for each row that the APPLYs of the query make of the record in env. It
 // stops at the first error of f, and with ErrTooMuch after MaxApplied rows or too much work.
