@@ -156,7 +156,7 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 
 func (r *restore) state(ctx context.Context, e *backup.Entry) error {
 	if e.Partition < r.partition {
-		return fmt.Errorf("%w: the backup lists partition %d after partition %d", backup.ErrCorrupt, e.Partition, r.partition)
+		return fmt.Errorf("%w: the partitions are out of order: the backup lists partition %d after partition %d", backup.ErrCorrupt, e.Partition, r.partition)
 	}
 	if err := r.finishPartitions(ctx, e.Partition); err != nil {
 		return err

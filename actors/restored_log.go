@@ -38,16 +38,16 @@ func (n *Node) continueOffsets() error {
 	}
 	of, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("cannot determine which log the local state stores belong to: %w", err)
+		return fmt.Errorf("cannot read the log's first offset from the data directory: %w", err)
 	}
 	if string(of) == text {
 		return nil
 	}
 	if err := os.RemoveAll(n.options.coresDir()); err != nil {
-		return fmt.Errorf("cannot remove local state stores that belong to another log: %w", err)
+		return fmt.Errorf("cannot delete outdated local state that was built from a different log: %w", err)
 	}
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		return fmt.Errorf("cannot record which log the local state stores belong to: %w", err)
+		return fmt.Errorf("cannot save the log's first offset in the data directory: %w", err)
 	}
 	return nil
 }

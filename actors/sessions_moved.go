@@ -144,7 +144,7 @@ func (n *Node) resumeSessions(ctx context.Context, p int32, m *sessionsAt) error
 		return err
 	}
 	if len(known.Devices) != len(refs) {
-		return fmt.Errorf("the partition returned data for %d devices, but was asked about %d connections: %w", len(known.Devices), len(refs), device.ErrUnavailable)
+		return fmt.Errorf("cannot check the device connections: the partition returned %d results for %d connections: %w", len(known.Devices), len(refs), device.ErrUnavailable)
 	}
 	for i, s := range m.Sessions {
 		r := &resume{sessionAt: s, known: known.Devices[i], applied: s.Offset > 0 && s.Offset < known.Next, missed: n.owners.held(p, s.Ref)}

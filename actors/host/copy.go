@@ -40,7 +40,7 @@ type warm struct {
 
 // errPlans: the owner runs other pipelines or routes since a checkpoint; the copy begins
 // anew from its store.
-var errPlans = errors.New("the node that owns the partition has switched to different pipelines or routes")
+var errPlans = errors.New("the standby copy must restart because the node that owns the partition has switched to different pipelines or routes")
 
 // minCopyPause is the first pause between attempts to read the state of a core whose owner
 // commits all the time.
@@ -176,7 +176,7 @@ func (w *warm) fetch() error {
 	case b.Err != nil:
 		return b.Err
 	case b.First > w.next:
-		return fmt.Errorf("the input topic continues at offset %d instead of the expected offset %d", b.First, w.next)
+		return fmt.Errorf("cannot update the standby copy because records are missing: the input topic continues at offset %d instead of the expected offset %d", b.First, w.next)
 	}
 	held, err := b.Take(new(eventlog.Piece), math.MaxInt)
 	if err != nil {

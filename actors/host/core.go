@@ -86,4 +86,4 @@ type Restoring struct {
 }
 
 // ErrMovedOn: the owner of a core has committed while its state was read for a copy.
-var ErrMovedOn = errors.New("the partition's current owner has committed new data since this node last read the partition's state")
+var ErrMovedOn = errors.New("this node's copy of the partition's state is out of date because the partition's current owner has committed new data")

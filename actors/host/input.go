@@ -87,7 +87,7 @@ func (t *term) checkStore(r *Restoring) error {
 }
 
 func inputDeleted(topic string, partition int32, from int64, there eventlog.Range) error {
-	return fmt.Errorf("the input needed from offset %d was deleted, and %s/%d now has only offsets %d to %d; "+
+	return fmt.Errorf("cannot continue processing at offset %d because the input record was deleted, and %s/%d now has only offsets %d to %d; "+
 		"raise the topic's retention, then apply all pipelines that read it again to restart them: %w",
 		from, topic, partition, there.Start, there.High, eventlog.ErrOffsetOutOfRange)
 }

@@ -30,7 +30,7 @@ func (t *term) startPlans(ctx context.Context, rec *eventlog.Record) error {
 			return err
 		}
 		if t.group.Now().After(last) || !pause.For(ctx, 20*time.Millisecond) {
-			return fmt.Errorf("cannot process %s/%d at offset %d: %w, and the pipeline's definition did not arrive in time", t.Source, t.Partition, rec.Offset, err)
+			return fmt.Errorf("cannot process %s/%d at offset %d: %w; this node timed out waiting for the pipeline's definition", t.Source, t.Partition, rec.Offset, err)
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 }
 
 // errUnknownChange ends a read of the log that can't tell which documents have changed.
-var errUnknownChange = errors.New("cannot tell from the log records which devices have changed")
+var errUnknownChange = errors.New("cannot resume the live query because the log records do not show which devices have changed")
 
 // changedSince returns the keys of the documents that records of a range of the
 // log may have changed. For a query of modules, the id of a device stands for all

@@ -192,7 +192,7 @@ func (reg *Registry) Await(ctx context.Context, positions []device.LogPosition) 
 				break
 			}
 			if !pause.For(ctx, wait) {
-				return fmt.Errorf("partition %d has processed the log only up to offset %d, not yet up to %d: %w", want.Partition, at, want.Next, device.ErrUnavailable)
+				return fmt.Errorf("timed out waiting for partition %d to catch up: it has processed the log only up to offset %d, but must reach offset %d: %w", want.Partition, at, want.Next, device.ErrUnavailable)
 			}
 		}
 	}

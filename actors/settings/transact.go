@@ -79,7 +79,7 @@ func (s *Settings) Transact(ctx context.Context, change func(values map[string][
 			if caller.Err() != nil {
 				return fmt.Errorf("cannot change the hub settings: %w (%w)", caller.Err(), err)
 			}
-			return fmt.Errorf("%w: the log confirmed none of %d attempts to change the hub settings; check the current settings and try again; "+
+			return fmt.Errorf("%w: %d attempts to change the hub settings failed or were not confirmed by the log; check the current settings and try again; "+
 				"if this continues, check the log's health, and check the audit log for a client that keeps changing settings: %w",
 				device.ErrUnavailable, attempt, err)
 		}

@@ -26,7 +26,7 @@ const requestAge = 15 * time.Minute
 func (k Key) VerifyRequest(r *http.Request, now time.Time) error {
 	account, signature, _ := strings.Cut(strings.TrimPrefix(r.Header.Get("Authorization"), scheme), ":")
 	if account != k.Account {
-		return fmt.Errorf("%w: the storage account name is %s, not %.40q", ErrRefused, k.Account, account)
+		return fmt.Errorf("%w: the Authorization header must name the storage account %s, not %.40q", ErrRefused, k.Account, account)
 	}
 	date := cmp.Or(r.Header.Get("x-ms-date"), r.Header.Get("Date"))
 	at, err := http.ParseTime(date)
@@ -36,7 +36,7 @@ func (k Key) VerifyRequest(r *http.Request, now time.Time) error {
 	// Parameters are signed as lines of name:value, so these characters could hide one in another.
 	for name, values := range r.URL.Query() {
 		if strings.ContainsAny(name, ":\n") || strings.Contains(strings.Join(values, ""), "\n") {
-			return fmt.Errorf("%w: the parameter %.40q contains a line feed, or a colon in its name", ErrRefused, name)
+			return fmt.Errorf("%w: the query parameter %.40q is invalid; names must not contain a colon or a line feed, and values must not contain a line feed", ErrRefused, name)
 		}
 	}
 	if !k.verify(requestText(r, k.Account, strings.Compare), signature) && !k.verify(requestText(r, k.Account, compareNames), signature) {

@@ -340,7 +340,7 @@ func resolve(list []Listed, old, waiting []Block) (pieces []piece, reused bool, 
 			reused = reused || ok
 		}
 		if !ok {
-			return nil, false, fmt.Errorf("%w: the block ID is %.100q", ErrBlockMissing, l.ID)
+			return nil, false, fmt.Errorf("%w: no block has the ID %.100q", ErrBlockMissing, l.ID)
 		}
 		pieces = append(pieces, b)
 	}

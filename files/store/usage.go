@@ -122,7 +122,7 @@ func (s *Store) reserve(ref Ref, n int64) error {
 	case s.o.MaxTotal > 0 && n > s.o.MaxTotal-u.stored.total-u.reserved.total:
 		return fmt.Errorf("%w: the total limit is %s, and this upload needs another %s; delete some files", ErrQuota, disk.Size(s.o.MaxTotal), disk.Size(n))
 	case folder != "" && s.o.MaxFolder > 0 && n > s.o.MaxFolder-u.stored.folders[folder]-u.reserved.folders[folder]:
-		return fmt.Errorf("%w: the limit is %s for %.128q, and this upload needs another %s; delete some files", ErrQuota, disk.Size(s.o.MaxFolder), folder, disk.Size(n))
+		return fmt.Errorf("%w: at most %s can be stored in the folder %.128q, and this upload needs another %s; delete some files", ErrQuota, disk.Size(s.o.MaxFolder), folder, disk.Size(n))
 	}
 	u.reserved.add(folder, n)
 	return nil

@@ -42,7 +42,7 @@ func (g *Hub) covers(ctx context.Context, t credential.Token, ref device.Ref) er
 			continue
 		}
 		if _, err := g.node.SealedIdentity(ctx, other); !errors.Is(err, device.ErrNotFound) && !errors.Is(err, device.ErrModuleNotFound) {
-			return fmt.Errorf("%w: the token is not valid for %s because it could belong to %s", credential.ErrAudience, strings.Join(audience(ref), "/"), other)
+			return fmt.Errorf("%w: the token is not valid for %s because its resource URI (sr) also matches another identity, %s; use the exact ID in the URI and URL-encode it once", credential.ErrAudience, strings.Join(audience(ref), "/"), other)
 		}
 	}
 	return nil

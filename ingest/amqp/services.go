@@ -152,7 +152,7 @@ func (n *connection) redirect(l *peer.Link) *codec.Error {
 		end = strings.Join(parts[2:], "/")
 	}
 	host, _, _ = strings.Cut(host, ":")
-	e := peer.Errorf(peer.Redirect, "read events from %s/%s instead", host, n.s.name)
+	e := peer.Errorf(peer.Redirect, "this link is redirected; read events from %s/%s instead", host, n.s.name)
 	e.Info = codec.Map{
 		{Key: codec.Symbol("hostname"), Value: host}, {Key: codec.Symbol("network-host"), Value: host}, {Key: codec.Symbol("port"), Value: int32(5671)},
 		{Key: codec.Symbol("address"), Value: "amqps://" + host + ":5671/" + n.s.name + "/" + end},

@@ -93,5 +93,5 @@ func scalar(raw json.RawMessage) (string, error) {
 	case nil:
 		return "", nil
 	}
-	return "", fmt.Errorf("%w: the value must be a string or a number", ingest.ErrInvalid)
+	return "", fmt.Errorf("%w: a message property value must be a string, a number, a boolean or null", ingest.ErrInvalid)
 }

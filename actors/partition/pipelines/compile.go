@@ -36,7 +36,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 		q.Grace = max(q.Grace, d.Grace)
 		accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 		if accepts && (q.Input != nil || q.TwoStages && len(q.Over) > 0) {
-			return nil, fmt.Errorf("pipeline %q: not supported yet: the action accept in a query with a window over another window, or with TIMESTAMP BY … OVER when a group spans several partitions; choose another action for on_late and on_out_of_order: %w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: setting on_late or on_out_of_order to accept is not supported yet if the query has a window over another window, or uses TIMESTAMP BY … OVER with groups that span several partitions; choose another action: %w", d.Name, ErrDefinition)
 		}
 		if q.Grace > 0 && !accepts {
 			return nil, fmt.Errorf("pipeline %q: GRACE requires that on_late or on_out_of_order is set to accept: %w", d.Name, ErrDefinition)

@@ -167,7 +167,7 @@ func (c *Core) Check(checkpoint []Clock) error {
 			}
 			got, open := p.timeline.Clocks(), p.openWindows()
 			if got != want.Clocks || open != want.OpenWindows {
-				return fmt.Errorf("pipeline %q: recovery does not match the checkpoint: it produced the clocks %+v and %d open windows, but the checkpoint has %+v and %d", p.def.Name, got, open, want.Clocks, want.OpenWindows)
+				return fmt.Errorf("pipeline %q: recovery does not match the checkpoint: the recovered state has the clocks %+v and %d open windows, but the checkpoint has %+v and %d", p.def.Name, got, open, want.Clocks, want.OpenWindows)
 			}
 		}
 	}
