@@ -30,7 +30,7 @@ func (a *Admin) listDevices(ctx context.Context, c *call) error {
 	if v := q.Get("limit"); v != "" {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 || n > maxTop {
-			return fmt.Errorf("%w: the parameter limit must be a number from 1 to %d, not %.20q", device.ErrArgument, maxTop, v)
+			return fmt.Errorf("%w: the parameter 'limit' must be a number from 1 to %d, not %.20q", device.ErrArgument, maxTop, v)
 		}
 		limit = n
 	}
@@ -197,9 +197,9 @@ func (a *Admin) connectionString(ctx context.Context, c *call) error {
 	}
 	switch {
 	case slot != credential.Primary && slot != credential.Secondary:
-		return fmt.Errorf("%w: the parameter key must be %s or %s, not %.20q", device.ErrArgument, credential.Primary, credential.Secondary, slot)
+		return fmt.Errorf("%w: the parameter 'key' must be %s or %s, not %.20q", device.ErrArgument, credential.Primary, credential.Secondary, slot)
 	case (name == "") == (id == ""):
-		return fmt.Errorf("%w: exactly one of the parameters policy and device is required", device.ErrArgument)
+		return fmt.Errorf("%w: exactly one of the parameters 'policy' and 'device' is required", device.ErrArgument)
 	case id == "" && module != "":
 		return fmt.Errorf("%w: the module parameter requires the device parameter", device.ErrArgument)
 	case name != "":

@@ -110,7 +110,7 @@ func (a *Admin) rotatePolicy(ctx context.Context, c *call) error {
 	}
 	slot := strings.ToLower(in.Key)
 	if slot != credential.Primary && slot != credential.Secondary {
-		return fmt.Errorf("%w: the parameter key must be %s or %s, not %.20q", device.ErrArgument, credential.Primary, credential.Secondary, in.Key)
+		return fmt.Errorf("%w: the parameter 'key' must be %s or %s, not %.20q", device.ErrArgument, credential.Primary, credential.Secondary, in.Key)
 	}
 	p, err := a.o.PolicyStore.Rotate(ctx, c.path[3], slot, c.audit)
 	if err != nil {

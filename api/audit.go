@@ -85,7 +85,7 @@ func (a *Admin) auditRequest(c *call) (r auditRequest, err error) {
 	}
 	if v := q.Get("limit"); v != "" {
 		if r.limit, err = strconv.Atoi(v); err != nil || r.limit < 1 || r.limit > maxAuditPage {
-			return r, fmt.Errorf("%w: the parameter limit must be a number from 1 to %d, not %.20q", device.ErrArgument, maxAuditPage, v)
+			return r, fmt.Errorf("%w: the parameter 'limit' must be a number from 1 to %d, not %.20q", device.ErrArgument, maxAuditPage, v)
 		}
 	}
 	positions, err := device.ParsePositions(q.Get("after"))

@@ -27,7 +27,7 @@ func (a *Admin) backup(_ context.Context, c *call) error {
 	if v := c.r.URL.Query().Get("key"); v != "" {
 		var err error
 		if withKey, err = strconv.ParseBool(v); err != nil {
-			return fmt.Errorf("%w: the parameter key must be true or false, not %.20q", device.ErrArgument, v)
+			return fmt.Errorf("%w: the parameter 'key' must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
 	done, err := a.beginMove()

@@ -116,7 +116,7 @@ func listConfigurations(ctx context.Context, c *call, from Configurations) error
 	if text := c.r.URL.Query().Get("top"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%w: the parameter top must be a positive number, not %.20q", device.ErrArgument, text)
+			return fmt.Errorf("%w: the parameter 'top' must be a positive number, not %.20q", device.ErrArgument, text)
 		}
 		limit = n
 	}

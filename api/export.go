@@ -84,7 +84,7 @@ func (a *Admin) exportDevices(_ context.Context, c *call) error {
 	if v := c.r.URL.Query().Get("keys"); v != "" {
 		var err error
 		if keys, err = strconv.ParseBool(v); err != nil {
-			return fmt.Errorf("%w: the parameter keys must be true or false, not %.20q", device.ErrArgument, v)
+			return fmt.Errorf("%w: the parameter 'keys' must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
 	done, err := a.beginMove()

@@ -159,7 +159,7 @@ func (a *Admin) figuresRequest(q url.Values) (r FiguresRequest, err error) {
 	if v := q.Get("step"); v != "" {
 		r.Step, err = duration.Parse(v)
 		if err != nil || r.Step < FiguresStep || r.Step > 24*time.Hour || r.Step%FiguresStep != 0 {
-			return r, fmt.Errorf("%w: the parameter step must be a multiple of 5s up to 24h, such as 1m, not %.20q", device.ErrArgument, v)
+			return r, fmt.Errorf("%w: the parameter 'step' must be a multiple of 5s up to 24h, such as 1m, not %.20q", device.ErrArgument, v)
 		}
 	}
 	return r, nil

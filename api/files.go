@@ -115,7 +115,7 @@ func (a *Admin) fileURL(_ context.Context, c *call) error {
 		n, err := strconv.Atoi(text)
 		expires = time.Duration(n) * time.Second
 		if err != nil || n < 1 || expires > maxFileURLTime {
-			return fmt.Errorf("%w: the parameter seconds must be a number from 1 to %d, not %.20q", device.ErrArgument, int(maxFileURLTime.Seconds()), text)
+			return fmt.Errorf("%w: the parameter 'seconds' must be a number from 1 to %d, not %.20q", device.ErrArgument, int(maxFileURLTime.Seconds()), text)
 		}
 	}
 	until := a.now().Add(expires)

@@ -153,13 +153,13 @@ func (a *Admin) pastTwin(c *call, ref device.Ref) error {
 	id := ref.Device
 	q := c.r.URL.Query()
 	if q.Has("at") && q.Has("version") {
-		return fmt.Errorf("%w: the parameters at and version cannot be used together", device.ErrArgument)
+		return fmt.Errorf("%w: the parameters 'at' and 'version' cannot be used together", device.ErrArgument)
 	}
 	var condition func(*device.TwinStep) bool
 	if v := q.Get("version"); v != "" {
 		n, err := strconv.ParseInt(v, 10, 64)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%w: the parameter version must be a positive number, not %.20q", device.ErrArgument, v)
+			return fmt.Errorf("%w: the parameter 'version' must be a positive number, not %.20q", device.ErrArgument, v)
 		}
 		condition = func(s *device.TwinStep) bool { return s.Document != nil && s.Document.Twin.Version == n }
 	} else {

@@ -24,7 +24,7 @@ func (a *Admin) importDevices(_ context.Context, c *call) error {
 	if v := q.Get("line"); v != "" {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%w: the parameter line must be a positive number, not %.20q", device.ErrArgument, v)
+			return fmt.Errorf("%w: the parameter 'line' must be a positive number, not %.20q", device.ErrArgument, v)
 		}
 		first = n
 	}

@@ -66,7 +66,7 @@ func limitOf(q url.Values, most int) (int, error) {
 	}
 	n, err := strconv.Atoi(v)
 	if err != nil || n < 1 {
-		return 0, fmt.Errorf("%w: the parameter limit must be a positive number, not %.20q", device.ErrArgument, v)
+		return 0, fmt.Errorf("%w: the parameter 'limit' must be a positive number, not %.20q", device.ErrArgument, v)
 	}
 	return min(n, most), nil
 }

@@ -35,7 +35,7 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 	case "start":
 		t.start = true
 	default:
-		return t, fmt.Errorf("%w: the parameter from must be start or end, not %.20q", device.ErrArgument, from)
+		return t, fmt.Errorf("%w: the parameter 'from' must be start or end, not %.20q", device.ErrArgument, from)
 	}
 	for _, n := range []struct {
 		name string
@@ -59,7 +59,7 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 	}
 	if v := q.Get("follow"); v != "" {
 		if t.follow, err = strconv.ParseBool(v); err != nil {
-			return t, fmt.Errorf("%w: the parameter follow must be true or false, not %.20q", device.ErrArgument, v)
+			return t, fmt.Errorf("%w: the parameter 'follow' must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
 	if v := q.Get("telemetry"); v != "" {
@@ -83,7 +83,7 @@ func (t *topicQuery) request(topics Topics) (r TailRequest, err error) {
 	}
 	switch {
 	case t.Last < 0 || t.Last > maxLast:
-		return r, fmt.Errorf("%w: the parameter last is %d; it must be from 1 to %d (use the parameter since to read more records)", device.ErrArgument, t.Last, maxLast)
+		return r, fmt.Errorf("%w: the parameter 'last' is %d; it must be from 1 to %d (use the parameter 'since' to read more records)", device.ErrArgument, t.Last, maxLast)
 	case t.Rate < 0:
 		return r, fmt.Errorf("%w: rate must be a positive number, not %d", device.ErrArgument, t.Rate)
 	}

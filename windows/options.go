@@ -71,7 +71,7 @@ func New(o Options) (*Operator, error) {
 		}
 	}
 	if o.Grace < 0 || o.Grace > MaxSpan || o.Grace > 0 && !o.AcceptLate {
-		return nil, fmt.Errorf("invalid grace period %v; a grace period requires on_late or on_out_of_order to be set to accept and must be at most %d days: %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
+		return nil, fmt.Errorf("invalid grace period %v; a grace period can be at most %d days long, and works only if on_late or on_out_of_order has the value 'accept': %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
 	}
 	if o.Partials && o.Window.Hop < o.Window.Size {
 		return nil, fmt.Errorf("cannot compute partial results for overlapping windows, because events would be counted twice; use Window.Slices: %w", ErrOptions)
