@@ -72,7 +72,7 @@ export function partitions(page, _place, signal) {
     const lag = c.partitions.filter((p) => p.owner === m.process).reduce((n, p) => n + p.lag.devices + p.lag.pipelines, 0);
     const words = [m.noAnswer, m.noLog && 'cannot reach the log', m.steppedAside && 'not serving because of a network split', m.leaving && 'leaving the cluster', m.diskFull && 'disk full', m.weight === 0 && 'accepts no partitions (weight 0)'].filter(Boolean).join(', ');
     return h('tr', { key: m.process }, h('td', { class: 'm' }, m.node, m.asked && h('small', { class: 'note' }, 'this node'), m.address && h('div', {}, h('small', {}, m.address, m.zone && `, zone ${m.zone}`))),
-      h('td', { class: 'strips' }, strip(m, c.partitions.length), h('div', { class: words ? 'narrow late' : 'narrow' }, `Lag: ${counted(lag, 'record')}, ${words || counted(m.connections, 'connection')}`)),
+      h('td', { class: 'strips' }, strip(m, c.partitions.length), h('div', { class: words ? 'narrow late' : 'narrow' }, `Lag: ${counted(lag, 'record')}. ${words ? `State: ${words}` : `Device connections: ${count(m.connections)}`}`)),
       h('td', { class: 'n m' }, late(lag)), h('td', { class: 'n m' }, m.noAnswer ? '–' : count(m.connections)),
       h('td', {}, h('span', { class: `status ${m.noAnswer || m.noLog || m.steppedAside || m.diskFull ? 'fail' : words ? 'warn' : 'good'}` }, words || 'Online')));
   }
