@@ -22,7 +22,7 @@ type metrics struct {
 func newMetrics(r prometheus.Registerer, members func() int) (*metrics, error) {
 	m := &metrics{
 		members: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "gemello_cluster_members", Help: "Cluster members that this node considers alive."}, func() float64 { return float64(members()) }),
+			Name: "gemello_cluster_members", Help: "Nodes that this node considers alive, including itself. The value is 1 on a node that runs without a cluster."}, func() float64 { return float64(members()) }),
 		actors: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "gemello_cluster_device_actors", Help: "Device actors running on this node. A device actor is the in-memory handler of one active device."}),
 		started: prometheus.NewCounter(prometheus.CounterOpts{

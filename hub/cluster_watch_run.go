@@ -79,7 +79,7 @@ func (w *clusterWatch) register(r prometheus.Registerer) {
 			return gone
 		}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "gemello_cluster_partitions_unavailable", Help: "Partitions that for at least 3 seconds have had no owner, or an owner that does not serve requests from this node.",
+			Name: "gemello_cluster_partitions_unavailable", Help: "Partitions that have been unavailable for at least 3 seconds, because no node owns them or their owner does not serve this node's requests.",
 		}, func() float64 { return float64(len(w.report().partitions)) }),
 	)
 }

@@ -81,7 +81,7 @@ func newMetrics(r prometheus.Registerer, now func() time.Time) *metrics {
 		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_bytes", Help: "Size of the window state of a pipeline, both in memory and spilled to disk."}, pipe),
 		suspended: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_suspended", Help: "1 if a pipeline is suspended because writing to its output failed permanently, otherwise 0."}, pipe),
 		skipped:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_skipped_records", Help: "Records that a pipeline skipped while it was suspended, counted since the pipeline was created. The count survives restarts."}, pipe),
-		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Estimated processing time of a pipeline. The time of each partition is divided among its pipelines by the records they read and the rows they produce."}, pipe),
+		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Estimated processing time of a pipeline. Pipelines that share a partition split its processing time in proportion to their input records and result rows."}, pipe),
 		now:       now,
 		of:        map[series]*seriesMetrics{},
 	}

@@ -21,19 +21,19 @@ const (
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		processes: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "gemello_cluster_processes", Help: "Nodes of the cluster that this node considers alive, including itself."}),
+			Name: "gemello_cluster_processes", Help: "Nodes that this node considers alive, including itself. This is the same number as gemello_cluster_members, but only nodes in a cluster export it."}),
 		links: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "gemello_cluster_links", Help: "Open connections to other nodes."}),
 		breaks: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "gemello_cluster_link_breaks_total", Help: "Connections to other nodes that broke or were closed."}),
 		messages: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_cluster_link_messages_total", Help: "Messages, requests and response pages exchanged with other nodes, by direction: sent or received."}, []string{"direction"}),
+			Name: "gemello_cluster_link_messages_total", Help: "Messages exchanged with other nodes, including requests and each part of a response, by direction: sent or received."}, []string{"direction"}),
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_cluster_link_bytes_total", Help: "Bytes exchanged with other nodes, by direction: sent or received."}, []string{"direction"}),
 		busy: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "gemello_cluster_link_busy_total", Help: "Messages to another node that were rejected as busy because too many were already in flight to that node."}),
 		strangers: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_cluster_strangers_total", Help: "Connections and packets that were rejected at the cluster ports, by port (gossip or links) and reason."}, []string{"port", "reason"}),
+			Name: "gemello_cluster_strangers_total", Help: "Connections and packets that this node rejected on its cluster ports, by reason and port: gossip (cluster membership) or links (messages between nodes)."}, []string{"port", "reason"}),
 	}
 	for _, direction := range []string{sent, received} {
 		m.messages.WithLabelValues(direction)

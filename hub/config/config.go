@@ -51,7 +51,7 @@ type LogConfig struct {
 	Replication    int       `yaml:"replication" usage:"replication factor of the topics that the hub creates, at most 32; 0 uses the default of the Kafka cluster"`
 	MinInsync      int       `yaml:"min_insync" usage:"min.insync.replicas of the topics that the hub creates; 0 uses the default of the Kafka cluster"`
 	Compression    string    `yaml:"compression" usage:"compression of the hub's device, event, twin and route topics: lz4 or none; pipeline results are never compressed"`
-	Retention      Duration  `yaml:"retention" usage:"how long records are kept, at least 1h; it covers the hub's own topics (device log, events, late records and dead letters) and, in the embedded log, also pipeline results and all other topics without their own retention.ms"`
+	Retention      Duration  `yaml:"retention" usage:"how long the hub's own topics keep records (device messages, events, late records and dead letters), at least 1h; the embedded log also applies it to every other topic that has no retention.ms, including pipeline results"`
 	RetentionBytes Size      `yaml:"retention_bytes" usage:"maximum total size of the embedded log; at this size, the oldest records are deleted even if log.retention has not passed; ignored when log.kafka is set"`
 	MaxTransaction Duration  `yaml:"max_transaction" usage:"longest transaction timeout that a client of the embedded log can request, from 1s to 7d"`
 	TLS            KafkaTLS  `yaml:"tls"`
@@ -104,7 +104,7 @@ type TLSConfig struct {
 	DeviceCA string `yaml:"device_ca" usage:"PEM file with up to 25 CAs that are trusted to sign device certificates; the node reloads the file when it changes"`
 	// DeviceRevoked is, too.
 	DeviceRevoked string `yaml:"device_revoked" usage:"file with the fingerprints of revoked device certificates, one per line; the node reloads the file when it changes"`
-	LegacySuites  bool   `yaml:"legacy_suites" usage:"accept devices whose newest TLS cipher suite is ECDHE-RSA with AES-CBC and SHA-256"`
+	LegacySuites  bool   `yaml:"legacy_suites" usage:"also allow the old TLS cipher suite ECDHE-RSA with AES-CBC and SHA-256, for devices that support nothing newer"`
 }
 
 // SecretsConfig names the key that seals secrets on topics and in stores.
@@ -126,7 +126,7 @@ type LimitsConfig struct {
 	HTTPConnections int  `yaml:"http_connections" usage:"maximum number of connections to the HTTPS listener, and separately to the admin listener; at the limit, a new connection replaces an idle one"`
 	AppendBytes     Size `yaml:"append_bytes" usage:"size of the buffer for messages that are being written to the log; senders wait while it is full"`
 	TotalMemory     Size `yaml:"total_memory" usage:"total memory that the node can use, at least 128MiB; 0 uses the cgroup limit, or the machine's memory if there is no such limit"`
-	Memory          Size `yaml:"memory" usage:"soft limit for the heap; near this size, garbage collection runs more often, and the limit rises automatically if the node needs more"`
+	Memory          Size `yaml:"memory" usage:"target size of the heap; garbage collection runs more often near this size; the node raises the target if it needs more memory"`
 	WindowMemory    Size `yaml:"window_memory" usage:"memory for the open windows of pipelines; window state beyond this size is written to disk"`
 }
 

@@ -17,7 +17,7 @@ type FilesConfig struct {
 	Account        string   `yaml:"account" usage:"URL of an Azure Storage or Azurite account that devices upload to, such as https://NAME.blob.core.windows.net; if empty, the hub stores the files itself"`
 	AccountKeyFile string   `yaml:"account_key_file" usage:"file that contains the access key for files.account"`
 	AccountKey     string   `yaml:"account_key" secret:"true"`
-	Hosts          []string `yaml:"hosts" usage:"other blob storage hosts whose containers import and export jobs are allowed to use"`
+	Hosts          []string `yaml:"hosts" usage:"additional blob storage hosts that device import and export jobs are allowed to access"`
 	MaxFile        Size     `yaml:"max_file" usage:"maximum size of one uploaded file"`
 	MaxDevice      Size     `yaml:"max_device" usage:"maximum total size of the files of one device"`
 	MaxTotal       Size     `yaml:"max_total" usage:"maximum total size of all uploaded files"`

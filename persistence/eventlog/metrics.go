@@ -22,11 +22,11 @@ func newMetrics(reg prometheus.Registerer, reads *readBudget) (*metrics, error) 
 		appendRefused: counter("append_refused_total", "Writes to the log that were canceled while they waited for space in the write buffer."),
 		readRecords:   counter("read_records_total", "Records that the node read from the log."),
 		readErrors:    counter("read_errors_total", "Times that the node stopped reading a partition of the log because of an error."),
-		terms:         counter("terms_total", "Transactional producer sessions that the node started."),
+		terms:         counter("terms_total", "Times that the node started a transactional producer to write to the log."),
 		commitRecords: counter("commit_records_total", "Records that the node wrote to the log in committed transactions."),
 		commitErrors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_eventlog_commit_errors_total",
-			Help: "Failed commits that ended a transactional producer session, by class of error.",
+			Help: "Transaction commits that failed and stopped their producer, by class of error.",
 		}, []string{"class"}),
 		commitSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "gemello_eventlog_commit_seconds",

@@ -19,9 +19,9 @@ type Definition struct {
 	Late         windows.Tick `json:"late" yaml:"late" usage:"how far the event time of a record may be behind its arrival time"`
 	OutOfOrder   windows.Tick `json:"outOfOrder" yaml:"out_of_order" usage:"how far the event time of a record may be behind the newest event time"`
 	Early        windows.Tick `json:"early" yaml:"early" usage:"how far the event time of a record may be ahead of its arrival time"`
-	OnLate       string       `json:"onLate,omitempty" yaml:"on_late" usage:"what to do with a record whose event time is further behind than --late allows: adjust, drop, side_output or accept"`
+	OnLate       string       `json:"onLate,omitempty" yaml:"on_late" usage:"what to do with a late record (its event time is too far behind its arrival time): adjust, drop, side_output or accept"`
 	OnOutOfOrder string       `json:"onOutOfOrder,omitempty" yaml:"on_out_of_order" usage:"what to do with an out-of-order record: adjust, drop, side_output or accept"`
-	OnEarly      string       `json:"onEarly,omitempty" yaml:"on_early" usage:"what to do with a record whose event time is further ahead than --early allows: side_output, drop or clamp"`
+	OnEarly      string       `json:"onEarly,omitempty" yaml:"on_early" usage:"what to do with an early record (its event time is too far ahead of its arrival time): side_output, drop or clamp"`
 	Key          string       `json:"key,omitempty" yaml:"key" usage:"field that the source topic is partitioned by, or none if the record keys match no field"`
 	Arrival      string       `json:"arrival,omitempty" yaml:"arrival" usage:"which time counts as a record's arrival time: record (its timestamp in the log) or read (when the hub first read it)"`
 	// Inputs and Outputs say what names of the query stand for.
