@@ -256,8 +256,8 @@ func TestWhoIsSentAwayMayComeAgain(t *testing.T) {
 		limits Limits
 		do     func(*Server)
 	}{
-		"nobody signs in": {Limits{HandshakeTime: time.Second}, func(*Server) {}},
-		"the node is shutting down":  {Limits{}, func(s *Server) { s.each(func(c *Conn) { c.Close(errStops) }) }},
+		"nobody signs in":           {Limits{HandshakeTime: time.Second}, func(*Server) {}},
+		"the node is shutting down": {Limits{}, func(s *Server) { s.each(func(c *Conn) { c.Close(errStops) }) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := open(t, away.limits)
