@@ -44,15 +44,6 @@ func (n *nodeProcess) footprint(ctx context.Context, settle time.Duration) (f fo
 	return f, nil
 }
 
-// metric returns the sum of a metric's samples.
-func (n *nodeProcess) metric(ctx context.Context, name string) (float64, error) {
-	text, err := n.scrape(ctx)
-	if err != nil {
-		return 0, err
-	}
-	return sumSamples(text, name)
-}
-
 // scrape returns the node's metrics in Prometheus's text format.
 func (n *nodeProcess) scrape(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.timeout)
@@ -68,6 +59,7 @@ func (n *nodeProcess) scrape(ctx context.Context) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(resp.Body, client.MaxResponseBytes))
 }
 
+// sumSamples returns the sum of a metric's samples.
 func sumSamples(text []byte, name string) (float64, error) {
 	sum := 0.0
 	for line := range strings.Lines(string(text)) {

@@ -66,7 +66,7 @@ export function messageTests(signal, changed) {
       const routes = tried;
       tried = '';
       await tests.routes(routes);
-      if (draft) await tests.draft(draft);
+      if (draft) await tests.draft(draft).catch(() => {}); // The route form reports an invalid draft.
     },
 
     /** Asks where each message would go, if the routes are others than before. @param {string} routes */

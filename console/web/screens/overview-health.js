@@ -73,7 +73,7 @@ function ofRefusals(refusals) {
   const list = recent.slice(0, 3).map((r) => {
     const id = r.device.split('/')[0];
     return { tone: 'bad', fact: `The hub rejected ${r.device ? `device ${r.device}` : `a client at ${r.address}`}.`, more: [sentence(r.reason), ` The last attempt was ${seconds(now() - ms(r.time))} ago.`],
-      to: id && href('devices', id), link: 'View device', next: ['refusals', ...(id ? ['--device', id] : [])] };
+      to: id && href('devices', id), link: 'View device', next: ['refusals', ...(id ? [id] : [])] };
   });
   if (recent.length > 3) list.push({ tone: 'bad', fact: `The hub rejected ${counted(recent.length - 3, 'more client')} in the last hour.`, next: ['refusals'] });
   return list;
