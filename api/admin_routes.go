@@ -45,10 +45,11 @@ func (r *adminRoute) fits(path []string) bool {
 
 // allProbes are the paths that need no token.
 func (a *Admin) allProbes() map[string]http.Handler {
+	health := Probes{a.o.Health}
 	probes := map[string]http.Handler{
-		"livez":   http.HandlerFunc(a.livez),
-		"readyz":  http.HandlerFunc(a.readyz),
-		"healthz": http.HandlerFunc(a.healthz),
+		"livez":   http.HandlerFunc(health.Livez),
+		"readyz":  http.HandlerFunc(health.Readyz),
+		"healthz": http.HandlerFunc(health.Healthz),
 	}
 	if a.o.Metrics != nil {
 		probes["metrics"] = a.o.Metrics

@@ -5,8 +5,13 @@ import (
 	"slices"
 )
 
-// livez answers as long as the process serves requests at all.
-func (a *Admin) livez(w http.ResponseWriter, _ *http.Request) {
+// Probes answers the health checks of a node. They need no credentials.
+type Probes struct {
+	Health Health // nil: the node has no components and is available
+}
+
+// Livez answers as long as the process serves requests at all.
+func (p Probes) Livez(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Write([]byte("ok\n"))
 }
@@ -19,12 +24,12 @@ type healthReport struct {
 
 // report sums the components up: unavailable if a critical one is, else degraded
 // if any is less than available.
-func (a *Admin) report() healthReport {
+func (p Probes) report() healthReport {
 	out := healthReport{Status: Available, Components: []Component{}}
-	if a.o.Health == nil {
+	if p.Health == nil {
 		return out
 	}
-	for _, c := range a.o.Health.Components() {
+	for _, c := range p.Health.Components() {
 		out.Components = append(out.Components, c)
 		switch {
 		case c.Critical && c.State == Unavailable:
@@ -39,17 +44,18 @@ func (a *Admin) report() healthReport {
 // notReady says why the node should get no traffic, if it should not: a critical
 // component that only starts refuses it as well as one that is broken, although it
 // does not make the node unavailable.
-func (a *Admin) notReady() healthReport {
-	r := a.report()
+func (p Probes) notReady() healthReport {
+	r := p.report()
 	r.Components = slices.DeleteFunc(r.Components, func(c Component) bool { return !c.Critical || c.State == Available })
 	return r
 }
 
 // Ready reports whether the node should get traffic.
-func (a *Admin) Ready() bool { return len(a.notReady().Components) == 0 }
+func (p Probes) Ready() bool { return len(p.notReady().Components) == 0 }
 
-func (a *Admin) readyz(w http.ResponseWriter, _ *http.Request) {
-	r := a.notReady()
+// Readyz answers 200 if the node should get traffic, and otherwise 503 with the reasons.
+func (p Probes) Readyz(w http.ResponseWriter, _ *http.Request) {
+	r := p.notReady()
 	if len(r.Components) == 0 {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.Write([]byte("ok\n"))
@@ -60,9 +66,9 @@ func (a *Admin) readyz(w http.ResponseWriter, _ *http.Request) {
 	w.Write(marshal(r))
 }
 
-// healthz shows every component.
-func (a *Admin) healthz(w http.ResponseWriter, _ *http.Request) {
-	r := a.report()
+// Healthz shows every component.
+func (p Probes) Healthz(w http.ResponseWriter, _ *http.Request) {
+	r := p.report()
 	w.Header().Set("Content-Type", jsonType)
 	if r.Status == Unavailable {
 		w.WriteHeader(http.StatusServiceUnavailable)

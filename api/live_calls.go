@@ -110,7 +110,7 @@ func (a *Admin) statusMember(ctx context.Context, c *call, member string) ([]byt
 	switch member {
 	case "health":
 		w := &innerAnswer{}
-		a.healthz(w, a.inner(ctx, c, w, nil, nil).r)
+		Probes{a.o.Health}.Healthz(w, a.inner(ctx, c, w, nil, nil).r)
 		return w.body.Bytes(), nil
 	case "pipelines":
 		answer, err := a.get(ctx, c, nil, member)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
@@ -27,6 +28,7 @@ type Env struct {
 	Identity   *pki.Identity
 	TLS        *tls.Config // for mqtts, https, and admin off loopback; clone before changing
 	Listeners  *BoundListeners
+	Monitor    *monitor.Endpoint // the handler of the metrics listener
 	Clock      *nodetime.Clock
 	Drain      *Drain
 	Adopt      bool

@@ -16,7 +16,7 @@ import (
 
 // BoundListener is one listener of the configuration: all sockets of one port.
 type BoundListener struct {
-	Name    string // mqtts, amqps, https, mqtt, admin
+	Name    string // mqtts, amqps, https, mqtt, admin, metrics
 	Sockets []net.Listener
 	Port    int
 	// Loopback: no other machine reaches it.
@@ -88,14 +88,14 @@ func NewBinder(freePorts bool) *binder {
 	return &binder{Listen: net.Listen, goos: runtime.GOOS, freePorts: freePorts}
 }
 
-// Bind opens all configured ports, or none.
+// Bind opens all configured ports, or none. It leaves the metrics listener to serveMetrics.
 func (b *binder) Bind(c *config.Config) (*BoundListeners, error) {
 	devices := newConnLimit(c.Limits.Connections)
 	bound := &BoundListeners{Devices: devices, Balancers: &balancers{ranges: c.Listeners.Balancers()}}
 	// Who may administer the node is not kept out by strangers on the other port.
 	requests := map[string]*connlimit.Limiter{"https": connlimit.New(c.Limits.HTTPConnections, nil), "admin": connlimit.New(c.Limits.HTTPConnections, nil)}
 	for _, e := range c.Listeners.Entries() {
-		if e.Addr == "" {
+		if e.Addr == "" || e == c.Listeners.MetricsEntry() {
 			continue
 		}
 		l, err := b.bindOne(c, e)

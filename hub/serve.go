@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
@@ -79,6 +80,13 @@ func Serve(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	warnLooseFiles(logger, secretFiles(cfg, data.Path))
+	binder := NewBinder(o.FreePorts)
+	env.Monitor = monitor.NewEndpoint()
+	metrics, stopMetrics, err := binder.serveMetrics(cfg, env.Monitor)
+	if err != nil {
+		return err
+	}
+	defer stopMetrics()
 	if cfg.Cluster.Listen != "" {
 		err = env.openSharedCredentials(ctx, cfg)
 	} else {
@@ -87,11 +95,14 @@ func Serve(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	ports, err := NewBinder(o.FreePorts).Bind(cfg)
+	ports, err := binder.Bind(cfg)
 	if err != nil {
 		return err
 	}
 	defer ports.Close()
+	if metrics != nil {
+		ports.All = append(ports.All, metrics)
+	}
 	ports.Balancers.logger = logger
 	for _, m := range ports.Missing {
 		protocol := map[string]string{"https": "HTTPS", "amqps": "AMQP"}[m.Name]

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/amqp/peer"
@@ -111,7 +112,8 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	admin, err := n.admin(ctx, filters)
+	health := cutHealth{diskHealth{healthAdapter{n}, n.disk, n.node.HasOthers}, n.node.SteppedAside}
+	admin, err := n.admin(ctx, filters, health)
 	if err != nil {
 		return err
 	}
@@ -169,8 +171,9 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	}
 	// A server of HTTP does not end what was upgraded.
 	g.Add(func() error { return n.vacate(s, gate, amqpGate) }, func(error) { stopGate(gate); stopGate(amqpGate) })
-	n.addHTTP(&g, s, "https", sharedPort{files: n.files, devices: devices, service: service, sockets: sockets, ready: &readiness{ready: admin.Ready, now: n.Env.Clock.Elapsed}})
+	n.addHTTP(&g, s, "https", sharedPort{files: n.files, devices: devices, service: service, sockets: sockets, ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}})
 	n.addHTTP(&g, s, "admin", admin)
+	defer n.Env.Monitor.Attach(&monitor.RecentHealth{Health: health, Elapsed: n.Env.Clock.Elapsed}, n.registry)()
 	if err := n.disk.ready(n.Env.Ready, n.Env.Logger); err != nil {
 		stopGate(gate)
 		return err
@@ -194,7 +197,7 @@ func (n *nodeServers) service(limiter *gateway.Limiter, filters *ipFilters) (*ap
 }
 
 // admin is the node's own interface.
-func (n *nodeServers) admin(ctx context.Context, filters *ipFilters) (*api.Admin, error) {
+func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.Health) (*api.Admin, error) {
 	return api.NewAdmin(api.AdminOptions{
 		Stopping:  ctx.Done(),
 		Authority: n.Env.Identity,
@@ -206,7 +209,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters) (*api.Admin
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
-		Health: cutHealth{diskHealth{healthAdapter{n}, n.disk, n.node.HasOthers}, n.node.SteppedAside}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
+		Health: health, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
 		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(docs.Files),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	})

@@ -122,10 +122,19 @@ func selfCommand() string {
 // printDemo prints what the user can try next.
 func printDemo(w io.Writer, info *hub.RunInfo, self string) {
 	fmt.Fprintf(w, `gemello is running with %d simulated devices at %d sites. Try these commands in another terminal:
-%sMetrics are at %s/metrics, and Kafka clients read results at %s.
+%sMetrics are at %s, and Kafka clients read results at %s.
 MQTT is on port %s and HTTPS on port %s. Press Ctrl-C to stop the demo.
 `, demoDevices, len(demoSites()), demoSuggestions(self, dirOf(info.TokenFile)),
-		info.Admin, first(info.Kafka), info.Port("mqtts"), info.Port("https"))
+		metricsURL(info), first(info.Kafka), info.Port("mqtts"), info.Port("https"))
+}
+
+// metricsURL returns where a demo node serves its metrics: on the metrics listener if that is on,
+// and otherwise on the admin listener.
+func metricsURL(info *hub.RunInfo) string {
+	if addrs := info.Listen["metrics"]; len(addrs) > 0 {
+		return "http://" + addrs[0] + "/metrics"
+	}
+	return info.Admin + "/metrics"
 }
 
 // demoSuggestions lists commands that work against the demo node with the given data directory.

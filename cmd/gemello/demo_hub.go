@@ -44,6 +44,7 @@ type demoHub struct {
 	hub     string   // its name
 	binary  string   // of gemello
 	args    []string // configuration of the nodes
+	metrics string   // listeners.metrics of the first node; "": off
 	dir     string
 	restart time.Duration // after which a node that ended is started again
 	stdout  io.Writer
@@ -169,7 +170,7 @@ func (d *demoHub) show(ctx context.Context) error {
 func (d *demoHub) print(self string) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "gemello is running a hub on %d nodes with %d simulated devices. Kill any node in another terminal:\n", len(d.nodes), demoDevices)
-	var data, mqtt []string
+	var data, mqtt, metrics []string
 	for _, n := range d.nodes {
 		info := d.infoOf(n)
 		if info == nil {
@@ -177,7 +178,9 @@ func (d *demoHub) print(self string) {
 		}
 		fmt.Fprintf(&b, "  node %s               %s\n", n.name, killCommand(info.PID))
 		data, mqtt = append(data, n.data), append(mqtt, info.Port("mqtts"))
+		metrics = append(metrics, metricsURL(info))
 	}
+	fmt.Fprintf(&b, "Metrics are at %s.\n", strings.Join(metrics, ", "))
 	fmt.Fprintf(&b, "A killed node restarts after %v. You can also try these commands, with the data directory of any node:\n", d.restart)
 	fmt.Fprintf(&b, "%sKafka clients read results at %s. MQTT is on the ports %s. Press Ctrl-C to stop the demo.\n",
 		demoSuggestions(self, first(data)), d.seed, strings.Join(mqtt, ", "))

@@ -195,3 +195,21 @@ func TestSilenceIsTheLongestOfAnyDevice(t *testing.T) {
 		t.Errorf("%d spans are kept", len(s.spans))
 	}
 }
+
+func TestDemoNodesTakeConsecutiveMetricsPorts(t *testing.T) {
+	for _, c := range []struct {
+		first           string
+		index, lastPort int
+		want            string
+	}{
+		{"127.0.0.1:7081", 0, 0, "127.0.0.1:7081"},
+		{":7081", 2, 0, ":7083"},
+		{"[::1]:0", 1, 0, "[::1]:0"},
+		{":65535", 1, 0, ":0"},
+		{":7081", 1, 40123, ":40123"},
+	} {
+		if got := metricsAddress(c.first, c.index, c.lastPort); got != c.want {
+			t.Errorf("metricsAddress(%q, %d, %d) = %q, want %q", c.first, c.index, c.lastPort, got, c.want)
+		}
+	}
+}

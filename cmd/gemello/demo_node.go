@@ -3,9 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
+	"math"
 	"net"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"time"
 
@@ -110,7 +112,22 @@ func (d *demoHub) nodeArgs(n *demoNode) ([]string, error) {
 	if port := n.ports["admin"]; port != 0 {
 		args = append(args, "--listeners.admin", "127.0.0.1:"+strconv.Itoa(port))
 	}
+	if d.metrics != "" {
+		args = append(args, "--listeners.metrics", metricsAddress(d.metrics, slices.Index(d.nodes, n), n.ports["metrics"]))
+	}
 	return args, nil
+}
+
+// metricsAddress returns listeners.metrics for the node with the given index. The nodes take
+// consecutive ports, beginning with the port of the validated address first. A node that restarts
+// keeps its last port, so that scrapers find it again.
+func metricsAddress(first string, index, lastPort int) string {
+	host, text, _ := net.SplitHostPort(first)
+	port, _ := strconv.Atoi(text)
+	if lastPort != 0 || port == 0 || port+index > math.MaxUint16 {
+		return net.JoinHostPort(host, strconv.Itoa(lastPort)) // 0 is any free port
+	}
+	return net.JoinHostPort(host, strconv.Itoa(port+index))
 }
 
 // infoOf returns where a node is; nil: nowhere for now.

@@ -172,7 +172,8 @@ func (s *server) chooseData(cfg *config.Config) (remove func(), err error) {
 }
 
 // checkNodes refuses what a demo with several nodes can't be given: their addresses, and
-// where the log is, are its own choice.
+// where the log is, are its own choice. The exception is listeners.metrics, because a scraper
+// needs ports that are known in advance.
 func (s *server) checkNodes(c *config.Config) error {
 	if !s.demo {
 		return config.Usagef("--nodes requires --demo; to run a real cluster, start each node separately with --cluster.listen")
@@ -182,7 +183,7 @@ func (s *server) checkNodes(c *config.Config) error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Origin)) {
 		for _, own := range []string{"cluster.", "listeners.", "log.advertise", "log.auth_file", "log.kafka", "log.listen", "log.sasl", "log.tls", "secrets."} {
-			if strings.HasPrefix(key, own) {
+			if strings.HasPrefix(key, own) && key != "listeners.metrics" {
 				return config.Usagef("%s: %s cannot be used with --nodes, because the demo sets it automatically; remove the setting", c.Origin[key], key)
 			}
 		}
@@ -205,5 +206,5 @@ func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []stri
 	defer remove()
 	// The demo ends by killing its nodes. Reading the list deletes their stale entries.
 	defer nodelist.List(nodelist.Dir(s.app.lookupEnv))
-	return runDemoHub(ctx, &demoHub{hub: cfg.Hub, binary: binary, args: args, dir: cfg.Data, restart: demoRestart, stdout: s.app.stdout, logger: logger}, s.nodes)
+	return runDemoHub(ctx, &demoHub{hub: cfg.Hub, binary: binary, args: args, metrics: cfg.Listeners.Metrics, dir: cfg.Data, restart: demoRestart, stdout: s.app.stdout, logger: logger}, s.nodes)
 }

@@ -89,8 +89,9 @@ type ListenersConfig struct {
 	AMQPS         string `yaml:"amqps" usage:"listen address for AMQP over TLS"`
 	MQTT          string `yaml:"mqtt" usage:"listen address for unencrypted MQTT; it must be a loopback address unless listeners.plain_anywhere is set"`
 	Admin         string `yaml:"admin" usage:"listen address for the admin API, the console and metrics; it uses TLS unless it is a loopback address"`
+	Metrics       string `yaml:"metrics" usage:"listen address for scrapers and probes; it serves only /metrics, /livez, /readyz and /healthz, over plain HTTP and without authentication"`
 	PlainAnywhere bool   `yaml:"plain_anywhere" usage:"allow unencrypted MQTT (listeners.mqtt) on addresses other than loopback"`
-	// Proxies are not for the admin listener.
+	// Proxies are not for the admin and metrics listeners.
 	Proxies []string `yaml:"proxies" usage:"IP addresses or networks of load balancers; every connection from them must start with a PROXY protocol header"`
 }
 

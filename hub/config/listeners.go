@@ -59,8 +59,13 @@ func (l *ListenersConfig) Entries() []ListenerEntry {
 	return []ListenerEntry{
 		{"mqtts", "listeners.mqtts", l.MQTTS}, {"https", "listeners.https", l.HTTPS},
 		{"amqps", "listeners.amqps", l.AMQPS}, {"mqtt", "listeners.mqtt", l.MQTT},
-		{"admin", "listeners.admin", l.Admin},
+		{"admin", "listeners.admin", l.Admin}, l.MetricsEntry(),
 	}
+}
+
+// MetricsEntry returns the entry of the metrics listener, which opens before the others.
+func (l *ListenersConfig) MetricsEntry() ListenerEntry {
+	return ListenerEntry{"metrics", "listeners.metrics", l.Metrics}
 }
 
 func validListenHost(h string) bool {

@@ -34,6 +34,7 @@ listeners:
   amqps: :5671
   mqtt: 127.0.0.1:1883
   admin: 127.0.0.1:7080
+  metrics: ""
   plain_anywhere: false
   proxies: []
 tls:

@@ -1,0 +1,35 @@
+package monitor
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/api"
+)
+
+// healthAge is how long a reading of the node's health is used again.
+const healthAge = 500 * time.Millisecond
+
+// RecentHealth limits how often the node's health is read. Each reading sends a request to every
+// partition of the node, and clients need no credentials to ask for it.
+type RecentHealth struct {
+	Health api.Health
+	// Elapsed returns the time since any fixed moment.
+	Elapsed func() time.Duration
+
+	mu   sync.Mutex // guards the following; held while Health is read
+	at   time.Duration
+	last []api.Component // nil: Health has not been read yet
+}
+
+// Components implements api.Health.
+func (r *RecentHealth) Components() []api.Component {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.last == nil || r.Elapsed()-r.at >= healthAge {
+		r.last = r.Health.Components()
+		r.at = r.Elapsed()
+	}
+	return slices.Clone(r.last)
+}
