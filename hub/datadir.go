@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,11 +60,7 @@ func openDataDir(path string) (*DataDir, error) {
 	if err != nil {
 		return nil, err
 	}
-	if runtime.GOOS != "windows" {
-		if err := os.Chmod(abs, 0o700); err != nil {
-			return nil, fail(err)
-		}
-	}
+	makePrivate(abs, entries)
 	lock, err := lockDataDir(filepath.Join(abs, lockFile))
 	if held := (*lockHeldError)(nil); errors.As(err, &held) {
 		return nil, config.Usagef("data: %q is in use by process %s; stop that process, or choose another directory with --data", path, held.pid)
@@ -106,15 +101,16 @@ func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error
 	if cutShort(entries) {
 		return false, config.Usagef("data: a restore into %q was interrupted; remove the directory and run gemello restore again", shown)
 	}
-	strange := slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		// The first is there on every freshly made file system, the second when
-		// a first start was cut short.
-		return e.Name() != "lost+found" && e.Name() != lockFile
-	})
-	if strange {
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !allowedWhenNew(e.Name()) }) {
 		return false, config.Usagef("data: %q contains files that do not belong to gemello; choose an empty or a new directory with --data", shown)
 	}
 	return false, nil
+}
+
+// allowedWhenNew reports whether a directory that has no format stamp yet may contain the entry.
+// The lock file remains from a first start that was interrupted.
+func allowedWhenNew(name string) bool {
+	return MadeByFileSystem(name) || name == lockFile || name == NodeNameFile
 }
 
 // cutShort reports whether a directory without a stamp is one that gemello restore
@@ -125,9 +121,10 @@ func cutShort(entries []fs.DirEntry) bool {
 		switch e.Name() {
 		case "log", hubIDFile, HubKeyFile, PkiDir:
 			some = true
-		case lockFile, "lost+found":
 		default:
-			return false
+			if !allowedWhenNew(e.Name()) {
+				return false
+			}
 		}
 	}
 	return some

@@ -21,8 +21,7 @@ func secretFiles(cfg *config.Config, data string) []string {
 	for i := range cfg.Webhooks {
 		files = append(files, cfg.Webhooks[i].AuthorizationFile)
 	}
-	keys, _ := filepath.Glob(filepath.Join(data, PkiDir, "*.key")) // the pattern is a good one
-	return append(files, keys...)
+	return append(files, privateKeyFiles(data)...)
 }
 
 // warnLooseFiles tells of secrets that other users of the machine may read or
@@ -49,10 +48,16 @@ func loose(st fs.FileInfo, user int) string {
 		return ""
 	}
 	perm := st.Mode().Perm()
-	if owner, ok := ownerOf(st); ok && owner != 0 && owner != user {
+	owner, known := ownerOf(st)
+	switch foreign := known && owner != user; {
+	case foreign && owner != 0:
 		return fmt.Sprintf("the file is owned by user %d, who can change it; use chown to give it to the user that runs the node", owner)
-	}
-	if perm&0o027 != 0 {
+	case foreign && st.IsDir():
+		// Root has given this volume to the node's group, and makePrivate protects what is on it.
+		if perm&0o002 != 0 {
+			return fmt.Sprintf("the directory has mode %04o, so every user can replace its files; run chmod o-w on it as root", perm)
+		}
+	case perm&0o027 != 0:
 		return fmt.Sprintf("the file has mode %04o; remove access for other users with chmod %s", perm, tight(st))
 	}
 	return ""

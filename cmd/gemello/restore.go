@@ -128,7 +128,7 @@ func (t *restoreTarget) prepare(key []byte) error {
 		return config.Usagef("restore: %v; choose another directory with --data", err)
 	}
 	for _, e := range entries {
-		if e.Name() != "lost+found" {
+		if !hub.MadeByFileSystem(e.Name()) {
 			return config.Usagef("restore: the directory %q is not empty; specify an empty or new directory with --data", t.dir)
 		}
 	}
