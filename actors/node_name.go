@@ -29,7 +29,7 @@ func (o *owners) checkName() error {
 		if o.since()-o.twice < nameWithin {
 			return nil
 		}
-		return fmt.Errorf("%w: %s is also running; stop the other node, or delete the file node.name from this node's data directory if the directory was copied from the other node", ErrNodeName, other)
+		return fmt.Errorf("%w: %s is also running; stop the other node, or give this node its own name with --node.name", ErrNodeName, other)
 	}
 	o.twice = 0
 	return nil

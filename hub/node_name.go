@@ -3,12 +3,15 @@ package hub
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
-	"regexp"
 	"strings"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/internal/wholefile"
 )
 
 const (
@@ -19,7 +22,31 @@ const (
 	firstNodeName = "node"
 )
 
-var nodeNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$`)
+// nameNode returns the name of the node that runs on this directory. A configured name replaces
+// the stored name, so that the node keeps its identity if the setting is removed later.
+//
+// A renamed node does not remove its old name from the cluster. After a clean stop the name is no
+// longer listed, and otherwise the directory may be a copy of a node that still exists.
+func (d *DataDir) nameNode(configured string, logger *slog.Logger) (string, error) {
+	if configured == "" {
+		return d.NodeName()
+	}
+	b, err := textfile.Read(d.Join(NodeNameFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("cannot read the node's name: %w", err)
+	}
+	stored := strings.TrimSpace(string(b))
+	if stored == configured {
+		return configured, nil
+	}
+	if err := wholefile.Write(d.Join(NodeNameFile), []byte(configured+"\n"), 0o600); err != nil {
+		return "", fmt.Errorf("cannot store the node's name: %w", err)
+	}
+	if config.ValidNodeName(stored) {
+		logger.Info("node was renamed", "from", stored, "to", configured)
+	}
+	return configured, nil
+}
 
 // NodeName returns the name by which other nodes of the hub know this directory, made on
 // first use. It may be changed in its file while the node is stopped.
@@ -37,9 +64,9 @@ func (d *DataDir) NodeName() (string, error) {
 		return "", err
 	}
 	name := strings.TrimSpace(string(b))
-	if !nodeNamePattern.MatchString(name) {
-		return "", config.Usagef("data: %s contains %s, which is not a valid node name; use a unique name of at most 64 letters, digits, '-', '_' and '.'",
-			d.Join(NodeNameFile), config.QuoteValue(name))
+	if !config.ValidNodeName(name) {
+		return "", config.Usagef("data: %s contains %s, which is not a valid node name; set node.name to %s",
+			d.Join(NodeNameFile), config.QuoteValue(name), config.NodeNameRule)
 	}
 	return name, nil
 }

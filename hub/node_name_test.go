@@ -1,8 +1,11 @@
 package hub
 
 import (
+	"bytes"
+	"log/slog"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/hub/config/configtest"
@@ -53,5 +56,40 @@ func TestANodeNameMayBeWrittenByHand(t *testing.T) {
 		if !good {
 			configtest.WantUsage(t, err, d.Join(NodeNameFile), "not a valid node name")
 		}
+	}
+}
+
+func TestAConfiguredNodeNameReplacesTheStoredName(t *testing.T) {
+	d := &DataDir{Path: t.TempDir()}
+	for _, start := range []struct{ configured, want, logged string }{
+		{"gemello-0", "gemello-0", ""},
+		{"gemello-0", "gemello-0", ""},
+		{"", "gemello-0", ""},
+		{"hub-0", "hub-0", "from=gemello-0 to=hub-0"},
+		{"", "hub-0", ""},
+	} {
+		var out bytes.Buffer
+		name, err := d.nameNode(start.configured, slog.New(slog.NewTextHandler(&out, nil)))
+		if err != nil || name != start.want {
+			t.Errorf("with node.name %q, the name is %q (%v); want %q", start.configured, name, err, start.want)
+		}
+		if got := out.String(); (got == "") != (start.logged == "") || !strings.Contains(got, start.logged) {
+			t.Errorf("with node.name %q, the node logged %q; want %q", start.configured, got, start.logged)
+		}
+	}
+}
+
+func TestANodeNameMayBeWrittenBeforeTheFirstStart(t *testing.T) {
+	d := &DataDir{Path: t.TempDir()}
+	if err := os.WriteFile(d.Join(NodeNameFile), []byte("gemello-0\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d, err := openDataDir(d.Path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	if name, err := d.NodeName(); err != nil || name != "gemello-0" {
+		t.Errorf("%q, %v", name, err)
 	}
 }

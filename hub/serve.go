@@ -76,7 +76,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	if env.HubKey, err = data.HubKey(cfg); err != nil {
 		return err
 	}
-	if env.Node, err = data.NodeName(); err != nil {
+	if env.Node, err = data.nameNode(cfg.Node.Name, logger); err != nil {
 		return err
 	}
 	warnLooseFiles(logger, secretFiles(cfg, data.Path))
@@ -116,7 +116,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 		if err := data.WriteRunInfo(info); err != nil {
 			return err
 		}
-		logger.Info("ready", "hub", cfg.Hub, "hostnames", cfg.Hostnames, "mqtts", info.Port("mqtts"), "https", info.Port("https"), "admin", info.Admin, "kafka", info.Kafka)
+		logger.Info("ready", "hub", cfg.Hub, "node", env.Node, "hostnames", cfg.Hostnames, "mqtts", info.Port("mqtts"), "https", info.Port("https"), "admin", info.Admin, "kafka", info.Kafka)
 		if o.Ready != nil {
 			o.Ready(info)
 		}

@@ -182,7 +182,7 @@ func (s *server) checkNodes(c *config.Config) error {
 		return &config.Error{Key: "--nodes", Value: strconv.Itoa(s.nodes), Allowed: fmt.Sprintf("%d to %d", minDemoNodes, maxDemoNodes), Remedy: "omit --nodes to run a single node"}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Origin)) {
-		for _, own := range []string{"cluster.", "listeners.", "log.advertise", "log.auth_file", "log.kafka", "log.listen", "log.sasl", "log.tls", "secrets."} {
+		for _, own := range []string{"cluster.", "listeners.", "log.advertise", "log.auth_file", "log.kafka", "log.listen", "log.sasl", "log.tls", "node.", "secrets."} {
 			if strings.HasPrefix(key, own) && key != "listeners.metrics" {
 				return config.Usagef("%s: %s cannot be used with --nodes, because the demo sets it automatically; remove the setting", c.Origin[key], key)
 			}

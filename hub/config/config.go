@@ -15,6 +15,7 @@ type Config struct {
 	Hostnames []string              `yaml:"hostnames" usage:"host names and IP addresses that clients use to reach the hub; the first one is the HostName in connection strings"`
 	Hub       string                `yaml:"hub" usage:"name of the hub, used as the prefix of its topic names and Kafka transactional IDs"`
 	Data      string                `yaml:"data" usage:"directory where the node stores its data; only one process can use it at a time"`
+	Node      NodeConfig            `yaml:"node"`
 	Log       LogConfig             `yaml:"log"`
 	Listeners ListenersConfig       `yaml:"listeners"`
 	TLS       TLSConfig             `yaml:"tls"`

@@ -33,7 +33,7 @@ const (
 // Validate checks every key; the first that is wrong is the error.
 func (c *Config) Validate() error {
 	for _, check := range []func() error{
-		c.validateNames, c.validateLog, c.validateListeners, c.validateTLS,
+		c.validateNames, c.validateNode, c.validateLog, c.validateListeners, c.validateTLS,
 		c.validateSecrets, c.validateCluster, c.validateLimits, c.validateCommands, c.validateFiles, c.validateThrottle, c.validateIPFilter, c.ValidatePipelines, c.validateQueries, c.validateBridges, c.validateRouting,
 	} {
 		if err := check(); err != nil {

@@ -1,6 +1,8 @@
 hostnames: [localhost, 127.0.0.1]
 hub: plant
 data: /var/lib/gemello
+node:
+  name: ""
 log:
   kafka: ['a:9092', 'b:9092']
   listen: 127.0.0.1:9092
