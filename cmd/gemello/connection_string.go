@@ -90,6 +90,9 @@ func (c *adminClient) eventsConnectionString(ctx context.Context, text string) (
 	if !ok {
 		return "", fmt.Errorf("the node returned a connection string without a key")
 	}
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]" // the endpoint is a URL, and the host is an IPv6 address
+	}
 	return "Endpoint=sb://" + host + "/;" + rest + ";EntityPath=" + status.Hub, nil
 }
 

@@ -62,3 +62,23 @@ func TestBadClusterKeys(t *testing.T) {
 		})
 	}
 }
+
+// A manifest puts the pod's address in brackets without knowing the address family.
+func TestAddressesInBracketsAreAccepted(t *testing.T) {
+	for _, at := range []string{"[fd00::7]:7946", "[10.0.0.7]:7946"} {
+		if _, err := load(nil, "--kafka="+at, "--cluster.listen="+at, "--cluster.advertise="+at, "--cluster.join="+at, "--listeners.mqtts="+at); err != nil {
+			t.Errorf("%s: %v", at, err)
+		}
+	}
+}
+
+func TestAnIPv6AddressWithoutBracketsIsExplained(t *testing.T) {
+	for _, key := range []string{"cluster.listen", "cluster.advertise", "cluster.join", "listeners.https"} {
+		_, err := load(nil, "--kafka=log:9092", "--cluster.listen=[::1]:7946", "--"+key+"=fd00::7:7946")
+		configtest.WantUsage(t, err, key, "in brackets, as in [fd00::7]:7946")
+	}
+	for _, key := range []string{"log.kafka", "log.listen", "log.advertise"} {
+		_, err := load(nil, "--"+key+"=::1:9092")
+		configtest.WantUsage(t, err, key, "in brackets, as in [::1]:9092")
+	}
+}

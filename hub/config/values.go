@@ -1,9 +1,12 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
+	"net"
+	"net/netip"
 	"strconv"
 	"strings"
 	"time"
@@ -94,10 +97,25 @@ func (e *Error) Error() string {
 	default:
 		fmt.Fprintf(&b, ": invalid value %s; expected %s", QuoteValue(e.Value), e.Allowed)
 	}
-	if e.Remedy != "" {
-		fmt.Fprintf(&b, "; %s", e.Remedy)
+	if remedy := cmp.Or(e.Remedy, e.bracketsRemedy()); remedy != "" {
+		fmt.Fprintf(&b, "; %s", remedy)
 	}
 	return OneLine(b.String())
+}
+
+// bracketsRemedy returns advice for a key that expects a host and a port but was given an IPv6
+// address without brackets, and "" for any other mistake. Such a value is not accepted, because
+// fd00::1:80 is also an address without a port.
+func (e *Error) bracketsRemedy() string {
+	i := strings.LastIndexByte(e.Value, ':')
+	if i < 0 || !strings.Contains(e.Allowed, ":PORT") {
+		return ""
+	}
+	host, port := e.Value[:i], e.Value[i+1:]
+	if a, err := netip.ParseAddr(host); err != nil || !a.Is6() || !validPort(port, 0) {
+		return ""
+	}
+	return "write an IPv6 address in brackets, as in " + net.JoinHostPort(host, port)
 }
 
 // As makes an Error count as a usage error.
