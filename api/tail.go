@@ -204,6 +204,7 @@ func (w *lineWriter) tellLocked(now time.Time, last bool) {
 func (w *lineWriter) startLocked() {
 	if w.c.status == 0 {
 		w.c.w.Header().Set("Content-Type", "application/x-ndjson")
+		w.c.w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx holds the lines back
 		w.c.status = http.StatusOK
 		w.c.w.WriteHeader(http.StatusOK)
 	}

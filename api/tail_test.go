@@ -131,6 +131,9 @@ func TestTailFollowsUntilTheClientGoes(t *testing.T) {
 		}
 		open1 = append(open1, resp)
 	}
+	if got := open1[0].Header.Get("X-Accel-Buffering"); got != "no" {
+		t.Errorf("X-Accel-Buffering is %q, so nginx would hold the records back", got)
+	}
 	line := make([]byte, 10)
 	if _, err := io.ReadFull(open1[0].Body, line); err != nil || string(line) != `{"topic":"` {
 		t.Errorf("first line %q, %v", line, err)
