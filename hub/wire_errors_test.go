@@ -339,7 +339,6 @@ func TestTheNewestConnectionTakesOver(t *testing.T) {
 	newer := n.connect(hello{id: "d1", persist: true})
 	old.ended()
 	newer.ping()
-	if n.metric("gemello_mqtt_disconnects_total", `"taken_over"`) != 1 {
-		t.Error("it is not counted")
-	}
+	// The hub counts a disconnect after it has closed the socket.
+	hubtest.Eventually(t, "the count of the takeover", func() bool { return n.metric("gemello_mqtt_disconnects_total", `"taken_over"`) == 1 })
 }
