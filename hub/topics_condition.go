@@ -50,7 +50,7 @@ func (t topicsAdapter) Condition(topic, text string) (func(*api.TopicRecord) boo
 		c.query = queries[0]
 	}
 	c.scanner = sql.NewScanner(c.query)
-	c.envelope.Property, c.envelope.Properties = c.property, c.eachProperty
+	c.envelope.Property, c.envelope.Properties, c.envelope.System = c.property, c.eachProperty, c.system
 	return c.accept, nil
 }
 
@@ -98,7 +98,7 @@ func (c *topicCondition) accept(r *api.TopicRecord) bool {
 func (c *topicCondition) describe(r *api.TopicRecord) bool {
 	at := windows.TickOf(r.Timestamp)
 	c.record = r
-	c.envelope = sql.Envelope{Enqueued: at, Processed: at, Partition: r.Partition, Key: r.Key, Offset: r.Offset, Property: c.envelope.Property, Properties: c.envelope.Properties}
+	c.envelope = sql.Envelope{Enqueued: at, Processed: at, Partition: r.Partition, Key: r.Key, Offset: r.Offset, Property: c.envelope.Property, Properties: c.envelope.Properties, System: c.envelope.System}
 	e := &c.envelope
 	if !c.deviceLog {
 		e.DeviceID, _ = headerOf(r, partition.EventConnDevice)
@@ -124,6 +124,16 @@ func (c *topicCondition) property(name string) (string, bool) {
 		return headerOf(c.record, name)
 	}
 	return c.bag().Property(name)
+}
+
+// system returns a system property by the name of its header in the events topic.
+func (c *topicCondition) system(header string) string {
+	if !c.deviceLog {
+		value, _ := headerOf(c.record, header)
+		return value
+	}
+	auth, _ := headerOf(c.record, device.HeaderAuth)
+	return partition.SystemProperty(header, auth, c.bag())
 }
 
 // eachProperty calls yield for each application property, until yield returns false.

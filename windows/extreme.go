@@ -63,7 +63,7 @@ func (c *column) ordering(v *Value) Value {
 // Ordering returns the number or the time that a text is, and any other value unchanged.
 func Ordering(v *Value) Value {
 	if v.kind == String {
-		if t, ok := ParseTime(v.str); ok {
+		if t, ok := RecognizeTime(v.str); ok {
 			return DatetimeOf(t)
 		}
 	}

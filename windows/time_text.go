@@ -1,9 +1,9 @@
 package windows
 
-// ParseTime reads ISO-8601: a date, or a date and a time with T or a blank
-// between, seconds and fraction optional, digits beyond 100 ns cut off, an
-// offset converted to UTC, no zone meaning UTC (semantics 1.5, 6.8).
-func ParseTime(s string) (Tick, bool) {
+// ParseExtendedTime reads ISO 8601 with separators: a date, or a date and a time joined by T or a
+// space. Seconds and their fraction are optional, and digits beyond 100 ns are dropped. A time with
+// an offset is converted to UTC, and a time without an offset is in UTC (semantics 1.5, 6.8).
+func ParseExtendedTime(s string) (Tick, bool) {
 	if len(s) < 10 || s[4] != '-' || s[7] != '-' {
 		return 0, false
 	}
@@ -48,13 +48,13 @@ func ParseTime(s string) (Tick, bool) {
 			}
 		}
 	}
-	offset, ok := parseZone(s)
+	offset, ok := ParseOffset(s)
 	t -= offset
 	return t, ok && MinTick <= t && t <= MaxTick
 }
 
-// parseZone reads "", Z, ±hh, ±hhmm or ±hh:mm.
-func parseZone(s string) (Tick, bool) {
+// ParseOffset reads an offset from UTC: "", Z, ±hh, ±hhmm or ±hh:mm.
+func ParseOffset(s string) (Tick, bool) {
 	if s == "" || s == "Z" || s == "z" {
 		return 0, true
 	}

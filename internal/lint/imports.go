@@ -21,7 +21,7 @@ type direction struct {
 var directions = []direction{
 	{from: []string{"device", "windows", "console", "internal/duration", "internal/invariants", "persistence", "persistence/pace"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "internal/spelling"},
+	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/timezone", "internal/spelling"},
 		why: "text to plan is a pure function"},
 	{from: []string{"windows/fields"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/spelling"},
 		why: "it compares a script with payloads, and its caller reads those from the log"},
@@ -131,7 +131,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/fields", "windows/pipeline", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
+var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/pipeline", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {

@@ -11,7 +11,7 @@ import (
 // cast converts a value to a kind; false means that it has no value there.
 // NULL stays NULL. Floats become bigints by cutting the fraction off;
 // records and arrays become their JSON text.
-func cast(v windows.Value, k windows.Kind) (windows.Value, bool) {
+func (e *Env) cast(v windows.Value, k windows.Kind) (windows.Value, bool) {
 	from := v.Kind()
 	if from == k || from == windows.Null {
 		return v, true
@@ -44,7 +44,7 @@ func cast(v windows.Value, k windows.Kind) (windows.Value, bool) {
 		return windows.StringOf(string(appendText(nil, &v))), true
 	case windows.Datetime:
 		if from == windows.String {
-			t, ok := parseDatetime(strings.TrimSpace(v.Str()))
+			t, ok := e.parseDatetime(strings.TrimSpace(v.Str()))
 			return windows.DatetimeOf(t), ok
 		}
 	case windows.Bit:

@@ -7,11 +7,11 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// compare orders two values with the implicit casts of the dialect (semantics
+// order orders two values with the implicit casts of the dialect (semantics
 // 6.3): a string meets a number, a datetime or a bit as what it can be read
 // as, a bit meets a number as 0 or 1. False means that the comparison is
 // NULL: an operand is NULL, or the cast failed.
-func compare(a, b *windows.Value) (int, bool) {
+func (e *Env) order(a, b *windows.Value) (int, bool) {
 	ka, kb := a.Kind(), b.Kind()
 	if ka == windows.Float && kb == windows.Float {
 		if x, y := a.Float(), b.Float(); x < y {
@@ -27,11 +27,11 @@ func compare(a, b *windows.Value) (int, bool) {
 		return 0, false
 	}
 	if kb == windows.String && ka != windows.String {
-		c, ok := compareText(b.Str(), a)
+		c, ok := e.compareText(b.Str(), a)
 		return -c, ok
 	}
 	if ka == windows.String {
-		return compareText(a.Str(), b)
+		return e.compareText(a.Str(), b)
 	}
 	if ka == windows.Bit && isNumber(b) {
 		x := windows.BigintOf(bitNumber(a))
@@ -44,7 +44,7 @@ func compare(a, b *windows.Value) (int, bool) {
 	return 0, false
 }
 
-// compare is the function compare within a query, where two texts that are both times are compared
+// compare is order within a query, where two texts that are both times are compared
 // as times, whatever their offsets and decimals. asText turns that off.
 func (e *Env) compare(a, b *windows.Value, asText bool) (int, bool) {
 	switch ta, tb := a.Kind() == windows.String, b.Kind() == windows.String; {
@@ -53,8 +53,8 @@ func (e *Env) compare(a, b *windows.Value, asText bool) (int, bool) {
 			if !e.spend(len(a.Str()) + len(b.Str())) {
 				return 0, false
 			}
-			x, ok := parseDatetime(a.Str())
-			if y, both := parseDatetime(b.Str()); ok && both {
+			x, ok := windows.RecognizeTime(a.Str())
+			if y, both := windows.RecognizeTime(b.Str()); ok && both {
 				return cmp.Compare(x, y), true
 			}
 		}
@@ -66,24 +66,26 @@ func (e *Env) compare(a, b *windows.Value, asText bool) (int, bool) {
 			return 0, false
 		}
 	}
-	return compare(a, b)
+	return e.order(a, b)
 }
 
 // shortText is the length up to which comparing a text costs no more than any other operator.
 const shortText = 64
 
 // mayBeTime rules out most texts that are no time.
-func mayBeTime(s string) bool { return len(s) >= 10 && s[4] == '-' && s[7] == '-' }
+func mayBeTime(s string) bool {
+	return len(s) >= 10 && (s[4] == '-' && s[7] == '-' || '0' <= s[7] && s[7] <= '9' && (s[8] == 'T' || s[8] == 't' || s[8] == ' '))
+}
 
 // compareText compares a string with a value of another kind.
-func compareText(s string, b *windows.Value) (int, bool) {
+func (e *Env) compareText(s string, b *windows.Value) (int, bool) {
 	var x windows.Value
 	var ok bool
 	switch b.Kind() {
 	case windows.Bigint, windows.Float:
 		x, ok = parseNumber(s)
 	case windows.Datetime, windows.Bit:
-		x, ok = cast(windows.StringOf(s), b.Kind())
+		x, ok = e.cast(windows.StringOf(s), b.Kind())
 	}
 	if !ok {
 		return 0, false

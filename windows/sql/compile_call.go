@@ -68,6 +68,8 @@ func (c *compiler) call(x *call) (code, error) {
 		return code{}, errorAt(x.Pos, "", "* and DISTINCT are allowed only as arguments of COUNT")
 	}
 	switch name {
+	case atTimeZone:
+		return c.atTimeZone(x)
 	case "System.Timestamp":
 		return code{eval: func(e *Env) windows.Value { return windows.DatetimeOf(e.Timestamp) }, on: c.onTime()}, nil
 	case "System.WindowStart", "System.WindowEnd":

@@ -274,7 +274,7 @@ func (c *compiler) cast(x *castExpr) (code, error) {
 		if from := v.Kind(); from != to && (from == windows.String || to == windows.String) && !e.copies(&v) {
 			return windows.Value{}
 		}
-		w, ok := cast(v, to)
+		w, ok := e.cast(v, to)
 		if ok {
 			return w
 		}

@@ -77,6 +77,9 @@ func defaultName(x expr, i int) string {
 	case *columnRef:
 		return x.path[len(x.path)-1]
 	case *call:
+		if x.name == atTimeZone {
+			return defaultName(x.args[0], i)
+		}
 		return strings.ToLower(x.name[strings.LastIndexByte(x.name, '.')+1:])
 	}
 	return "col" + decimal(i+1)

@@ -41,6 +41,14 @@ func inRange(t windows.Tick) bool { return windows.MinTick <= t && t <= windows.
 // parseDatetime reads a text that is a time.
 func parseDatetime(s string) (windows.Tick, bool) { return windows.ParseTime(s) }
 
+// parseDatetime reads a text that is a time. The old rules require the separators of ISO 8601.
+func (e *Env) parseDatetime(s string) (windows.Tick, bool) {
+	if e.Legacy {
+		return windows.ParseExtendedTime(s)
+	}
+	return windows.ParseTime(s)
+}
+
 // appendDatetime writes ISO-8601 UTC with seven fractional digits and Z.
 func appendDatetime(dst []byte, t windows.Tick) []byte {
 	days, within := splitDay(t)

@@ -31,6 +31,9 @@ type Envelope struct {
 	Property func(name string) (value string, ok bool)
 	// Properties yields all of them; nil: there are none.
 	Properties iter.Seq2[string, string]
+	// System returns a system property of the message by the name of its header in the hub's
+	// events topic, or "" if the message does not have the property. System may be nil.
+	System func(header string) string
 	// Share is the part of its record's text that an event has, if the record holds several
 	// events, and 0 otherwise. The event gets that part of the work that a record may take.
 	Share float64

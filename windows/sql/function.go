@@ -89,7 +89,7 @@ func (e *Env) datetime(expr expr, v *windows.Value) (windows.Tick, bool) {
 		if !e.read(v) {
 			return 0, false
 		}
-		if t, ok := parseDatetime(v.Str()); ok {
+		if t, ok := e.parseDatetime(v.Str()); ok {
 			return t, true
 		}
 		e.fail(expr, *v, "the string is not a datetime in ISO 8601 format")

@@ -68,11 +68,12 @@ func (c *compiler) metadata(x *call) (code, error) {
 		if i := slices.IndexFunc(eventHubMetadata, func(m metadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
 			return varying(func(e *Env) windows.Value { return eventHubMetadata[i].value(e.envelope) }), nil
 		}
-	case equalNames(name, "IoTHub.ConnectionModuleId"):
-		b = builtinModule
 	case equalNames(name, "IoTHub.EnqueueTime"):
 		b = builtinHubEnqueued
 	case equalNames(first, "IoTHub") && dotted:
+		if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
+			return varying(hubMetadata[i].value), nil
+		}
 		b = builtinAmong(rest, builtinHubDevice, builtinHubStream)
 	case !dotted:
 		b = builtinOf(name, true)
@@ -81,6 +82,33 @@ func (c *compiler) metadata(x *call) (code, error) {
 		return code{}, errorAt(lit.Pos, allowed, "unknown metadata property %s", clip(name))
 	}
 	return varying(func(e *Env) windows.Value { return e.envelope.column(b) }), nil
+}
+
+// hubMetadatum is a name after "IoTHub." whose value is in a header of the hub's events topic.
+type hubMetadatum struct {
+	name   string
+	header string
+	column builtin // has the value for the source devices; noBuiltin: ask Envelope.System
+}
+
+var hubMetadata = []hubMetadatum{
+	{"ConnectionDeviceId", "iothub-connection-device-id", builtinHubDevice},
+	{"ConnectionModuleId", "iothub-connection-module-id", builtinModule},
+	{"ConnectionDeviceGenerationId", "iothub-connection-auth-generation-id", builtinHubGeneration},
+	{"AuthGenerationId", "iothub-connection-auth-generation-id", builtinHubGeneration},
+	{"MessageId", "message-id", builtinHubMessage},
+	{"CorrelationId", "correlation-id", builtinHubCorrelation},
+	{"AuthMethod", "iothub-connection-auth-method", noBuiltin},
+	{"MessageSource", "iothub-message-source", noBuiltin},
+	{"InterfaceName", "dt-subject", noBuiltin}, // Plug and Play now calls it the component name
+}
+
+func (m hubMetadatum) value(e *Env) windows.Value {
+	// Under the old rules, the columns are NULL for the records of a topic.
+	if v := e.envelope.column(m.column); !v.IsNull() || e.envelope.System == nil || e.Legacy && m.column != noBuiltin {
+		return v
+	}
+	return textOrNull(e.envelope.System(m.header))
 }
 
 // metadatum is a member of the record 'EventHub'.

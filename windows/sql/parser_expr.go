@@ -214,7 +214,7 @@ func (p *parser) product() (expr, error) {
 func (p *parser) prefix() (expr, error) {
 	t := p.peek()
 	if t.kind != tokSymbol || t.text != "-" && t.text != "+" && t.text != "~" {
-		return p.primary()
+		return p.zoned()
 	}
 	p.at++
 	if t.text == "-" && p.peek().kind == tokNumber {

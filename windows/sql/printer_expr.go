@@ -16,6 +16,7 @@ const (
 	levelSum
 	levelProduct
 	levelPrefix
+	levelZone
 	levelPrimary
 )
 
@@ -40,6 +41,10 @@ func level(x expr) int {
 		return levelPredicate
 	case *isNull, *between, *inList, *like:
 		return levelPredicate
+	case *call:
+		if x.name == atTimeZone {
+			return levelZone
+		}
 	case *literal:
 		if negative(x) {
 			return levelPrefix
@@ -298,6 +303,10 @@ func (p *printer) caseExpr(x *caseExpr) {
 }
 
 func (p *printer) call(x *call) {
+	if x.name == atTimeZone {
+		p.atTimeZone(x)
+		return
+	}
 	name := x.name
 	if p.function != nil {
 		name = p.function(name)

@@ -163,7 +163,7 @@ func (q *Query) EventTime(env *Env) (windows.Tick, bool) {
 	case windows.Datetime:
 		return v.Datetime(), true
 	case windows.String:
-		if t, ok := parseDatetime(v.Str()); ok {
+		if t, ok := env.parseDatetime(v.Str()); ok {
 			return t, true
 		}
 	}

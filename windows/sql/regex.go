@@ -240,7 +240,7 @@ func (c *compiler) warnOfMatch(x, with expr) {
 		return
 	}
 	first := windows.BigintOf(1)
-	if order, ok := compare(&one.value, &first); ok && order == 0 {
+	if order, ok := (&Env{}).order(&one.value, &first); ok && order == 0 {
 		c.warn(f.Pos, "REGEXMATCH(…) = 1 is true only for a match at the first character, because REGEXMATCH returns the position of the match; write REGEXMATCH(…) > 0 to find a match anywhere")
 	}
 }

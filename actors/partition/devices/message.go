@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -340,19 +339,9 @@ func (a *authTexts) of(auth string) string {
 			return a.known[i].text
 		}
 	}
-	scope, kind, _ := strings.Cut(auth, ";")
-	issuer := "iothub"
-	if strings.HasPrefix(kind, "x509") {
-		issuer = "external"
-	}
-	t := `{"scope":` + quoted(scope) + `,"type":` + quoted(kind) + `,"issuer":"` + issuer + `","acceptingIpFilterRule":null}`
+	t := partition.AuthMethod(auth)
 	if len(a.known) < maxAuthTexts {
 		a.known = append(a.known, authText{strings.Clone(auth), t})
 	}
 	return t
-}
-
-func quoted(s string) string {
-	v := query.OfString(s)
-	return string(v.AppendJSON(nil))
 }

@@ -27,3 +27,11 @@ func eachProperty(r *partition.Record, fromDevices bool, yield func(name, value 
 	}
 	device.Bag(r.Header(device.HeaderBag)).EachApplicationProperty(yield)
 }
+
+// systemProperty returns a system property by the name of its header in the events topic.
+func systemProperty(r *partition.Record, fromDevices bool, header string) string {
+	if !fromDevices {
+		return string(r.Header(header))
+	}
+	return partition.SystemProperty(header, string(r.Header(device.HeaderAuth)), device.Bag(r.Header(device.HeaderBag)))
+}

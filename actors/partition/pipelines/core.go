@@ -63,6 +63,7 @@ type Core struct {
 	headers    *partition.Record // at hand, for property
 	property   func(name string) (string, bool)
 	properties iter.Seq2[string, string]
+	system     func(header string) string
 	tuples     []byte       // scratch of Touch
 	stamp      windows.Tick // arrival of what is read now, for pipelines with arrival read
 	stamps     bool         // there are such pipelines
@@ -104,6 +105,7 @@ func New(o Options, position int64) *Core {
 	c.rules, c.barriers = partition.NewestRules, []Barrier{{Rules: partition.NewestRules}}
 	c.byLog, c.recorded = o.LogTime, windows.Unset
 	c.property = func(name string) (string, bool) { return propertyOf(c.headers, c.o.FromDevices, name) }
+	c.system = func(header string) string { return systemProperty(c.headers, c.o.FromDevices, header) }
 	c.properties = func(yield func(name, value string) bool) { eachProperty(c.headers, c.o.FromDevices, yield) }
 	c.rescan()
 	return c
@@ -205,7 +207,7 @@ func (c *Core) Apply(r *partition.Record) error {
 // pipeline's or was refused. Either way its arrival counts.
 func (c *Core) describe(r *partition.Record) bool {
 	e := &c.envelope
-	*e = sql.Envelope{Enqueued: r.Arrival, Processed: r.Arrival, Partition: c.o.Partition, Key: r.Key, Offset: r.Offset, Property: c.property, Properties: c.properties}
+	*e = sql.Envelope{Enqueued: r.Arrival, Processed: r.Arrival, Partition: c.o.Partition, Key: r.Key, Offset: r.Offset, Property: c.property, Properties: c.properties, System: c.system}
 	c.headers = r
 	if c.o.FromDevices {
 		if kind := r.Header(device.HeaderKind); len(kind) > 0 && string(kind) != device.KindTelemetry {
