@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
 
@@ -52,6 +53,9 @@ type Conn struct {
 // Remote is the peer's address.
 func (c *Conn) Remote() netip.AddrPort { return c.remote }
 
+// Local is the address that the peer connected to.
+func (c *Conn) Local() netip.AddrPort { return ingest.AddrPort(c.nc.LocalAddr()) }
+
 // Certificates are those that the peer showed, the leaf first.
 func (c *Conn) Certificates() []*x509.Certificate { return c.certificates }
 
@@ -70,6 +74,13 @@ func (c *Conn) Trust() {
 	if trust != nil {
 		trust()
 	}
+}
+
+// Trusted reports whether Trust has been called.
+func (c *Conn) Trusted() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.trust == nil
 }
 
 // later has f called once the lock is free: callbacks take locks of their own, or call

@@ -41,6 +41,12 @@ type Outbound struct {
 	// when the peer has given credit for the first time. It must not block.
 	Ready  func()
 	Closed func() // the link has ended; what was sent and not settled has no outcome
+	// Drain is called on its own goroutine when the peer asks to drain the link's credit. It must
+	// return once the messages that were waiting have been sent, or when ctx ends. The remaining
+	// credit is then given up, and Drained is called if it is not nil. If Drain is nil, no
+	// messages ever wait.
+	Drain   func(ctx context.Context)
+	Drained func()
 	// Capabilities are those of the desired ones that there are.
 	Capabilities []codec.Symbol
 	Properties   codec.Map

@@ -34,6 +34,7 @@ type Link struct {
 	outbound Outbound
 	waits    bool        // in the connection's waiting
 	early    *codec.Flow // that came before the link was accepted
+	drain    drain
 }
 
 // Conn is the connection that has the link.
@@ -70,10 +71,13 @@ func (s *session) attach(a *codec.Attach) error {
 	return nil
 }
 
-// answerLocked sends our side of the attach.
+// answerLocked sends our side of the attach. It confirms the peer's settle modes, because clients
+// such as go-amqp fail a link that gets other modes than they asked for. In either mode we settle
+// a received message together with its outcome: uamqp asks for the mode "second", but ignores
+// outcomes that are not settled.
 func (l *Link) answerLocked(a codec.Attach) {
 	a.Name, a.Handle, a.Receiver = l.Attach.Name, l.Attach.Handle, !l.Attach.Receiver
-	a.SendSettleMode, a.ReceiveSettleMode = l.Attach.SendSettleMode, codec.ReceiveFirst
+	a.SendSettleMode, a.ReceiveSettleMode = l.Attach.SendSettleMode, l.Attach.ReceiveSettleMode
 	l.s.c.frameLocked(l.s.channel, &a)
 }
 
@@ -204,6 +208,7 @@ func (l *Link) endLocked() {
 		l.s.c.later(l.inbound.Closed)
 		return
 	}
+	l.cancelDrainLocked()
 	for id, m := range l.s.sent {
 		if m.link != l {
 			continue

@@ -11,17 +11,22 @@ import (
 func (l *Link) flowLocked(f *codec.Flow) {
 	if l.Attach.Receiver {
 		l.credit = remaining(f.LinkCredit, f.DeliveryCount, l.count)
-		if f.Drain { // nothing waits here: what there is was sent as soon as it could
-			l.count += l.credit
-			l.credit = 0
+		if f.Drain {
+			l.startDrainLocked() // the end of the drain also answers an echo
+			return
 		}
+		l.cancelDrainLocked()
 	}
-	if !f.Echo && !f.Drain {
-		return
+	if f.Echo || f.Drain {
+		l.reportLocked(f.Drain)
 	}
-	answer := l.s.state()
-	answer.Handle, answer.DeliveryCount, answer.LinkCredit, answer.Drain = &l.Attach.Handle, l.count, l.credit, f.Drain
-	l.s.c.frameLocked(l.s.channel, answer)
+}
+
+// reportLocked sends our state of the link to the peer.
+func (l *Link) reportLocked(drain bool) {
+	f := l.s.state()
+	f.Handle, f.DeliveryCount, f.LinkCredit, f.Drain = &l.Attach.Handle, l.count, l.credit, drain
+	l.s.c.frameLocked(l.s.channel, f)
 }
 
 // remaining is what is left of a window or credit that the peer granted when it had seen so many of
@@ -76,6 +81,9 @@ func (l *Link) Send(m Message) bool {
 	}
 	c.makeRoomLocked(len(m.Payload) + transferOverhead)
 	l.splitLocked(id, m)
+	if l.credit == 0 && l.drain.ctx != nil {
+		l.finishDrainLocked()
+	}
 	c.flushLocked()
 	return true
 }

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"context"
 	"math"
 	"testing"
 
@@ -55,5 +56,27 @@ func TestWhatIsUnderWayCountsAgainstAGrant(t *testing.T) {
 		if got := remaining(c.granted, c.seen, c.sent); got != c.want {
 			t.Errorf("%+v: %d", c, got)
 		}
+	}
+}
+
+func TestTheEndOfADrainFollowsTheLastFrameOfItsMessages(t *testing.T) {
+	h := asker{links: make(chan *Link, 1)}
+	c := dialTo(t, h, Limits{}).open()
+	c.send(0, &codec.Attach{Name: "l", Receiver: true, Source: &codec.Source{Address: "a"}})
+	l, drained := <-h.links, make(chan struct{})
+	l.Give(Outbound{
+		Drain:   func(context.Context) { l.Send(Message{Payload: make([]byte, 6000)}) }, // two frames
+		Drained: func() { close(drained) },
+	})
+	c.want(&codec.Attach{})
+	c.send(0, &codec.Flow{Handle: id(0), IncomingWindow: 1, LinkCredit: 3, Drain: true})
+	c.want(&codec.Transfer{})
+	<-drained
+	c.send(0, &codec.Flow{NextIncomingID: id(1), IncomingWindow: 1})
+	if last, ok := c.next().(*codec.Transfer); !ok || last.More {
+		t.Fatalf("got %+v, want the last frame of the message", last)
+	}
+	if f, ok := c.next().(*codec.Flow); !ok || !f.Drain || f.DeliveryCount != 3 || f.LinkCredit != 0 {
+		t.Errorf("got %+v, want the end of the drain at delivery count 3", f)
 	}
 }

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"context"
 	"sync"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
@@ -11,11 +12,16 @@ import (
 type Queue struct {
 	Link *Link
 	Most int // bytes that may wait
+	// Drain and Drained are like those of Outbound, for messages that wait elsewhere until the link
+	// has credit. Both may be nil.
+	Drain   func(ctx context.Context)
+	Drained func()
 
 	mu      sync.Mutex // guards the following
 	waiting []Message
 	bytes   int
 	closed  bool
+	emptied chan struct{} // closed when no message waits any more; nil unless a drain waits for that
 }
 
 // Give accepts the link. ready is called when the peer takes messages and none waits; it may be nil.
@@ -31,7 +37,28 @@ func (q *Queue) Give(ready, closed func()) bool {
 			q.close()
 			closed()
 		},
+		Drain:   q.drain,
+		Drained: q.Drained,
 	})
+}
+
+// drain waits until all waiting messages have been sent.
+func (q *Queue) drain(ctx context.Context) {
+	if q.Drain != nil {
+		q.Drain(ctx)
+	}
+	q.mu.Lock()
+	if len(q.waiting) == 0 {
+		q.mu.Unlock()
+		return
+	}
+	emptied := make(chan struct{})
+	q.emptied = emptied
+	q.mu.Unlock()
+	select {
+	case <-emptied:
+	case <-ctx.Done():
+	}
 }
 
 // Send sends a message, now or later. It is false when too much waits, or the link has ended.
@@ -56,6 +83,10 @@ func (q *Queue) flush() bool {
 		q.bytes -= len(q.waiting[0].Payload)
 		q.waiting[0] = Message{}
 		q.waiting = q.waiting[1:]
+	}
+	if len(q.waiting) == 0 && q.emptied != nil {
+		close(q.emptied)
+		q.emptied = nil
 	}
 	return len(q.waiting) == 0
 }

@@ -112,6 +112,9 @@ func (s *session) flowLocked(f *codec.Flow) {
 		s.c.out = append(s.c.out, s.held[0]...)
 		s.held = s.held[1:]
 		s.countOutgoing()
+		if len(s.held) == 0 {
+			s.finishOwedDrainsLocked()
+		}
 	}
 	if f.Handle == nil {
 		if f.Echo {
