@@ -97,6 +97,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note})
 	amqpGate := amqp.New(amqp.Options{Hub: devicesHub, Verify: gateway.Requests{Hub: access}.Verify, VerifyShared: access.VerifyShared,
 		Services: gateway.Services{Hub: access, Accepts: filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
+		Queued: access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Limits: peer.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note})
 	n.node.ShareReaders(amqpGate)

@@ -41,6 +41,29 @@ func (s Services) Admit(token string, audience []string, remote netip.AddrPort) 
 	return back, nil
 }
 
+// never is the expiry time of a sign-in with a key, which lasts until the key is revoked.
+var never = time.Date(9999, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// AdmitKey implements amqp.Services. It signs a token with the key and admits that token, so keys
+// and tokens are verified and revoked by the same rules.
+func (s Services) AdmitKey(policy, key string, remote netip.AddrPort) (amqp.Service, error) {
+	if _, ok := s.policies.Policy(policy); !ok {
+		// The name is left out, because a misconfigured client may have sent a secret in its place.
+		return nil, fmt.Errorf("%w: the policy in the SASL user name %w; devices sign in as DEVICE@sas.HUB", ingest.ErrUnauthorized, errServicePolicy)
+	}
+	k, err := credential.ParseKey(key)
+	if err != nil {
+		return nil, fmt.Errorf("%w: the SASL password is not a key of policy %q: %w", ingest.ErrUnauthorized, policy, err)
+	}
+	back, err := s.Admit(credential.Sign(s.hosts[0], never, k, policy), nil, remote)
+	if errors.Is(err, credential.ErrSignature) {
+		return nil, fmt.Errorf("%w: %w %q", ingest.ErrUnauthorized, errPolicyKey, policy)
+	}
+	return back, err
+}
+
+var errPolicyKey = errors.New("the SASL password is not the primary or the secondary key of policy")
+
 // verify checks a back end against the address filter and its policy as they are now.
 func (s Services) verify(t credential.Token, remote netip.AddrPort) (device.Audit, error) {
 	if !s.Accepts(remote.Addr()) {

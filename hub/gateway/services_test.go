@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ func TestTokensOfServices(t *testing.T) {
 	services := Services{Hub: r.gateway, Accepts: func(netip.Addr) bool { return true }}
 	partition := []string{"hub1", "ConsumerGroups", "g", "Partitions", "0"}
 	other := []string{"hub1", "ConsumerGroups", "g", "Partitions", "1"}
+	management := []string{"hub1", "$management"}
 	commands := []string{"messages", "devicebound"}
 	for name, c := range map[string]struct {
 		resource, policy string
@@ -29,6 +31,11 @@ func TestTokensOfServices(t *testing.T) {
 		"commands":             {resource: "hub.example.org/messages/devicebound", policy: "service", audience: commands, covers: []string{"messages", "servicebound", "feedback"}},
 		"a partition":          {resource: "sb://hub.example.org/hub1/ConsumerGroups/g/Partitions/0", policy: "service", asText: true, audience: partition, covers: partition, not: other},
 		"a group":              {resource: "sb://hub.example.org/hub1/consumergroups/g", policy: "service", asText: true, audience: []string{"hub1", "consumergroups", "g"}, covers: partition, not: []string{"hub1", "ConsumerGroups", "h", "Partitions", "0"}},
+		"management by .NET":   {resource: "amqps://hub.example.org/hub1", policy: "service", asText: true, audience: []string{"Hub1", "$management"}, covers: partition},
+		"management by Java":   {resource: "amqp://hub.example.org/hub1", policy: "service", asText: true, audience: management, covers: partition},
+		"management by Go":     {resource: "amqps://hub.example.org:5671/hub1", policy: "service", asText: true, audience: management, covers: partition},
+		"the namespace":        {resource: "sb://hub.example.org/", policy: "service", asText: true, audience: management, covers: partition},
+		"another event hub":    {resource: "amqp://hub.example.org/hub2", policy: "service", asText: true, audience: management, refused: true},
 		"another audience":     {resource: "sb://hub.example.org/hub1/ConsumerGroups/g/Partitions/0", policy: "service", asText: true, audience: commands, refused: true},
 		"another host":         {resource: "hub.example.com", policy: "service", audience: commands, refused: true},
 		"a policy for devices": {resource: "hub.example.org", policy: "device", audience: commands, refused: true},
@@ -71,6 +78,45 @@ func TestAServiceEndsWithItsKey(t *testing.T) {
 		}
 		if s.Revoked() != (key == credential.Secondary) {
 			t.Errorf("after a new %s key: revoked is %t", key, s.Revoked())
+		}
+	}
+}
+
+func TestAServiceSignsInWithAKey(t *testing.T) {
+	r := newRig(t)
+	blocked := netip.MustParseAddrPort("192.0.2.7:4000")
+	services := Services{Hub: r.gateway, Accepts: func(a netip.Addr) bool { return a != blocked.Addr() }}
+	p, _ := r.policies.Policy("service")
+	devices, _ := r.policies.Policy("device")
+	key, other := p.Keys.Secondary.Reveal(), devices.Keys.Primary.Reveal()
+	for name, c := range map[string]struct {
+		policy, key string
+		remote      netip.AddrPort
+	}{
+		"the key of another policy": {policy: "service", key: other},
+		"a policy for devices":      {policy: "device", key: other},
+		"no key":                    {policy: "service"},
+		"name and key swapped":      {policy: key, key: "service"},
+		"a blocked address":         {policy: "service", key: key, remote: blocked},
+	} {
+		_, err := services.AdmitKey(c.policy, c.key, c.remote)
+		if !errors.Is(err, ingest.ErrUnauthorized) || strings.Contains(err.Error(), key) || strings.Contains(err.Error(), other) {
+			t.Errorf("%s: got %v, want an authorization error without a key", name, err)
+		}
+	}
+	s, err := services.AdmitKey("service", key, netip.AddrPort{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !s.Covers([]string{"hub1", "ConsumerGroups", "g", "Partitions", "0"}) {
+		t.Error("the key does not cover a partition")
+	}
+	for _, which := range []string{credential.Primary, credential.Secondary} {
+		if _, err := r.policies.Rotate(t.Context(), "service", which, hubtest.Audit); err != nil {
+			t.Fatal(err)
+		}
+		if s.Revoked() != (which == credential.Secondary) {
+			t.Errorf("after a new %s key: revoked is %t", which, s.Revoked())
 		}
 	}
 }

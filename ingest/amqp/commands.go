@@ -1,6 +1,7 @@
 package amqp
 
 import (
+	"context"
 	"time"
 
 	"github.com/gemello/gemello/device"
@@ -27,10 +28,49 @@ func (d *deviceSession) Command(c ingest.Command) bool {
 			codec.Pair{Key: codec.Symbol("iothub-deliverycount"), Value: uint8(c.Deliveries)})
 	}
 	sent := q.Send(peer.Message{Payload: m.Append(nil), Done: func(s codec.State) {
-		d.link.Settle(c.Lock, outcome(s), func(error) {})
+		d.unsettled.Add(-1)
+		d.link.Settle(c.Lock, outcome(s), func(error) { d.commandsMoved.raise() })
 	}})
+	if sent {
+		d.unsettled.Add(1)
+		d.commandsMoved.raise()
+	}
 	d.pauseCommands(q.Link)
 	return sent
+}
+
+// How long a drain waits for the device to settle a command, and for the hub to deliver a command.
+// The hub delivers none if the queued commands are locked by another connection of the device.
+const (
+	drainSettleTime  = time.Second
+	drainCommandTime = 5 * time.Second
+)
+
+// drainCommands waits until the device has been sent all commands in its queue. The hub delivers
+// the next command only after the device has settled the previous one, so the drain also ends if
+// the device does not settle.
+func (d *deviceSession) drainCommands(ctx context.Context) {
+	for d.n.s.queued != nil {
+		queued, err := d.n.s.queued(ctx, device.Ref{Device: d.id.device, Module: d.id.module})
+		unsettled := int(d.unsettled.Load())
+		if err != nil || queued <= unsettled {
+			return
+		}
+		timeout := drainCommandTime
+		if unsettled > 0 {
+			timeout = drainSettleTime
+		}
+		select {
+		case <-d.commandsMoved:
+		case <-time.After(timeout):
+			if unsettled > 0 && d.unsettled.Load() == 0 { // settled, but the log has not confirmed it yet
+				continue
+			}
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // pauseCommands reports whether the link is out of credit, and then has no command locked until it

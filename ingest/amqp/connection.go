@@ -27,6 +27,9 @@ type connection struct {
 	signIns  chan struct{}
 	attaches turns // of devices that have no session yet
 
+	management *peer.Requests // nil before its first link; used only by Attach
+	watched    bool           // used only by Watch
+
 	mu      sync.Mutex // guards the following
 	devices map[identity]*deviceSession
 	service *serviceSession     // nil: no back end has signed in
@@ -57,7 +60,7 @@ func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Att
 	c := n.credentials(id, token)
 	c.Agent, _ = codec.Text(first.Properties.Get("com.microsoft:client-version"))
 	c.ModelID, _ = codec.Text(first.Properties.Get("com.microsoft:model-id"))
-	d = &deviceSession{n: n, id: id}
+	d = &deviceSession{n: n, id: id, commandsMoved: newSignal()}
 	link, err := n.s.hub.Connect(ctx, c, d)
 	if err != nil {
 		n.s.tellRefused(n.conn, n.protocol, id, err)
@@ -84,10 +87,12 @@ func (n *connection) Attach(l *peer.Link) {
 		n.cbs.Attach(l)
 		return
 	}
+	if isManagement(address) {
+		n.attachManagement(l)
+		return
+	}
 	if isService(address) {
-		n.mu.Lock()
-		s := n.service
-		n.mu.Unlock()
+		s := n.signedInService()
 		if s == nil {
 			l.Refuse(errNoService)
 			return
@@ -124,6 +129,13 @@ func (n *connection) Attach(l *peer.Link) {
 	})
 }
 
+// signedInService returns the session of the back end that has signed in, or nil.
+func (n *connection) signedInService() *serviceSession {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.service
+}
+
 // addressOf is the end of a link that is ours.
 func addressOf(a *codec.Attach) string {
 	switch {
@@ -146,6 +158,10 @@ func (n *connection) forget(d *deviceSession) {
 
 // Watch implements peer.Handler: it ends sessions whose token has expired.
 func (n *connection) Watch(now time.Time) {
+	if !n.watched && len(n.conn.Certificates()) > 0 && !n.conn.Trusted() {
+		go n.trustCertificate()
+	}
+	n.watched = true
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.service != nil {

@@ -2,6 +2,7 @@ package amqp
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/codec"
@@ -15,6 +16,9 @@ type deviceSession struct {
 	link ingest.Link
 
 	section [1][]byte // room for the data of the message that the connection's reader decodes
+
+	unsettled     atomic.Int32 // commands that were passed to a link and have no outcome yet
+	commandsMoved signal       // raised when a command was passed to a link or settled
 
 	mu      sync.Mutex // guards the following; no link is called under it
 	links   map[*peer.Link]place
@@ -119,6 +123,9 @@ const (
 // give makes a link the one by which commands, calls or twins leave.
 func (d *deviceSession) give(l *peer.Link, p place, closed func()) {
 	q := &peer.Queue{Link: l, Most: maxQueued}
+	if p == devicebound {
+		q.Drain, q.Drained = d.drainCommands, func() { d.pauseCommands(l) }
+	}
 	d.mu.Lock()
 	d.queues[p] = q
 	d.mu.Unlock()

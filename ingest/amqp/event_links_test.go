@@ -35,7 +35,7 @@ func (fakeEvents) Since(context.Context, int32, time.Time) (int64, error) { retu
 
 func (fakeEvents) Read(ctx context.Context, _ int32, from int64, offer func(*Event, NewestEvent) bool, ready <-chan struct{}) error {
 	for ; from < 20; from++ {
-		for !offer(&Event{Offset: from}, NewestEvent{Offset: 19}) {
+		for !offer(&Event{Offset: from, Enqueued: time.Unix(from, 0)}, NewestEvent{Offset: 19}) {
 			select {
 			case <-ready:
 			case <-ctx.Done():

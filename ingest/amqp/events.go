@@ -129,10 +129,12 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 		refuse(err)
 		return
 	}
-	out := newSender(l)
+	from = max(from, p.Start)
+	out, progress := newSender(l), newEventProgress(from)
 	given := l.Give(peer.Outbound{
 		Ready:        out.wake,
 		Closed:       func() { s.n.s.readers.leave(r); closed() },
+		Drain:        func(ctx context.Context) { progress.awaitEnd(ctx, events, partition) },
 		Capabilities: offered(l.Attach.DesiredCapabilities),
 	})
 	if !given {
@@ -144,7 +146,14 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 	settled := l.Attach.SendSettleMode != codec.SendUnsettled
 	metric := len(offered(l.Attach.DesiredCapabilities)) > 0
 	go func() {
-		err := events.Read(ctx, partition, max(from, p.Start), func(e *Event, newest NewestEvent) bool {
+		err := events.Read(ctx, partition, from, func(e *Event, newest NewestEvent) bool {
+			// A start time in the future puts the reader at the end of the partition, where
+			// older events still arrive.
+			if e.Enqueued.Before(at.since) {
+				progress.passed(e.Offset)
+				return true
+			}
+			at.since = time.Time{}
 			buf := s.n.s.readers.payloads.Get().(*[]byte)
 			defer s.n.s.readers.payloads.Put(buf)
 			payload := (*buf)[:0]
@@ -153,7 +162,11 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 				payload = codec.AppendDeliveryAnnotations(payload, append(newestFields[codec.Symbol](newest), now))
 			}
 			*buf = appendEvent(payload, e)
-			return l.Send(peer.Message{Payload: *buf, Settled: settled})
+			sent := l.Send(peer.Message{Payload: *buf, Settled: settled})
+			if sent {
+				progress.passed(e.Offset)
+			}
+			return sent
 		}, out.ready)
 		if err != nil && ctx.Err() == nil {
 			l.End(condition(err))

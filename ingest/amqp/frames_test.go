@@ -1,14 +1,12 @@
 package amqp
 
 import (
-	"context"
 	"io"
 	"net"
 	"testing"
 	"time"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
-	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
 // frames is a peer whose frames a test writes by hand. It takes frames of 4 KiB, as Java's SDK does.
@@ -30,20 +28,18 @@ func newFrames(t *testing.T, id string) *frames {
 // openFrames opens a connection with a session on channel 0, on which a token was put for an audience.
 func openFrames(t *testing.T, services Services, token, audience string) *frames {
 	t.Helper()
-	hub := &fakeHub{links: make(chan *fakeLink, 10)}
-	s := New(Options{Hub: hub, Verify: hub.verify, Services: services, Name: "hub", Limits: peer.Limits{HandshakeTime: patience}})
+	return openFramesTo(t, Options{Services: services}, token, audience)
+}
+
+// openFramesTo is openFrames for a server with other options.
+func openFramesTo(t *testing.T, o Options, token, audience string) *frames {
+	t.Helper()
+	r := newServerRig(t, o)
 	here, there := net.Pipe()
-	s.ServeConn(there, "amqp")
+	r.server.ServeConn(there, "amqp")
 	here.SetDeadline(time.Now().Add(patience))
-	f := &frames{t: t, nc: here, hub: hub}
-	t.Cleanup(func() {
-		here.Close()
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
-		defer cancel()
-		if err := s.Shutdown(ctx); err != nil {
-			t.Error(err)
-		}
-	})
+	f := &frames{t: t, nc: here, hub: r.hub}
+	t.Cleanup(func() { here.Close() })
 	header := []byte("AMQP\x00\x01\x00\x00")
 	f.write(header)
 	if _, err := io.ReadFull(f.nc, header); err != nil {

@@ -1,6 +1,7 @@
 package amqp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -15,7 +16,6 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -153,17 +153,39 @@ func newRig(t *testing.T, o *amqp.ConnOptions) *rig {
 // newServicesRig is newRig with a hub that lets back ends in.
 func newServicesRig(t *testing.T, o *amqp.ConnOptions, s Services) *rig {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
-	r := &rig{t: t, ctx: ctx, hub: &fakeHub{links: make(chan *fakeLink, 300)}}
-	r.server = New(Options{Hub: r.hub, Verify: r.hub.verify, VerifyShared: verifyShared, Services: s, Name: "hub", Limits: peer.Limits{HandshakeTime: patience}})
+	r := newServerRig(t, Options{Services: s})
+	r.must(r.connect(o))
+	return r
+}
+
+// connect opens the rig's connection.
+func (r *rig) connect(o *amqp.ConnOptions) error {
 	here, there := net.Pipe()
 	r.server.ServeConn(there, "amqp")
-	var err error
-	if r.conn, err = amqp.NewConn(ctx, here, o); err != nil {
-		t.Fatal(err)
+	return r.connectBy(here, o)
+}
+
+func (r *rig) connectBy(nc net.Conn, o *amqp.ConnOptions) error {
+	conn, err := amqp.NewConn(r.ctx, nc, o)
+	if err == nil {
+		r.conn = conn
+		r.t.Cleanup(func() { conn.Close() })
 	}
+	return err
+}
+
+// newServerRig starts a server without a client. It fills in the options for devices.
+func newServerRig(t *testing.T, o Options) *rig {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
+	r := &rig{t: t, ctx: ctx, hub: &fakeHub{links: make(chan *fakeLink, 300)}}
+	o.Hub, o.VerifyShared, o.Name = r.hub, verifyShared, "hub"
+	if o.Verify == nil {
+		o.Verify = r.hub.verify
+	}
+	o.Limits.HandshakeTime = cmp.Or(o.Limits.HandshakeTime, patience)
+	r.server = New(o)
 	t.Cleanup(func() {
-		r.conn.Close()
 		if err := r.server.Shutdown(ctx); err != nil {
 			t.Error(err)
 		}

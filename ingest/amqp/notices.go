@@ -71,9 +71,32 @@ func (n *notice) message(hub string) []byte {
 	return m.Append(nil)
 }
 
-// giveNotices sends what waits at an address as soon as there is credit for it.
-func (s *serviceSession) giveNotices(ctx context.Context, out *sender, from noticeSource) {
+// giveNotices accepts a link that receives notices.
+func (s *serviceSession) giveNotices(ctx context.Context, l *peer.Link, from noticeSource, closed func()) {
+	out, drains := newSender(l), make(chan signal)
+	drain := func(ctx context.Context) {
+		empty := newSignal()
+		select {
+		case drains <- empty:
+		case <-ctx.Done():
+		}
+		select {
+		case <-empty:
+		case <-ctx.Done():
+		}
+	}
+	if !l.Give(peer.Outbound{Closed: closed, Ready: out.wake, Drain: drain}) {
+		closed()
+		return
+	}
+	go s.sendNotices(ctx, out, from, drains)
+}
+
+// sendNotices sends the waiting notices as soon as there is credit for them. When it receives a
+// signal from drains, it looks for notices again, and raises the signal once it finds none.
+func (s *serviceSession) sendNotices(ctx context.Context, out *sender, from noticeSource, drains <-chan signal) {
 	address := path(addressOf(out.link.Attach))
+	var empty signal // of the drain in progress, or nil
 	for {
 		out.link.Wake()
 		select {
@@ -81,7 +104,7 @@ func (s *serviceSession) giveNotices(ctx context.Context, out *sender, from noti
 			return
 		case <-out.ready:
 		}
-		if out.link.Credit() == 0 { // the token was of an earlier time
+		if out.link.Credit() == 0 { // the signal was of an earlier time
 			continue
 		}
 		back := s.service(address)
@@ -89,15 +112,38 @@ func (s *serviceSession) giveNotices(ctx context.Context, out *sender, from noti
 			return
 		}
 		n, err := from.next(ctx, back)
-		switch {
-		case err != nil:
-			pause.For(ctx, noticeRetry)
-		case n == nil:
-			_ = from.await(ctx, back) // that of ctx ends the loop
-		default:
+		if n != nil {
 			n.give(ctx, out, s.n.s.name)
+			continue
 		}
+		empty.raise()
+		empty = waitOrDrain(ctx, drains, func(ctx context.Context) {
+			if err != nil {
+				pause.For(ctx, noticeRetry)
+				return
+			}
+			_ = from.await(ctx, back) // fails only when ctx ends
+		})
 	}
+}
+
+// waitOrDrain calls wait, and interrupts it when a drain begins. It returns the signal of that
+// drain, or nil if wait has returned by itself.
+func waitOrDrain(ctx context.Context, drains <-chan signal, wait func(context.Context)) (drain signal) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		wait(ctx)
+	}()
+	select {
+	case drain = <-drains:
+		cancel()
+		<-done
+	case <-done:
+	}
+	return drain
 }
 
 // give sends the notice. It waits with it while the receiver does not read: each notice that is given

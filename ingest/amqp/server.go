@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/peer"
 )
@@ -19,13 +20,18 @@ type Options struct {
 	Verify func(ctx context.Context, c ingest.Credentials) error
 	// VerifyShared says whether a token is that of a policy for all devices; nil: none is.
 	VerifyShared func(token string, remote netip.AddrPort) error
-	Services     Services              // nil: none is let in
-	Events       Events                // nil: nobody reads them here
-	Name         string                // of the hub, as peers are told
-	Logger       *slog.Logger          // nil discards
-	Registerer   prometheus.Registerer // nil registers nothing
-	Clock        func() time.Time      // nil is time.Now
-	Limits       peer.Limits
+	// Queued returns the number of commands in a device's queue, including the locked ones. If it is
+	// nil, a drain does not wait for commands.
+	Queued func(ctx context.Context, ref device.Ref) (int, error)
+	// Hostname is the host of a redirect if the client has named none.
+	Hostname   string
+	Services   Services              // nil: none is let in
+	Events     Events                // nil: nobody reads them here
+	Name       string                // of the hub, as peers are told
+	Logger     *slog.Logger          // nil discards
+	Registerer prometheus.Registerer // nil registers nothing
+	Clock      func() time.Time      // nil is time.Now
+	Limits     peer.Limits
 	// Refused is told of each sign-in that fails; nil: nobody is. It must not block.
 	Refused func(ingest.Refusal)
 }
@@ -36,6 +42,8 @@ type Server struct {
 	hub          ingest.Hub
 	verify       func(context.Context, ingest.Credentials) error
 	verifyShared func(string, netip.AddrPort) error
+	queued       func(context.Context, device.Ref) (int, error)
+	hostname     string
 	service      Services
 	name         string
 	events       Events
@@ -47,7 +55,10 @@ type Server struct {
 
 // New returns a Server that accepts nothing until it serves a listener or connection.
 func New(o Options) *Server {
-	s := &Server{hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, service: o.Services, name: o.Name, events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused}
+	s := &Server{
+		hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, queued: o.Queued, hostname: o.Hostname, service: o.Services, name: o.Name,
+		events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused,
+	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

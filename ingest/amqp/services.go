@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/ingest/amqp/codec"
 	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
@@ -18,6 +17,8 @@ type Services interface {
 	// Admit verifies a token that has the right to speak to devices, for an audience: the segments of
 	// an address, none for all of the hub.
 	Admit(token string, audience []string, remote netip.AddrPort) (Service, error)
+	// AdmitKey verifies the name and a key of a policy. The Service covers all of the hub.
+	AdmitKey(policy, key string, remote netip.AddrPort) (Service, error)
 }
 
 // Service is a back end that was let in.
@@ -44,20 +45,19 @@ type Service interface {
 
 // The addresses of services.
 const (
-	commandsAddress   = "messages/devicebound"
-	managementAddress = "$management" // of the hub, as in HUB/$management
-	commandCredit     = 100
-	maxCommand        = device.MaxCommandBytes + 16<<10
-	serviceTime       = 20 * time.Second // that the hub may take for a command
+	commandsAddress = "messages/devicebound"
+	commandCredit   = 100
+	maxCommand      = device.MaxCommandBytes + 16<<10
+	serviceTime     = 20 * time.Second // that the hub may take for a command
 )
 
 // serviceSession is a back end with its links.
 type serviceSession struct {
-	n          *connection
-	commands   turns          // of each device
-	management *peer.Requests // describes the events
+	n        *connection
+	commands turns // of each device
 
 	mu       sync.Mutex              // guards the following
+	byKey    Service                 // if the back end has signed in with a key that is still valid, else nil
 	admitted map[string]Service      // by the audience of the token; a client of Event Hubs puts one for each link
 	links    map[*peer.Link][]string // with the segments of their addresses
 }
@@ -85,6 +85,9 @@ func (s *serviceSession) service(address []string) Service {
 }
 
 func (s *serviceSession) serviceLocked(address []string) (best Service) {
+	if s.byKey != nil {
+		return s.byKey
+	}
 	for _, one := range s.admitted {
 		if one.Covers(address) && (best == nil || one.Expires().After(best.Expires())) {
 			best = one
@@ -93,10 +96,15 @@ func (s *serviceSession) serviceLocked(address []string) (best Service) {
 	return best
 }
 
-// expire ends the links that no token is good for any more.
+// expire ends the links that no token is good for any more. If the key that the connection has
+// signed in with is no longer valid, expire ends the connection, because a key cannot be renewed.
 func (s *serviceSession) expire(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.byKey != nil && s.byKey.Revoked() {
+		s.byKey = nil
+		go s.n.conn.Close(peer.Errorf(peer.Unauthorized, "the key is no longer valid, because its shared access policy or the IP filter has changed; reconnect with a valid key"))
+	}
 	before := len(s.admitted)
 	maps.DeleteFunc(s.admitted, func(_ string, one Service) bool { return !now.Before(one.Expires()) || one.Revoked() })
 	if len(s.admitted) == before {
@@ -116,59 +124,18 @@ var errNoService = peer.Errorf(peer.Unauthorized, "this address requires a token
 func isService(address string) bool {
 	at := strings.ToLower(strings.Join(path(address), "/"))
 	_, _, events := eventsPlace(address)
-	return at == commandsAddress || noticesAt[at].next != nil || events || isRedirected(at) || isManagement(at)
+	return at == commandsAddress || noticesAt[at].next != nil || events || isRedirected(path(address))
 }
 
-// isRedirected reports whether a client asks the hub where its events are read.
-func isRedirected(at string) bool {
-	return at == "messages/events" || strings.HasPrefix(at, "messages/events/")
-}
-
-// isManagement reports whether an address is that of the node that describes the events.
-func isManagement(at string) bool {
-	return strings.HasSuffix(at, "/"+managementAddress) || at == managementAddress
-}
-
-func newServiceSession(n *connection) *serviceSession {
-	s := &serviceSession{n: n, admitted: make(map[string]Service), links: make(map[*peer.Link][]string)}
-	s.management = &peer.Requests{Answer: func(m *codec.Message, reply func(*codec.Message)) {
-		go func() {
-			ctx, cancel := context.WithTimeout(context.Background(), serviceTime)
-			defer cancel()
-			if s.service([]string{scalar(m.ApplicationProperties.Get("name")), managementAddress}) == nil {
-				reply(described(401, errNoService, nil))
-				return
-			}
-			reply(describeEvents(ctx, n.s.events, m))
-		}()
-	}}
-	return s
-}
-
-// redirect tells a client where the events are: here, under the name of the hub.
-func (n *connection) redirect(l *peer.Link) *codec.Error {
-	host, end := n.conn.Opened().Hostname, managementAddress
-	if parts := path(addressOf(l.Attach)); len(parts) > 2 && !isManagement(strings.ToLower(strings.Join(parts, "/"))) {
-		end = strings.Join(parts[2:], "/")
-	}
-	host, _, _ = strings.Cut(host, ":")
-	e := peer.Errorf(peer.Redirect, "this link is redirected; read events from %s/%s instead", host, n.s.name)
-	e.Info = codec.Map{
-		{Key: codec.Symbol("hostname"), Value: host}, {Key: codec.Symbol("network-host"), Value: host}, {Key: codec.Symbol("port"), Value: int32(5671)},
-		{Key: codec.Symbol("address"), Value: "amqps://" + host + ":5671/" + n.s.name + "/" + end},
-	}
-	return e
+func newServiceSession(n *connection, byKey Service) *serviceSession {
+	return &serviceSession{n: n, byKey: byKey, admitted: make(map[string]Service), links: make(map[*peer.Link][]string)}
 }
 
 // attach accepts a link of the service.
 func (s *serviceSession) attach(l *peer.Link) {
 	segments := path(addressOf(l.Attach))
-	anyToken := len(segments) == 1 // $management alone: each request says what it is about
-	if anyToken {
-		segments = append([]string{s.n.s.name}, segments...)
-	}
 	s.mu.Lock()
-	if s.serviceLocked(segments) == nil && !(anyToken && len(s.admitted) > 0) {
+	if s.serviceLocked(segments) == nil {
 		s.mu.Unlock()
 		l.Refuse(errNoService)
 		return
@@ -185,20 +152,15 @@ func (s *serviceSession) attach(l *peer.Link) {
 	address := strings.ToLower(strings.Join(segments, "/"))
 	group, partition, reads := eventsPlace(addressOf(l.Attach))
 	switch {
-	case isRedirected(address):
+	case isRedirected(segments):
 		closed()
 		l.Refuse(s.n.redirect(l))
-	case isManagement(address) && s.n.s.events != nil:
-		closed()
-		s.management.Attach(l)
 	case reads && s.n.s.events != nil && l.Attach.Receiver:
 		go s.giveEvents(ctx, l, group, partition, closed)
 	case address == commandsAddress && !l.Attach.Receiver:
 		l.Take(peer.Inbound{Credit: commandCredit, MaxSize: maxCommand, Take: s.takeCommand, Closed: closed})
 	case noticesAt[address].next != nil && l.Attach.Receiver:
-		if out := newSender(l); l.Give(peer.Outbound{Closed: closed, Ready: out.wake}) {
-			go s.giveNotices(ctx, out, noticesAt[address])
-		}
+		s.giveNotices(ctx, l, noticesAt[address], closed)
 	default:
 		closed()
 		l.Refuse(peer.Errorf(peer.NotAllowed, "the address %s does not support links in this direction", addressOf(l.Attach)))

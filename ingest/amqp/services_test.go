@@ -27,11 +27,19 @@ type fakeServices struct {
 	waits    chan struct{} // gets a token when a service waits for files, which looks again then
 }
 
-func (f fakeServices) Admit(token string, _ []string, _ netip.AddrPort) (Service, error) {
-	if token == "bad" {
+func (f fakeServices) Admit(token string, audience []string, _ netip.AddrPort) (Service, error) {
+	if token == "bad" || slices.Contains(audience, managementAddress) && token != audience[0] {
 		return nil, ingest.ErrUnauthorized
 	}
 	return fakeService{f, strings.Split(token, "/")}, nil
+}
+
+// AdmitKey admits the policy "service" with the key "key", for all addresses.
+func (f fakeServices) AdmitKey(policy, key string, _ netip.AddrPort) (Service, error) {
+	if policy != "service" || key != "key" {
+		return nil, ingest.ErrUnauthorized
+	}
+	return fakeService{fakeServices: f}, nil
 }
 
 type fakeService struct {

@@ -9,11 +9,15 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
-// Plain implements peer.Handler: ID@sas.HUB, or POLICY@sas.root.HUB, with a token as password.
+// Plain implements peer.Handler. The user name is ID@sas.HUB or POLICY@sas.root.HUB with a token as
+// the password, or the name of a policy with the policy's key as the password.
 func (n *connection) Plain(ctx context.Context, name, password string) error {
 	id, hub, ok := strings.Cut(name, "@sas.")
-	if !ok || id == "" {
-		return errors.New("the SASL user name must be DEVICE@sas.HUB or POLICY@sas.root.HUB")
+	switch {
+	case id == "":
+		return errors.New("the SASL user name must be DEVICE@sas.HUB, POLICY@sas.root.HUB or the name of a shared access policy")
+	case !ok:
+		return n.takeKey(name, password)
 	}
 	if strings.HasPrefix(hub, "root.") {
 		return n.takePolicy(ctx, path(commandsAddress), password)
@@ -72,6 +76,18 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 	return nil
 }
 
+// trustCertificate authenticates the connection by the device that its certificate names. A device
+// with a certificate sends no token, and may attach its first link long after it has connected. If
+// the certificate's common name is not the device's ID, only a link can identify the device.
+func (n *connection) trustCertificate() {
+	ctx, cancel := context.WithTimeout(context.Background(), signInTime)
+	defer cancel()
+	dev, module, _ := strings.Cut(n.conn.Certificates()[0].Subject.CommonName, "/")
+	if n.s.verify(ctx, n.credentials(identity{dev, module}, "")) == nil {
+		n.conn.Trust()
+	}
+}
+
 // credentials are those of a device. Without a token the certificate of the connection stands for
 // it.
 func (n *connection) credentials(id identity, token string) ingest.Credentials {
@@ -124,6 +140,23 @@ func (n *connection) share(ctx context.Context, token string) {
 	}
 }
 
+// takeKey signs a back end in with the name and the key of a policy.
+func (n *connection) takeKey(policy, key string) error {
+	if n.s.service == nil {
+		return ingest.ErrUnauthorized
+	}
+	admitted, err := n.s.service.AdmitKey(policy, key, n.conn.Remote())
+	if err != nil {
+		n.s.tellRefused(n.conn, n.protocol, identity{}, err)
+		return err
+	}
+	n.conn.Trust()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.service = newServiceSession(n, admitted) // SASL comes before any token
+	return nil
+}
+
 // admitService lets a back end in, or prolongs its stay.
 func (n *connection) admitService(audience []string, token string) error {
 	if n.s.service == nil {
@@ -137,7 +170,7 @@ func (n *connection) admitService(audience []string, token string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.service == nil {
-		n.service = newServiceSession(n)
+		n.service = newServiceSession(n, nil)
 	}
 	if !n.service.renew(audience, admitted) {
 		return peer.Errorf(peer.LimitExceeded, "a connection can have tokens for at most %d audiences", maxAudiences)
