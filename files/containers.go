@@ -52,7 +52,7 @@ func (c Containers) Write(ctx context.Context, container, blob string, content i
 	}
 	defer part.Discard()
 	p := store.Properties{Headers: store.Headers{ContentType: "text/plain"}}
-	_, err = c.files.own.Put(ctx, ref, part, p, nil)
+	_, err = c.files.own.Put(ctx, ref, part, p, c.files.checkNotLeased)
 	return missing(err)
 }
 

@@ -47,6 +47,9 @@ type Options struct {
 	Now              func() time.Time      // nil is time.Now
 }
 
+// ErrLeased means that a file cannot be replaced or deleted because a client holds its lease.
+var ErrLeased = errors.New("a client holds a lease on the file")
+
 // Files are the files of a hub.
 type Files struct {
 	o       Options
@@ -86,7 +89,7 @@ func Open(o Options) (*Files, error) {
 		f.own.Close()
 		return nil, err
 	}
-	f.handler = rest.New(rest.Options{Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now})
+	f.handler = rest.New(rest.Options{Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, Hostnames: o.Hostnames, Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now})
 	return f, nil
 }
 
@@ -147,6 +150,14 @@ func (f *Files) openAccount() error {
 	}
 	u.Path += "/" + f.o.Container
 	f.remote = &account.Container{URL: u, Key: &f.key, Client: f.client, Now: f.o.Now}
+	return nil
+}
+
+// checkNotLeased is the [store.Check] for writes that carry no lease ID.
+func (f *Files) checkNotLeased(is *store.Properties) error {
+	if is != nil && is.Lease.State(f.o.Now()).Locked() {
+		return ErrLeased
+	}
 	return nil
 }
 

@@ -10,6 +10,9 @@ import (
 	"net/url"
 	"os"
 	"sync/atomic"
+
+	"github.com/gemello/gemello/files/rest"
+	"github.com/gemello/gemello/internal/headercase"
 )
 
 // lenientListener speaks TLS to clients that don't encode what they put into a
@@ -27,16 +30,18 @@ func (l lenientListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &lenientConn{Conn: tls.Server(nc, l.config), refused: l.refused}
+	c := &lenientConn{Conn: tls.Server(nc, l.config), refused: l.refused, metadata: headercase.Recorder{Prefix: rest.MetadataPrefix}}
 	c.begins.Store(true)
 	return c, nil
 }
 
-// lenientConn mends the request lines of one connection.
+// lenientConn mends the request lines of one connection, and records how the client spells the
+// names of blob metadata.
 type lenientConn struct {
 	*tls.Conn
-	begins  atomic.Bool // the next byte is the first of a request
-	refused func(net.Addr, error)
+	begins   atomic.Bool // the next byte is the first of a request
+	refused  func(net.Addr, error)
+	metadata headercase.Recorder
 	// The following are the reader's.
 	line []byte // of a request, while its end has not come
 	out  []byte // to be read before the connection
@@ -56,6 +61,7 @@ func (c *lenientConn) Read(p []byte) (int, error) {
 		return n, nil
 	}
 	n, err := c.Conn.Read(p)
+	c.metadata.Observe(p[:n])
 	if err != nil && c.refused != nil && !c.ConnectionState().HandshakeComplete {
 		c.refused(c.RemoteAddr(), err)
 	}
@@ -132,6 +138,7 @@ func serveLenient(s *http.Server, l net.Listener, config *tls.Config, refused fu
 				c.state = &state
 			}
 			r.TLS = c.state
+			c.metadata.Restore(r.Header)
 		}
 		handler.ServeHTTP(w, r)
 	})
@@ -142,6 +149,7 @@ func serveLenient(s *http.Server, l net.Listener, config *tls.Config, refused fu
 		leaveOnUpgrade(c, state)
 		if c, ok := c.(*lenientConn); ok && state == http.StateIdle {
 			c.begins.Store(true)
+			c.metadata.Reset()
 		}
 	}
 	return s.Serve(lenientListener{l, config, refused})

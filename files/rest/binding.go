@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -21,8 +22,11 @@ type CheckBinding func(ctx context.Context, folder, binding string, from netip.A
 const bindingTimeout = 5 * time.Second
 
 // checkBound checks the binding of the request's signature, if it has one.
-func (x *exchange) checkBound() (since time.Time, err error) {
-	if x.grant == nil || x.grant.Binding == "" {
+func (x *exchange) checkBound() (since time.Time, err error) { return x.checkGrant(x.grant) }
+
+// checkGrant checks the binding of a signature, if it has one. The grant may be nil.
+func (x *exchange) checkGrant(g *sas.Grant) (since time.Time, err error) {
+	if g == nil || g.Binding == "" {
 		return since, nil
 	}
 	if x.checkBinding == nil {
@@ -31,8 +35,8 @@ func (x *exchange) checkBound() (since time.Time, err error) {
 	// Not the request's context: store.Commit may finish after its client has gone.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), bindingTimeout)
 	defer cancel()
-	folder, _, _ := strings.Cut(x.ref.Blob, "/")
-	since, err = x.checkBinding(ctx, folder, x.grant.Binding, x.from)
+	folder, _, _ := strings.Cut(cmp.Or(g.Blob, x.ref.Blob), "/")
+	since, err = x.checkBinding(ctx, folder, g.Binding, x.from)
 	if err != nil && classify(err).status >= 500 {
 		x.log.Debug("cannot look up the device that an upload URL belongs to", "request", x.id, "err", err)
 		return since, &failure{503, "ServerBusy", "the hub cannot look up the device for this upload URL at the moment; try again"}

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -15,8 +16,21 @@ func (x *exchange) putBlock() error {
 	if err != nil {
 		return err
 	}
+	return x.storeBlock(part)
+}
+
+// storeBlock makes a part an uncommitted block, or discards the part, and answers the request.
+func (x *exchange) storeBlock(part *store.Part) error {
 	defer part.Discard()
 	if _, err := x.checkBound(); err != nil { // see checkReplace
+		return err
+	}
+	// An uncommitted block does not change the blob, so this check need not be atomic with the write.
+	l, err := x.store.Lease(x.r.Context(), x.ref)
+	if err != nil {
+		return err
+	}
+	if err := x.checkLeaseWrite(l); err != nil {
 		return err
 	}
 	if err := x.store.PutBlock(x.r.Context(), x.ref, blockID(x.r.URL.Query().Get("blockid")), part); err != nil {
@@ -51,7 +65,7 @@ func (x *exchange) putBlockList() error {
 	if err != nil {
 		return err
 	}
-	if err := body.check(x.r, x.w.Header()); err != nil {
+	if err := body.check(x.w.Header()); err != nil {
 		return err
 	}
 	if p, err = x.store.Commit(x.r.Context(), x.ref, list, p, x.checkReplace); err != nil {
@@ -70,6 +84,9 @@ type xmlBlock struct {
 func (x *exchange) getBlockList() error {
 	p, committed, waiting, err := x.store.Blocks(x.r.Context(), x.ref)
 	if err != nil {
+		return err
+	}
+	if err := x.checkLeaseRead(cmp.Or(p, &store.Properties{}).Lease); err != nil {
 		return err
 	}
 	if p != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/files/lease"
 	"github.com/gemello/gemello/files/store"
 )
 
@@ -22,50 +23,61 @@ func sameTag(header, tag string) bool {
 	return header == "*" || strings.Trim(header, `"`) == tag
 }
 
-// times checks the two conditions by time against when a blob was changed. A date that can't be
-// read is no condition.
-func (x *exchange) times(modified time.Time) (modifiedSince, unmodifiedSince bool) {
-	modified = modified.Truncate(time.Second)
-	modifiedSince, unmodifiedSince = true, true
-	if t, err := http.ParseTime(x.r.Header.Get("If-Modified-Since")); err == nil {
-		modifiedSince = modified.After(t)
-	}
-	if t, err := http.ParseTime(x.r.Header.Get("If-Unmodified-Since")); err == nil {
-		unmodifiedSince = !modified.After(t)
-	}
-	return modifiedSince, unmodifiedSince
+// conditions are the conditional headers of a request that apply to one blob.
+type conditions struct{ match, noneMatch, modifiedSince, unmodifiedSince string }
+
+// conditions returns the conditional headers whose names begin with prefix.
+func (x *exchange) conditions(prefix string) conditions {
+	get := func(name string) string { return x.r.Header.Get(prefix + name) }
+	return conditions{get("If-Match"), get("If-None-Match"), get("If-Modified-Since"), get("If-Unmodified-Since")}
 }
 
-// checkRead is for what changes nothing.
-func (x *exchange) checkRead(p *store.Properties) error {
-	h := x.r.Header
-	modifiedSince, unmodifiedSince := x.times(p.Modified)
-	match, none := h.Get("If-Match"), h.Get("If-None-Match")
+// checkRead returns errCondition or errNotModified if a blob does not meet the conditions. A date
+// that can't be read is no condition.
+func (c conditions) checkRead(p *store.Properties) error {
+	modified := p.Modified.Truncate(time.Second)
+	modifiedSince, unmodifiedSince := true, true
+	if t, err := http.ParseTime(c.modifiedSince); err == nil {
+		modifiedSince = modified.After(t)
+	}
+	if t, err := http.ParseTime(c.unmodifiedSince); err == nil {
+		unmodifiedSince = !modified.After(t)
+	}
 	switch {
-	case match != "" && !sameTag(match, p.ETag), match == "" && !unmodifiedSince:
+	case c.match != "" && !sameTag(c.match, p.ETag), c.match == "" && !unmodifiedSince:
 		return errCondition
-	case none != "" && sameTag(none, p.ETag), none == "" && !modifiedSince:
+	case c.noneMatch != "" && sameTag(c.noneMatch, p.ETag), c.noneMatch == "" && !modifiedSince:
 		return errNotModified
 	}
 	return nil
 }
 
-// checkWrite is for a change of a blob that there may be.
+// checkRead checks the lease and the conditions of a request that changes nothing.
+func (x *exchange) checkRead(p *store.Properties) error {
+	if err := x.checkLeaseRead(p.Lease); err != nil {
+		return err
+	}
+	return x.conditions("").checkRead(p)
+}
+
+// checkWrite checks the lease and the conditions of a request that changes a blob. The properties
+// are nil if the blob does not exist. As in Azure, an error of the lease takes precedence.
 func (x *exchange) checkWrite(is *store.Properties) error {
-	h := x.r.Header
-	match, none := h.Get("If-Match"), h.Get("If-None-Match")
+	c := x.conditions("")
 	if is == nil {
-		if match != "" {
+		if c.match != "" {
 			return errCondition
 		}
-		return nil
+		return x.checkLeaseWrite(lease.Lease{})
 	}
-	modifiedSince, unmodifiedSince := x.times(is.Modified)
-	switch {
-	case none == "*", !x.mayReplace():
+	if err := x.checkLeaseWrite(is.Lease); err != nil {
+		return err
+	}
+	// A request to delete has its own permission, and needs none to write.
+	if c.noneMatch == "*" || x.r.Method != http.MethodDelete && !x.mayReplace() {
 		return errExists
-	case match != "" && !sameTag(match, is.ETag), none != "" && sameTag(none, is.ETag),
-		match == "" && !unmodifiedSince, none == "" && !modifiedSince:
+	}
+	if c.checkRead(is) != nil {
 		return errCondition
 	}
 	return nil

@@ -11,14 +11,29 @@ import (
 // and nobody has conditions on it here.
 func containerTag(c store.Container) string { return fmt.Sprintf(`"0x%X"`, c.Modified.UnixNano()) }
 
-func (x *exchange) describeContainer(c store.Container) {
-	h := x.w.Header()
-	h["ETag"] = []string{containerTag(c)}
-	h.Set("Last-Modified", c.Modified.Format(http.TimeFormat))
-	h.Set("x-ms-lease-status", "unlocked")
-	h.Set("x-ms-lease-state", "available")
-	h.Set("x-ms-has-immutability-policy", "false")
-	h.Set("x-ms-has-legal-hold", "false")
+func (x *exchange) tagContainer(c store.Container) {
+	x.w.Header()["ETag"] = []string{containerTag(c)}
+	x.w.Header().Set("Last-Modified", c.Modified.Format(http.TimeFormat))
+}
+
+// describeContainer checks the request's lease ID and sets the headers that describe the container.
+func (x *exchange) describeContainer() error {
+	c, err := x.store.Container(x.ref.Container)
+	if err != nil {
+		return err
+	}
+	l, err := x.store.ContainerLease(c.Name)
+	if err != nil {
+		return err
+	}
+	if err := x.checkLeaseRead(l); err != nil {
+		return err
+	}
+	x.tagContainer(c)
+	x.describeLease(l)
+	x.w.Header().Set("x-ms-has-immutability-policy", "false")
+	x.w.Header().Set("x-ms-has-legal-hold", "false")
+	return nil
 }
 
 func (x *exchange) createContainer() error {
@@ -31,27 +46,23 @@ func (x *exchange) createContainer() error {
 	if err := x.store.Create(x.ref.Container); err != nil {
 		return err
 	}
-	c, err := x.store.Container(x.ref.Container)
-	if err != nil {
+	if err := x.describeContainer(); err != nil {
 		return err
 	}
-	x.describeContainer(c)
 	x.answer(http.StatusCreated)
 	return nil
 }
 
 func (x *exchange) container() error {
-	c, err := x.store.Container(x.ref.Container)
-	if err != nil {
+	if err := x.describeContainer(); err != nil {
 		return err
 	}
-	x.describeContainer(c)
 	x.answer(http.StatusOK)
 	return nil
 }
 
 func (x *exchange) deleteContainer() error {
-	if err := x.store.Remove(x.r.Context(), x.ref.Container); err != nil {
+	if err := x.store.Remove(x.r.Context(), x.ref.Container, x.checkLeaseWrite); err != nil {
 		return err
 	}
 	x.answer(http.StatusAccepted)
@@ -60,11 +71,9 @@ func (x *exchange) deleteContainer() error {
 
 // containerACL says that there are no stored policies, which storage tools ask.
 func (x *exchange) containerACL() error {
-	c, err := x.store.Container(x.ref.Container)
-	if err != nil {
+	if err := x.describeContainer(); err != nil {
 		return err
 	}
-	x.describeContainer(c)
 	x.xml(http.StatusOK, []byte("<SignedIdentifiers></SignedIdentifiers>"))
 	return nil
 }

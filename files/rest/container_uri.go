@@ -2,7 +2,6 @@ package rest
 
 import (
 	"fmt"
-	"net/http"
 	"net/netip"
 	"net/url"
 
@@ -16,7 +15,7 @@ func (h *Handler) Allowed(u *url.URL, letters string) (container string, err err
 	if err != nil {
 		return "", err
 	}
-	t := targetOf(&http.Request{URL: u}, key.Account)
+	t := targetOf(u, key.Account)
 	if t.container == "" || len(t.blobs) > 0 {
 		return "", fmt.Errorf("%w: the URL path %s does not name a container", sas.ErrRefused, u.Path)
 	}

@@ -8,6 +8,9 @@
 // change (conditions.go). Responses and errors use Azure's format, with the error code in
 // x-ms-error-code (errors.go).
 //
-// Copies, leases, snapshots, tags, page blobs and append blobs are not supported. A request for
-// one of these features is rejected with an error that names the feature.
+// Blobs and containers can be leased (lease.go). Blobs can be copied within the hub (copy.go), and
+// the source of a copy is authorized separately (copy_source.go).
+//
+// Snapshots, tags, page blobs and append blobs are not supported. A request for one of these
+// features is rejected with an error that names the feature.
 package rest

@@ -29,12 +29,12 @@ func (x *exchange) describe(p *store.Properties) {
 		}
 	}
 	for name, v := range p.Metadata {
-		h["x-ms-meta-"+name] = []string{v} // clients take the name as it is spelled
+		h[MetadataPrefix+name] = []string{v} // clients take the name as it is spelled
 	}
 	h.Set("x-ms-creation-time", p.Created.Format(http.TimeFormat))
 	h.Set("x-ms-blob-type", "BlockBlob")
-	h.Set("x-ms-lease-status", "unlocked")
-	h.Set("x-ms-lease-state", "available")
+	x.describeLease(p.Lease)
+	x.describeCopy(p)
 	h.Set("x-ms-server-encrypted", "false")
 	h.Set("Accept-Ranges", "bytes")
 	// What a device sent is shown by no browser as a page of this host.
@@ -79,8 +79,15 @@ func (x *exchange) getBlob() error {
 		x.w.Header().Set("Content-Range", fmt.Sprintf("bytes */%d", p.Size))
 		return err
 	}
+	sumName, sumValue, err := x.rangeChecksum(io.NewSectionReader(f, first, n), part)
+	if err != nil {
+		return err
+	}
 	x.describe(&p)
 	h := x.w.Header()
+	if sumName != "" {
+		h.Set(sumName, sumValue)
+	}
 	status, md5 := http.StatusOK, "Content-MD5"
 	if part {
 		status, md5 = http.StatusPartialContent, "x-ms-blob-content-md5"

@@ -23,6 +23,9 @@ type Options struct {
 	// Key returns the account's current key. It is called for every request.
 	Key          func() (sas.Key, error)
 	CheckBinding CheckBinding // nil refuses all signatures with a binding
+	// Hostnames are the names of the hub that the source URL of a copy may have, in addition to the
+	// host that the request was sent to.
+	Hostnames []string
 	// Accepts says which addresses may come; nil: all.
 	Accepts    func(netip.Addr) bool
 	Logger     *slog.Logger          // nil discards
@@ -35,6 +38,7 @@ type Handler struct {
 	store        *store.Store
 	currentKey   func() (sas.Key, error)
 	checkBinding CheckBinding
+	hostnames    []string
 	accepts      func(netip.Addr) bool
 	log          *slog.Logger
 	now          func() time.Time
@@ -46,7 +50,7 @@ type Handler struct {
 
 // New returns a Handler.
 func New(o Options) *Handler {
-	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
+	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, hostnames: o.Hostnames, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
 	h.folders.limit, h.large.limit = folderTurns, largeTurns
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
@@ -66,16 +70,17 @@ func Handles(r *http.Request) bool {
 // exchange is one request on its way.
 type exchange struct {
 	*Handler
-	w      http.ResponseWriter
-	r      *http.Request
-	id     string
-	from   netip.Addr
-	key    sas.Key
-	store  *store.Store // the handler's, or the view of it that the signature's binding allows
-	target target
-	ref    store.Ref
-	grant  *sas.Grant // nil: who has the key may do all
-	status int        // that was answered
+	w       http.ResponseWriter
+	r       *http.Request
+	id      string
+	from    netip.Addr
+	key     sas.Key
+	store   *store.Store // the handler's, or the view of it that the signature's binding allows
+	target  target
+	ref     store.Ref
+	grant   *sas.Grant // nil: who has the key may do all
+	leaseID string     // from x-ms-lease-id, in canonical form
+	status  int        // that was answered
 }
 
 // answer sends the status and what was set of the headers.
@@ -106,7 +111,7 @@ func (x *exchange) serve() (operation, error) {
 	if x.key, err = x.currentKey(); err != nil {
 		return operation{name: "unknown"}, err
 	}
-	x.target = targetOf(x.r, x.key.Account)
+	x.target = targetOf(x.r.URL, x.key.Account)
 	op, err := x.operation()
 	if err != nil {
 		return op, err
@@ -119,12 +124,16 @@ func (x *exchange) serve() (operation, error) {
 			return op, &failure{400, "UnsupportedHeader", name + " is not supported by the hub's blob storage"}
 		}
 	}
+	if x.leaseID, err = x.guid("x-ms-lease-id"); err != nil {
+		return op, err
+	}
 	return op, op.do(x)
 }
 
 // unsupported headers ask for something that must not be left out in silence.
 var unsupported = []string{
-	"x-ms-copy-source", "x-ms-encryption-key", "x-ms-lease-id", "x-ms-tags", "x-ms-if-tags",
+	"x-ms-encryption-key", "x-ms-tags", "x-ms-if-tags",
+	"x-ms-copy-source-authorization", "x-ms-source-encryption-key", "x-ms-source-if-tags",
 	"x-ms-immutability-policy-until-date", "x-ms-legal-hold", "x-ms-structured-body",
 }
 

@@ -49,9 +49,9 @@ type xmlProperties struct {
 	CacheControl       string `xml:"Cache-Control,omitempty"`
 	ContentDisposition string `xml:"Content-Disposition,omitempty"`
 	BlobType           string `xml:",omitempty"`
-	LeaseStatus        string
-	LeaseState         string
-	ServerEncrypted    string `xml:",omitempty"`
+	leaseFields
+	copyFields
+	ServerEncrypted string `xml:",omitempty"`
 }
 
 // xmlMetadata is a map: an element for each name.
@@ -114,7 +114,7 @@ func (x *exchange) listBlobs() error {
 	if err != nil {
 		return &failure{400, "InvalidQueryParameterValue", "marker must be a value returned by a previous listing"}
 	}
-	list := store.Query{Container: x.ref.Container, Prefix: q.Get("prefix"), Delimiter: q.Get("delimiter"), From: string(from), Max: most}
+	list := store.Query{Container: x.ref.Container, Prefix: q.Get("prefix"), Delimiter: q.Get("delimiter"), From: max(string(from), q.Get("startFrom")), Max: most}
 	entries, next, err := x.store.List(x.r.Context(), list)
 	if err != nil {
 		return err
@@ -123,14 +123,15 @@ func (x *exchange) listBlobs() error {
 		ServiceEndpoint: x.endpoint(), ContainerName: list.Container, Prefix: list.Prefix, Marker: q.Get("marker"), MaxResults: most,
 		Delimiter: list.Delimiter, Blobs: &xmlEntries{}, NextMarker: base64.RawURLEncoding.EncodeToString([]byte(next)),
 	}
-	withMetadata := strings.Contains(strings.ToLower(strings.Join(q["include"], ",")), "metadata")
+	include := strings.ToLower(strings.Join(q["include"], ","))
 	for i := range entries {
-		answer.Blobs.Entries = append(answer.Blobs.Entries, entryOf(&entries[i], withMetadata))
+		answer.Blobs.Entries = append(answer.Blobs.Entries, x.entryOf(&entries[i], include))
 	}
 	return x.list(answer)
 }
 
-func entryOf(e *store.Entry, withMetadata bool) xmlEntry {
+// entryOf describes a blob or a prefix, with the optional details that the include parameter names.
+func (x *exchange) entryOf(e *store.Entry, include string) xmlEntry {
 	if e.Prefix {
 		return xmlEntry{XMLName: xml.Name{Local: "BlobPrefix"}, Name: nameOf(e.Name)}
 	}
@@ -138,9 +139,12 @@ func entryOf(e *store.Entry, withMetadata bool) xmlEntry {
 		CreationTime: e.Created.Format(http.TimeFormat), LastModified: e.Modified.Format(http.TimeFormat), ETag: e.ETag,
 		ContentLength: &e.Size, ContentType: e.ContentType, ContentEncoding: e.ContentEncoding, ContentLanguage: e.ContentLanguage,
 		ContentMD5: base64.StdEncoding.EncodeToString(e.ContentMD5), CacheControl: e.CacheControl, ContentDisposition: e.ContentDisposition,
-		BlobType: "BlockBlob", LeaseStatus: "unlocked", LeaseState: "available", ServerEncrypted: "false",
+		BlobType: "BlockBlob", leaseFields: x.leaseFields(e.Lease), ServerEncrypted: "false",
 	}}
-	if withMetadata {
+	if strings.Contains(include, "copy") {
+		entry.Properties.copyFields = copyFieldsOf(&e.Properties)
+	}
+	if strings.Contains(include, "metadata") {
 		m := xmlMetadata(e.Metadata)
 		entry.Metadata = &m
 	}
@@ -166,9 +170,13 @@ func (x *exchange) listContainers() error {
 			answer.NextMarker = c.Name
 			break
 		}
+		l, err := x.store.ContainerLease(c.Name)
+		if err != nil {
+			return err
+		}
 		answer.Containers.Entries = append(answer.Containers.Entries, xmlEntry{
 			XMLName: xml.Name{Local: "Container"}, Name: xmlName{Text: c.Name},
-			Properties: &xmlProperties{LastModified: c.Modified.Format(http.TimeFormat), ETag: containerTag(c), LeaseStatus: "unlocked", LeaseState: "available"},
+			Properties: &xmlProperties{LastModified: c.Modified.Format(http.TimeFormat), ETag: containerTag(c), leaseFields: x.leaseFields(l)},
 		})
 	}
 	return x.list(answer)

@@ -12,6 +12,7 @@ type metrics struct {
 	seconds  *prometheus.HistogramVec
 	received prometheus.Counter
 	sent     prometheus.Counter
+	copied   prometheus.Counter
 }
 
 func newMetrics(r prometheus.Registerer, used func() int64) *metrics {
@@ -28,9 +29,10 @@ func newMetrics(r prometheus.Registerer, used func() int64) *metrics {
 		}, []string{"operation"}),
 		received: counter("received_bytes_total", "Bytes of files and file blocks uploaded to the hub's blob endpoint."),
 		sent:     counter("sent_bytes_total", "Bytes of files downloaded from the hub's blob endpoint."),
+		copied:   counter("copied_bytes_total", "Bytes of files and file blocks copied within the hub's blob storage."),
 	}
 	if r != nil {
-		r.MustRegister(m.requests, m.seconds, m.received, m.sent, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		r.MustRegister(m.requests, m.seconds, m.received, m.sent, m.copied, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "gemello_files_stored_bytes", Help: "Disk space used by uploaded files and file blocks.",
 		}, func() float64 { return float64(used()) }))
 	}

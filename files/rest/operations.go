@@ -32,12 +32,13 @@ func (x *exchange) operation() (operation, error) {
 		}
 	case restype == "container" && len(x.target.blobs) == 0:
 		rows = map[string]operation{
-			"PUT ":     {"create_container", "cw", "c", true, (*exchange).createContainer},
-			"GET ":     {"get_container", "rl", "c", false, (*exchange).container},
-			"HEAD ":    {"get_container", "rl", "c", false, (*exchange).container},
-			"DELETE ":  {"delete_container", "d", "c", true, (*exchange).deleteContainer},
-			"GET list": {"list_blobs", "l", "c", false, (*exchange).listBlobs},
-			"GET acl":  {"get_container_acl", "rl", "c", true, (*exchange).containerACL},
+			"PUT ":      {"create_container", "cw", "c", true, (*exchange).createContainer},
+			"GET ":      {"get_container", "rl", "c", false, (*exchange).container},
+			"HEAD ":     {"get_container", "rl", "c", false, (*exchange).container},
+			"DELETE ":   {"delete_container", "d", "c", true, (*exchange).deleteContainer},
+			"GET list":  {"list_blobs", "l", "c", false, (*exchange).listBlobs},
+			"PUT lease": {"lease_container", "w", "c", true, (*exchange).leaseContainer},
+			"GET acl":   {"get_container_acl", "rl", "c", true, (*exchange).containerACL},
 		}
 	case len(x.target.blobs) > 0:
 		rows = map[string]operation{
@@ -52,6 +53,15 @@ func (x *exchange) operation() (operation, error) {
 			"HEAD metadata":  {"get_properties", "r", "o", false, (*exchange).headBlob},
 			"GET blocklist":  {"get_block_list", "r", "o", false, inTurn((*exchange).getBlockList)},
 			"DELETE ":        {"delete_blob", "d", "o", false, (*exchange).deleteBlob},
+			"PUT lease":      {"lease_blob", "wd", "o", false, (*exchange).leaseBlob},
+			"PUT copy":       {"abort_copy", "w", "o", false, (*exchange).abortCopy},
+		}
+		if x.r.Header.Get(copySourceHeader) != "" {
+			rows["PUT "] = operation{"copy_blob", "cw", "o", false, inTurn((*exchange).copyBlob)}
+			rows["PUT block"] = operation{"put_block_from_url", "cw", "o", false, inTurn((*exchange).putBlockFromURL)}
+			if x.r.Header.Get("x-ms-blob-type") != "" {
+				rows["PUT "] = operation{"put_blob_from_url", "cw", "o", false, inTurn((*exchange).putBlobFromURL)}
+			}
 		}
 	}
 	op, ok := rows[x.r.Method+" "+comp]

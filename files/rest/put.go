@@ -8,7 +8,15 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/files/store"
+	"github.com/gemello/gemello/internal/headercase"
 )
+
+// MetadataPrefix begins the name of each header that carries blob metadata.
+//
+// Azure preserves the case of metadata names, and clients rely on that: the older Event Hubs
+// processor for Java finds the owner of a partition only under OWNINGHOST. The server must restore
+// these headers with a [headercase.Recorder]. Otherwise the names are stored in lower case.
+const MetadataPrefix = "x-ms-meta-"
 
 // maxMetadata is how many bytes names and values of metadata may have, as in Azure.
 const maxMetadata = 8 << 10
@@ -17,13 +25,13 @@ const maxMetadata = 8 << 10
 const maxHeader = 1 << 10
 
 // metadataName is what Azure allows: an identifier of C#. A name becomes an XML element in lists.
-var metadataName = regexp.MustCompile(`^[a-z_][a-z0-9_]*$`)
+var metadataName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 func (x *exchange) metadata() (map[string]string, error) {
 	m := make(map[string]string)
 	size := 0
 	for name, values := range x.r.Header {
-		if name, ok := strings.CutPrefix(strings.ToLower(name), "x-ms-meta-"); ok {
+		if name, ok := headercase.Cut(name, MetadataPrefix); ok {
 			if name == "" {
 				return nil, &failure{400, "EmptyMetadataKey", "a metadata name is empty"}
 			}
@@ -86,33 +94,44 @@ func (x *exchange) receive(wantMD5 bool) (*store.Part, *checksums, error) {
 		return nil, nil, err
 	}
 	x.metrics.received.Add(float64(n))
-	if err := body.check(x.r, x.w.Header()); err != nil {
+	if err := body.check(x.w.Header()); err != nil {
 		part.Discard()
 		return nil, nil, err
 	}
 	return part, body, nil
 }
 
+// newProperties returns the headers and metadata of a blob that Put Blob or Put Blob From URL
+// creates. For own, see headers.
+func (x *exchange) newProperties(own bool) (p store.Properties, err error) {
+	if t := x.r.Header.Get("x-ms-blob-type"); !strings.EqualFold(t, "BlockBlob") {
+		return p, &failure{400, "InvalidHeaderValue", "x-ms-blob-type must be BlockBlob"}
+	}
+	if p.Headers, err = x.headers(own); err != nil {
+		return p, err
+	}
+	p.Metadata, err = x.metadata()
+	return p, err
+}
+
 // putBlob makes a blob in one piece.
 func (x *exchange) putBlob() error {
-	if t := x.r.Header.Get("x-ms-blob-type"); !strings.EqualFold(t, "BlockBlob") {
-		return &failure{400, "InvalidHeaderValue", "x-ms-blob-type must be BlockBlob"}
-	}
-	p := store.Properties{}
-	var err error
-	if p.Headers, err = x.headers(true); err != nil {
-		return err
-	}
-	if p.Metadata, err = x.metadata(); err != nil {
+	p, err := x.newProperties(true)
+	if err != nil {
 		return err
 	}
 	part, body, err := x.receive(true)
 	if err != nil {
 		return err
 	}
+	return x.storeBlob(part, body, p)
+}
+
+// storeBlob makes a part the content of the blob, or discards the part, and answers the request.
+func (x *exchange) storeBlob(part *store.Part, sums *checksums, p store.Properties) (err error) {
 	defer part.Discard()
 	if p.ContentMD5 == nil {
-		p.ContentMD5 = body.md5.Sum(nil)
+		p.ContentMD5 = sums.md5.Sum(nil)
 	}
 	if p, err = x.store.Put(x.r.Context(), x.ref, part, p, x.checkReplace); err != nil {
 		return err
@@ -150,7 +169,7 @@ func (x *exchange) setHeaders() error {
 	if err != nil {
 		return err
 	}
-	return x.change(func(p *store.Properties) { p.Headers = h })
+	return x.change(func(p *store.Properties) { p.Headers, p.Copy = h, nil })
 }
 
 func (x *exchange) change(do func(*store.Properties)) error {

@@ -296,8 +296,8 @@ func TestWhatIsNotKnownIsRefusedByName(t *testing.T) {
 	if e.store == nil {
 		t.Skip("Azurite knows some of this, and has no code for the rest")
 	}
-	e.want(e.signed("PUT", "/uploads/a?comp=lease", "", "x-ms-lease-action: acquire"), 501, "NotImplemented")
-	e.want(e.signed("PUT", "/uploads/a", "", block, "x-ms-copy-source: https://example.org/x"), 400, "UnsupportedHeader")
+	e.want(e.signed("PUT", "/uploads/a?comp=snapshot", ""), 501, "NotImplemented")
+	e.want(e.signed("PUT", "/uploads/a", "", block, "x-ms-tags: a=b"), 400, "UnsupportedHeader")
 	e.want(e.signed("PUT", "/uploads/a", "", "x-ms-blob-type: PageBlob"), 400, "InvalidHeaderValue")
 	r := e.request("PUT", "/uploads/a", "", block)
 	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader([]byte("x"))), -1

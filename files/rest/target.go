@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -18,8 +17,8 @@ type target struct {
 
 // targetOf reads /CONTAINER/BLOB, or /ACCOUNT/CONTAINER/BLOB: SDKs expect the latter where the
 // host is an address or localhost.
-func targetOf(r *http.Request, account string) target {
-	path := strings.TrimPrefix(r.URL.EscapedPath(), "/")
+func targetOf(u *url.URL, account string) target {
+	path := strings.TrimPrefix(u.EscapedPath(), "/")
 	first, rest, _ := strings.Cut(path, "/")
 	if first == account {
 		first, rest, _ = strings.Cut(rest, "/")

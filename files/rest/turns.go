@@ -59,7 +59,7 @@ func (t *turns) take(ctx context.Context, key string) (done func(), err error) {
 	}
 }
 
-// inTurn wraps an operation that may handle a block list.
+// inTurn wraps an operation that may handle a block list, or that copies a blob.
 func inTurn(do func(*exchange) error) func(*exchange) error {
 	return func(x *exchange) error {
 		if x.grant != nil && x.grant.Blob != "" {

@@ -29,8 +29,8 @@ type Check func(is *Properties) error
 // and 3 B fits nothing and goes. Nobody sees what is between: readers and writers of a blob take
 // its lock.
 
-// Put makes or replaces a blob. Of the properties it takes headers and metadata, and it returns
-// all. Check may be nil.
+// Put makes or replaces a blob. Of the properties it takes headers, metadata and Copy, and it
+// returns all. Check may be nil.
 func (s *Store) Put(ctx context.Context, ref Ref, content *Part, p Properties, check Check) (Properties, error) {
 	return s.put(ctx, ref, content, p, nil, 0, check)
 }
@@ -68,6 +68,9 @@ func (s *Store) put(ctx context.Context, ref Ref, content *Part, p Properties, b
 		return p, err
 	}
 	defer s.release(ref, more)
+	if p.Lease, err = s.endLapsedLease(at, is); err != nil {
+		return p, err
+	}
 	if err := s.place(content, at); err != nil {
 		return p, err
 	}
@@ -121,7 +124,12 @@ func (s *Store) writeRecord(r *record, blocks []Block) (*Part, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Part{Size: int64(len(b)), store: s, name: newPart(".json")}
+	return s.writeSmall(b, ".json")
+}
+
+// writeSmall returns a synced part with the content b, for which no quota is reserved yet.
+func (s *Store) writeSmall(b []byte, suffix string) (*Part, error) {
+	p := &Part{Size: int64(len(b)), store: s, name: newPart(suffix)}
 	f, err := s.root.OpenFile(p.name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
@@ -154,7 +162,9 @@ func (s *Store) place(p *Part, to string) error {
 	replaced := s.costAt(to)
 	var err error
 	for range attempts {
-		if err = s.mkdirs(path.Dir(to)); err != nil {
+		if err = s.mkdirs(path.Dir(to)); errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
 			return err
 		}
 		if err = s.root.Rename(p.name, to); err == nil {
@@ -181,24 +191,11 @@ func (s *Store) Stat(ctx context.Context, ref Ref) (Properties, error) {
 // Open returns the content of a blob with its properties. Who replaces or deletes the blob does
 // not disturb the reader.
 func (s *Store) Open(ctx context.Context, ref Ref) (*os.File, Properties, error) {
-	at, err := ref.path()
+	src, err := s.OpenSource(ctx, ref, false)
 	if err != nil {
 		return nil, Properties{}, err
 	}
-	unlock, err := s.lock(ctx, lockBlob, at, false)
-	if err != nil {
-		return nil, Properties{}, err
-	}
-	defer unlock()
-	p, _, err := s.readVisible(ref, at, false)
-	if err != nil {
-		return nil, Properties{}, s.missing(ref, err)
-	}
-	f, err := s.root.Open(at)
-	if err != nil {
-		return nil, Properties{}, s.missing(ref, err)
-	}
-	return f, *p, nil
+	return src.file, src.Properties, nil
 }
 
 // missing says which of a blob and its container is not there.
@@ -247,6 +244,9 @@ func (s *Store) Change(ctx context.Context, ref Ref, do func(*Properties) error)
 		return p, err
 	}
 	defer s.release(ref, more)
+	if p.Lease, err = s.endLapsedLease(at, is); err != nil {
+		return p, err
+	}
 	return p, s.place(props, blobsDir+at)
 }
 
@@ -277,7 +277,7 @@ func (s *Store) Delete(ctx context.Context, ref Ref, check Check) error {
 	if err := s.remove(at, ref.Container); err != nil {
 		return s.missing(ref, err)
 	}
-	return nil
+	return s.dropLease(leasesDir + at)
 }
 
 // remove deletes a file and the directories above it that are empty then, up to top.
@@ -289,5 +289,10 @@ func (s *Store) remove(name, top string) error {
 	for dir != top && s.unlink(dir) == nil {
 		dir = path.Dir(dir)
 	}
-	return s.syncDir(dir)
+	// The deletion of another file may have removed the directory in the meantime.
+	err := s.syncDir(dir)
+	for ; errors.Is(err, fs.ErrNotExist) && dir != top; err = s.syncDir(dir) {
+		dir = path.Dir(dir)
+	}
+	return err
 }

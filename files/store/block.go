@@ -251,7 +251,7 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 					return err
 				}
 			}
-			is.Headers, is.Metadata = p.Headers, p.Metadata
+			is.Headers, is.Metadata, is.Copy = p.Headers, p.Metadata, nil
 			return nil
 		})
 	}
@@ -380,18 +380,8 @@ func (s *Store) copyPieces(ctx context.Context, to *os.File, name string, pieces
 	}
 	defer from.Close()
 	for _, b := range pieces {
-		if _, err := from.Seek(b.at, io.SeekStart); err != nil {
+		if err := copyRange(ctx, to, from, b.at, b.Size); err != nil {
 			return err
-		}
-		for left := b.Size; left > 0; left -= chunk {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			if _, err := io.CopyN(to, from, min(left, chunk)); errors.Is(err, io.EOF) {
-				return io.ErrUnexpectedEOF
-			} else if err != nil {
-				return err
-			}
 		}
 	}
 	return ctx.Err()

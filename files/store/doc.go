@@ -8,6 +8,8 @@
 //     are escaped, and no name can point outside the container (name.go).
 //   - [Properties] holds a blob's entity tag, content type and metadata. Properties are stored
 //     separately, under .gemello/blobs.
+//   - A blob or a container can have a lease, which is stored under .gemello/leases (lease.go).
+//   - A [Source] is a blob that is open for copying (copy.go).
 //   - A [Part] is content that is on disk but has no name yet. It becomes a blob or a block.
 //   - Blocks stay uncommitted until a block list specifies which blocks form the blob.
 //

@@ -20,6 +20,9 @@ type Entry struct {
 // weight estimates the bytes that an entry takes in memory.
 func (e *Entry) weight() int {
 	n := len(e.Name) + len(e.ContentType) + len(e.ContentEncoding) + len(e.ContentLanguage) + len(e.ContentDisposition) + len(e.CacheControl)
+	if e.Copy != nil {
+		n += len(e.Copy.Source)
+	}
 	for name, value := range e.Metadata {
 		n += 64 + len(name) + len(value)
 	}

@@ -14,8 +14,9 @@ const lockFiles = 1024
 
 // Kinds of locks. Who needs both takes that of the blocks first.
 const (
-	lockBlocks = "b" // key: their directory; held while a list is put together
-	lockBlob   = "n" // key: its path; for content and properties; held for a moment
+	lockBlocks    = "b" // key: their directory; held while a list is put together
+	lockBlob      = "n" // key: its path; for content, properties and lease; held for a moment
+	lockContainer = "c" // key: its name; for its lease and its deletion
 )
 
 // lock waits for the lock of a blob, or of its blocks, which keeps out other processes, too. It asks again and again:

@@ -43,10 +43,7 @@ func newPart(suffix string) string { return partsDir + rand.Text() + suffix }
 
 // Write puts exactly size bytes of r on the disk, for a blob or a block of it.
 func (s *Store) Write(ctx context.Context, ref Ref, r io.Reader, size int64) (*Part, error) {
-	if err := ref.CheckNew(); err != nil {
-		return nil, err
-	}
-	if _, err := s.Container(ref.Container); err != nil {
+	if err := s.checkDestination(ref); err != nil {
 		return nil, err
 	}
 	return s.write(ctx, ref, size, 0, func(f *os.File) error {
@@ -56,6 +53,15 @@ func (s *Store) Write(ctx context.Context, ref Ref, r io.Reader, size int64) (*P
 		}
 		return err
 	})
+}
+
+// checkDestination returns an error if a new blob cannot have this name or container.
+func (s *Store) checkDestination(ref Ref) error {
+	if err := ref.CheckNew(); err != nil {
+		return err
+	}
+	_, err := s.Container(ref.Container)
+	return err
 }
 
 // maxSize bounds a blob when Options.MaxFile does not, so that sums of sizes can't overflow.

@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"time"
+
+	"github.com/gemello/gemello/files/lease"
 )
 
 // Properties are what a blob has beside its content.
@@ -20,6 +22,10 @@ type Properties struct {
 	Size     int64     `json:"size"`
 	Headers  `json:"headers"`
 	Metadata map[string]string `json:"metadata,omitempty"`
+	Copy     *CopyInfo         `json:"copy,omitempty"` // nil unless a copy created the blob
+	// Lease is stored separately (lease.go), and only [Store.ChangeLease] sets it. The store does
+	// not enforce leases. A [Check] does that.
+	Lease lease.Lease `json:"-"`
 }
 
 // Headers are the properties that clients set and get back as headers. Empty: none.
@@ -97,10 +103,22 @@ func decodeRecord(in io.Reader, withBlocks bool) (*record, []Block, error) {
 	return r, blocks, nil
 }
 
-// read returns the properties of the blob at path; the caller has its lock. The error is that
-// of a file that is not there when there is no blob. A file that was put there by hand, or
-// changed, has those that can be seen of it.
+// read returns the properties and the lease of the blob at path; the caller has its lock. The
+// error is that of a file that is not there when there is no blob.
 func (s *Store) read(ref Ref, path string, withBlocks bool) (*Properties, []Block, error) {
+	p, blocks, err := s.readRecord(ref, path, withBlocks)
+	if err != nil {
+		return nil, nil, err
+	}
+	if p.Lease, err = s.readLease(leasesDir + path); err != nil {
+		return nil, nil, err
+	}
+	return p, blocks, nil
+}
+
+// readRecord is read without the lease. A file that was put there by hand, or changed, has the
+// properties that can be seen of it.
+func (s *Store) readRecord(ref Ref, path string, withBlocks bool) (*Properties, []Block, error) {
 	info, err := s.root.Lstat(path)
 	if err != nil {
 		return nil, nil, err

@@ -13,16 +13,19 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gemello/gemello/files/lease"
 	"github.com/gemello/gemello/persistence/disk"
 )
 
 // What lies beside the containers (docs/internals/formats/files.md).
 const (
-	ownDir    = ".gemello"
-	blobsDir  = ownDir + "/blobs/"  // properties, by the path of the blob
-	blocksDir = ownDir + "/blocks/" // blocks that wait, by container, folder and blob
-	partsDir  = ownDir + "/parts/"  // what is being written
-	locksDir  = ownDir + "/locks/"
+	ownDir     = ".gemello"
+	blobsDir   = ownDir + "/blobs/"  // properties, by the path of the blob
+	blocksDir  = ownDir + "/blocks/" // blocks that wait, by container, folder and blob
+	partsDir   = ownDir + "/parts/"  // what is being written
+	locksDir   = ownDir + "/locks/"
+	leasesTree = ownDir + "/leases"
+	leasesDir  = leasesTree + "/" // leases, by the path of the blob
 )
 
 // Errors that callers branch on.
@@ -86,7 +89,7 @@ func Open(o Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{o: o, root: root, log: o.Logger, usage: &usage{}, maxWaiting: maxWaiting}
-	for _, d := range []string{blobsDir, blocksDir, partsDir, locksDir} {
+	for _, d := range []string{blobsDir, blocksDir, partsDir, locksDir, leasesDir} {
 		if err := s.mkdirs(strings.TrimSuffix(d, "/")); err != nil {
 			root.Close()
 			return nil, err
@@ -149,18 +152,35 @@ func (s *Store) Containers() ([]Container, error) {
 	return list, nil
 }
 
-// Remove deletes a container with all that is in it.
-func (s *Store) Remove(ctx context.Context, name string) error {
-	if _, err := s.Container(name); err != nil {
+// Remove deletes a container with all its blobs, whether they are leased or not. If check is not
+// nil, it receives the container's own lease, and its error prevents the deletion.
+func (s *Store) Remove(ctx context.Context, name string, check func(lease.Lease) error) error {
+	l, unlock, err := s.lockContainer(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if check != nil {
+		if err := check(l); err != nil {
+			return err
+		}
+	}
+	// The lease goes first, so that a crash cannot leave it to a new container of the same name.
+	if err := s.dropLease(containerLease(name)); err != nil {
 		return err
 	}
 	// Whoever writes a blob meanwhile finds the container gone, or is deleted with it.
-	for _, dir := range []string{name, blobsDir + name, blocksDir + name} {
+	for _, dir := range containerDirs(name) {
 		if err := s.root.RemoveAll(dir); err != nil {
 			return err
 		}
 	}
 	return errors.Join(s.syncDir("."), s.Count(ctx))
+}
+
+// containerDirs returns the directories that hold a container's blobs and their other files.
+func containerDirs(name string) []string {
+	return []string{name, blobsDir + name, blocksDir + name, leasesDir + name}
 }
 
 // mkdirs makes a directory and those above it, each of which is on the disk before the call

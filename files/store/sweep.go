@@ -45,9 +45,9 @@ func (s *Store) Run(ctx context.Context) {
 }
 
 // Sweep finishes what a crash cut short, and removes what nobody will use: parts that nobody
-// writes any more, blocks that waited for too long, properties of files that are gone.
+// writes any more, blocks that waited for too long, properties and leases of files that are gone.
 func (s *Store) Sweep(ctx context.Context) error {
-	return errors.Join(s.sweepParts(ctx), s.sweepBlocks(ctx), s.sweepProperties(ctx))
+	return errors.Join(s.sweepParts(ctx), s.sweepBlocks(ctx), s.sweepOrphans(ctx, blobsDir), s.sweepOrphans(ctx, leasesDir))
 }
 
 func (s *Store) sweepParts(ctx context.Context) error {
@@ -155,13 +155,17 @@ func (s *Store) sweepBlocks(ctx context.Context) error {
 	})
 }
 
-// sweepProperties removes those whose content somebody deleted by hand.
-func (s *Store) sweepProperties(ctx context.Context) error {
-	return fs.WalkDir(s.root.FS(), strings.TrimSuffix(blobsDir, "/"), func(name string, e fs.DirEntry, err error) error {
+// sweepOrphans removes the files in the tree of properties or of leases whose blob no longer exists.
+func (s *Store) sweepOrphans(ctx context.Context, tree string) error {
+	return fs.WalkDir(s.root.FS(), strings.TrimSuffix(tree, "/"), func(name string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return ctx.Err()
 		}
-		at := strings.TrimPrefix(name, blobsDir)
+		at := strings.TrimPrefix(name, tree)
+		container, _, isBlob := strings.Cut(at, "/")
+		if !isBlob {
+			return nil
+		}
 		if info, err := s.root.Lstat(at); err == nil && !info.IsDir() {
 			return nil
 		}
@@ -173,8 +177,7 @@ func (s *Store) sweepProperties(ctx context.Context) error {
 		if info, err := s.root.Lstat(at); err == nil && !info.IsDir() {
 			return nil
 		}
-		container, _, _ := strings.Cut(at, "/")
-		if err := s.remove(name, blobsDir+container); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := s.remove(name, tree+container); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		return nil

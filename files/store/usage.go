@@ -22,7 +22,7 @@ func cost(size int64) int64 { return max(unit, (size+unit-1)/unit*unit) }
 // usage is what the quotas are compared with.
 //
 // Every file and directory below a container has a cost, and so have those in the container's
-// trees of properties and of waiting blocks. A change takes three steps:
+// trees of properties, waiting blocks and leases. A change takes three steps:
 //
 //  1. reserve what the change will add, which fails if a quota has no room for it;
 //  2. change the disk, through place, mkdirs and unlink, which count what they really did;
@@ -74,6 +74,8 @@ func (s *Store) folderAt(name string) (folder string, counted bool) {
 	if rest, ok := strings.CutPrefix(name, blobsDir); ok {
 		name = rest
 	} else if rest, ok := strings.CutPrefix(name, blocksDir); ok {
+		name = rest
+	} else if rest, ok := strings.CutPrefix(name, leasesDir); ok {
 		name = rest
 	}
 	container, rest, ok := strings.Cut(name, "/")
@@ -182,7 +184,7 @@ func (s *Store) Count(ctx context.Context) error {
 	}
 	var fresh tally
 	for _, c := range containers {
-		for _, dir := range []string{c.Name, blobsDir + c.Name, blocksDir + c.Name} {
+		for _, dir := range containerDirs(c.Name) {
 			if err := s.measure(ctx, dir, &fresh); err != nil {
 				return fmt.Errorf("cannot measure the size of the stored files: %w", err)
 			}
