@@ -68,7 +68,7 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 		cl.Close()
 		return nil, err
 	}
-	if l.metrics, err = newMetrics(o.Registerer, l.reads); err != nil {
+	if l.metrics, err = newMetrics(o.Registerer, l.reads, o.dialer); err != nil {
 		cl.Close()
 		return nil, fmt.Errorf("log: cannot register metrics: %w", err)
 	}

@@ -10,7 +10,7 @@ type metrics struct {
 	commitSeconds                                                          prometheus.Histogram
 }
 
-func newMetrics(reg prometheus.Registerer, reads *readBudget) (*metrics, error) {
+func newMetrics(reg prometheus.Registerer, reads *readBudget, dialer *dialer) (*metrics, error) {
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: "gemello_eventlog_" + name, Help: help})
 	}
@@ -46,6 +46,14 @@ func newMetrics(reg prometheus.Registerer, reads *readBudget) (*metrics, error) 
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "gemello_eventlog_read_ahead_dropped_bytes_total", Help: "Bytes of prefetched records that were discarded to make room for other readers.",
 		}, func() float64 { return float64(reads.dropped.Load()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "gemello_eventlog_connects_throttled_total", Help: "New connections that a Kafka broker rejected with \"Too many connects\", and that the node retried.",
+		}, func() float64 {
+			if dialer == nil {
+				return 0
+			}
+			return float64(dialer.rejected.Load())
+		}),
 	} {
 		if err := reg.Register(c); err != nil {
 			return nil, err

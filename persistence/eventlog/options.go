@@ -55,6 +55,9 @@ type Options struct {
 	// mechanism is that of SASL. All clients of a log share it, and so the tokens that it
 	// fetches; nil is none.
 	mechanism sasl.Mechanism
+	// dialer is shared, too, because brokers limit the rate of all connections together. It is
+	// nil for a log in this process.
+	dialer *dialer
 }
 
 // resolved fills in the clock, and how a log in this process is reached.
@@ -69,6 +72,9 @@ func (o Options) resolved() (Options, error) {
 		c := o.Broker.Credentials()
 		o.Seeds, o.TLS, o.DialContext = []string{o.Broker.Addr()}, nil, o.Broker.Dial
 		o.SASL = SASL{Mechanism: c.Mechanism, User: c.User, Password: c.Password}
+	} else {
+		o.dialer = newDialer(o)
+		o.DialContext = o.dialer.dial
 	}
 	var err error
 	o.mechanism, err = o.SASL.mechanism()
@@ -98,11 +104,5 @@ func (o Options) client() []kgo.Opt {
 	if o.mechanism != nil {
 		opts = append(opts, kgo.SASL(o.mechanism))
 	}
-	switch {
-	case o.DialContext != nil:
-		opts = append(opts, kgo.Dialer(o.DialContext))
-	case o.TLS != nil:
-		opts = append(opts, kgo.DialTLSConfig(o.TLS))
-	}
-	return opts
+	return append(opts, kgo.Dialer(o.DialContext))
 }

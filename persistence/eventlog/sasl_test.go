@@ -137,3 +137,23 @@ func TestUnusableCredentialsEndTheStartAtOnce(t *testing.T) {
 		t.Error("a secret is shown")
 	}
 }
+
+// The first rejection meets the check of the credentials, and the second meets a request that
+// opens a connection of its own.
+func TestTooManyConnectsIsRetried(t *testing.T) {
+	h := newHosted(t)
+	var logins atomic.Int32
+	h.judge(func(string, []byte) ([]byte, error) {
+		if logins.Add(1)%2 == 1 {
+			return nil, errors.New("[3f1b7c52]: Too many connects")
+		}
+		return nil, nil
+	})
+	l := h.open(t, eventlog.Options{SASL: eventlog.SASL{Mechanism: "OAUTHBEARER", Token: "abc"}})
+	if err := l.EnsureTopics(within(t), eventlog.TopicSpec{Name: "rows", Partitions: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if n := logins.Load(); n < 4 {
+		t.Errorf("%d logins; the test needs two connections that are rejected once each", n)
+	}
+}

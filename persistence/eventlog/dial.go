@@ -1,0 +1,140 @@
+package eventlog
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gemello/gemello/internal/pause"
+)
+
+const (
+	dialTimeout = 10 * time.Second
+
+	// usualSpacing is the time between new connections to one broker. Amazon MSK accepts fewer
+	// connections that sign in with IAM, and all nodes of a hub share that limit.
+	usualSpacing = 10 * time.Millisecond
+	iamSpacing   = 60 * time.Millisecond
+	// widestSpacing stays below the lowest known limit, 4 per second, even for a few nodes.
+	widestSpacing = time.Second
+	// usualBurst connections may start at once, which is enough to take over several partitions.
+	usualBurst = 16
+	// slowPeriod is how long a broker's rejection keeps the spacing wide.
+	slowPeriod = time.Minute
+)
+
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialer opens the connections of all clients of a log, and limits their rate per broker.
+//
+// A node has a client for every partition's reader and producer, so it opens dozens of
+// connections when it starts or takes over partitions. Hosted brokers limit that rate. The dialer
+// spaces new connections evenly after a short burst. If a broker still answers "Too many connects"
+// (see signInWatch), the dialer doubles the spacing for that broker, and returns to the usual
+// spacing after a minute without a rejection.
+type dialer struct {
+	next     dialFunc
+	spacing  time.Duration
+	burst    int
+	logger   *slog.Logger
+	rejected atomic.Int64
+
+	mu      sync.Mutex
+	brokers map[string]*brokerPace // by address
+}
+
+// brokerPace is the schedule of new connections to one broker.
+type brokerPace struct {
+	// turn is held by the connection that is next. The others choose no time while they wait, so
+	// a wider spacing applies to them at once.
+	turn chan struct{}
+
+	// The dialer's mutex guards these fields.
+	last   time.Time     // the latest slot that was taken; it lags the clock while a burst is allowed
+	slowed time.Time     // when the spacing was last widened
+	wide   time.Duration // the spacing until slowPeriod after slowed
+}
+
+func newDialer(o Options) *dialer {
+	d := &dialer{next: o.DialContext, spacing: usualSpacing, burst: usualBurst, logger: o.Logger, brokers: map[string]*brokerPace{}}
+	if strings.EqualFold(o.SASL.Mechanism, AWSIAM) {
+		d.spacing, d.burst = iamSpacing, 1
+	}
+	network := &net.Dialer{Timeout: dialTimeout}
+	switch {
+	case d.next != nil:
+	case o.TLS != nil:
+		d.next = (&tls.Dialer{NetDialer: network, Config: o.TLS}).DialContext
+	default:
+		d.next = network.DialContext
+	}
+	return d
+}
+
+func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	pace := d.paceOf(address)
+	select {
+	case pace.turn <- struct{}{}:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	due := pause.For(ctx, d.takeSlot(pace, time.Now()))
+	<-pace.turn
+	if !due {
+		return nil, ctx.Err()
+	}
+	started := time.Now()
+	conn, err := d.next(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return &signInWatch{Conn: conn, rejected: func() { d.slowDown(address, started, time.Now()) }}, nil
+}
+
+func (d *dialer) paceOf(address string) *brokerPace {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	pace := d.brokers[address]
+	if pace == nil {
+		pace = &brokerPace{turn: make(chan struct{}, 1)}
+		d.brokers[address] = pace
+	}
+	return pace
+}
+
+// takeSlot reserves the next time at which a connection may start, and returns the wait until then.
+func (d *dialer) takeSlot(pace *brokerPace, now time.Time) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	spacing, earliest := d.spacing, now.Add(-time.Duration(d.burst-1)*d.spacing)
+	if now.Sub(pace.slowed) < slowPeriod {
+		spacing, earliest = pace.wide, now
+	}
+	if pace.last = pace.last.Add(spacing); pace.last.Before(earliest) {
+		pace.last = earliest
+	}
+	return max(0, pace.last.Sub(now))
+}
+
+// slowDown handles the rejection of a connection that started at the given time.
+func (d *dialer) slowDown(address string, started, now time.Time) {
+	d.rejected.Add(1)
+	pace := d.paceOf(address)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if started.Before(pace.slowed) {
+		return // the connection says nothing about the current spacing
+	}
+	if now.Sub(pace.slowed) >= slowPeriod {
+		pace.wide = iamSpacing
+		d.logger.Warn("a Kafka broker rejected a connection with \"Too many connects\"; the node retries and opens connections more slowly", "broker", address)
+	} else {
+		pace.wide = min(2*pace.wide, widestSpacing)
+	}
+	pace.slowed = now
+}
