@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -37,7 +36,7 @@ type importRecord struct {
 	deviceInput
 	ID         string          `json:"id"`
 	ETag       string          `json:"eTag"`
-	ImportMode string          `json:"importMode"`
+	ImportMode importMode      `json:"importMode"`
 	TwinETag   string          `json:"twinETag"`
 	Tags       json.RawMessage `json:"tags"`
 	Properties *struct {
@@ -47,6 +46,9 @@ type importRecord struct {
 }
 
 func (r *importRecord) ref() device.Ref { return device.Ref{Device: r.ID, Module: r.ModuleID} }
+
+// mode returns the import mode in lower case.
+func (r *importRecord) mode() string { return strings.ToLower(string(r.ImportMode)) }
 
 // bulkError is an item that failed.
 type bulkError struct {
@@ -109,7 +111,7 @@ func (s *Service) bulkDevices(ctx context.Context, c *call) error {
 		if err := failed[i]; err != nil {
 			f := classify(err)
 			out.IsSuccessful = false
-			out.Errors = append(out.Errors, bulkError{r.ID, f.name, f.message(err), r.ModuleID, r.ImportMode})
+			out.Errors = append(out.Errors, bulkError{r.ID, f.name, f.message(err), r.ModuleID, string(r.ImportMode)})
 		}
 		if err := withoutTwin[i]; err != nil {
 			out.Warnings = append(out.Warnings, bulkWarning{r.ID, "DeviceRegisteredWithoutTwin", classify(err).message(err)})
@@ -131,7 +133,7 @@ func (s *importer) importOne(ctx context.Context, r *importRecord, a device.Audi
 	if err := r.ref().Valid(); err != nil {
 		return err, nil
 	}
-	switch strings.ToLower(r.ImportMode) {
+	switch r.mode() {
 	case "", "create":
 		return s.importPut(ctx, r, "", a)
 	case "update":
@@ -140,11 +142,11 @@ func (s *importer) importOne(ctx context.Context, r *importRecord, a device.Audi
 		return s.importPut(ctx, r, given(r.ETag), a)
 	case "createorupdate", "createorupdateifmatchetag":
 		match := "*"
-		if strings.EqualFold(r.ImportMode, "createOrUpdateIfMatchETag") {
+		if r.mode() == "createorupdateifmatchetag" {
 			match = given(r.ETag)
 		}
 		err, twin = s.importPut(ctx, r, "", a)
-		if errors.Is(err, device.ErrExists) || errors.Is(err, device.ErrModuleExists) {
+		if alreadyExists(err) {
 			return s.importPut(ctx, r, match, a)
 		}
 		return err, twin
@@ -168,13 +170,18 @@ func given(etag string) string {
 	return noETag
 }
 
-func (s *importer) importPut(ctx context.Context, r *importRecord, match string, a device.Audit) (err, twin error) {
+func (s *importer) putIdentity(ctx context.Context, r *importRecord, match string, a device.Audit) error {
 	change, err := r.change(r.ref(), match, s.sealer, s.random, a)
 	if err != nil {
-		return err, nil
+		return err
 	}
 	change.KeepScope = true
-	if _, err = s.hub.PutIdentity(ctx, change); err != nil {
+	_, err = s.hub.PutIdentity(ctx, change)
+	return err
+}
+
+func (s *importer) importPut(ctx context.Context, r *importRecord, match string, a device.Audit) (err, twin error) {
+	if err := s.putIdentity(ctx, r, match, a); err != nil {
 		return err, nil
 	}
 	if len(r.Tags) > 0 || r.Properties != nil && len(r.Properties.Desired) > 0 {
@@ -184,6 +191,12 @@ func (s *importer) importPut(ctx context.Context, r *importRecord, match string,
 }
 
 func (s *importer) importTwin(ctx context.Context, r *importRecord, match string, a device.Audit) error {
+	_, err := s.hub.PatchTwin(ctx, r.twinChange(match, a))
+	return err
+}
+
+// twinChange returns the record's tags and desired properties as a patch.
+func (r *importRecord) twinChange(match string, a device.Audit) device.TwinChange {
 	patch := map[string]any{}
 	if len(r.Tags) > 0 {
 		patch["tags"] = r.Tags
@@ -191,7 +204,5 @@ func (s *importer) importTwin(ctx context.Context, r *importRecord, match string
 	if r.Properties != nil && len(r.Properties.Desired) > 0 {
 		patch["properties"] = map[string]any{"desired": r.Properties.Desired}
 	}
-	body := marshal(patch)
-	_, err := s.hub.PatchTwin(ctx, device.TwinChange{DeviceID: r.ID, ModuleID: r.ModuleID, Body: body, IfMatch: match, Audit: a})
-	return err
+	return device.TwinChange{DeviceID: r.ID, ModuleID: r.ModuleID, Body: marshal(patch), IfMatch: match, Audit: a}
 }

@@ -33,14 +33,14 @@ const (
 )
 
 // exportLine is a device or module as the cloud's export job writes it
-// (azure-iot-wire 5.7), with its reported properties beside.
+// (azure-iot-wire 5.7), with its reported properties beside. The line has no importMode, so the
+// import decides whether it overwrites an existing device.
 type exportLine struct {
 	ID             string             `json:"id"`
 	ModuleID       string             `json:"moduleId,omitempty"`
 	ManagedBy      string             `json:"managedBy,omitempty"`
 	ETag           string             `json:"eTag"`
-	ImportMode     string             `json:"importMode"`
-	Status         string             `json:"status,omitempty"` // modules have none
+	Status         string             `json:"status"` // the .NET SDK requires it for modules, too
 	StatusReason   *string            `json:"statusReason"`
 	Authentication authenticationJSON `json:"authentication"`
 	TwinETag       string             `json:"twinETag"`
@@ -65,12 +65,8 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool) ([]byte, erro
 		e.Authentication.SymmetricKey = keysJSON{}
 	}
 	t := &d.Twin
-	module := d.Identity.ModuleID
-	if module != "" {
-		e.Status = ""
-	}
 	return marshal(exportLine{
-		ID: e.DeviceID, ModuleID: module, ManagedBy: d.Identity.ManagedBy, ETag: e.ETag, ImportMode: "create", Status: e.Status, StatusReason: e.StatusReason,
+		ID: e.DeviceID, ModuleID: d.Identity.ModuleID, ManagedBy: d.Identity.ManagedBy, ETag: e.ETag, Status: e.Status, StatusReason: e.StatusReason,
 		Authentication: e.Authentication, TwinETag: t.ETag(), Tags: t.Tags.AppendDocument(nil),
 		Properties:   exportProperties{t.Desired.AppendDocument(nil), t.Reported.AppendDocument(nil)},
 		Capabilities: e.Capabilities, DeviceScope: e.DeviceScope, ParentScopes: e.ParentScopes,

@@ -67,7 +67,7 @@ func (r *importRun) same(record *importRecord, have *device.Identity) (bool, err
 // done reports whether all is as a line wants it that may have been carried out before. To
 // carry it out again would give the twin another version, or miss the etag of its condition.
 func (r *importRun) done(ctx context.Context, record *importRecord) (bool, error) {
-	mode := strings.ToLower(record.ImportMode)
+	mode := record.mode()
 	switch mode {
 	case "createorupdate", "createorupdateifmatchetag", "update", "updateifmatchetag", "updatetwin", "updatetwinifmatchetag", "delete", "deleteifmatchetag":
 	default: // again looks into those that create, and others are refused
@@ -90,7 +90,7 @@ func (r *importRun) done(ctx context.Context, record *importRecord) (bool, error
 // complete sets the twin for a line that was carried out in part: its identity is as the
 // line wants it, and has another etag for that.
 func (r *importRun) complete(ctx context.Context, record *importRecord, cause error) (err, twin error) {
-	if mode := strings.ToLower(record.ImportMode); mode != "updateifmatchetag" && mode != "createorupdateifmatchetag" {
+	if mode := record.mode(); mode != "updateifmatchetag" && mode != "createorupdateifmatchetag" {
 		return cause, nil
 	}
 	d, err := r.records.hub.Identity(ctx, record.ref())

@@ -192,7 +192,7 @@ func (r *importRun) split(ctx context.Context, in io.Reader, lanes []chan import
 		}
 		l.record.DeviceID = ""
 		if l.record.ImportMode == "" {
-			l.record.ImportMode = r.o.Mode
+			l.record.ImportMode = importMode(r.o.Mode)
 		}
 		if err := r.room.Acquire(ctx, l.bytes); err != nil {
 			return err
@@ -268,22 +268,26 @@ func (r *importRun) refuse(l *importLine, err error) {
 // one carries out a record. A create whose device is there exactly so is no
 // error, or an import that was cut short could not be run again.
 func (r *importRun) one(ctx context.Context, l *importLine) (unchanged bool, err error) {
-	record := &l.record
-	mode := strings.ToLower(record.ImportMode)
+	record := new(l.record) // the line stays as it is, because it may be tried again
+	mode := record.mode()
 	creates := mode == "" || mode == "create"
 	if creates && r.o.Overwrite {
-		again := *record
-		again.ImportMode, creates = "createOrUpdate", false
-		record = &again
+		record.ImportMode, creates = "createOrUpdate", false
 	}
+	restores := record.restores()
 	record.dropEmpty()
-	if l.number < r.o.Repeated {
+	if restores {
+		record.ImportMode = "create" // restore takes over if the device exists
+	} else if l.number < r.o.Repeated {
 		if done, err := r.done(ctx, record); done || err != nil {
 			return done, err
 		}
 	}
 	err, twin := r.records.importOne(ctx, record, r.o.Audit)
-	if creates && (errors.Is(err, device.ErrExists) || errors.Is(err, device.ErrModuleExists)) {
+	if restores && alreadyExists(err) {
+		return false, r.restore(ctx, record)
+	}
+	if creates && alreadyExists(err) {
 		return r.again(ctx, record, err)
 	}
 	if l.number < r.o.Repeated && errors.Is(err, device.ErrPrecondition) {

@@ -31,7 +31,9 @@ func newDeviceImportCmd(a *app) *cobra.Command {
 			"Each line is imported independently. Rejected lines are reported with their line number and error, and the " +
 			"exit code is then 1.\n\n" +
 			"A device that already exists with identical data is not an error. You can therefore repeat an interrupted " +
-			"import, or resume it with --from-line.",
+			"import, or resume it with --from-line.\n\n" +
+			"To restore existing devices from an export, add --update. Their keys, status, tags and desired properties " +
+			"are then replaced by those in the export.",
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addAdminFlags(a, cmd)

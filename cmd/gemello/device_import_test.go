@@ -71,6 +71,20 @@ func TestExportAndImportKeepDevicesWithKeysAndTwins(t *testing.T) {
 	if out := to.must(t, "device", "import", file, "--update", "--from-line", "2"); out != "imported 3 devices, 0 unchanged, 0 failed\n" {
 		t.Errorf("import --update: %s", out)
 	}
+	// With --update, an export restores everything that has changed since.
+	to.must(t, "twin", "patch", "d1", `{"tags":{"added":1},"properties":{"desired":{"rate":null,"mode":"x"}}}`)
+	to.must(t, "twin", "patch", "x1", `{"tags":{"added":1}}`)
+	if code, _, stderr := to.run(t, `{"id":"d1","importMode":2,"status":"disabled"}`, "device", "import"); code != exitDone {
+		t.Fatalf("a line with the number of the mode update: %s", stderr)
+	}
+	untouched := to.must(t, "twin", "get", "e1")
+	to.must(t, "device", "import", file, "--update")
+	if restored := to.must(t, "device", "export"); sortedWithoutTags(t, restored) != sortedWithoutTags(t, first) {
+		t.Errorf("restored devices differ:\n%s\nbefore:\n%s", restored, first)
+	}
+	if twin := to.must(t, "twin", "get", "e1"); twin != untouched {
+		t.Errorf("restoring wrote to a device that had not changed:\n%s\nbefore:\n%s", twin, untouched)
+	}
 }
 
 // sortedWithoutTags drops etags, which are the hub's own.
@@ -247,7 +261,7 @@ func TestModulesMoveBetweenHubs(t *testing.T) {
 	first := from.must(t, "device", "export")
 	moved := byRef(first)
 	m := moved["d2/m1"]
-	if len(moved) != 9 || m == nil || m["managedBy"] != "fleet" || m["status"] != nil || fmt.Sprint(m["tags"], m["properties"]) != "map[n:21] map[desired:map[rate:5] reported:map[fw:1]]" {
+	if len(moved) != 9 || m == nil || m["managedBy"] != "fleet" || m["status"] != "enabled" || fmt.Sprint(m["tags"], m["properties"]) != "map[n:21] map[desired:map[rate:5] reported:map[fw:1]]" {
 		t.Fatalf("exported %s", first)
 	}
 	to := startTestNode(t, filepath.Join(t.TempDir(), "to"))

@@ -62,6 +62,30 @@ row('S10', 'exportDevicesToBlob, and importDevicesFromBlob of what it wrote', as
   await client.delete();
 });
 
+row('S10', 'an export that is imported again restores a device that exists', async () => {
+  const r = await main.registry();
+  const { client, uri } = await container();
+  const deviceId = fresh('s10-restored');
+  await r.create({ deviceId });
+  await r.addModule({ deviceId, moduleId: 'm1' });
+  await r.updateTwin(deviceId, { tags: { floor: 3 }, properties: { desired: { rate: 5 } } }, '*');
+  await completed(r, await r.exportDevicesToBlob(uri, false));
+  const lines = (await text(client, 'devices.txt')).split('\r\n').filter((l) => l.includes(`"${deviceId}"`));
+  // The class ExportImportDevice of the .NET SDK requires a status in every line.
+  assert.deepEqual(lines.map((l) => JSON.parse(l).status), ['enabled', 'enabled']);
+
+  await r.update({ deviceId, status: 'disabled' });
+  await r.updateTwin(deviceId, { tags: { floor: 4, wing: 'b' }, properties: { desired: { rate: null } } }, '*');
+  const upload = lines.join('\r\n');
+  await client.getBlockBlobClient('devices.txt').upload(upload, Buffer.byteLength(upload));
+  await completed(r, await r.importDevicesFromBlob(uri, uri));
+  assert.equal(await text(client, 'importErrors.log'), '');
+  const twin = (await r.getTwin(deviceId)).responseBody;
+  assert.deepEqual([twin.status, twin.tags, twin.properties.desired.rate], ['enabled', { floor: 3 }, 5]);
+  await r.delete(deviceId);
+  await client.delete();
+});
+
 row('S10', 'a job that has ended can not be cancelled, an unknown one not be found', async () => {
   const r = await main.registry();
   const { client, uri } = await container();
