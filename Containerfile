@@ -1,20 +1,45 @@
-# podman build -t gemello .
-# podman run -p 8883:8883 -p 443:443 -v gemello:/data gemello --hostname hub.example.net
+# The gemello image, which contains the binary, its license and the public CA certificates.
+#
+#   podman build -t gemello .   # compiles gemello in a container
+#   make image                  # builds the target "local", which downloads no base image
+#
+# The node does not run as root, so it needs a sysctl to listen on port 443. Docker sets the sysctl
+# by default, but Podman does not:
+#
+#   podman run --sysctl net.ipv4.ip_unprivileged_port_start=0 -p 8883:8883 -p 5671:5671 -p 443:443 \
+#     -v gemello:/data gemello --hostname hub.example.com
+
+# scratch has no mkdir, so this stage provides an empty directory to copy. Podman creates a WORKDIR
+# only if another step follows it.
+FROM scratch AS empty
+WORKDIR /empty
+COPY LICENSE /
+
+FROM scratch AS base
+COPY --from=empty /LICENSE /
+# A new volume inherits the owner of its mount point. /files is for a shared files.dir.
+COPY --from=empty --chown=65532:65532 /empty /data
+COPY --from=empty --chown=65532:65532 /empty /files
+USER 65532:65532
+VOLUME /data
+# Port 7081 requires listeners.metrics. Port 9092 requires log.listen, log.advertise and
+# log.auth_file.
+EXPOSE 443 5671 7081 8883 9092
+ENTRYPOINT ["/gemello", "serve", "--data", "/data"]
+
+# Packages bin/gemello, which must be built for Linux. The brackets make the CA certificates
+# optional. The node needs them only to connect to servers that have a public certificate.
+FROM base AS local
+COPY --chmod=0555 bin/gemello bin/ca-certificates.cr[t] /
+ENV SSL_CERT_FILE=/ca-certificates.crt
+
 FROM docker.io/library/golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /gemello ./cmd/gemello && mkdir /empty
+RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /gemello ./cmd/gemello
 
-FROM scratch
+FROM base
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /gemello /gemello
-COPY --from=build --chown=65532:65532 --chmod=0700 /empty /data
-# The node does not run as root. To listen on port 443, it needs the container setting
-# net.ipv4.ip_unprivileged_port_start=0, which Podman and Docker apply by default.
-USER 65532:65532
-VOLUME /data
-# To use port 9092 for Kafka clients, set log.listen, log.advertise and log.auth_file.
-EXPOSE 443 5671 8883 9092
-ENTRYPOINT ["/gemello", "serve", "--data", "/data"]
