@@ -1,7 +1,6 @@
 package amqp
 
 import (
-	"cmp"
 	"context"
 	"strings"
 	"sync"
@@ -49,7 +48,7 @@ func newConnection(s *Server, c *peer.Conn, protocol string) *connection {
 // deviceOf returns the session of a device, and begins it with the first of its links.
 func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Attach) (*deviceSession, error) {
 	n.mu.Lock()
-	d, token := n.devices[id], cmp.Or(n.tokens[id], n.shared)
+	d, token := n.devices[id], n.tokenLocked(id)
 	n.mu.Unlock()
 	if d != nil {
 		return d, nil

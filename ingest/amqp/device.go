@@ -102,7 +102,7 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 	case p == methods && !receives:
 		l.Take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Take: d.takeMethodAnswer, Closed: closed})
 	case p == twin && !receives:
-		l.Take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Take: d.takeTwinRequest, Closed: closed})
+		l.Take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Slack: twinSlack, Take: d.takeTwinRequest, Closed: closed})
 	case receives && (p == devicebound || p == methods || p == twin):
 		d.give(l, p, closed)
 	case receives && p == events && d.id.module != "":
@@ -118,6 +118,9 @@ const (
 	requestCredit = 50
 	maxRequest    = 192 << 10
 	maxQueued     = 1 << 20 // of a link, that the device has not taken
+	// twinSlack lets an oversized patch arrive, so that it gets a status. If its link were closed
+	// instead, the Java SDK would reconnect and send the patch again.
+	twinSlack = 1<<20 - maxRequest
 )
 
 // give makes a link the one by which commands, calls or twins leave.

@@ -40,7 +40,7 @@ func (n *connection) putToken(audience, _, token string, done func(error)) {
 		defer func() { <-n.signIns }()
 		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
 		defer cancel()
-		done(verdict(n.take(ctx, id, token)))
+		done(verdict(n.take(ctx, holderOf(id, token), token)))
 	}()
 }
 
@@ -71,8 +71,11 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 	}
 	n.conn.Trust()
 	n.mu.Lock()
-	defer n.mu.Unlock()
 	n.tokens[id] = token
+	n.mu.Unlock()
+	if id.module == "" && isOfPolicy(token) {
+		n.renewModules(ctx, id.device, token)
+	}
 	return nil
 }
 
@@ -133,6 +136,11 @@ func (n *connection) share(ctx context.Context, token string) {
 	}
 	n.shared = token
 	n.mu.Unlock()
+	n.renewAll(ctx, sessions, token)
+}
+
+// renewAll extends sessions with a token that they share.
+func (n *connection) renewAll(ctx context.Context, sessions []*deviceSession, token string) {
 	for _, d := range sessions {
 		if err := d.link.Renew(ctx, token); err != nil { // it ends with the token before, and the others go on
 			n.s.tellRefused(n.conn, n.protocol, d.id, err)

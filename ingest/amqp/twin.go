@@ -34,6 +34,8 @@ func (d *deviceSession) takeTwinRequest(del peer.Delivery) {
 		d.answerTwin(m.Properties.CorrelationID, status, version, body)
 	}
 	switch operation = strings.ToUpper(operation); {
+	case len(del.Payload) > maxRequest:
+		d.refuseTwin(answer, fmt.Errorf("%w: the twin request has %d bytes; reported properties can have at most %d", ingest.ErrTooLarge, len(del.Payload), device.MaxReportedSize))
 	case operation == "GET" && resource == "":
 		d.link.Twin(func(body []byte, err error) {
 			if err != nil {
@@ -43,7 +45,9 @@ func (d *deviceSession) takeTwinRequest(del peer.Delivery) {
 			answer(200, 0, body)
 		})
 	case operation == "PATCH" && resource == reportedResource:
-		d.link.PatchReported(slices.Clone(device.JSONText(m.Body())), 0, func(version int64, err error) {
+		// Java may make a patch depend on the version that it knows. Other SDKs send no version, or null.
+		ifVersion, _ := codec.Integer(m.Annotations.Get("version"))
+		d.link.PatchReported(slices.Clone(device.JSONText(m.Body())), ifVersion, func(version int64, err error) {
 			if err != nil {
 				d.refuseTwin(answer, err)
 				return
