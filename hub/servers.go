@@ -165,6 +165,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	sockets := &websocket.Handler{
 		Protocols: map[string]func(net.Conn){
 			"mqtt":      func(c net.Conn) { gate.ServeConn(c, "mqttws") },
+			"mqttv3.1":  func(c net.Conn) { gate.ServeConn(c, "mqttws") },
 			"AMQPWSB10": func(c net.Conn) { amqpGate.ServeConn(c, "amqpws") },
 		},
 		Reserve: n.Env.Listeners.Devices.Reserve,

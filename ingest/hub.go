@@ -24,6 +24,8 @@ var (
 // Credentials are what a client showed when it connected. Token is the SAS text
 // as received; PeerCertificates is the TLS chain, leaf first. DeviceID and
 // ModuleID come from the client id (azure-iot-wire 1.5), Host from the user name.
+// A generic MQTT client has its DeviceID in the user name, and sends Key, the
+// base64 text of the device's own key, instead of Token.
 type Credentials struct {
 	Protocol         string // "mqtt", "mqttws", "amqp", "amqpws", "https"
 	DeviceID         string
@@ -32,6 +34,7 @@ type Credentials struct {
 	ModelID          string
 	Agent            string // DeviceClientType or User-Agent
 	Token            string
+	Key              string
 	PeerCertificates []*x509.Certificate
 	Remote           netip.AddrPort
 	Silence          time.Duration // after which the client counts as lost; 0: it has no session

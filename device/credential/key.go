@@ -20,6 +20,9 @@ const (
 // ErrKey is returned for text that is not a key.
 var ErrKey = errors.New("a key must be 16 to 64 bytes, encoded as base64")
 
+// ErrWrongKey is returned for a key that is neither of the two expected keys.
+var ErrWrongKey = errors.New("the key matches neither the primary nor the secondary key")
+
 const redacted = "[redacted]"
 
 // Key is a symmetric key. The zero value is no key: it signs nothing and nothing
@@ -91,6 +94,28 @@ func (k Key) mac(text ...string) []byte {
 // Keys are the two keys of a device or policy; either one verifies, so that they
 // can be changed one after the other.
 type Keys struct{ Primary, Secondary Key }
+
+// Match compares the base64 text of a key with both keys in constant time, and returns Primary or
+// Secondary. The error is ErrKey if text is not a key at all, and otherwise ErrWrongKey.
+func (k Keys) Match(text string) (which string, err error) {
+	if _, err := ParseKey(text); err != nil {
+		return "", err
+	}
+	switch p, s := k.Primary.hasText(text), k.Secondary.hasText(text); {
+	case p:
+		return Primary, nil
+	case s:
+		return Secondary, nil
+	}
+	return "", ErrWrongKey
+}
+
+// hasText compares texts, because several texts decode to the same bytes. It compares their digests,
+// so that the time does not reveal the key's length.
+func (k Key) hasText(text string) bool {
+	want, got := sha256.Sum256([]byte(k.Reveal())), sha256.Sum256([]byte(text))
+	return hmac.Equal(want[:], got[:])
+}
 
 // AsText are the keys that clients of Azure Event Hubs sign with: the bytes of the text, which they
 // don't decode.

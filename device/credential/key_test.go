@@ -86,3 +86,27 @@ func TestNewKeysAreRandomAndFail(t *testing.T) {
 		t.Error("keys without randomness")
 	}
 }
+
+func TestKeysMatchOnlyTheirOwnText(t *testing.T) {
+	const primary, secondary = "AAECAwQFBgcICQoLDA0ODw==", "EBESExQVFhcYGRobHB0eHw=="
+	var keys Keys
+	keys.Primary, _ = ParseKey(primary)
+	keys.Secondary, _ = ParseKey(secondary)
+	for _, tt := range []struct {
+		keys        Keys
+		text, which string
+		err         error
+	}{
+		{keys, primary, Primary, nil},
+		{keys, secondary, Secondary, nil},
+		{keys, "BAECAwQFBgcICQoLDA0ODw==", "", ErrWrongKey},
+		{keys, "AAECAwQFBgcICQoLDA0ODx==", "", ErrWrongKey}, // decodes to the primary key
+		{keys, "password", "", ErrKey},
+		{Keys{Primary: keys.Primary}, "", "", ErrKey},
+		{Keys{}, primary, "", ErrWrongKey},
+	} {
+		if which, err := tt.keys.Match(tt.text); which != tt.which || !errors.Is(err, tt.err) {
+			t.Errorf("Match(%q) = %q, %v; want %q, %v", tt.text, which, err, tt.which, tt.err)
+		}
+	}
+}

@@ -58,6 +58,12 @@ func (t Token) About() string {
 // Format writes String for every verb.
 func (t Token) Format(f fmt.State, _ rune) { io.WriteString(f, t.String()) }
 
+// IsToken reports whether text starts like a token. The token may still be malformed.
+func IsToken(text string) bool {
+	text = strings.TrimSpace(text)
+	return len(text) > len(scheme) && strings.EqualFold(text[:len(scheme)], scheme)
+}
+
 // ParseToken reads the text of a token. Fields come in any order, unknown ones are
 // ignored, none may come twice. The error wraps ErrToken and holds no part of the
 // signature.
@@ -67,7 +73,7 @@ func ParseToken(text string) (Token, error) {
 		return t, fmt.Errorf("%w: the token is longer than %d bytes", ErrToken, maxToken)
 	}
 	text = strings.TrimSpace(text) // of a file that ends with its line
-	if len(text) <= len(scheme) || !strings.EqualFold(text[:len(scheme)], scheme) {
+	if !IsToken(text) {
 		return t, fmt.Errorf("%w: the token must start with %s", ErrToken, scheme)
 	}
 	text = text[len(scheme):]

@@ -129,7 +129,7 @@ func (g *Hub) verifier(ctx context.Context, c ingest.Credentials) (*verifier, er
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
 	}
 	if c.Token == "" {
-		if len(c.PeerCertificates) == 0 {
+		if c.Key == "" && len(c.PeerCertificates) == 0 {
 			return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, errNoProof)
 		}
 		return v, nil
@@ -162,6 +162,20 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 	scope := "device"
 	if id.ModuleID != "" {
 		scope = "module"
+	}
+	if v.c.Key != "" {
+		if id.Auth.Type != device.AuthSAS {
+			return refuse("%s %w", id.Ref(), errNoKeys)
+		}
+		keys, err := v.gateway.sealer.OpenDevice(id)
+		if err != nil {
+			return admitted{}, err
+		}
+		if a.credential, err = keys.Match(v.c.Key); err != nil {
+			return refuse("%w of %s: %w", errPassword, id.Ref(), err)
+		}
+		a.auth = scope + ";sas" // Azure's name for authentication with a symmetric key
+		return a, nil
 	}
 	if v.token == nil {
 		a.auth, a.credential = scope+";x509", "certificate"

@@ -18,6 +18,7 @@ var (
 	errNoProof     = errors.New("the device sent neither a SAS token nor a client certificate")
 	errCertificate = errors.New("the client certificate does not match the thumbprints of")
 	errNoKeys      = errors.New("is not set up for SAS token authentication")
+	errPassword    = errors.New("the password is not a key")
 	errPolicy      = errors.New("does not exist or lacks the DeviceConnect permission")
 )
 
@@ -33,6 +34,7 @@ var remedies = []struct {
 	{errNoProof, "configure the device with its connection string or a client certificate"},
 	{errCertificate, "configure the device with its own certificate, or register this certificate's thumbprint in the hub"},
 	{errNoKeys, "configure the device to send its client certificate, or change its authentication type to sas"},
+	{errPassword, "use the SharedAccessKey from gemello connection-string --device ID as the password"},
 	{errPolicy, "use the device's own key, or a shared access policy with the DeviceConnect permission"},
 	{credential.ErrExpired, "create a new SAS token; if the token was new, check the device's clock"},
 	{credential.ErrSignature, "compare the device's key with the output of gemello connection-string --device ID; keys change when a device is created again"},

@@ -13,7 +13,7 @@ import (
 // its policy changes.
 func (l *link) Renew(ctx context.Context, token string) error {
 	c := l.credentials
-	c.Token, c.PeerCertificates = token, nil
+	c.Token, c.Key, c.PeerCertificates = token, "", nil
 	v, err := l.Hub.verifier(ctx, c)
 	if err != nil {
 		return err

@@ -12,6 +12,9 @@ const (
 	typeConnack     = 2
 	typePublish     = 3
 	typePuback      = 4
+	typePubrec      = 5
+	typePubrel      = 6
+	typePubcomp     = 7
 	typeSubscribe   = 8
 	typeSuback      = 9
 	typeUnsubscribe = 10
@@ -23,6 +26,7 @@ const (
 
 // Protocol levels of CONNECT.
 const (
+	level31  = 3
 	level311 = 4
 	level5   = 5
 	// bridgeBit marks the level of a broker that bridges.

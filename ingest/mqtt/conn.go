@@ -18,7 +18,8 @@ type conn struct {
 	clientID         string
 	listener         string // name of the listener that accepted the connection
 	id               identity
-	level            byte
+	level            byte // level311 also stands for MQTT 3.1
+	mqtt31           bool
 	maxOut           int           // greatest packet the client takes
 	keepAliveTimeout time.Duration // longest pause the client may make
 	expires          int64         // Unix nanoseconds, 0 never
@@ -39,6 +40,7 @@ type conn struct {
 	resumed          bool   // the session is an earlier one
 	cleanDisconnect  bool   // the client has sent DISCONNECT: no will
 	unmatchedAnswers int    // in a row, to methods that were not called
+	unreleased       unreleased
 
 	lastSeen   atomic.Int64 // server clock of the last read
 	busy       atomic.Bool  // the reader works or waits for the hub, not for the client
@@ -56,12 +58,12 @@ type conn struct {
 	writing      bool      // a flusher is at work
 	outHeld      bool      // the flusher may not take out until the hub knows the subscriptions
 	reason       ingest.Reason
-	label        string
+	cause        *violation
 	detail       string // of reason, such as a topic
 	refusals     refusalLimiter
 	subs         subscriptions // changed by the reader alone
 	queue        inflight
-	qos1         int          // entries of queue with QoS 1
+	qos1         int          // entries of queue with QoS 1 or 2
 	twins        int          // twin requests that wait for the hub
 	methods      *methodCalls // nil until the first call
 	out          []byte
@@ -106,7 +108,7 @@ func (c *conn) closeLocked(b *violation) {
 	if c.closing {
 		return
 	}
-	c.closing, c.reason, c.label = true, b.reason, b.label
+	c.closing, c.reason, c.cause = true, b.reason, b
 	c.space.Broadcast()
 	if !c.attached {
 		return
@@ -169,14 +171,14 @@ func (c *conn) finish(b *violation) {
 	s.remove(c)
 	c.release()
 	c.mu.Lock()
-	reason, label, about := c.reason, c.label, c.detail
+	reason, cause, about := c.reason, c.cause, c.detail
 	c.subs, c.earlyPatches, c.methods, c.commands, c.acked = subscriptions{}, nil, nil, nil, nil
 	c.mu.Unlock()
 	switch reason {
 	case ingest.ReasonProtocol, ingest.ReasonForbidden, ingest.ReasonTooLarge, ingest.ReasonSlow, ingest.ReasonBusy:
-		s.metrics.refuse(label)
-		s.log.Info("mqtt connection ended", "client", c.clientID, "reason", string(reason), "cause", label, "about", about)
-		c.reportViolation(label, about)
+		s.metrics.refuse(cause.label)
+		s.log.Info("mqtt connection ended", "client", c.clientID, "reason", string(reason), "cause", cause.label, "about", about)
+		c.reportViolation(cause, about)
 	}
 	s.metrics.ended(reason)
 	if reason == ingest.ReasonTakenOver {

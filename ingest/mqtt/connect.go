@@ -10,12 +10,14 @@ import (
 
 // connect is a decoded CONNECT.
 type connect struct {
-	level       byte
+	level       byte // level311 also stands for MQTT 3.1, whose packets have the same form
+	mqtt31      bool
 	clean       bool
 	keepAlive   uint16 // seconds, 0 is none
 	clientID    string
 	userName    string
 	hasUser     bool
+	generic     bool // the user name is a bare device ID
 	password    string
 	props       properties
 	hasWill     bool
@@ -27,16 +29,23 @@ type connect struct {
 
 // decodeConnect reads the body of a CONNECT. The error is a *refusal when there
 // is something to answer (c.level is set) and a *violation when there is not.
-func decodeConnect(b []byte) (c connect, err error) {
+// MQTT 3.1 is accepted only if generic is set.
+func decodeConnect(b []byte, generic bool) (c connect, err error) {
 	d := decoder{b: b}
 	name := d.text()
 	c.level = d.u8()
 	switch {
 	case d.bad:
 		return c, errMalformed
-	case string(name) == "MQIsdp":
+	case string(name) == "MQIsdp" && c.level == level31 && generic:
+		c.level, c.mqtt31 = level311, true
+	case string(name) == "MQIsdp" && c.level == level31:
 		c.level, c.clientID = level311, d.clientOfLevel311()
-		return c, refuseLevel.withCause("MQTT 3.1 is not supported; use MQTT 3.1.1 or 5")
+		return c, refuseLevel.withCause("MQTT 3.1 is not enabled; use MQTT 3.1.1 or 5, or set mqtt.generic: true")
+	case string(name) == "MQIsdp":
+		said := c.level
+		c.level, c.clientID = level311, d.clientOfLevel311()
+		return c, refuseLevel.withCause("MQTT 3.1 with protocol level %#x is not supported; use MQTT 3.1.1 or 5", said)
 	case string(name) != "MQTT":
 		return c, errMalformed
 	case c.level != level311 && c.level != level5:
@@ -81,6 +90,7 @@ func decodeConnect(b []byte) (c connect, err error) {
 	if d.bad || len(d.b) > 0 {
 		return c, errMalformed
 	}
+	c.generic = c.looksGeneric(generic)
 	if c.props.has(propAuthMethod) {
 		return c, refuseAuthMethod.withCause("MQTT 5 enhanced authentication is not supported; use a SAS token or a certificate")
 	}
@@ -119,9 +129,15 @@ func (c *connect) decodeWill(d *decoder, flags byte) (err error) {
 	return nil
 }
 
-// identify derives whom the client claims to be. The client id is the
-// authority; the user name must agree with it.
-func (c *connect) identify() (ingest.Credentials, error) {
+// identify derives whom the client claims to be. With an Azure user name, the client
+// id is the authority, and the user name must agree with it.
+func (c *connect) identify(generic, encrypted bool) (ingest.Credentials, error) {
+	if c.generic {
+		return c.identifyGeneric(generic, encrypted)
+	}
+	if generic && c.userName == "" {
+		return ingest.Credentials{}, refuseUserName.withCause("the MQTT user name is missing; use the device ID as the user name and the device's key as the password")
+	}
 	var cred ingest.Credentials
 	var module bool
 	cred.DeviceID, cred.ModuleID, module = strings.Cut(c.clientID, "/")
@@ -170,20 +186,31 @@ func (c *connect) identify() (ingest.Credentials, error) {
 }
 
 // will builds the telemetry that the will stands for; nil without a will.
-func (c *connect) will(id identity) (*ingest.Message, error) {
+func (c *connect) will(id identity, generic bool) (*ingest.Message, error) {
 	if !c.hasWill {
 		return nil, nil
 	}
 	t := id.parseTopic(c.willTopic)
-	if t.kind != topicTelemetry || len(c.willTopic) > maxTopic {
+	other := len(c.willTopic) > 0 && t.kind != topicTelemetry && !isAzureTopic(string(c.willTopic))
+	if t.kind != topicTelemetry && (!other || !generic) || len(c.willTopic) > maxTopic {
 		hint := ""
 		if bytes.HasPrefix(c.willTopic, []byte("$SYS/broker/connection/")) {
 			hint = `; set "notifications false" in the mosquitto bridge configuration`
+		} else if other && !generic {
+			hint = "; to accept the device's own topics, set mqtt.generic: true"
 		}
 		return nil, refuseWill.withCause("the MQTT will topic is %s, but must be %s%s", visible(c.willTopic), id.telemetryTopic(), hint)
 	}
 	extra := []ingest.Property{{Key: "iothub-MessageType", Value: "Will"}}
-	bag, size, err := buildBag(string(t.arg), c.willFlags&1 != 0, &c.willProps, extra)
+	retain := c.willFlags&1 != 0
+	var bag string
+	var size int
+	var err error
+	if other {
+		bag, size, err = genericBag(string(c.willTopic), c.willPayload, retain, &c.willProps, extra)
+	} else {
+		bag, size, err = buildBag(string(t.arg), retain, &c.willProps, extra)
+	}
 	if err != nil {
 		return nil, refuseWill.withCause("invalid MQTT will topic %s: %w", visible(c.willTopic), err)
 	}
@@ -191,6 +218,14 @@ func (c *connect) will(id identity) (*ingest.Message, error) {
 		return nil, refuseWill.withCause("the MQTT will message has %d bytes; at most %d are allowed", size+len(c.willPayload), ingest.MaxMessage)
 	}
 	return &ingest.Message{Body: append([]byte(nil), c.willPayload...), Bag: bag}, nil
+}
+
+// client returns the device or module that the client claims to be, as DEVICE or DEVICE/MODULE.
+func (c *connect) client() string {
+	if c.generic {
+		return c.userName
+	}
+	return c.clientID
 }
 
 // commandWindow is how many commands the client takes before it has acknowledged one
@@ -203,9 +238,9 @@ func (c *connect) commandWindow() int {
 }
 
 // connack builds the answer to a CONNECT that was accepted.
-func (c *connect) connack(dst []byte, present bool, l *Limits) []byte {
+func (c *connect) connack(dst []byte, present, generic bool, l *Limits) []byte {
 	flags := byte(0)
-	if present {
+	if present && !c.mqtt31 { // the byte is reserved in MQTT 3.1
 		flags = 1
 	}
 	if c.level != level5 {
@@ -213,7 +248,12 @@ func (c *connect) connack(dst []byte, present bool, l *Limits) []byte {
 	}
 	props := append(make([]byte, 0, 64), propReceiveMaximum)
 	props = appendU16(props, uint16(l.ReceiveMaximum))
-	props = append(props, propMaximumQoS, 1)
+	if !generic {
+		props = append(props, propMaximumQoS, 1)
+	}
+	if c.clientID == "" { // only a generic client gets this far without one [MQTT-3.2.2-16]
+		props = append(appendU16(append(props, propAssignedClientID), uint16(len(c.userName))), c.userName...)
+	}
 	props = append(props, propMaximumPacket)
 	props = appendU32(props, maxPacket)
 	props = append(props, propSubscriptionIDs, 0, propSharedSubscripts, 0)

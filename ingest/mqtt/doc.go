@@ -7,9 +7,12 @@
 // messages, and the hub stores both. A device can use only its own telemetry, twin and method
 // topics. Devices cannot publish to each other.
 //
+// With Options.Generic, the server also accepts off-the-shelf devices: a device ID and key as the
+// sign-in, any other topic as telemetry, QoS 2 and MQTT 3.1. See generic.go and qos2.go.
+//
 // Guarantees:
 //
-//   - A PUBACK is sent only after the message is durable, and PUBACKs are sent in the order in
+//   - A PUBACK or PUBREC is sent only after the message is durable, and in the order in
 //     which the messages arrived. If the hub cannot store a message, the connection is closed
 //     without a PUBACK, and the client resends the message. The only exception is a message
 //     that can never be accepted (see refuse in publish.go).
@@ -22,5 +25,5 @@
 //   - Invalid input from a client can close only that client's connection.
 //
 // The package does not verify credentials, holds no state except its connections, and never
-// logs a token or a body.
+// logs a token, a key or a body.
 package mqtt

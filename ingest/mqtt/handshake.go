@@ -3,7 +3,6 @@ package mqtt
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io"
 	"net"
@@ -85,7 +84,7 @@ func listenerOf(cfg *tls.Config, protocol string) string {
 // admit runs the handshake. The error is a *refusal when the client shall have
 // a CONNACK. After success the connection lives on by itself.
 func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *connlimit.Budget, protocol string) error {
-	certs, err := peerCertificates(ctx, c.nc)
+	state, err := completeTLS(ctx, c.nc)
 	if err != nil {
 		return err
 	}
@@ -93,21 +92,22 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	if err != nil {
 		return err
 	}
-	msg, err := decodeConnect(packet)
-	c.level = msg.level
+	msg, err := decodeConnect(packet, s.generic)
+	c.level, c.mqtt31 = msg.level, msg.mqtt31
 	var cred ingest.Credentials
 	if err == nil {
-		cred, err = msg.identify()
+		cred, err = msg.identify(s.generic, state.HandshakeComplete)
 	}
 	if err != nil {
-		c.clientID = visible(msg.clientID)
+		c.clientID = visible(msg.client())
 		return err
 	}
-	c.clientID = msg.clientID
-	cred.Protocol, cred.PeerCertificates, cred.Remote = protocol, certs, ingest.AddrPort(c.nc.RemoteAddr())
+	c.clientID = msg.client()
+	cred.Protocol, cred.PeerCertificates, cred.Remote = protocol, state.PeerCertificates, ingest.AddrPort(c.nc.RemoteAddr())
 	c.id = identity{cred.DeviceID, cred.ModuleID}
 	c.java = isJava(cred.Agent)
-	if c.will, err = msg.will(c.id); err != nil {
+	if c.will, err = msg.will(c.id, s.generic); err != nil {
+		c.clientID = visible(c.clientID)
 		return err
 	}
 	c.willDelay = msg.willProps.willDelay
@@ -121,6 +121,11 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	}
 
 	link, err := s.hub.Connect(ctx, cred, c)
+	if err != nil && msg.generic && secret.MatchString(c.clientID) {
+		// A key can be a valid device ID, and the hub's error would put it into the log.
+		c.clientID = visible(c.clientID)
+		return refusalOf(err).withCause("the MQTT user name looks like a key; use the device ID as the user name and the device's key as the password")
+	}
 	if err != nil {
 		return &refusalCause{refusalOf(err), err}
 	}
@@ -150,7 +155,7 @@ func (s *Server) register(c *conn, msg *connect) error {
 		c.link.Close(ingest.ReasonShutdown, nil)
 		return refuseOther
 	}
-	if !c.admit(msg.connack(nil, c.resumed, &s.limits)) {
+	if !c.admit(msg.connack(nil, c.resumed, s.generic, &s.limits)) {
 		s.remove(c)
 		c.link.Close(c.reason, nil)
 		switch c.reason {
@@ -253,17 +258,17 @@ func (s *Server) deny(c *conn, no *refusal, after time.Duration) {
 // denyTime is how long a refused client has to read its answer and go.
 const denyTime = time.Second
 
-// peerCertificates completes TLS, if there is any.
-func peerCertificates(ctx context.Context, nc net.Conn) ([]*x509.Certificate, error) {
+// completeTLS completes the TLS handshake and returns its state, which is zero without TLS.
+func completeTLS(ctx context.Context, nc net.Conn) (tls.ConnectionState, error) {
 	if t, ok := nc.(interface{ HandshakeContext(context.Context) error }); ok {
 		if err := t.HandshakeContext(ctx); err != nil {
-			return nil, &tlsFailure{err}
+			return tls.ConnectionState{}, &tlsFailure{err}
 		}
 	}
 	if t, ok := nc.(interface{ ConnectionState() tls.ConnectionState }); ok {
-		return t.ConnectionState().PeerCertificates, nil
+		return t.ConnectionState(), nil
 	}
-	return nil, nil
+	return tls.ConnectionState{}, nil
 }
 
 type tlsFailure struct{ err error }

@@ -235,9 +235,16 @@ func (c *fakeClock) advance(d time.Duration) {
 
 func start(t *testing.T, l Limits) *fixture {
 	t.Helper()
+	return startWith(t, Options{Limits: l})
+}
+
+// startWith fills in the hub, logger, registerer and clock of o.
+func startWith(t *testing.T, o Options) *fixture {
+	t.Helper()
 	f := &fixture{T: t, hub: newFakeHub(), log: &logged{}, reg: prometheus.NewRegistry(), clock: &fakeClock{t: time.Unix(1_800_000_000, 0)}}
 	f.hub.clock = f.clock.now
-	f.s = New(Options{Hub: f.hub, Logger: slog.New(slog.NewTextHandler(f.log, nil)), Registerer: f.reg, Clock: f.clock.now, Limits: l})
+	o.Hub, o.Logger, o.Registerer, o.Clock = f.hub, slog.New(slog.NewTextHandler(f.log, nil)), f.reg, f.clock.now
+	f.s = New(o)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ type entry struct {
 	start time.Duration // server's clock when it came in
 	id    uint16        // packet id, 0 for QoS 0
 	code  byte          // reason code of the PUBACK, level 5
+	qos   byte
 	dup   bool
 	done  bool
 }

@@ -12,7 +12,7 @@ type metrics struct {
 	connects    *prometheus.CounterVec
 	disconnects *prometheus.CounterVec
 	refused     *prometheus.CounterVec
-	received    [2]prometheus.Counter // by QoS
+	received    [3]prometheus.Counter // by QoS
 	bytes       prometheus.Counter
 	ack         prometheus.Histogram
 	twin        *prometheus.CounterVec
@@ -41,7 +41,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		connects:    vec("connects_total", "MQTT connection attempts, by result (accepted, refused or failed) and reason.", "result", "reason"),
 		disconnects: vec("disconnects_total", "Authenticated MQTT connections that were closed, by reason.", "reason"),
 		refused:     vec("refused_total", "MQTT packets and messages that were rejected, by reason.", "reason"),
-		received:    [2]prometheus.Counter{received.WithLabelValues("0"), received.WithLabelValues("1")},
+		received:    [3]prometheus.Counter{received.WithLabelValues("0"), received.WithLabelValues("1"), received.WithLabelValues("2")},
 		bytes:       counter("received_bytes_total", "Bytes of telemetry message bodies received over MQTT."),
 		ack: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "gemello_mqtt_publish_ack_seconds",

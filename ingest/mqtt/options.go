@@ -16,6 +16,8 @@ type Options struct {
 	Registerer prometheus.Registerer // nil registers nothing
 	Clock      func() time.Time      // nil is time.Now; deadlines of sockets are always real
 	Limits     Limits
+	// Generic accepts devices that do not follow Azure's conventions (the setting mqtt.generic).
+	Generic bool
 	// Refused, if not nil, receives each failed sign-in (unless the client only fell silent
 	// or left) and each disconnect that a client's mistake caused. It must not block.
 	Refused func(ingest.Refusal)

@@ -11,6 +11,7 @@ const (
 	propCorrelation      = 0x09
 	propSubscriptionID   = 0x0b
 	propSessionExpiry    = 0x11
+	propAssignedClientID = 0x12
 	propServerKeepAlive  = 0x13
 	propAuthMethod       = 0x15
 	propAuthData         = 0x16

@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/gemello/gemello/ingest"
@@ -136,32 +137,42 @@ func FuzzPackets(f *testing.F) {
 		f.Add(append(connect, c.publishPacket(2, events+"a=b", 1, nil, "x")...))
 		f.Add(append(connect, c.publishPacket(2, "$iothub/twin/GET/?$rid=1", 1, nil, "x")...))
 		f.Add(append(connect, frame(0x82, []byte{0, 1}, str("$iothub/twin/res/#"), []byte{0})...))
+		generic := hello{level: level, id: "-", user: "d", password: "key", will: "tele/d/LWT"}.packet()
+		f.Add(slices.Concat(generic, c.publishPacket(5, "tele/d/SENSOR", 1, nil, `{"t":1}`), []byte{0x62, 2, 0, 1}))
 		f.Add(append(connect, frame(0xe0, []byte{0}, block([]byte{propSessionExpiry, 0, 0, 0, 9}))...))
 	}
-	s := New(Options{Hub: ackHub{}})
+	f.Add(hello{name: "MQIsdp", level: 3, user: "d", password: "key"}.packet())
+	azure, generic := New(Options{Hub: ackHub{}}), New(Options{Hub: ackHub{}, Generic: true})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		nc := &bytesConn{in: b}
-		c := newConn(s, nc)
-		packet, err := c.firstPacket(c.nc)
-		if err != nil {
-			return
-		}
-		msg, err := decodeConnect(packet)
-		if err != nil {
-			return
-		}
-		cred, err := msg.identify()
-		if err != nil {
-			return
-		}
-		c.clientID, c.id, c.level = msg.clientID, identity{cred.DeviceID, cred.ModuleID}, msg.level
-		c.maxOut, c.link = 1<<20, ackLink{}
-		if _, err := msg.will(c.id); err != nil {
-			return
-		}
-		msg.connack(nil, false, &s.limits)
-		if b := c.serve(); b == nil {
-			t.Fatal("the end of the stream had no reason")
-		}
+		serveBytes(t, azure, b)
+		serveBytes(t, generic, b)
 	})
+}
+
+func serveBytes(t *testing.T, s *Server, b []byte) {
+	c := newConn(s, &bytesConn{in: b})
+	packet, err := c.firstPacket(c.nc)
+	if err != nil {
+		return
+	}
+	msg, err := decodeConnect(packet, s.generic)
+	if err != nil {
+		return
+	}
+	cred, err := msg.identify(s.generic, true)
+	if err != nil {
+		return
+	}
+	if cred.Key != "" && !s.generic {
+		t.Fatal("a key was accepted without Options.Generic")
+	}
+	c.clientID, c.id, c.level, c.mqtt31 = msg.client(), identity{cred.DeviceID, cred.ModuleID}, msg.level, msg.mqtt31
+	c.maxOut, c.link = 1<<20, ackLink{}
+	if _, err := msg.will(c.id, s.generic); err != nil {
+		return
+	}
+	msg.connack(nil, false, s.generic, &s.limits)
+	if b := c.serve(); b == nil {
+		t.Fatal("the end of the stream had no reason")
+	}
 }

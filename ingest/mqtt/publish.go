@@ -17,17 +17,17 @@ func (c *conn) handlePublish(flags byte, b []byte) error {
 	switch {
 	case qos == 3, qos == 0 && dup:
 		return errMalformed
-	case qos == 2:
+	case qos == 2 && !c.s.generic:
 		return c.withDetail(errQoS, topic)
 	}
 	id := uint16(0)
-	if qos == 1 {
+	if qos > 0 {
 		id = d.u16()
 	}
 	if d.bad {
 		return errMalformed
 	}
-	if qos == 1 && id == 0 {
+	if qos > 0 && id == 0 {
 		return errPacketID
 	}
 	var props *properties
@@ -48,7 +48,10 @@ func (c *conn) handlePublish(flags byte, b []byte) error {
 	if len(topic) == 0 || !isText(topic) {
 		return c.withDetail(errMalformed, topic)
 	}
-	p := publication{topic: topic, id: id, dup: dup, retain: retain, props: props, body: d.b}
+	p := publication{topic: topic, id: id, qos: qos, dup: dup, retain: retain, props: props, body: d.b}
+	if qos == 2 && c.unreleased.repeats(id, dup) {
+		return c.acknowledge(p, codeSuccess)
+	}
 	if len(topic) > maxTopic {
 		return c.refuse(errTopicSize, p)
 	}
@@ -61,23 +64,23 @@ func (c *conn) handlePublish(flags byte, b []byte) error {
 		return c.twinPatch(string(t.arg), t.version, p)
 	case topicMethod:
 		return c.methodResponse(string(t.arg), t.status, p)
-	case topicForeign:
-		return c.withDetail(errForeignTopic, topic)
+	default:
+		return c.publishOther(t.kind, p)
 	}
-	return c.withDetail(errUnknownTopic, topic)
 }
 
 // publication is a PUBLISH; topic and body point into the packet.
 type publication struct {
 	topic  []byte // for the log
 	id     uint16 // 0 for QoS 0
+	qos    byte
 	dup    bool
 	retain bool
 	props  *properties
 	body   []byte
 }
 
-// telemetry hands a message to the hub.
+// telemetry takes a message on the telemetry topic; raw is the property bag in the topic.
 func (c *conn) telemetry(raw []byte, p publication) error {
 	raw, _ = cutPrefix(raw, "?")
 	raw = bytes.TrimSuffix(raw, []byte("/"))
@@ -85,25 +88,35 @@ func (c *conn) telemetry(raw []byte, p publication) error {
 	if p.retain || p.props != nil || string(raw) != bag {
 		var err error
 		if bag, size, err = buildBag(string(raw), p.retain, p.props, nil); err != nil {
-			if errors.Is(err, ingest.ErrTooLarge) {
-				return c.refuse(errTopicSize, p)
-			}
-			return c.refuse(errBag, p)
+			return c.refuseBag(err, p)
 		}
 		// Most devices send the same properties each time.
 		if len(bag) <= maxCachedBag && len(bag) == len(raw) {
 			c.bag, c.bagSize = bag, size
 		}
 	}
+	return c.store(bag, size, p)
+}
+
+// refuseBag rejects a message whose properties caused err.
+func (c *conn) refuseBag(err error, p publication) error {
+	if errors.Is(err, ingest.ErrTooLarge) {
+		return c.refuse(errTopicSize, p)
+	}
+	return c.refuse(errBag, p)
+}
+
+// store hands telemetry to the hub. size is what the bag counts for in ingest.MessageSize.
+func (c *conn) store(bag string, size int, p publication) error {
 	if size+len(p.body) > ingest.MaxMessage {
 		return c.refuse(errMessageSize, p)
 	}
-	seq, err := c.push(entry{id: p.id, dup: p.dup})
+	seq, err := c.push(entry{id: p.id, qos: p.qos, dup: p.dup})
 	if err != nil {
 		return err
 	}
 	m := c.s.metrics
-	m.received[min(p.id, 1)].Inc()
+	m.received[p.qos].Inc()
 	m.bytes.Add(float64(len(p.body)))
 	// The copy is the message's own memory, so that the hub may keep it.
 	msg := ingest.Message{Body: append(make([]byte, 0, len(p.body)), p.body...), Bag: bag}
@@ -180,7 +193,7 @@ func (c *conn) failLocked(e *entry, err error) *violation {
 	return b
 }
 
-// ackLocked sends the PUBACKs that are due.
+// ackLocked sends the PUBACKs and PUBRECs that are due.
 func (c *conn) ackLocked() {
 	sent := false
 	for {
@@ -194,7 +207,11 @@ func (c *conn) ackLocked() {
 		c.qos1--
 		if !c.closing {
 			c.ensureOutLocked()
-			c.out = appendAck(c.out, typePuback, e.id, e.code)
+			kind := byte(typePuback)
+			if e.qos == 2 {
+				kind = typePubrec
+			}
+			c.out = appendAck(c.out, kind, e.id, e.code)
 			sent = true
 		}
 	}
@@ -209,7 +226,7 @@ func (c *conn) acknowledge(p publication, code byte) error {
 	if p.id == 0 {
 		return nil
 	}
-	if _, err := c.push(entry{id: p.id, done: true, code: code}); err != nil {
+	if _, err := c.push(entry{id: p.id, qos: p.qos, done: true, code: code}); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -240,23 +257,31 @@ func (c *conn) mayAnswer(id uint16, dup bool) bool {
 	return id != 0 && (c.level == level5 || dup)
 }
 
-// skipOversized deals with a packet that is greater than the connection may send, by the
-// rule of refuse; b is what has come of it after its fixed header. ok is false
+// maxSkipped is the size of the largest packet that is read and discarded to give it an answer.
+const maxSkipped = 16 << 20
+
+// skipOversized deals with a packet that is greater than the connection may send; b is what has
+// come of it after its fixed header. A reported patch gets the status 413, because an SDK would
+// otherwise reconnect and send it again. Other messages follow the rule of refuse. ok is false
 // while too little has come to decide.
 func (c *conn) skipOversized(h header, b []byte) (ok bool, err error) {
-	if h.kind != typePublish || c.level == level5 || h.flags&0x0e != 0x0a {
+	p := publication{qos: h.flags >> 1 & 3, dup: h.flags&8 != 0}
+	validQoS := p.qos < 2 || p.qos == 2 && c.s.generic
+	if h.kind != typePublish || c.level == level5 || !validQoS || h.length > maxSkipped && !p.dup {
 		return false, errPacketSize
 	}
 	d := decoder{b: b}
-	topic := d.bytes()
-	id := d.u16()
+	p.topic = d.bytes()
+	if p.qos > 0 {
+		p.id = d.u16()
+	}
 	if d.bad {
 		return false, nil
 	}
-	if id == 0 {
+	if p.qos > 0 && p.id == 0 {
 		return false, errPacketID
 	}
-	return true, c.refuse(errPacketSize, publication{topic: topic, id: id, dup: true})
+	return true, c.refuse(errPacketSize, p)
 }
 
 // buildBag makes the canonical bag of a message: what the topic carries, as

@@ -188,6 +188,8 @@ func (c *conn) handle(h header, b []byte) error {
 		return c.handlePublish(h.flags, b)
 	case typePuback:
 		return c.handlePuback(h.flags, b)
+	case typePubrel:
+		return c.handlePubrel(h.flags, b)
 	case typeSubscribe:
 		return c.handleSubscribe(h.flags, b)
 	case typeUnsubscribe:
@@ -206,27 +208,39 @@ func (c *conn) handle(h header, b []byte) error {
 	return errProtocol
 }
 
-// handlePuback takes the acknowledgement of a command that was sent with QoS 1,
-// which completes it. An unknown id is no reason to close, see takeCommand.
-func (c *conn) handlePuback(flags byte, b []byte) error {
+// decodeAck reads a PUBACK or a PUBREL, which have the same form, and returns its packet id.
+func (c *conn) decodeAck(b []byte) (uint16, error) {
 	d := decoder{b: b}
 	id := d.u16()
-	if flags != 0 || d.bad || c.level == level311 && len(d.b) > 0 {
-		return errMalformed
+	if d.bad || c.level == level311 && len(d.b) > 0 {
+		return 0, errMalformed
 	}
 	if len(d.b) > 0 {
 		d.u8()
 	}
 	if len(d.b) > 0 {
 		if _, err := d.properties(propsOf(typePuback)); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	if len(d.b) > 0 {
-		return errMalformed
+		return 0, errMalformed
 	}
 	if id == 0 {
-		return errPacketID
+		return 0, errPacketID
+	}
+	return id, nil
+}
+
+// handlePuback takes the acknowledgement of a command that was sent with QoS 1,
+// which completes it. An unknown id is no reason to close, see takeCommand.
+func (c *conn) handlePuback(flags byte, b []byte) error {
+	if flags != 0 {
+		return errMalformed
+	}
+	id, err := c.decodeAck(b)
+	if err != nil {
+		return err
 	}
 	if lock, ok := c.takeCommand(id); ok {
 		c.link.Settle(lock, device.OutcomeComplete, func(error) {})

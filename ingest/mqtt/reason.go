@@ -68,6 +68,7 @@ var (
 	errTopicAlias       = &violation{ingest.ReasonProtocol, codeTopicAlias, "topic_alias"}
 	errReceiveMax       = &violation{ingest.ReasonProtocol, codeReceiveMaximum, "receive_maximum"}
 	errUnknownTopic     = &violation{ingest.ReasonProtocol, codeTopicName, "unknown_topic"}
+	errGenericTopic     = &violation{ingest.ReasonProtocol, codeTopicName, "unknown_topic"} // Options.Generic would accept it
 	errForeignTopic     = &violation{ingest.ReasonForbidden, codeNotAuthorized, "foreign_topic"}
 	errPacketSize       = &violation{ingest.ReasonTooLarge, codePacketTooLarge, "packet_too_large"}
 	errMessageSize      = &violation{ingest.ReasonTooLarge, codeQuota, "message_too_large"}
@@ -136,16 +137,17 @@ func (r *refusal) withCause(format string, args ...any) error {
 }
 
 var (
-	refuseLevel      = &refusal{connBadLevel, codeUnsupportedLevel, "protocol_level"}
-	refuseClientID   = &refusal{connIDRejected, codeClientID, "client_id"}
-	refuseUserName   = &refusal{connMalformed, codeBadUser, "user_name"}
-	refuseMismatch   = &refusal{connNotAuthorized, codeNotAuthorized, "user_name_mismatch"}
-	refuseAuthMethod = &refusal{connMalformed, codeBadAuthMethod, "auth_method"}
-	refuseCreds      = &refusal{connMalformed, codeBadUser, "credentials"}
-	refuseAuth       = &refusal{connNotAuthorized, codeNotAuthorized, "unauthorized"}
-	refuseBusy       = &refusal{connUnavailable, codeBusy, "busy"}
-	refuseOther      = &refusal{connUnavailable, codeUnavailable, "unavailable"}
-	refuseWill       = &refusal{connNotAuthorized, codeNotAuthorized, "will"}
+	refuseLevel       = &refusal{connBadLevel, codeUnsupportedLevel, "protocol_level"}
+	refuseClientID    = &refusal{connIDRejected, codeClientID, "client_id"}
+	refuseUserName    = &refusal{connMalformed, codeBadUser, "user_name"}
+	refuseMismatch    = &refusal{connNotAuthorized, codeNotAuthorized, "user_name_mismatch"}
+	refuseAuthMethod  = &refusal{connMalformed, codeBadAuthMethod, "auth_method"}
+	refuseCreds       = &refusal{connMalformed, codeBadUser, "credentials"}
+	refuseUnencrypted = &refusal{connNotAuthorized, codeNotAuthorized, "unencrypted"}
+	refuseAuth        = &refusal{connNotAuthorized, codeNotAuthorized, "unauthorized"}
+	refuseBusy        = &refusal{connUnavailable, codeBusy, "busy"}
+	refuseOther       = &refusal{connUnavailable, codeUnavailable, "unavailable"}
+	refuseWill        = &refusal{connNotAuthorized, codeNotAuthorized, "will"}
 )
 
 // refusalOf maps what the hub answered to Connect. A client gives up for good

@@ -25,6 +25,7 @@ type Server struct {
 	log     *slog.Logger
 	clock   func() time.Time
 	limits  Limits
+	generic bool
 	metrics *metrics
 	refused func(ingest.Refusal) // nil: nobody is told
 	started time.Time
@@ -63,6 +64,7 @@ func New(o Options) *Server {
 		log:              o.Logger,
 		clock:            o.Clock,
 		limits:           o.Limits,
+		generic:          o.Generic,
 		metrics:          newMetrics(o.Registerer),
 		refused:          o.Refused,
 		failures:         newFailures(o.Limits.Failures, o.Limits.FailureDelay),

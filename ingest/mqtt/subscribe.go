@@ -2,10 +2,16 @@ package mqtt
 
 var errSubscriptionID = &violation{errProtocol.reason, codeSubscriptionID, "subscription_identifier"}
 
+// validRequestFlags checks the flags of SUBSCRIBE, UNSUBSCRIBE and PUBREL. An MQTT 3.1 client sets
+// DUP when it sends one of them again.
+func (c *conn) validRequestFlags(flags byte) bool {
+	return flags == 2 || c.mqtt31 && flags == 8|2
+}
+
 // requestHead reads what SUBSCRIBE and UNSUBSCRIBE begin with.
 func (c *conn) requestHead(kind, flags byte, d *decoder) (uint16, error) {
 	id := d.u16()
-	if flags != 2 || d.bad {
+	if !c.validRequestFlags(flags) || d.bad {
 		return 0, errMalformed
 	}
 	if id == 0 {
@@ -76,7 +82,7 @@ func (c *conn) validOptions(opts byte) bool {
 
 // subscribe adds a filter, or returns why not.
 func (c *conn) subscribe(to *subscriptions, filter string, qos byte) *violation {
-	wants, refused := c.id.parseFilter(filter)
+	wants, refused := c.parseFilter(filter)
 	for _, w := range wants {
 		if w.kind != filterMethod {
 			to.add(w.kind, qos, w.prefix, c.id.usualPrefix(w.kind))
@@ -89,7 +95,7 @@ func (c *conn) subscribe(to *subscriptions, filter string, qos byte) *violation 
 
 // unsubscribe removes what a filter had brought. It is false when that was nothing.
 func (c *conn) unsubscribe(from *subscriptions, filter string) bool {
-	wants, refused := c.id.parseFilter(filter)
+	wants, refused := c.parseFilter(filter)
 	found := refused == nil && len(wants) == 0
 	for _, w := range wants {
 		if w.kind == filterMethod {

@@ -48,18 +48,17 @@ func (c *conn) canQueue(body int) bool {
 // the hub's answer, whatever that is: the answer's status says it. Java may make a
 // patch depend on the version that it knows.
 func (c *conn) twinPatch(rid string, version []byte, p publication) error {
-	if err := c.beginTwin(0); err != nil {
-		return err
-	}
 	ifVersion := int64(0)
 	if version != nil {
 		var err error
 		if ifVersion, err = strconv.ParseInt(string(version), 10, 64); err != nil || ifVersion < 1 {
-			c.endTwin(rid, fmt.Errorf("%w: $version must be a version number, not %.20q", ingest.ErrInvalid, version))
-			return c.acknowledge(p, codeSuccess)
+			return c.refusePatch(rid, p, fmt.Errorf("%w: $version must be a version number, not %.20q", ingest.ErrInvalid, version))
 		}
 	}
-	seq, err := c.push(entry{id: p.id})
+	if err := c.beginTwin(0); err != nil {
+		return err
+	}
+	seq, err := c.push(entry{id: p.id, qos: p.qos})
 	if err != nil {
 		return err
 	}
@@ -73,6 +72,15 @@ func (c *conn) twinPatch(rid string, version []byte, p publication) error {
 		c.complete(seq, nil)
 	})
 	return nil
+}
+
+// refusePatch answers a patch with the status of why, without asking the hub.
+func (c *conn) refusePatch(rid string, p publication, why error) error {
+	if err := c.beginTwin(0); err != nil {
+		return err
+	}
+	c.endTwin(rid, why)
+	return c.acknowledge(p, codeSuccess)
 }
 
 // largestTwin is the size of an answer with all that a twin may hold for its device.

@@ -11,38 +11,37 @@ import (
 // MQTT 3.1.1 cannot tell the client why it was disconnected, so the operator needs to see
 // the cause. The topic is not part of Refusal.Cause, so a device that tries many topics
 // still counts as one refusal. about has already passed through visible.
-func (c *conn) reportViolation(label, about string) {
+func (c *conn) reportViolation(cause *violation, about string) {
 	if c.s.refused == nil {
 		return
 	}
-	if text := c.explainViolation(label, about); text != "" {
-		c.s.tellRefused(c, label, errors.New("disconnected because "+text))
+	if text := c.explainViolation(cause, about); text != "" {
+		c.s.tellRefused(c, cause.label, errors.New("disconnected because "+text))
 	}
 }
 
 // explainViolation returns the cause and the remedy, or "" if the client made no mistake.
-func (c *conn) explainViolation(label, about string) string {
-	own := "devices/" + c.id.device
-	if c.id.module != "" {
-		own += "/modules/" + c.id.module
-	}
-	own += "/messages/events/"
-	switch label {
-	case errUnknownTopic.label:
+func (c *conn) explainViolation(cause *violation, about string) string {
+	own := c.id.telemetryTopic()
+	switch cause {
+	case errGenericTopic:
+		return fmt.Sprintf(`the device published to the unknown topic "%s"; publish telemetry to %s, or set mqtt.generic: true to accept the device's own topics`, about, own)
+	case errUnknownTopic:
 		return fmt.Sprintf(`the device published to the unknown topic "%s"; publish telemetry to %s`, about, own)
-	case errForeignTopic.label:
+	case errForeignTopic:
 		return fmt.Sprintf(`the device published to "%s", which belongs to another device or module; publish telemetry to %s`, about, own)
-	case errQoS.label:
-		return fmt.Sprintf(`the device published to "%s" with QoS 2; use QoS 0 or 1`, about)
-	case errBag.label:
+	case errQoS:
+		return fmt.Sprintf(`the device published to "%s" with QoS 2; use QoS 0 or 1, or set mqtt.generic: true`, about)
+	case errBag:
 		return fmt.Sprintf(`the message properties in the topic "%s" are invalid; write them as URL-encoded NAME=VALUE pairs joined by &`, about)
-	case errMessageSize.label, errPacketSize.label:
+	case errMessageSize, errPacketSize:
 		return fmt.Sprintf("the device sent a message that is too large; keep the body and properties within %d KiB", ingest.MaxMessage>>10)
-	case errTopicSize.label:
+	case errTopicSize:
 		return "the device published to a topic that is too long; send fewer or shorter message properties"
-	case errSlow.label, errHubBusy.label:
+	case errSlow, errHubBusy:
 		return ""
 	}
+	label := cause.label
 	if about != "" {
 		label += ": " + about
 	}

@@ -14,16 +14,17 @@ import (
 )
 
 // Path is where SDKs ask for a WebSocket (azure-iot-wire 0), and ServiceBusPath where clients of
-// Event Hubs and the service SDK for Python do.
+// Event Hubs and the service SDK for Python do. MQTTPath is the default of general MQTT clients.
 const (
 	Path           = "/$iothub/websocket"
 	ServiceBusPath = "/$servicebus/websocket"
+	MQTTPath       = "/mqtt"
 )
 
 // Handles reports whether a request is for one of these paths.
 func Handles(r *http.Request) bool {
 	path := strings.TrimSuffix(r.URL.Path, "/")
-	return strings.EqualFold(path, Path) || strings.EqualFold(path, ServiceBusPath)
+	return strings.EqualFold(path, Path) || strings.EqualFold(path, ServiceBusPath) || path == MQTTPath
 }
 
 // Handler upgrades requests and hands their connections on.
