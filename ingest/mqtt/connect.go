@@ -165,7 +165,7 @@ func (c *connect) identify(generic, encrypted bool) (ingest.Credentials, error) 
 		query = query[2:]
 	case strings.HasPrefix(query, "?"):
 		query = query[1:]
-	case strings.HasPrefix(query, "/api-version="):
+	case strings.HasPrefix(query, "/api-version="), strings.HasPrefix(query, "/DeviceClientType="): // the SDKs of 2016
 		query = query[1:]
 	default:
 		return cred, mismatch()

@@ -22,6 +22,9 @@ func TestConnectIsAnsweredByCode(t *testing.T) {
 	}{
 		{"user name with /?", hello{}, nil, 0},
 		{"user name without /?", hello{user: "hub/d/api-version=2016-11-14"}, nil, 0},
+		{"user name of 2016", hello{user: "hub/d/DeviceClientType=azure-iot-device%2F1.0.14"}, nil, 0},
+		{"user name of 2016 with a version", hello{user: "hub/d/DeviceClientType=iothubclient%2f1.0.17&api-version=2016-11-14"}, nil, 0},
+		{"user name of 2016 of a module", hello{user: "hub/d/m/DeviceClientType=x"}, nil, 5},
 		{"bare user name", hello{user: "hub/d"}, nil, 0},
 		{"bare user name with /", hello{user: "hub/d/"}, nil, 0},
 		{"host with port", hello{user: "hub:8883/d/?api-version=2021-04-12"}, nil, 0},
