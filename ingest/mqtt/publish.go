@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 )
 
@@ -280,6 +282,9 @@ func (c *conn) skipOversized(h header, b []byte) (ok bool, err error) {
 	}
 	if p.qos > 0 && p.id == 0 {
 		return false, errPacketID
+	}
+	if t := c.id.parseTopic(p.topic); t.kind == topicTwinPatch && len(p.topic) <= maxTopic && isText(p.topic) {
+		return true, c.refusePatch(string(t.arg), p, fmt.Errorf("%w: the patch has about %d bytes; reported properties can have at most %d", ingest.ErrTooLarge, h.length, device.MaxReportedSize))
 	}
 	return true, c.refuse(errPacketSize, p)
 }

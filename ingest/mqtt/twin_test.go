@@ -57,6 +57,23 @@ func TestReportedPatchIsAnswered204WithItsVersion(t *testing.T) {
 	c.acked(8)
 }
 
+func TestOversizedReportedPatchGetsAStatus(t *testing.T) {
+	f := start(t, Limits{})
+	c, _ := f.connect(hello{})
+	l := f.link()
+	for _, flags := range []byte{0, 2} {
+		c.publish(flags, patchTopic+"7", 3, strings.Repeat("x", 2*maxPacket))
+		if topic, body := c.received(); topic != "$iothub/twin/res/413/?$rid=7" || !strings.Contains(body, "413001") {
+			t.Errorf("%s: %s", topic, body)
+		}
+	}
+	c.acked(3)
+	c.ping()
+	if len(l.patches) > 0 {
+		t.Error("the patch reached the hub")
+	}
+}
+
 func TestReportedPatchMayDependOnAVersion(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
