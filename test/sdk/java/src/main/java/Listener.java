@@ -7,15 +7,14 @@ import com.microsoft.azure.sdk.iot.device.twin.DirectMethodResponse;
 
 /**
  * A device on Azure's unmodified Java SDK that only listens, like python_listener.py: CONNECTION is
- * its connection string, TRUST the file of the hub's CA, PROTOCOL another one than MQTT.
+ * its connection string, TRUST the file of the hub's CA. It uses MQTT.
  */
 public final class Listener {
   private Listener() {}
 
   public static void main(String[] args) throws Exception {
     ClientOptions options = ClientOptions.builder().sslContext(Support.trusting()).build();
-    IotHubClientProtocol protocol = IotHubClientProtocol.valueOf(System.getenv().getOrDefault("PROTOCOL", "MQTT"));
-    DeviceClient client = new DeviceClient(System.getenv("CONNECTION"), protocol, options);
+    DeviceClient client = new DeviceClient(System.getenv("CONNECTION"), IotHubClientProtocol.MQTT, options);
     client.setMessageCallback(
         (message, context) -> {
           Support.tell("command", new String(message.getBytes(), Message.DEFAULT_IOTHUB_MESSAGE_CHARSET));

@@ -1,11 +1,19 @@
 import com.google.gson.GsonBuilder;
+import java.io.ByteArrayInputStream;
 import java.io.FileInputStream;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.KeyFactory;
 import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -30,6 +38,25 @@ final class Support {
 
   /** A context that trusts the CAs in the file that TRUST names. */
   static SSLContext trusting() throws Exception {
+    return context(null);
+  }
+
+  /** Like {@link #trusting}, with a client certificate. The chain and its EC key are in PEM. */
+  static SSLContext presenting(String chain, String key) throws Exception {
+    InputStream in = new ByteArrayInputStream(chain.getBytes(StandardCharsets.US_ASCII));
+    Certificate[] certificates = CertificateFactory.getInstance("X.509").generateCertificates(in).toArray(new Certificate[0]);
+    byte[] der = Base64.getMimeDecoder().decode(key.replaceAll("-----[A-Z ]+-----", ""));
+    PrivateKey privateKey = KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der));
+    char[] password = "unused".toCharArray();
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, null);
+    store.setKeyEntry("device", privateKey, password, certificates);
+    KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keys.init(store, password);
+    return context(keys.getKeyManagers());
+  }
+
+  private static SSLContext context(KeyManager[] keys) throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
     try (InputStream in = new FileInputStream(System.getenv("TRUST"))) {
@@ -41,7 +68,7 @@ final class Support {
     TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     trust.init(store);
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, trust.getTrustManagers(), null);
+    context.init(keys, trust.getTrustManagers(), null);
     return context;
   }
 }
