@@ -49,10 +49,11 @@ test-console: build ## the console's pages in headless Chromium against a node (
 test-docs: build ## run the README, tutorial, guides and examples as printed (needs Python, node, npm, mosquitto and kcat); PAGES=docs/tutorial.md for some
 	test/docs/run.sh $(PAGES)
 
-test-clients: build ## kcat, Python and Java tools against bin/gemello log, az iot hub against a node, our blob tests against Azurite, those that are installed
+test-clients: build ## kcat, Python and Java tools against bin/gemello log, az iot hub and Spark against a node, our blob tests against Azurite, those that are installed
 	test/clients/run.sh
 	test/clients/hub.sh
 	test/clients/azurite.sh
+	test/clients/spark.sh
 
 test-release: ## the tests as the released binary is built: no tags, no race detector
 	CGO_ENABLED=0 $(GO) test ./...

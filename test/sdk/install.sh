@@ -33,9 +33,9 @@ fi
 
 if [ "${GEMELLO_JAVA_SDK:-}" != 0 ]; then
 	if command -v mvn >/dev/null && command -v javac >/dev/null; then
-		sources=$(find java events -name '*.java' -o -name pom.xml | sort | xargs cat | cksum)
+		sources=$(find java events eph -name '*.java' -o -name pom.xml | sort | xargs cat | cksum)
 		if [ "$sources" != "$(cat node_modules/.java-sources 2>/dev/null)" ]; then
-			for project in java events; do # apart, as they need different versions of the same libraries
+			for project in java events eph; do # apart, as they need different versions of the same libraries
 				(cd $project && mvn -q -B package dependency:copy-dependencies)
 			done
 			echo "$sources" >node_modules/.java-sources
