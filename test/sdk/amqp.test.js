@@ -132,7 +132,9 @@ it('drains deliver exactly the range of sequence numbers that Spark plans', limi
     return answer.body.last_enqueued_sequence_number;
   };
   const events = (/** @type {string} */ source) =>
-    main.log(deviceId, 'gemello.events').filter((r) => r.headers['iothub-message-source'] === source);
+    main
+      .log(deviceId, 'gemello.events')
+      .filter((r) => r.headers['iothub-message-source'] === source);
   const [{ partition }] = await until('the creation of the device', () => {
     const created = events('deviceLifecycleEvents');
     return created.length > 0 && created;

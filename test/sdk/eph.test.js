@@ -50,7 +50,9 @@ it('two hosts read every event across a kill of the node', { skip, timeout: 400e
   };
   const java = ['-Xmx256m', '-XX:TieredStopAtLevel=1', ...trustOptions(directory)];
   const classes = `${built}/classes:${built}/dependency/*`;
-  const hosts = ['a', 'b'].map((name) => start('java', [...java, '-cp', classes, 'Host', name], env));
+  const hosts = ['a', 'b'].map((name) =>
+    start('java', [...java, '-cp', classes, 'Host', name], env),
+  );
   t.after(() => Promise.all(hosts.map((host) => host.stop())));
   const all = (/** @type {string} */ event) =>
     hosts.flatMap((host) => host.seen(event).map((e) => e.value));
