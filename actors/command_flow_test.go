@@ -169,9 +169,7 @@ func TestCommandsReachASessionInTheOrderOfSending(t *testing.T) {
 		t.Errorf("left %q", left)
 	}
 	m.counts(map[string]float64{"enqueued": 40, "delivered": 40, "completed": 40, "dead_lettered": 0})
-	if n := m.metric("command_queued", ""); n != 0 {
-		t.Errorf("%v queued", n)
-	}
+	m.eventually("an empty queue in the metric", func() bool { return m.metric("command_queued", "") == 0 })
 }
 
 // The window keeps a slow client from locking what it can't read yet; one command

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 )
 
@@ -46,9 +47,7 @@ func TestTheFiftyFirstCommandIsRefused(t *testing.T) {
 	}
 	m.post(calledModule, "x") // whose queue is its own
 	m.counts(map[string]float64{"enqueued": device.MaxCommands + 1, "refused": 1})
-	if n := m.metric("command_queued", ""); n != device.MaxCommands+1 {
-		t.Errorf("%v queued", n)
-	}
+	m.eventually("full queues in the metric", func() bool { return m.metric("command_queued", "") == device.MaxCommands+1 })
 	d, err := m.node.ReceiveCommand(t.Context(), called, device.Audit{})
 	if err != nil || d == nil || string(d.Body) != "0" {
 		t.Fatalf("polled %+v, %v", d, err)
@@ -109,8 +108,9 @@ func TestAPollLocksOneCommandForAsLongAsTheHubSays(t *testing.T) {
 	if first == nil || second == nil || string(first.Body) != "a" || string(second.Body) != "b" || poll() != nil {
 		t.Fatalf("polled %+v, %+v", first, second)
 	}
-	// The connection of a session means nothing to locks of polls.
-	m.connect(calledDevice, "s1")
+	// A session that connects and disconnects does not release the locks of polls. The session does
+	// not ask for messages, because that request could reach the log after the lock has expired.
+	m.node.Presence(t.Context(), registry.Connection{Ref: calledDevice, Session: "s1", Connected: true})
 	m.disconnect(calledDevice, "s1")
 	if err := m.node.SettleCommand(t.Context(), called, second.Lock, device.OutcomeComplete, device.Audit{}); err != nil {
 		t.Fatal(err)

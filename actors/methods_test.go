@@ -158,12 +158,9 @@ func TestMethodGoesToDeviceAndBack(t *testing.T) {
 			t.Errorf("%s: %d %s, %v", tt.answer, got.Status, got.Payload, got.err)
 		}
 	}
-	if n := c.metric("method_calls_total", "answered"); n != 6 {
-		t.Errorf("%v calls counted", n)
-	}
-	if n := c.metric("method_calls_in_flight", ""); n != 0 {
-		t.Errorf("%v calls in flight", n)
-	}
+	c.eventually("six answered calls and none in flight", func() bool {
+		return c.metric("method_calls_total", "answered") == 6 && c.metric("method_calls_in_flight", "") == 0
+	})
 }
 
 func TestMethodOfDeviceThatIsNotThereFailsAtOnce(t *testing.T) {

@@ -174,17 +174,13 @@ func TestFlappingIsCountedOnceAMinute(t *testing.T) {
 		f.connect(hello{})
 	}
 	f.eventually("the take-overs", func() bool { return f.metric("session_takeovers_total") == flapLimit+4 })
-	if got := f.metric("session_flapping_total"); got != 1 {
-		t.Errorf("counted %v", got)
-	}
+	f.eventually("one count of flapping", func() bool { return f.metric("session_flapping_total") == 1 })
 	f.clock.advance(time.Minute)
 	for range flapLimit {
 		f.connect(hello{})
 	}
 	f.eventually("more take-overs", func() bool { return f.metric("session_takeovers_total") == 2*flapLimit+4 })
-	if got := f.metric("session_flapping_total"); got != 2 {
-		t.Errorf("counted %v after a minute", got)
-	}
+	f.eventually("a second count after a minute", func() bool { return f.metric("session_flapping_total") == 2 })
 }
 
 func TestSessionsOfLevel5Expire(t *testing.T) {
