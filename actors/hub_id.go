@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/actors/settings"
 )
 
@@ -83,8 +84,10 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 		if v := values[settings.Hub]; v != nil {
 			return nil, parseHub(v, &hub)
 		}
-		// A new hub has no input that was processed by earlier rules.
-		return []settings.Entry{{Key: settings.Hub, Value: own}, settings.RulesEntry(uint32(partition.NewestRules))}, parseHub(own, &hub)
+		// A new hub has no input that was processed by earlier rules, and no nodes of earlier builds.
+		return []settings.Entry{
+			{Key: settings.Hub, Value: own}, settings.RulesEntry(uint32(partition.NewestRules)), settings.EventNumbersEntry(), routing.InitialEntry(),
+		}, parseHub(own, &hub)
 	})
 	return hub.ID, err
 }

@@ -149,6 +149,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	}
 	n.life = host.NewLife(n.options.Node, n.clocks().Stamp)
 	groupOptions := n.options.groupOptions(n.topics, n.life)
+	groupOptions.NumberEvents = n.settings.NumbersEvents
 	if n.options.Peers != nil {
 		if err := n.join(&groupOptions); err != nil {
 			return err

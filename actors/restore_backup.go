@@ -259,10 +259,13 @@ func (r *restore) writeSettings(ctx context.Context) error {
 	if len(r.settings) == 0 {
 		return fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
 	}
+	// No node of an earlier build runs on the new log, so its first events are already numbered.
+	entries := []settings.Entry{settings.EventNumbersEntry()}
 	if r.o.Begin == nil {
-		for _, e := range settings.RestoredEntries(r.first) {
-			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
-		}
+		entries = append(entries, settings.RestoredEntries(r.first)...)
+	}
+	for _, e := range entries {
+		r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
 	}
 	return r.putSettings(ctx, r.settings)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/placement"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/cluster/peers"
 )
 
@@ -17,7 +18,7 @@ import (
 const absentFor = 2 * time.Minute
 
 // startRules refuses a hub whose rules only a newer build knows. A node that has the log for
-// itself raises the rules at once, before any core starts.
+// itself completes the upgrade at once, before any core starts.
 func (n *Node) startRules(ctx context.Context) error {
 	version, err := n.settings.Rules()
 	switch rules := partition.Rules(version); {
@@ -25,7 +26,22 @@ func (n *Node) startRules(ctx context.Context) error {
 		return err
 	case rules > partition.NewestRules:
 		return fmt.Errorf("the hub's pipelines use version %d of the processing rules, but this build supports only versions up to %d; start this node with the newer build that the hub last ran", rules, partition.NewestRules)
-	case rules == partition.NewestRules || n.options.Peers != nil:
+	case n.options.Peers != nil:
+		return nil
+	}
+	return n.completeUpgrade(ctx, partition.Rules(version))
+}
+
+// completeUpgrade turns on what the hub may use only when all of its nodes run this build: sequence
+// numbers for events, and the newest rules if the hub follows older ones.
+func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error {
+	if !n.settings.NumbersEvents() {
+		if err := n.settings.Put(ctx, settings.EventNumbersEntry()); err != nil {
+			return fmt.Errorf("cannot upgrade the hub to consecutive sequence numbers for events: %w", err)
+		}
+		n.logger.Info("all nodes are upgraded; new events now have consecutive sequence numbers")
+	}
+	if rules >= partition.NewestRules {
 		return nil
 	}
 	return n.raiseRules(ctx)
@@ -40,7 +56,8 @@ func (n *Node) raiseRules(ctx context.Context) error {
 }
 
 // upgrade raises the hub's rules when all of its nodes know the newest version. Nodes announce
-// the version that they know as [peers.Member.Formats]; f558cfa9 announces 1.
+// the version that they know as [peers.Member.Formats]; f558cfa9 announces 1. Sequence numbers for
+// events wait in the same way, for [peers.Member.Numbers].
 //
 // The members alone would not do: a node that has just started, or that is cut off, sees only
 // itself. So the rules also wait for what the log says of other nodes:
@@ -72,9 +89,14 @@ func (v *fleetView) older(rules partition.Rules) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-// awaited returns the names of the nodes that may not know the newest rules, sorted.
+// awaited returns the names of the nodes that may lack the newest rules or sequence numbers, sorted.
 func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	nodes := v.older(partition.NewestRules)
+	for _, m := range v.members {
+		if !m.Numbers {
+			nodes = append(nodes, m.Node)
+		}
+	}
 	for _, process := range v.owners {
 		if !slices.ContainsFunc(v.members, func(m peers.Member) bool { return m.Process == process }) {
 			nodes = append(nodes, placement.NodeOf(process))
@@ -99,7 +121,7 @@ func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	return slices.Compact(nodes)
 }
 
-// followUpgrade raises the rules if no node is awaited, and otherwise tells the operator which
+// followUpgrade completes the upgrade if no node is awaited, and otherwise tells the operator which
 // nodes are.
 func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	if n.owners == nil {
@@ -111,13 +133,15 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	}
 	v := n.fleetView()
 	var notice string
-	if rules := partition.Rules(version); rules >= partition.NewestRules {
+	if rules := partition.Rules(version); rules >= partition.NewestRules && n.settings.NumbersEvents() {
 		if nodes := v.older(rules); len(nodes) > 0 {
 			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
 		}
-	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 {
+	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && rules >= partition.NewestRules {
+		notice = "the sequence numbers of events have gaps until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
+	} else if len(nodes) > 0 {
 		notice = "pipelines use the previous build's processing rules until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
-	} else if err := n.raiseRules(ctx); err != nil {
+	} else if err := n.completeUpgrade(ctx, rules); err != nil {
 		return err
 	}
 	n.Runner.SetUpgradeNotice(notice)

@@ -9,15 +9,17 @@ import (
 )
 
 func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
-	a := peers.Member{Process: "a-02", Node: "a", Formats: formats}
-	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats}
+	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true}
+	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true}
 	old := peers.Member{Process: "node-b-01", Node: "node-b", Formats: 1}
+	unnumbered := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats}
 	for name, c := range map[string]struct {
 		view       fleetView
 		now, later []string // awaited at once, and after absentFor
 	}{
 		"all are upgraded":         {fleetView{[]peers.Member{a, b}, []string{"a-02", "node-b-02"}, []string{"a-02", "node-b-01"}}, nil, nil},
 		"a member is old":          {fleetView{[]peers.Member{a, old}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member does not number": {fleetView{[]peers.Member{a, unnumbered}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"an owner is cut off":      {fleetView{[]peers.Member{a}, []string{"node-b-01"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a node is down, or moved": {fleetView{[]peers.Member{a}, []string{"a-02"}, []string{"node-b-01"}}, []string{"node-b"}, nil},
 	} {

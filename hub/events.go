@@ -31,8 +31,8 @@ type eventsAdapter struct {
 var _ amqp.Events = (*eventsAdapter)(nil)
 
 func newEventsAdapter(node *actors.Node, log *eventlog.Log, hub string, logger *slog.Logger) *eventsAdapter {
-	topic := eventlog.HubTopic(hub, eventlog.TopicEvents)
-	return &eventsAdapter{node: node, log: log, hub: hub, topic: topic, feed: events.New(log, topic, logger)}
+	topics := eventlog.NamesOf(hub)
+	return &eventsAdapter{node: node, log: log, hub: hub, topic: topics.Events, feed: events.New(log, topics, node.CoreName, logger)}
 }
 
 func (e *eventsAdapter) Hub(ctx context.Context) (amqp.EventHub, error) {
@@ -64,7 +64,15 @@ func (e *eventsAdapter) Partition(ctx context.Context, partition int32) (amqp.Ev
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		err = fmt.Errorf("%w: partition %d does not exist", ingest.ErrNotFound, partition)
 	}
-	return amqp.EventPartition{Start: p.Start, End: p.End, Newest: amqp.NewestEvent(p.Newest)}, err
+	return amqp.EventPartition{Start: p.Start, End: p.End, First: p.First, Newest: amqp.NewestEvent(p.Newest)}, err
+}
+
+func (e *eventsAdapter) OffsetOf(ctx context.Context, partition int32, number int64) (int64, bool, error) {
+	offset, err := e.feed.Seek(ctx, partition, number)
+	if errors.Is(err, events.ErrPastEnd) {
+		return 0, false, nil
+	}
+	return offset, err == nil, err
 }
 
 func (e *eventsAdapter) Since(ctx context.Context, partition int32, t time.Time) (int64, error) {
@@ -77,10 +85,12 @@ func (e *eventsAdapter) Since(ctx context.Context, partition int32, t time.Time)
 
 func (e *eventsAdapter) Read(ctx context.Context, partition int32, from int64, offer func(*amqp.Event, amqp.NewestEvent) bool, ready <-chan struct{}) error {
 	var one amqp.Event // for all
-	return e.feed.Read(ctx, partition, from, func(r *eventlog.Record, newest events.Newest) bool {
-		one = amqp.Event{Offset: r.Offset, Enqueued: r.Timestamp, Key: r.Key, Body: r.Value, Headers: one.Headers}
+	return e.feed.Read(ctx, partition, from, func(r *eventlog.Record, number int64, newest events.Newest) bool {
+		one = amqp.Event{Offset: r.Offset, Number: number, Enqueued: r.Timestamp, Key: r.Key, Body: r.Value, Headers: one.Headers}
 		for _, h := range r.Headers {
-			one.Headers = append(one.Headers, amqp.EventHeader(h))
+			if h.Key != eventlog.HeaderSequenceNumber {
+				one.Headers = append(one.Headers, amqp.EventHeader(h))
+			}
 		}
 		taken := offer(&one, amqp.NewestEvent(newest))
 		// A reader that waits must not keep the record in memory.

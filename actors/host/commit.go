@@ -38,6 +38,7 @@ type commit struct {
 	effects    *partition.Effects
 	checkpoint eventlog.Checkpoint
 	started    Reading // its records are stamped so
+	numbers    eventNumbers
 
 	// The outcome.
 	err       error
@@ -52,7 +53,7 @@ type journalMark struct{ position, journal int64 }
 // beginCommit hands the effects so far to a committing goroutine; the core applies on
 // meanwhile (design 3.5).
 func (t *term) beginCommit(ctx context.Context, released bool) {
-	c := &commit{effects: t.core.Take(t.group.buffers.effects()), started: t.group.Clocks()}
+	c := &commit{effects: t.core.Take(t.group.buffers.effects()), started: t.group.Clocks(), numbers: t.numbers}
 	t.checkpoint(c, released)
 	t.inflight, t.dirty, t.uncommitted, t.lastCommit = c, false, 0, c.started.At
 	// A stop does not cut a commit short: it would leave its outcome unknown.
@@ -129,7 +130,7 @@ func (t *term) endCommit(c commit) error {
 	t.signed.Store(&c.started.At)
 	t.rewind.Store(c.checkpoint.RewindOffset)
 	t.noteCommitted(&c.checkpoint)
-	t.journalSeq = c.checkpoint.JournalSeq
+	t.journalSeq, t.numbers = c.checkpoint.JournalSeq, c.numbers
 	if c.journaled {
 		t.journalNext = c.journalAt
 		t.mark(journalMark{c.checkpoint.Offset, c.journalAt})

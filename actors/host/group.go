@@ -40,6 +40,9 @@ type GroupOptions struct {
 	Reader         eventlog.ReaderOptions
 	Memory         MemoryOptions
 
+	// NumberEvents reports whether devices cores may begin to give sequence numbers to their events.
+	NumberEvents func() bool
+
 	// Owners is nil where this process has all partitions. Else AwaitSettings returns when
 	// the cores would start on a version of the settings or a later one.
 	Owners        Owners

@@ -13,22 +13,31 @@ const partRows = 1 << 9
 // produce runs on the committing goroutine: outputs, journal and checkpoint in
 // one transaction.
 func (t *term) produce(ctx context.Context, c *commit) error {
+	if err := t.prepareNumbers(ctx, c); err != nil {
+		return err
+	}
 	p := parts{term: t, commit: c, slab: t.group.buffers.slab()}
 	defer t.group.buffers.giveSlab(p.slab)
-	if len(c.effects.Journal) > 0 {
-		p.books = append(p.books, eventlog.Row{Topic: t.group.Topics.Journal, Value: appendJournal(c)})
-	}
-	p.books = append(p.books, eventlog.Row{Topic: t.group.Topics.Checkpoints, Value: eventlog.AppendCheckpoint(nil, &c.checkpoint)})
-	for i := range p.books {
-		p.books[i].Partition, p.books[i].Key = t.group.BookPartition(t.Partition), []byte(t.Name)
-	}
 	if err := t.producer.CommitParts(ctx, p.next); err != nil {
 		return err
 	}
-	if len(p.books) > 1 {
+	if len(c.effects.Journal) > 0 {
 		c.journaled, c.journalAt = true, p.last[len(p.last)-2].Offset+1
 	}
+	t.noteGap(ctx, c)
 	return nil
+}
+
+// appendBooks appends the rows that end a commit: its journal entries, if it has any, and its
+// checkpoint. The events of the commit must have been numbered.
+func (t *term) appendBooks(rows []eventlog.Row, c *commit) []eventlog.Row {
+	book, key := t.group.BookPartition(t.Partition), []byte(t.Name)
+	if len(c.effects.Journal) > 0 {
+		rows = append(rows, eventlog.Row{Topic: t.group.Topics.Journal, Partition: book, Key: key, Value: appendJournal(c)})
+	}
+	checkpoint := c.checkpoint // the host's goroutine may be reading the original
+	checkpoint.Events = c.numbers.numbering
+	return append(rows, eventlog.Row{Topic: t.group.Topics.Checkpoints, Partition: book, Key: key, Value: eventlog.AppendCheckpoint(nil, &checkpoint)})
 }
 
 // appendJournal encodes the journal entries of a commit.
@@ -46,7 +55,6 @@ func appendJournal(c *commit) []byte {
 type parts struct {
 	term   *term
 	commit *commit
-	books  []eventlog.Row // journal and checkpoint, which end the last part
 	slab   *slab
 	row    int            // next one
 	last   []eventlog.Row // the newest part
@@ -59,7 +67,7 @@ func (p *parts) next() []eventlog.Row {
 	if p.ended {
 		return nil
 	}
-	e, t := p.commit.effects, p.term
+	e, t, numbers := p.commit.effects, p.term, &p.commit.numbers
 	part, headers := p.slab.rows[:0], p.slab.headers[:0]
 	for range min(e.Len()-p.row, partRows) {
 		o := e.Output(p.row)
@@ -71,14 +79,21 @@ func (p *parts) next() []eventlog.Row {
 			r.Partition = o.Partition
 		}
 		from := len(headers)
-		if headers = e.AppendHeaders(headers, p.row); len(headers) > from {
+		if numbers.prepared && o.Topic == t.group.Topics.Events {
+			// The key selects the same partition, unless someone has added partitions to the topic.
+			r.Partition = t.Partition
+			headers = numbers.appendHeaders(headers, e, p.row, o.Hidden)
+		} else {
+			headers = e.AppendHeaders(headers, p.row)
+		}
+		if len(headers) > from {
 			r.Headers = headers[from:len(headers):len(headers)]
 		}
 		part = append(part, r)
 		p.row++
 	}
 	if p.row == e.Len() {
-		part, p.ended = append(part, p.books...), true
+		part, p.ended = t.appendBooks(part, p.commit), true
 	}
 	p.slab.rows, p.slab.headers, p.last = part, headers, part
 	return part

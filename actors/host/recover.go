@@ -83,7 +83,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 		r.Checkpoint = c
 		t.noteCommitted(c)
 		t.rewind.Store(c.RewindOffset)
-		t.journalSeq = c.JournalSeq
+		t.journalSeq, t.numbers = c.JournalSeq, eventNumbers{numbering: c.Events}
 	}
 	var has bool
 	r.Applied, has = t.store.Applied()

@@ -78,6 +78,8 @@ type term struct {
 	lastFlush   time.Time
 	soon        *time.Timer // to the commit of a burst
 
+	numbers eventNumbers // as of the newest commit
+
 	// The journal.
 	journalSeq  uint64        // of the newest committed entry
 	journalNext int64         // journal offset above which no entry of this core lies yet

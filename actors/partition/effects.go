@@ -2,6 +2,7 @@ package partition
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
@@ -37,7 +38,7 @@ type Effects struct {
 type output struct {
 	topic                 uint16
 	tombstone, alongside  bool
-	placed                bool
+	placed, hidden        bool
 	chunk                 uint32
 	key, value, end, tail uint32
 }
@@ -51,6 +52,8 @@ type Output struct {
 	// for Partition.
 	Alongside, Placed bool
 	Partition         int32
+	// Hidden marks a record of the events topic that Event Hubs readers do not receive.
+	Hidden bool
 }
 
 // Entry is one journal entry: it applies before the record at Position.
@@ -186,6 +189,15 @@ func (e *Effects) Tombstone() { e.outputs[len(e.outputs)-1].tombstone = true }
 // Alongside puts the newest output into the partition of the input's number.
 func (e *Effects) Alongside() { e.outputs[len(e.outputs)-1].alongside = true }
 
+// Hide withholds the newest output from Event Hubs readers.
+func (e *Effects) Hide() { e.outputs[len(e.outputs)-1].hidden = true }
+
+// Writes reports whether an output goes to a topic.
+func (e *Effects) Writes(topic string) bool {
+	n := slices.Index(e.topics, topic)
+	return n >= 0 && slices.ContainsFunc(e.outputs, func(o output) bool { return int(o.topic) == n })
+}
+
 // Place puts the newest output into a partition.
 func (e *Effects) Place(partition int32) {
 	if e.places == nil {
@@ -221,7 +233,7 @@ func (e *Effects) Drop() {
 func (e *Effects) Output(i int) Output {
 	o := e.outputs[i]
 	c := e.chunks[o.chunk]
-	out := Output{Topic: e.topics[o.topic], Key: c[o.key:o.value:o.value], Alongside: o.alongside, Placed: o.placed}
+	out := Output{Topic: e.topics[o.topic], Key: c[o.key:o.value:o.value], Alongside: o.alongside, Placed: o.placed, Hidden: o.hidden}
 	if o.placed {
 		out.Partition = e.places[i]
 	}
@@ -251,7 +263,13 @@ func (e *Effects) Headers(i int) iter.Seq[Header] {
 // nothing.
 func (e *Effects) AppendHeaders(dst []byte, i int) []byte {
 	o := e.outputs[i]
-	return packHeaders(dst, e.chunks[o.chunk][o.end:o.tail])
+	return packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], 0)
+}
+
+// AppendHeadersWith is AppendHeaders with one more header at the end.
+func (e *Effects) AppendHeadersWith(dst []byte, i int, name string, value []byte) []byte {
+	o := e.outputs[i]
+	return packHeader(packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], 1), name, value)
 }
 
 // Reset empties the effects and keeps their buffers.

@@ -132,12 +132,13 @@ func nextHeader(b []byte) (Header, []byte) {
 	return h, b[n:]
 }
 
-// packHeaders writes encoded headers as a Kafka record has them.
-func packHeaders(dst, b []byte) []byte {
-	if len(b) == 0 {
+// packHeaders writes encoded headers as a Kafka record has them. Their number includes more
+// headers that the caller appends.
+func packHeaders(dst, b []byte, more int64) []byte {
+	if len(b) == 0 && more == 0 {
 		return dst
 	}
-	at, n := len(dst), int64(0)
+	at, n := len(dst), more
 	dst = append(dst, 0) // the number: most are below 64 and take a byte
 	for ; len(b) > 0; n++ {
 		var h Header
@@ -150,4 +151,10 @@ func packHeaders(dst, b []byte) []byte {
 		return dst
 	}
 	return slices.Replace(dst, at, at+1, binary.AppendVarint(nil, n)...)
+}
+
+// packHeader appends one header as a Kafka record has it.
+func packHeader(dst []byte, name string, value []byte) []byte {
+	dst = append(binary.AppendVarint(dst, int64(len(name))), name...)
+	return append(binary.AppendVarint(dst, int64(len(value))), value...)
 }

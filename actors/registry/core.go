@@ -128,11 +128,12 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 		return nil, 0, err
 	}
 	c := &devicesCore{d}
-	var routes [32]byte
+	plan := reg.router.Plan()
+	routes := plan.Hash() // a new core has no earlier plan to switch from
 	if r.Checkpoint != nil {
 		routes = r.Checkpoint.PlanHash
 	}
-	if err := d.RestoreRoutes(reg.router.Plan(), routes); err != nil {
+	if err := d.RestoreRoutes(plan, routes); err != nil {
 		return nil, 0, err
 	}
 	if r.Usable {

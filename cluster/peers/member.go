@@ -23,6 +23,7 @@ type Member struct {
 	Full    bool // its disk is full
 	Reports bool // it publishes through the log whom it reaches
 	NoLog   bool // the log does not answer it
+	Numbers bool // it gives sequence numbers to events
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -58,6 +59,7 @@ const (
 	metaFull
 	metaReports
 	metaNoLog
+	metaNumbers
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -73,6 +75,9 @@ func (m Member) meta(linksPort int) []byte {
 	}
 	if m.NoLog {
 		flags |= metaNoLog
+	}
+	if m.Numbers {
+		flags |= metaNumbers
 	}
 	b := []byte{metaVersion, flags}
 	for _, n := range []int{linksPort, m.Weight, m.Formats} {
@@ -109,6 +114,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Full:    flags&metaFull != 0,
 		Reports: flags&metaReports != 0,
 		NoLog:   flags&metaNoLog != 0,
+		Numbers: flags&metaNumbers != 0,
 	}
 	return m, m.check()
 }

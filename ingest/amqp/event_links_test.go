@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strconv"
 	"testing"
 	"time"
 
@@ -14,7 +15,8 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
-// fakeEvents has the events 10 to 19 in partition 0. The other node answers what a test sends to stronger.
+// fakeEvents has the events 5 to 14 at the offsets 10 to 19 of partition 0.
+// The other node answers what a test sends to stronger.
 type fakeEvents struct {
 	shown    chan ingest.EventReader
 	stronger chan []ingest.EventReader
@@ -28,14 +30,18 @@ func (fakeEvents) Partition(_ context.Context, partition int32) (EventPartition,
 	if partition != 0 {
 		return EventPartition{}, ingest.ErrNotFound
 	}
-	return EventPartition{Start: 10, End: 20, Newest: NewestEvent{Offset: 19}}, nil
+	return EventPartition{Start: 10, End: 20, First: 5, Newest: NewestEvent{Offset: 19, Number: 14}}, nil
+}
+
+func (fakeEvents) OffsetOf(_ context.Context, _ int32, number int64) (int64, bool, error) {
+	return number + 5, number <= 15, nil
 }
 
 func (fakeEvents) Since(context.Context, int32, time.Time) (int64, error) { return 15, nil }
 
 func (fakeEvents) Read(ctx context.Context, _ int32, from int64, offer func(*Event, NewestEvent) bool, ready <-chan struct{}) error {
 	for ; from < 20; from++ {
-		for !offer(&Event{Offset: from, Enqueued: time.Unix(from, 0)}, NewestEvent{Offset: 19}) {
+		for !offer(&Event{Offset: from, Number: from - 5, Enqueued: time.Unix(from, 0)}, NewestEvent{Offset: 19, Number: 14}) {
 			select {
 			case <-ready:
 			case <-ctx.Done():
@@ -100,20 +106,23 @@ func hasCondition(err error, want string) bool {
 func TestReadersAreGivenWhatTheyAskFor(t *testing.T) {
 	r, events := newEventsRig(t)
 	for filter, want := range map[string]int64{
-		"": 10, "x-opt-offset > '-1'": 10, "x-opt-offset > '3'": 10, "x-opt-offset > '13'": 14, "x-opt-sequence-number >= '13'": 13, "x-opt-enqueued-time > '5'": 15,
+		"": 10, "x-opt-offset > '-1'": 10, "x-opt-offset > '3'": 10, "x-opt-offset > '13'": 14, "x-opt-enqueued-time > '5'": 15,
+		"x-opt-sequence-number > '-1'": 10, "x-opt-sequence-number >= '5'": 10, "x-opt-sequence-number >= '13'": 18, "x-opt-sequence-number > '13'": 19,
 	} {
 		events.stronger <- nil
 		in, err := r.read(filter, -1)
 		r.must(err)
 		m, err := in.Receive(r.ctx, nil)
 		r.must(err)
-		if got := m.Annotations["x-opt-sequence-number"]; got != want {
-			t.Errorf("%q begins with %v, want %d", filter, got, want)
+		if got := m.Annotations["x-opt-sequence-number"]; got != want-5 || m.Annotations["x-opt-offset"] != strconv.FormatInt(want, 10) {
+			t.Errorf("%q begins with %v, want offset %d", filter, m.Annotations, want)
 		}
 		r.must(in.Close(r.ctx))
 	}
-	if _, err := r.read("x-opt-offset > '20'", -1); !hasCondition(err, "com.microsoft:argument-error") {
-		t.Errorf("past the end: %v", err)
+	for _, filter := range []string{"x-opt-offset > '20'", "x-opt-sequence-number > '15'"} {
+		if _, err := r.read(filter, -1); !hasCondition(err, "com.microsoft:argument-error") {
+			t.Errorf("%q is past the end: %v", filter, err)
+		}
 	}
 }
 

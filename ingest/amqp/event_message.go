@@ -32,7 +32,7 @@ func appendEvent(b []byte, e *Event) []byte {
 		}
 	}
 	var digits [20]byte
-	annotations.Long("x-opt-sequence-number", e.Offset)
+	annotations.Long("x-opt-sequence-number", e.Number)
 	annotations.Text("x-opt-offset", strconv.AppendInt(digits[:0], e.Offset, 10))
 	annotations.Time("x-opt-enqueued-time", codec.TimestampOf(e.Enqueued))
 	annotations.Text("x-opt-partition-key", e.Key)
@@ -103,7 +103,7 @@ func setProperty(p *codec.Properties, header, value string) {
 // newestFields tell which event of a partition came last, for readers that watch how far they are behind.
 func newestFields[K string | codec.Symbol](newest NewestEvent) codec.Map {
 	return codec.Map{
-		{Key: K("last_enqueued_sequence_number"), Value: newest.Offset},
+		{Key: K("last_enqueued_sequence_number"), Value: newest.Number},
 		{Key: K("last_enqueued_offset"), Value: strconv.FormatInt(newest.Offset, 10)},
 		{Key: K("last_enqueued_time_utc"), Value: codec.TimestampOf(newest.Enqueued)},
 	}
@@ -169,14 +169,14 @@ func describeEvents(ctx context.Context, events Events, m *codec.Message) *codec
 			return described(503, peer.Errorf(serverBusy, "%v", err), nil)
 		}
 		empty := p.Newest.Offset < 0
-		if empty {
-			// As in Event Hubs, the numbers of an empty partition do not fall back below the checkpoints
-			// of its readers: the next event comes after this one.
+		if empty && p.Newest.Number >= 0 {
+			// As in Event Hubs, the offset of a partition that has had events does not fall back below
+			// the checkpoints of its readers: the next event comes after this offset.
 			p.Newest.Offset = p.End - 1
 		}
 		return described(200, nil, append(codec.Map{
 			{Key: "name", Value: h.Name}, {Key: "type", Value: "com.microsoft:partition"}, {Key: "partition", Value: strconv.Itoa(int(n))},
-			{Key: "begin_sequence_number", Value: p.Start}, {Key: "is_partition_empty", Value: empty},
+			{Key: "begin_sequence_number", Value: p.First}, {Key: "is_partition_empty", Value: empty},
 		}, newestFields[string](p.Newest)...))
 	}
 	return described(400, peer.Errorf(peer.ArgumentError, "the entity type must be com.microsoft:eventhub or com.microsoft:partition"), nil)

@@ -14,7 +14,7 @@ type emptyEvents struct {
 }
 
 func (e emptyEvents) Partition(context.Context, int32) (EventPartition, error) {
-	return EventPartition{Start: e.start, End: e.start, Newest: NewestEvent{Offset: -1}}, nil
+	return EventPartition{Start: e.start, End: e.start, First: e.start, Newest: NewestEvent{Offset: -1, Number: e.start - 1}}, nil
 }
 
 func TestTheNumbersOfAnEmptyPartitionStayAboveOldCheckpoints(t *testing.T) {

@@ -17,6 +17,9 @@ type Events interface {
 	// Hub is its name and how many partitions it has.
 	Hub(ctx context.Context) (EventHub, error)
 	Partition(ctx context.Context, partition int32) (EventPartition, error)
+	// OffsetOf returns the offset from which a reader gets the events whose sequence number is at
+	// least the given one. It returns false for a number that is greater than the next event's.
+	OffsetOf(ctx context.Context, partition int32, number int64) (offset int64, ok bool, err error)
 	// Since is the offset of the first event of a partition that is not older than t.
 	Since(ctx context.Context, partition int32, t time.Time) (int64, error)
 	// Read offers each event from an offset on, with the newest of the partition at that moment,
@@ -38,18 +41,21 @@ type EventHub struct {
 // EventPartition is what of a partition is there. End is behind all that can be read.
 type EventPartition struct {
 	Start, End int64
+	First      int64 // sequence number of the oldest event, or of the next event if there is none
 	Newest     NewestEvent
 }
 
 // NewestEvent is the event of a partition that came last.
 type NewestEvent struct {
 	Offset   int64     // -1 if there is none
+	Number   int64     // the next event has this sequence number plus one, also if there is none
 	Enqueued time.Time // zero if there is none
 }
 
 // Event is one record.
 type Event struct {
 	Offset   int64
+	Number   int64 // its sequence number
 	Enqueued time.Time
 	Key      []byte
 	Headers  []EventHeader
@@ -100,17 +106,9 @@ func (s *serviceSession) giveEvents(ctx context.Context, l *peer.Link, group str
 		refuse(err)
 		return
 	}
-	from := at.offset
-	switch {
-	case at.latest:
-		from = p.End
-	case !at.since.IsZero():
-		if from, err = events.Since(ctx, partition, at.since); err != nil {
-			refuse(err)
-			return
-		}
-	case from > p.End:
-		refuse(peer.Errorf(peer.ArgumentError, "the supplied offset %d is past the end of the partition, which is at offset %d", from, p.End))
+	from, err := at.offsetIn(ctx, events, partition, &p)
+	if err != nil {
+		refuse(err)
 		return
 	}
 	r := &eventReader{EventReader: ingest.EventReader{Group: strings.ToLower(group), Partition: partition, Epoch: -1}}

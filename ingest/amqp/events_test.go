@@ -13,7 +13,7 @@ func TestReadersBeginWhereTheirFilterSays(t *testing.T) {
 	for filter, want := range map[string]position{
 		"": {}, "amqp.annotation.x-opt-offset > '-1'": {}, "amqp.annotation.x-opt-offset > '41'": {offset: 42}, "amqp.annotation.x-opt-offset >= '41'": {offset: 41},
 		"amqp.annotation.x-opt-offset > '@latest'":                    {latest: true},
-		"amqp.annotation.x-opt-sequence-number > 7":                   {offset: 8},
+		"amqp.annotation.x-opt-sequence-number > 7":                   {number: 8},
 		"amqp.annotation.x-opt-enqueued-time >= '1700000000000'":      {since: at},
 		"amqp.annotation.x-opt-enqueuedtimeutc > '1699999999999'":     {since: at},
 		" amqp.annotation.x-opt-enqueued-time   >   '1699999999999' ": {since: at},
@@ -48,7 +48,7 @@ func TestPlacesOfEvents(t *testing.T) {
 }
 
 func TestEventsAreThoseOfTheBuiltInEndpoint(t *testing.T) {
-	m, err := codec.ReadMessage(appendEvent(nil, &Event{Offset: 9, Enqueued: time.UnixMilli(5), Key: []byte("d1"), Body: []byte("{}"), Headers: []EventHeader{
+	m, err := codec.ReadMessage(appendEvent(nil, &Event{Offset: 9, Number: 7, Enqueued: time.UnixMilli(5), Key: []byte("d1"), Body: []byte("{}"), Headers: []EventHeader{
 		{"iothub-connection-device-id", []byte("d1")}, {"iothub-enqueuedtime", []byte("4")}, {"iothub-message-source", []byte("Telemetry")},
 		{"message-id", []byte("m")}, {"content-type", []byte("application/json")}, {"app:to", []byte("x")}, {"room", []byte("b")},
 	}}))
@@ -57,7 +57,7 @@ func TestEventsAreThoseOfTheBuiltInEndpoint(t *testing.T) {
 	}
 	want := codec.Map{
 		{Key: codec.Symbol("iothub-connection-device-id"), Value: "d1"}, {Key: codec.Symbol("iothub-enqueuedtime"), Value: codec.Timestamp(4)}, {Key: codec.Symbol("iothub-message-source"), Value: "Telemetry"},
-		{Key: codec.Symbol("x-opt-sequence-number"), Value: int64(9)}, {Key: codec.Symbol("x-opt-offset"), Value: "9"}, {Key: codec.Symbol("x-opt-enqueued-time"), Value: codec.Timestamp(5)}, {Key: codec.Symbol("x-opt-partition-key"), Value: "d1"},
+		{Key: codec.Symbol("x-opt-sequence-number"), Value: int64(7)}, {Key: codec.Symbol("x-opt-offset"), Value: "9"}, {Key: codec.Symbol("x-opt-enqueued-time"), Value: codec.Timestamp(5)}, {Key: codec.Symbol("x-opt-partition-key"), Value: "d1"},
 	}
 	if !reflect.DeepEqual(m.Annotations, want) || m.Properties.MessageID != "m" || m.Properties.ContentType != "application/json" || string(m.Body()) != "{}" {
 		t.Errorf("%+v", m)

@@ -1,6 +1,7 @@
 package amqp
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"regexp"
@@ -9,13 +10,37 @@ import (
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/codec"
+	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
-// position is where a reader wants to begin.
+// position is where a reader wants to begin. At most one field is set, and the zero value is the
+// oldest event.
 type position struct {
-	offset int64 // of the first event, -1 for none given
+	offset int64 // of the first event
+	number int64 // sequence number of the first event
 	since  time.Time
 	latest bool
+}
+
+// offsetIn returns the offset of the position in a partition. A position past the end is an error,
+// because the reader would silently skip the events before it.
+func (at position) offsetIn(ctx context.Context, events Events, partition int32, p *EventPartition) (int64, error) {
+	switch {
+	case at.latest:
+		return p.End, nil
+	case !at.since.IsZero():
+		return events.Since(ctx, partition, at.since)
+	case at.number > p.First:
+		offset, ok, err := events.OffsetOf(ctx, partition, at.number)
+		if err == nil && !ok {
+			err = peer.Errorf(peer.ArgumentError, "the supplied sequence number %d is past the end of the partition, whose last sequence number is %d; "+
+				"delete the consumer's checkpoint if it is from another hub", at.number, p.Newest.Number)
+		}
+		return offset, err
+	case at.offset > p.End:
+		return 0, peer.Errorf(peer.ArgumentError, "the supplied offset %d is past the end of the partition, which is at offset %d", at.offset, p.End)
+	}
+	return at.offset, nil
 }
 
 // expression is a filter as clients write it: amqp.annotation.x-opt-offset > '123'.
@@ -60,8 +85,10 @@ func startOf(s *codec.Source) (position, error) {
 		n++
 	}
 	switch m[1] {
-	case "x-opt-offset", "x-opt-sequence-number":
+	case "x-opt-offset":
 		return position{offset: max(n, 0)}, nil
+	case "x-opt-sequence-number":
+		return position{number: max(n, 0)}, nil
 	case "x-opt-enqueued-time", "x-opt-enqueuedtimeutc":
 		return position{since: time.UnixMilli(n)}, nil
 	}

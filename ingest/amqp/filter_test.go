@@ -19,7 +19,7 @@ func FuzzFilter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, frame []byte, text string) {
 		if body, err := codec.ReadBody(frame); err == nil {
 			if a, ok := body.(*codec.Attach); ok && a.Source != nil {
-				if p, err := startOf(a.Source); err == nil && p.offset < 0 {
+				if p, err := startOf(a.Source); err == nil && min(p.offset, p.number) < 0 {
 					t.Errorf("%x: %+v", frame, p)
 				}
 			}
@@ -27,7 +27,7 @@ func FuzzFilter(f *testing.F) {
 		for _, descriptor := range []any{codec.Symbol(selectorName), uint64(selectorCode)} {
 			s := &codec.Source{Filter: codec.Map{{Key: codec.Symbol("f"), Value: &codec.Described{Descriptor: descriptor, Value: text}}}}
 			p, err := startOf(s)
-			if err == nil && p.offset < 0 {
+			if err == nil && min(p.offset, p.number) < 0 {
 				t.Errorf("%q: %+v", text, p)
 			}
 			if text == "amqp.annotation.x-opt-offset > '9223372036854775807'" && err == nil && p.offset == 0 {

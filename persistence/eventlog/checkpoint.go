@@ -32,7 +32,9 @@ type Checkpoint struct {
 	SplitFrom uint64
 	// Barriers are those that a pipelines core has passed, the oldest first. Before the first
 	// barrier the core follows version 1 of the rules.
-	Barriers  []Barrier
+	Barriers []Barrier
+	// Events is the numbering of a devices core's events; nil: it has not begun.
+	Events    *Numbering
 	WrittenAt int64 // Unix milliseconds
 	Released  bool  // the owner has shut down and released the partition
 	Node      string
@@ -68,6 +70,7 @@ const (
 	checkpointVersion2 = 2 // pipelines have guards
 	checkpointVersion3 = 3 // records may hold several events
 	checkpointVersion4 = 4 // the core has passed barriers
+	checkpointVersion5 = 5 // the core numbers its events
 	checkpointReleased = 1 << 0
 	pipelineSuspended  = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
@@ -81,6 +84,9 @@ const (
 
 // version is the first one that holds all of the checkpoint.
 func (c *Checkpoint) version() byte {
+	if c.Events != nil {
+		return checkpointVersion5
+	}
 	if len(c.Barriers) > 0 {
 		return checkpointVersion4
 	}
@@ -153,13 +159,16 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 			b = binary.AppendVarint(binary.AppendUvarint(b, uint64(barrier.Rules)), barrier.From)
 		}
 	}
+	if version >= checkpointVersion5 {
+		b = appendNumbering(b, c.Events)
+	}
 	return seal(b, start)
 }
 
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
 // ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
-	w := newDecoder("checkpoint", checkpointVersion4, b)
+	w := newDecoder("checkpoint", checkpointVersion5, b)
 	c := new(Checkpoint)
 	c.Released = w.flags(checkpointReleased)&checkpointReleased != 0
 	c.Core = w.str()
@@ -206,6 +215,9 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 			}
 			c.Barriers = append(c.Barriers, Barrier{uint32(rules), w.varint()})
 		}
+	}
+	if w.err == nil && b[0] >= checkpointVersion5 {
+		c.Events = decodeNumbering(w)
 	}
 	if err := w.end(); err != nil {
 		return nil, err

@@ -65,7 +65,7 @@ func TestCheckpointRefusesEveryDamage(t *testing.T) {
 	refused("bytes too many under a right checksum", seal(append(bytes.Clone(body), 0), 0))
 	refused("bytes too few under a right checksum", seal(bytes.Clone(body[:len(body)-1]), 0))
 	other := bytes.Clone(body)
-	other[0] = 5
+	other[0] = 6
 	refused("another version", seal(other, 0))
 	other = bytes.Clone(body)
 	other[1] = 0x80
@@ -123,7 +123,11 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 	third.SplitFrom = 901
 	fourth := third
 	fourth.Barriers = []Barrier{{Rules: 2, From: 950}}
-	for i, want := range []*Checkpoint{want, &second, &third, &fourth} {
+	fifth := Checkpoint{
+		Core: "hub.d.3", Offset: 1000, Arrival: 20, RewindOffset: 1000, WrittenAt: 1_700_000_000_000, Node: "n1",
+		Events: &Numbering{From: 40, First: 39, Next: 50, Unnumbered: 2, Gaps: []Gap{{From: 3000, To: 9000, Next: 45}}},
+	}
+	for i, want := range []*Checkpoint{want, &second, &third, &fourth, &fifth} {
 		b := pageExample(t, "checkpoint.md", i)
 		if int(b[0]) != i+1 {
 			t.Errorf("example %d is of version %d", i+1, b[0])
@@ -144,6 +148,7 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 func FuzzDecodeCheckpoint(f *testing.F) {
 	f.Add(AppendCheckpoint(nil, sampleCheckpoint()))
 	f.Add(AppendCheckpoint(nil, &Checkpoint{}))
+	f.Add(AppendCheckpoint(nil, &Checkpoint{Events: &Numbering{From: 4, First: 3, Next: 9, Gaps: []Gap{{10, 20, 5}, {30, 40, 9}}}}))
 	f.Add([]byte{1, 0, 0xff, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		// The checksum would stop the fuzzer at the door.

@@ -2,14 +2,11 @@ package events
 
 import (
 	"context"
-	"fmt"
-	"log/slog"
 	"runtime"
+	"strings"
 	"sync"
 	"testing"
-	"time"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -22,34 +19,10 @@ func liveHeap() int64 {
 
 func TestReadersThatAreBehindShareOneBudget(t *testing.T) {
 	const events, stalled, budget = 5000, 50, 1 << 20
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	server, err := broker.Start(ctx, broker.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	log, err := eventlog.Open(ctx, eventlog.Options{Broker: server, ReadBytes: budget})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
-	if err := log.EnsureTopics(ctx, eventlog.TopicSpec{Name: "events", Partitions: 1}); err != nil {
-		t.Fatal(err)
-	}
-	term, err := log.NewTerm(ctx, "writer", eventlog.TermOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer term.Close()
-	records := make([]eventlog.Record, events)
-	for i := range records {
-		records[i] = eventlog.Record{Topic: "events", Value: fmt.Appendf(nil, "%0100d", i)}
-	}
-	if err := term.Commit(ctx, records); err != nil {
-		t.Fatal(err)
-	}
-	feed := New(log, "events", slog.New(slog.DiscardHandler))
+	rig := newRig(t, budget)
+	rig.commit(strings.Repeat("e", events))
+	feed := rig.feed
+	ctx, cancel := context.WithCancel(rig.ctx)
 
 	before := liveHeap()
 	var readers sync.WaitGroup
@@ -58,7 +31,7 @@ func TestReadersThatAreBehindShareOneBudget(t *testing.T) {
 	waiting := make(chan struct{}, stalled)
 	for range stalled {
 		readers.Go(func() {
-			_ = feed.Read(ctx, 0, 0, func(*eventlog.Record, Newest) bool { waiting <- struct{}{}; return false }, nil)
+			_ = feed.Read(ctx, 0, 0, func(*eventlog.Record, int64, Newest) bool { waiting <- struct{}{}; return false }, nil)
 		})
 	}
 	for range stalled {
@@ -77,7 +50,7 @@ func TestReadersThatAreBehindShareOneBudget(t *testing.T) {
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	ready, next, declined := make(chan struct{}, 1), int64(0), false
-	err = feed.Read(reading, 0, 0, func(r *eventlog.Record, _ Newest) bool {
+	err := feed.Read(reading, 0, 0, func(r *eventlog.Record, _ int64, _ Newest) bool {
 		if r.Offset != next {
 			t.Errorf("event %d was offered, want %d", r.Offset, next)
 			stop()
@@ -104,7 +77,7 @@ func TestATailCountsTheMemoryOfSmallRecords(t *testing.T) {
 		b.Records = append(b.Records, record(i, 1))
 	}
 	tl := &tail{moved: make(chan struct{})}
-	if tl.add(b, most); len(tl.records) == 0 || len(tl.records) > most/200 {
+	if tl.add(b, nil, most); len(tl.records) == 0 || len(tl.records) > most/200 {
 		t.Errorf("%d records are kept in %d bytes", len(tl.records), most)
 	}
 }

@@ -33,20 +33,29 @@ type Feed struct {
 	topic  string
 	logger *slog.Logger
 
+	numberings numberings
+	searched   atomic.Int64 // records that searches have looked at
+
 	mu     sync.Mutex // guards the following
 	tails  map[int32]*tail
-	reader *eventlog.Reader // nil while nothing is followed
-	done   chan struct{}    // closed when the goroutine of reader has ended
+	reader *eventlog.Reader   // nil while nothing is followed
+	stop   context.CancelFunc // ends what the goroutine of reader waits for
+	done   chan struct{}      // closed when the goroutine of reader has ended
 }
 
-// New returns a feed of a topic.
-func New(log *eventlog.Log, topic string, logger *slog.Logger) *Feed {
-	return &Feed{log: log, topic: topic, logger: logger, tails: make(map[int32]*tail)}
+// New returns a feed of a hub's events topic. core returns the name of the core that writes a
+// partition, which is the key of its checkpoints.
+func New(log *eventlog.Log, topics eventlog.TopicNames, core func(partition int32) string, logger *slog.Logger) *Feed {
+	return &Feed{
+		log: log, topic: topics.Events, logger: logger, tails: make(map[int32]*tail),
+		numberings: numberings{log: log, topic: topics.Checkpoints, core: core, all: make(map[int32]*numbering)},
+	}
 }
 
-// tail is the end of a partition: the committed records in [first, next).
+// tail is the end of a partition: the committed events in [first, next).
 type tail struct {
-	readers int // guarded by the feed's lock
+	readers   int        // guarded by the feed's lock
+	numbering *numbering // tells the events from other records, for all offsets before next
 
 	mu          sync.Mutex // guards the following
 	first, next int64
@@ -58,12 +67,12 @@ type tail struct {
 	newest atomic.Pointer[Newest] // never nil
 }
 
-// Read offers each committed record of a partition from an offset on, with what is the newest of the
-// partition at that moment, until ctx ends. What retention has taken is left out.
+// Read offers each committed event of a partition from an offset on, with its sequence number and the
+// newest event of the partition at that moment, until ctx ends. What retention has taken is left out.
 //
 // offer must neither block nor keep or change the record. If it returns false, Read waits for ready and
 // offers the record again. A reader that waits thus holds no memory that the node cannot take back.
-func (f *Feed) Read(ctx context.Context, partition int32, from int64, offer func(r *eventlog.Record, newest Newest) bool, ready <-chan struct{}) error {
+func (f *Feed) Read(ctx context.Context, partition int32, from int64, offer func(r *eventlog.Record, number int64, newest Newest) bool, ready <-chan struct{}) error {
 	t, err := f.enter(ctx, partition)
 	if err != nil {
 		return err
@@ -73,9 +82,10 @@ func (f *Feed) Read(ctx context.Context, partition int32, from int64, offer func
 	defer cursor.Close()
 	for ctx.Err() == nil {
 		r, first, next, moved, err := t.at(from)
+		numbering := t.numbering.known.Load()
 		switch {
 		case from < first:
-			if r, from, err = f.catchUp(ctx, cursor, partition, from, first); err != nil {
+			if r, from, err = f.catchUp(ctx, cursor, numbering, partition, from, first); err != nil {
 				return err
 			}
 		case r == nil && from < next:
@@ -88,7 +98,7 @@ func (f *Feed) Read(ctx context.Context, partition int32, from int64, offer func
 		if r == nil {
 			continue
 		}
-		if offer(r, *t.newest.Load()) {
+		if number, isEvent := numbering.NumberOf(r); !isEvent || offer(r, number, *t.newest.Load()) {
 			from = r.Offset + 1
 			cursor.MoveTo(from)
 		} else {
@@ -117,8 +127,11 @@ func (t *tail) at(from int64) (r *eventlog.Record, first, next int64, moved <-ch
 }
 
 // catchUp returns the first record in [from, to) from the log, if there is one, and the offset at
-// which the reader is then.
-func (f *Feed) catchUp(ctx context.Context, cursor *eventlog.Cursor, partition int32, from, to int64) (*eventlog.Record, int64, error) {
+// which the reader is then. It skips the numbering's gaps.
+func (f *Feed) catchUp(ctx context.Context, cursor *eventlog.Cursor, numbering *eventlog.Numbering, partition int32, from, to int64) (*eventlog.Record, int64, error) {
+	if from = numbering.SkipGap(from); from >= to {
+		return nil, to, nil
+	}
 	cursor.MoveTo(from)
 	r, err := cursor.Peek(ctx, to)
 	switch {
@@ -157,10 +170,12 @@ func (f *Feed) enter(ctx context.Context, partition int32) (*tail, error) {
 		if f.reader, err = f.log.NewReader(eventlog.ReaderOptions{MaxBytes: followBytes, MaxPartitionBytes: followBytes}); err != nil {
 			return nil, err
 		}
+		var following context.Context
+		following, f.stop = context.WithCancel(context.Background())
 		f.done = make(chan struct{})
-		go f.follow(f.reader, f.done)
+		go f.follow(following, f.reader, f.done)
 	}
-	t := &tail{readers: 1, first: p.End, next: p.End, moved: make(chan struct{})}
+	t := &tail{readers: 1, numbering: f.numberings.of(partition), first: p.End, next: p.End, moved: make(chan struct{})}
 	t.newest.Store(&p.Newest)
 	f.tails[partition] = t
 	f.reader.Assign(f.topic, partition, p.End)
@@ -182,13 +197,14 @@ func (f *Feed) leave(partition int32, t *tail) {
 		return
 	}
 	f.reader = nil
+	f.stop()
 	f.mu.Unlock()
 	reader.Close()
 	<-done
 }
 
 // follow appends what comes to the ends of partitions.
-func (f *Feed) follow(reader *eventlog.Reader, done chan<- struct{}) {
+func (f *Feed) follow(ctx context.Context, reader *eventlog.Reader, done chan<- struct{}) {
 	defer close(done)
 	for {
 		batches, err := reader.Poll(context.Background())
@@ -205,17 +221,41 @@ func (f *Feed) follow(reader *eventlog.Reader, done chan<- struct{}) {
 			t, share := f.tails[batches[i].Partition], keptBytes/max(1, len(f.tails))
 			f.mu.Unlock()
 			if t != nil {
-				t.add(&batches[i], min(share, maxKeptBytes))
+				numbering := t.keepEvents(ctx, &batches[i])
+				t.add(&batches[i], numbering, min(share, maxKeptBytes))
 			}
 		}
 	}
 }
 
+// numberingTimeout bounds how long all followed partitions wait for the numbering of one of them.
+const numberingTimeout = 30 * time.Second
+
+// keepEvents removes the records that are no events from a batch, and returns the numbering of the
+// others. If the numbering can't be read, the batch gets that error and loses its records.
+func (t *tail) keepEvents(ctx context.Context, b *eventlog.Batch) *eventlog.Numbering {
+	numbering := t.numbering.known.Load()
+	if numbering == nil && len(b.Records) > 0 {
+		// The numbering may have begun within the batch.
+		ctx, cancel := context.WithTimeout(ctx, numberingTimeout)
+		defer cancel()
+		var err error
+		if numbering, err = t.numbering.covering(ctx, b.Next); err != nil {
+			b.Records, b.Next, b.Err = nil, b.First, err
+		}
+	}
+	b.Records = slices.DeleteFunc(b.Records, func(r *eventlog.Record) bool {
+		_, isEvent := numbering.NumberOf(r)
+		return !isEvent
+	})
+	return numbering
+}
+
 // pause is how long a reading that failed waits.
 const pause = time.Second
 
-// add takes a batch, and lets go of the oldest records when all take more than most bytes.
-func (t *tail) add(b *eventlog.Batch, most int) {
+// add takes a batch of events, and lets go of the oldest records when all take more than most bytes.
+func (t *tail) add(b *eventlog.Batch, numbering *eventlog.Numbering, most int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if b.Err != nil {
@@ -230,7 +270,9 @@ func (t *tail) add(b *eventlog.Batch, most int) {
 	old := len(t.records)
 	t.records = append(t.records, b.Records...)
 	if n := len(b.Records); n > 0 {
-		t.newest.Store(&Newest{Offset: b.Records[n-1].Offset, Enqueued: b.Records[n-1].Timestamp})
+		last := b.Records[n-1]
+		number, _ := numbering.NumberOf(last)
+		t.newest.Store(&Newest{Offset: last.Offset, Number: number, Enqueued: last.Timestamp})
 	}
 	drop := 0
 	for ; t.bytes > most && drop < len(t.records)-1; drop++ {

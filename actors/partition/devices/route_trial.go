@@ -91,12 +91,12 @@ func (d *Core) Try(p *RoutingPlan, t *TrialMessage) (Trial, error) {
 	}
 	f := &shadow.router.figures
 	out.Fallback = f.Fallback > 0
-	out.Reason = outcome(f, m.source)
+	out.Reason = outcome(f, m.source, plan.hide)
 	return out, nil
 }
 
 // outcome says in words what became of a message.
-func outcome(f *partition.RoutingFigures, source int) string {
+func outcome(f *partition.RoutingFigures, source int, hide bool) string {
 	switch {
 	case f.TooLarge > 0:
 		return fmt.Sprintf("dropped for endpoints where the message and its enrichments exceed %d bytes", MaxMessage)
@@ -108,6 +108,8 @@ func outcome(f *partition.RoutingFigures, source int) string {
 		return "dropped: no route matched and the fallback route is disabled"
 	case f.Unmatched > 0:
 		return "dropped: no route for this message source matched"
+	case f.Routed == 0 && hide:
+		return "no route uses this message source, so the message goes to " + EndpointEvents + " for Kafka clients only; system events are off for Event Hubs readers"
 	case f.Routed == 0:
 		return "no route uses this message source, so the message goes to " + EndpointEvents
 	}

@@ -171,7 +171,7 @@ func (m *message) fill(r *partition.Record) {
 func (d *Core) route() error {
 	rt := d.router
 	m := &rt.message
-	to := uint64(0)
+	to, hidden := uint64(0), false
 	if routes := rt.plan.bySource[m.source]; len(routes) > 0 {
 		if err := d.ask(); err != nil {
 			return err
@@ -191,7 +191,7 @@ func (d *Core) route() error {
 			rt.figures.Fallback++
 		}
 	case !rt.plan.named[m.source]:
-		to = rt.plan.builtin
+		to, hidden = rt.plan.builtin, rt.plan.hide
 	}
 	if to == 0 {
 		rt.figures.Unmatched++
@@ -202,7 +202,7 @@ func (d *Core) route() error {
 		if to&(1<<i) == 0 {
 			continue
 		}
-		if err := d.copyTo(&rt.plan.endpoints[i]); err != nil {
+		if err := d.copyTo(&rt.plan.endpoints[i], hidden); err != nil {
 			return err
 		}
 	}
@@ -226,7 +226,8 @@ func (d *Core) ask() error {
 	return nil
 }
 
-func (d *Core) copyTo(e *compiledEndpoint) error {
+// copyTo emits the router's message for an endpoint. Event Hubs readers do not receive a hidden copy.
+func (d *Core) copyTo(e *compiledEndpoint, hidden bool) error {
 	rt := d.router
 	m := &rt.message
 	if e.suspended {
@@ -272,6 +273,9 @@ func (d *Core) copyTo(e *compiledEndpoint) error {
 		b = partition.AppendCoded(b, partition.HeaderPosition, partition.Text(d.appendPosition(at[:0], m.offset)))
 	}
 	d.effects.DoneWithHeaders(n, b, from, mid, end)
+	if hidden {
+		d.effects.Hide()
+	}
 	return nil
 }
 

@@ -18,10 +18,13 @@ import (
 // the settings topic holds, as JSON. The zero value sends telemetry to the
 // built-in endpoint.
 type Routing struct {
-	NoFallback  bool         `json:"noFallback,omitempty"` // telemetry that no route matches is dropped
-	Routes      []Route      `json:"routes,omitempty"`
-	Enrichments []Enrichment `json:"enrichments,omitempty"`
-	Webhooks    []Webhook    `json:"webhooks,omitempty"`
+	NoFallback bool `json:"noFallback,omitempty"` // telemetry that no route matches is dropped
+	// HideSystemEvents withholds from Event Hubs readers the twin, lifecycle, connection and job
+	// events that reach the built-in endpoint without a route. A new hub starts with it set.
+	HideSystemEvents bool         `json:"hideSystemEvents,omitempty"`
+	Routes           []Route      `json:"routes,omitempty"`
+	Enrichments      []Enrichment `json:"enrichments,omitempty"`
+	Webhooks         []Webhook    `json:"webhooks,omitempty"`
 }
 
 // Route sends the messages of a source that pass a condition to endpoints.
@@ -309,6 +312,7 @@ type compiledRoutes struct {
 	endpoints []compiledEndpoint
 	fallback  uint64 // endpoints of telemetry that no route matches
 	builtin   uint64 // the bit of EndpointEvents
+	hide      bool   // Routing.HideSystemEvents
 	twins     bool   // a condition may look at the twin
 }
 
@@ -335,7 +339,7 @@ type compiledEnrichment struct {
 }
 
 func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
-	c := &compiledRoutes{hash: p.Hash(), version: p.Version}
+	c := &compiledRoutes{hash: p.Hash(), version: p.Version, hide: p.Routing.HideSystemEvents}
 	bit := func(name string) uint64 {
 		i := slices.IndexFunc(c.endpoints, func(e compiledEndpoint) bool { return e.name == name })
 		if i < 0 {
