@@ -36,6 +36,8 @@ var remedies = []struct {
 	{errNoKeys, "configure the device to send its client certificate, or change its authentication type to sas"},
 	{errPassword, "use the SharedAccessKey from gemello connection-string --device ID as the password"},
 	{errPolicy, "use the device's own key, or a shared access policy with the DeviceConnect permission"},
+	{errServicePolicy, "use a shared access policy with the ServiceConnect permission, as in the output of gemello connection-string --events"},
+	{errPolicyKey, "compare the client's key with the output of gemello connection-string --policy NAME"},
 	{credential.ErrExpired, "create a new SAS token; if the token was new, check the device's clock"},
 	{credential.ErrSignature, "compare the device's key with the output of gemello connection-string --device ID; keys change when a device is created again"},
 	{credential.ErrAudience, "create the SAS token for HOSTNAME/devices/ID, using one of this hub's host names and the device's own ID"},

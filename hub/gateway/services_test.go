@@ -104,6 +104,10 @@ func TestAServiceSignsInWithAKey(t *testing.T) {
 			t.Errorf("%s: got %v, want an authorization error without a key", name, err)
 		}
 	}
+	_, err := services.AdmitKey("service", other, netip.AddrPort{})
+	if _, remedy := Explain(&ingest.Refusal{Err: err}); !strings.Contains(remedy, "--policy") {
+		t.Errorf("the remedy for a wrong key is %q, want a hint at the policy's key", remedy)
+	}
 	s, err := services.AdmitKey("service", key, netip.AddrPort{})
 	if err != nil {
 		t.Fatal(err)
