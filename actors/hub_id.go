@@ -36,6 +36,8 @@ func (n *Node) hubIDs() (remote, local string, err error) {
 
 type hubSetting struct {
 	ID string `json:"id"`
+	// BridgeSessions is set if the hub has listed its bridges' sessions since it was created.
+	BridgeSessions bool `json:"bridgeSessions,omitempty"`
 }
 
 // checkHub refuses a data directory and a log that don't belong together.
@@ -75,7 +77,7 @@ func (n *Node) writeHubIDs(ctx context.Context, remote, local string) error {
 func (n *Node) nameHub(ctx context.Context) (string, error) {
 	random := make([]byte, 16)
 	rand.Read(random)
-	own, err := json.Marshal(hubSetting{hex.EncodeToString(random)})
+	own, err := json.Marshal(hubSetting{ID: hex.EncodeToString(random), BridgeSessions: true})
 	if err != nil {
 		return "", err
 	}

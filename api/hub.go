@@ -91,6 +91,7 @@ type Status struct {
 	Members   []MemberStatus    `json:"members,omitempty"`
 	Cores     []CoreStatus      `json:"cores,omitempty"`
 	Absent    []AbsentNode      `json:"absent,omitempty"`
+	Bridges   []BridgeStatus    `json:"bridges,omitempty"`
 	// Program and Data are what a command on the node's machine needs to reach this node: the name
 	// or path of the binary, and the value of --data.
 	Program string `json:"program,omitempty"`

@@ -15,6 +15,8 @@ const (
 	// BlobJobs are the imports and exports through blobs, sealed. They are no part of the
 	// settings' version and of backups.
 	BlobJobs = "blob-jobs"
+	// BridgeSessions lists the MQTT sessions of the hub's bridges.
+	BridgeSessions = "bridge-sessions"
 
 	Clustered  = "cluster"     // {}: the hub has several nodes, or had
 	ServerCA   = "server-ca"   // the CAs of the server certificates, sealed

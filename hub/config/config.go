@@ -138,24 +138,6 @@ type LoggingConfig struct {
 	Format string `yaml:"format" usage:"format of the node's log messages: text or json"`
 }
 
-// BridgeConfig takes telemetry from an existing MQTT broker. The device ids that
-// the template gives must be those of devices of this hub.
-type BridgeConfig struct {
-	Name         string   `yaml:"name" usage:"name that identifies the bridge in log messages and metrics"`
-	Broker       string   `yaml:"broker" usage:"address of the MQTT 5 broker: mqtt://HOST[:1883] or mqtts://HOST[:8883]"`
-	Template     string   `yaml:"template" usage:"MQTT topic pattern that shows where the device ID is, such as plant/{deviceId}/data"`
-	Filter       string   `yaml:"filter" usage:"MQTT topic filter to subscribe to; if empty, the filter is derived from the template"`
-	Group        string   `yaml:"group" usage:"name of the shared subscription; it must be the same on all nodes"`
-	ClientID     string   `yaml:"client_id" usage:"MQTT client ID of this node; the broker keeps messages for this ID while the node is offline"`
-	User         string   `yaml:"user" usage:"user name for the broker"`
-	PasswordFile string   `yaml:"password_file" usage:"file that contains the password for the broker; it is read again for each connection"`
-	CA           string   `yaml:"ca" usage:"PEM file with the CA certificates that verify the broker; if empty, the system's CAs are used"`
-	Cert         string   `yaml:"cert" usage:"PEM file with the client certificate that the bridge presents to the broker"`
-	Key          string   `yaml:"key" usage:"PEM file with the private key for the client certificate"`
-	MaxInflight  int      `yaml:"max_inflight" usage:"maximum number of messages that the bridge has received but not yet stored in the log"`
-	Expiry       Duration `yaml:"session_expiry" usage:"how long the broker keeps messages for this node while the node is offline"`
-}
-
 // RoutingConfig is about message routing as a whole.
 type RoutingConfig struct {
 	Fallback        string `yaml:"fallback" usage:"whether telemetry that matches no route goes to the built-in events endpoint: on or off; if empty, the hub keeps its current setting, which is initially on"`
@@ -187,11 +169,6 @@ type WebhookConfig struct {
 	Name              string `yaml:"name" usage:"name of the webhook: 1 to 64 letters, digits, hyphens, underscores or dots"`
 	URL               string `yaml:"url" usage:"URL that messages are posted to, such as https://HOST/PATH"`
 	AuthorizationFile string `yaml:"authorization_file" usage:"file that contains the value of the Authorization header to send"`
-}
-
-// defaultBridge names the parts of a bridge after the product.
-func defaultBridge() BridgeConfig {
-	return BridgeConfig{Name: "bridge", Group: "gemello", ClientID: "gemello", MaxInflight: 512, Expiry: Duration(time.Hour)}
 }
 
 // Values of log.compression.

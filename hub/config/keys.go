@@ -180,6 +180,12 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 			return &Error{Origin: at, Key: path, Value: nodeText(n), Allowed: "a mapping from names to topics, such as {iot-in: devices}"}
 		}
 		v.Set(reflect.ValueOf(pipeline.NamesOf(names)))
+	case v.Type() == reflect.TypeFor[Mapping]():
+		m, err := decodeMapping(file, path, n)
+		if err != nil {
+			return err
+		}
+		v.Set(reflect.ValueOf(m))
 	case n.Kind != yaml.ScalarNode:
 		return &Error{Origin: at, Key: path, Value: nodeText(n), Allowed: "a single value, not a list or mapping"}
 	default:
@@ -266,6 +272,8 @@ func LeafText(v reflect.Value) string {
 	switch x := v.Interface().(type) {
 	case []string:
 		return strings.Join(x, ",")
+	case Mapping:
+		return x.String()
 	case windows.Tick:
 		return duration.Format(x.Duration())
 	default:

@@ -59,6 +59,8 @@ func encodeValue(v reflect.Value) *yaml.Node {
 		return n
 	case v.Type() == reflect.TypeFor[Addresses]() && v.Len() < 2:
 		return scalarNode(LeafText(v))
+	case v.Type() == reflect.TypeFor[Mapping]():
+		return v.Interface().(Mapping).node()
 	case v.Kind() == reflect.Slice:
 		n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 		for i := range v.Len() {

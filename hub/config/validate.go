@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/ipfilter"
-	"github.com/gemello/gemello/ingest/bridge"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -216,28 +215,6 @@ func (c *Config) validateIPFilter() error {
 	}
 	if len(c.IPFilter) > ipfilter.MaxRules {
 		return c.Bad("ip_filter", strconv.Itoa(len(c.IPFilter))+" rules", "at most "+strconv.Itoa(ipfilter.MaxRules)+" rules", "")
-	}
-	return nil
-}
-
-// validateBridges checks names and templates; the brokers need not answer yet.
-func (c *Config) validateBridges() error {
-	seen := make(map[string]bool)
-	for i := range c.Bridges {
-		b := &c.Bridges[i]
-		prefix := "bridges[" + strconv.Itoa(i) + "]."
-		switch {
-		case !bridgePattern.MatchString(b.Name):
-			return c.Bad(prefix+"name", b.Name, "a name of 1 to 64 letters, digits, '-', '_' or '.'", "")
-		case seen[b.Name]:
-			return c.unusable(prefix+"name", b.Name, "another bridge has the same name", "give each bridge its own name")
-		case b.Broker == "":
-			return c.Bad(prefix+"broker", "", "a URL such as mqtt://HOST:1883 or mqtts://HOST:8883", "")
-		}
-		seen[b.Name] = true
-		if _, err := bridge.ParseTemplate(b.Template); err != nil {
-			return c.Bad(prefix+"template", b.Template, "an MQTT topic that contains {deviceId}, such as plant/{deviceId}/data", err.Error())
-		}
 	}
 	return nil
 }

@@ -32,9 +32,7 @@ func TestMessagesReachTheLogInOrderWithTheirDevice(t *testing.T) {
 		a.done(nil)
 	}
 	eventually(t, "all are counted", func() bool { return testutil.ToFloat64(br.metrics.appended) == 100 })
-	if n := testutil.ToFloat64(br.metrics.inflight); n != 0 {
-		t.Errorf("%v messages in flight", n)
-	}
+	eventually(t, "nothing is in flight", func() bool { return testutil.ToFloat64(br.metrics.inflight) == 0 })
 }
 
 func TestAcknowledgedMessagesDoNotComeAgainAndOthersDo(t *testing.T) {
@@ -56,23 +54,29 @@ func TestAcknowledgedMessagesDoNotComeAgainAndOthersDo(t *testing.T) {
 }
 
 func TestStoppedBridgeFindsOnlyWhatItHasNotTaken(t *testing.T) {
-	b := newBroker(t, "")
-	log := make(fakeLog, 1000)
-	_, stop := b.run(log, nil)
-	b.publish("plant/d/data", numbers(0, 50)...)
-	log.takeAll(t, 50)
-	stop()
-	b.publish("plant/d/data", "meanwhile")
-	b.run(log, nil)
-	if got := log.takeAll(t, 1); got[0] != "meanwhile" {
-		t.Errorf("first came %q", got[0])
-	}
+	forEachProtocol(t, func(t *testing.T, protocol func(*Options)) {
+		b := newBroker(t, "")
+		log := make(fakeLog, 1000)
+		_, stop := b.run(log, protocol)
+		b.publish("plant/d/data", numbers(0, 50)...)
+		log.takeAll(t, 50)
+		stop()
+		b.publish("plant/d/data", "meanwhile")
+		b.run(log, protocol)
+		if got := log.takeAll(t, 1); got[0] != "meanwhile" {
+			t.Errorf("first came %q", got[0])
+		}
+	})
 }
 
 func TestMessagesThatTheLogCannotTakeComeAgainInOrder(t *testing.T) {
+	forEachProtocol(t, testMessagesComeAgainInOrder)
+}
+
+func testMessagesComeAgainInOrder(t *testing.T, protocol func(*Options)) {
 	b := newBroker(t, "")
 	log := make(fakeLog, 1000)
-	br, _ := b.run(log, nil)
+	br, _ := b.run(log, protocol)
 	b.publish("plant/d/data", "a", "b")
 	first, second := log.take(t), log.take(t)
 	first.done(device.ErrBusy)
@@ -171,8 +175,8 @@ func TestMessagesInFlightAreBounded(t *testing.T) {
 		if len(waiting) < 4 {
 			continue
 		}
-		if n := len(br.slots); n != 4 {
-			t.Fatalf("%d messages in flight, want 4", n)
+		if n := testutil.ToFloat64(br.metrics.inflight); n != 4 {
+			t.Fatalf("%v messages in flight, want 4", n)
 		}
 		select {
 		case a := <-log:
@@ -187,10 +191,12 @@ func TestMessagesInFlightAreBounded(t *testing.T) {
 	}
 }
 
-func TestBridgeComesBackWhenItsBrokerDoes(t *testing.T) {
+func TestBridgeComesBackWhenItsBrokerDoes(t *testing.T) { forEachProtocol(t, testBridgeComesBack) }
+
+func testBridgeComesBack(t *testing.T, protocol func(*Options)) {
 	b := newBroker(t, "")
 	log := make(readyLog, 1000)
-	br, _ := b.run(log, nil)
+	br, _ := b.run(log, protocol)
 	for round := range 3 {
 		b.publish("plant/d/data", strconv.Itoa(round))
 		// What the broker had not seen acknowledged when it went comes again first.
@@ -213,7 +219,7 @@ func TestGroupSharesTheMessages(t *testing.T) {
 	b := newBroker(t, "")
 	one, two := make(fakeLog, 1000), make(fakeLog, 1000)
 	b.run(one, nil)
-	b.run(two, func(o *Options) { o.ClientID = "node-1" })
+	b.run(two, func(o *Options) { o.Name = "second" })
 	b.publish("plant/d/data", numbers(0, 100)...)
 	var got []string
 	counts := map[fakeLog]int{}
@@ -242,6 +248,10 @@ func TestGroupSharesTheMessages(t *testing.T) {
 }
 
 func TestTLSWithClientCertificateAndAPasswordThatIsPutRight(t *testing.T) {
+	forEachProtocol(t, testTLSAndPassword)
+}
+
+func testTLSAndPassword(t *testing.T, protocol func(*Options)) {
 	if _, err := exec.LookPath("mosquitto_passwd"); err != nil {
 		t.Skip("mosquitto_passwd is not installed; apt-get install mosquitto")
 	}
@@ -258,6 +268,7 @@ func TestTLSWithClientCertificateAndAPasswordThatIsPutRight(t *testing.T) {
 	}
 	o := options()
 	o.Broker = "mqtts://127.0.0.1:" + b.port
+	protocol(&o)
 	o.CAFile, o.CertFile, o.KeyFile = ca, cert, key
 	o.User, o.PasswordFile = "bridge", mine
 	o.RetryMin, o.RetryMax = time.Millisecond, 10*time.Millisecond
@@ -266,6 +277,9 @@ func TestTLSWithClientCertificateAndAPasswordThatIsPutRight(t *testing.T) {
 	eventually(t, "the broker has refused the password", func() bool { return testutil.ToFloat64(br.metrics.failures) >= 2 })
 	if n := testutil.ToFloat64(br.metrics.connected); n != 0 {
 		t.Fatal("connected with the wrong password")
+	}
+	if s := br.status(); s.State != Disconnected || !strings.Contains(strings.ToLower(s.Cause), "rejected the connection: not authorized") {
+		t.Errorf("the bridge is %s: %s", s.State, s.Cause)
 	}
 	if err := os.WriteFile(mine, []byte("right\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -291,16 +305,12 @@ func TestPauseGrowsToItsBound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := br.pause(0); d != 0 {
-		t.Errorf("pause before the first connection is %v", d)
-	}
-	for n := int32(1); n < 100; n++ {
-		br.connectFailures.Store(n)
+	for n := 1; n < 100; n++ {
 		top := br.RetryMax
 		if n <= 8 { // 200 ms doubled seven times is below 30 s
 			top = br.RetryMin << (n - 1)
 		}
-		if d := br.pause(0); d < top/2 || d > top {
+		if d := br.backoff(n); d < top/2 || d > top {
 			t.Fatalf("pause after %d failures is %v, want %v to %v", n, d, top/2, top)
 		}
 	}
@@ -329,7 +339,7 @@ func BenchmarkBridge(b *testing.B) {
 			select {
 			case <-log:
 			case <-time.After(patience):
-				b.Fatalf("%d of %d messages came; %d are in flight", i, n, len(bridge.slots))
+				b.Fatalf("%d of %d messages came; %v are in flight", i, n, testutil.ToFloat64(bridge.metrics.inflight))
 			}
 		}
 		b.StopTimer()

@@ -18,7 +18,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -32,7 +31,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const patience = 10 * time.Second
+const patience = 30 * time.Second
 
 // broker is a mosquitto whose sessions outlive it.
 type broker struct {
@@ -127,6 +126,15 @@ func eventually(t testing.TB, what string, holds func() bool) {
 // publish sends texts with QoS 1, one after the other.
 func (b *broker) publish(topic string, texts ...string) {
 	b.t.Helper()
+	var packets []*paho.Publish
+	for _, text := range texts {
+		packets = append(packets, &paho.Publish{Topic: topic, QoS: 1, Payload: []byte(text)})
+	}
+	b.send(packets...)
+}
+
+func (b *broker) send(packets ...*paho.Publish) {
+	b.t.Helper()
 	u, _ := url.Parse("mqtt://127.0.0.1:" + b.port)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -142,8 +150,8 @@ func (b *broker) publish(topic string, texts ...string) {
 	if err := m.AwaitConnection(ctx); err != nil {
 		b.t.Fatal(err)
 	}
-	for _, text := range texts {
-		if _, err := m.Publish(ctx, &paho.Publish{Topic: topic, QoS: 1, Payload: []byte(text)}); err != nil {
+	for _, p := range packets {
+		if _, err := m.Publish(ctx, p); err != nil {
 			b.t.Fatal(err)
 		}
 	}
@@ -208,23 +216,17 @@ func (b *broker) run(log Appender, change func(*Options)) (br *Bridge, stop func
 	return br, stop
 }
 
+// start runs a bridge on a node of its own.
 func start(t testing.TB, o Options) (br *Bridge, stop func()) {
 	t.Helper()
-	br, err := New(o)
-	if err != nil {
-		t.Fatal(err)
+	n := newHub(t).start("node", o)
+	return n.bridges[0], n.stop
+}
+
+func forEachProtocol(t *testing.T, test func(t *testing.T, protocol func(*Options))) {
+	for _, protocol := range []Protocol{MQTT5, MQTT311} {
+		t.Run(string(protocol), func(t *testing.T) { test(t, func(o *Options) { o.Protocol = protocol }) })
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- br.Run(ctx) }()
-	stop = sync.OnceFunc(func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	})
-	t.Cleanup(stop)
-	return br, stop
 }
 
 func numbers(from, to int) []string {

@@ -27,8 +27,24 @@ type Appender interface {
 	Publish(deviceID string, m ingest.Message, done func(error))
 }
 
-// Options of a Bridge. Broker, ClientID, Group, Template and Appender are
-// required.
+// NameStore remembers, for the whole hub, under which name each device publishes.
+type NameStore interface {
+	// Claim stores name for a device, unless the device already has a name for which valid
+	// returns true. It returns the name that the device has afterwards. Claim may block, and its
+	// errors have the same meaning as those of an Appender.
+	Claim(deviceID, name string, valid func(name string) bool) (string, error)
+}
+
+// Protocol is a version of MQTT.
+type Protocol string
+
+// The versions of MQTT that a bridge speaks.
+const (
+	MQTT5   Protocol = "5"
+	MQTT311 Protocol = "3.1.1"
+)
+
+// Options of a Bridge. Broker, Group, Template and Appender are required.
 type Options struct {
 	// Name tells bridges of one node apart in logs and metrics; "" is "bridge".
 	Name string
@@ -36,6 +52,9 @@ type Options struct {
 	// Broker is where to connect: mqtt://host[:1883], mqtts://host[:8883]; tcp,
 	// ssl and tls are other names for the two. User and password do not belong here.
 	Broker string
+
+	// Protocol is the version of MQTT; "" means MQTT5.
+	Protocol Protocol
 
 	// CAFile has the PEM certificates to trust in place of the system's; CertFile
 	// and KeyFile are the client's own pair. All are for mqtts only.
@@ -45,10 +64,8 @@ type Options struct {
 	// one line end is cut off. Empty means without.
 	User, PasswordFile string
 
-	// ClientID names this bridge to the broker: different for each node, and the
-	// same over restarts, since the broker keeps undelivered messages under it. It
-	// keeps the subscription as well: after a change of Group or Filter the old
-	// one stays until the session expires, so take another ClientID then.
+	// ClientID identifies the bridge's session at the broker. If it is empty, the
+	// Manager derives an ID from the names of the hub, the bridge and the node.
 	ClientID string
 
 	// Group is the shared subscription's name, the same on all nodes.
@@ -59,18 +76,30 @@ type Options struct {
 	// filter and do not fit the template are refused.
 	Template, Filter string
 
+	// DeviceIDs and ReplaceInvalid map names to device IDs; see NewNames.
+	// ReplaceInvalid requires NameStore.
+	DeviceIDs      map[string]string
+	ReplaceInvalid string
+	NameStore      NameStore
+
+	// ContentType is given to messages that have none. If it is empty, only JSON
+	// objects and arrays get a content type.
+	ContentType string
+
+	// WrapValues turns bare values into JSON objects; see wrapValue.
+	WrapValues bool
+
 	// MaxInflight bounds the messages between broker and log; 0 means 512, at
 	// most 65535. In bytes this is up to MaxInflight times twice MaxBody.
 	MaxInflight int
 
 	// MaxBody bounds body and properties of a message in bytes; 0 means 256 KiB,
-	// the limit of devices. The broker is told to send no packet of more than
-	// twice that and 64 KiB; it drops larger ones itself, as MQTT-3.1.2-25 wants.
+	// the limit of devices. An MQTT 5 broker is told to send no packet of more
+	// than twice that and 64 KiB; it drops larger ones itself (MQTT-3.1.2-25).
 	MaxBody int
 
-	// SessionExpiry is how long the broker keeps messages while the bridge is
-	// away; 0 means one hour. Brokers may keep a share of the group's messages for
-	// a node that is away, and drop it when the time is over.
+	// SessionExpiry is how long an MQTT 5 broker keeps messages while the bridge
+	// is offline; 0 means one hour.
 	SessionExpiry time.Duration
 
 	// RetryMin and RetryMax bound the pause before a new connection; 0 means
@@ -92,13 +121,15 @@ type Options struct {
 type config struct {
 	Options
 	template Template
+	filter   Template
+	names    Names
 	address  string
-	server   *url.URL
 	tls      *tls.Config // nil: without TLS
 }
 
 func (o Options) config() (config, error) {
 	o.Name = cmp.Or(o.Name, "bridge")
+	o.Protocol = cmp.Or(o.Protocol, MQTT5)
 	o.MaxInflight = cmp.Or(o.MaxInflight, 512)
 	o.MaxBody = cmp.Or(o.MaxBody, ingest.MaxMessage)
 	o.SessionExpiry = cmp.Or(o.SessionExpiry, time.Hour)
@@ -115,8 +146,8 @@ func (o Options) config() (config, error) {
 	if err := c.parseBroker(); err != nil {
 		errs = append(errs, err)
 	}
-	if o.ClientID == "" {
-		fault("the MQTT client ID is empty; give each node a unique client ID")
+	if o.Protocol != MQTT5 && o.Protocol != MQTT311 {
+		fault("the MQTT version %q is not supported; use 5 or 3.1.1", o.Protocol)
 	}
 	if o.Group == "" || strings.ContainsAny(o.Group, "/+#") {
 		fault("the shared subscription group %q must not contain /, + or #", o.Group)
@@ -131,6 +162,13 @@ func (o Options) config() (config, error) {
 		if err := checkFilter(c.Filter); err != nil {
 			fault("topic filter %q %w", c.Filter, err)
 		}
+		c.filter = filterTemplate(c.Filter)
+	}
+	if c.names, err = NewNames(o.DeviceIDs, o.ReplaceInvalid); err != nil {
+		errs = append(errs, err)
+	}
+	if o.ReplaceInvalid != "" && o.NameStore == nil {
+		fault("the option ReplaceInvalid requires a NameStore")
 	}
 	if o.PasswordFile != "" && o.User == "" {
 		fault("a password file is set without a user name; set the user")
@@ -174,10 +212,22 @@ func (c *config) parseBroker() error {
 	default:
 		return fmt.Errorf("broker %s: unknown scheme %q; use mqtts:// or mqtt://", c.Broker, u.Scheme)
 	}
-	c.server = u
-	c.address = net.JoinHostPort(u.Hostname(), port)
+	c.address = net.JoinHostPort(strings.ToLower(u.Hostname()), port)
 	return nil
 }
+
+// subscription returns the topic filter as the bridge sends it to the broker.
+func (c *config) subscription() string {
+	if c.Protocol == MQTT311 {
+		return c.Filter
+	}
+	return c.sharedSubscription()
+}
+
+func (c *config) sharedSubscription() string { return "$share/" + c.Group + "/" + c.Filter }
+
+// maxPacket is the size of the largest MQTT packet that the bridge reads whole.
+func (c *config) maxPacket() int { return 2*c.MaxBody + 64<<10 }
 
 func (c *config) tlsConfig(host string) (*tls.Config, error) {
 	t := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}

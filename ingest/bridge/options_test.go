@@ -16,7 +16,6 @@ func (nowhere) Publish(_ string, _ ingest.Message, done func(error)) { done(nil)
 func options() Options {
 	return Options{
 		Broker:   "mqtt://127.0.0.1:1883",
-		ClientID: "node-0",
 		Group:    "gemello",
 		Template: "plant/{deviceId}/data",
 		Appender: nowhere{},
@@ -40,7 +39,10 @@ func TestOptionsErrorsNameTheRemedy(t *testing.T) {
 		{"the CA file exists", func(o *Options) { o.Broker, o.CAFile = "mqtts://h", "/nowhere/ca.pem" }, "/nowhere/ca.pem"},
 		{"the CA file has a certificate", func(o *Options) { o.Broker, o.CAFile = "mqtts://h", empty }, "no PEM certificate"},
 		{"a certificate has its key", func(o *Options) { o.Broker, o.CertFile = "mqtts://h", empty }, "client certificate"},
-		{"the client has an id", func(o *Options) { o.ClientID = "" }, "client ID"},
+		{"the version of MQTT is known", func(o *Options) { o.Protocol = "4" }, "5 or 3.1.1"},
+		{"names map to valid IDs", func(o *Options) { o.DeviceIDs = map[string]string{"a b": "c d"} }, "not a device ID"},
+		{"names map to different IDs", func(o *Options) { o.DeviceIDs = map[string]string{"a b": "c", "a/b": "c"} }, `"a b" and "a/b" both map to c`},
+		{"the replacement is valid", func(o *Options) { o.ReplaceInvalid = " " }, "use - or _"},
 		{"the group has a name", func(o *Options) { o.Group = "" }, "group"},
 		{"the group is one level", func(o *Options) { o.Group = "a/b" }, "group"},
 		{"the template names the device", func(o *Options) { o.Template = "plant/#" }, "{deviceId}"},

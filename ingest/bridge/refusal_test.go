@@ -33,21 +33,21 @@ func TestPacketsBecomeTelemetryOrRefusals(t *testing.T) {
 		bag    string
 		reason Reason
 	}{
-		{"the placeholder becomes a property", paho.Publish{Topic: "oslo/d/data"}, "site=oslo", ""},
+		{"the placeholder becomes a property", paho.Publish{Topic: "oslo/d/data"}, "site=oslo&topic=oslo%2Fd%2Fdata", ""},
 		{"MQTT 5 properties follow", paho.Publish{Topic: "oslo/d/data", Properties: &paho.PublishProperties{
 			ContentType: "application/json", CorrelationData: []byte("c 1"), User: paho.UserProperties{{Key: "a b", Value: "ø"}}}},
-			"site=oslo&%24.ct=application%2Fjson&%24.cid=c%201&a%20b=%C3%B8", ""},
+			"site=oslo&%24.ct=application%2Fjson&%24.cid=c%201&a%20b=%C3%B8&topic=oslo%2Fd%2Fdata&%24.ce=utf-8", ""},
 		{"the topic fits", paho.Publish{Topic: "oslo/d/event"}, "", ReasonTopic},
 		{"the id may be a device's", paho.Publish{Topic: "oslo/d e/data"}, "", ReasonDeviceID},
 		{"the id is short enough", paho.Publish{Topic: "oslo/" + strings.Repeat("d", 129) + "/data"}, "", ReasonDeviceID},
-		{"body and properties count together", paho.Publish{Topic: "oslo/d/data", Payload: make([]byte, 92)}, "site=oslo", ""},
-		{"one byte more is too large", paho.Publish{Topic: "oslo/d/data", Payload: make([]byte, 93)}, "", ReasonTooLarge},
+		{"body and properties count together", paho.Publish{Topic: "oslo/d/data", Payload: make([]byte, 76)}, "site=oslo&topic=oslo%2Fd%2Fdata", ""},
+		{"one byte more is too large", paho.Publish{Topic: "oslo/d/data", Payload: make([]byte, 77)}, "", ReasonTooLarge},
 		{"properties are bounded", paho.Publish{Topic: "oslo/d/data", Properties: user("k", strings.Repeat("v", 9000))}, "", ReasonTooLarge},
 		{"properties have a key", paho.Publish{Topic: "oslo/d/data", Properties: user("", "v")}, "", ReasonProperties},
 		{"properties are text", paho.Publish{Topic: "oslo/d/data", Properties: &paho.PublishProperties{CorrelationData: []byte{0xff}}}, "", ReasonProperties},
 	} {
 		t.Run(tc.rule, func(t *testing.T) {
-			id, m, r := c.telemetry(&tc.packet)
+			m, r := c.convert(publication5(&tc.packet))
 			if tc.reason != "" {
 				if r == nil || r.Reason != tc.reason || r.Err == nil || r.Topic != tc.packet.Topic {
 					t.Fatalf("refusal %+v, want reason %s", r, tc.reason)
@@ -57,8 +57,8 @@ func TestPacketsBecomeTelemetryOrRefusals(t *testing.T) {
 			if r != nil {
 				t.Fatal(r.Err)
 			}
-			if id != "d" || m.Bag != tc.bag || len(m.Body) != len(tc.packet.Payload) {
-				t.Errorf("device %q, bag %q, %d bytes; want bag %q", id, m.Bag, len(m.Body), tc.bag)
+			if m.deviceID != "d" || m.Bag != tc.bag || len(m.Body) != len(tc.packet.Payload) {
+				t.Errorf("device %q, bag %q, %d bytes; want bag %q", m.deviceID, m.Bag, len(m.Body), tc.bag)
 			}
 		})
 	}

@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,14 +10,20 @@ import (
 	"github.com/gemello/gemello/ingest"
 )
 
-// deviceIDName is the placeholder that every template has.
-const deviceIDName = "deviceId"
+const (
+	// deviceIDName is the placeholder that every template has.
+	deviceIDName = "deviceId"
+	// deviceIDLevels is the form of that placeholder that matches one or more levels.
+	deviceIDLevels = "{" + deviceIDName + "...}"
+)
 
 // Template says which topics are telemetry and where a topic names the device.
 // Its levels are those of an MQTT topic filter, with the wildcards + and # as
 // MQTT 5.0 section 4.7 has them, and placeholders {name}, each of which stands
 // for one level that is not empty. {deviceId} is a must; the others become
-// properties of the message. The zero Template matches nothing.
+// properties of the message. {deviceId...} can take the place of {deviceId}, and
+// stands for all levels between those before and after it. The zero Template
+// matches nothing.
 type Template struct {
 	levels []level
 	rest   bool // ends in #
@@ -33,6 +40,7 @@ const (
 	literal levelKind = iota
 	wildcard
 	placeholder
+	span // {deviceId...}
 )
 
 // ParseTemplate reads a template; the error says what to write instead.
@@ -59,7 +67,10 @@ func ParseTemplate(s string) (Template, error) {
 		case text == "+":
 			t.levels = append(t.levels, level{kind: wildcard})
 		case len(text) > 1 && text[0] == '{' && text[len(text)-1] == '}':
-			name := text[1 : len(text)-1]
+			name, kind := text[1:len(text)-1], placeholder
+			if text == deviceIDLevels {
+				name, kind = deviceIDName, span
+			}
 			if !validName(name) {
 				return Template{}, fmt.Errorf("topic template %q: invalid placeholder %s; a name must start with a letter and contain only letters, digits, - and _", s, text)
 			}
@@ -67,7 +78,7 @@ func ParseTemplate(s string) (Template, error) {
 				return Template{}, fmt.Errorf("topic template %q contains %s twice; replace one with +", s, text)
 			}
 			names = append(names, name)
-			t.levels = append(t.levels, level{placeholder, name})
+			t.levels = append(t.levels, level{kind, name})
 		case strings.ContainsAny(text, "+#{}"):
 			return Template{}, fmt.Errorf("topic template %q: level %q mixes text with + # { or }; a wildcard or placeholder must be a whole level", s, text)
 		default:
@@ -77,7 +88,26 @@ func ParseTemplate(s string) (Template, error) {
 	if !slices.Contains(names, deviceIDName) {
 		return Template{}, fmt.Errorf("topic template %q has no {deviceId}; write {deviceId} at the level that contains the device ID", s)
 	}
+	if t.rest && slices.Contains(levels, deviceIDLevels) {
+		return Template{}, fmt.Errorf("topic template %q contains both %s and #, so the end of the device's name is ambiguous; remove one of them", s, deviceIDLevels)
+	}
 	return t, nil
+}
+
+// filterTemplate returns a Template that matches the same topics as a valid topic filter.
+func filterTemplate(filter string) Template {
+	var t Template
+	for text := range strings.SplitSeq(filter, "/") {
+		switch text {
+		case "#":
+			t.rest = true
+		case "+":
+			t.levels = append(t.levels, level{kind: wildcard})
+		default:
+			t.levels = append(t.levels, level{literal, text})
+		}
+	}
+	return t
 }
 
 func validName(s string) bool {
@@ -96,9 +126,12 @@ func validName(s string) bool {
 func (t Template) Filter() string {
 	parts := make([]string, 0, len(t.levels)+1)
 	for _, l := range t.levels {
-		if l.kind == literal {
+		switch l.kind {
+		case literal:
 			parts = append(parts, l.text)
-		} else {
+		case span:
+			return strings.Join(append(parts, "+", "#"), "/")
+		default:
 			parts = append(parts, "+")
 		}
 	}
@@ -108,42 +141,63 @@ func (t Template) Filter() string {
 	return strings.Join(parts, "/")
 }
 
-// Match takes a topic apart. The device id is whatever stands in its place, valid
-// or not; props are the other placeholders in the order of the template.
-func (t Template) Match(topic string) (deviceID string, props []ingest.Property, ok bool) {
-	if len(t.levels) == 0 {
-		return "", nil, false
+// Match is what a template finds in a topic.
+type Match struct {
+	Name       string            // of the device; it may not be a valid device ID
+	Properties []ingest.Property // the other placeholders, in the order of the template
+	LastLevel  string            // the last level that is neither empty nor part of Name
+}
+
+// Match takes a topic apart. It reports false if the topic does not fit the template.
+func (t Template) Match(topic string) (Match, bool) {
+	if strings.HasPrefix(topic, "$") && (len(t.levels) == 0 || t.levels[0].kind != literal) {
+		return Match{}, false // MQTT-4.7.2-1: a wildcard doesn't match topics such as $SYS
 	}
-	if topic != "" && topic[0] == '$' && t.levels[0].kind != literal {
-		return "", nil, false // MQTT-4.7.2-1: a wildcard doesn't match topics such as $SYS
-	}
+	var m Match
 	more := true
-	for _, l := range t.levels {
+	for i, l := range t.levels {
 		if !more {
-			return "", nil, false
+			return Match{}, false
 		}
 		var text string
-		text, topic, more = strings.Cut(topic, "/")
-		switch l.kind {
-		case literal:
-			if text != l.text {
-				return "", nil, false
-			}
-		case placeholder:
-			if text == "" {
-				return "", nil, false
-			}
-			if l.text == deviceIDName {
-				deviceID = text
-			} else {
-				props = append(props, ingest.Property{Key: l.text, Value: text})
-			}
+		if l.kind == span {
+			text, topic, more = cutBeforeLast(topic, len(t.levels)-1-i)
+		} else {
+			text, topic, more = strings.Cut(topic, "/")
 		}
+		named := l.kind == placeholder || l.kind == span
+		switch {
+		case l.kind == literal && text != l.text, named && text == "":
+			return Match{}, false
+		case named && l.text == deviceIDName:
+			m.Name = text
+			continue
+		case named:
+			m.Properties = append(m.Properties, ingest.Property{Key: l.text, Value: text})
+		}
+		m.LastLevel = cmp.Or(text, m.LastLevel)
 	}
 	if more && !t.rest {
-		return "", nil, false
+		return Match{}, false
 	}
-	return deviceID, props, true
+	topic = strings.TrimRight(topic, "/")
+	m.LastLevel = cmp.Or(topic[strings.LastIndexByte(topic, '/')+1:], m.LastLevel)
+	return m, true
+}
+
+// cutBeforeLast splits a topic before its last n levels. If n is 0 or the topic has no more than n
+// levels, it returns the whole topic and false.
+func cutBeforeLast(topic string, n int) (before, after string, found bool) {
+	at := len(topic)
+	for range n {
+		if at = strings.LastIndexByte(topic[:at], '/'); at < 0 {
+			return topic, "", false
+		}
+	}
+	if n == 0 {
+		return topic, "", false
+	}
+	return topic[:at], topic[at+1:], true
 }
 
 // checkFilter verifies a topic filter as MQTT 5.0 section 4.7 has it.

@@ -36,6 +36,11 @@ func TestTemplateMatchesLevelByLevel(t *testing.T) {
 		{"+ in front spares $ topics", "+/{deviceId}", "$SYS/d", "", nil, false},
 		{"a $ topic can be named", "$x/{deviceId}", "$x/d", "d", nil, true},
 		{"an invalid device id is for the caller to judge", "{deviceId}", "a b", "a b", nil, true},
+		{"{deviceId...} takes one level", "z/{deviceId...}", "z/lamp", "lamp", nil, true},
+		{"{deviceId...} takes several levels", "z/{deviceId...}", "z/Living room/lamp", "Living room/lamp", nil, true},
+		{"{deviceId...} needs a level", "z/{deviceId...}", "z", "", nil, false},
+		{"{deviceId...} leaves the levels after it", "z/{deviceId...}/x/{kind}", "z/a/x/x/t", "a/x", props{{Key: "kind", Value: "t"}}, true},
+		{"the levels after {deviceId...} are required", "z/{deviceId...}/x/{kind}", "z/x/t", "", nil, false},
 		{"the empty topic has one empty level", "{deviceId}", "", "", nil, false},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
@@ -43,13 +48,14 @@ func TestTemplateMatchesLevelByLevel(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			d, p, ok := tpl.Match(c.topic)
+			m, ok := tpl.Match(c.topic)
+			d, p := m.Name, m.Properties
 			if ok != c.ok || ok && (d != c.device || !slices.Equal(p, c.props)) {
 				t.Errorf("%q on %q: %q %v %v, want %q %v %v", c.topic, c.template, d, p, ok, c.device, c.props, c.ok)
 			}
 		})
 	}
-	if _, _, ok := (Template{}).Match("x"); ok {
+	if _, ok := (Template{}).Match("x"); ok {
 		t.Error("the zero template matches")
 	}
 }
@@ -59,6 +65,7 @@ func TestTemplateGivesItsFilter(t *testing.T) {
 		"plant/{deviceId}/data": "plant/+/data",
 		"{site}/+/{deviceId}/#": "+/+/+/#",
 		"/{deviceId}":           "/+",
+		"z/{deviceId...}/state": "z/+/#",
 	} {
 		tpl, err := ParseTemplate(template)
 		if err != nil {
@@ -81,6 +88,9 @@ func TestTemplateErrorsSayWhatToWrite(t *testing.T) {
 		"{deviceId}/{1st}":           "invalid placeholder",
 		"{deviceId}/{$.cdid}":        "invalid placeholder",
 		"{deviceId}/{deviceId}":      "twice",
+		"{deviceId...}/{deviceId}":   "twice",
+		"{deviceId...}/#":            "ambiguous",
+		"{deviceId}/{kind...}":       "invalid placeholder",
 		"$share/g/{deviceId}":        "$share/",
 		"{deviceId}/\x00":            "NUL",
 		strings.Repeat("x/", 40_000): "65535",
@@ -95,6 +105,7 @@ func FuzzTemplate(f *testing.F) {
 	f.Add("plant/{deviceId}/data", "plant/pump-1/data")
 	f.Add("{site}/+/{deviceId}/#", "a//b/c/d")
 	f.Add("/{deviceId}", "$SYS/x")
+	f.Add("z/{deviceId...}/{kind}", "z/Living room/lamp/power")
 	f.Fuzz(func(t *testing.T, template, topic string) {
 		tpl, err := ParseTemplate(template)
 		if err != nil {
@@ -103,12 +114,22 @@ func FuzzTemplate(f *testing.F) {
 		if err := checkFilter(tpl.Filter()); err != nil {
 			t.Fatalf("filter %q of %q %v", tpl.Filter(), template, err)
 		}
-		id, props, ok := tpl.Match(topic)
+		m, ok := tpl.Match(topic)
+		id, props := m.Name, m.Properties
+		if _, passes := filterTemplate(tpl.Filter()).Match(topic); ok && !passes {
+			t.Fatalf("%q matches %q, but not its filter %q", topic, template, tpl.Filter())
+		}
 		// The same by the definition of MQTT 4.7, over whole lists of levels.
 		want, got := strings.Split(topic, "/"), strings.Split(template, "/")
 		rest := got[len(got)-1] == "#"
 		if rest {
 			got = got[:len(got)-1]
+		}
+		if i := slices.Index(got, "{deviceId...}"); i >= 0 {
+			got[i] = "{deviceId}"
+			if end := i + 1 + len(want) - len(got); end > i {
+				want = slices.Replace(want, i, end, strings.Join(want[i:end], "/"))
+			}
 		}
 		matches := len(want) == len(got) || rest && len(want) > len(got)
 		if strings.HasPrefix(topic, "$") && (len(got) == 0 || strings.HasPrefix(got[0], "{") || got[0] == "+") {

@@ -122,6 +122,8 @@ var libraries = []library{
 		why: "its options and clients are exported and mutable"},
 	{prefix: "github.com/eclipse/paho.golang", by: []string{"ingest/bridge", "bench/..."}, tests: []string{"ingest/...", "bench/...", "cmd/...", "internal/sim"},
 		why: "the MQTT client belongs to the bridge and to simulated devices"},
+	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge"},
+		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},
 	{prefix: "github.com/Azure/go-amqp", by: []string{"internal/sim", "bench/devices"}, tests: []string{"ingest/amqp/..."},
 		why: "it is a client, and the hub is a server: simulated devices and tests check ours from outside"},
 	{prefix: "github.com/spf13", by: []string{"cmd/..."}, tests: []string{"cmd/..."}, why: "flags are read in cmd and handed on as Options"},

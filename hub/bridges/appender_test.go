@@ -1,4 +1,4 @@
-package hub
+package bridges
 
 import (
 	"context"
@@ -14,7 +14,7 @@ func TestABridgeSoonHearsANewDevice(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	var made device.Entry
 	asked := 0
-	a := &bridgeAppender{
+	a := &appender{
 		ctx: t.Context(), known: map[string]bridged{}, Now: func() time.Time { return now },
 		Identity: func(context.Context, device.Ref) (device.Entry, error) {
 			if asked++; made.Identity.GenerationID == "" {
