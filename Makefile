@@ -7,6 +7,8 @@ TAGS    ?= invariants
 LIMIT   ?= 25m
 ROUNDS  ?= 500
 SEED    ?= 1
+ENGINE  ?= podman
+IMAGE   ?= gemello
 SYSTEMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
 LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
@@ -15,7 +17,7 @@ LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 export PATH := $(PATH):/usr/local/go/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package clean
+.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package image clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -54,6 +56,9 @@ test-clients: build ## kcat, Python and Java tools against bin/gemello log, az i
 	test/clients/hub.sh
 	test/clients/azurite.sh
 	test/clients/spark.sh
+
+test-image: build ## build the container image and run it with Podman and runc; rootless unless you are root
+	test/deploy/image.sh
 
 test-release: ## the tests as the released binary is built: no tags, no race detector
 	CGO_ENABLED=0 $(GO) test ./...
@@ -110,6 +115,15 @@ cross: ## compile for each supported system without cgo
 
 package: ## archives, .deb, .rpm, checksums and module lists in bin/packages; SYSTEMS=linux/amd64 for one alone
 	$(GO) run ./packaging -version '$(VERSION)' -ldflags '$(LDFLAGS)' $(SYSTEMS)
+
+# The image gets this machine's public CA certificates, from the first of these files that exists.
+CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem))
+
+image: export GOOS = linux
+image: build ## the container image IMAGE (gemello) from bin/gemello, without a base image; ENGINE=docker for Docker
+	@test -n '$(CA_BUNDLE)' || { echo "cannot find the public CA certificates; set CA_BUNDLE to a PEM file"; exit 2; }
+	install -m 644 '$(CA_BUNDLE)' bin/ca-certificates.crt
+	$(ENGINE) build -f Containerfile --target local -t '$(IMAGE)' .
 
 check: lint test-all cross ## what a change must pass; fails when it leaves the tree dirty
 	@test -z "$$(git status --porcelain)" || { git status --short; exit 1; }
