@@ -21,8 +21,9 @@ kafka:
   # Bootstrap brokers, each as HOST:PORT. If empty, the hub is one node with the embedded log.
   brokers: []
   # The replication factor and min.insync.replicas of the hub's topics. 0 uses Kafka's default.
-  replication: 3
-  minInsync: 2
+  # For production, set 3 and 2 before the first start.
+  replication: 0
+  minInsync: 0
   tls:
     enabled: false
     # A Secret with the brokers' CA under the key ca.crt. If empty, the public CAs are trusted.
