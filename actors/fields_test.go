@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/fields"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 func TestTheFieldsOfATopicAreThoseOfItsNewestRecords(t *testing.T) {
@@ -32,14 +33,14 @@ func TestTheFieldsOfATopicAreThoseOfItsNewestRecords(t *testing.T) {
 	var s *fields.Sample
 	r.eventually("a sample within its timeout", func() bool {
 		var err error
-		s, err = n.Fields(t.Context(), rigTopic)
+		s, err = n.Fields(t.Context(), rigTopic, pipeline.Payload{})
 		return err == nil
 	})
 	if got := fmt.Sprint(s.Records(), s.Fields()); got != "1000 [{[gps] [record] 1000} {[gps lat] [float] 1000}]" {
 		t.Errorf("got %s", got)
 	}
 	for _, topic := range []string{"missing", "hub.settings", "no topic"} {
-		if _, err := n.Fields(t.Context(), topic); !errors.Is(err, device.ErrNoObject) {
+		if _, err := n.Fields(t.Context(), topic, pipeline.Payload{}); !errors.Is(err, device.ErrNoObject) {
 			t.Errorf("%s: %v", topic, err)
 		}
 	}

@@ -2,7 +2,11 @@ package api
 
 import (
 	"context"
+	"encoding"
 	"net/http"
+	"net/url"
+
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // SourceFields lists the fields that a query over a source can read.
@@ -23,9 +27,27 @@ type SourceField struct {
 }
 
 func (a *Admin) sourceFields(ctx context.Context, c *call) error {
-	fields, err := a.o.Pipelines.Fields(ctx, c.path[3])
+	format, wrong := payloadSettings(c.r.URL.Query())
+	if wrong != nil {
+		return wrong
+	}
+	fields, err := a.o.Pipelines.Fields(ctx, c.path[3], format)
 	if err != nil {
 		return err
 	}
 	return c.reply(http.StatusOK, marshal(fields))
+}
+
+// payloadSettings reads the payload settings of a pipeline from the parameters of a URL.
+func payloadSettings(q url.Values) (pipeline.Payload, *pipeline.Error) {
+	p := pipeline.Payload{Delimiter: q.Get("delimiter")}
+	for _, s := range []struct {
+		key string
+		to  encoding.TextUnmarshaler
+	}{{"format", &p.Format}, {"header", &p.Header}, {"columns", &p.Columns}} {
+		if err := s.to.UnmarshalText([]byte(q.Get(s.key))); err != nil {
+			return p, &pipeline.Error{Key: s.key, Value: q.Get(s.key), Allowed: err.Error()}
+		}
+	}
+	return p, p.Validate()
 }

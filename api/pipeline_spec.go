@@ -26,6 +26,11 @@ type PipelineSpec struct {
 
 	Inputs  pipeline.Names `json:"inputs,omitempty"`
 	Outputs pipeline.Names `json:"outputs,omitempty"`
+
+	Format    pipeline.Format  `json:"format,omitempty"`
+	Delimiter string           `json:"delimiter,omitempty"`
+	Header    pipeline.Header  `json:"header,omitempty"`
+	Columns   pipeline.Columns `json:"columns,omitempty"`
 }
 
 // SpecOf is a definition as requests and answers have it.
@@ -35,6 +40,7 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 		Late: d.Late.Duration().String(), OutOfOrder: d.OutOfOrder.Duration().String(), Early: d.Early.Duration().String(),
 		OnLate: d.OnLate, OnOutOfOrder: d.OnOutOfOrder, OnEarly: d.OnEarly, Key: d.Key, Arrival: d.Arrival,
 		Inputs: d.Inputs, Outputs: d.Outputs,
+		Format: d.Format, Delimiter: d.Delimiter, Header: d.Header, Columns: d.Columns,
 	}
 	if d.Grace != 0 {
 		s.Grace = d.Grace.Duration().String()
@@ -56,6 +62,7 @@ type pipelineBody struct {
 func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 	d := pipeline.Default()
 	d.Name, d.Query, d.Inputs, d.Outputs = b.Name, b.Query, b.Inputs, b.Outputs
+	d.Format, d.Delimiter, d.Header, d.Columns = b.Format, b.Delimiter, b.Header, b.Columns
 	d.OnLate = cmp.Or(b.OnLate, b.FileOnLate, d.OnLate)
 	d.OnOutOfOrder = cmp.Or(b.OnOutOfOrder, b.FileOnOutOfOrder, d.OnOutOfOrder)
 	d.OnEarly = cmp.Or(b.OnEarly, b.FileOnEarly, d.OnEarly)

@@ -24,7 +24,7 @@ type Pipelines interface {
 	// Check says what Apply would do. It changes nothing.
 	Check(ctx context.Context, d pipeline.Definition) (PipelineCheck, error)
 	// Fields lists the fields of the recent records of a source: "devices" or a topic.
-	Fields(ctx context.Context, source string) (SourceFields, error)
+	Fields(ctx context.Context, source string, format pipeline.Payload) (SourceFields, error)
 	// Explain says how the pipeline is computed and where it stands.
 	Explain(ctx context.Context, name string) (Explanation, error)
 	// Try runs a definition over the records of its sources since a time. It changes nothing.

@@ -6,26 +6,45 @@ import (
 	"encoding/json"
 	"time"
 	"unicode/utf8"
+
+	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // maxLevels is how deep JSON can be nested for encoding/json, and so for the value with the
 // record around it.
 const maxLevels = 10_000
 
+// maxDecompressed limits the decompressed text of a record, which can be a thousand times as long
+// as the record.
+const maxDecompressed = 64 << 10
+
+// decompressed returns the compression of a value, if it has one, and its content if that is short
+// text.
+func decompressed(value []byte) (payload.Compression, string) {
+	text, compression, err := payload.Decompress(pipeline.JSON, value, maxDecompressed)
+	if compression == "" || err != nil || !utf8.Valid(text) {
+		return compression, ""
+	}
+	return compression, string(text)
+}
+
 // recordLine is one record as JSON. The value is JSON as it is when it is JSON;
 // else "encoding" says text or base64. The same holds for the key, which is text
-// unless "keyEncoding" says base64.
+// unless "keyEncoding" says base64. Compressed text also appears decompressed.
 func recordLine(r *TopicRecord) []byte {
 	out := struct {
-		Topic       string            `json:"topic"`
-		Partition   int32             `json:"partition"`
-		Offset      int64             `json:"offset"`
-		Timestamp   time.Time         `json:"timestamp"`
-		Key         *string           `json:"key"`
-		KeyEncoding string            `json:"keyEncoding,omitempty"`
-		Value       json.RawMessage   `json:"value"`
-		Encoding    string            `json:"encoding,omitempty"`
-		Headers     map[string]string `json:"headers,omitempty"`
+		Topic        string              `json:"topic"`
+		Partition    int32               `json:"partition"`
+		Offset       int64               `json:"offset"`
+		Timestamp    time.Time           `json:"timestamp"`
+		Key          *string             `json:"key"`
+		KeyEncoding  string              `json:"keyEncoding,omitempty"`
+		Value        json.RawMessage     `json:"value"`
+		Encoding     string              `json:"encoding,omitempty"`
+		Compression  payload.Compression `json:"compression,omitempty"`
+		Decompressed string              `json:"decompressed,omitempty"`
+		Headers      map[string]string   `json:"headers,omitempty"`
 	}{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UTC()}
 	if r.Key != nil {
 		key := string(r.Key)
@@ -44,6 +63,9 @@ func recordLine(r *TopicRecord) []byte {
 		out.Value, out.Encoding = marshal(string(r.Value)), "text"
 	default:
 		out.Value, out.Encoding = marshal(base64.StdEncoding.EncodeToString(r.Value)), "base64"
+	}
+	if out.Encoding != "" {
+		out.Compression, out.Decompressed = decompressed(r.Value)
 	}
 	if len(r.Headers) > 0 {
 		out.Headers = make(map[string]string, len(r.Headers))

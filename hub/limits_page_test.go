@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -48,11 +49,12 @@ func TestThePageOfLimitsSaysWhatHolds(t *testing.T) {
 		"Text of a device query":                           size(query.MaxText),
 		"Text of a pipeline query":                         size(sql.MaxText),
 		"Input record":                                     size(sql.MaxPayload),
-		"Nesting depth of an input record":                 fmt.Sprint(sql.MaxDepth),
-		"Shared access policies":                           fmt.Sprint(credential.MaxPolicies),
-		"Policies with `ServiceConnect`":                   fmt.Sprint(credential.MaxServicePolicies),
-		"IP filter rules":                                  fmt.Sprint(ipfilter.MaxRules),
-		"CAs in `tls.device_ca`":                           fmt.Sprint(pki.MaxDeviceCAs),
+		"Input record after [decompression](payloads.md#compression)": size(payload.MaxDecompressed),
+		"Nesting depth of an input record":                            fmt.Sprint(sql.MaxDepth),
+		"Shared access policies":                                      fmt.Sprint(credential.MaxPolicies),
+		"Policies with `ServiceConnect`":                              fmt.Sprint(credential.MaxServicePolicies),
+		"IP filter rules":                                             fmt.Sprint(ipfilter.MaxRules),
+		"CAs in `tls.device_ca`":                                      fmt.Sprint(pki.MaxDeviceCAs),
 		"Configuration, query, JSON, PEM, users or secret file, also from standard input": size(textfile.MaxBytes),
 		"One line of a `device import` file":                                              size(api.MaxImportLine) + "; the whole file has no limit",
 	} {

@@ -131,6 +131,9 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 		}
 	}
 	d := &st.Definition
+	if d.Format != pipeline.JSON {
+		fmt.Fprintf(&b, "\nformat: %s", d.Payload())
+	}
 	fmt.Fprintf(&b, "\npolicies: late %s, out of order %s, early %s",
 		duration.Format(d.Late.Duration()), duration.Format(d.OutOfOrder.Duration()), duration.Format(d.Early.Duration()))
 	b.WriteString("\npartition  position       lag  watermark                     open windows   keys\n")

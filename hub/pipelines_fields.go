@@ -6,11 +6,12 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
-func (p pipelinesAdapter) Fields(ctx context.Context, source string) (api.SourceFields, error) {
-	sample, err := p.node.Fields(ctx, source)
+func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipeline.Payload) (api.SourceFields, error) {
+	sample, err := p.node.Fields(ctx, source, format)
 	if err != nil {
 		return api.SourceFields{}, err
 	}

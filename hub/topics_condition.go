@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -21,12 +22,13 @@ const maxCondition = 16 << 10
 // with messages of devices, deviceId and the other columns of the source "devices" are there,
 // too, where the payload has no member of that name.
 //
-// A record that no pipeline could read meets no condition; of one with several events, one has
-// to meet it.
+// Payloads are read as JSON, which may be compressed. Any other record meets no condition. Of a
+// record with several events, one event has to meet the condition.
 type topicCondition struct {
 	deviceLog bool
 	query     *sql.Query
 	scanner   *sql.Scanner
+	decoder   payload.Decoder
 	envelope  sql.Envelope
 	record    *api.TopicRecord // at hand
 }
@@ -74,23 +76,12 @@ func (c *topicCondition) accept(r *api.TopicRecord) bool {
 	if len(r.Value) == 0 || !c.describe(r) {
 		return false
 	}
-	text := device.JSONText(r.Value)
-	if c.scanner.Scan(text, &c.envelope) == nil {
-		return c.query.Accept(c.scanner.Env(0))
-	}
-	if len(text) > sql.MaxPayload {
-		return false
-	}
-	events, _, err := c.scanner.Events(text)
-	if err != nil {
-		return false
-	}
-	for _, event := range events {
-		if c.scanner.Scan(event, &c.envelope) == nil && c.query.Accept(c.scanner.Env(0)) {
-			return true
-		}
-	}
-	return false
+	accepted := false
+	c.decoder.Scan(&payload.Format{}, r.Value, c.scanner, &c.envelope, func() bool {
+		accepted = c.query.Accept(c.scanner.Env(0))
+		return !accepted
+	})
+	return accepted
 }
 
 // describe fills in the envelope; it reports false for records of the device log that are no

@@ -39,6 +39,9 @@ type PipelineFigures struct {
 	NoWindow    int64
 	OtherDevice int64  // records of devices whose payload has another deviceId than the query sees
 	TsReason    string `json:",omitempty"` // why the last of TsInvalid had no time
+	Malformed   int64  // of DeadLetters: records and events that can't be read in its format
+	TooLarge    int64  // of DeadLetters: records and events beyond a size limit
+	Unreadable  string `json:",omitempty"` // why the last of Malformed and TooLarge was rejected
 	IdleTicks   int64
 	Watermark   windows.Tick
 	Arrival     windows.Tick

@@ -10,7 +10,7 @@ import (
 
 // Reasons of dead-letter and late rows (docs/internals/formats/dead-letter.md).
 const (
-	ReasonMalformed  = "malformed"  // the payload is not the JSON object that the query needs
+	ReasonMalformed  = "malformed"  // the payload can't be read in the pipeline's format
 	ReasonTooLarge   = "too_large"  // the payload exceeds the size limit
 	ReasonEmpty      = "empty"      // a record without a value
 	ReasonTsInvalid  = "ts_invalid" // TIMESTAMP BY gave NULL or no datetime

@@ -14,7 +14,9 @@ const (
 	// Rules2 corrects types and functions of the SQL, bounds the output of a record, and
 	// gives each pipeline over producers' timestamps its own idle clock.
 	Rules2 Rules = 2
+	// Rules3 decompresses payloads, and lets pipelines read CSV and CBOR.
+	Rules3 Rules = 3
 
 	// NewestRules is the newest version that this build knows.
-	NewestRules = Rules2
+	NewestRules = Rules3
 )

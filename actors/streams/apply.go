@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // ErrNoPipeline: there is no pipeline of that name.
@@ -46,6 +48,11 @@ type Applied struct {
 // cores have switched to the pipelines, or says in Starts that they have not. The result leaves
 // out pipelines that were deleted meanwhile.
 func (rn *Runner) ApplyAndAwait(ctx context.Context, a device.Audit, defs ...pipelines.Definition) ([]Applied, error) {
+	for i := range defs {
+		if err := rn.checkFormat(&defs[i]); err != nil {
+			return nil, err
+		}
+	}
 	stored, _, err := rn.Settings.Pipelines()
 	if err != nil {
 		return nil, err
@@ -73,6 +80,16 @@ func (rn *Runner) ApplyAndAwait(ctx context.Context, a device.Audit, defs ...pip
 		}
 	}
 	return list, nil
+}
+
+// checkFormat refuses CSV and CBOR during a rolling upgrade, because a node with an earlier build
+// would ignore the setting and read JSON.
+func (rn *Runner) checkFormat(d *pipelines.Definition) error {
+	version, err := rn.Settings.Rules()
+	if err != nil || d.Format == pipeline.JSON || partition.Rules(version) >= partition.Rules3 {
+		return err
+	}
+	return fmt.Errorf("pipeline %q: the format %s cannot be used until all nodes are upgraded; finish the upgrade, then apply the pipeline again: %w", d.Name, d.Format, pipelines.ErrDefinition)
 }
 
 // firstRefusal returns why pipelines can't be applied. One whose source is not there yet can.

@@ -37,6 +37,9 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if c.Err = list[0].err; errors.Is(c.Err, errNoSource) {
 		c.Err = nil // a remark says so
 	}
+	if c.Err == nil {
+		c.Err = rn.checkFormat(&d)
+	}
 	for _, q := range list[0].queries {
 		if !slices.Contains(c.Sources, q.source) {
 			c.Sources = append(c.Sources, q.source)

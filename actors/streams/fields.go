@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/fields"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -30,9 +31,9 @@ const (
 )
 
 // Fields returns the fields of the newest records of a source, which is sql.DevicesSource or a
-// topic. It reads the log, so it works on any node. The error wraps device.ErrNoObject if there is
-// no such topic that a pipeline may read.
-func (rn *Runner) Fields(ctx context.Context, source string) (*fields.Sample, error) {
+// topic, for valid payload settings. It reads the log, so it works on any node. The error wraps
+// device.ErrNoObject if there is no such topic that a pipeline may read.
+func (rn *Runner) Fields(ctx context.Context, source string, format pipeline.Payload) (*fields.Sample, error) {
 	topic := source
 	if strings.EqualFold(source, sql.DevicesSource) {
 		topic = rn.topics.DeviceLog
@@ -47,14 +48,14 @@ func (rn *Runner) Fields(ctx context.Context, source string) (*fields.Sample, er
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	sample, err := rn.sampleFields(ctx, topic)
+	sample, err := rn.sampleFields(ctx, topic, format)
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return nil, fmt.Errorf("%w: topic %q does not exist", device.ErrNoObject, topic)
 	}
 	return sample, err
 }
 
-func (rn *Runner) sampleFields(ctx context.Context, topic string) (*fields.Sample, error) {
+func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipeline.Payload) (*fields.Sample, error) {
 	offsets, err := rn.log.Offsets(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -62,7 +63,7 @@ func (rn *Runner) sampleFields(ctx context.Context, topic string) (*fields.Sampl
 	maps.DeleteFunc(offsets, func(_ int32, r eventlog.Range) bool { return r.Stable <= r.Start })
 	partitions := slices.Sorted(maps.Keys(offsets))
 	partitions = partitions[:min(len(partitions), fieldPartitions)]
-	sample := fields.NewSample()
+	sample := fields.NewSample(format)
 	var mu sync.Mutex // guards sample
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(fieldConcurrency)
@@ -73,7 +74,9 @@ func (rn *Runner) sampleFields(ctx context.Context, topic string) (*fields.Sampl
 			err := rn.log.ScanRange(ctx, topic, p, from, r.Stable, func(rec *eventlog.Record) error {
 				if topic != rn.topics.DeviceLog || isTelemetry(rec) {
 					mu.Lock()
+					before := sample.Decompressed()
 					sample.Add(rec.Value)
+					bytes -= sample.Decompressed() - before
 					mu.Unlock()
 				}
 				if bytes -= eventlog.RecordBytes(rec); bytes < 0 {

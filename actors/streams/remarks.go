@@ -117,18 +117,22 @@ func (s *Status) Remarks() []string {
 // RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
 func (s *Status) RecordRemarks() (list []string) {
-	var strays, untimed, others int64
-	reason := ""
+	var strays, untimed, others, unread int64
+	reason, unreadable := "", ""
 	for i := range s.Partitions {
 		f := &s.Partitions[i].Figures
 		strays, untimed, others = strays+f.KeyMismatch, untimed+f.TsInvalid, others+f.OtherDevice
 		reason = cmp.Or(reason, f.TsReason)
+		unread, unreadable = unread+f.Malformed+f.TooLarge, cmp.Or(unreadable, f.Unreadable)
 	}
 	if s.Upgrade != "" {
 		list = append(list, s.Upgrade)
 	}
 	if strays > 0 {
 		list = append(list, strayText(plural(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key))
+	}
+	if format := s.Definition.Format; unread > 0 && format != pipeline.JSON { // the settings may be wrong
+		list = append(list, fmt.Sprintf("%s could not be read as %s and went to the dead-letter topic: %s", plural(unread, "record"), format, unreadable))
 	}
 	if untimed > 0 {
 		list = append(list, fmt.Sprintf("%s had no valid event time and went to the dead-letter topic: %s", plural(untimed, "record"), reason))

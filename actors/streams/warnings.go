@@ -29,8 +29,8 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []prepared) {
 }
 
 // Samples has the fields of the sources that were sampled for one request, so that many pipelines
-// over one source need one sample. A source that could not be read has nil.
-type Samples map[string]*fields.Sample
+// over one source need one sample for each format. A source that could not be read has nil.
+type Samples map[pipeline.Payload]map[string]*fields.Sample
 
 // UnknownFields returns warnings about the fields that a pipeline reads and that the recent records
 // of its sources lack. It gives none for a source that can't be read in time.
@@ -39,18 +39,23 @@ func (rn *Runner) UnknownFields(ctx context.Context, d pipelines.Definition, sam
 	if err != nil {
 		return nil
 	}
-	return rn.unknownFields(ctx, d.Query, queries, samples)
+	return rn.unknownFields(ctx, &d, queries, samples)
 }
 
-func (rn *Runner) unknownFields(ctx context.Context, script string, queries []*sql.Query, samples Samples) []pipeline.Warning {
+func (rn *Runner) unknownFields(ctx context.Context, d *pipelines.Definition, queries []*sql.Query, all Samples) []pipeline.Warning {
 	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
 	defer cancel()
+	format := d.Payload()
+	if all[format] == nil {
+		all[format] = map[string]*fields.Sample{}
+	}
+	samples := all[format]
 	for _, q := range queries {
 		if _, sampled := samples[q.Source]; !sampled {
-			samples[q.Source], _ = rn.Fields(ctx, q.Source) // a warning is not worth failing the request
+			samples[q.Source], _ = rn.Fields(ctx, q.Source, format) // a warning is not worth failing the request
 		}
 	}
-	return fields.Unknown(script, queries, samples)
+	return fields.Unknown(d.Query, queries, samples)
 }
 
 // dryRunWarnings returns the warnings about a definition that is tried and not applied.
@@ -60,5 +65,5 @@ func (rn *Runner) dryRunWarnings(ctx context.Context, d pipelines.Definition) []
 	if err != nil {
 		return nil
 	}
-	return slices.Concat(pipelines.Warnings(&d, queries), rn.unknownFields(ctx, d.Query, queries, Samples{}))
+	return slices.Concat(pipelines.Warnings(&d, queries), rn.unknownFields(ctx, &d, queries, Samples{}))
 }

@@ -115,32 +115,52 @@ func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.D
 }
 
 // pipelineFlags declares a flag for every setting of a pipeline but its name and
-// query.
-func pipelineFlags(cmd *cobra.Command, p *pipeline.Definition) map[string]*keyFlag {
+// query, or only for the settings that are named.
+func pipelineFlags(cmd *cobra.Command, p *pipeline.Definition, only ...string) map[string]*keyFlag {
 	flags := make(map[string]*keyFlag)
 	v := reflect.ValueOf(p).Elem()
 	for _, name := range config.FieldNames(v.Type()) {
 		field, tag, _ := config.FieldNamed(v, name)
-		if usage := tag.Get("usage"); usage != "" {
+		if usage := tag.Get("usage"); usage != "" && (only == nil || slices.Contains(only, name)) {
 			flags[name] = &keyFlag{kind: flagKind(field), shown: config.LeafText(field)}
-			cmd.Flags().Var(flags[name], name, usage)
+			if flag := cmd.Flags().VarPF(flags[name], name, "", usage); field.Type() == reflect.TypeFor[pipeline.Header]() {
+				flags[name].kind, flag.NoOptDefVal = "bool", "true"
+			}
 		}
 	}
 	return flags
 }
 
+// setFromFlags changes the settings of a pipeline for which flags were given.
+func setFromFlags(p *pipeline.Definition, settings map[string]*keyFlag) error {
+	for _, name := range config.SortedPaths(settings) {
+		if texts := settings[name].texts; texts != nil {
+			field, _, _ := config.FieldNamed(reflect.ValueOf(p).Elem(), name)
+			text := texts[len(texts)-1]
+			if allowed, ok := config.SetText(field, text); !ok {
+				return &config.Error{Origin: "--" + name, Key: name, Value: text, Allowed: allowed}
+			}
+		}
+	}
+	return nil
+}
+
+// formatOf describes the payload settings of a pipeline. It returns "" for JSON.
+func formatOf(p *api.Pipeline) string {
+	if p.Format == pipeline.JSON {
+		return ""
+	}
+	return pipeline.Payload{Format: p.Format, Delimiter: p.Delimiter, Header: p.Header, Columns: p.Columns}.String()
+}
+
 // readPipelines reads one pipeline from flags, or several from YAML.
 func (f *adminFlags) readPipelines(cmd *cobra.Command, args []string, file, query string, p *pipeline.Definition, settings map[string]*keyFlag) ([]pipeline.Definition, error) {
+	if err := setFromFlags(p, settings); err != nil {
+		return nil, err
+	}
 	for _, name := range config.SortedPaths(settings) {
-		if s := settings[name]; s.texts != nil {
-			field, _, _ := config.FieldNamed(reflect.ValueOf(p).Elem(), name)
-			text := s.texts[len(s.texts)-1]
-			if allowed, ok := config.SetText(field, text); !ok {
-				return nil, &config.Error{Origin: "--" + name, Key: name, Value: text, Allowed: allowed}
-			}
-			if len(args) == 0 {
-				return nil, config.Usagef("pipeline %s: --%s requires a pipeline NAME; with a YAML file, put the setting in the file", cmd.Name(), name)
-			}
+		if settings[name].texts != nil && len(args) == 0 {
+			return nil, config.Usagef("pipeline %s: --%s requires a pipeline NAME; with a YAML file, put the setting in the file", cmd.Name(), name)
 		}
 	}
 	if query != "" && (file != "" || len(args) == 0) {
@@ -243,7 +263,11 @@ func newPipelineListCmd(a *app) *cobra.Command {
 					return fmt.Errorf("cannot decode the pipelines in the node's response: %w", err)
 				}
 				lag, watermark := pipelineProgress(&p)
-				w.printf("%s\t%s\t%s\t%s\t%d\t%s\t%s\n", p.Name, p.State, p.Source, strings.Join(p.Into, ","), lag, watermark, config.OneLine(pipelineNotes(&p)))
+				source := p.Source
+				if p.Format != pipeline.JSON {
+					source += " (" + p.Format.String() + ")"
+				}
+				w.printf("%s\t%s\t%s\t%s\t%d\t%s\t%s\n", p.Name, p.State, source, strings.Join(p.Into, ","), lag, watermark, config.OneLine(pipelineNotes(&p)))
 			}
 			return w.Flush()
 		})

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/cases"
 	"github.com/gemello/gemello/internal/wholefile"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 func newPipelineTestCmd(a *app) *cobra.Command {
@@ -26,6 +27,8 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 			"    query: alarms.asaql\n" +
 			"    inputs: {telemetry: in.jsonl}\n" +
 			"    expect: {alarms: out.jsonl}\n\n" +
+			"To test a query over CSV or CBOR messages, set format in the test case, with delimiter, header\n" +
+			"and columns for CSV. The flags with these names override the settings of all test cases.\n\n" +
 			"For a DIRECTORY, the command runs all files in it and in its subdirectories that are named\n" +
 			"case.yaml, NAME.case.yaml or testConfig.json.\n\n" +
 			"The exit code is 0 if all rows are as expected, 1 if some rows differ, and 2 if a test case\ncannot run, for example because an input record is unreadable.",
@@ -35,10 +38,12 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 	update := fs.Bool("update", false, "overwrite the files of expected rows with the actual rows where they differ")
 	junit := fs.String("junit", "", "also write the results to this file as JUnit XML")
 	allowRefused := fs.Bool("allow-refused", false, "run the test even if some input records are unreadable, and count those records (default: fail with exit code 2)")
+	defaults := pipeline.Default()
+	settings := pipelineFlags(cmd, &defaults, "format", "delimiter", "header", "columns")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		// The process ends before most of its garbage is worth collecting.
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
-		t := &caseRun{app: a, options: cases.Options{Update: *update, AllowRefused: *allowRefused}}
+		t := &caseRun{app: a, settings: settings, options: cases.Options{Update: *update, AllowRefused: *allowRefused}}
 		if err := t.run(cmd.Context(), args); err != nil {
 			return err
 		}
@@ -59,6 +64,7 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 // caseRun is one call of pipeline test.
 type caseRun struct {
 	app                     *app
+	settings                map[string]*keyFlag // that override those of the cases
 	options                 cases.Options
 	report                  cases.Report
 	passed, differ, stopped int
@@ -81,6 +87,9 @@ func (t *caseRun) run(ctx context.Context, args []string) error {
 				}
 			}
 			for _, c := range list {
+				if err := setFromFlags(&c.Definition, t.settings); err != nil {
+					return err
+				}
 				start := time.Now()
 				o := c.RunContext(ctx, t.options)
 				if err := ctx.Err(); err != nil {

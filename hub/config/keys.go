@@ -174,6 +174,12 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 			items = append(items, item.Value)
 		}
 		v.Set(reflect.ValueOf(items))
+	case v.Type() == reflect.TypeFor[pipeline.Columns]() && n.Kind == yaml.SequenceNode:
+		var names []string
+		if err := DecodeLeafOrStruct(file, path, n, reflect.ValueOf(&names).Elem(), origin); err != nil {
+			return err
+		}
+		v.Set(reflect.ValueOf(pipeline.ColumnsOf(names...)))
 	case v.Type() == reflect.TypeFor[pipeline.Names]() && n.Kind == yaml.MappingNode:
 		names := map[string]string{}
 		if n.Decode(&names) != nil {

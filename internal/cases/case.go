@@ -87,6 +87,9 @@ type Content struct {
 	// Where Text is written: the file of the case, and the line there of each of its lines.
 	caseFile  string
 	textLines []int
+
+	items    []item // of a list in the case, whose JSON is in Text
+	numbered bool   // records are found by their number, because the file is binary
 }
 
 // String names a case as its user would.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gemello/gemello/internal/csvrows"
 )
 
 var (
@@ -52,9 +54,9 @@ type csvColumn struct {
 }
 
 // observe notes what kind a value is of.
-func (c *csvColumn) observe(v cell, line int) {
-	switch s := v.text; {
-	case v.quoted || s == "" || slices.Contains(noValue, s):
+func (c *csvColumn) observe(v csvrows.Cell, line int) {
+	switch s := v.Text; {
+	case v.Quoted || s == "" || slices.Contains(noValue, s):
 	case isNumber(s):
 		c.numbers = true
 		if point := strings.IndexByte(s, '.'); point < 0 {
@@ -114,11 +116,11 @@ func (t *table) settleTypes(allText bool) error {
 }
 
 // appendValue writes a value of the column as JSON.
-func (c *csvColumn) appendValue(dst []byte, v cell) []byte {
-	switch s := v.text; {
-	case v.empty():
+func (c *csvColumn) appendValue(dst []byte, v csvrows.Cell) []byte {
+	switch s := v.Text; {
+	case v.Empty():
 		return append(dst, "null"...)
-	case v.quoted || c.text:
+	case v.Quoted || c.text:
 	case isNumber(s):
 		return append(dst, s...)
 	case strings.Contains(s, ",") && withComma.MatchString(s):
@@ -126,5 +128,5 @@ func (c *csvColumn) appendValue(dst []byte, v cell) []byte {
 	case c.numbers && !c.words && slices.Contains(noValue, s):
 		return append(dst, "null"...)
 	}
-	return append(dst, quoted(v.text)...)
+	return append(dst, quoted(v.Text)...)
 }

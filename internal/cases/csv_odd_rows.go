@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/internal/csvrows"
 )
 
 var (
@@ -12,39 +14,44 @@ var (
 	likeTotal = regexp.MustCompile(`(?i)^((grand )?totals?|sum|summe|gesamt):?$`)
 )
 
-func (c cell) likeValue() bool { return !c.quoted && likeValue.MatchString(c.text) }
+func isLikeValue(c csvrows.Cell) bool { return !c.Quoted && likeValue.MatchString(c.Text) }
+
+// marked reports whether the row begins with # outside of quotation marks.
+func marked(r *csvrows.Row) bool {
+	return !r.Cells[0].Quoted && strings.HasPrefix(r.Cells[0].Text, "#")
+}
 
 // oddRows finds rows that fit the table but are probably not what they would be read as: values
 // in place of the header, units below the header, a total at the end, and rows that are commented
 // out. It only refuses them, since to skip a real record would be as wrong as to read a false one.
 type oddRows struct {
-	header *csvRow
+	header *csvrows.Row
 	width  int // of the table
 
 	rows                int
-	first               csvRow
+	first               csvrows.Row
 	marked, firstMarked int // rows that begin with #, and the line of the first
 	totals, lastTotal   int // rows that begin like a total, and the line of the newest row if it is one
 }
 
 // observe looks at the next row.
-func (o *oddRows) observe(r *csvRow) error {
+func (o *oddRows) observe(r *csvrows.Row) error {
 	switch o.rows++; {
 	case o.rows == 1:
-		o.first = csvRow{slices.Clone(r.cells), r.line}
+		o.first = csvrows.Row{Cells: slices.Clone(r.Cells), Line: r.Line}
 		if o.headerIsData() {
-			return errorInLine(o.header.line, "the first row looks like values; add a header with the names of the columns, or put the names in quotation marks")
+			return errorInLine(o.header.Line, "the first row looks like values; add a header with the names of the columns, or put the names in quotation marks")
 		}
 	case o.rows == 2 && o.firstIsUnits(r):
-		return errorInLine(o.first.line, "the row looks like units or a second header; remove it, or put its values in quotation marks if it is a record")
+		return errorInLine(o.first.Line, "the row looks like units or a second header; remove it, or put its values in quotation marks if it is a record")
 	}
-	if r.marked() {
+	if marked(r) {
 		if o.marked++; o.marked == 1 {
-			o.firstMarked = r.line
+			o.firstMarked = r.Line
 		}
 	}
-	if o.lastTotal = 0; o.width > 1 && !r.cells[0].quoted && likeTotal.MatchString(r.cells[0].text) {
-		o.totals, o.lastTotal = o.totals+1, r.line
+	if o.lastTotal = 0; o.width > 1 && !r.Cells[0].Quoted && likeTotal.MatchString(r.Cells[0].Text) {
+		o.totals, o.lastTotal = o.totals+1, r.Line
 	}
 	return nil
 }
@@ -63,25 +70,25 @@ func (o *oddRows) end() error {
 // headerIsData reports whether the header has numbers or times, and in the same columns as the first row.
 func (o *oddRows) headerIsData() bool {
 	values := false
-	for i, name := range o.header.cells[:o.width] {
-		if below := o.first.cells[i]; !below.empty() && !name.empty() && name.likeValue() != below.likeValue() {
+	for i, name := range o.header.Cells[:o.width] {
+		if below := o.first.Cells[i]; !below.Empty() && !name.Empty() && isLikeValue(name) != isLikeValue(below) {
 			return false
 		}
-		values = values || name.likeValue()
+		values = values || isLikeValue(name)
 	}
 	return values
 }
 
 // firstIsUnits reports whether the first row has no digit, and words where the second has
 // several numbers or times.
-func (o *oddRows) firstIsUnits(second *csvRow) bool {
+func (o *oddRows) firstIsUnits(second *csvrows.Row) bool {
 	values, words := 0, 0
-	for i, c := range o.first.cells[:o.width] {
-		if c.quoted || strings.ContainsAny(c.text, "0123456789") {
+	for i, c := range o.first.Cells[:o.width] {
+		if c.Quoted || strings.ContainsAny(c.Text, "0123456789") {
 			return false
 		}
-		if second.cells[i].likeValue() {
-			if values++; c.text != "" && !slices.Contains(noValue, c.text) {
+		if isLikeValue(second.Cells[i]) {
+			if values++; c.Text != "" && !slices.Contains(noValue, c.Text) {
 				words++
 			}
 		}

@@ -4,7 +4,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/gemello/gemello/internal/csvrows"
 )
 
 // csvOptions say how a CSV text is read.
@@ -18,7 +19,7 @@ type csvOptions struct {
 var errNoTable = errors.New("the text is not a table in CSV format")
 
 // delimiters are those that are found without being named.
-const delimiters = ",;\t|"
+const delimiters = csvrows.Delimiters
 
 // table is a CSV text that has been checked: each row fits the header.
 //
@@ -28,13 +29,13 @@ type table struct {
 	text      string
 	line      int // of the beginning of text
 	delimiter rune
-	header    csvRow
+	header    csvrows.Row
 	columns   []csvColumn
 }
 
 // splitCSV makes an object of each row, with the names of the header.
 func splitCSV(b []byte, o csvOptions) (records, error) {
-	text, line, named := cutSepLine(string(b))
+	text, line, named := csvrows.CutSepLine(string(b))
 	if o.delimiter == 0 {
 		o.delimiter = named
 	}
@@ -49,31 +50,18 @@ func splitCSV(b []byte, o csvOptions) (records, error) {
 		return records{}, err
 	}
 	var all records
-	err = t.eachRow(func(r *csvRow) error {
+	err = t.eachRow(func(r *csvrows.Row) error {
 		b := append(make([]byte, 0, 24*len(t.columns)), '{')
 		for i := range t.columns {
 			if c := &t.columns[i]; c.member != nil {
-				b = append(c.appendValue(append(b, c.member...), r.cells[i]), ',')
+				b = append(c.appendValue(append(b, c.member...), r.Cells[i]), ',')
 			}
 		}
 		b[len(b)-1] = '}'
-		all.add(b, r.line)
+		all.add(b, r.Line)
 		return nil
 	})
 	return all, err
-}
-
-// cutSepLine removes a first line such as sep=; with which Excel is told the delimiter. It returns
-// the rest, its line, and the delimiter or 0.
-func cutSepLine(text string) (rest string, line int, delimiter rune) {
-	first, rest, _ := strings.Cut(text, "\n")
-	first = strings.Trim(first, `" `)
-	if len(first) > 4 && strings.EqualFold(first[:4], "sep=") {
-		if d, size := utf8.DecodeRuneInString(first[4:]); d != '"' && d != utf8.RuneError && strings.Trim(first[4+size:], delimiters) == "" {
-			return rest, 2, d
-		}
-	}
-	return text, 1, 0
 }
 
 // findTable reads a text with the delimiter that gives a table of several columns. If none does,
@@ -87,19 +75,19 @@ func findTable(text string, line int, o csvOptions) (*table, error) {
 	widest := 1
 	for _, d := range delimiters {
 		t, err := checkTable(text, line, d)
-		switch n := len(t.header.cells); {
+		switch n := len(t.header.Cells); {
 		case n < 2:
 		case err != nil && n > widest:
 			firstErr, widest = err, n
-		case err == nil && !slices.ContainsFunc(t.header.cells, endsInDelimiter):
+		case err == nil && !slices.ContainsFunc(t.header.Cells, endsInDelimiter):
 			found = append(found, t)
 		}
 	}
 	switch {
 	case len(found) > 1:
-		return nil, errorInLine(found[0].header.line, "both %q and %q could be the delimiter; set delimiter in the test case, or add a first line such as sep=;",
+		return nil, errorInLine(found[0].header.Line, "both %q and %q could be the delimiter; set delimiter in the test case, or add a first line such as sep=;",
 			found[0].delimiter, found[1].delimiter)
-	case len(found) == 1 && len(found[0].header.cells) >= widest:
+	case len(found) == 1 && len(found[0].header.Cells) >= widest:
 		return found[0], nil
 	case o.leastColumns > 1 && firstErr == nil:
 		return nil, errNoTable
@@ -114,24 +102,24 @@ func findTable(text string, line int, o csvOptions) (*table, error) {
 }
 
 // endsInDelimiter reports whether a name shows that the header was cut at the blank after a delimiter.
-func endsInDelimiter(c cell) bool {
-	return !c.quoted && c.text != "" && strings.Contains(delimiters, c.text[len(c.text)-1:])
+func endsInDelimiter(c csvrows.Cell) bool {
+	return !c.Quoted && c.Text != "" && strings.Contains(delimiters, c.Text[len(c.Text)-1:])
 }
 
 // checkSingleColumn refuses what only seems to have one column: a table below a title, or one
 // with a delimiter that is not found by itself.
 func (t *table) checkSingleColumn() error {
-	if len(t.columns) != 1 || t.header.cells[0].quoted {
+	if len(t.columns) != 1 || t.header.Cells[0].Quoted {
 		return nil
 	}
-	name := t.header.cells[0].text
+	name := t.header.Cells[0].Text
 	for _, d := range delimiters + " :~^" {
 		parts := func(s string) int { return len(strings.FieldsFunc(s, func(r rune) bool { return r == d })) }
 		rows, like, first := 0, 0, 0
-		err := t.eachRow(func(r *csvRow) error {
+		err := t.eachRow(func(r *csvrows.Row) error {
 			n := 1
-			if !r.cells[0].quoted {
-				n = parts(r.cells[0].text)
+			if !r.Cells[0].Quoted {
+				n = parts(r.Cells[0].Text)
 			}
 			if rows++; rows == 1 {
 				first = n
@@ -145,7 +133,7 @@ func (t *table) checkSingleColumn() error {
 			return err
 		}
 		if rows > 0 && like == rows {
-			return errorInLine(t.header.line, "the header %.60q is one column, but the rows seem to have several with %q between them; "+
+			return errorInLine(t.header.Line, "the header %.60q is one column, but the rows seem to have several with %q between them; "+
 				"remove any title above the header, set delimiter in the test case, or put the name in quotation marks if it is one column", name, d)
 		}
 	}
@@ -155,32 +143,32 @@ func (t *table) checkSingleColumn() error {
 // checkTable reads the header and checks the rows. With an error, the table still has its header.
 func checkTable(text string, line int, delimiter rune) (*table, error) {
 	t := &table{delimiter: delimiter}
-	s := newCSVScanner(text, line, delimiter)
+	s := csvrows.NewScanner(text, line, delimiter)
 	if ok, err := t.readHeader(s); !ok {
 		return t, err
 	}
-	t.text, t.line = s.text, s.line
-	t.columns = make([]csvColumn, t.header.width())
+	t.text, t.line = s.Rest()
+	t.columns = make([]csvColumn, t.header.Width())
 	seen := map[string]bool{}
 	for i := range t.columns {
-		name := strings.TrimSpace(t.header.cells[i].text)
+		name := strings.TrimSpace(t.header.Cells[i].Text)
 		if seen[name] {
-			return t, errorInLine(t.header.line, "column %d repeats the name %q; each column needs a unique name", i+1, name)
+			return t, errorInLine(t.header.Line, "column %d repeats the name %q; each column needs a unique name", i+1, name)
 		}
 		if name != "" {
 			seen[name], t.columns[i].member = true, append(quoted(name), ':')
 		}
 	}
 	if len(seen) == 0 {
-		return t, errorInLine(t.header.line, "the header has no column names")
+		return t, errorInLine(t.header.Line, "the header has no column names")
 	}
 	odd := oddRows{header: &t.header, width: len(t.columns)}
-	err := t.eachRow(func(r *csvRow) error {
+	err := t.eachRow(func(r *csvrows.Row) error {
 		if err := t.fits(r); err != nil {
 			return err
 		}
 		for i := range t.columns {
-			t.columns[i].observe(r.cells[i], r.line)
+			t.columns[i].observe(r.Cells[i], r.Line)
 		}
 		return odd.observe(r)
 	})
@@ -192,28 +180,28 @@ func checkTable(text string, line int, delimiter rune) (*table, error) {
 
 // readHeader reads the first row that is no comment. A row that begins with # is the header only
 // if the row below it is as wide, has several cells, and does not begin with # and a blank.
-func (t *table) readHeader(s *csvScanner) (bool, error) {
+func (t *table) readHeader(s *csvrows.Scanner) (bool, error) {
 	for {
-		if ok, err := s.next(&t.header); !ok || !t.header.marked() {
+		if ok, err := s.Next(&t.header); !ok || !marked(&t.header) {
 			return ok, err
 		}
-		ahead, below := *s, csvRow{}
-		ok, _ := ahead.next(&below) // an error there is reported when the row is read
-		if ok && len(below.cells) > 1 && len(below.cells) == len(t.header.cells) && !strings.HasPrefix(t.header.cells[0].text, "# ") {
+		ahead, below := *s, csvrows.Row{}
+		ok, _ := ahead.Next(&below) // an error there is reported when the row is read
+		if ok && len(below.Cells) > 1 && len(below.Cells) == len(t.header.Cells) && !strings.HasPrefix(t.header.Cells[0].Text, "# ") {
 			return true, nil
 		}
 	}
 }
 
 // eachRow visits the rows below the header, without comments and repetitions of the header.
-func (t *table) eachRow(visit func(*csvRow) error) error {
-	s := newCSVScanner(t.text, t.line, t.delimiter)
-	for r := new(csvRow); ; {
-		if ok, err := s.next(r); !ok {
+func (t *table) eachRow(visit func(*csvrows.Row) error) error {
+	s := csvrows.NewScanner(t.text, t.line, t.delimiter)
+	for r := new(csvrows.Row); ; {
+		if ok, err := s.Next(r); !ok {
 			return err
 		}
-		comment := r.marked() && len(r.cells) == 1 && len(t.columns) > 1
-		if comment || len(t.columns) > 1 && slices.Equal(r.cells, t.header.cells) {
+		comment := marked(r) && len(r.Cells) == 1 && len(t.columns) > 1
+		if comment || len(t.columns) > 1 && slices.Equal(r.Cells, t.header.Cells) {
 			continue
 		}
 		if err := visit(r); err != nil {
@@ -223,18 +211,18 @@ func (t *table) eachRow(visit func(*csvRow) error) error {
 }
 
 // fits checks that a row has a value for each column, and none that has no name.
-func (t *table) fits(r *csvRow) error {
-	if len(r.cells) < len(t.columns) {
-		return errorInLine(r.line, "the row has %s with %q between them, but the header in line %d has %s; add a delimiter for each empty value",
-			count(len(r.cells), "value"), t.delimiter, t.header.line, count(len(t.columns), "name"))
+func (t *table) fits(r *csvrows.Row) error {
+	if len(r.Cells) < len(t.columns) {
+		return errorInLine(r.Line, "the row has %s with %q between them, but the header in line %d has %s; add a delimiter for each empty value",
+			count(len(r.Cells), "value"), t.delimiter, t.header.Line, count(len(t.columns), "name"))
 	}
-	if r.width() > len(t.columns) {
-		return errorInLine(r.line, "the row has %s with %q between them, but the header in line %d has %s; remove any title above the header, and put values that contain the delimiter in quotation marks",
-			count(r.width(), "value"), t.delimiter, t.header.line, count(len(t.columns), "name"))
+	if r.Width() > len(t.columns) {
+		return errorInLine(r.Line, "the row has %s with %q between them, but the header in line %d has %s; remove any title above the header, and put values that contain the delimiter in quotation marks",
+			count(r.Width(), "value"), t.delimiter, t.header.Line, count(len(t.columns), "name"))
 	}
 	for i := range t.columns {
-		if t.columns[i].member == nil && r.cells[i].text != "" {
-			return errorInLine(t.header.line, "column %d has no name, but has a value in line %d; add a name to the header", i+1, r.line)
+		if t.columns[i].member == nil && r.Cells[i].Text != "" {
+			return errorInLine(t.header.Line, "column %d has no name, but has a value in line %d; add a name to the header", i+1, r.Line)
 		}
 	}
 	return nil

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/trial"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -19,6 +19,8 @@ type fields struct {
 	needs   bool   // each record must name its sender
 	query   *sql.Query
 	scanner *sql.Scanner
+	format  payload.Format
+	decoder payload.Decoder
 	arrives bool
 }
 
@@ -51,17 +53,24 @@ func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 		return nil, fmt.Errorf("cannot use the key %q of the test input: %w", key, err)
 	}
 	f.query = queries[0]
-	f.scanner = sql.NewScanner(f.query)
+	f.scanner, f.format = sql.NewScanner(f.query), payload.NewFormat(c.Definition.Payload())
 	return f, nil
 }
 
-// fill gives a record its key and arrival. A payload that can't be read has neither; the
-// query refuses it.
-func (f *fields) fill(r *trial.Record) error {
+// fill gives a record the key and arrival of its first event. A payload that can't be read has
+// neither; the query refuses it.
+func (f *fields) fill(r *trial.Record) (err error) {
 	r.Arrival, r.Key = windows.Unset, []byte(f.device)
-	if f.scanner == nil || f.scanner.Scan(device.JSONText(r.Payload), &sql.Envelope{}) != nil {
-		return nil
+	if f.scanner != nil {
+		f.decoder.Scan(&f.format, r.Payload, f.scanner, &sql.Envelope{}, func() bool {
+			err = f.fillScanned(r)
+			return false
+		})
 	}
+	return err
+}
+
+func (f *fields) fillScanned(r *trial.Record) error {
 	env := f.scanner.Env(0)
 	if f.arrives {
 		t, ok := f.query.EventTime(env)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/gemello/gemello/internal/csvrows"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -23,6 +24,7 @@ type Format string
 const (
 	JSON Format = "json" // an object a line, one after the other, or an array of them
 	CSV  Format = "csv"  // with a header
+	CBOR Format = "cbor" // maps, one after the other or in an array; for inputs only
 )
 
 // records are the records of a text, each as JSON, with the lines on which they begin.
@@ -57,16 +59,24 @@ func (c *Content) read(keepBroken bool) (records, error) {
 			return records{}, err
 		}
 	}
+	return c.parse(text, keepBroken)
+}
+
+// parse is read for a text in UTF-8.
+func (c *Content) parse(text []byte, keepBroken bool) (records, error) {
 	all, err := c.split(text, keepBroken)
 	if at, ok := errors.AsType[*lineError](err); ok {
 		return records{}, fmt.Errorf("%s: %s", c.place(at.line), at.cause)
+	}
+	if at, ok := errors.AsType[*csvrows.Error](err); ok {
+		return records{}, fmt.Errorf("%s: %s", c.place(at.Line), at.Cause)
 	}
 	return all, err
 }
 
 func (c *Content) split(text []byte, keepBroken bool) (records, error) {
 	options := csvOptions{delimiter: c.Delimiter, usual: ',', allText: c.AllText}
-	if strings.EqualFold(filepath.Ext(c.File), ".tsv") {
+	if c.extension() == ".tsv" {
 		options.usual = '\t'
 	}
 	start := bytes.TrimSpace(text)
@@ -97,17 +107,32 @@ func (c *Content) split(text []byte, keepBroken bool) (records, error) {
 
 // format is the format that the content is said to have, by the case or by the name of its file.
 func (c *Content) format() Format {
-	switch ext := strings.ToLower(filepath.Ext(c.File)); {
+	switch ext := c.extension(); {
 	case c.Format != "":
 		return c.Format
+	case ext == ".cbor":
+		return CBOR
 	case ext == ".csv", ext == ".tsv", c.Delimiter != 0 && ext != ".json" && ext != ".jsonl":
 		return CSV
 	}
 	return JSON
 }
 
+// extension returns the extension of the file's name in lower case, without that of a compression.
+func (c *Content) extension() string {
+	name := strings.ToLower(c.File)
+	switch ext := filepath.Ext(name); ext {
+	case ".gz", ".gzip", ".zz", ".zlib", ".deflate":
+		name = strings.TrimSuffix(name, ext)
+	}
+	return filepath.Ext(name)
+}
+
 // place names the file and line that a line of the content is in.
 func (c *Content) place(line int) string {
+	if c.numbered {
+		return fmt.Sprintf("%s: item %d", c.File, line)
+	}
 	if c.File != "" {
 		return fmt.Sprintf("%s: line %d", c.File, line)
 	}
@@ -119,6 +144,14 @@ func (c *Content) place(line int) string {
 
 // readFile reads a whole file as UTF-8. The error names it.
 func readFile(name string) ([]byte, error) {
+	b, err := readBytes(name)
+	if err != nil {
+		return nil, err
+	}
+	return decodeText(name, b)
+}
+
+func readBytes(name string) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
@@ -134,7 +167,11 @@ func readFile(name string) ([]byte, error) {
 	if b.Len() > maxFile {
 		return nil, fmt.Errorf("the file %s is larger than the limit of %d MiB", name, maxFile>>20)
 	}
-	text, err := textfile.Decode(b.Bytes(), nil)
+	return b.Bytes(), nil
+}
+
+func decodeText(name string, b []byte) ([]byte, error) {
+	text, err := textfile.Decode(b, nil)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}

@@ -120,7 +120,7 @@ func names(sources []trial.Source) string { return strings.Join(sourceNames(sour
 // records reads the records of an input with what the log would know of them, and the
 // line of each.
 func (in *Input) records(s *trial.Source, c *Case, keepBroken bool) ([]trial.Record, []int, error) {
-	read, err := in.read(keepBroken)
+	read, err := in.messages(c.Definition.Payload(), keepBroken)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,6 +1,8 @@
 package cases
 
 import (
+	"encoding/base64"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -64,19 +66,24 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 		if n.Tag == "!!null" {
 			return c, r.wrong(n, key, "", "a file name or a list of records ([] for no records)")
 		}
-		if text := strings.TrimSpace(n.Value); strings.Contains(text, "\n") || strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") {
+		if text := strings.TrimSpace(n.Value); n.Style == yaml.LiteralStyle || strings.Contains(text, "\n") || strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") {
 			c.Text, c.textLines = []byte(text), linesOf(n)
 		} else {
 			c.File = r.path(text)
 		}
 		return c, nil
 	case yaml.SequenceNode:
-		for _, item := range n.Content {
+		for _, node := range n.Content {
 			var err error
-			if c.Text, err = r.json(c.Text, item, 0); err != nil {
+			from := len(c.Text)
+			if c.Text, err = r.json(c.Text, node, 0); err != nil {
 				return c, err
 			}
-			c.Text, c.textLines = append(c.Text, '\n'), append(c.textLines, item.Line)
+			one, err := r.item(key, resolve(node), c.Text[from:])
+			if err != nil {
+				return c, err
+			}
+			c.Text, c.textLines, c.items = append(c.Text, '\n'), append(c.textLines, node.Line), append(c.items, one)
 		}
 		return c, nil
 	}
@@ -86,12 +93,12 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 		switch key {
 		case "file", "rows":
 			part, err := r.content(key, v, nil, nil)
-			c.File, c.Text, c.textLines, given = part.File, part.Text, part.textLines, given+1
+			c.File, c.Text, c.textLines, c.items, given = part.File, part.Text, part.textLines, part.items, given+1
 			return err
 		case "format":
 			text, err := r.text(key, v)
-			if c.Format = Format(strings.ToLower(text)); err == nil && c.Format != JSON && c.Format != CSV {
-				err = r.wrong(v, key, text, "json or csv")
+			if c.Format = Format(strings.ToLower(text)); err == nil && c.Format != JSON && c.Format != CSV && c.Format != CBOR {
+				err = r.wrong(v, key, text, "json, csv or cbor")
 			}
 			return err
 		case "delimiter":
@@ -108,6 +115,29 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 		err = fmt.Errorf("%s:%d: %s: set either file or rows; for no records, write rows: []", r.file, n.Line, key)
 	}
 	return c, err
+}
+
+// item reads an entry of a list of records as one message, given the entry's JSON.
+func (r *reader) item(key string, n *yaml.Node, asJSON []byte) (it item, err error) {
+	digits := strings.Join(strings.Fields(n.Value), "")
+	switch {
+	case n.Kind != yaml.ScalarNode:
+		return item{value: asJSON}, nil
+	case n.Tag == "!!binary":
+		if it.value, err = base64.StdEncoding.DecodeString(digits); err != nil {
+			return it, r.wrong(n, key, n.Value, "base64 after !!binary")
+		}
+	case n.Tag == "!hex":
+		if it.value, err = hex.DecodeString(digits); err != nil {
+			return it, r.wrong(n, key, n.Value, "pairs of hexadecimal digits after !hex")
+		}
+	case n.Tag == "!file":
+		it.file = r.path(n.Value)
+	default:
+		return item{value: []byte(n.Value)}, nil
+	}
+	it.binary = true
+	return it, nil
 }
 
 // linesOf returns the line in the YAML file of each line of a scalar without the blanks around it.

@@ -25,6 +25,8 @@ var directions = []direction{
 		why: "text to plan is a pure function"},
 	{from: []string{"windows/fields"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/spelling"},
 		why: "it compares a script with payloads, and its caller reads those from the log"},
+	{from: []string{"windows/payload"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/csvrows"},
+		why: "decoding is a pure function of a payload and its format"},
 	{from: []string{"windows/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration"},
 		why: "the configuration, the API and the core share it"},
 	{from: []string{"device/query"}, not: []string{"..."}, but: []string{"device"},
@@ -106,7 +108,7 @@ var libraries = []library{
 		why: "fencing and transactions are safe only behind one contract"},
 	{prefix: "github.com/cockroachdb/pebble", by: []string{"persistence/..."}, tests: []string{"persistence/..."},
 		why: "the engine can be replaced in one place"},
-	{prefix: "github.com/fxamacker/cbor", by: []string{"actors/wire"},
+	{prefix: "github.com/fxamacker/cbor", by: []string{"actors/wire"}, tests: []string{"windows/payload"},
 		why: "what processes tell each other is written and read in one place"},
 	{prefix: "github.com/hashicorp/memberlist", by: []string{"cluster/peers"}, tests: []string{"cluster/peers"},
 		why: "only one package knows members"},
@@ -133,7 +135,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/pipeline", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
+var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {

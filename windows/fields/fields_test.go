@@ -5,11 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
 func sampleOf(payloads ...string) *Sample {
-	s := NewSample()
+	s := NewSample(pipeline.Payload{})
 	for _, p := range payloads {
 		s.Add([]byte(p))
 	}
@@ -70,7 +71,7 @@ func TestUnknownFields(t *testing.T) {
 	samples := map[string]*Sample{
 		"devices": sampleOf(`{"humidity":1,"site":"a","gps":{"lat":1},"list":[{"x":1}],"air temp":2}`, `{"rare":null}`),
 		"pumps":   sampleOf(`{"rpm":1}`),
-		"empty":   NewSample(),
+		"empty":   NewSample(pipeline.Payload{}),
 	}
 	const window = " GROUP BY TumblingWindow(minute, 1)"
 	for script, want := range map[string]string{

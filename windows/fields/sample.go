@@ -6,8 +6,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -35,6 +36,8 @@ type Field struct {
 // a payload with several events counts as a record. A Sample is not safe for concurrent use.
 type Sample struct {
 	scanner   *sql.Scanner
+	format    payload.Format
+	decoder   payload.Decoder
 	root      node
 	fields    int
 	truncated bool
@@ -59,35 +62,26 @@ var wholePayload = sync.OnceValue(func() *sql.Query {
 	return queries[0]
 })
 
-// NewSample returns a sample without records.
-func NewSample() *Sample { return &Sample{scanner: sql.NewScanner(wholePayload())} }
-
-// Add reads a payload. It ignores a payload that no pipeline could read.
-func (s *Sample) Add(payload []byte) {
-	text := device.JSONText(payload)
-	if len(text) > sql.MaxPayload || s.addEvent(text) {
-		return
-	}
-	events, _, err := s.scanner.Events(text)
-	if err != nil {
-		return
-	}
-	for _, event := range events[:min(len(events), maxEvents)] {
-		s.addEvent(event)
-	}
-	if len(events) > maxEvents {
-		s.root.partial, s.truncated = true, true
-	}
+// NewSample returns a sample without records, for payloads with valid settings.
+func NewSample(p pipeline.Payload) *Sample {
+	return &Sample{scanner: sql.NewScanner(wholePayload()), format: payload.NewFormat(p)}
 }
 
-// addEvent reports whether the text is one JSON object.
-func (s *Sample) addEvent(text []byte) bool {
-	if s.scanner.Scan(text, &sql.Envelope{}) != nil {
-		return false
-	}
-	s.add(&s.root, &wholePayload().AppendValues(nil, s.scanner.Env(0))[0], 0)
-	return true
+// Add reads a payload. It ignores a payload that a pipeline could not read.
+func (s *Sample) Add(value []byte) {
+	events := 0
+	s.decoder.Scan(&s.format, value, s.scanner, &sql.Envelope{}, func() bool {
+		if events++; events > maxEvents {
+			s.root.partial, s.truncated = true, true
+			return false
+		}
+		s.add(&s.root, &wholePayload().AppendValues(nil, s.scanner.Env(0))[0], 0)
+		return true
+	})
 }
+
+// Decompressed returns how many bytes Add has decompressed so far.
+func (s *Sample) Decompressed() int { return s.decoder.Decompressed() }
 
 func (s *Sample) add(n *node, v *windows.Value, depth int) {
 	n.kinds |= 1 << v.Kind()

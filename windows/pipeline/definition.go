@@ -27,6 +27,11 @@ type Definition struct {
 	// Inputs and Outputs say what names of the query stand for.
 	Inputs  Names `json:"inputs,omitempty" yaml:"inputs" usage:"map the input names in the query's FROM clauses to topics or to devices (the device messages), such as iot-in=devices"`
 	Outputs Names `json:"outputs,omitempty" yaml:"outputs" usage:"map the output names in the query's INTO clauses to topics, such as AlarmQueue=alarms"`
+	// Format and the settings of CSV say how payloads are read: see Payload.
+	Format    Format  `json:"format,omitempty" yaml:"format" usage:"format of the input payloads: json, csv or cbor; gzip and deflate are detected automatically"`
+	Delimiter string  `json:"delimiter,omitempty" yaml:"delimiter" usage:"character between the cells of a CSV line, or comma, semicolon, tab, space or pipe (default: comma)"`
+	Header    Header  `json:"header,omitempty" yaml:"header" usage:"whether each CSV message begins with a header line (default: true, unless columns is set)"`
+	Columns   Columns `json:"columns,omitempty" yaml:"columns" usage:"names of the CSV columns in their order, for messages without a header, such as time,temperature"`
 	// Grace is how long closed windows still take late records. The configuration says
 	// it in the query.
 	Grace windows.Tick `json:"grace,omitempty"`
@@ -53,6 +58,8 @@ func (d Definition) EnsureDefaults() Definition {
 	d.OnEarly = cmp.Or(d.OnEarly, "side_output")
 	d.Key = cmp.Or(d.Key, "deviceId")
 	d.Arrival = cmp.Or(d.Arrival, "record")
+	p := d.Payload()
+	d.Delimiter, d.Header = p.Delimiter, p.Header
 	return d
 }
 

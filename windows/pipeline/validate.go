@@ -79,7 +79,7 @@ func (d *Definition) Validate() *Error {
 			return &Error{Key: a.key, Value: a.value, Allowed: "one of " + strings.Join(a.allowed, ", ")}
 		}
 	}
-	return nil
+	return d.Payload().Validate()
 }
 
 // ValidateAll checks pipelines that are applied together. It returns the index of the

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -45,7 +46,7 @@ type Options struct {
 }
 
 // Core keeps the windows of all queries over one partition of one source.
-// A record is scanned once for all of them.
+// A record is scanned once for all queries that read the same format.
 type Core struct {
 	o          Options
 	pipes      []*pipeline // by name
@@ -73,6 +74,12 @@ type Core struct {
 	sharing    sharing
 	watches    []*watch // nil: nobody looks at a pipeline
 	other      bool     // the payload at hand names another device than its sender
+
+	// Of payloads that are more than one plain JSON object: see format.
+	decoder        payload.Decoder
+	formats        []*format // nil: all pipelines read JSON
+	only           *format   // in which the current record is being read; nil: it concerns all
+	badCompression bool      // the current record has a dead letter about its compression
 
 	// Of pipelines that idle apart: see idling.
 	byLog    bool         // the log has set the timestamp of the newest record
@@ -115,6 +122,7 @@ func New(o Options, position int64) *Core {
 func (c *Core) rescan() {
 	slices.SortStableFunc(c.pipes, func(a, b *pipeline) int { return strings.Compare(a.def.Name, b.def.Name) })
 	c.stamps, c.sharing = false, sharing{alone: c.pipes}
+	c.formats = formatsOf(c.pipes)
 	for _, p := range c.pipes {
 		c.stamps = c.stamps || p.stamped()
 	}
@@ -200,7 +208,10 @@ func (c *Core) Apply(r *partition.Record) error {
 	if !c.describe(r) {
 		return c.pass(r)
 	}
-	return c.read(r)
+	if c.formats != nil {
+		return c.readFormats(r)
+	}
+	return c.readJSON(r)
 }
 
 // describe fills in the envelope; it reports false when the record is no
@@ -235,14 +246,7 @@ func (c *Core) describe(r *partition.Record) bool {
 
 // refuse sends a record that no pipeline can read to the dead letters, once.
 func (c *Core) refuse(r *partition.Record, reason, detail string) {
-	for _, s := range c.sharing.shared {
-		s.figures.DeadLetters++
-	}
-	for _, p := range c.sharing.alone {
-		if p.reads(r.Offset) {
-			p.figures.DeadLetters++
-		}
-	}
+	c.countRefused(r, reason, detail)
 	c.deadLetter(&c.unread.of(r).letters, r, partition.Refusal{Reason: reason, Detail: detail})
 }
 

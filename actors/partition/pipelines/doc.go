@@ -8,6 +8,7 @@
 //     definitions that takes effect at a position that the journal records.
 //   - A pipeline is a running definition. Its timeline assigns an event time to each record and
 //     tracks the watermark. Its windows hold the aggregates that are still open.
+//   - A format says how some of the pipelines decode payloads: as JSON, CSV or CBOR.
 //   - The arrival clock tracks when records arrived. If producers set the timestamps, a guard
 //     prevents timestamps in the future from advancing this clock.
 //   - A rewind point is the position from which a pipeline can be rebuilt if its saved state is

@@ -32,13 +32,37 @@ func join(a, b *partition.PipelineFigures) {
 		{&a.Adjusted, b.Adjusted}, {&a.Dropped, b.Dropped}, {&a.PastGrace, b.PastGrace}, {&a.TsInvalid, b.TsInvalid},
 		{&a.RowErrors, b.RowErrors}, {&a.DeadLetters, b.DeadLetters}, {&a.KeyMismatch, b.KeyMismatch},
 		{&a.NoWindow, b.NoWindow}, {&a.OtherDevice, b.OtherDevice}, {&a.IdleTicks, b.IdleTicks}, {&a.StateBytes, b.StateBytes}, {&a.Work, b.Work},
+		{&a.Malformed, b.Malformed}, {&a.TooLarge, b.TooLarge},
 	} {
 		*sum.to += sum.more
 	}
-	a.TsReason = cmp.Or(a.TsReason, b.TsReason)
+	a.TsReason, a.Unreadable = cmp.Or(a.TsReason, b.TsReason), cmp.Or(a.Unreadable, b.Unreadable)
 	a.Watermark, a.Arrival = min(a.Watermark, b.Watermark), min(a.Arrival, b.Arrival)
 	a.OpenWindows, a.OpenKeys = a.OpenWindows+b.OpenWindows, a.OpenKeys+b.OpenKeys
 	a.Suspended = a.Suspended || b.Suspended
+}
+
+// countRefused counts a record or event that can't be read, for each pipeline that it concerns.
+func (c *Core) countRefused(r *partition.Record, reason, detail string) {
+	add := func(f *partition.PipelineFigures) {
+		f.DeadLetters++
+		switch reason {
+		case partition.ReasonMalformed:
+			f.Malformed, f.Unreadable = f.Malformed+1, detail
+		case partition.ReasonTooLarge:
+			f.TooLarge, f.Unreadable = f.TooLarge+1, detail
+		}
+	}
+	for _, s := range c.sharing.shared {
+		if c.concerns(s.lead.format) {
+			add(&s.figures)
+		}
+	}
+	for _, p := range c.sharing.alone {
+		if p.reads(r.Offset) && c.concerns(p.format) {
+			add(&p.figures)
+		}
+	}
 }
 
 // count adds what the policies have made of a record.

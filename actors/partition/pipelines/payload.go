@@ -4,10 +4,14 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// A record is one event, or several: an array of objects, or an object a line.
+// A record is one event, or several: an array of objects, an object a line, or lines of CSV.
+// Package payload divides it. A late record or dead letter of a whole record has the bytes that
+// were sent. That of one among several events has only the event's part of the payload, or a
+// record could be repeated 10,000 times.
 //
 // The events of a record have its offset, arrival and key and are taken in the
 // order of its text, each by all pipelines before the next. Nothing is committed
@@ -22,41 +26,45 @@ import (
 // SplitFrom returns the first offset whose record may hold several events.
 func (c *Core) SplitFrom() int64 { return c.o.SplitFrom }
 
-// read gives the events of a record to the pipelines.
-func (c *Core) read(r *partition.Record) error {
+// readJSON gives the events of a record to the pipelines that read JSON. One plain object, the usual
+// payload, needs no decoder.
+func (c *Core) readJSON(r *partition.Record) error {
 	if r.Offset < c.o.SplitFrom {
-		if err := c.scan(r.Value); err != nil {
-			return c.unreadable(r, err)
-		}
+		return c.readEvent(r, r.Value)
+	}
+	if c.scan(device.JSONText(r.Value)) == nil {
 		return c.apply(r)
 	}
-	text := device.JSONText(r.Value)
-	err := c.scan(text)
-	if err == nil {
-		return c.apply(r)
+	if c.only != nil {
+		return c.decode(r, &c.only.Format)
 	}
-	if len(text) > sql.MaxPayload {
-		return c.unreadable(r, err)
-	}
-	events, several, fault := c.scanner.Events(text)
+	c.decoder.Reset(r.Value)
+	err := c.decode(r, &payload.Format{})
+	c.decoder.Reset(nil)
+	return err
+}
+
+// decode gives the events of the decoder's record to the pipelines of a format.
+func (c *Core) decode(r *partition.Record, f *payload.Format) error {
+	batch, fault := c.decoder.Decode(f)
 	if fault != nil {
 		return c.unreadable(r, fault)
 	}
-	if !several {
-		return c.unreadable(r, err)
-	}
-	if len(events) == 0 {
+	if len(batch.Events) == 0 {
 		return c.pass(r)
 	}
 	one := &c.event
-	for i, event := range events {
-		*one = *r
-		one.Value, one.Event = event, i+1
-		c.envelope.Share = float64(len(event)) / float64(len(text))
-		if err = c.scan(event); err != nil {
-			err = c.unreadable(one, err)
+	for i := range batch.Events {
+		event := &batch.Events[i]
+		if *one = *r; batch.Several {
+			one.Value, one.Event = event.Raw, i+1
+			c.envelope.Share = float64(len(event.JSON)) / float64(max(batch.Size, 1))
+		}
+		var err error
+		if event.Err != nil {
+			err = c.unreadable(one, event.Err)
 		} else {
-			err = c.apply(one)
+			err = c.readEvent(one, event.JSON)
 		}
 		if err != nil {
 			return err
@@ -67,13 +75,31 @@ func (c *Core) read(r *partition.Record) error {
 	return nil
 }
 
-// unreadable sends a record or event that is none to the dead letters.
-func (c *Core) unreadable(r *partition.Record, err error) error {
-	reason := partition.ReasonMalformed
-	if len(r.Value) > sql.MaxPayload {
-		reason = partition.ReasonTooLarge
+// readEvent gives a record or event with this JSON text to the pipelines.
+func (c *Core) readEvent(r *partition.Record, text []byte) error {
+	if err := c.scan(text); err != nil {
+		return c.unreadable(r, &payload.Error{Detail: err.Error(), TooLarge: len(text) > sql.MaxPayload})
 	}
-	c.refuse(r, reason, err.Error())
+	return c.apply(r)
+}
+
+// unreadable sends a record or event that can't be read to the dead letters.
+func (c *Core) unreadable(r *partition.Record, fault *payload.Error) error {
+	f := partition.Refusal{Reason: partition.ReasonMalformed, Detail: fault.Detail}
+	if fault.TooLarge || len(r.Value) > sql.MaxPayload {
+		f.Reason = partition.ReasonTooLarge
+	}
+	c.countRefused(r, f.Reason, f.Detail)
+	switch {
+	case c.only == nil:
+	case !fault.Compression:
+		f.Pipeline = c.only.name
+	case c.badCompression:
+		return c.pass(r) // one dead letter stands for all formats
+	default:
+		c.badCompression = true
+	}
+	c.deadLetter(&c.unread.of(r).letters, r, f)
 	return c.pass(r)
 }
 
@@ -94,12 +120,14 @@ func (c *Core) apply(r *partition.Record) error {
 	if s := &c.sharing; len(s.shared) > 0 {
 		copy(s.visits, s.at)
 		for _, sh := range s.shared {
-			sh.admit(r)
+			if c.concerns(sh.lead.format) {
+				sh.admit(r)
+			}
 		}
 		return c.toAll(r, (*pipeline).apply)
 	}
 	for _, p := range c.pipes {
-		if p.reads(r.Offset) {
+		if p.reads(r.Offset) && c.concerns(p.format) {
 			if err := p.apply(r); err != nil {
 				return err
 			}
@@ -113,12 +141,14 @@ func (c *Core) pass(r *partition.Record) error {
 	if s := &c.sharing; len(s.shared) > 0 {
 		copy(s.visits, s.at)
 		for _, sh := range s.shared {
-			sh.pass(r)
+			if c.concerns(sh.lead.format) {
+				sh.pass(r)
+			}
 		}
 		return c.toAll(r, (*pipeline).pass)
 	}
 	for _, p := range c.pipes {
-		if p.reads(r.Offset) {
+		if p.reads(r.Offset) && c.concerns(p.format) {
 			if err := p.pass(r); err != nil {
 				return err
 			}

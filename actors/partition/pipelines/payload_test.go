@@ -67,7 +67,7 @@ func batched(r *rand.Rand, steps []step) []step {
 		texts := []string{string(rec.Value)}
 		for range r.IntN(5) {
 			event := rec.Arrival + windows.Tick(r.IntN(30_000)-25_000)*windows.Millisecond
-			texts = append(texts, payload(r, string(rec.Key), event))
+			texts = append(texts, randomPayload(r, string(rec.Key), event))
 		}
 		value := strings.Join(texts, "\n")
 		if r.IntN(2) == 0 {

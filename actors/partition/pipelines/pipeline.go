@@ -42,7 +42,8 @@ type pipeline struct {
 	emitRow   func(*windows.Result) error // emit, bound once
 
 	query     *sql.Query
-	accepts   bool // late records may revise rows
+	format    *format // nil: all pipelines of the core read JSON
+	accepts   bool    // late records may revise rows
 	suspended bool
 	cause     string
 

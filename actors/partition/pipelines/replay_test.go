@@ -71,8 +71,8 @@ func shapes() map[string]Definition {
 	return all
 }
 
-// payload is a reading whose columns are of several kinds now and then.
-func payload(r *rand.Rand, id string, event windows.Tick) string {
+// randomPayload is a reading whose columns are of several kinds now and then.
+func randomPayload(r *rand.Rand, id string, event windows.Tick) string {
 	switch r.IntN(60) {
 	case 0:
 		return "{"
@@ -130,7 +130,7 @@ func stream(r *rand.Rand, n int, plans [][]Definition) []step {
 		}
 		event -= event % windows.Millisecond
 		id := fmt.Sprintf("d%d", d)
-		steps = append(steps, step{record: &partition.Record{Offset: offset, Arrival: arrival - arrival%windows.Millisecond, Key: []byte(id), Value: []byte(payload(r, id, event))}})
+		steps = append(steps, step{record: &partition.Record{Offset: offset, Arrival: arrival - arrival%windows.Millisecond, Key: []byte(id), Value: []byte(randomPayload(r, id, event))}})
 		offset++
 	}
 	return steps

@@ -106,6 +106,7 @@ func known(rules partition.Rules) error {
 // applyRules makes every environment and operator of the core follow the rules in force.
 func (c *Core) applyRules() {
 	legacy := c.legacy()
+	c.decoder.Uncompressed = c.rules < partition.Rules3
 	for i, p := range c.pipes {
 		c.scanner.Env(i).Legacy, p.rows.Legacy = legacy, legacy
 		for _, l := range p.links {

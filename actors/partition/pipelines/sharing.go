@@ -34,6 +34,7 @@ func (v visits) add(i int) { v[i>>6] |= 1 << (i & 63) }
 
 // likeness is what pipelines that share have in common.
 type likeness struct {
+	format  *format
 	policy  windows.Policy
 	time    string // TIMESTAMP BY
 	stamped bool
@@ -46,7 +47,7 @@ func (p *pipeline) likeness(offset int64) (likeness, bool) {
 	if !p.reads(offset) || p.accepts || len(p.query.Over) > 0 {
 		return likeness{}, false
 	}
-	return likeness{p.policy(), p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.timeline.Clocks()}, true
+	return likeness{p.format, p.policy(), p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.timeline.Clocks()}, true
 }
 
 // share has the pipelines share that can, from the record at an offset on.
@@ -170,7 +171,7 @@ func (c *Core) toAll(r *partition.Record, alone func(*pipeline, *partition.Recor
 			var err error
 			if p.shared != nil {
 				err = p.follow(r, accepted>>at&1 != 0)
-			} else if p.reads(r.Offset) {
+			} else if p.reads(r.Offset) && c.concerns(p.format) {
 				err = alone(p, r)
 			}
 			if err != nil {

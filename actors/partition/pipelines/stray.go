@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -31,6 +32,8 @@ func strays(q *sql.Query, env *sql.Env, key []byte) bool {
 type StrayCheck struct {
 	query   *sql.Query
 	scanner *sql.Scanner
+	format  payload.Format
+	decoder payload.Decoder
 	strays  int
 }
 
@@ -41,18 +44,21 @@ func NewStrayCheck(d *Definition) (*StrayCheck, error) {
 	queries, err := Compile(d, false)
 	for _, q := range queries {
 		if !q.FromDevices && q.PartitionKeyIndex() >= 0 {
-			return &StrayCheck{query: q, scanner: sql.NewScanner(q)}, nil
+			return &StrayCheck{query: q, scanner: sql.NewScanner(q), format: payload.NewFormat(d.Payload())}, nil
 		}
 	}
 	return nil, err
 }
 
-// Look takes a record into account.
+// Look takes a record into account. Of a record with several events, it looks at the first.
 func (c *StrayCheck) Look(r *partition.Record) {
 	env := c.scanner.Env(0)
-	if c.scanner.Scan(r.Value, &sql.Envelope{Enqueued: r.Arrival, Key: r.Key}) == nil && c.query.Accept(env) && strays(c.query, env, r.Key) {
-		c.strays++
-	}
+	c.decoder.Scan(&c.format, r.Value, c.scanner, &sql.Envelope{Enqueued: r.Arrival, Key: r.Key}, func() bool {
+		if c.query.Accept(env) && strays(c.query, env, r.Key) {
+			c.strays++
+		}
+		return false
+	})
 }
 
 // Source is the topic that the query reads.

@@ -6,29 +6,25 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
 // arrive gives an arrival to the records that have none: their event time, but never
 // before the record above. A log takes records in one order, so one that is out of order
 // has come late. In order, the records are sorted by their event times before.
-func (s *source) arrive(ctx context.Context, inOrder bool) {
-	var timed *sql.Query
+func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool) {
+	var timed *timeReader
 	for _, q := range s.queries {
 		if first := q.First(); timed == nil && first.Timestamp != nil {
-			timed = first
+			timed = &timeReader{query: first, scanner: sql.NewScanner(first), format: format}
 		}
 	}
-	var scanner *sql.Scanner
-	if timed != nil {
-		scanner = sql.NewScanner(timed)
-	}
 	if inOrder && timed != nil {
-		s.sort(ctx, scanner, timed)
+		s.sort(ctx, timed)
 	}
-	last, env := windows.Unset, &sql.Envelope{}
+	last := windows.Unset
 	for i := range s.records {
 		if ctx.Err() != nil {
 			return // the first record that is applied reports it
@@ -39,9 +35,9 @@ func (s *source) arrive(ctx context.Context, inOrder bool) {
 			if last == windows.Unset {
 				r.Arrival = Start
 			}
-			if scanner == nil {
+			if timed == nil {
 				r.Arrival += Step
-			} else if e, ok := eventTime(scanner, timed, r, env); ok {
+			} else if e, ok := timed.eventTime(r); ok {
 				r.Arrival = max(last, e)
 			}
 		}
@@ -51,15 +47,15 @@ func (s *source) arrive(ctx context.Context, inOrder bool) {
 
 // sort puts records in the order of their event times. Those without one keep their place
 // behind the record above.
-func (s *source) sort(ctx context.Context, scanner *sql.Scanner, timed *sql.Query) {
+func (s *source) sort(ctx context.Context, timed *timeReader) {
 	times, order := make([]windows.Tick, len(s.records)), make([]int, len(s.records))
-	last, env := windows.MinTick, &sql.Envelope{}
+	last := windows.MinTick
 	for i := range s.records {
 		if ctx.Err() != nil {
 			return
 		}
 		order[i] = i
-		if e, ok := eventTime(scanner, timed, &s.records[i], env); ok {
+		if e, ok := timed.eventTime(&s.records[i]); ok {
 			last = e
 		}
 		times[i] = last
@@ -80,13 +76,23 @@ func (s *source) index(i int) int {
 	return i
 }
 
-// eventTime evaluates TIMESTAMP BY for a record that has not arrived yet. It uses env.
-func eventTime(scanner *sql.Scanner, q *sql.Query, r *Record, env *sql.Envelope) (windows.Tick, bool) {
-	r.describe(env, q, Start)
-	if scanner.Scan(device.JSONText(r.Payload), env) != nil {
-		return 0, false
-	}
-	return q.EventTime(scanner.Env(0))
+// timeReader evaluates TIMESTAMP BY for records that have not arrived yet.
+type timeReader struct {
+	query    *sql.Query
+	scanner  *sql.Scanner
+	format   payload.Format
+	decoder  payload.Decoder
+	envelope sql.Envelope
+}
+
+// eventTime returns the time of the first event of a record that has a time.
+func (t *timeReader) eventTime(r *Record) (at windows.Tick, ok bool) {
+	r.describe(&t.envelope, t.query, Start)
+	t.decoder.Scan(&t.format, r.Payload, t.scanner, &t.envelope, func() bool {
+		at, ok = t.query.EventTime(t.scanner.Env(0))
+		return !ok
+	})
+	return at, ok
 }
 
 // describe fills in what a query sees of a record beside its payload.

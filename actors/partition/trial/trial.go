@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 )
 
 // Records without a time arrive Step after one another, the first one Step after Start. They
@@ -147,7 +148,7 @@ func (r *run) take(inputs map[string][]Record) error {
 				return fmt.Errorf("record %d of %s is in partition %d, but the source has only %d partitions: %w", i+1, s.name, p, r.o.Partitions, ErrOptions)
 			}
 		}
-		s.arrive(r.ctx, r.o.InOrder)
+		s.arrive(r.ctx, payload.NewFormat(r.o.Definition.Payload()), r.o.InOrder)
 	}
 	for name := range inputs {
 		if !used[name] {
@@ -199,6 +200,9 @@ func (r *run) apply(s *source) error {
 	}
 	if err := r.collect(core); err != nil {
 		return err
+	}
+	if !payload.IsText(rec.Payload) {
+		return r.measure(measureBytes) // it may be compressed, so its size says nothing
 	}
 	return r.measure(len(rec.Payload))
 }

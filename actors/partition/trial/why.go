@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -128,25 +128,25 @@ func (s *source) explain(q *sql.Query, d *pipelines.Definition, key string, end 
 	scanner, group := sql.NewScanner(q), q.NewEnv()
 	var envelope sql.Envelope
 	var tuple, over, text []byte
-	for i := range s.records {
+	var decoder payload.Decoder
+	format, env := payload.NewFormat(d.Payload()), scanner.Env(0)
+	// look follows the event that the scanner shows, which is of the record with the index i.
+	look := func(i int) {
 		rec := &s.records[i]
 		line := timelines[rec.Partition]
-		rec.describe(&envelope, q, rec.Arrival)
-		env := scanner.Env(0)
-		e, timed := rec.Arrival, scanner.Scan(device.JSONText(rec.Payload), &envelope) == nil
-		if timed && q.Timestamp != nil {
+		e, timed := rec.Arrival, true
+		if q.Timestamp != nil {
 			e, timed = q.EventTime(env)
 		}
 		if !timed {
-			line.Advance(rec.Arrival)
-			continue
+			return
 		}
 		over = q.AppendOver(over[:0], env)
 		ts, verdict := line.Admit(over, e, rec.Arrival)
 		env.Timestamp = ts
 		tuple = q.AppendKey(tuple[:0], env)
 		if group.SetResult(tuple, nil, 0, 0) != nil {
-			continue
+			return
 		}
 		text = q.AppendRowKey(text[:0], group)
 		own, counts := inWindow(q.Window, e, end), inWindow(q.Window, ts, end)
@@ -165,7 +165,16 @@ func (s *source) explain(q *sql.Query, d *pipelines.Definition, key string, end 
 			in = append(in, fmt.Sprint(s.index(i)+1))
 		}
 	}
-	return in, other
+	for i := range s.records {
+		rec := &s.records[i]
+		rec.describe(&envelope, q, rec.Arrival)
+		decoder.Scan(&format, rec.Payload, scanner, &envelope, func() bool {
+			look(i)
+			return true
+		})
+		timelines[rec.Partition].Advance(rec.Arrival) // also if the record has no event with a time
+	}
+	return slices.Compact(in), slices.Compact(other)
 }
 
 func named(list []string, between string) string {

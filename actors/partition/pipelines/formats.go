@@ -1,0 +1,69 @@
+package pipelines
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/windows/payload"
+	spec "github.com/gemello/gemello/windows/pipeline"
+)
+
+// format is the way in which some of a core's pipelines read payloads.
+//
+// A record is decoded once for each format, and its events go to the pipelines of that format
+// alone. What one format makes of a record never depends on another format, because a replay may
+// run without some of the pipelines. Pipelines share a timeline only within a format.
+type format struct {
+	payload.Format
+	json  bool
+	pipes []*pipeline
+	name  string // of the definition that all of these pipelines belong to, or ""
+}
+
+// formatsOf gives each pipeline its format, and returns the formats. If all pipelines read JSON,
+// there are no formats, so that a record costs nothing for them.
+func formatsOf(pipes []*pipeline) (list []*format) {
+	mixed := slices.ContainsFunc(pipes, func(p *pipeline) bool { return p.def.Format != spec.JSON })
+	known := map[spec.Payload]*format{}
+	for _, p := range pipes {
+		if p.format = nil; !mixed {
+			continue
+		}
+		settings := p.def.Payload()
+		f := known[settings]
+		if f == nil {
+			f = &format{Format: payload.NewFormat(settings), json: settings.Format == spec.JSON, name: p.def.Name}
+			known[settings], list = f, append(list, f)
+		}
+		if f.name != p.def.Name {
+			f.name = ""
+		}
+		p.format, f.pipes = f, append(f.pipes, p)
+	}
+	return list
+}
+
+// readFormats reads a record in each format that a pipeline wants it in.
+func (c *Core) readFormats(r *partition.Record) (err error) {
+	c.decoder.Reset(r.Value)
+	for _, f := range c.formats {
+		if !slices.ContainsFunc(f.pipes, func(p *pipeline) bool { return p.reads(r.Offset) }) {
+			continue
+		}
+		c.only, c.envelope.Share, c.unread = f, 0, yield{}
+		if f.json {
+			err = c.readJSON(r)
+		} else {
+			err = c.decode(r, &f.Format)
+		}
+		if err != nil {
+			break
+		}
+	}
+	c.only, c.badCompression = nil, false
+	c.decoder.Reset(nil)
+	return err
+}
+
+// concerns reports whether the current record or event is for the pipelines of a format.
+func (c *Core) concerns(f *format) bool { return c.only == nil || c.only == f }

@@ -1,0 +1,162 @@
+package payload
+
+import (
+	"fmt"
+	"unicode/utf8"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Limits of one payload, in bytes.
+const (
+	// MaxDecompressed limits a payload after decompression.
+	MaxDecompressed = sql.MaxPayload
+	// MaxConverted limits the JSON that CSV or CBOR is converted to. Each line of CSV repeats the
+	// names of the columns, so the size of the payload alone does not bound the JSON.
+	MaxConverted = 4 << 20
+)
+
+// Error says why a payload or one of its events can't be read.
+type Error struct {
+	Detail      string
+	TooLarge    bool // a size limit is exceeded
+	Compression bool // decompression failed, which does not depend on the format
+}
+
+func (e *Error) Error() string { return e.Detail }
+
+func malformed(format string, args ...any) *Error {
+	return &Error{Detail: fmt.Sprintf(format, args...)}
+}
+
+// Format is a validated [pipeline.Payload], prepared for decoding. It is immutable. The zero value
+// is JSON.
+type Format struct {
+	kind      pipeline.Format
+	delimiter rune
+	header    bool
+	columns   *columns // nil: the header names them
+}
+
+// NewFormat prepares valid settings.
+func NewFormat(p pipeline.Payload) Format {
+	p = p.EnsureDefaults()
+	f := Format{kind: p.Format, header: p.Header == "true"}
+	f.delimiter, _ = utf8.DecodeRuneInString(p.Delimiter)
+	if names := p.Columns.List(); len(names) > 0 {
+		f.columns = newColumns(names)
+	}
+	return f
+}
+
+// Event is one event of a payload.
+type Event struct {
+	// JSON is the event for a [sql.Scanner], which may still refuse it.
+	JSON []byte
+	// Raw is the event's part of the decompressed payload, in the payload's format.
+	Raw []byte
+	// Err is set, and JSON is empty, if this event can't be read although the others can.
+	Err *Error
+}
+
+// Batch has the events of a payload.
+type Batch struct {
+	Events []Event
+	// Several is false if the payload as a whole is one event.
+	Several bool
+	// Size is the number of bytes of JSON that the events come from.
+	Size int
+}
+
+// A Decoder decodes payloads, one at a time. What it returns refers to the payload and to the
+// decoder's buffers, and is valid until the next call. The zero value is ready for use.
+type Decoder struct {
+	// Uncompressed turns off decompression, as earlier processing rules require.
+	Uncompressed bool
+
+	value    []byte
+	inflater inflater
+	splitter *sql.Scanner
+	out      converted
+	csv      csvDecoder
+}
+
+// Reset starts a payload. The payload is decompressed at most once, however many formats it is
+// then decoded in. Reset(nil) releases the payload and any large buffers.
+func (d *Decoder) Reset(value []byte) {
+	d.value, d.inflater.done = value, false
+	d.out.release()
+}
+
+// Decompressed returns how many bytes the decoder has decompressed in all, for callers that limit
+// their work.
+func (d *Decoder) Decompressed() int { return d.inflater.total }
+
+// Decode returns the events of the current payload in a format.
+func (d *Decoder) Decode(f *Format) (Batch, *Error) {
+	d.out.reset(sql.MaxEvents, MaxConverted)
+	data := d.value
+	if !d.Uncompressed && len(data) <= sql.MaxPayload {
+		var err *Error
+		if data, _, err = d.inflater.decompress(f.kind, data, MaxDecompressed); err != nil {
+			return Batch{}, err
+		}
+	}
+	if f.kind == pipeline.JSON {
+		return d.splitJSON(device.JSONText(data))
+	}
+	if len(data) > sql.MaxPayload {
+		return Batch{}, &Error{TooLarge: true, Detail: fmt.Sprintf("the payload has %d bytes, and the limit is %d", len(data), sql.MaxPayload)}
+	}
+	var err *Error
+	if f.kind == pipeline.CSV {
+		err = d.csv.convert(f, data, &d.out)
+	} else {
+		err = convertCBOR(data, &d.out)
+	}
+	if err != nil {
+		return Batch{}, err
+	}
+	return Batch{Events: d.out.events, Several: len(d.out.events) != 1, Size: d.out.size}, nil
+}
+
+// splitJSON divides an array, or a text with an object in each line. Any other text is one event,
+// whose faults the scanner reports.
+func (d *Decoder) splitJSON(text []byte) (Batch, *Error) {
+	texts, several := [][]byte{text}, false
+	if len(text) <= sql.MaxPayload {
+		if d.splitter == nil {
+			d.splitter = sql.NewScanner()
+		}
+		parts, ok, err := d.splitter.Events(text)
+		if err != nil {
+			return Batch{}, &Error{Detail: err.Error()}
+		}
+		if ok {
+			texts, several = parts, true
+		}
+	}
+	for _, t := range texts {
+		d.out.events = append(d.out.events, Event{JSON: t, Raw: t})
+	}
+	return Batch{Events: d.out.events, Several: several, Size: len(text)}, nil
+}
+
+// Scan decodes a payload, scans each event with s, and calls yield while the scanner shows the
+// event, until yield returns false. It skips whatever can't be read, so it suits callers that look
+// at records and report no errors.
+func (d *Decoder) Scan(f *Format, value []byte, s *sql.Scanner, e *sql.Envelope, yield func() bool) {
+	if f.kind == pipeline.JSON && s.Scan(device.JSONText(value), e) == nil {
+		yield()
+		return
+	}
+	d.Reset(value)
+	batch, _ := d.Decode(f) // a payload with an error has no events
+	for i := range batch.Events {
+		if event := &batch.Events[i]; event.Err == nil && s.Scan(event.JSON, e) == nil && !yield() {
+			return
+		}
+	}
+}
