@@ -1,4 +1,4 @@
-// Edits a pipeline's query and time policies. Errors and warnings are marked while the user types,
+// Edits a pipeline's query, payload format and time policies. Errors and warnings are marked while the user types,
 // and a dry run shows the results before anything is applied.
 
 import { Failure, call, path } from '../base/api.js';
@@ -8,6 +8,7 @@ import { h } from '../base/nodes.js';
 import { command, operand, problem, said } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { fields } from './pipeline-fields.js';
+import { formatControls, formatFlags, formatQuery } from './pipeline-format.js';
 import { definition, timed } from './pipeline-query.js';
 import { trial } from './pipeline-try.js';
 
@@ -39,11 +40,14 @@ export function editing(o) {
     if (typeof body?.query === 'string' && !same(body, state.body)) Object.assign(state, { base, body, restored: true });
   } catch { /* kept by another version */ }
 
-  const known = fields({ signal, inputs: () => state.body.inputs ?? {}, changed }), tried = trial({ name, signal, changed });
+  const known = fields({ signal, inputs: () => state.body.inputs ?? {}, format: () => formatQuery(state.body), changed }), tried = trial({ name, signal, changed });
   const text = editor({
     label: 'Query', value: state.body.query, signal, enter: () => apply(), complete: (word, before) => known.complete(word, before, text.value),
     change: (query) => { state.body = { ...state.body, query }; typed(); },
   });
+
+  const put = (/** @type {Partial<PipelineInput>} */ change) => { state.body = { ...state.body, ...change }; typed(); };
+  const format = formatControls(put);
 
   let last = new AbortController();
   function typed() {
@@ -138,7 +142,7 @@ export function editing(o) {
           p && h('button', { type: 'button', class: 'bad', click: o.remove }, 'Delete pipeline …'),
           h('button', { type: 'button', click: discard }, p ? 'Discard changes' : 'Cancel'),
           h('button', { type: 'button', class: 'go', disabled: wrong > 0 || state.saving || Boolean(other) || !changes, click: apply }, state.saving ? 'Applying …' : 'Apply'))),
-        command('pipeline', 'apply', operand(name), '-f', 'query.sql', ...flags())),
+        command('pipeline', 'apply', operand(name), '-f', 'query.sql', ...flags(), ...formatFlags(state.body))),
       tried.open && tried.parts(),
     ];
   }
@@ -152,7 +156,7 @@ export function editing(o) {
   }
 
   function settings() {
-    const b = state.body, put = (/** @type {Partial<PipelineInput>} */ change) => { state.body = { ...state.body, ...change }; typed(); };
+    const b = state.body;
     const rule = (/** @type {string} */ title, /** @type {'late' | 'outOfOrder' | 'early'} */ by, /** @type {'onLate' | 'onOutOfOrder' | 'onEarly'} */ on, /** @type {string} */ usual, /** @type {string[]} */ actions) => h('div', { class: 'rule' },
       h('label', {}, `${title} tolerance`, h('input', { value: b[by] ?? usual, size: 6, spellcheck: 'false', autocomplete: 'off', 'aria-invalid': isNaN(span(b[by] ?? usual)), input: (e) => put({ [by]: e.currentTarget.value.trim() }) })),
       h('label', {}, `${title} action`, h('select', { value: b[on] ?? actions[0], change: (e) => put({ [on]: e.currentTarget.value }) }, actions.map((value) => h('option', { value }, value)))),
@@ -163,7 +167,8 @@ export function editing(o) {
         rule('Late', 'late', 'onLate', '5s', lateActions), rule('Out-of-order', 'outOfOrder', 'onOutOfOrder', '0s', lateActions),
         rule('Early', 'early', 'onEarly', '5m', ['side_output', 'drop', 'clamp']),
       ] : h('p', {}, 'This query uses arrival time, so no record can be late. To use a timestamp from the record instead, add ', h('code', {}, 'TIMESTAMP BY'), ' and the field name after the source.'),
-      h('label', {}, 'Partition key of the source topic', h('input', { value: b.key ?? 'deviceId', spellcheck: 'false', autocomplete: 'off', input: (e) => put({ key: e.currentTarget.value.trim() }) })));
+      h('label', {}, 'Partition key of the source topic', h('input', { value: b.key ?? 'deviceId', spellcheck: 'false', autocomplete: 'off', input: (e) => put({ key: e.currentTarget.value.trim() }) })),
+      format(b));
   }
 
   /** @param {number} back */

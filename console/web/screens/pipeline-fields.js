@@ -24,9 +24,9 @@ const stepsOf = (text) => [...text.matchAll(/\b([\w$]+)\s+AS\s*\(/gi)].map(([, n
 /** Reports whether a text ends inside a comment or a string. @param {string} text */
 const inLiteral = (text) => /--|'/.test(text.replace(/--[^\n]*\n|'[^']*'|\[[^\]\n]*\]/g, ''));
 
-/** @param {{ signal: AbortSignal, inputs: () => Record<string, string>, changed: () => void }} o inputs: maps names in the query to topics */
-export function fields({ signal, inputs, changed }) {
-  const recent = recentFields(signal, changed);
+/** @param {{ signal: AbortSignal, inputs: () => Record<string, string>, format: () => import('./pipeline-recent.js').FormatQuery, changed: () => void }} o inputs: maps names in the query to topics */
+export function fields({ signal, inputs, format, changed }) {
+  const recent = recentFields(signal, changed, format);
   /** The topics that the query reads. @type {string[]} */
   let sources = [];
   /** @type {Suggestion[]} */

@@ -2,6 +2,7 @@
 
 import { duration, span } from '../base/format.js';
 import { h } from '../base/nodes.js';
+import { describeFormat } from './pipeline-format.js';
 
 const TOKEN = /(--[^\n]*|\/\*[^]*?\*\/)|('(?:[^']|'')*'?|"[^"]*"?|\[[^\]\n]*\]?)|((?:Tumbling|Hopping|Sliding|Session)Window\s*\([^()]*(?:\([^()]*\)[^()]*)*\)|System\.Timestamp\s*(?:\(\s*\))?)|([A-Za-z_$][\w$]*)/gi;
 const KEYWORDS = new Set('select from where and or not in is null like between as into group by having timestamp over partition with case when then else end union cross outer apply grace create table'.split(' '));
@@ -40,6 +41,7 @@ export function policies(p) {
   return h('section', {}, h('dl', {},
     timed(p.query) ? [fact('Late tolerance', p.late, p.onLate), fact('Out-of-order tolerance', p.outOfOrder, p.onOutOfOrder), fact('Early tolerance', p.early, p.onEarly)]
       : [h('dt', {}, 'Records are timed by'), h('dd', {}, 'arrival time')],
+    p.format && [h('dt', {}, 'Payload format'), h('dd', {}, describeFormat(p))],
     p.grace && [h('dt', {}, 'Grace period'), h('dd', { class: 'm' }, p.grace)],
     p.key && p.key !== 'deviceId' && [h('dt', {}, 'Partition key'), h('dd', { class: 'm' }, p.key)],
     Object.entries({ ...p.inputs, ...p.outputs }).map(([name, topic]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, topic)])));
@@ -52,6 +54,6 @@ export const pipelineState = (p) => h('span', { class: `status ${p.state === 'ru
 const brief = (text) => text?.replace(/(?<=m)0s$/, '').replace(/(?<=h)0m$/, '');
 
 /** What PUT takes of a pipeline. @param {import('../api').Pipeline} p @returns {import('../api').PipelineInput} */
-export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, key, arrival, inputs, outputs }) {
-  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), key, arrival, inputs, outputs };
+export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, key, arrival, inputs, outputs, format, delimiter, header, columns }) {
+  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), key, arrival, inputs, outputs, format, delimiter, header, columns };
 }

@@ -4,6 +4,7 @@ import { get, path } from '../base/api.js';
 
 /** @typedef {import('../api').SourceField} Field */
 /** @typedef {import('../api').SourceFields} Fields */
+/** @typedef {Record<string, string | boolean | undefined>} FormatQuery */
 
 /** How long a response is reused, in ms. */
 const FRESH = 10_000;
@@ -13,21 +14,25 @@ const MOST_TOPICS = 32;
 /**
  * @param {AbortSignal} signal
  * @param {() => void} [changed] is called when a response has arrived
+ * @param {() => FormatQuery} [format] returns the settings with which payloads are read
  */
-export function recentFields(signal, changed) {
-  /** @type {Map<string, { at: number, fields: Fields | null }>} */
+export function recentFields(signal, changed, format = () => ({})) {
+  /** @type {Map<string, { at: number, settings: string, fields: Fields | null }>} */
   const topics = new Map();
   return {
     /** Fetches a topic's fields, unless that was done a moment ago. @param {string} topic */
     async load(topic) {
-      const entry = topics.get(topic) ?? { at: -Infinity, fields: null };
+      const query = format();
+      const settings = JSON.stringify(query);
+      let entry = topics.get(topic);
+      if (entry?.settings !== settings) entry = { at: -Infinity, settings, fields: null };
       if (performance.now() - entry.at < FRESH) return;
       entry.at = performance.now();
       topics.delete(topic);
       topics.set(topic, entry);
       if (topics.size > MOST_TOPICS) topics.delete([...topics.keys()][0]);
       try {
-        entry.fields = await get(path`topics/${topic}/fields`, { signal });
+        entry.fields = await get(path`topics/${topic}/fields`, { query, signal });
       } catch {
         return; // The query check reports a topic that is missing or unreadable.
       }

@@ -38,7 +38,8 @@ export function opened(signal) {
   let topic = '';
 
   /** @param {LogRecord} r */
-  function payload({ value, encoding }) {
+  function payload({ value, encoding, compression, decompressed }) {
+    if (decompressed) [value, encoding] = [decompressed, 'text'];
     if (value === null) return h('p', { class: 'empty' }, 'This record has no value. It is a tombstone, which marks its key as deleted.');
     const plain = typeof value === 'string' && encoding, text = plain ? /** @type {string} */ (value) : json(value, { indent: 2, longest: SHOWN }), long = text.length >= SHOWN || text.includes('…');
     const take = () => {
@@ -49,6 +50,7 @@ export function opened(signal) {
       }
     };
     return [
+      compression && h('p', { class: 'note' }, h('small', {}, `The value is compressed with ${compression}${decompressed ? ' and is shown decompressed' : ''}.`)),
       encoding === 'base64' && h('p', { class: 'note' }, h('small', {}, `Binary data (${bytes(Math.floor((text.replace(/=+$/, '').length * 3) / 4))}), shown as base64.`)),
       isFlat(value) ? h('dl', { class: 'facts m' }, Object.entries(/** @type {object} */ (value)).map(([k, v]) => [h('dt', { key: `n${k}` }, k), h('dd', { key: `v${k}` }, JSON.stringify(v))]))
         : h('pre', { class: 'payload', tabindex: 0, 'aria-label': 'Value' }, text),

@@ -104,6 +104,7 @@ const text = (value) => (isTime(value) ? when(value) : typeof value === 'string'
 function oneLine(r, time) {
   if (r.heavy) return h('i', {}, 'Large value; select the record to view it');
   if (r.value === null) return h('i', {}, 'No value');
+  if (r.decompressed) return [h('i', {}, `${r.compression} `), r.decompressed.slice(0, 300)];
   if (r.encoding) return r.encoding === 'base64' ? h('i', {}, 'Binary data') : String(r.value).slice(0, 300);
   const object = objectOf(r);
   if (!object) return json(r.value, { longest: 300 });

@@ -41,7 +41,7 @@ export function isLight(value, most = HEAVY) {
 /** @param {LogRecord} r @returns {Entry} */
 export function entryOf(r) {
   const entry = { ...r, id: `${r.partition}:${r.offset}`, at: ms(r.timestamp) };
-  return isLight(r.value) ? entry : { ...entry, value: null, heavy: true };
+  return isLight(r.value) && isLight(r.decompressed) ? entry : { ...entry, value: null, decompressed: undefined, heavy: true };
 }
 
 /** Of the log of devices, only what they sent; changes of devices are in it, too. @param {LogRecord} r */

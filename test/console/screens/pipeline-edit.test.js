@@ -3,6 +3,38 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { accessible, call, stranger, test, visit } from '../console.js';
 import { mock } from '../mock.js';
 
+test('the payload format is chosen in the editor and survives the next edit', async () => {
+  const name = `meters-${Date.now()}`;
+  await call('PUT', `pipelines/${name}`, { query: 'SELECT v INTO meters FROM [no-such-meters]' });
+  try {
+    const page = await visit(`#/pipelines/${name}`), settings = async () => {
+      const { format, delimiter, header, columns } = await call('GET', `pipelines/${name}`);
+      return { format, delimiter, header, columns };
+    };
+    const edit = () => page.getByRole('button', { name: /^Edit/ }).click();
+    const apply = async () => {
+      await page.getByRole('button', { name: 'Apply', exact: true }).click();
+      await page.getByLabel('Payload format').waitFor({ state: 'detached' });
+    };
+    await edit();
+    await page.getByLabel('Payload format').selectOption('csv');
+    await page.getByLabel('Delimiter').selectOption(';');
+    await page.getByLabel('Columns').pressSequentially('air pressure, v');
+    await page.getByText("--format csv --delimiter semicolon --columns 'air pressure,v'").waitFor();
+    await accessible(page);
+    await apply();
+    deepEqual(await settings(), { format: 'csv', delimiter: ';', header: false, columns: ['air pressure', 'v'] });
+
+    await edit();
+    equal(await page.getByLabel('Columns').inputValue(), 'air pressure,v');
+    await page.getByLabel('Payload format').selectOption('cbor');
+    await apply();
+    deepEqual(await settings(), { format: 'cbor', delimiter: undefined, header: undefined, columns: undefined });
+  } finally {
+    await call('DELETE', `pipelines/${name}`);
+  }
+});
+
 test('a query with a mistake is mended, tried and applied by keyboard', async () => {
   const name = `means-${Date.now()}`, page = await visit('#/pipelines'), { keyboard } = page, query = page.getByRole('textbox', { name: 'Query' });
   await page.getByRole('button', { name: 'New pipeline' }).press('Enter');
