@@ -94,6 +94,7 @@ func (r *routed) once() {
 			r.t.Errorf("%s has %d messages, want %d:\n%v\nwant\n%v", topic, len(got), len(want), got, want)
 		}
 	}
+	r.numberedFromZero(len(r.want["hub.events"]))
 }
 
 // At each write to the log that follows a message the connection to it is lost,

@@ -14,7 +14,7 @@ import (
 // for an event reads about this many records, and those of one commit, at each end of a gap.
 const gapEvery = 2048
 
-// A commit is not canceled when its node stops, so the requests before and after it have timeouts.
+// Timeouts of the requests before and after a commit.
 const (
 	numberingTimeout = 10 * time.Second
 	gapTimeout       = 500 * time.Millisecond // must not delay a heartbeat until other nodes take over

@@ -13,7 +13,7 @@ const partRows = 1 << 9
 // produce runs on the committing goroutine: outputs, journal and checkpoint in
 // one transaction.
 func (t *term) produce(ctx context.Context, c *commit) error {
-	if err := t.prepareNumbers(ctx, c); err != nil {
+	if err := t.prepareNumbers(t.writing, c); err != nil {
 		return err
 	}
 	p := parts{term: t, commit: c, slab: t.group.buffers.slab()}
@@ -24,7 +24,7 @@ func (t *term) produce(ctx context.Context, c *commit) error {
 	if len(c.effects.Journal) > 0 {
 		c.journaled, c.journalAt = true, p.last[len(p.last)-2].Offset+1
 	}
-	t.noteGap(ctx, c)
+	t.noteGap(t.writing, c)
 	return nil
 }
 

@@ -65,6 +65,7 @@ type term struct {
 	*Host
 	within   *tenure // nil: this process has the log for itself
 	producer Producer
+	writing  context.Context // ends when the producer is closed
 	store    *store.Store
 	core     Core
 	queue    *queue // of input
@@ -113,9 +114,12 @@ func (h *Host) term(ctx context.Context, tenure *tenure, w *warm) (err error) {
 	}
 	h.group.metrics.terms.WithLabelValues(h.Kind).Inc()
 	// Fence first: nothing that an earlier owner left open can commit after this.
-	if t.producer, err = h.newTerm(ctx); err != nil {
+	producer, err := h.newTerm(ctx)
+	if err != nil {
 		return err
 	}
+	writing, stopWriting := context.WithCancel(context.Background())
+	t.producer, t.writing = cancelingProducer{producer, stopWriting}, writing
 	defer t.producer.Close()
 	if tenure != nil {
 		tenure.hasFenced(h)
@@ -196,6 +200,18 @@ func (h *Host) newTerm(ctx context.Context) (Producer, error) {
 		o.Timeout = burstTimeout
 	}
 	return h.group.NewTerm(ctx, h.group.Log, h.Name, o)
+}
+
+// cancelingProducer cancels a context when it is closed, so that closing it interrupts all of a
+// commit, including the commit's requests that do not go through the producer.
+type cancelingProducer struct {
+	Producer
+	cancel context.CancelFunc
+}
+
+func (p cancelingProducer) Close() {
+	p.cancel()
+	p.Producer.Close()
 }
 
 // openStore opens the core's store. A damaged one is set aside, as the log holds

@@ -12,15 +12,16 @@ import (
 
 // account is what the log holds at the end: facts, patches and rows.
 type account struct {
-	facts   []fact // telemetry of the device log
-	input   []fact // records of the run's own topic
-	patches map[string][]patchRecord
-	desired map[string][]int64         // patches of desired properties by their numbers, in order
-	sent    map[int]int                // how often each command is there, by its number
-	twins   map[string]json.RawMessage // newest record of the twins topic, by device
-	queries []query
-	rows    map[string][]result // by query name
-	refused []string            // rows of the late and dead-letter topics
+	facts    []fact // telemetry of the device log
+	input    []fact // records of the run's own topic
+	patches  map[string][]patchRecord
+	desired  map[string][]int64         // patches of desired properties by their numbers, in order
+	sent     map[int]int                // how often each command is there, by its number
+	twins    map[string]json.RawMessage // newest record of the twins topic, by device
+	queries  []query
+	rows     map[string][]result // by query name
+	sequence sequence            // of the events topic
+	refused  []string            // rows of the late and dead-letter topics
 }
 
 type patchRecord struct {
@@ -115,7 +116,7 @@ func headerOf(rec *eventlog.Record, name string) string {
 
 // readOutputs reads what the nodes committed, with the rows of these queries.
 func (a *account) readOutputs(ctx context.Context, log *eventlog.Log, hub string, queries []query) error {
-	a.queries, a.rows, a.refused = queries, map[string][]result{}, nil
+	a.queries, a.rows, a.refused, a.sequence = queries, map[string][]result{}, nil, sequence{}
 	clear(a.twins)
 	for i := range queries {
 		q := &queries[i]
@@ -140,6 +141,12 @@ func (a *account) readOutputs(ctx context.Context, log *eventlog.Log, hub string
 		a.twins[string(rec.Key)] = rec.Value
 		return nil
 	})
+	if err == nil {
+		err = readTopic(ctx, log, eventlog.HubTopic(hub, eventlog.TopicEvents), func(rec *eventlog.Record) error {
+			a.sequence.add(rec)
+			return nil
+		})
+	}
 	for _, t := range []string{eventlog.TopicLate, eventlog.TopicDeadLetter} {
 		if err == nil {
 			err = readTopic(ctx, log, eventlog.HubTopic(hub, t), func(rec *eventlog.Record) error {

@@ -32,6 +32,7 @@ func (r *clusterRun) judge(ctx context.Context) error {
 		v.judgeMessages(r.ledger, a)
 		v.judgeRows(a, last.Add(roundSpan))
 		v.judgeEach(a, rows)
+		v.judgeSequence(&a.sequence)
 		v.Methods, v.Run = v.judgeMethods(&r.methods)
 		v.Commands, v.Again = v.judgeCommands(&r.commands, a.sent)
 		v.judgeOwners(r.owners)

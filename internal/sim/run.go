@@ -399,6 +399,7 @@ func (r *run) judge(ctx context.Context) error {
 		v.judgeMessages(r.ledger, inputs)
 		v.judgeRows(inputs, last.Add(roundSpan))
 		v.judgeTwins(r.ledger, inputs, views)
+		v.judgeSequence(&inputs.sequence)
 		v.LongestEnd = time.Since(ends)
 		// A row that is missing may be on its way; what is there twice or wrong stays so.
 		bad := v.LostMessages+v.Doubled+v.WrongRows+v.Unfenced > 0

@@ -128,7 +128,7 @@ var eventHubMetadata = []metadatum{
 	{"PartitionId", fromColumn(builtinPartition)},
 	{"PartitionKey", func(e *Envelope) windows.Value { return textOrNull(aliasString(e.Key)) }},
 	{"Offset", func(e *Envelope) windows.Value { return windows.StringOf(strconv.FormatInt(e.Offset, 10)) }},
-	{"SequenceNumber", func(e *Envelope) windows.Value { return windows.BigintOf(e.Offset) }},
+	{"SequenceNumber", sequenceNumber},
 	{"Publisher", func(*Envelope) windows.Value { return windows.Value{} }},
 	{"IoTConnectionDeviceId", func(e *Envelope) windows.Value {
 		if e.DeviceID == "" && e.Property != nil { // a hub's events name their sender in a header
@@ -137,6 +137,17 @@ var eventHubMetadata = []metadatum{
 		}
 		return textOrNull(e.DeviceID)
 	}},
+}
+
+// sequenceNumber returns the number that Event Hubs clients see for a record of a hub's events topic,
+// and the offset of any other record.
+func sequenceNumber(e *Envelope) windows.Value {
+	if e.System != nil {
+		if n, err := strconv.ParseInt(e.System("gemello-sequence-number"), 10, 64); err == nil {
+			return windows.BigintOf(n)
+		}
+	}
+	return windows.BigintOf(e.Offset)
 }
 
 func eventHubRecord(e *Env) windows.Value {

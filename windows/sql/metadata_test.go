@@ -22,3 +22,14 @@ func TestMetadataAndTheRecordOfASource(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestTheSequenceNumberIsThatOfTheHeaderOrElseTheOffset(t *testing.T) {
+	q := compileOne(t, "SELECT GetMetadataPropertyValue(events, 'EventHub.SequenceNumber') AS n INTO o FROM events")
+	for header, want := range map[string]string{"7": `k {"n":7}`, "": `k {"n":40}`} {
+		headers := map[string]string{"gemello-sequence-number": header}
+		e := Envelope{Key: []byte("k"), Offset: 40, System: func(name string) string { return headers[name] }}
+		if got := rowsOf(t, q, `{}`, e); len(got) != 1 || got[0] != want {
+			t.Errorf("with the header %q: got %q, want %s", header, got, want)
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package actors_test
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks/events"
+)
+
+// eventRecord is a committed record of the events topic.
+type eventRecord struct {
+	offset int64
+	number int64 // of its header; -1: it has none
+	source string
+}
+
+// eventRecords waits until the events topic has at least n records, and returns them by partition.
+func (h *harness) eventRecords(n int) map[int32][]eventRecord {
+	h.t.Helper()
+	all := map[int32][]eventRecord{}
+	h.eventually(fmt.Sprint(n, " records in the events topic"), func() bool {
+		ranges, err := h.log.Offsets(h.t.Context(), "hub.events")
+		if err != nil {
+			h.t.Fatal(err)
+		}
+		clear(all)
+		count := 0
+		for p, at := range ranges {
+			err := h.log.ScanRange(h.t.Context(), "hub.events", p, at.Start, at.Stable, func(r *eventlog.Record) (err error) {
+				e := eventRecord{offset: r.Offset, number: -1}
+				for _, header := range r.Headers {
+					switch header.Key {
+					case eventlog.HeaderSequenceNumber:
+						e.number, err = strconv.ParseInt(string(header.Value), 10, 64)
+					case "iothub-message-source":
+						e.source = string(header.Value)
+					}
+				}
+				all[p] = append(all[p], e)
+				count++
+				return err
+			})
+			if err != nil {
+				h.t.Fatal(err)
+			}
+		}
+		return count >= n
+	})
+	return all
+}
+
+// numberedFromZero checks that the events topic has n records, which each partition numbers from 0.
+func (h *harness) numberedFromZero(n int) {
+	h.t.Helper()
+	for p, records := range h.eventRecords(n) {
+		for i, e := range records {
+			if e.number != int64(i) {
+				h.t.Fatalf("record %d of partition %d has the sequence number %d: %v", i, p, e.number, records)
+			}
+		}
+	}
+}
+
+func (h *harness) showSystemEvents(on bool) {
+	h.t.Helper()
+	err := h.node.ChangeRouting(h.t.Context(), "put", "system-events", device.Audit{}, func(r *devices.Routing) error {
+		r.HideSystemEvents = !on
+		return nil
+	})
+	if err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+// changeTwin changes the twin of a device n times, without waiting for the changes.
+func (r *rig) changeTwin(id string, n int) {
+	r.t.Helper()
+	failed := make(chan error, n)
+	for i := range n {
+		r.appender.Append(r.t.Context(), &eventlog.Record{
+			Topic: "hub.device-log", Key: []byte(id), Value: fmt.Appendf(nil, `{"n":%d}`, i),
+			Headers: []eventlog.Header{{Key: device.HeaderKind, Value: []byte(device.KindReported)}},
+		}, func(_ *eventlog.Record, err error) { failed <- err })
+	}
+	for range n {
+		if err := <-failed; err != nil {
+			r.t.Fatal(err)
+		}
+	}
+}
+
+func (h *harness) createDevice(id string) {
+	h.t.Helper()
+	if _, err := h.node.PutIdentity(h.t.Context(), device.Change{Wanted: device.Identity{DeviceID: id, Auth: device.Auth{Type: device.AuthNone}}}); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func TestSystemEventsAreNumberedOnlyByARouteOrTheSetting(t *testing.T) {
+	r := newRig(t)
+	n := r.run(t.TempDir(), actors.Options{})
+	defer n.end()
+	r.createDevice("d")
+	r.showSystemEvents(true) // does not apply to the creation, even if that is not committed yet
+	r.changeTwin("d", 1)
+	r.eventRecords(2)
+	r.showSystemEvents(false)
+	r.changeTwin("d", 1)
+	r.eventRecords(3)
+	err := n.ChangeRouting(t.Context(), "put", "routes", device.Audit{}, func(p *devices.Routing) error {
+		p.Routes = []devices.Route{{Name: "twins", Source: devices.SourceTwin, Endpoints: []string{devices.EndpointEvents}}}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.changeTwin("d", 1)
+	r.eventRecords(4)
+	r.showSystemEvents(true) // with the route, the event is still written once
+	r.changeTwin("d", 1)
+	var got []int64
+	for _, e := range r.eventRecords(5)[n.PartitionOf("d")] {
+		got = append(got, e.number)
+	}
+	if want := []int64{-1, 0, -1, 1, 2}; !slices.Equal(got, want) {
+		t.Errorf("the sequence numbers are %v, want %v", got, want)
+	}
+}
+
+func TestSequenceNumbersContinueAfterTheLossOfTheStores(t *testing.T) {
+	r := newRouted(t)
+	dir := t.TempDir()
+	n := r.run(dir, actors.Options{ReleaseTimeout: time.Millisecond})
+	r.messages(20)
+	r.eventRecords(20)
+	r.messages(20)
+	n.crash()
+	if err := os.RemoveAll(filepath.Join(dir, "cores")); err != nil {
+		t.Fatal(err)
+	}
+	n = r.run(dir, actors.Options{})
+	defer n.end()
+	r.messages(20)
+	r.numberedFromZero(60)
+}
+
+func TestLongRunsOfSystemEventsBecomeGapsThatSurviveARestart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	const run = 2100 // enough for the host to look at the end of the partition
+	r := newRig(t)
+	dir := t.TempDir()
+	n := r.run(dir, actors.Options{})
+	r.showSystemEvents(true)
+	r.createDevice("d")
+	r.showSystemEvents(false)
+	for i := range 3 {
+		r.changeTwin("d", run)
+		r.eventRecords(1 + (i+1)*run)
+		n.end()
+		n = r.run(dir, actors.Options{})
+	}
+	defer n.end()
+	r.showSystemEvents(true)
+	r.changeTwin("d", 1)
+	p := n.PartitionOf("d")
+	records := r.eventRecords(2 + 3*run)[p]
+	last := records[len(records)-1]
+
+	rec, _, err := r.log.LastByKey(t.Context(), "hub.checkpoints", p, []byte(n.CoreName(p)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := eventlog.DecodeCheckpoint(rec.Value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	gaps := c.Events.Gaps
+	if len(gaps) != 1 || gaps[0].Next != 1 || gaps[0].To-gaps[0].From < run || gaps[0].From <= records[0].offset || gaps[0].To > last.offset {
+		t.Errorf("the gaps between the offsets %d and %d are %v", records[0].offset, last.offset, gaps)
+	}
+	feed := events.New(r.log, eventlog.NamesOf("hub"), n.CoreName, slog.New(slog.DiscardHandler))
+	if offset, err := feed.Seek(t.Context(), p, last.number); err != nil || offset != last.offset {
+		t.Errorf("a seek to number %d gives offset %d, want %d: %v", last.number, offset, last.offset, err)
+	}
+}
+
+func TestSequenceNumbersRestartWithARecreatedTopic(t *testing.T) {
+	r := newRouted(t)
+	dir := t.TempDir()
+	n := r.run(dir, actors.Options{})
+	r.messages(20)
+	r.eventRecords(20)
+	n.end()
+	if err := r.log.DeleteTopics(t.Context(), "hub.events"); err != nil {
+		t.Fatal(err)
+	}
+	n = r.run(dir, actors.Options{})
+	defer n.end()
+	r.messages(10)
+	r.numberedFromZero(10)
+}
+
+// While a node of an earlier build may own a partition, no partition is numbered. Afterwards the
+// numbers continue from the old offsets, whichever nodes and standby copies take the partitions over.
+func TestSequenceNumbersBeginAfterARollingUpgrade(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	const each = 12
+	s := newSeveral(t)
+	s.standbys = 1
+	h := &harness{t: t, log: s.log}
+	h.putSetting(settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)}) // as a release names a hub
+	read := func() *settings.Settings {
+		all, err := settings.Open(t.Context(), h.log, "hub.settings")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return all
+	}
+	created := 0
+	create := func(through string) map[int32][]eventRecord {
+		for range each {
+			created++
+			s.put(s.nodes[through], fmt.Sprint("d", created))
+		}
+		return h.eventRecords(created)
+	}
+	dir := t.TempDir()
+	s.announce = func(m *peers.Member) { m.Formats, m.Numbers = 1, false }
+	s.start("old", dir)
+	s.announce = nil
+	h.waitFor("the old node's address", func() bool { return len(read().AdvertisedProcesses(time.Now())) == 1 })
+	s.start("new", t.TempDir())
+	old := create("new")
+
+	s.stop("old")
+	s.start("old", dir)
+	h.waitFor("the end of the upgrade", func() bool {
+		return s.nodes["old"].Setting(settings.EventNumbers) != nil && s.nodes["new"].Setting(settings.EventNumbers) != nil
+	})
+	create("new")
+	s.stop("new")
+	for p, records := range create("old") {
+		next := int64(0)
+		for i, e := range records {
+			if i < len(old[p]) && e.number != -1 || i >= len(old[p]) && e.number != next {
+				t.Fatalf("partition %d had %d records before the upgrade, and now has %v", p, len(old[p]), records)
+			}
+			if next++; e.number < 0 {
+				next = e.offset + 1
+			}
+		}
+	}
+}
