@@ -118,7 +118,11 @@ func TestAForeignKafkaClientReadsRoutedMessages(t *testing.T) {
 		`{"t":21.5}`:      slices.Concat(message, []string{"building=B1", "rooms=$twin.tags.rooms"}),
 		"from the module": slices.Concat(module, []string{"building=$twin.tags.building", "rooms=$twin.tags.rooms"}),
 	})
-	check("events", n.foreign("gemello.events", 3), map[string][]string{`{"t":19}`: message, "\x00\xff no text": annotations, "from the module": module})
+	check("events", n.foreign("gemello.events", 3), map[string][]string{
+		`{"t":19}`:         append(message, "gemello-sequence-number=0"),
+		"\x00\xff no text": append(annotations, "gemello-sequence-number=1"),
+		"from the module":  append(module, "gemello-sequence-number=2"),
+	})
 
 	n.must("DELETE", "/routing/routes/hot", "")
 	n.must("DELETE", "/routing/routes/modules", "")

@@ -9,6 +9,8 @@ const { main, inSeconds, signed, until } = require('./hub.js');
 
 const skip = +process.versions.node.split('.')[0] < 20 && '@azure/event-hubs needs Node 20';
 const count = 6;
+/** Returns the sequence number of a record of the events topic. */
+const numberOf = (record) => +record.headers['gemello-sequence-number'];
 
 /** An own client for each test, as one client reads a partition of a group once. */
 async function using(options, f, node = main) {
@@ -63,8 +65,8 @@ describe('Event Hubs client', { skip }, () => {
     ['the oldest event', () => earliestEventPosition, 0],
     ['behind an offset', (r) => ({ offset: `${r.offset}` }), 3],
     ['an offset', (r) => ({ offset: `${r.offset}`, isInclusive: true }), 2],
-    ['behind a sequence number', (r) => ({ sequenceNumber: r.offset }), 3],
-    ['a sequence number', (r) => ({ sequenceNumber: r.offset, isInclusive: true }), 2],
+    ['behind a sequence number', (r) => ({ sequenceNumber: numberOf(r) }), 3],
+    ['a sequence number', (r) => ({ sequenceNumber: numberOf(r), isInclusive: true }), 2],
     ['behind a time', (r) => ({ enqueuedOn: Date.parse(r.timestamp) - 1 }), 2],
   ]) {
     for (const transport of ['AMQP', 'AMQP-WS']) {
@@ -76,10 +78,11 @@ describe('Event Hubs client', { skip }, () => {
           return all.at(-1)?.body.i >= count - 1 && all;
         });
         await subscription.close();
+        assert.deepEqual(got.map((e) => e.sequenceNumber), got.map((_, i) => got[0].sequenceNumber + i));
         // Several records may have the time of the third.
         const want = records.slice(name === 'behind a time' ? records.findIndex((r) => r.timestamp === records[2].timestamp) : first);
         assert.deepEqual(events.slice(0, want.length).map((e) => [e.sequenceNumber, e.offset, e.partitionKey, e.properties.i, e.contentType]),
-          want.map((r) => [r.offset, `${r.offset}`, deviceId, `${r.value.i}`, 'application/json']));
+          want.map((r) => [numberOf(r), `${r.offset}`, deviceId, `${r.value.i}`, 'application/json']));
         assert.equal(+events[0].enqueuedTimeUtc, Date.parse(want[0].timestamp));
       }));
     }
@@ -107,10 +110,10 @@ describe('Event Hubs client', { skip }, () => {
     assert.ok(hub.createdOn <= Date.parse(records[0].timestamp) && hub.createdOn > Date.now() - 3600e3, `${hub.createdOn}`);
     const last = records.at(-1);
     const told = await client.getPartitionProperties(partition);
-    assert.ok(told.beginningSequenceNumber <= records[0].offset && told.lastEnqueuedSequenceNumber >= last.offset, JSON.stringify(told));
-    assert.equal(told.lastEnqueuedOffset, `${told.lastEnqueuedSequenceNumber}`);
+    assert.ok(told.beginningSequenceNumber <= numberOf(records[0]) && told.lastEnqueuedSequenceNumber >= numberOf(last), JSON.stringify(told));
+    assert.ok(told.lastEnqueuedOffset - last.offset >= told.lastEnqueuedSequenceNumber - numberOf(last), JSON.stringify(told));
     assert.equal(told.isEmpty, false);
-    if (told.lastEnqueuedSequenceNumber === last.offset) assert.equal(+told.lastEnqueuedOnUtc, Date.parse(last.timestamp));
+    if (told.lastEnqueuedSequenceNumber === numberOf(last)) assert.deepEqual([told.lastEnqueuedOffset, +told.lastEnqueuedOnUtc], [`${last.offset}`, Date.parse(last.timestamp)]);
     await assert.rejects(client.getPartitionProperties('99'), { code: 'ArgumentOutOfRangeError' });
   }));
 
@@ -141,6 +144,7 @@ describe('Event Hubs client', { skip }, () => {
       await reader.subscription.close();
     };
     await refused(read(client, partition, { offset: '1000000000' }), 'ArgumentError');
+    await refused(read(client, partition, { sequenceNumber: 1000000000 }), 'ArgumentError');
     const right = (await main.gemello('connection-string', '--events')).trim();
     for (const [connectionString, code] of [
       [right.replace(/SharedAccessKey=[^;]*/, `SharedAccessKey=${Buffer.alloc(32, 7).toString('base64')}`), 'UnauthorizedError'],

@@ -72,9 +72,13 @@ function shows(list, value, writes) {
   return writes.some((w) => w.value === value && w.began < list.ended && !writes.some((v) => v.began > w.ended && v.ended < list.began));
 }
 
+/** Returns the sequence number of a record of the events topic, or NaN if readers do not get the record. */
+const numberOf = (record) => +record.headers['gemello-sequence-number'];
+
 /** Holds what processors said of a partition against its records. Returns how many events were read again. */
 function check(partition, records, said) {
-  const place = new Map(records.map((r, i) => [r.offset, i]));
+  const place = new Map(records.map((r, i) => [numberOf(r), i]));
+  assert.ok(records.every((r, i) => numberOf(r) === numberOf(records[0]) + i), `partition ${partition}: the sequence numbers do not rise by one`);
   const own = said.filter((s) => s.partition === partition);
   const saved = own.filter((s) => s.what === 'saved');
   const writes = [...saved, ...own.filter((s) => s.what === 'saving' && !saved.some((w) => w.began === s.began)).map((s) => ({ ...s, ended: Infinity }))];
@@ -96,7 +100,7 @@ function check(partition, records, said) {
       read.add(e);
     }
   }
-  assert.deepEqual(records.filter((r) => !read.has(r.offset)).map((r) => r.offset), [], `partition ${partition}: events that nobody has read`);
+  assert.deepEqual(records.filter((r) => !read.has(numberOf(r))).map(numberOf), [], `partition ${partition}: events that nobody has read`);
   return again;
 }
 
@@ -137,10 +141,10 @@ it(`${messages} messages; killed: processors ${kills}, node ${restarts}`, { skip
     };
     await until('as many events as messages', () => look().size >= messages);
     const records = await until('all messages among the events', async () => {
-      const all = (await main.records('gemello.events')).filter((r) => r.offset >= first[r.partition]);
+      const all = (await main.records('gemello.events')).filter((r) => numberOf(r) >= first[r.partition]);
       return all.filter((r) => r.headers['iothub-message-source'] === 'Telemetry').length >= messages && all;
     });
-    await until('all events', () => look() && records.every((r) => seen.has(`${r.partition} ${r.offset}`)), 60e3).catch(() => {}); // check says which are missing
+    await until('all events', () => look() && records.every((r) => seen.has(`${r.partition} ${numberOf(r)}`)), 60e3).catch(() => {}); // check says which are missing
     await processors.stop();
     const again = Object.keys(first).map((p) => check(p, records.filter((r) => `${r.partition}` === p), said));
     const count = (what) => said.filter((s) => s.what === what).length;

@@ -13,6 +13,8 @@ const java = process.env.GEMELLO_JAVA_SDK && ['classes', 'dependency/*'].map((pa
 const lacks = (module) => (!python || spawnSync(python, ['-c', `import ${module}`]).status !== 0) && `there is no Python with ${module}`;
 const count = 6;
 let deviceId, key, records, EVENTS;
+/** Returns the sequence number of a record of the events topic. */
+const numberOf = (record) => +record.headers['gemello-sequence-number'];
 
 /** Sends a message and returns the events of all so far. */
 async function send() {
@@ -59,22 +61,22 @@ async function everyPosition(command, args, TRANSPORT, inclusive) {
   const third = records[2], time = Date.parse(third.timestamp);
   const all = records.slice(), place = (r) => all.indexOf(r);
   const places = new Map([
-    [`offset>${third.offset}`, 3], [`sequence>${third.offset}`, 3], [`sequence>=${third.offset}`, 2],
+    [`offset>${third.offset}`, 3], [`sequence>${numberOf(third)}`, 3], [`sequence>=${numberOf(third)}`, 2],
     [`time>${time - 1}`, place(all.find((r) => Date.parse(r.timestamp) >= time))],
     ...(inclusive ? [[`offset>=${third.offset}`, 2]] : []),
   ].slice(0, TRANSPORT === 'Amqp' ? undefined : 1));
-  const wanted = [...places.keys()].map((at) => `${at} ${all.at(-1).offset}\n`).join('');
+  const wanted = [...places.keys()].map((at) => `${at} ${numberOf(all.at(-1))}\n`).join('');
   const lines = await run(command, args, { EVENTS, PARTITION: partition, TRANSPORT }, `${wanted}-1 0\n@latest 0\n`, async (output) => {
     if (/^-1 /m.test(output)) await send(); // the client doesn't say when it waits for the next event
   });
   const events = lines.map((l) => l.split(' '));
   for (const [at, first] of places) {
-    assert.deepEqual(events.filter((e) => e[0] === at && all.some((r) => e[1] === `${r.offset}`)).map((e) => e.slice(1)),
-      all.slice(first).map((r, i) => [`${r.offset}`, `${r.offset}`, `${Date.parse(r.timestamp)}`, `message-${first + i}`]), at);
+    assert.deepEqual(events.filter((e) => e[0] === at && all.some((r) => e[2] === `${r.offset}`)).map((e) => e.slice(1)),
+      all.slice(first).map((r, i) => [`${numberOf(r)}`, `${r.offset}`, `${Date.parse(r.timestamp)}`, `message-${first + i}`]), at);
   }
   const [[, oldest]] = events.filter((e) => e[0] === '-1'), [[, next]] = events.filter((e) => e[0] === '@latest');
-  assert.ok(+oldest <= all[0].offset, `the oldest event is ${oldest}`);
-  assert.ok(+next > all.at(-1).offset, `the next event is ${next}`);
+  assert.ok(+oldest <= numberOf(all[0]), `the oldest event is ${oldest}`);
+  assert.ok(+next > numberOf(all.at(-1)), `the next event is ${next}`);
 }
 
 describe('Event Hubs client for Python', { skip: lacks('azure.eventhub') }, () => {

@@ -80,7 +80,8 @@ async function D3(cell) {
     return all.length > 0 && all;
   });
   assert.deepEqual(event.value, { ok: true });
-  const { 'iothub-enqueuedtime': enqueued, 'iothub-connection-auth-method': auth, ...headers } = event.headers;
+  const { 'iothub-enqueuedtime': enqueued, 'iothub-connection-auth-method': auth, 'gemello-sequence-number': number, ...headers } = event.headers;
+  assert.match(number, /^\d+$/);
   assert.ok(+enqueued > 0);
   assert.deepEqual(JSON.parse(auth), {
     scope: 'device', type: cell.kind.type, issuer: cell.kind.type === 'x509' ? 'external' : 'iothub', acceptingIpFilterRule: null,
