@@ -56,20 +56,24 @@ type Webhook struct {
 
 // RoutingChange is a change of a hub's routing.
 type RoutingChange struct {
-	Fallback    *bool        `json:"fallback,omitempty"`
-	Routes      []Route      `json:"routes,omitempty"`
-	Enrichments []Enrichment `json:"enrichments,omitempty"`
-	Webhooks    []Webhook    `json:"webhooks,omitempty"`
+	Fallback *bool `json:"fallback,omitempty"`
+	// SystemEvents says whether Event Hubs readers get twin, lifecycle, connection and job events
+	// without a route.
+	SystemEvents *bool        `json:"systemEvents,omitempty"`
+	Routes       []Route      `json:"routes,omitempty"`
+	Enrichments  []Enrichment `json:"enrichments,omitempty"`
+	Webhooks     []Webhook    `json:"webhooks,omitempty"`
 }
 
 // RoutingStatus is a hub's routing with what it did since the cores started.
 type RoutingStatus struct {
-	Fallback    bool              `json:"fallback"`
-	Routes      []Route           `json:"routes"`
-	Enrichments []Enrichment      `json:"enrichments"`
-	Webhooks    []Webhook         `json:"webhooks"`
-	Endpoints   []RoutingEndpoint `json:"endpoints"`
-	Messages    map[string]int64  `json:"messages"` // by what became of them
+	Fallback     bool              `json:"fallback"`
+	SystemEvents bool              `json:"systemEvents"`
+	Routes       []Route           `json:"routes"`
+	Enrichments  []Enrichment      `json:"enrichments"`
+	Webhooks     []Webhook         `json:"webhooks"`
+	Endpoints    []RoutingEndpoint `json:"endpoints"`
+	Messages     map[string]int64  `json:"messages"` // by what became of them
 }
 
 // RoutingEndpoint is where copies of messages go.

@@ -95,7 +95,7 @@ func (s *sections) pipelines(ctx context.Context, node *actors.Node, defs []pipe
 	})
 }
 
-// routing does the same for routes, enrichments, webhooks and the fallback.
+// routing does the same for routes, enrichments, webhooks, the fallback and system events.
 func (s *sections) routing(ctx context.Context, a routingAdapter, cfg *config.Config) error {
 	if err := a.sealStored(ctx); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (s *sections) routing(ctx context.Context, a routingAdapter, cfg *config.Co
 
 // lacking returns what a hub has nothing of the same name for.
 func lacking(c api.RoutingChange, now *devices.Routing) api.RoutingChange {
-	c.Fallback = nil
+	c.Fallback, c.SystemEvents = nil, nil
 	c.Routes = slices.DeleteFunc(slices.Clone(c.Routes), func(r api.Route) bool {
 		return slices.ContainsFunc(now.Routes, func(x devices.Route) bool { return strings.EqualFold(x.Name, r.Name) })
 	})

@@ -112,13 +112,14 @@ var examples = map[string]string{
 	"route apply": "gemello route apply alarms --endpoint topic:alarms \\\n" +
 		"  --condition \"level = 'high'\"\n" +
 		"gemello route apply -f routes.yaml",
-	"route delete":   "gemello route delete alarms",
-	"route fallback": "gemello route fallback off",
-	"route test":     "gemello route test --device sensor-1 --property level=high",
-	"simulate":       "gemello simulate --devices 10 --rate 20",
-	"verify":         "gemello verify --rounds 5",
-	"backup":         "gemello backup hub.backup\ngemello backup hub.backup --with-key",
-	"backup verify":  "gemello backup verify hub.backup",
-	"restore":        "gemello restore hub.backup --data ./restored",
-	"version":        "gemello version",
+	"route delete":        "gemello route delete alarms",
+	"route fallback":      "gemello route fallback off",
+	"route system-events": "gemello route system-events on",
+	"route test":          "gemello route test --device sensor-1 --property level=high",
+	"simulate":            "gemello simulate --devices 10 --rate 20",
+	"verify":              "gemello verify --rounds 5",
+	"backup":              "gemello backup hub.backup\ngemello backup hub.backup --with-key",
+	"backup verify":       "gemello backup verify hub.backup",
+	"restore":             "gemello restore hub.backup --data ./restored",
+	"version":             "gemello version",
 }

@@ -23,7 +23,7 @@ import (
 
 func newRouteCmd(a *app) *cobra.Command {
 	return commandGroup("route", "Manage message routes, enrichments and webhooks",
-		newRouteApplyCmd(a), newRouteListCmd(a), newRouteDeleteCmd(a), newRouteFallbackCmd(a), newRouteTestCmd(a))
+		newRouteApplyCmd(a), newRouteListCmd(a), newRouteDeleteCmd(a), newRouteFallbackCmd(a), newRouteSystemEventsCmd(a), newRouteTestCmd(a))
 }
 
 func newRouteApplyCmd(a *app) *cobra.Command {
@@ -156,6 +156,11 @@ func printRouting(out io.Writer, s *api.RoutingStatus) error {
 		w.printf("%s\t%v\t%s\t%s\t%d\t%s\n", r.Name, r.Enabled == nil || *r.Enabled, r.Source, strings.Join(r.Endpoints, ","), r.Matched, config.OneLine(condition))
 	}
 	w.printf("$fallback\t%v\t%s\tevents\t%d\t\n", s.Fallback, devices.SourceTelemetry, s.Messages["fallback"])
+	state := "off; Event Hubs consumers receive twin, lifecycle, connection and job events only through a route"
+	if s.SystemEvents {
+		state = "on; Event Hubs consumers receive twin, lifecycle, connection and job events without a route"
+	}
+	w.printf("\nSystem events are %s.\n", state)
 	if len(s.Enrichments) > 0 {
 		fmt.Fprintln(w, "\nENRICHMENT\tVALUE\tENDPOINTS")
 		for _, e := range s.Enrichments {
@@ -204,22 +209,36 @@ func newRouteDeleteCmd(a *app) *cobra.Command {
 }
 
 func newRouteFallbackCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "fallback on|off", Short: "Keep (on) or drop (off) messages that match no route"}
+	return routingSwitch(a, cmd, "the fallback route is", func(on *bool) api.RoutingChange { return api.RoutingChange{Fallback: on} })
+}
+
+func newRouteSystemEventsCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "fallback on|off", Short: "Keep (on) or drop (off) messages that match no route",
-		Args: cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"on", "off"},
+		Use: "system-events on|off", Short: "Send twin, lifecycle and connection events to Event Hubs consumers",
+		Long: "Set whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. " +
+			"When system events are off, these consumers receive such an event only if a route sends it to the endpoint events, " +
+			"as in Azure IoT Hub. The setting applies to later events, and does not affect Kafka clients.",
 	}
+	return routingSwitch(a, cmd, "system events are", func(on *bool) api.RoutingChange { return api.RoutingChange{SystemEvents: on} })
+}
+
+// routingSwitch completes a command that turns a routing setting on or off. The command prints the
+// subject, followed by the new state.
+func routingSwitch(a *app, cmd *cobra.Command, subject string, change func(on *bool) api.RoutingChange) *cobra.Command {
+	cmd.Args, cmd.ValidArgs = cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), []string{"on", "off"}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		on := args[0] == "on"
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
-			if err := c.Call(ctx, "PATCH", "/routing", nil, nil, api.RoutingChange{Fallback: &on}, &raw); err != nil {
+			if err := c.Call(ctx, "PATCH", "/routing", nil, nil, change(&on), &raw); err != nil {
 				return err
 			}
 			if f.json {
 				return f.printRaw(raw)
 			}
-			_, err := fmt.Fprintf(a.stdout, "the fallback route is %s\n", args[0])
+			_, err := fmt.Fprintf(a.stdout, "%s %s\n", subject, args[0])
 			return err
 		})
 	}

@@ -14,8 +14,10 @@ const maxRoutes = 200
 // applied by hand and stay.
 func (c *Config) validateRouting() error {
 	r := &c.Routing
-	if r.Fallback != "" && r.Fallback != "on" && r.Fallback != "off" {
-		return c.Bad("routing.fallback", r.Fallback, "on, off or an empty string", "")
+	for _, s := range []struct{ key, value string }{{"routing.fallback", r.Fallback}, {"routing.system_events", r.SystemEvents}} {
+		if s.value != "" && s.value != "on" && s.value != "off" {
+			return c.Bad(s.key, s.value, "on, off or an empty string", "")
+		}
 	}
 	for _, n := range []struct {
 		key     string

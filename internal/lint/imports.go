@@ -126,7 +126,7 @@ var libraries = []library{
 		why: "the MQTT client belongs to the bridge and to simulated devices"},
 	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge"},
 		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},
-	{prefix: "github.com/Azure/go-amqp", by: []string{"internal/sim", "bench/devices"}, tests: []string{"ingest/amqp/..."},
+	{prefix: "github.com/Azure/go-amqp", by: []string{"internal/sim", "bench/devices"}, tests: []string{"ingest/amqp/...", "cmd/gemello"},
 		why: "it is a client, and the hub is a server: simulated devices and tests check ours from outside"},
 	{prefix: "github.com/spf13", by: []string{"cmd/..."}, tests: []string{"cmd/..."}, why: "flags are read in cmd and handed on as Options"},
 	{prefix: "github.com/oklog/run", by: []string{"hub", "cmd/..."}, tests: []string{"cmd/..."}, why: "only a node and its command compose goroutines by it"},

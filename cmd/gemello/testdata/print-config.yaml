@@ -123,6 +123,7 @@ pipelines:
 bridges: []
 routing:
   fallback: ""
+  system_events: ""
   max_routes: 100
   max_endpoints: 10
   max_enrichments: 10

@@ -49,6 +49,8 @@ export function routes(page, place, signal) {
           h('tr', { key: '$fallback' }, h('td', { class: 'm' }, '$fallback'),
             h('td', { class: 'wide' }, 'Messages that match no route ', h('button', { type: 'button', class: 'small', click: fallback }, r.fallback ? 'Disable' : 'Enable'), h('div', { class: r.fallback ? 'narrow m' : 'narrow late' }, r.fallback ? 'Endpoint: events' : 'These messages are dropped.')),
             r.fallback ? h('td', { class: 'm' }, 'events') : h('td', { class: 'late' }, 'None (messages are dropped)'), taken(''), h('td', { class: 'n m' }, count(r.fallback ? r.messages.fallback ?? 0 : null)))))),
+      h('div', { class: 'body' }, r.systemEvents ? 'System events are on: Event Hubs consumers receive twin, lifecycle, connection and job events without a route. ' : 'System events are off: Event Hubs consumers receive twin, lifecycle, connection and job events only through a route. ',
+        h('button', { type: 'button', class: 'small', click: systemEvents }, r.systemEvents ? 'Turn off system events' : 'Turn on system events')),
       command('route', 'list'));
   }
 
@@ -120,6 +122,12 @@ export function routes(page, place, signal) {
     const on = !state.routing?.fallback;
     if (!on && !await confirm({ title: 'Disable the fallback route?', words: 'Messages that match no route will not be delivered to any endpoint.', action: 'Disable', command: ['route', 'fallback', 'off'] })) return;
     change(() => call('PATCH', 'routing', { body: { fallback: on } }), on ? 'Enabled the fallback route' : 'Disabled the fallback route');
+  }
+  async function systemEvents() {
+    const on = !state.routing?.systemEvents, word = on ? 'on' : 'off';
+    const words = on ? 'Event Hubs consumers will also receive events whose bodies are not telemetry.' : 'Event Hubs consumers will not receive later twin, lifecycle, connection and job events, unless a route sends these events to the built-in endpoint.';
+    if (!await confirm({ title: `Turn ${word} system events?`, words, action: `Turn ${word}`, command: ['route', 'system-events', word] })) return;
+    change(() => call('PATCH', 'routing', { body: { systemEvents: on } }), `Turned ${word} system events`);
   }
   /** @param {string} key */
   async function removeEnrichment(key) {
