@@ -120,6 +120,10 @@ pipelines:
     arrival: record
     inputs: ""
     outputs: ""
+    format: json
+    delimiter: ""
+    header: ""
+    columns: ""
 bridges: []
 routing:
   fallback: ""
