@@ -2,6 +2,7 @@ import static org.apache.spark.sql.functions.count;
 import static org.apache.spark.sql.functions.countDistinct;
 
 import org.apache.spark.eventhubs.EventHubsConf;
+import org.apache.spark.eventhubs.EventHubsConf$;
 import org.apache.spark.eventhubs.EventPosition;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -26,7 +27,8 @@ public final class Count {
             .getOrCreate();
     spark.sparkContext().setLogLevel("WARN");
     EventHubsConf hub =
-        EventHubsConf.apply(System.getenv("EVENTS"))
+        EventHubsConf$.MODULE$
+            .apply(System.getenv("EVENTS"))
             .setStartingPosition(EventPosition.fromStartOfStream())
             .setMaxEventsPerTrigger(1500);
     print("batch", spark.read().format("eventhubs").options(hub.toMap()).load());

@@ -12,6 +12,11 @@
       <version>3.3.4</version>
     </dependency>
     <dependency>
+      <groupId>org.apache.spark</groupId>
+      <artifactId>spark-streaming_2.12</artifactId>
+      <version>3.3.4</version>
+    </dependency>
+    <dependency>
       <groupId>com.microsoft.azure</groupId>
       <artifactId>azure-eventhubs-spark_2.12</artifactId>
       <version>2.3.22</version>
