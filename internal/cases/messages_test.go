@@ -51,7 +51,7 @@ func TestInputsInEveryFormat(t *testing.T) {
 		{"format: cbor\ninputs: in.cbor", "in.cbor", "\x83" + mapA + mapB + "\x07", "in.cbor: item 3: malformed"},
 		{"format: cbor\ninputs: in.cbor", "in.cbor", mapA + mapB[:5], "in.cbor: cannot read the CBOR at byte 28: the payload is truncated"},
 		{"inputs: in.gz", "in.gz", cut, "in.gz: the gzip stream is truncated"},
-		{"delimiter: ;\ninputs: in.csv", "in.csv", table, "only together with the format csv"},
+		{"delimiter: ;\ninputs: in.csv", "in.csv", table, "applies only to the format csv"},
 	} {
 		files := map[string]string{"case.yaml": query + c.keys}
 		if c.file != "" {

@@ -138,12 +138,13 @@ func FuzzDecompress(f *testing.F) {
 	const limit = 4096
 	var reused inflater
 	var stream bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&stream, flate.HuffmanOnly) // the level is valid
+	w, _ := gzip.NewWriterLevel(&stream, flate.NoCompression) // the level is valid
 	f.Fuzz(func(t *testing.T, value []byte) {
 		reused.done = false
+		var fresh inflater
 		for _, format := range []pipeline.Format{pipeline.JSON, pipeline.CSV, pipeline.CBOR} {
 			got, c, err := reused.decompress(format, value, limit)
-			want, wantC, wantErr := Decompress(format, value, limit)
+			want, wantC, wantErr := fresh.decompress(format, value, limit)
 			if !bytes.Equal(got, want) || c != wantC || (err == nil) != (wantErr == nil) || err != nil && *err != *wantErr {
 				t.Fatalf("a reused inflater gives %q, %q, %v, but a new one gives %q, %q, %v", got, c, err, want, wantC, wantErr)
 			}

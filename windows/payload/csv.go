@@ -186,7 +186,7 @@ func (d *csvDecoder) convertRow(f *Format, cols *columns, out *converted) *Error
 	b, separator := out.text, byte('{')
 	for i, member := range cols.members {
 		if member != nil {
-			b, separator = appendCell(append(append(b, separator), member...), r.Cells[i]), ','
+			b, separator = appendCell(append(append(b, separator), member...), r.Cells[i], f.delimiter), ','
 		}
 	}
 	out.text = append(b, '}')
@@ -206,7 +206,7 @@ func csvError(err error) *Error {
 
 // appendCell appends a cell as a JSON value. The type depends on the cell alone, so that a reading
 // has the same type however the device groups its readings into messages.
-func appendCell(dst []byte, c csvrows.Cell) []byte {
+func appendCell(dst []byte, c csvrows.Cell, delimiter rune) []byte {
 	if c.Quoted {
 		return appendString(dst, c.Text)
 	}
@@ -218,11 +218,15 @@ func appendCell(dst []byte, c csvrows.Cell) []byte {
 	case "false", "False", "FALSE":
 		return append(dst, "false"...)
 	}
-	if !isNumber(c.Text) {
+	number := c.Text
+	if delimiter == ';' { // it is the delimiter of the countries that write a decimal comma
+		number = strings.Replace(number, ",", ".", 1)
+	}
+	if !isNumber(number) {
 		return appendString(dst, c.Text)
 	}
-	digits := strings.TrimLeft(c.Text, "+-")
-	if c.Text[0] == '-' {
+	digits := strings.TrimLeft(number, "+-")
+	if number[0] == '-' {
 		dst = append(dst, '-')
 	}
 	if digits[0] == '.' {

@@ -197,7 +197,7 @@ func (p Payload) Validate() *Error {
 	}
 	for _, s := range [][2]string{{"delimiter", p.Delimiter}, {"header", string(p.Header)}, {"columns", p.Columns.String()}} {
 		if s[1] != "" {
-			return &Error{Key: s[0], Value: s[1], Allowed: "this setting only together with the format csv"}
+			return &Error{Key: s[0], Value: s[1], Allowed: "no value, because the setting applies only to the format csv"}
 		}
 	}
 	return nil
