@@ -18,6 +18,7 @@ type Config struct {
 	Node      NodeConfig            `yaml:"node"`
 	Log       LogConfig             `yaml:"log"`
 	Listeners ListenersConfig       `yaml:"listeners"`
+	MQTT      MQTTConfig            `yaml:"mqtt"`
 	TLS       TLSConfig             `yaml:"tls"`
 	Secrets   SecretsConfig         `yaml:"secrets"`
 	Cluster   ClusterConfig         `yaml:"cluster"`
@@ -94,6 +95,11 @@ type ListenersConfig struct {
 	PlainAnywhere bool   `yaml:"plain_anywhere" usage:"allow unencrypted MQTT (listeners.mqtt) on addresses other than loopback"`
 	// Proxies are not for the admin and metrics listeners.
 	Proxies []string `yaml:"proxies" usage:"IP addresses or networks of load balancers; every connection from them must start with a PROXY protocol header"`
+}
+
+// MQTTConfig holds the settings of the MQTT server.
+type MQTTConfig struct {
+	Generic bool `yaml:"generic" usage:"accept off-the-shelf MQTT devices: a device can sign in over TLS with its ID as the user name and its key as the password, and what it publishes outside Azure's topics is its telemetry"`
 }
 
 // TLSConfig names a certificate of the user's; without one the node has a CA of

@@ -39,6 +39,8 @@ listeners:
   metrics: ""
   plain_anywhere: false
   proxies: []
+mqtt:
+  generic: false
 tls:
   cert: ""
   key: ""
