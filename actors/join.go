@@ -1,13 +1,11 @@
 package actors
 
 import (
-	"context"
 	"time"
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/cluster/peers"
-	"github.com/gemello/gemello/internal/pause"
 )
 
 // heartbeat is how often the owner of a partition commits, so that others see it alive.
@@ -45,24 +43,6 @@ func (n *Node) join(o *host.GroupOptions) error {
 	n.owners.registerMetrics()
 	o.Owners, o.Heartbeat = n.owners, heartbeat
 	o.AwaitSettings = n.awaitSettings
-	return nil
-}
-
-// advertiseEvery is how often a process renews its address in the settings, where it stands
-// for a day: processes that have missed each other find themselves again by it.
-const advertiseEvery = 6 * time.Hour
-
-// advertise keeps the address of this process in the settings until ctx ends.
-func (n *Node) advertise(ctx context.Context) error {
-	for ctx.Err() == nil {
-		self, _ := n.peers.View().Member(n.life)
-		wait := advertiseEvery
-		if err := n.settings.Advertise(ctx, n.life, self.Gossip, n.now()); err != nil && ctx.Err() == nil {
-			n.logger.Warn("cannot publish this node's cluster address to the other nodes", "err", err)
-			wait = time.Second
-		}
-		pause.For(ctx, wait)
-	}
 	return nil
 }
 

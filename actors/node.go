@@ -67,6 +67,8 @@ type Node struct {
 	stopFeeds context.CancelFunc // ends the feeds, after the hosts
 	work      *errgroup.Group
 	failed    context.Context // ends with the cause when any of the work fails
+
+	stopAdvertising context.CancelFunc // keeps a node that resigns off the roster; nil without peers
 }
 
 // Start prepares the hub's topics and settings and starts all cores; adopt
@@ -207,7 +209,9 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	if n.owners != nil {
 		n.joined()
 		n.work.Go(func() error { return n.owners.run(feeds) })
-		n.work.Go(func() error { return n.advertise(feeds) })
+		var advertising context.Context
+		advertising, n.stopAdvertising = context.WithCancel(feeds)
+		n.work.Go(func() error { return n.advertise(advertising) })
 	}
 	n.work.Go(func() error { return n.ExpireRequests(feeds) })
 	n.work.Go(func() error { return n.reconcileLoop(feeds) })

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // The roster is the list of nodes that should be running, kept in the settings. A process
@@ -19,12 +21,48 @@ import (
 // ErrNodeRuns is returned for a node that cannot be forgotten because its process is alive.
 var ErrNodeRuns = errors.New("the node is still running")
 
+const (
+	// advertiseEvery is how often a process renews its entry, which is valid for a day. Processes
+	// that have lost each other meet again through the address in the entry.
+	advertiseEvery = 6 * time.Hour
+	// rosterCheckEvery is how often a process checks that its entry still exists.
+	rosterCheckEvery = time.Second
+)
+
+// advertise keeps this process on the roster until ctx ends.
+func (n *Node) advertise(ctx context.Context) error {
+	var renewed time.Time
+	for ctx.Err() == nil {
+		if renewed.IsZero() || time.Since(renewed) >= advertiseEvery || n.displaced() {
+			self, _ := n.peers.View().Member(n.life)
+			if err := n.settings.Advertise(ctx, n.life, self.Gossip, n.now()); err == nil {
+				renewed = time.Now()
+			} else if ctx.Err() == nil {
+				n.logger.Warn("cannot publish this node's cluster address to the other nodes", "err", err)
+			}
+		}
+		pause.For(ctx, rosterCheckEvery)
+	}
+	return nil
+}
+
+// displaced reports whether this process should take back its place on the roster.
+//
+// A process that is started with this node's name by mistake replaces the entry, and then exits
+// (see checkName). Its entry would later report the node as gone, even after a clean stop. While the
+// other process runs, the entry is left alone, because that process may be this one's successor.
+func (n *Node) displaced() bool {
+	namesake := func(r Reach) bool { return r.Node == n.options.Node && r.Process != n.life }
+	return n.settings.Get(settings.Member+n.life) == nil && !slices.ContainsFunc(n.Reach(), namesake)
+}
+
 // Resign takes this node off the roster, so that the others do not report it as gone. Call it
 // once, before Stop, when the node stops because it was told to.
 func (n *Node) Resign(ctx context.Context) error {
 	if n.peers == nil {
 		return nil
 	}
+	n.stopAdvertising()
 	if n.LogSilent() {
 		return errors.New("the log is not responding")
 	}

@@ -98,7 +98,11 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	}
 	n := &nodeServers{cfg: cfg, Env: env, disk: disk, node: node, log: log, registry: registry, sealer: sealer, policies: policies, memory: guard, started: started}
 	if err := n.serve(ctx); err != nil {
-		return errors.Join(startError(err), stop())
+		stopped := stop()
+		if errors.Is(stopped, err) {
+			stopped = nil // stop repeats the error of the part that failed
+		}
+		return errors.Join(startError(err), stopped)
 	}
 	return stop()
 }
