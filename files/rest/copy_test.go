@@ -157,7 +157,9 @@ func TestASourceOutsideTheHubIsNeverRequested(t *testing.T) {
 	d := newSharedDir(t)
 	d.options.Hostnames = []string{"127.0.0.1", "alias.test"}
 	d.ok(201, "PUT", "/uploads/a", "x", block)
-	for _, source := range []string{other.URL + "/uploads/a", "https://other.test/uploads/a" + d.sas("a", "r"), "https://hub.test@other.test/uploads/a"} {
+	// The other server has an address of the hub but another port. The name localhost is not the hub's.
+	foreign := strings.Replace(other.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
+	for _, source := range []string{other.URL + "/uploads/a", "http://" + foreign + "/uploads/a" + d.sas("a", "r"), "http://hub.test@" + foreign + "/uploads/a"} {
 		d.wantOfEachCopy(404, "CannotVerifyCopySource", "/uploads/b", "x-ms-copy-source: "+source)
 	}
 	for _, source := range []string{"file:///uploads/a", "/uploads/a", "https://%", hubURL + "/uploads", hubURL + "/uploads/" + strings.Repeat("a", maxCopySource)} {
