@@ -19,7 +19,8 @@ type Files interface {
 	// begins with; "" at the end.
 	ListFiles(ctx context.Context, prefix, from string, most int) (list []File, next string, err error)
 	ReadFile(ctx context.Context, name string) (io.ReadCloser, error)
-	DeleteFile(ctx context.Context, name string) error
+	// DeleteFile returns an error that wraps ErrConflict if the file is leased and force is false.
+	DeleteFile(ctx context.Context, name string, force bool) error
 	// FileURL is an address that anybody may read the file at until then, or write it.
 	FileURL(name string, write bool, expires time.Time) (string, error)
 	// FilesConnectionString is for Azure's storage tools; the host "" is the hub's first name.
@@ -27,6 +28,8 @@ type Files interface {
 	// RotateFilesKey replaces the key of the hub's storage account on all nodes. The error wraps
 	// ErrConflict if the account is an external one.
 	RotateFilesKey(ctx context.Context, a device.Audit) error
+	// StorageReport returns what another node needs to check that both nodes share their files.
+	StorageReport() ([]byte, error)
 }
 
 // File is a file of a device.
@@ -34,6 +37,8 @@ type File struct {
 	Name     string    `json:"name"`
 	Size     int64     `json:"size"`
 	Modified time.Time `json:"modified"`
+	// LeaseState is leased, expired, breaking or broken, or "" if the file has no lease.
+	LeaseState string `json:"leaseState,omitempty"`
 }
 
 // FileNotices tell services of files that came.
@@ -95,7 +100,7 @@ func (a *Admin) getFile(_ context.Context, c *call) error {
 }
 
 func (a *Admin) deleteFile(ctx context.Context, c *call) error {
-	if err := a.o.Files.DeleteFile(ctx, c.path[3]); err != nil {
+	if err := a.o.Files.DeleteFile(ctx, c.path[3], c.r.URL.Query().Get("force") == "true"); err != nil {
 		return err
 	}
 	a.log.Info("file deleted", "file", c.path[3], "address", c.r.RemoteAddr, "request", c.requestID)

@@ -20,7 +20,7 @@ type fakeFiles map[string]string
 func (f fakeFiles) ListFiles(_ context.Context, prefix, from string, most int) (list []File, next string, err error) {
 	for name, content := range f {
 		if strings.HasPrefix(name, prefix) {
-			list = append(list, File{name, int64(len(content)), testTime})
+			list = append(list, File{Name: name, Size: int64(len(content)), Modified: testTime})
 		}
 	}
 	return list, fmt.Sprintf("%s+%d", from, most), nil
@@ -34,7 +34,10 @@ func (f fakeFiles) ReadFile(_ context.Context, name string) (io.ReadCloser, erro
 	return io.NopCloser(strings.NewReader(content)), nil
 }
 
-func (f fakeFiles) DeleteFile(_ context.Context, name string) error { delete(f, name); return nil }
+func (f fakeFiles) DeleteFile(_ context.Context, name string, _ bool) error {
+	delete(f, name)
+	return nil
+}
 
 func (f fakeFiles) FileURL(name string, write bool, expires time.Time) (string, error) {
 	return fmt.Sprintf("https://hub/%s?write=%v&for=%s", name, write, expires.Sub(testTime)), nil
@@ -43,6 +46,8 @@ func (f fakeFiles) FileURL(name string, write bool, expires time.Time) (string, 
 func (f fakeFiles) FilesConnectionString(host string) (string, error) { return "for " + host, nil }
 
 func (f fakeFiles) RotateFilesKey(context.Context, device.Audit) error { return nil }
+
+func (f fakeFiles) StorageReport() ([]byte, error) { return nil, nil }
 
 func TestFilesOfDevicesOverTheAdminAPI(t *testing.T) {
 	files := fakeFiles{"d1/x/y.jpg": "picture", "d2/z": ""}

@@ -24,10 +24,14 @@ type Peers interface {
 
 // reportRequest selects the content of a report. Exactly one field is set.
 type reportRequest struct {
-	History  *FiguresRequest  `json:"history,omitempty"`
-	Latest   []string         `json:"latest,omitempty"` // names of series
-	Refusals *refusalsRequest `json:"refusals,omitempty"`
+	History     *FiguresRequest  `json:"history,omitempty"`
+	Latest      []string         `json:"latest,omitempty"` // names of series
+	Refusals    *refusalsRequest `json:"refusals,omitempty"`
+	FileStorage bool             `json:"fileStorage,omitempty"`
 }
+
+// FileStorageRequest returns the request that [Admin.Report] answers with [Files.StorageReport].
+func FileStorageRequest() []byte { return marshal(reportRequest{FileStorage: true}) }
 
 type refusalsRequest struct {
 	Device string `json:"device"`
@@ -47,6 +51,8 @@ func (a *Admin) Report(request []byte) ([]byte, error) {
 		return marshal(a.o.Figures.Latest().Of(r.Latest)), nil
 	case r.Refusals != nil && a.o.Refusals != nil:
 		return marshal(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit)), nil
+	case r.FileStorage && a.o.Files != nil:
+		return a.o.Files.StorageReport()
 	}
 	return nil, fmt.Errorf("%w: this node cannot produce the requested kind of report", ErrNotYet)
 }

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/gemello/gemello/files/account"
+	"github.com/gemello/gemello/files/lease"
 	"github.com/gemello/gemello/files/store"
 )
 
@@ -17,7 +19,19 @@ type Info struct {
 	Name     string // begins with the id of the device that sent it
 	Size     int64
 	Modified time.Time
+	// LeaseState is "" if the file has no lease, and for the files of an external account.
+	LeaseState lease.State
 }
+
+func (f *Files) info(name string, p *store.Properties) Info {
+	i := Info{Name: name, Size: p.Size, Modified: p.Modified}
+	if state := p.Lease.State(f.o.Now()); state != lease.Available {
+		i.LeaseState = state
+	}
+	return i
+}
+
+func remoteInfo(b account.Blob) Info { return Info{Name: b.Name, Size: b.Size, Modified: b.Modified} }
 
 func (f *Files) ref(name string) store.Ref { return store.Ref{Container: f.o.Container, Blob: name} }
 
@@ -33,10 +47,10 @@ func missing(err error) error {
 func (f *Files) Stat(ctx context.Context, name string) (Info, error) {
 	if f.remote != nil {
 		b, err := f.remote.Stat(ctx, name)
-		return Info(b), err
+		return remoteInfo(b), err
 	}
 	p, err := f.own.Stat(ctx, f.ref(name))
-	return Info{name, p.Size, p.Modified}, missing(err)
+	return f.info(name, &p), missing(err)
 }
 
 // Read returns the content of a file. The error wraps fs.ErrNotExist when there is none.
@@ -51,12 +65,17 @@ func (f *Files) Read(ctx context.Context, name string) (io.ReadCloser, error) {
 	return file, nil
 }
 
-// Delete removes a file.
-func (f *Files) Delete(ctx context.Context, name string) error {
+// Delete removes a file. In the own endpoint, it returns ErrLeased if a client holds the file's
+// lease, unless force is true.
+func (f *Files) Delete(ctx context.Context, name string, force bool) error {
 	if f.remote != nil {
 		return f.remote.Delete(ctx, name)
 	}
-	return missing(f.own.Delete(ctx, f.ref(name), nil))
+	check := f.checkNotLeased
+	if force {
+		check = nil
+	}
+	return missing(f.own.Delete(ctx, f.ref(name), check))
 }
 
 // List returns files whose names begin with prefix, in order, and where the next list begins; ""
@@ -65,7 +84,7 @@ func (f *Files) List(ctx context.Context, prefix, from string, most int) (list [
 	if f.remote != nil {
 		blobs, next, err := f.remote.List(ctx, prefix, from, most)
 		for _, b := range blobs {
-			list = append(list, Info(b))
+			list = append(list, remoteInfo(b))
 		}
 		return list, next, err
 	}
@@ -75,7 +94,7 @@ func (f *Files) List(ctx context.Context, prefix, from string, most int) (list [
 	}
 	entries, next, err := f.own.List(ctx, store.Query{Container: f.o.Container, Prefix: prefix, From: string(first), Max: most})
 	for i := range entries {
-		list = append(list, Info{entries[i].Name, entries[i].Size, entries[i].Modified})
+		list = append(list, f.info(entries[i].Name, &entries[i].Properties))
 	}
 	return list, base64.RawURLEncoding.EncodeToString([]byte(next)), err
 }

@@ -68,8 +68,11 @@ func (c Containers) find(container, letters string) (own string, elsewhere *acco
 	}
 	switch {
 	case f.handler != nil && slices.ContainsFunc(f.o.Hostnames, is):
-		own, err = f.handler.Allowed(u, letters)
-		return own, nil, err
+		if own, err = f.handler.Allowed(u, letters); err != nil {
+			return "", nil, err
+		}
+		// A job runs on any node, so even its input must be in a shared directory.
+		return own, nil, f.CheckWrite()
 	case slices.ContainsFunc(f.o.Hosts, is), f.remote != nil && strings.EqualFold(f.remote.URL.Host, u.Host):
 		return "", &account.Container{URL: u, Client: f.client}, nil
 	}

@@ -15,6 +15,9 @@
 // With an external account, the hub only signs the URL and requests the file's size (package
 // account).
 //
+// In a cluster, the hub's own endpoint accepts files only if all nodes share its directory (package
+// sharing).
+//
 // [Containers] lets jobs read and write blobs, given the URL of their container.
 //
 // The package knows nothing about devices, except that each file name starts with the ID of the

@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,6 +20,7 @@ import (
 	"github.com/gemello/gemello/files/account"
 	"github.com/gemello/gemello/files/rest"
 	"github.com/gemello/gemello/files/sas"
+	"github.com/gemello/gemello/files/sharing"
 	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/internal/pause"
 )
@@ -39,6 +41,9 @@ type Options struct {
 	// Account is the address of an account elsewhere, such as https://NAME.blob.core.windows.net;
 	// "" for the own endpoint. AccountKey is its key in base64.
 	Account, AccountKey string
+	// Cluster describes the other nodes. Open fills in the store, the logger and the clock. If
+	// Cluster.Peers is nil, the node is alone.
+	Cluster sharing.Options
 	// Hostnames are those of this hub, and Hosts others where [Containers] may read and write.
 	Hostnames, Hosts []string
 	Accepts          func(netip.Addr) bool // nil: all addresses may come
@@ -58,6 +63,7 @@ type Files struct {
 	own     *store.Store
 	handler *rest.Handler      // nil: the files are elsewhere
 	remote  *account.Container // nil: they are here
+	sharing *sharing.Watch     // nil: the node is alone, or the files are elsewhere
 }
 
 // Open opens the own endpoint, or an account elsewhere.
@@ -89,7 +95,14 @@ func Open(o Options) (*Files, error) {
 		f.own.Close()
 		return nil, err
 	}
-	f.handler = rest.New(rest.Options{Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, Hostnames: o.Hostnames, Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now})
+	if o.Cluster.Peers != nil {
+		o.Cluster.Store, o.Cluster.Logger, o.Cluster.Now = f.own, o.Logger, o.Now
+		f.sharing = sharing.New(o.Cluster)
+	}
+	f.handler = rest.New(rest.Options{
+		Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, CheckWrite: f.CheckWrite, Hostnames: o.Hostnames,
+		Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now,
+	})
 	return f, nil
 }
 
@@ -170,10 +183,16 @@ func (f *Files) Close() error {
 	return f.own.Close()
 }
 
-// Run cleans the own endpoint up until ctx ends. In an account elsewhere it makes the container.
+// Run cleans the own endpoint up and checks that the cluster shares it, until ctx ends. In an
+// account elsewhere it makes the container.
 func (f *Files) Run(ctx context.Context) {
 	if f.own != nil {
+		var watching sync.WaitGroup
+		if f.sharing != nil {
+			watching.Go(func() { f.sharing.Run(ctx) })
+		}
 		f.own.Run(ctx)
+		watching.Wait()
 		return
 	}
 	for {

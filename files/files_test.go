@@ -50,7 +50,7 @@ func TestADeviceUploadsWhereItIsTold(t *testing.T) {
 	if err != nil || len(list) != 1 || next != "" {
 		t.Errorf("%+v, %q: %v", list, next, err)
 	}
-	if err := f.Delete(t.Context(), "dev1/a b.txt"); err != nil {
+	if err := f.Delete(t.Context(), "dev1/a b.txt", false); err != nil {
 		t.Error(err)
 	}
 	if _, err := f.Read(t.Context(), "dev1/a b.txt"); !errors.Is(err, fs.ErrNotExist) {

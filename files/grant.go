@@ -33,6 +33,11 @@ func (f *Files) Locate(host, blob string) Grant {
 
 // Grant signs for a file. Host is as for Locate, and permissions are Azure's letters.
 func (f *Files) Grant(host, blob, permissions string, expires time.Time) (Grant, error) {
+	if strings.Contains(permissions, "w") {
+		if err := f.CheckWrite(); err != nil {
+			return Grant{}, err
+		}
+	}
 	return f.sign(host, sas.Grant{Blob: blob, Permissions: permissions, Expires: expires})
 }
 
@@ -40,6 +45,9 @@ func (f *Files) Grant(host, blob, permissions string, expires time.Time) (Grant,
 // Options.CheckBinding with every request. An account elsewhere can't, and goes by the expiry alone.
 func (f *Files) GrantUpload(host, blob, binding string, expires time.Time) (Grant, error) {
 	if err := f.CheckName(blob); err != nil {
+		return Grant{}, err
+	}
+	if err := f.CheckWrite(); err != nil {
 		return Grant{}, err
 	}
 	if f.remote != nil {

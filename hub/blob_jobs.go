@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/files"
 	"github.com/gemello/gemello/files/account"
 	"github.com/gemello/gemello/files/sas"
+	"github.com/gemello/gemello/files/sharing"
 	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/transfer"
 )
@@ -45,7 +46,7 @@ func (c jobContainers) Write(ctx context.Context, container, blob string, conten
 // refusedBlob makes a refusal one of fs.ErrPermission.
 func refusedBlob(err error) error {
 	var answer *account.Error
-	if errors.Is(err, sas.ErrRefused) || errors.Is(err, store.ErrName) ||
+	if errors.Is(err, sas.ErrRefused) || errors.Is(err, store.ErrName) || errors.Is(err, sharing.ErrNotShared) || errors.Is(err, files.ErrLeased) ||
 		errors.As(err, &answer) && (answer.Status == http.StatusForbidden || answer.Status == http.StatusUnauthorized || answer.Status == http.StatusBadRequest) {
 		return fmt.Errorf("%w: %w", fs.ErrPermission, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/files"
+	"github.com/gemello/gemello/files/sharing"
 	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/gateway"
@@ -37,7 +38,7 @@ func (n *nodeServers) openFiles(filters *ipFilters) (*files.Files, error) {
 	o := files.Options{
 		Container: c.Container, Hub: n.cfg.Hub, HubKey: n.Env.HubKey, Account: c.Account, AccountKey: c.AccountKey,
 		Secret: n.filesSecret, CheckBinding: checkBinding,
-		Hostnames: n.cfg.Hostnames, Hosts: c.Hosts,
+		Hostnames: n.cfg.Hostnames, Hosts: c.Hosts, Cluster: n.sharingOptions(),
 		Accepts: func(a netip.Addr) bool { return devices(a) || services(a) },
 		Store: store.Options{
 			Dir: n.cfg.FilesDir(n.Env.Data.Path), MaxFile: int64(c.MaxFile), MaxFolder: int64(c.MaxDevice), MaxTotal: int64(c.MaxTotal), KeepFree: int64(c.KeepFree),
@@ -54,6 +55,7 @@ func (n *nodeServers) openFiles(filters *ipFilters) (*files.Files, error) {
 	if err != nil {
 		return nil, config.Usagef("files.dir: %v; choose another directory with --files.dir", err)
 	}
+	n.registry.MustRegister(sharingMetric(f.Sharing))
 	return f, nil
 }
 
@@ -98,6 +100,8 @@ func noObject(err error) error {
 		return fmt.Errorf("%w: %w", device.ErrNoObject, err)
 	case errors.Is(err, store.ErrName):
 		return fmt.Errorf("%w: %w", device.ErrArgument, err)
+	case errors.Is(err, sharing.ErrNotShared):
+		return fmt.Errorf("%w: %w", api.ErrConflict, err)
 	}
 	return err
 }
@@ -107,7 +111,7 @@ func (a filesAdapter) ListFiles(ctx context.Context, prefix, from string, most i
 	list, next, err := a.files.List(ctx, prefix, from, most)
 	files := make([]api.File, len(list))
 	for i, f := range list {
-		files[i] = api.File(f)
+		files[i] = api.File{Name: f.Name, Size: f.Size, Modified: f.Modified, LeaseState: string(f.LeaseState)}
 	}
 	return files, next, noObject(err)
 }
@@ -119,8 +123,12 @@ func (a filesAdapter) ReadFile(ctx context.Context, name string) (io.ReadCloser,
 }
 
 // DeleteFile implements api.Files.
-func (a filesAdapter) DeleteFile(ctx context.Context, name string) error {
-	return noObject(a.files.Delete(ctx, name))
+func (a filesAdapter) DeleteFile(ctx context.Context, name string, force bool) error {
+	err := a.files.Delete(ctx, name, force)
+	if errors.Is(err, files.ErrLeased) {
+		return fmt.Errorf("%w: cannot delete %.200q because %w; to delete it anyway, use --force (in the API, force=true)", api.ErrConflict, name, err)
+	}
+	return noObject(err)
 }
 
 // FileURL implements api.Files.
@@ -139,7 +147,18 @@ func (a filesAdapter) FileURL(name string, write bool, expires time.Time) (strin
 // FilesConnectionString implements api.Files.
 func (a filesAdapter) FilesConnectionString(host string) (string, error) {
 	if host == "" {
-		host = a.filesHost("")
+		host = storageHost(a.filesHost(""), a.cfg.Hostnames)
 	}
 	return a.files.ConnectionString(host)
+}
+
+// storageHost replaces localhost with 127.0.0.1 if the hub has both names. No endpoint on localhost
+// suits all storage SDKs: those for Node.js and Python expect the account name in its path, and those
+// for .NET and Go mistake that name for the container. They all agree about an IP address.
+func storageHost(host string, hostnames []string) string {
+	const loopback = "127.0.0.1"
+	if name, _, _ := strings.Cut(host, ":"); strings.EqualFold(name, "localhost") && slices.Contains(hostnames, loopback) {
+		return loopback + host[len(name):]
+	}
+	return host
 }

@@ -38,6 +38,7 @@ func (h healthAdapter) Components() []api.Component {
 	for _, m := range h.n.Env.Listeners.Missing {
 		list = append(list, m.component())
 	}
+	list = append(list, h.n.uploadsComponents()...)
 	list = append(list, clockComponent(h.n.Env.Clock))
 	list = append(list, certificateComponents(h.n.Env.Identity.Concerns())...)
 	return append(list, certificateComponents(h.n.cas.Concerns(h.n.Env.Clock.Now()))...)

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"time"
 
@@ -20,9 +22,10 @@ func newFileCmd(a *app) *cobra.Command {
 }
 
 type listedFile struct {
-	Name     string    `json:"name"`
-	Size     int64     `json:"size"`
-	Modified time.Time `json:"modified"`
+	Name       string    `json:"name"`
+	Size       int64     `json:"size"`
+	Modified   time.Time `json:"modified"`
+	LeaseState string    `json:"leaseState,omitempty"`
 }
 
 func newFileListCmd(a *app) *cobra.Command {
@@ -45,15 +48,29 @@ func newFileListCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(files)
 			}
-			w := newTable(a.stdout)
-			fmt.Fprintln(w, "NAME\tSIZE\tMODIFIED")
-			for _, x := range files {
-				w.printf("%s\t%d\t%s\n", x.Name, x.Size, x.Modified.UTC().Format(time.RFC3339))
-			}
-			return w.Flush()
+			return printFiles(a.stdout, files)
 		})
 	}
 	return cmd
+}
+
+// printFiles prints a table of files, with a column for leases only if a file has one.
+func printFiles(out io.Writer, files []listedFile) error {
+	leases := slices.ContainsFunc(files, func(f listedFile) bool { return f.LeaseState != "" })
+	w := newTable(out)
+	fmt.Fprint(w, "NAME\tSIZE\tMODIFIED")
+	if leases {
+		fmt.Fprint(w, "\tLEASE")
+	}
+	fmt.Fprintln(w)
+	for _, f := range files {
+		w.printf("%s\t%d\t%s", f.Name, f.Size, f.Modified.UTC().Format(time.RFC3339))
+		if leases {
+			w.printf("\t%s", cmp.Or(f.LeaseState, "-"))
+		}
+		fmt.Fprintln(w)
+	}
+	return w.Flush()
 }
 
 // listFiles reads page by page.
@@ -130,7 +147,14 @@ func (c *adminClient) fetchFile(ctx context.Context, name string, w io.Writer) (
 func newFileDeleteCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete an uploaded file", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error { return f.deleteNamed(cmd, filePath(args[0]), args[0]) }
+	force := cmd.Flags().Bool("force", false, "delete the file even if a storage client holds a lease on it")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		target := filePath(args[0])
+		if *force {
+			target += "?force=true"
+		}
+		return f.deleteNamed(cmd, target, args[0])
+	}
 	return cmd
 }
 

@@ -204,6 +204,9 @@ func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []stri
 		return err
 	}
 	defer remove()
+	if cfg.Files.Dir == "" && cfg.Files.Account == "" { // A cluster accepts uploads only into a shared directory.
+		args = append(args, "--files.dir", cfg.FilesDir(cfg.Data))
+	}
 	// The demo ends by killing its nodes. Reading the list deletes their stale entries.
 	defer nodelist.List(nodelist.Dir(s.app.lookupEnv))
 	return runDemoHub(ctx, &demoHub{hub: cfg.Hub, binary: binary, args: args, metrics: cfg.Listeners.Metrics, dir: cfg.Data, restart: demoRestart, stdout: s.app.stdout, logger: logger}, s.nodes)

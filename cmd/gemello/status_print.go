@@ -202,15 +202,17 @@ func (s *nodeSummary) printProblems(b *strings.Builder) {
 	noLog := slices.ContainsFunc(s.Health.Components, func(c api.Component) bool { return c.Name == "log" && c.State == api.Unavailable })
 	for _, c := range s.Health.Components {
 		core := strings.HasPrefix(c.Name, "devices ") || strings.HasPrefix(c.Name, "pipelines ")
-		if c.State == api.Available || core && noLog {
+		// A cluster without shared file storage is healthy until a client tries to upload.
+		uploads := c.Name == "uploads"
+		if c.State == api.Available && !uploads || core && noLog {
 			continue
 		}
 		verb := "is"
-		if c.Name == "partitions" {
+		if c.Name == "partitions" || uploads {
 			verb = "are"
 		}
 		state := string(c.State)
-		if isListenerOff(c) {
+		if isListenerOff(c) || uploads {
 			state = "off"
 		}
 		fmt.Fprintf(b, "%s %s %s", c.Name, verb, state)

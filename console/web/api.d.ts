@@ -263,6 +263,11 @@ export interface components {
             size: number;
             /** Format: date-time */
             modified: string;
+            /**
+             * @description The state of the file's lease. Absent if the file has no lease or is stored in an external account.
+             * @enum {string}
+             */
+            leaseState?: "leased" | "expired" | "breaking" | "broken";
         };
         Job: {
             jobId: string;

@@ -23,6 +23,9 @@ type Options struct {
 	// Key returns the account's current key. It is called for every request.
 	Key          func() (sas.Key, error)
 	CheckBinding CheckBinding // nil refuses all signatures with a binding
+	// CheckWrite is called before each request that stores something. Its error rejects the request,
+	// and its text is sent to the client. If CheckWrite is nil, all writes are allowed.
+	CheckWrite func() error
 	// Hostnames are the names of the hub that the source URL of a copy may have, in addition to the
 	// host that the request was sent to.
 	Hostnames []string
@@ -38,6 +41,7 @@ type Handler struct {
 	store        *store.Store
 	currentKey   func() (sas.Key, error)
 	checkBinding CheckBinding
+	writable     func() error
 	hostnames    []string
 	accepts      func(netip.Addr) bool
 	log          *slog.Logger
@@ -50,7 +54,7 @@ type Handler struct {
 
 // New returns a Handler.
 func New(o Options) *Handler {
-	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, hostnames: o.Hostnames, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
+	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, writable: o.CheckWrite, hostnames: o.Hostnames, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
 	h.folders.limit, h.large.limit = folderTurns, largeTurns
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
@@ -118,6 +122,11 @@ func (x *exchange) serve() (operation, error) {
 	}
 	if err := x.admit(op); err != nil {
 		return op, err
+	}
+	if x.r.Method == http.MethodPut && x.writable != nil {
+		if err := x.writable(); err != nil { // Azure uses this code for an account that is read-only.
+			return op, &failure{http.StatusForbidden, "InsufficientAccountPermissions", err.Error()}
+		}
 	}
 	for _, name := range unsupported {
 		if x.r.Header.Get(name) != "" {

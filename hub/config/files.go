@@ -11,7 +11,7 @@ import (
 
 // FilesConfig is about what devices upload.
 type FilesConfig struct {
-	Dir       string `yaml:"dir" usage:"directory where the hub stores uploaded files; in a cluster, it must be on a disk that all nodes share; if empty, <data>/files is used"`
+	Dir       string `yaml:"dir" usage:"directory where the hub stores uploaded files; a cluster rejects uploads unless all nodes share this directory or use files.account; if empty, <data>/files is used"`
 	Container string `yaml:"container" usage:"name of the blob container that devices upload to"`
 	// Account takes the place of Dir.
 	Account        string   `yaml:"account" usage:"URL of an Azure Storage or Azurite account that devices upload to, such as https://NAME.blob.core.windows.net; if empty, the hub stores the files itself"`

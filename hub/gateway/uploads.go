@@ -15,6 +15,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/files"
+	"github.com/gemello/gemello/files/sharing"
 	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
@@ -94,6 +95,9 @@ func (r *request) BeginUpload(_ context.Context, name string) (https.Upload, err
 	if errors.Is(err, store.ErrName) {
 		return https.Upload{}, fmt.Errorf("%w: %w", ingest.ErrInvalid, err)
 	}
+	if errors.Is(err, sharing.ErrNotShared) {
+		return https.Upload{}, fmt.Errorf("%w: %w", https.ErrNoEndpoint, err)
+	}
 	if err != nil {
 		return https.Upload{}, err
 	}
@@ -136,6 +140,10 @@ func (r *request) tell(ctx context.Context, blob string) error {
 	}
 	i, err := u.Files.Stat(ctx, blob)
 	if errors.Is(err, fs.ErrNotExist) {
+		// The upload may have gone to another node before the nodes found out that they share no files.
+		if err := u.Files.CheckWrite(); err != nil {
+			return fmt.Errorf("%w: %w", https.ErrNoEndpoint, err)
+		}
 		return fmt.Errorf("%w: %.200q; upload the file before sending the upload notification", https.ErrNoFile, blob)
 	}
 	if err != nil {

@@ -28,6 +28,12 @@ import { download } from './hub-download.js';
 const PAGE = 100;
 /** The browser holds a whole file in memory before it saves it, so the size is limited. */
 const LARGEST_DOWNLOAD = 512 * 2 ** 20;
+const LEASE_LABELS = {
+  leased: 'leased',
+  expired: 'lease expired',
+  breaking: 'lease is being broken',
+  broken: 'lease broken',
+};
 
 /**
  * @param {HTMLElement} page
@@ -159,7 +165,12 @@ export function files(page, place, signal) {
     return h(
       'tr',
       { key: file.name },
-      h('td', { class: 'm name' }, linkedName(file.name)),
+      h(
+        'td',
+        { class: 'm name' },
+        linkedName(file.name),
+        file.leaseState && h('small', {}, ` (${LEASE_LABELS[file.leaseState]})`),
+      ),
       h('td', { class: 'n m' }, bytes(file.size)),
       h('td', {}, time(file.modified)),
       h(
@@ -216,15 +227,20 @@ export function files(page, place, signal) {
 
   /** @param {UploadedFile} file */
   async function remove(file) {
+    const force = file.leaseState === 'leased' || file.leaseState === 'breaking';
     const confirmed = await confirm({
       title: 'Delete this file?',
-      words: [h('code', { class: 'secret' }, file.name), ' is deleted permanently.'],
+      words: [
+        h('code', { class: 'secret' }, file.name),
+        ' is deleted permanently.',
+        force ? ' A storage client holds a lease on this file and will lose the lease.' : '',
+      ],
       action: 'Delete',
-      command: ['file', 'delete', operand(file.name)],
+      command: ['file', 'delete', ...(force ? ['--force'] : []), operand(file.name)],
     });
     if (!confirmed) return;
     await act(async () => {
-      await call('DELETE', path`files/${file.name}`);
+      await call('DELETE', path`files/${file.name}`, { query: force ? { force: 'true' } : {} });
       said.set('File deleted');
     });
     load();

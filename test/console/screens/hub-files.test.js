@@ -59,6 +59,20 @@ test('a file with markup in its name and content is only saved, and can be delet
   equal((await call('GET', 'files?prefix=camera-2/')).files.length, 0);
 });
 
+test('a leased file is marked, and is deleted after a warning', async () => {
+  store('camera-4/locked', 'x');
+  const leases = join(process.env.CONSOLE_DATA, 'files/.gemello/leases/uploads/camera-4');
+  mkdirSync(leases, { recursive: true });
+  const lease = { format: 1, id: '1f812371-a41d-49e6-b123-f4b542e851c5', duration: -1 };
+  writeFileSync(join(leases, 'locked'), JSON.stringify(lease));
+  const page = await visit('#/hub/files?prefix=camera-4%2F');
+  await page.getByText('(leased)').waitFor();
+  await page.getByRole('button', { name: /^Delete/ }).click();
+  await page.getByRole('dialog').getByText('will lose the lease').waitFor();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
+  await page.getByText('No file name starts with').waitFor();
+});
+
 test('a file that is too large for the browser gets a command', async (t) => {
   truncateSync(store('camera-3/video', ''), 2 ** 30); // sparse: it uses no disk space
   t.after(() => call('DELETE', 'files/camera-3%2Fvideo'));

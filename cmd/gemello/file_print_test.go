@@ -1,0 +1,30 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/api"
+)
+
+func TestTheFileListShowsLeasesOnlyIfThereAreAny(t *testing.T) {
+	files := []listedFile{{Name: "d1/a"}, {Name: "d1/b", LeaseState: "leased"}}
+	for count, want := range map[int]string{
+		1: "NAME SIZE MODIFIED d1/a 0 0001-01-01T00:00:00Z",
+		2: "NAME SIZE MODIFIED LEASE d1/a 0 0001-01-01T00:00:00Z - d1/b 0 0001-01-01T00:00:00Z leased",
+	} {
+		var out strings.Builder
+		if err := printFiles(&out, files[:count]); err != nil || strings.Join(strings.Fields(out.String()), " ") != want {
+			t.Errorf("the table is (error %v):\n%s", err, &out)
+		}
+	}
+}
+
+func TestStatusSaysWhyAHealthyClusterRejectsUploads(t *testing.T) {
+	var s nodeSummary
+	s.Health.Components = []api.Component{{Name: "uploads", State: api.Available, Cause: "files.dir is not set"}}
+	var out strings.Builder
+	if s.printProblems(&out); out.String() != "uploads are off: files.dir is not set\n" {
+		t.Errorf("status prints %q", &out)
+	}
+}
