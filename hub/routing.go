@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition"
@@ -185,7 +186,7 @@ func (a routingAdapter) Status(ctx context.Context) (api.RoutingStatus, error) {
 		for _, st := range s.Webhooks {
 			if st.Name == w.Name {
 				x.State, x.Cause, x.Delivered, x.DeadLetters = st.State, st.Cause, st.Delivered, st.DeadLetters
-				x.Lag = waiting["webhook:"+w.Name].messages
+				x.Lag = waiting["webhook:"+w.Name].Records
 			}
 		}
 		out.Webhooks = append(out.Webhooks, x)
@@ -200,22 +201,25 @@ func (a routingAdapter) Status(ctx context.Context) (api.RoutingStatus, error) {
 	for _, name := range slices.Sorted(maps.Keys(copies)) {
 		cause, suspended := s.Suspended[name]
 		out.Endpoints = append(out.Endpoints, api.RoutingEndpoint{
-			Name: name, Copies: copies[name], Suspended: suspended, Cause: cause, Waiting: waiting[name].messages, Oldest: waiting[name].oldest.UTC(),
+			Name: name, Copies: copies[name], Suspended: suspended, Cause: cause, Waiting: waiting[name].Records, Oldest: waiting[name].Oldest.UTC(),
 		})
 	}
 	return out, nil
 }
 
+// backlogWithin is how long the log may take to say what waits at all webhooks.
+const backlogWithin = 2 * time.Second
+
 // backlogs says what waits at webhooks, by their endpoints. While the log does not answer,
 // it is what the webhooks knew last.
-func (a routingAdapter) backlogs(ctx context.Context, s *routing.Status) map[string]backlog {
+func (a routingAdapter) backlogs(ctx context.Context, s *routing.Status) map[string]eventlog.Backlog {
 	ctx, cancel := context.WithTimeout(ctx, backlogWithin)
 	defer cancel()
-	all := map[string]backlog{}
+	all, meter := map[string]eventlog.Backlog{}, &eventlog.BacklogMeter{Log: a.log}
 	for _, w := range s.Routing.Webhooks {
-		b, err := backlogOf(ctx, a.log, eventlog.WebhookPrefix(a.hub)+w.Name)
+		b, err := meter.Queue(ctx, eventlog.WebhookPrefix(a.hub)+w.Name)
 		if i := slices.IndexFunc(s.Webhooks, func(st routing.WebhookStatus) bool { return st.Name == w.Name }); err != nil && i >= 0 {
-			b = backlog{messages: s.Webhooks[i].Lag}
+			b = eventlog.Backlog{Records: s.Webhooks[i].Lag}
 		}
 		all["webhook:"+w.Name] = b
 	}

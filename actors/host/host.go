@@ -26,6 +26,9 @@ type Options struct {
 	// its term began.
 	Current bool
 	Hooks   Hooks
+	// Left is called on the host's goroutine when this process has stopped running the core because
+	// it no longer owns the partition. It may be nil.
+	Left func()
 }
 
 // Kinds of cores, as metrics and statuses name them.
@@ -136,6 +139,9 @@ func (h *Host) run(ctx context.Context) {
 		h.serve(within, t, w)
 		stop()
 		h.refuseAll()
+		if h.Left != nil {
+			h.Left()
+		}
 		t.ended(h)
 	}
 }

@@ -151,6 +151,7 @@ func (rn *Runner) pipelinesHost(s *source, p, partitions int32) host.Options {
 		Name: fmt.Sprintf("%s.p.%s.%d", rn.Hub, s.topic, p), Kind: host.KindPipelines,
 		Source: s.topic, Partition: p, Feed: rn.Feed,
 		Hooks: &pipelinesHooks{runner: rn, source: s, partition: p, partitions: partitions},
+		Left:  func() { rn.metrics.leave(p) },
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -26,9 +27,13 @@ type metrics struct {
 
 	now func() time.Time
 
-	mu sync.Mutex                // guards of and what it has; nothing blocks while it is held
-	of map[series]*seriesMetrics // what was observed last
+	mu     sync.Mutex                // guards the following and what they hold; nothing blocks while it is held
+	of     map[series]*seriesMetrics // what was observed last
+	wanted map[input]bool            // nil before the first call of retain
 }
+
+// input is a source that a pipeline reads.
+type input struct{ pipeline, source string }
 
 // series are the labels of a pipeline's metrics. Its queries can have several sources, whose
 // partitions of one number share them.
@@ -39,6 +44,7 @@ type series struct{ pipeline, partition string }
 type seriesMetrics struct {
 	last      map[string]partition.PipelineFigures // by source
 	skippedIn map[string]int64                     // by source; nil until a record is skipped
+	left      bool                                 // the partition has moved away, and the gauges are no longer exported
 
 	rows, cpu                       prometheus.Counter
 	windows, keys, state, suspended prometheus.Gauge
@@ -46,25 +52,27 @@ type seriesMetrics struct {
 	delay                           prometheus.Gauge // nil before there is a watermark
 }
 
-// metricsOf returns the metrics with these labels.
-func (m *metrics) metricsOf(s series) *seriesMetrics {
+// metricsOf returns the metrics with these labels. It returns nil if the pipeline no longer reads
+// the source, which a core finds out a moment later.
+func (m *metrics) metricsOf(source string, s series) *seriesMetrics {
 	m.mu.Lock()
-	x := m.of[s]
-	m.mu.Unlock()
-	if x != nil {
-		return x
+	defer m.mu.Unlock()
+	if m.wanted != nil && !m.wanted[input{s.pipeline, source}] {
+		return nil
 	}
-	x = &seriesMetrics{
+	old := m.of[s]
+	if old != nil && !old.left {
+		return old
+	}
+	x := &seriesMetrics{
 		last: map[string]partition.PipelineFigures{},
 		rows: m.rows.WithLabelValues(s.pipeline, s.partition), cpu: m.cpu.WithLabelValues(s.pipeline, s.partition),
 		windows: m.windows.WithLabelValues(s.pipeline, s.partition), keys: m.keys.WithLabelValues(s.pipeline, s.partition),
 		state: m.state.WithLabelValues(s.pipeline, s.partition), suspended: m.suspended.WithLabelValues(s.pipeline, s.partition),
 		skipped: m.skipped.WithLabelValues(s.pipeline, s.partition),
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if other := m.of[s]; other != nil {
-		return other // of another source
+	if old != nil {
+		x.last = old.last // the counters continue from there
 	}
 	m.of[s] = x
 	return x
@@ -100,7 +108,10 @@ func (m *metrics) observe(source string, p int32, list []partition.PipelineFigur
 	for i := range list {
 		n := &list[i]
 		s := series{n.Name, number}
-		x := m.metricsOf(s)
+		x := m.metricsOf(source, s)
+		if x == nil {
+			continue
+		}
 		of[i] = x
 		m.mu.Lock()
 		old := x.last[source]
@@ -143,7 +154,10 @@ func (m *metrics) observe(source string, p int32, list []partition.PipelineFigur
 // observeSkipped publishes how many records the pipelines of a core have skipped.
 func (m *metrics) observeSkipped(source string, p int32, skipped map[string]Skipped) {
 	for name, s := range skipped {
-		x := m.metricsOf(series{name, strconv.Itoa(int(p))})
+		x := m.metricsOf(source, series{name, strconv.Itoa(int(p))})
+		if x == nil {
+			continue
+		}
 		m.mu.Lock()
 		if x.skippedIn == nil {
 			x.skippedIn = map[string]int64{}
@@ -187,5 +201,51 @@ func (m *metrics) forget(pipeline string) {
 		DeletePartialMatch(prometheus.Labels) int
 	}{m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.cpu} {
 		v.DeletePartialMatch(labels)
+	}
+}
+
+// retain drops what is known of pipelines that do not read their source any more. wanted holds the
+// pipelines by source. This is how a node learns of a pipeline that was deleted through another node.
+func (m *metrics) retain(wanted map[string][]pipelines.Definition) {
+	inputs, gone := map[input]bool{}, map[string]bool{}
+	for source, list := range wanted {
+		for i := range list {
+			inputs[input{list[i].Name, source}] = true
+		}
+	}
+	m.mu.Lock()
+	for in := range m.wanted {
+		gone[in.pipeline] = true
+	}
+	for in := range inputs {
+		delete(gone, in.pipeline)
+	}
+	if !maps.Equal(m.wanted, inputs) {
+		for s, x := range m.of {
+			maps.DeleteFunc(x.last, func(source string, _ partition.PipelineFigures) bool { return !inputs[input{s.pipeline, source}] })
+		}
+	}
+	m.wanted = inputs
+	m.mu.Unlock()
+	for pipeline := range gone {
+		m.forget(pipeline)
+	}
+}
+
+// leave drops the gauges of a partition that has moved to another node. They would keep their last
+// values, so sums over the nodes would be too high, and an alert on a suspended pipeline would never
+// end. The counters stay, because they count what this node has done.
+func (m *metrics) leave(p int32) {
+	number := strconv.Itoa(int(p))
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for s, x := range m.of {
+		if s.partition != number {
+			continue
+		}
+		x.left = true
+		for _, v := range []*prometheus.GaugeVec{m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped} {
+			v.DeleteLabelValues(s.pipeline, s.partition)
+		}
 	}
 }

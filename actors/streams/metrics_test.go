@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,4 +28,31 @@ func TestMetricsOfAPipeline(t *testing.T) {
 			t.Errorf("%s: seconds, windows and rows %v, want %v", name, got, want)
 		}
 	}
+}
+
+func TestGaugesEndWhenAPartitionMovesOrAPipelineIsDeleted(t *testing.T) {
+	m := newMetrics(prometheus.NewRegistry(), time.Now)
+	observe := func(p int32, out int64) {
+		m.observe("s", p, []partition.PipelineFigures{{Name: "a", Out: out, Suspended: true}}, 0)
+	}
+	check := func(when string, gauges, counters int) {
+		t.Helper()
+		got := [3]int{testutil.CollectAndCount(m.suspended), testutil.CollectAndCount(m.delay), testutil.CollectAndCount(m.rows)}
+		if want := [3]int{gauges, gauges, counters}; got != want {
+			t.Errorf("%s: %v series of suspension, lag and rows, want %v", when, got, want)
+		}
+	}
+	m.retain(map[string][]pipelines.Definition{"s": {{Name: "a"}}})
+	observe(0, 5)
+	observe(1, 5)
+	m.leave(0)
+	check("after a partition has moved away", 1, 2)
+	observe(0, 7)
+	check("after the partition has come back", 2, 2)
+	if rows := testutil.ToFloat64(m.rows.WithLabelValues("a", "0")); rows != 7 {
+		t.Errorf("%v rows are counted, want 7", rows)
+	}
+	m.retain(nil)
+	observe(0, 8) // the core has not switched yet
+	check("after the pipeline was deleted", 0, 0)
 }

@@ -122,6 +122,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 			}
 		}
 	}
+	rn.metrics.retain(wanted)
 	rn.mu.Lock()
 	rn.setupErrors = setupErrors
 	var gone []*source
