@@ -50,6 +50,9 @@ func (p Probes) notReady() healthReport {
 	return r
 }
 
+// Status returns the condition of the node as a whole.
+func (p Probes) Status() Condition { return p.report().Status }
+
 // Ready reports whether the node should get traffic.
 func (p Probes) Ready() bool { return len(p.notReady().Components) == 0 }
 

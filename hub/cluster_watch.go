@@ -228,16 +228,24 @@ func (w *clusterWatch) forget(node string) {
 type clusterReport struct {
 	noLogSince time.Time // zero: the log answers
 	hadOthers  bool
-	nodes      []api.AbsentNode // other nodes that are not up, members among them; sorted by name
-	partitions map[int32]watchedPartition
+	// expected counts the nodes that run or should run, and live those that are members. Both
+	// include this node.
+	expected, live int
+	nodes          []api.AbsentNode // other nodes that are not up, members among them; sorted by name
+	partitions     map[int32]watchedPartition
 }
 
 func (w *clusterWatch) report() *clusterReport {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	r := &clusterReport{noLogSince: w.noLogSince, hadOthers: w.hadOthers, partitions: map[int32]watchedPartition{}}
+	r.expected, r.live = 1+len(w.nodes), 1
 	for _, name := range slices.Sorted(maps.Keys(w.nodes)) {
-		if n := w.nodes[name]; n.State != "" && n.State != nodeUp {
+		n := w.nodes[name]
+		if n.missed.IsZero() {
+			r.live++
+		}
+		if n.State != "" && n.State != nodeUp {
 			r.nodes = append(r.nodes, n.AbsentNode)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -68,6 +69,22 @@ func (n *nodeServers) resign(ctx context.Context) {
 // register adds the watch's metrics.
 func (w *clusterWatch) register(r prometheus.Registerer) {
 	r.MustRegister(
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "gemello_cluster_nodes_expected", Help: "Nodes that should be running: those that have joined the hub and have been neither shut down cleanly nor removed from the list of known nodes.",
+		}, func() float64 { return float64(w.report().expected) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "gemello_cluster_nodes_live", Help: "Expected nodes that this node is in contact with, including itself.",
+		}, func() float64 { return float64(w.report().live) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "gemello_cluster_partitions_without_owner", Help: "Partitions that have been unavailable for at least 3 seconds and have no owner, or an owner that has failed.",
+		}, func() (count float64) {
+			for _, p := range w.report().partitions {
+				if p.Trouble == actors.PartitionNoOwner || p.Trouble == actors.PartitionAbandoned {
+					count++
+				}
+			}
+			return count
+		}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "gemello_cluster_nodes_gone", Help: "Nodes that failed and have been neither restarted nor removed from the list of known nodes.",
 		}, func() (gone float64) {

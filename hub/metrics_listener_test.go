@@ -55,7 +55,10 @@ func TestTheMetricsListenerServesOnlyMetricsAndHealth(t *testing.T) {
 	if status, _ := askAsScraper(t, "POST", address, "/metrics"); status != http.StatusMethodNotAllowed {
 		t.Errorf("POST /metrics: %d", status)
 	}
-	for range 2 * metricsConnections {
+	if testing.Short() {
+		return // an idle connection is replaced only after a grace period
+	}
+	for range metricsConnections {
 		idle, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)
@@ -95,7 +98,7 @@ func TestANodeThatWaitsForTheLogIsLiveButNotReady(t *testing.T) {
 					t.Errorf("%s: %d %s", path, status, body)
 				}
 			}
-			if status, body := askAsScraper(t, "GET", cfg.Listeners.Metrics, "/metrics"); status != http.StatusOK || !strings.Contains(body, "go_goroutines") {
+			if status, body := askAsScraper(t, "GET", cfg.Listeners.Metrics, "/metrics"); status != http.StatusOK || !strings.Contains(body, "\ngemello_health_ready 0\n") {
 				t.Errorf("/metrics: %d %s", status, body)
 			}
 		})

@@ -65,10 +65,15 @@ func (d *nodeDisk) Trouble() error {
 }
 
 func (d *nodeDisk) free() (int64, bool) {
+	free, _, ok := d.usage()
+	return free, ok
+}
+
+func (d *nodeDisk) usage() (free, size int64, ok bool) {
 	if d.quota != nil {
-		return disk.Free(d.quota, d.dir)
+		return disk.Usage(d.quota, d.dir)
 	}
-	return disk.Free(nil, d.dir)
+	return disk.Usage(nil, d.dir)
 }
 
 // because adds to the error of a start what is damaged, and so what to do.

@@ -81,7 +81,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	}
 	warnLooseFiles(logger, secretFiles(cfg, data.Path))
 	binder := NewBinder(o.FreePorts)
-	env.Monitor = monitor.NewEndpoint()
+	env.Monitor = monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: cfg.Hub, Node: env.Node})
 	metrics, stopMetrics, err := binder.serveMetrics(cfg, env.Monitor)
 	if err != nil {
 		return err

@@ -21,7 +21,6 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
-	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/amqp/peer"
@@ -175,7 +174,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	g.Add(func() error { return n.vacate(s, gate, amqpGate) }, func(error) { stopGate(gate); stopGate(amqpGate) })
 	n.addHTTP(&g, s, "https", sharedPort{files: n.files, devices: devices, service: service, sockets: sockets, ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}})
 	n.addHTTP(&g, s, "admin", admin)
-	defer n.Env.Monitor.Attach(&monitor.RecentHealth{Health: health, Elapsed: n.Env.Clock.Elapsed}, n.registry)()
+	defer n.startMonitoring(health)()
 	if err := n.disk.ready(n.Env.Ready, n.Env.Logger); err != nil {
 		stopGate(gate)
 		return err

@@ -97,6 +97,16 @@ func (d *DeviceCAs) refreshRoots() (changed bool, err error) {
 	return true, nil
 }
 
+// InUse returns the certificates of the CAs.
+func (d *DeviceCAs) InUse() (all []pki.InUse) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	for _, c := range d.certs {
+		all = append(all, pki.InUse{Role: pki.RoleDeviceCA, Certificate: c})
+	}
+	return all
+}
+
 // Concerns returns what somebody has to know of the CAs.
 func (d *DeviceCAs) Concerns(now time.Time) (out []pki.Concern) {
 	d.mu.RLock()

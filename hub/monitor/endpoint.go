@@ -24,7 +24,7 @@ import (
 // Concurrent requests share one reading of the metrics, so many clients cannot multiply that work.
 type Endpoint struct {
 	mux     *http.ServeMux
-	idle    *prometheus.Registry // the metrics of a node that does not run
+	id      Identity
 	reading singleflight.Group
 
 	mu      sync.RWMutex // guards the following; held for reading while they are in use
@@ -33,13 +33,9 @@ type Endpoint struct {
 }
 
 // NewEndpoint returns the Endpoint of a node that is starting.
-func NewEndpoint() *Endpoint {
-	e := &Endpoint{mux: http.NewServeMux(), idle: prometheus.NewRegistry()}
-	e.idle.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	e.set(notRunning{
-		Since: time.Now(), Cause: "the node is starting",
-		Next: "if the node does not become ready, read its log messages; it may be waiting for the brokers in log.kafka",
-	}, e.idle)
+func NewEndpoint(id Identity) *Endpoint {
+	e := &Endpoint{mux: http.NewServeMux(), id: id}
+	e.setNotRunning("the node is starting", "if the node does not become ready, read its log messages; it may be waiting for the brokers in log.kafka")
 	probes := api.Probes{Health: e}
 	e.mux.HandleFunc("GET /livez", probes.Livez)
 	e.mux.HandleFunc("GET /readyz", probes.Readyz)
@@ -52,7 +48,17 @@ func NewEndpoint() *Endpoint {
 // until no request uses health or metrics any more.
 func (e *Endpoint) Attach(health api.Health, metrics prometheus.Gatherer) (detach func()) {
 	e.set(health, metrics)
-	return func() { e.set(notRunning{Since: time.Now(), Cause: "the node is stopping"}, e.idle) }
+	return func() { e.setNotRunning("the node is stopping", "") }
+}
+
+func (e *Endpoint) setNotRunning(cause, next string) {
+	health := components{{
+		Name: "process", State: api.Unavailable, Critical: true, Since: time.Now(),
+		Cause: cause, Impact: "the node does not serve clients", Next: next,
+	}}
+	metrics := prometheus.NewRegistry()
+	metrics.MustRegister(identityGauges(e.id), healthGauges(health), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	e.set(health, metrics)
 }
 
 func (e *Endpoint) set(health api.Health, metrics prometheus.Gatherer) {
@@ -83,13 +89,4 @@ func (e *Endpoint) gather() ([]*dto.MetricFamily, error) {
 	})
 	families, _ := result.([]*dto.MetricFamily)
 	return families, err
-}
-
-// notRunning is the health of a node that starts or stops. Its fields say why, and since when.
-type notRunning api.Component
-
-func (n notRunning) Components() []api.Component {
-	c := api.Component(n)
-	c.Name, c.State, c.Critical, c.Impact = "process", api.Unavailable, true, "the node does not serve clients"
-	return []api.Component{c}
 }

@@ -51,6 +51,7 @@ type Identity struct {
 
 	teller   Teller
 	concerns atomic.Pointer[[]Concern]
+	inUse    atomic.Pointer[[]InUse]
 }
 
 // fileStamp tells a changed file from the one that was read.

@@ -13,13 +13,32 @@ import (
 // last Refresh.
 func (id *Identity) Concerns() []Concern { return *id.concerns.Load() }
 
-// look finds out and logs what Concerns returns. mu must be held, but in Open.
+// InUse is a certificate that clients depend on.
+type InUse struct {
+	Role string // one of the following constants
+	*x509.Certificate
+}
+
+// The roles of certificates, as metrics name them.
+const (
+	RoleServer     = "server"
+	RoleCA         = "ca"          // issued the server certificate
+	RolePreviousCA = "previous_ca" // was renewed, but clients may still have it
+	RoleDeviceCA   = "device_ca"
+)
+
+// InUse returns the server certificates and their CAs, as of the last Refresh.
+func (id *Identity) InUse() []InUse { return *id.inUse.Load() }
+
+// look finds out what InUse and Concerns return, and logs the concerns. mu must be held, but in Open.
 func (id *Identity) look() {
 	now := id.o.Now()
 	var out []Concern
-	add := func(c *Concern) {
-		if c != nil {
-			out = append(out, *c)
+	var inUse []InUse
+	add := func(role, name, impact, next string, c *x509.Certificate) {
+		inUse = append(inUse, InUse{role, c})
+		if ending := Ending(name, impact, next, c, now); ending != nil {
+			out = append(out, *ending)
 		}
 	}
 	name, next := "server certificate "+id.o.Cert, "renew the certificate; the node reloads the files within seconds"
@@ -31,23 +50,24 @@ func (id *Identity) look() {
 	}
 	const impact = "clients cannot connect without a valid certificate"
 	if id.cas == nil {
-		add(Ending(name, impact, next, id.current[0].Load().Leaf, now))
+		add(RoleServer, name, impact, next, id.current[0].Load().Leaf)
 		for _, c := range id.usersCAs() {
-			add(Ending("CA "+id.o.CA+" ("+c.Subject.CommonName+")", "clients that trust only this CA cannot connect while it is not valid", "install a new CA on the clients, and give the hub a certificate signed by the new CA", c, now))
+			add(RoleCA, "CA "+id.o.CA+" ("+c.Subject.CommonName+")", "clients that trust only this CA cannot connect while it is not valid", "install a new CA on the clients, and give the hub a certificate signed by the new CA", c)
 		}
 	}
 	for i, ca := range id.cas {
-		add(Ending("server certificate "+id.file(ca.kind.serverFile), impact, next, id.current[i].Load().Leaf, now))
+		add(RoleServer, "server certificate "+id.file(ca.kind.serverFile), impact, next, id.current[i].Load().Leaf)
 	}
 	if id.cas != nil {
 		first := id.cas[0] // the others are renewed with it
-		add(Ending("CA "+id.CAFile(), impact, next, first.cert, now))
+		add(RoleCA, "CA "+id.CAFile(), impact, next, first.cert)
 		earlier := first.earlier(id.o.Dir)
 		for _, file := range slices.Sorted(maps.Keys(earlier)) {
-			add(Ending("previous CA certificate "+file, "clients that trust only this file cannot connect after it expires",
-				"install "+id.CAFile()+", which has the same key, on the clients; then delete the previous file", earlier[file], now))
+			add(RolePreviousCA, "previous CA certificate "+file, "clients that trust only this file cannot connect after it expires",
+				"install "+id.CAFile()+", which has the same key, on the clients; then delete the previous file", earlier[file])
 		}
 	}
+	id.inUse.Store(&inUse)
 	id.concerns.Store(&out)
 	id.teller.Tell(out, now)
 }

@@ -47,12 +47,18 @@ func Size(n int64) string {
 // Free returns how many bytes are free at dir; false where the file system can't
 // tell. A nil fs is the disk.
 func Free(fs vfs.FS, dir string) (int64, bool) {
+	free, _, ok := Usage(fs, dir)
+	return free, ok
+}
+
+// Usage is like [Free], but also returns the size of the file system.
+func Usage(fs vfs.FS, dir string) (free, size int64, ok bool) {
 	if fs == nil {
 		fs = vfs.Default
 	}
 	u, err := fs.GetDiskUsage(dir)
 	if err != nil {
-		return -1, false
+		return -1, -1, false
 	}
-	return int64(min(u.AvailBytes, 1<<62)), true
+	return int64(min(u.AvailBytes, 1<<62)), int64(min(u.TotalBytes, 1<<62)), true
 }
