@@ -1,0 +1,223 @@
+# Prometheus alert rules for gemello. docs/operate/troubleshooting.md says what to do about each
+# alert. The rules expect one scrape job for each hub, with every node of the hub as a target.
+#
+# After a change, run: promtool test rules alerts_test.yml
+groups:
+  - name: gemello.nodes
+    rules:
+      # The second condition finds a hub whose targets have disappeared from service discovery, or
+      # whose job has another name.
+      - alert: GemelloHubDown
+        expr: |
+          max by (job) (up{job=~".*gemello.*"}) == 0
+          or
+          (group by (job) (last_over_time(gemello_build_info[6h])) unless group by (job) (gemello_build_info))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus cannot scrape any node of {{ $labels.job }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      # A node that was drained is no longer expected, so it causes no alert, unlike with up == 0.
+      - alert: GemelloNodeMissing
+        expr: max by (job) (gemello_cluster_nodes_expected - gemello_cluster_nodes_live) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} has lost contact with {{ $value }} of its nodes.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloNodeNotScraped
+        expr: max by (job) (gemello_cluster_nodes_live) - count by (job) (gemello_build_info) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Prometheus does not scrape {{ $value }} of the running nodes of {{ $labels.job }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloNodeNotReady
+        expr: gemello_health_ready == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.instance }} cannot serve clients.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloNodeSteppedAside
+        expr: gemello_cluster_stepped_aside == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.instance }} has stopped serving devices because of a network split.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloLogUnavailable
+        expr: max by (job, instance) (gemello_health_component_status{component=~"log|intake"}) == 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.instance }} cannot write to the log, so it acknowledges no messages.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloDiskLow
+        expr: |
+          gemello_disk_free_bytes < 5 * 1024 ^ 3
+          and
+          gemello_disk_free_bytes / gemello_disk_size_bytes < 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.instance }} has only {{ $value | humanize1024 }}B of free disk space.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloDiskUnwritable
+        expr: gemello_health_component_status{component="disk"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.instance }} cannot write to its data directory.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      # This rule covers the components that have no alert of their own.
+      - alert: GemelloComponentUnhealthy
+        expr: |
+          gemello_health_component_status{
+            component!~"process|disk|log|intake|network|partitions|(node|devices|pipelines|bridge) .*",
+            component!~"(server certificate|CA|previous CA certificate|device CA .* in) .*"
+          } > 0
+          or
+          gemello_health_component_status{component="log"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The component "{{ $labels.component }}" of node {{ $labels.instance }} is unhealthy.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloVersionsDiffer
+        expr: count by (job) (group by (job, version) (gemello_build_info)) > 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The nodes of {{ $labels.job }} run {{ $value }} different versions.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+  - name: gemello.certificates
+    rules:
+      # The second condition spares a short-lived certificate until its renewal is overdue.
+      - alert: GemelloCertificateExpiresSoon
+        expr: |
+          0 < gemello_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+          and
+          gemello_certificate_expiry_timestamp_seconds - time()
+            < (gemello_certificate_expiry_timestamp_seconds - gemello_certificate_start_timestamp_seconds) / 4
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.role }} certificate "{{ $labels.subject }}" of node {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloCertificateExpired
+        expr: gemello_certificate_expiry_timestamp_seconds <= time()
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The {{ $labels.role }} certificate "{{ $labels.subject }}" of node {{ $labels.instance }} has expired.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+  - name: gemello.partitions
+    rules:
+      - alert: GemelloPartitionsWithoutOwner
+        expr: max by (job) (gemello_cluster_partitions_without_owner) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node owns {{ $value }} of the partitions of {{ $labels.job }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloPartitionsUnavailable
+        expr: max by (job) (gemello_cluster_partitions_unavailable - gemello_cluster_partitions_without_owner) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The owners of {{ $value }} of the partitions of {{ $labels.job }} do not serve requests.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloPartitionsWithoutCopy
+        expr: max by (job) (gemello_cluster_partitions_without_copy) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No node keeps a standby copy of {{ $value }} of the partitions of {{ $labels.job }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloPartitionFailing
+        expr: count by (job, instance) (gemello_health_component_status{component=~"(devices|pipelines) .*"} == 2)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.instance }} cannot process some of the partitions that it owns.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      # The backlog must be large, and must also take more than a minute to process.
+      - alert: GemelloProcessingBehind
+        expr: |
+          sum by (job, core) (gemello_core_lag_records) > 10000
+          and
+          sum by (job, core) (gemello_core_lag_records) > 60 * sum by (job, core) (rate(gemello_core_records_in_total[5m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.core }} of {{ $labels.job }} are {{ $value | humanize }} records behind their input.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloRetentionTooShort
+        expr: max by (job) (gemello_core_input_retention_broken) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The log of {{ $labels.job }} has deleted records that are needed to rebuild the state of a partition.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+  - name: gemello.messages
+    rules:
+      - alert: GemelloPipelineSuspended
+        expr: max by (job, pipeline) (gemello_pipe_suspended) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Pipeline {{ $labels.pipeline }} of {{ $labels.job }} is suspended and skips its input.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      # Each run of kafka-console-consumer leaves a group behind that nobody reads with again.
+      - alert: GemelloConsumerBehind
+        expr: max by (job, group, topic) (gemello_consumer_lag_seconds{group!~"console-consumer-.*"}) > 900
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on topic {{ $labels.topic }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloWebhookFailing
+        expr: sum by (job, webhook) (rate(gemello_webhook_post_failures_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Posts to webhook {{ $labels.webhook }} of {{ $labels.job }} keep failing.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloWebhookBehind
+        expr: max by (job, webhook) (gemello_webhook_lag_seconds) > 900
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Messages have been waiting {{ $value | humanizeDuration }} for webhook {{ $labels.webhook }} of {{ $labels.job }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      # A bridge that uses MQTT 3.1.1 runs on one node, and is on standby on the other nodes.
+      - alert: GemelloBridgeDisconnected
+        expr: gemello_bridge_connected == 0 unless gemello_bridge_standby == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Bridge {{ $labels.bridge }} of node {{ $labels.instance }} is not connected to its MQTT broker.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
