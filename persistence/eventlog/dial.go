@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,8 +21,11 @@ const (
 	// connections that sign in with IAM, and all nodes of a hub share that limit.
 	usualSpacing = 10 * time.Millisecond
 	iamSpacing   = 60 * time.Millisecond
-	// widestSpacing stays below the lowest known limit, 4 per second, even for a few nodes.
-	widestSpacing = time.Second
+	// widestSpacing stays just below the lowest known limit, 4 per second.
+	widestSpacing = 270 * time.Millisecond
+	// limitPeriod is the period in which brokers count connections. After a rejection, the broker
+	// would reject all others in that period, whatever their spacing.
+	limitPeriod = time.Second
 	// usualBurst connections may start at once, which is enough to take over several partitions.
 	usualBurst = 16
 	// slowPeriod is how long a broker's rejection keeps the spacing wide.
@@ -37,6 +41,10 @@ type dialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 // spaces new connections evenly after a short burst. If a broker still answers "Too many connects"
 // (see signInWatch), the dialer doubles the spacing for that broker, and returns to the usual
 // spacing after a minute without a rejection.
+//
+// The newest waiting connection goes first. A client needs three connections in a row before it can
+// commit. In order of arrival, each of the three would wait behind all other clients, and no client
+// might finish before its deadline.
 type dialer struct {
 	next     dialFunc
 	spacing  time.Duration
@@ -49,14 +57,15 @@ type dialer struct {
 }
 
 // brokerPace is the schedule of new connections to one broker.
+// The dialer's mutex guards its fields.
 type brokerPace struct {
-	// turn is held by the connection that is next. The others choose no time while they wait, so
-	// a wider spacing applies to them at once.
-	turn chan struct{}
+	// One connection at a time has the turn and waits for its slot. The others take no slot yet,
+	// so a wider spacing applies to them at once. Closing a waiter's channel passes the turn on.
+	busy    bool
+	waiting []chan struct{}
 
-	// The dialer's mutex guards these fields.
 	last   time.Time     // the latest slot that was taken; it lags the clock while a burst is allowed
-	slowed time.Time     // when the spacing was last widened
+	slowed time.Time     // since when the wide spacing applies
 	wide   time.Duration // the spacing until slowPeriod after slowed
 }
 
@@ -78,13 +87,13 @@ func newDialer(o Options) *dialer {
 
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	pace := d.paceOf(address)
+	turn := d.enqueue(pace)
 	select {
-	case pace.turn <- struct{}{}:
+	case <-turn:
 	case <-ctx.Done():
-		return nil, ctx.Err()
 	}
-	due := pause.For(ctx, d.takeSlot(pace, time.Now()))
-	<-pace.turn
+	due := ctx.Err() == nil && pause.For(ctx, d.takeSlot(pace, time.Now()))
+	d.dequeue(pace, turn)
 	if !due {
 		return nil, ctx.Err()
 	}
@@ -101,10 +110,38 @@ func (d *dialer) paceOf(address string) *brokerPace {
 	defer d.mu.Unlock()
 	pace := d.brokers[address]
 	if pace == nil {
-		pace = &brokerPace{turn: make(chan struct{}, 1)}
+		pace = &brokerPace{}
 		d.brokers[address] = pace
 	}
 	return pace
+}
+
+// enqueue returns a channel that is closed when the caller has the turn.
+func (d *dialer) enqueue(pace *brokerPace) chan struct{} {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	turn := make(chan struct{})
+	if pace.busy {
+		pace.waiting = append(pace.waiting, turn)
+	} else {
+		pace.busy = true
+		close(turn)
+	}
+	return turn
+}
+
+// dequeue removes a connection that is still waiting, or passes its turn on to the newest waiter.
+func (d *dialer) dequeue(pace *brokerPace, turn chan struct{}) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if i := slices.Index(pace.waiting, turn); i >= 0 {
+		pace.waiting = slices.Delete(pace.waiting, i, i+1)
+	} else if last := len(pace.waiting) - 1; last >= 0 {
+		close(pace.waiting[last])
+		pace.waiting = pace.waiting[:last]
+	} else {
+		pace.busy = false
+	}
 }
 
 // takeSlot reserves the next time at which a connection may start, and returns the wait until then.
@@ -136,5 +173,6 @@ func (d *dialer) slowDown(address string, started, now time.Time) {
 	} else {
 		pace.wide = min(2*pace.wide, widestSpacing)
 	}
-	pace.slowed = now
+	pace.last = now.Add(limitPeriod - pace.wide)
+	pace.slowed = now.Add(limitPeriod)
 }

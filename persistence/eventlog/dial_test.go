@@ -30,16 +30,35 @@ func TestNewConnectionsAreSpacedMoreWidelyAfterRejections(t *testing.T) {
 	for range 10 { // connections of the same burst
 		d.slowDown("a", now.Add(-time.Millisecond), now)
 	}
-	expect("after a rejected burst", waits("a", 2), iamSpacing, iamSpacing)
+	expect("after a rejected burst", waits("a", 2), limitPeriod, iamSpacing)
 	d.slowDown("a", now, now)
-	expect("after another rejection", waits("a", 1), 2*iamSpacing)
+	expect("after another rejection", waits("a", 2), limitPeriod, 2*iamSpacing)
 	for range 10 {
 		d.slowDown("a", now, now)
+		waits("a", 1)
 	}
 	expect("after many rejections", waits("a", 1), widestSpacing)
 	expect("at another broker", waits("b", len(usual)), usual...)
 	now = now.Add(slowPeriod)
 	expect("a minute later", waits("a", len(usual)), usual...)
+}
+
+func TestTheNewestWaitingConnectionGoesFirst(t *testing.T) {
+	d := newDialer(Options{})
+	pace := d.paceOf("a")
+	turns := []chan struct{}{d.enqueue(pace), d.enqueue(pace), d.enqueue(pace), d.enqueue(pace)}
+	d.dequeue(pace, turns[2]) // gives up while it waits
+	for _, next := range []int{0, 3, 1} {
+		select {
+		case <-turns[next]:
+		default:
+			t.Fatalf("connection %d does not have the turn", next)
+		}
+		d.dequeue(pace, turns[next])
+	}
+	if pace.busy {
+		t.Error("the turn is not free at the end")
+	}
 }
 
 func TestARecordCannotPassForARejectedLogin(t *testing.T) {
