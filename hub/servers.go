@@ -93,7 +93,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	}
 	n.refusals = newRefusedSignIns(n.Env.Clock.Now)
 	gate := mqtt.New(mqtt.Options{Hub: devicesHub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
-		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note})
+		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note})
 	amqpGate := amqp.New(amqp.Options{Hub: devicesHub, Verify: gateway.Requests{Hub: access}.Verify, VerifyShared: access.VerifyShared,
 		Services: gateway.Services{Hub: access, Accepts: filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		Queued: access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
