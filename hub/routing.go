@@ -45,6 +45,9 @@ func (a routingAdapter) Apply(ctx context.Context, c api.RoutingChange, by devic
 		if c.Fallback != nil {
 			r.NoFallback = !*c.Fallback
 		}
+		if c.SystemEvents != nil {
+			r.HideSystemEvents = !*c.SystemEvents
+		}
 		for i := range c.Routes {
 			x := routeOf(&c.Routes[i])
 			put(&r.Routes, x, func(o *devices.Route) bool { return strings.EqualFold(o.Name, x.Name) })
@@ -77,6 +80,9 @@ func ObjectsOf(c *api.RoutingChange) string {
 	var names []string
 	if c.Fallback != nil {
 		names = append(names, "fallback")
+	}
+	if c.SystemEvents != nil {
+		names = append(names, "system-events")
 	}
 	for i := range c.Routes {
 		names = append(names, "routes/"+c.Routes[i].Name)
@@ -164,7 +170,8 @@ func (a routingAdapter) Status(ctx context.Context) (api.RoutingStatus, error) {
 		return api.RoutingStatus{}, err
 	}
 	out := api.RoutingStatus{
-		Fallback: !s.Routing.NoFallback, Routes: []api.Route{}, Enrichments: []api.Enrichment{}, Webhooks: []api.Webhook{}, Endpoints: []api.RoutingEndpoint{},
+		Fallback: !s.Routing.NoFallback, SystemEvents: !s.Routing.HideSystemEvents,
+		Routes: []api.Route{}, Enrichments: []api.Enrichment{}, Webhooks: []api.Webhook{}, Endpoints: []api.RoutingEndpoint{},
 		Messages: map[string]int64{
 			"routed": s.Figures.Routed, "fallback": s.Figures.Fallback, "unmatched": s.Figures.Unmatched,
 			"tooLarge": s.Figures.TooLarge, "suspended": s.Figures.Suspended, "refused": s.Figures.Refused,
