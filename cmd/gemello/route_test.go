@@ -57,6 +57,18 @@ enrichments:
 	if got := n.must(t, "route", "list"); !strings.Contains(strings.Join(strings.Fields(got), " "), "$fallback false") {
 		t.Errorf("the fallback is on:\n%s", got)
 	}
+	if got := n.must(t, "route", "list"); !strings.Contains(got, "System events are off") {
+		t.Errorf("a new hub has system events on:\n%s", got)
+	}
+	n.must(t, "route", "system-events", "on")
+	if got := n.must(t, "route", "list"); !strings.Contains(got, "System events are on") {
+		t.Errorf("system events are still off:\n%s", got)
+	}
+	n.stop()
+	n = startTestNode(t, n.data, "--routing.system_events", "off")
+	if got := n.must(t, "route", "list"); !strings.Contains(got, "System events are off") {
+		t.Errorf("the configuration did not turn system events off:\n%s", got)
+	}
 }
 
 func TestRoutesThatAreRefusedChangeNothing(t *testing.T) {

@@ -14,7 +14,7 @@ from azure.eventhub.aio import EventHubConsumerClient, PartitionContext
 
 
 async def on_event(context: PartitionContext, event: EventData) -> None:
-    # The built-in endpoint also carries twin, lifecycle and connection events.
+    # Routes can also send twin, lifecycle and connection events to the built-in endpoint.
     if event.system_properties.get(b"iothub-message-source") == b"Telemetry":
         device = event.system_properties[b"iothub-connection-device-id"].decode()
         print(f"{device} {event.body_as_str()}", flush=True)
