@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/docs"
 	"github.com/gemello/gemello/files"
+	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
@@ -49,6 +50,7 @@ type nodeServers struct {
 	figures  *figures.Recorder
 	files    *files.Files
 	blobJobs *transfer.Jobs
+	bridges  *bridges.Bridges
 }
 
 // serve answers on all listeners until ctx ends, the node has drained, or one of them fails.
@@ -105,6 +107,12 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	}
 	defer n.files.Close()
 	n.blobJobs = n.newBlobJobs()
+	n.bridges, err = bridges.New(ctx, bridges.Options{
+		Config: n.cfg, Node: n.node, NodeName: n.Env.Node, Now: n.Env.Clock.Now, Logger: n.Env.Logger, Registerer: n.registry,
+	})
+	if err != nil {
+		return err
+	}
 	n.watch = newClusterWatch(n.Env.Logger)
 	n.watch.register(n.registry)
 	n.figures = n.newFigures()
@@ -152,14 +160,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 			g.Add(func() error { return s.outlive(amqpGate.ServeTLS(socket, n.Env.TLS.Clone())) }, func(error) { stopGate(amqpGate) })
 		}
 	}
-	bridges, err := n.newBridges(ctx)
-	if err != nil {
-		return err
-	}
-	for _, b := range bridges {
-		bridging, stopBridge := context.WithCancel(ctx)
-		g.Add(func() error { return b.Run(bridging) }, func(error) { stopBridge() })
-	}
+	g.Add(func() error { n.bridges.Run(ctx); return nil }, func(error) { cancel() })
 	devices := https.New(https.Options{Hub: gateway.Requests{Hub: access, Uploads: n.uploads()}, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now, Refused: n.refusals.note})
 	sockets := &websocket.Handler{
 		Protocols: map[string]func(net.Conn){

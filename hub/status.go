@@ -35,6 +35,7 @@ func (h healthAdapter) Components() []api.Component {
 	list = append(list, report.components()...)
 	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.component(h.n.started))
 	list = append(list, h.cores(report)...)
+	list = append(list, h.n.bridges.Components()...)
 	for _, m := range h.n.Env.Listeners.Missing {
 		list = append(list, m.component())
 	}
@@ -100,7 +101,7 @@ func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
 	s := api.Status{
 		Version: n.Env.Version, Node: n.Env.Node, Hub: n.cfg.Hub, Started: n.started.UTC(), Hostnames: n.cfg.Hostnames,
 		Listeners: map[string]string{}, Members: statusMembers(n.node), Absent: report.absent(),
-		Program: program(), Data: n.Env.Data.Path,
+		Bridges: n.bridges.Status(), Program: program(), Data: n.Env.Data.Path,
 	}
 	for _, l := range n.Env.Listeners.All {
 		if addrs := l.Addrs(); len(addrs) > 0 {

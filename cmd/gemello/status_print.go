@@ -126,6 +126,7 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 		fmt.Fprintf(&b, "devices: unknown: %s\n", config.OneLine(cause))
 	}
 	s.printPipelines(&b)
+	s.printBridges(&b)
 	s.printProblems(&b)
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -29,6 +29,7 @@ export type Health = components["schemas"]["Health"];
 export type State = components["schemas"]["State"];
 export type AbsentNode = components["schemas"]["AbsentNode"];
 export type Status = components["schemas"]["Status"];
+export type Bridge = components["schemas"]["Bridge"];
 export type Cluster = components["schemas"]["Cluster"];
 export type PipelineInput = components["schemas"]["PipelineInput"];
 export type Trial = components["schemas"]["Trial"];
@@ -403,6 +404,8 @@ export interface components {
                 partitions: number[];
             }[];
             absent?: components["schemas"]["AbsentNode"][];
+            /** @description The MQTT bridges of this node. */
+            bridges?: components["schemas"]["Bridge"][];
             /** @description How to run the node's binary in a shell: `gemello` if it is on the node's PATH, otherwise its absolute path. */
             program?: string;
             /** @description The absolute path of the node's data directory. */
@@ -425,6 +428,38 @@ export interface components {
                 state: string;
                 cause?: string;
             }[];
+        };
+        Bridge: {
+            name: string;
+            /** @description The URL of the MQTT broker. */
+            broker: string;
+            /** @enum {string} */
+            protocol: "5" | "3.1.1";
+            clientId: string;
+            /** @description The topic filter that the bridge subscribes to. */
+            subscription: string;
+            /**
+             * @description `standby` means that other nodes receive the bridge's messages.
+             * @enum {string}
+             */
+            state: "connecting" | "connected" | "disconnected" | "standby";
+            /**
+             * Format: date-time
+             * @description When the state last changed.
+             */
+            since: string;
+            /** @description The reason why the bridge is disconnected. */
+            cause?: string;
+            /** @description The node that runs the bridge while this node is on standby. */
+            activeNode?: string;
+            /** @description The number of messages that the bridge has stored since the node started. */
+            messages: number;
+            /** @description The number of messages that the bridge has sent to the dead-letter topic since the node started. */
+            rejected: number;
+            /** @description The reason why the most recent of those messages was rejected. */
+            lastRejection?: string;
+            /** @description The client IDs of the old sessions that the node is emptying and ending. */
+            draining?: string[];
         };
         Cluster: {
             absent?: components["schemas"]["AbsentNode"][];
@@ -517,6 +552,17 @@ export interface components {
             key?: string;
             /** @enum {unknown} */
             arrival?: "record" | "read";
+            /**
+             * @description The format of the input payloads. The default is `json`, which responses omit.
+             * @enum {unknown}
+             */
+            format?: "json" | "csv" | "cbor";
+            /** @description CSV only: the character between cells. The default is a comma. */
+            delimiter?: string;
+            /** @description CSV only: whether each message begins with a header line. The default is true, unless `columns` is set. */
+            header?: boolean;
+            /** @description CSV only: the names of the columns, in their order. */
+            columns?: string[];
             /** @description Maps the input names in the query to topics. */
             inputs?: {
                 [key: string]: string;
@@ -567,6 +613,17 @@ export interface components {
             /** @enum {unknown} */
             arrival?: "record" | "read";
             id?: string;
+            /**
+             * @description The format of the input payloads. The default is `json`, which responses omit.
+             * @enum {unknown}
+             */
+            format?: "json" | "csv" | "cbor";
+            /** @description CSV only: the character between cells. The default is a comma. */
+            delimiter?: string;
+            /** @description CSV only: whether each message begins with a header line. The default is true, unless `columns` is set. */
+            header?: boolean;
+            /** @description CSV only: the names of the columns, in their order. */
+            columns?: string[];
             /** @description Maps the input names in the query to topics. */
             inputs?: {
                 [key: string]: string;
@@ -794,6 +851,8 @@ export interface components {
         };
         Routing: {
             fallback: boolean;
+            /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
+            systemEvents: boolean;
             routes: components["schemas"]["Route"][];
             enrichments: components["schemas"]["Enrichment"][];
             webhooks: components["schemas"]["Webhook"][];
@@ -817,6 +876,8 @@ export interface components {
         };
         RoutingChange: {
             fallback?: boolean;
+            /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
+            systemEvents?: boolean;
             routes?: components["schemas"]["Route"][];
             enrichments?: components["schemas"]["Enrichment"][];
             webhooks?: components["schemas"]["WebhookInput"][];
@@ -947,6 +1008,13 @@ export interface components {
              * @enum {unknown}
              */
             encoding?: "text" | "base64";
+            /**
+             * @description How the value is compressed. Absent if the value is not compressed.
+             * @enum {unknown}
+             */
+            compression?: "gzip" | "zlib" | "deflate";
+            /** @description The content of a compressed value, if the content is text of at most 64 KiB. */
+            decompressed?: string;
             headers?: {
                 [key: string]: string;
             };

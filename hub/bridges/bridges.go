@@ -65,7 +65,7 @@ func New(ctx context.Context, o Options) (*Bridges, error) {
 }
 
 // Run runs the bridges until ctx ends.
-func (b *Bridges) Run(ctx context.Context) error { b.manager.Run(ctx); return nil }
+func (b *Bridges) Run(ctx context.Context) { b.manager.Run(ctx) }
 
 // Status describes the bridges for the admin API.
 func (b *Bridges) Status() []api.BridgeStatus {

@@ -40,12 +40,12 @@ function together(components) {
 function ofComponent({ core, n, c, starting }) {
   const work = `${core === 'devices' ? 'Device' : 'Stream'} processing on ${counted(n, 'partition')}`;
   if (starting) return { tone: 'yet', fact: `${work} is ${c.cause}.`, more: 'This usually takes a few seconds.' };
-  const [, kind, name] = /^(node|pipeline) (.*)/s.exec(c.name) ?? [], state = c.state === 'unknown' ? 'in an unknown state' : c.state;
+  const [, kind, name] = /^(node|pipeline|bridge) (.*)/s.exec(c.name) ?? [], state = c.state === 'unknown' ? 'in an unknown state' : c.state;
   const subject = core ? `${work} is` : kind ? `${c.name} is` : c.name === 'partitions' ? 'Some partitions are' : `The component “${c.name}” is`;
   return {
     tone: c.state === 'unavailable' ? 'bad' : 'late', fact: sentence(`${subject} ${state}`),
     more: [c.cause && `${sentence(c.cause)} `, c.impact && `${sentence(c.impact)} `, c.next && h('b', {}, sentence(c.next))],
-    ...(kind === 'pipeline' ? { to: href('pipelines', name), link: 'View pipeline' } : (core || kind || c.name === 'partitions') && { to: href('hub', 'partitions'), link: 'View nodes and partitions' }),
+    ...(kind === 'pipeline' ? { to: href('pipelines', name), link: 'View pipeline' } : (core || kind === 'node' || c.name === 'partitions') && { to: href('hub', 'partitions'), link: 'View nodes and partitions' }),
   };
 }
 

@@ -7,6 +7,7 @@ import { h } from '../base/nodes.js';
 import { waiting } from '../base/parts.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
+import { bridges } from './overview-bridges.js';
 import { connect } from './overview-connect.js';
 import { health } from './overview-health.js';
 import { nodes } from './overview-nodes.js';
@@ -22,7 +23,7 @@ export function open(page, place, signal) {
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Overview'), status && h('span', {}, 'Hub ', h('span', { class: 'm' }, status.hub), status.members || status.absent ? ', totals for all nodes. Connected to node ' : ' on node ', h('span', { class: 'm' }, status.node))),
       status ? way(hub.value, state.figures) : waiting('Loading the hub’s status'),
-      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours.node), h('div', { class: 'stack' }, how(), status && nodes(status))),
+      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours.node), h('div', { class: 'stack' }, how(), status && nodes(status), status && bridges(status))),
     ];
   });
   hub.watch(redraw, signal);
