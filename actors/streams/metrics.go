@@ -184,6 +184,7 @@ func (m *metrics) count(s series, now, old *partition.PipelineFigures) {
 		{"row_error", now.RowErrors, old.RowErrors}, {"dead_letter", now.DeadLetters, old.DeadLetters},
 		{"key_mismatch", now.KeyMismatch, old.KeyMismatch}, {"no_window", now.NoWindow, old.NoWindow},
 		{"idle_advance", now.IdleTicks, old.IdleTicks},
+		{"malformed", now.Malformed, old.Malformed}, {"too_large", now.TooLarge, old.TooLarge},
 	} {
 		if grown := partition.Growth(c.now, c.before); grown > 0 {
 			m.records.WithLabelValues(s.pipeline, s.partition, c.result).Add(float64(grown))
