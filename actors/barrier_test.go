@@ -1,6 +1,7 @@
 package actors_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,8 +12,10 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // waitFor waits for a condition.
@@ -109,12 +112,21 @@ func TestTheBarrierWaitsForTheLastNodeOfAnEarlierBuild(t *testing.T) {
 	if got, _ := h.barriers("tele"); len(got) > 0 {
 		t.Fatalf("barriers %v while a node runs an earlier build", got)
 	}
+	// The old node would read the payloads of such a pipeline as JSON.
+	csv := pipeline.Default()
+	csv.Name, csv.Query, csv.Format = "csv", countByDevice, pipeline.CSV
+	if _, err := h.node.ApplyAndAwait(t.Context(), device.Audit{}, csv); !errors.Is(err, pipeline.ErrDefinition) || !strings.Contains(err.Error(), "until all nodes are upgraded") {
+		t.Errorf("a pipeline over CSV while a node runs an earlier build: %v", err)
+	}
 
 	s.stop("old")
 	s.start("old", dir)
 	want := []eventlog.Barrier{{Rules: uint32(partition.NewestRules), From: 1}}
 	h.waitFor("the barrier", func() bool { got, _ := h.barriers("tele"); return slices.Equal(got, want) })
 	h.waitFor("the end of the remark", func() bool { return remarks() == "" })
+	if checked, err := h.node.Check(t.Context(), csv); err != nil || checked.Err != nil {
+		t.Errorf("a pipeline over CSV after the upgrade: %v, %v", err, checked.Err)
+	}
 }
 
 func TestANodeRefusesAHubWithNewerRules(t *testing.T) {

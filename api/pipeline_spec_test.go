@@ -29,20 +29,21 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 		Name: "p", Query: "q", Late: windows.Second, OutOfOrder: 2 * windows.Minute, Early: 3 * windows.Day,
 		OnLate: "accept", OnOutOfOrder: "drop", OnEarly: "clamp", Grace: 4 * windows.Hour, Key: "site", Arrival: "read",
 		Inputs: `{"in":"devices"}`, Outputs: `{"out":"alarms"}`,
+		Format: pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
 	}
 	for i, v := 0, reflect.ValueOf(d); i < v.NumField(); i++ {
 		if v.Field(i).IsZero() {
 			t.Fatalf("%s is not tried", v.Type().Field(i).Name)
 		}
 	}
-	want := `{"name":"p","query":"q","late":"1s","outOfOrder":"2m0s","early":"72h0m0s","onLate":"accept","onOutOfOrder":"drop","onEarly":"clamp","grace":"4h0m0s","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"}}`
+	want := `{"name":"p","query":"q","late":"1s","outOfOrder":"2m0s","early":"72h0m0s","onLate":"accept","onOutOfOrder":"drop","onEarly":"clamp","grace":"4h0m0s","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`
 	text := string(marshal(SpecOf(&d)))
 	if text != want {
 		t.Errorf("%s\nwant %s", text, want)
 	}
 	for _, text := range []string{
 		text,
-		`{"name":"p","query":"q","late":"1s","out_of_order":"2m","early":"3d","on_late":"accept","on_out_of_order":"drop","on_early":"clamp","grace":"4h","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"}}`,
+		`{"name":"p","query":"q","late":"1s","out_of_order":"2m","early":"3d","on_late":"accept","on_out_of_order":"drop","on_early":"clamp","grace":"4h","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`,
 	} {
 		if got, err := definitionOf(t, text); err != nil || got != d {
 			t.Errorf("%s\nis read as %+v, %v", text, got, err)

@@ -45,3 +45,20 @@ func TestPipelineTestTellsByItsExitCode(t *testing.T) {
 		t.Errorf("%s, %v", text, err)
 	}
 }
+
+func TestPipelineTestTakesTheFormatAsFlags(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "case.yaml")
+	if err := os.WriteFile(file, []byte("query: SELECT v INTO o FROM s\ninputs: [\"x;y\\nok;2\"]\nexpect: [{v: 2}]\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for flags, want := range map[string]int{
+		"--format csv --delimiter ; --columns s,v --header": exitDone,
+		"--format csv --delimiter ; --columns s,v":          exitFailed,
+		"--format cbor": exitUsage,
+		"--format xml":  exitUsage,
+	} {
+		if code, out, errOut := (shell{}).run(t, append([]string{"pipeline", "test", file}, strings.Fields(flags)...)...); code != want {
+			t.Errorf("%s: exit code %d, want %d\n%s%s", flags, code, want, out, errOut)
+		}
+	}
+}
