@@ -51,6 +51,16 @@ test('a route is tried on the newest messages, applied, and deleted by its name'
   await until(async () => !(await call('GET', 'routing')).routes.some((/** @type {any} */ r) => r.name === 'warm'), 'the end of the route');
 });
 
+test('system events are turned on and off', async () => {
+  const page = await visit('#/hub/routes');
+  for (const word of ['on', 'off']) {
+    await page.getByRole('button', { name: `Turn ${word} system events` }).click();
+    await page.getByRole('dialog').getByRole('button', { name: `Turn ${word}`, exact: true }).click();
+    await page.getByText(`System events are ${word}:`).waitFor();
+    equal((await call('GET', 'routing')).systemEvents, word === 'on');
+  }
+});
+
 test('a webhook shows how far it is behind', async (t) => {
   const { page } = await mocked(t, '#/hub/routes', {
     'GET routing': (_, a) => a.json({
