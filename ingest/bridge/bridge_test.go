@@ -278,9 +278,10 @@ func testTLSAndPassword(t *testing.T, protocol func(*Options)) {
 	if n := testutil.ToFloat64(br.metrics.connected); n != 0 {
 		t.Fatal("connected with the wrong password")
 	}
-	if s := br.status(); s.State != Disconnected || !strings.Contains(strings.ToLower(s.Cause), "rejected the connection: not authorized") {
-		t.Errorf("the bridge is %s: %s", s.State, s.Cause)
-	}
+	eventually(t, "the status names the cause", func() bool {
+		s := br.status()
+		return s.State == Disconnected && strings.Contains(strings.ToLower(s.Cause), "rejected the connection: not authorized")
+	})
 	if err := os.WriteFile(mine, []byte("right\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -44,6 +44,9 @@ type broker struct {
 
 func newBroker(t testing.TB, extra string) *broker {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	if _, err := exec.LookPath("mosquitto"); err != nil {
 		if _, err := os.Stat("/usr/sbin/mosquitto"); err != nil {
 			t.Skip("mosquitto is not installed; apt-get install mosquitto")

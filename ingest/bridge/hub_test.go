@@ -110,7 +110,7 @@ type node struct {
 	name    string
 	manager *Manager
 	bridges []*Bridge
-	stop    func()
+	crash   func() // stops the node, while the other nodes still consider it running
 }
 
 func (n *node) Ledger() (stored []byte) {
@@ -136,7 +136,7 @@ func (n *node) Nodes() (nodes Nodes) {
 	return nodes
 }
 
-// start runs a node. Its stop leaves the ledger and the sessions as a crash would.
+// start runs a node until the test ends.
 func (h *hub) start(name string, bridges ...Options) *node {
 	h.t.Helper()
 	n := &node{hub: h, name: name}
@@ -155,13 +155,18 @@ func (h *hub) start(name string, bridges ...Options) *node {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { n.manager.Run(ctx) })
-	n.stop = sync.OnceFunc(func() {
+	n.crash = func() {
 		cancel()
 		running.Wait()
-		h.with(func() { delete(h.running, name) })
-	})
-	h.t.Cleanup(n.stop)
+	}
+	h.t.Cleanup(n.crash)
 	return n
+}
+
+// stop stops the node and lets the other nodes notice. Its sessions stay at the broker.
+func (n *node) stop() {
+	n.crash()
+	n.with(func() { delete(n.running, n.name) })
 }
 
 func (n *node) await(state State) *node {

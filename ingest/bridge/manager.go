@@ -218,7 +218,7 @@ func (m *Manager) apply(ctx context.Context, p *planner, l *ledger) {
 		r := l.get(key)
 		switch {
 		case r == nil || r.Node != m.Node:
-			if s.ended.Load() {
+			if s.ended.Load() && !s.abandoned {
 				s.bridge.Logger.Info("ended an old session at the broker", "broker", key.Broker, "client_id", key.ClientID)
 			}
 			m.stop(key)

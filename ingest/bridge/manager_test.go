@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/eclipse/paho.golang/paho"
 )
@@ -20,11 +21,8 @@ func with311(o *Options) { o.Protocol = MQTT311 }
 
 func withClientID(id string) func(*Options) { return func(o *Options) { o.ClientID = id } }
 
-// newSessionTest starts a test that waits for sessions to end, which takes a second or more.
+// newSessionTest starts a parallel test that waits for sessions to end, which takes a second or more.
 func newSessionTest(t *testing.T) (*hub, *broker) {
-	if testing.Short() {
-		t.Skip("slow: runs in make test-all")
-	}
 	b := newBroker(t, "")
 	t.Parallel()
 	return newHub(t), b
@@ -124,6 +122,23 @@ func TestTheSessionOfEarlierReleasesIsDrainedAndEnded(t *testing.T) {
 	}
 }
 
+func TestTheOldSessionEndsEvenIfAnUnknownSubscriptionStaysBusy(t *testing.T) {
+	h, b := newSessionTest(t)
+	b.resume(legacyClientID, "$share/gemello/forgotten/+")
+	h.upgraded = true
+	n := h.start("a", h.bridge(b, "x", tasmota)).await(Connected)
+	tick := time.NewTicker(2 * emptyPoll)
+	defer tick.Stop()
+	eventually(t, "the old session has ended", func() bool {
+		<-tick.C
+		b.publish("forgotten/plug", "1")
+		return !strings.Contains(string(n.Ledger()), string(stateEnding))
+	})
+	if letters := h.awaitLetters(1); letters[0].Topic != "forgotten/plug" || b.resume(legacyClientID) {
+		t.Errorf("the session remains, or its messages are lost: %+v", letters)
+	}
+}
+
 func TestARollingUpgradeSparesTheOldSessionUntilItsEnd(t *testing.T) {
 	h, b := newSessionTest(t)
 	b.resume(legacyClientID, "$share/gemello/tele/+/SENSOR")
@@ -158,11 +173,10 @@ func TestAnotherNodeEndsTheSessionOfAMissingNode(t *testing.T) {
 	h.start("a", h.bridge(b, "x", tasmota))
 	gone := h.start("b", h.bridge(b, "x", tasmota), h.bridge(b, "only-on-b", zigbee)).await(Connected)
 	h.awaitSessions("hub:x:a", "hub:x:b", "hub:only-on-b:b")
-	gone.stop()
-	h.with(func() { h.running["b"] = true }) // nobody has noticed yet
+	gone.crash()
 	b.publish("tele/plug/SENSOR", numbers(0, 20)...)
 	b.publish("zigbee2mqtt/lamp", "1")
-	h.with(func() { delete(h.running, "b") })
+	gone.stop()
 	h.awaitSessions("hub:x:a", "hub:only-on-b:b")
 	h.expect(messagesOf("plug", 0, 20)...)
 	if b.resume("hub:x:b") {
@@ -204,10 +218,9 @@ func TestABridgeWithoutItsOwnSessionRunsOnOneNodeAtATime(t *testing.T) {
 			b.publish("tele/plug/SENSOR", numbers(0, 5)...)
 			h.expect(messagesOf("plug", 0, 5)...)
 
-			active.stop()
-			h.with(func() { h.running["a"] = true }) // nobody has noticed yet
+			active.crash()
 			b.publish("tele/plug/SENSOR", numbers(5, 10)...)
-			h.with(func() { delete(h.running, "a") })
+			active.stop()
 			standby.await(Connected)
 			h.expect(messagesOf("plug", 5, 10)...)
 
@@ -248,7 +261,7 @@ func TestABrokerWithoutMQTT5IsNamedWithTheRemedy(t *testing.T) {
 	defer listener.Close()
 	serving.Go(func() {
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			conn.Write([]byte{0x20, 2, 0, 1}) // CONNACK of MQTT 3.1.1: unacceptable protocol version
+			_, _ = conn.Write([]byte{0x20, 2, 0, 1}) // CONNACK of MQTT 3.1.1: unacceptable protocol version
 			_, _ = io.Copy(io.Discard, conn)
 			conn.Close()
 		}

@@ -41,7 +41,8 @@ type session struct {
 	stopped chan struct{} // closed when run has returned
 
 	subscribed atomic.Bool // the session has the bridge's subscription, and no other known one
-	ended      atomic.Bool // the broker no longer has the session
+	ended      atomic.Bool // the broker no longer has the session, unless abandoned is set
+	abandoned  bool        // the broker kept rejecting the client ID; it is set before ended
 }
 
 func startSession(ctx context.Context, r sessionRecord, in *intake, mayConnect func() bool) *session {
@@ -109,6 +110,7 @@ func (s *session) run(ctx context.Context) {
 			s.bridge.Logger.Warn("cannot reach the broker; will retry", "broker", s.bridge.address, "err", err)
 		case errors.Is(err, errRejected) && time.Since(started) > s.bridge.SessionExpiry:
 			s.bridge.Logger.Warn("cannot end an old session; leaving it to the broker", "client_id", s.record.ClientID, "err", err)
+			s.abandoned = true
 			s.ended.Store(true)
 			return
 		default:
