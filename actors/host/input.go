@@ -8,6 +8,28 @@ import (
 	"github.com/gemello/gemello/persistence/store"
 )
 
+// dropOutdatedStore replaces a store if retention has deleted input that the store lacks, while the
+// log still holds all that a rebuild without a store needs. A node has such a store when it gets a
+// partition back long after it has handed the partition over. A replay from that store would fail
+// forever, although nothing is lost.
+func (t *term) dropOutdatedStore(ctx context.Context, r *Restoring) error {
+	if !r.Usable || r.Applied.Offset >= r.Checkpoint.RewindOffset {
+		return nil
+	}
+	offsets, err := t.group.Log.Offsets(ctx, t.Source)
+	if err != nil {
+		return err
+	}
+	start := offsets[t.Partition].Start
+	if start <= r.Applied.Offset || start > r.Checkpoint.RewindOffset {
+		return nil
+	}
+	t.logger.Info("the local state store is older than the oldest record in the log; moving it aside and rebuilding it from the log",
+		"topic", t.Source, "partition", t.Partition, "store_at", r.Applied.Offset, "log_starts_at", start)
+	r.Usable = false
+	return t.replaceStore(r)
+}
+
 // findInput looks whether the log still holds the input that a pipelines core needs to go on from
 // its checkpoint. If not, there are two cases.
 //

@@ -98,6 +98,9 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 			return r, err
 		}
 	}
+	if err := t.dropOutdatedStore(ctx, &r); err != nil {
+		return r, err
+	}
 	if t.Kind == KindPipelines {
 		if err := t.findInput(ctx, &r); err != nil {
 			return r, err
