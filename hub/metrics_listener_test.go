@@ -87,7 +87,9 @@ func TestANodeThatWaitsForTheLogIsLiveButNotReady(t *testing.T) {
 			go func() { ended <- Serve(ctx, Options{Config: cfg}) }()
 			defer func() {
 				cancel()
-				<-ended
+				if err := <-ended; err != nil {
+					t.Logf("the node ended with: %v", err)
+				}
 			}()
 			hubtest.Eventually(t, "the node is live", func() bool {
 				status, _ := askAsScraper(t, "GET", cfg.Listeners.Metrics, "/livez")

@@ -99,7 +99,7 @@ func FuzzCSV(f *testing.F) {
 			p.Columns = pipeline.ColumnsOf("a", "b")
 		}
 		format := NewFormat(p)
-		checkConverted(t, &d, &format, value)
+		_, _ = checkConverted(t, &d, &format, value) // any input may be rejected
 		if reused, fresh := decoded(&d, p, value), decoded(new(Decoder), p, value); reused != fresh {
 			t.Fatalf("a decoder that has read other payloads gives\n%s\nbut a new one gives\n%s", reused, fresh)
 		}
