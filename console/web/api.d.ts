@@ -853,8 +853,6 @@ export interface components {
             fallback: boolean;
             /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
             systemEvents: boolean;
-            /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
-            systemEvents: boolean;
             routes: components["schemas"]["Route"][];
             enrichments: components["schemas"]["Enrichment"][];
             webhooks: components["schemas"]["Webhook"][];
@@ -878,8 +876,6 @@ export interface components {
         };
         RoutingChange: {
             fallback?: boolean;
-            /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
-            systemEvents?: boolean;
             /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
             systemEvents?: boolean;
             routes?: components["schemas"]["Route"][];
