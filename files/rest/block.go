@@ -60,7 +60,7 @@ func (x *exchange) putBlockList() error {
 	if p.Metadata, err = x.metadata(); err != nil {
 		return err
 	}
-	body := sum(x.r, false)
+	body := newChecksums(clientBody{x.r.Body}, x.r.Header, bodySums, false)
 	list, err := readBlockList(io.LimitReader(body, n))
 	if err != nil {
 		return err

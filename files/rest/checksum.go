@@ -8,16 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"hash"
-	"hash/crc64"
 	"io"
 	"net/http"
 	"os"
 	"strings"
-)
 
-// crcPolynomial is Azure's (CRC-64/NVME), reflected. Its values travel with the lowest byte
-// first.
-const crcPolynomial = 0x9A6C9329AC4BC9B5
+	"github.com/gemello/gemello/files/structured"
+)
 
 // sumHeaders are the names of the request headers that hold the expected checksums.
 type sumHeaders struct{ md5, crc string }
@@ -51,14 +48,9 @@ func (b clientBody) Read(p []byte) (int, error) {
 	return n, &failure{400, "IncompleteBody", "the body ended before Content-Length bytes had arrived; send the request again"}
 }
 
-// sum wraps the body of a request.
-func sum(r *http.Request, wantMD5 bool) *checksums {
-	return newChecksums(clientBody{r.Body}, r.Header, bodySums, wantMD5)
-}
-
 // newChecksums wraps content. MD5 is costly: it is made when a client sent it, or with wantMD5.
 func newChecksums(content io.Reader, request http.Header, names sumHeaders, wantMD5 bool) *checksums {
-	c := &checksums{request: request, names: names, crc: crc64.New(crc64.MakeTable(crcPolynomial))}
+	c := &checksums{request: request, names: names, crc: structured.NewCRC64()}
 	c.Reader = io.TeeReader(content, c.crc)
 	if wantMD5 || request.Get(names.md5) != "" {
 		c.md5 = md5.New() //nolint:gosec // as above
@@ -73,6 +65,9 @@ func (c *checksums) check(answer http.Header) error {
 		return err
 	}
 	answer.Set(c.header())
+	if c.request.Get(c.names.crc) != "" {
+		answer.Set(bodySums.crc, base64.StdEncoding.EncodeToString(c.crcBytes()))
+	}
 	if c.md5 == nil {
 		return nil
 	}
@@ -120,6 +115,8 @@ func (x *exchange) rangeChecksum(content *io.SectionReader, ranged bool) (name, 
 		return "", "", nil
 	case wantMD5 && wantCRC:
 		return "", "", &failure{400, "InvalidHeaderValue", "request either the MD5 hash or the CRC64 of a range, not both"}
+	case x.structured:
+		return "", "", &failure{400, "InvalidHeaderValue", "request either a structured body or the checksum of a range, not both"}
 	case !ranged:
 		return "", "", missingHeader("x-ms-range")
 	case content.Size() > maxSummedRange:

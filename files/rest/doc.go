@@ -9,7 +9,9 @@
 // x-ms-error-code (errors.go).
 //
 // Blobs and containers can be leased (lease.go). Blobs can be copied within the hub (copy.go), and
-// the source of a copy is authorized separately (copy_source.go).
+// the source of a copy is authorized separately (copy_source.go). A batch deletes several blobs,
+// and each of its sub-requests is authorized separately too (batch.go). Uploads and downloads can
+// carry their CRC64 checksums inside the body (structured.go).
 //
 // Snapshots, tags, page blobs and append blobs are not supported. A request for one of these
 // features is rejected with an error that names the feature.

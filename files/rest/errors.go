@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/files/sas"
 	"github.com/gemello/gemello/files/store"
+	"github.com/gemello/gemello/files/structured"
 	"github.com/gemello/gemello/persistence/disk"
 )
 
@@ -46,6 +47,8 @@ func classify(err error) failure {
 		{store.ErrBlockID, 400, "InvalidBlobOrBlock"},
 		{store.ErrBlockMissing, 400, "InvalidBlockList"},
 		{store.ErrTooManyBlocks, 409, "BlockCountExceedsLimit"},
+		{structured.ErrFormat, 400, "InvalidInput"},
+		{structured.ErrChecksum, 400, "Crc64Mismatch"},
 		{io.ErrUnexpectedEOF, 400, "IncompleteBody"},
 	} {
 		if errors.Is(err, row.is) {

@@ -90,8 +90,11 @@ func (x *exchange) getBlob() error {
 	}
 	status, md5 := http.StatusOK, "Content-MD5"
 	if part {
-		status, md5 = http.StatusPartialContent, "x-ms-blob-content-md5"
+		status = http.StatusPartialContent
 		h.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", first, first+n-1, p.Size))
+	}
+	if part || x.structured { // The blob's hash is not the hash of this response's body.
+		md5 = "x-ms-blob-content-md5"
 	}
 	if p.ContentMD5 != nil {
 		h.Set(md5, base64.StdEncoding.EncodeToString(p.ContentMD5))
@@ -99,10 +102,7 @@ func (x *exchange) getBlob() error {
 	if _, err := f.Seek(first, io.SeekStart); err != nil {
 		return err
 	}
-	h.Set("Content-Length", strconv.FormatInt(n, 10))
-	x.answer(status)
-	sent, _ := io.CopyN(x.w, f, n) // a client that has gone needs no more
-	x.metrics.sent.Add(float64(sent))
+	x.sendContent(status, f, n)
 	return nil
 }
 

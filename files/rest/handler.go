@@ -85,6 +85,8 @@ type exchange struct {
 	grant   *sas.Grant // nil: who has the key may do all
 	leaseID string     // from x-ms-lease-id, in canonical form
 	status  int        // that was answered
+
+	structured bool // the content is uploaded or downloaded as a structured message
 }
 
 // answer sends the status and what was set of the headers.
@@ -136,6 +138,9 @@ func (x *exchange) serve() (operation, error) {
 	if x.leaseID, err = x.guid("x-ms-lease-id"); err != nil {
 		return op, err
 	}
+	if x.structured, err = x.wantsStructuredBody(op); err != nil {
+		return op, err
+	}
 	return op, op.do(x)
 }
 
@@ -143,7 +148,7 @@ func (x *exchange) serve() (operation, error) {
 var unsupported = []string{
 	"x-ms-encryption-key", "x-ms-tags", "x-ms-if-tags",
 	"x-ms-copy-source-authorization", "x-ms-source-encryption-key", "x-ms-source-if-tags",
-	"x-ms-immutability-policy-until-date", "x-ms-legal-hold", "x-ms-structured-body",
+	"x-ms-immutability-policy-until-date", "x-ms-legal-hold",
 }
 
 // admit verifies the signature and what it permits, and so learns the blob's name.
@@ -159,6 +164,9 @@ func (x *exchange) admit(op operation) error {
 	}
 	if sas.IsSharedKey(x.r) {
 		return x.key.VerifyRequest(x.r, x.now())
+	}
+	if !Handles(x.r) { // Only a sub-request of a batch gets here without a signature.
+		return &failure{401, "NoAuthenticationInformation", "the request has no credentials; sign it with the account key or add a SAS token"}
 	}
 	g, err := x.key.Verify(x.r.URL.Query(), x.target.container, x.target.blobs, from.Addr(), x.now())
 	if err != nil {

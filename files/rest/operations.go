@@ -27,18 +27,20 @@ func (x *exchange) operation() (operation, error) {
 		}
 	case x.target.container == "":
 		rows = map[string]operation{
+			"POST batch":     {"batch", "wd", "", true, inTurn((*exchange).batch)},
 			"GET list":       {"list_containers", "l", "s", true, (*exchange).listContainers},
 			"GET properties": {"account", "r", "s", true, (*exchange).account},
 		}
 	case restype == "container" && len(x.target.blobs) == 0:
 		rows = map[string]operation{
-			"PUT ":      {"create_container", "cw", "c", true, (*exchange).createContainer},
-			"GET ":      {"get_container", "rl", "c", false, (*exchange).container},
-			"HEAD ":     {"get_container", "rl", "c", false, (*exchange).container},
-			"DELETE ":   {"delete_container", "d", "c", true, (*exchange).deleteContainer},
-			"GET list":  {"list_blobs", "l", "c", false, (*exchange).listBlobs},
-			"PUT lease": {"lease_container", "w", "c", true, (*exchange).leaseContainer},
-			"GET acl":   {"get_container_acl", "rl", "c", true, (*exchange).containerACL},
+			"PUT ":       {"create_container", "cw", "c", true, (*exchange).createContainer},
+			"GET ":       {"get_container", "rl", "c", false, (*exchange).container},
+			"HEAD ":      {"get_container", "rl", "c", false, (*exchange).container},
+			"DELETE ":    {"delete_container", "d", "c", true, (*exchange).deleteContainer},
+			"GET list":   {"list_blobs", "l", "c", false, (*exchange).listBlobs},
+			"PUT lease":  {"lease_container", "w", "c", true, (*exchange).leaseContainer},
+			"POST batch": {"batch", "wd", "", false, inTurn((*exchange).batch)},
+			"GET acl":    {"get_container_acl", "rl", "c", true, (*exchange).containerACL},
 		}
 	case len(x.target.blobs) > 0:
 		rows = map[string]operation{

@@ -3,6 +3,7 @@ package rest
 import (
 	"encoding/base64"
 	"fmt"
+	"io"
 	"net/http"
 	"regexp"
 	"strings"
@@ -84,20 +85,25 @@ func (x *exchange) headers(own bool) (store.Headers, error) {
 
 // receive puts the body on the disk and checks it.
 func (x *exchange) receive(wantMD5 bool) (*store.Part, *checksums, error) {
-	n, err := x.length()
+	content, n, err := x.content()
 	if err != nil {
 		return nil, nil, err
 	}
-	body := sum(x.r, wantMD5)
+	body := newChecksums(content, x.r.Header, bodySums, wantMD5)
 	part, err := x.store.Write(x.r.Context(), x.ref, body, n)
 	if err != nil {
 		return nil, nil, err
 	}
 	x.metrics.received.Add(float64(n))
-	if err := body.check(x.w.Header()); err != nil {
+	// The store stops after n bytes, which is before the last checksums of a structured body.
+	if _, err = io.Copy(io.Discard, content); err == nil {
+		err = body.check(x.w.Header())
+	}
+	if err != nil {
 		part.Discard()
 		return nil, nil, err
 	}
+	x.confirmStructuredBody()
 	return part, body, nil
 }
 
@@ -190,10 +196,32 @@ func (x *exchange) change(do func(*store.Properties)) error {
 }
 
 func (x *exchange) deleteBlob() error {
+	const header = "x-ms-delete-snapshots"
+	switch snapshots := x.r.Header.Get(header); strings.ToLower(snapshots) {
+	case "", "include":
+	case "only":
+		return x.deleteSnapshots()
+	default:
+		return badHeader(header, snapshots, "include or only")
+	}
 	if err := x.store.Delete(x.r.Context(), x.ref, x.checkWrite); err != nil {
 		return err
 	}
 	x.w.Header().Set("x-ms-delete-type-permanent", "true")
+	x.answer(http.StatusAccepted)
+	return nil
+}
+
+// deleteSnapshots answers a request to delete a blob's snapshots but keep the blob. No blob has
+// snapshots, so only the checks remain.
+func (x *exchange) deleteSnapshots() error {
+	p, err := x.store.Stat(x.r.Context(), x.ref)
+	if err != nil {
+		return err
+	}
+	if err := x.checkWrite(&p); err != nil {
+		return err
+	}
 	x.answer(http.StatusAccepted)
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
-	"hash/crc64"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -18,6 +17,7 @@ import (
 	"github.com/gemello/gemello/files/filestest"
 	"github.com/gemello/gemello/files/sas"
 	"github.com/gemello/gemello/files/store"
+	"github.com/gemello/gemello/files/structured"
 )
 
 // endpoint is a served store with the container "uploads".
@@ -267,7 +267,9 @@ func TestWhatCameIsCompared(t *testing.T) {
 	if got := e.signed("GET", "/uploads/a", ""); got.body != body || e.store != nil && e.store.Used() != 5*4096 {
 		t.Errorf("the blob is %s, or more is kept", got)
 	}
-	if crc64.Checksum([]byte(body), crc64.MakeTable(crcPolynomial)) != 0xAE8B14860A799888 {
+	check := structured.NewCRC64()
+	check.Write([]byte(body))
+	if check.Sum64() != 0xAE8B14860A799888 {
 		t.Error("the polynomial is another")
 	}
 }

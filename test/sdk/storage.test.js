@@ -1,24 +1,28 @@
 'use strict';
-// Storage clients lease, copy and move blobs in the hub's blob storage.
+// Storage clients lease, copy, move, verify and delete blobs in the hub's blob storage.
 const assert = require('node:assert/strict');
 const { execFile, spawnSync } = require('node:child_process');
 const { randomBytes } = require('node:crypto');
 const { devNull } = require('node:os');
+const { buffer } = require('node:stream/consumers');
 const { before, test } = require('node:test');
 const { promisify } = require('node:util');
 const {
   BlobSASPermissions,
   BlobServiceClient,
+  ContainerClient,
   ContainerSASPermissions,
 } = require('@azure/storage-blob');
 const { fresh, main } = require('./hub.js');
 
-/** @type {import('@azure/storage-blob').ContainerClient} */
+/** @type {ContainerClient} */
 let container;
+/** @type {BlobServiceClient} */
+let service;
 
 before(async () => {
   const connectionString = (await main.gemello('connection-string', '--files')).trim();
-  const service = BlobServiceClient.fromConnectionString(connectionString);
+  service = BlobServiceClient.fromConnectionString(connectionString);
   container = service.getContainerClient(fresh('storage'));
   await container.create();
 });
@@ -70,6 +74,53 @@ test('each copy operation of the SDK copies a blob of the hub', async () => {
   await copies[3].stageBlockFromURL('AAAB', url, 60_000, 40_000);
   await copies[3].commitBlockList(['AAAA', 'AAAB']);
   for (const copy of copies) assert.ok(content.equals(await copy.downloadToBuffer()), copy.name);
+});
+
+test('a batch deletes blobs and reports the result for each blob', async () => {
+  const url = await container.generateSasUrl({
+    permissions: ContainerSASPermissions.parse('d'),
+    expiresOn: new Date(Date.now() + 3600_000),
+  });
+  const leased = await upload('batch/leased', Buffer.from('x'));
+  await leased.getBlobLeaseClient().acquireLease(-1);
+  const withSas = new ContainerClient(url);
+  for (const [scope, owner] of [
+    [service, container],
+    [container, container],
+    [withSas, withSas],
+  ]) {
+    const blob = await upload('batch/a b+ü', Buffer.from('x'));
+    const blobs = [blob.name, leased.name, 'batch/missing'].map((n) => owner.getBlobClient(n));
+    const result = await scope.getBlobBatchClient().deleteBlobs(blobs);
+    assert.deepEqual(
+      result.subResponses.map((r) => r.errorCode ?? r.status),
+      [202, 'LeaseIdMissing', 'BlobNotFound'],
+    );
+    assert.deepEqual([await blob.exists(), await leased.exists()], [false, true]);
+  }
+  await assert.rejects(service.getBlobBatchClient().setBlobsAccessTier([leased], 'Cool'), {
+    code: 'NotImplemented',
+    message: /Set Blob Tier/,
+  });
+});
+
+test('uploads and downloads are verified with CRC64', async () => {
+  const options = { contentChecksumAlgorithm: 'StorageCrc64' };
+  const content = randomBytes((4 << 20) + 1000); // two segments
+  const whole = container.getBlockBlobClient('crc64/whole');
+  await whole.upload(content, content.length, options);
+  const blocks = container.getBlockBlobClient('crc64/blocks');
+  await blocks.stageBlock('AAAA', content, content.length, options);
+  await blocks.commitBlockList(['AAAA']);
+  for (const blob of [whole, blocks]) {
+    assert.ok(content.equals(await blob.downloadToBuffer()), blob.name);
+  }
+
+  const download = async (blob, offset, count) =>
+    buffer((await blob.download(offset, count, options)).readableStreamBody);
+  assert.ok(content.equals(await download(whole, 0)));
+  assert.deepEqual(await download(whole, 10, 20), content.subarray(10, 30));
+  assert.equal((await download(await upload('crc64/empty', Buffer.alloc(0)), 0)).length, 0);
 });
 
 const skip = Boolean(spawnSync('rclone', ['version']).error) && 'rclone is not installed';

@@ -1,0 +1,135 @@
+package structured
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+)
+
+var (
+	// ErrFormat means that a message is malformed or contradicts the announced sizes.
+	ErrFormat = errors.New("the structured message body is invalid")
+	// ErrChecksum means that the content of a message does not match one of its checksums.
+	ErrChecksum = errors.New("the content of the structured message body does not match its CRC64")
+)
+
+// Reader returns the content of a structured message.
+//
+// A checksum follows the bytes that it covers, so the Reader returns content before it has
+// verified that content. The content is valid only once Read has returned [io.EOF]. The Reader
+// never returns more than the announced content size, and returns io.EOF only after exactly that
+// many bytes.
+type Reader struct {
+	message     io.Reader
+	contentLeft int64 // announced content that belongs to later segments
+	segmentLeft int64 // unread content of the current segment
+	segment     uint16
+	segments    uint16
+	segmentSum  hash.Hash64
+	messageSum  hash.Hash64
+	err         error // returned by every further Read
+}
+
+// NewReader reads the header of a message and checks it against the sizes that the sender
+// announced for the whole message and for its content.
+func NewReader(message io.Reader, messageSize, contentSize int64) (*Reader, error) {
+	if contentSize < 0 || contentSize > messageSize || messageSize < overhead(0) {
+		return nil, fmt.Errorf("%w: a message of %d bytes cannot have %d bytes of content", ErrFormat, messageSize, contentSize)
+	}
+	r := &Reader{message: message, contentLeft: contentSize, segmentSum: NewCRC64(), messageSum: NewCRC64()}
+	var header [headerSize]byte
+	if err := r.readFull(header[:]); err != nil {
+		return nil, err
+	}
+	size, flags := binary.LittleEndian.Uint64(header[1:]), binary.LittleEndian.Uint16(header[9:])
+	r.segments = binary.LittleEndian.Uint16(header[11:])
+	switch {
+	case header[0] != version:
+		return nil, fmt.Errorf("%w: its version is %d, but only version %d is supported", ErrFormat, header[0], version)
+	case flags != flagCRC64:
+		return nil, fmt.Errorf("%w: its flags are %d, but must be %d (CRC64)", ErrFormat, flags, flagCRC64)
+	case size != uint64(messageSize):
+		return nil, fmt.Errorf("%w: its header states %d bytes, but the body has %d", ErrFormat, size, messageSize)
+	case messageSize-contentSize != overhead(int64(r.segments)):
+		return nil, fmt.Errorf("%w: a message of %d bytes in %d segments cannot have %d bytes of content", ErrFormat, messageSize, r.segments, contentSize)
+	}
+	return r, nil
+}
+
+// Read implements [io.Reader]. A message that is cut off results in [io.ErrUnexpectedEOF].
+func (r *Reader) Read(p []byte) (int, error) {
+	for r.err == nil && r.segmentLeft == 0 {
+		r.err = r.nextSegment()
+	}
+	if r.err != nil {
+		return 0, r.err
+	}
+	n, err := r.message.Read(p[:min(int64(len(p)), r.segmentLeft)])
+	r.segmentLeft -= int64(n)
+	r.segmentSum.Write(p[:n])
+	r.messageSum.Write(p[:n])
+	r.err = unexpectedEOF(err)
+	return n, r.err
+}
+
+// nextSegment verifies the segment that was just read, and reads the header of the next segment.
+// After the last segment, it verifies the trailer and returns io.EOF.
+func (r *Reader) nextSegment() error {
+	if r.segment > 0 {
+		if err := r.verify(r.segmentSum); err != nil {
+			return fmt.Errorf("segment %d: %w", r.segment, err)
+		}
+		r.segmentSum.Reset()
+	}
+	if r.segment == r.segments {
+		if r.contentLeft > 0 {
+			return fmt.Errorf("%w: its segments lack %d bytes of the announced content", ErrFormat, r.contentLeft)
+		}
+		if err := r.verify(r.messageSum); err != nil {
+			return err
+		}
+		return io.EOF
+	}
+	r.segment++
+	var header [segmentHeaderSize]byte
+	if err := r.readFull(header[:]); err != nil {
+		return err
+	}
+	number, size := binary.LittleEndian.Uint16(header[:]), binary.LittleEndian.Uint64(header[2:])
+	if number != r.segment {
+		return fmt.Errorf("%w: segment %d has the number %d", ErrFormat, r.segment, number)
+	}
+	if size > uint64(r.contentLeft) {
+		return fmt.Errorf("%w: segment %d states %d bytes, but only %d bytes of content are left", ErrFormat, r.segment, size, r.contentLeft)
+	}
+	r.segmentLeft = int64(size)
+	r.contentLeft -= r.segmentLeft
+	return nil
+}
+
+// verify reads a checksum from the message and compares it with the computed checksum.
+func (r *Reader) verify(computed hash.Hash64) error {
+	var sum [checksumSize]byte
+	if err := r.readFull(sum[:]); err != nil {
+		return err
+	}
+	if binary.LittleEndian.Uint64(sum[:]) != computed.Sum64() {
+		return ErrChecksum
+	}
+	return nil
+}
+
+func (r *Reader) readFull(p []byte) error {
+	_, err := io.ReadFull(r.message, p)
+	return unexpectedEOF(err)
+}
+
+// unexpectedEOF keeps the end of the input from looking like the end of a verified message.
+func unexpectedEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
