@@ -8,7 +8,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // maxLevels is how deep JSON can be nested for encoding/json, and so for the value with the
@@ -22,7 +21,7 @@ const maxDecompressed = 64 << 10
 // decompressed returns the compression of a value, if it has one, and its content if that is short
 // text.
 func decompressed(value []byte) (payload.Compression, string) {
-	text, compression, err := payload.Decompress(pipeline.JSON, value, maxDecompressed)
+	text, compression, err := new(payload.Format).Decompress(value, maxDecompressed)
 	if compression == "" || err != nil || !utf8.Valid(text) {
 		return compression, ""
 	}

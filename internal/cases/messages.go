@@ -72,9 +72,12 @@ func (c *Content) listed() (all records, err error) {
 
 // divide makes messages for a pipeline with the settings p of content in a format.
 func (c *Content) divide(data []byte, format pipeline.Format, p pipeline.Payload, keepBroken bool) (all records, err error) {
+	convert := p.Format != format
+	p.Format = format
+	f := payload.NewFormat(p)
 	if c.File != "" {
 		var fault *payload.Error
-		if data, _, fault = payload.Decompress(format, data, maxFile); fault != nil {
+		if data, _, fault = f.Decompress(data, maxFile); fault != nil {
 			return records{}, fault
 		}
 		if format != pipeline.CBOR {
@@ -86,9 +89,6 @@ func (c *Content) divide(data []byte, format pipeline.Format, p pipeline.Payload
 	if format == pipeline.JSON {
 		return c.parse(data, keepBroken)
 	}
-	convert := p.Format != format
-	p.Format = format
-	f := payload.NewFormat(p)
 	messages, fault := f.Split(data)
 	if fault != nil {
 		return records{}, fault

@@ -23,10 +23,10 @@ const (
 	Deflate Compression = "deflate"
 )
 
-// Decompress returns a payload of a format without its compression, if it has any. The
+// Decompress returns a payload of the format without its compression, if it has any. The
 // decompressed payload may have at most limit bytes.
-func Decompress(format pipeline.Format, value []byte, limit int) ([]byte, Compression, *Error) {
-	return new(inflater).decompress(format, value, limit)
+func (f *Format) Decompress(value []byte, limit int) ([]byte, Compression, *Error) {
+	return new(inflater).decompress(f, value, limit)
 }
 
 // inflater finds out from the bytes of a payload whether it is compressed, and decompresses it.
@@ -68,8 +68,8 @@ var (
 // as one. Any binary data decompresses to a few bytes by chance.
 const leastEvidence = 8
 
-func (z *inflater) decompress(format pipeline.Format, value []byte, limit int) ([]byte, Compression, *Error) {
-	if format == pipeline.CBOR && isCBOR(value) || format != pipeline.CBOR && IsText(value) {
+func (z *inflater) decompress(f *Format, value []byte, limit int) ([]byte, Compression, *Error) {
+	if f.kind == pipeline.CBOR && isCBOR(value) || f.kind != pipeline.CBOR && isText(value, f.delimiter) {
 		return value, "", nil
 	}
 	if !z.done {
@@ -85,7 +85,7 @@ func (z *inflater) decompress(format pipeline.Format, value []byte, limit int) (
 	case errors.Is(z.err, errLimit):
 		return nil, z.compression, &Error{TooLarge: true, Compression: true, Detail: fmt.Sprintf(
 			"the %s payload decompresses to more than the limit of %d bytes; send the data in several messages", z.compression, limit)}
-	case z.compression == Deflate && (!beginsAs(format, z.out) || z.err != nil && len(z.out) < leastEvidence):
+	case z.compression == Deflate && (!beginsAs(f, z.out) || z.err != nil && len(z.out) < leastEvidence):
 		return value, "", nil
 	case errors.Is(z.err, io.ErrUnexpectedEOF), errors.Is(z.err, io.EOF):
 		return nil, z.compression, &Error{Compression: true, Detail: fmt.Sprintf(
@@ -110,11 +110,11 @@ func compressionOf(b []byte) Compression {
 }
 
 // beginsAs reports whether decompressed bytes begin like a payload of a format.
-func beginsAs(format pipeline.Format, b []byte) bool {
-	if format == pipeline.CBOR {
+func beginsAs(f *Format, b []byte) bool {
+	if f.kind == pipeline.CBOR {
 		return beginsAsCBOR(b)
 	}
-	return IsText(b) || format == pipeline.CSV && isUTF16(b)
+	return isText(b, f.delimiter) || f.kind == pipeline.CSV && isUTF16(b)
 }
 
 // inflate decompresses the input. The readers are reused because each has about 40 KiB of state.

@@ -70,6 +70,16 @@ func TestRawDeflateThatBeginsLikeAFormat(t *testing.T) {
 	}
 }
 
+func TestAControlCharacterAsDelimiterIsText(t *testing.T) {
+	format := pipeline.Payload{Format: pipeline.CSV, Delimiter: "\x1f", Columns: pipeline.ColumnsOf("a", "b")}
+	const line, want = "307\x1f20.325", `{"a":307,"b":20.325}` // the line is also the start of a deflate stream
+	for _, value := range [][]byte{[]byte(line), compress(t, Deflate, flate.BestSpeed, line)} {
+		if got := decoded(new(Decoder), format, value); got != want {
+			t.Errorf("%q: %s", value, got)
+		}
+	}
+}
+
 func TestGzipMembersAreJoined(t *testing.T) {
 	value := slices.Concat(compress(t, Gzip, 1, "{\"v\":1}\n"), compress(t, Gzip, 1, "{\"v\":2}\n"))
 	if got := decoded(new(Decoder), jsonFormat, value); got != "{\"v\":1}\n{\"v\":2}" {
@@ -142,9 +152,10 @@ func FuzzDecompress(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value []byte) {
 		reused.done = false
 		var fresh inflater
-		for _, format := range []pipeline.Format{pipeline.JSON, pipeline.CSV, pipeline.CBOR} {
-			got, c, err := reused.decompress(format, value, limit)
-			want, wantC, wantErr := fresh.decompress(format, value, limit)
+		for _, p := range []pipeline.Payload{jsonFormat, csvFormat, cborFormat} {
+			format := NewFormat(p)
+			got, c, err := reused.decompress(&format, value, limit)
+			want, wantC, wantErr := fresh.decompress(&format, value, limit)
 			if !bytes.Equal(got, want) || c != wantC || (err == nil) != (wantErr == nil) || err != nil && *err != *wantErr {
 				t.Fatalf("a reused inflater gives %q, %q, %v, but a new one gives %q, %q, %v", got, c, err, want, wantC, wantErr)
 			}
@@ -158,7 +169,7 @@ func FuzzDecompress(f *testing.F) {
 			t.Fatal("cannot compress the value")
 		}
 		reused.done = false
-		got, _, err := reused.decompress(pipeline.JSON, stream.Bytes(), limit)
+		got, _, err := reused.decompress(&Format{}, stream.Bytes(), limit)
 		if fits := len(value) <= limit; fits && (err != nil || !bytes.Equal(got, value)) || !fits && (err == nil || !err.TooLarge) {
 			t.Fatalf("%d bytes in gzip give %d bytes and the error %v", len(value), len(got), err)
 		}

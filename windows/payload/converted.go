@@ -80,13 +80,16 @@ const textPrefix = 32
 
 // IsText reports whether a payload begins like UTF-8 text without control characters. Zero bytes at
 // the end of the payload, as in a C string, are ignored.
-func IsText(b []byte) bool {
+func IsText(b []byte) bool { return isText(b, ',') }
+
+// isText is IsText for a text whose delimiter may be a control character.
+func isText(b []byte, delimiter rune) bool {
 	for i := 0; i < min(len(b), textPrefix); {
 		r, size := utf8.DecodeRune(b[i:])
 		switch {
 		case r == 0:
 			return i > 0 && allZero(b[i:])
-		case r == utf8.RuneError && size == 1, isControl(r):
+		case r == utf8.RuneError && size == 1, isControl(r) && r != delimiter:
 			return false
 		}
 		i += size

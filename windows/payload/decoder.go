@@ -100,7 +100,7 @@ func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 	data := d.value
 	if !d.Uncompressed && len(data) <= sql.MaxPayload {
 		var err *Error
-		if data, _, err = d.inflater.decompress(f.kind, data, MaxDecompressed); err != nil {
+		if data, _, err = d.inflater.decompress(f, data, MaxDecompressed); err != nil {
 			return Batch{}, err
 		}
 	}
