@@ -86,27 +86,35 @@ func beginsAsCBOR(b []byte) bool {
 	return len(b) > 0 && b[0]>>5 >= majorArray && b[0]>>5 <= majorTag
 }
 
-// isCBOR reports whether a payload is a sequence of well-formed maps and arrays. It only follows
-// the structure, which is much cheaper than converting it.
+// isCBOR reports whether a payload is a sequence of well-formed maps and arrays.
 func isCBOR(data []byte) bool {
-	r := cborReader{data: data}
-	for r.err == nil && beginsAsCBOR(data[r.at:]) {
-		r.skip(0)
-	}
-	return r.err == nil && r.at > 0 && allZero(data[r.at:])
+	_, wellFormed := walkCBOR(data)
+	return wellFormed
 }
 
-func (r *cborReader) skip(depth int) {
+// walkCBOR counts the values of a payload up to its first fault. It only follows the structure,
+// which is much cheaper than converting it.
+func walkCBOR(data []byte) (values int, wellFormed bool) {
+	r := cborReader{data: data}
+	for r.err == nil && beginsAsCBOR(data[r.at:]) {
+		values += r.skip(0)
+	}
+	return values, r.err == nil && r.at > 0 && allZero(data[r.at:])
+}
+
+// skip reads past the next item, and returns the number of its values. A key is no value.
+func (r *cborReader) skip(depth int) (values int) {
 	switch h := r.untaggedHead(); h.major {
 	case majorBytes, majorText:
 		r.content(h)
 	case majorArray, majorMap:
 		for n := uint64(0); r.within(depth) && r.more(h, n); n++ {
-			if r.skip(depth + 1); h.major == majorMap {
-				r.skip(depth + 1)
+			if values += r.skip(depth + 1); h.major == majorMap {
+				values += r.skip(depth+1) - 1
 			}
 		}
 	}
+	return values + 1
 }
 
 // events adds the elements of an array, whose head has been read, as events.

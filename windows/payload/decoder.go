@@ -99,10 +99,14 @@ func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 	d.out.reset(sql.MaxEvents, MaxConverted)
 	data := d.value
 	if !d.Uncompressed && len(data) <= sql.MaxPayload {
-		var err *Error
-		if data, _, err = d.inflater.decompress(f, data, MaxDecompressed); err != nil {
+		plain, compression, err := d.inflater.decompress(f, data, MaxDecompressed)
+		if err == nil && compression != "" {
+			err = checkExpansion(f, plain, compression, len(data))
+		}
+		if err != nil {
 			return Batch{}, err
 		}
+		data = plain
 	}
 	if f.kind == pipeline.JSON {
 		return d.splitJSON(device.JSONText(data))

@@ -7,6 +7,7 @@
 // The result depends only on the payload's bytes and the format. A change of any result needs a new
 // version of the processing rules, because pipelines decode their input again when they recover.
 //
-// Time and memory are bounded for each payload by [MaxDecompressed], [MaxConverted],
-// [sql.MaxEvents] and [sql.MaxDepth]. A payload that exceeds a limit gives no events at all.
+// Time and memory are bounded for each payload by [MaxDecompressed], [ValuesPerByte],
+// [MaxConverted], [sql.MaxEvents] and [sql.MaxDepth]. A payload that exceeds a limit gives no
+// events at all.
 package payload
