@@ -125,6 +125,7 @@ func TestTheSessionOfEarlierReleasesIsDrainedAndEnded(t *testing.T) {
 func TestTheOldSessionEndsEvenIfAnUnknownSubscriptionStaysBusy(t *testing.T) {
 	h, b := newSessionTest(t)
 	b.resume(legacyClientID, "$share/gemello/forgotten/+")
+	b.publish("forgotten/plug", "1") // on a busy machine, the session can end before the first tick
 	h.upgraded = true
 	n := h.start("a", h.bridge(b, "x", tasmota)).await(Connected)
 	tick := time.NewTicker(2 * emptyPoll)
