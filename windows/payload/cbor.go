@@ -189,11 +189,12 @@ func (r *cborReader) head() cborHead {
 
 // untaggedHead reads past any tags, and returns the head of the item that they enclose.
 func (r *cborReader) untaggedHead() cborHead {
-	for {
+	for tags := 0; r.within(tags); tags++ {
 		if h := r.head(); h.major != majorTag {
 			return h
 		}
 	}
+	return cborHead{}
 }
 
 // more reports whether an array, map or chunked string has another part after n parts.

@@ -26,8 +26,9 @@ const maxBignum = 128
 
 // tagged appends the content of a tag whose head has been read.
 func (r *cborReader) tagged(tag uint64, depth int) {
-	// A run of tags is read in a loop, and the innermost tag counts. Tags are thus no nesting.
-	for r.err == nil && r.at < len(r.data) && r.data[r.at]>>5 == majorTag {
+	// Of nested tags, the innermost one counts. They have their own depth, because they add no
+	// level to the JSON.
+	for tags := 1; r.within(tags) && r.at < len(r.data) && r.data[r.at]>>5 == majorTag; tags++ {
 		tag = r.head().argument
 	}
 	out, start, from := r.out, r.at, len(r.out.text)
