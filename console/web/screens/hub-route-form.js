@@ -89,6 +89,7 @@ export function routeForm({ signal, tests, done }) {
 
   return {
     node,
+    redraw,
     /** @param {Route | null} r an existing route, or null for a new route @param {string} [endpoint] of a new route */
     show(r, endpoint = '') {
       Object.assign(form, { name: r?.name ?? '', source: r?.source || sources[0], endpoints: r?.endpoints.join(', ') ?? endpoint, enabled: r?.enabled !== false });

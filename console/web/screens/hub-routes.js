@@ -22,7 +22,8 @@ const BEHIND = 10_000;
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function routes(page, place, signal) {
   const state = { routing: /** @type {Routing | null} */ (null), error: /** @type {unknown} */ (null), refused: /** @type {unknown} */ (null), editing: false };
-  const tests = messageTests(signal, () => redraw());
+  // The form shows results of the tests, too, and is not always the one that started them.
+  const tests = messageTests(signal, () => { redraw(); form.redraw(); });
   const form = routeForm({ signal, tests, done: (routing) => { if (routing) show(routing); close(); again(); } });
   keys(signal, { n: ['new route', () => edit(null)] });
 
