@@ -2,15 +2,14 @@ package config
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"math"
 	"net"
 	"net/netip"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/internal/bytesize"
 	"github.com/gemello/gemello/internal/duration"
 )
 
@@ -32,39 +31,18 @@ func (d *Duration) UnmarshalText(b []byte) error {
 // Size is a number of bytes in configuration: "64MiB", "10GiB", "1000".
 type Size int64
 
-// sizeUnits go from the largest to the smallest; String takes the first that
-// divides.
-var sizeUnits = [...]struct {
-	suffix string
-	bytes  int64
-}{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}}
-
-func (s Size) String() string {
-	for _, u := range sizeUnits {
-		if s != 0 && int64(s)%u.bytes == 0 && u.bytes > 1 {
-			return strconv.FormatInt(int64(s)/u.bytes, 10) + u.suffix
-		}
-	}
-	return strconv.FormatInt(int64(s), 10)
-}
+func (s Size) String() string { return bytesize.Format(int64(s)) }
 
 // MarshalText writes the form that UnmarshalText reads.
 func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // UnmarshalText reads a whole number with an optional binary unit.
 func (s *Size) UnmarshalText(b []byte) error {
-	text, unit := string(b), int64(1)
-	for _, u := range sizeUnits {
-		if rest, ok := strings.CutSuffix(text, u.suffix); ok {
-			text, unit = strings.TrimSpace(rest), u.bytes
-			break
-		}
+	n, err := bytesize.Parse(string(b))
+	if err != nil {
+		return err
 	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || n < 0 || n > math.MaxInt64/unit {
-		return errors.New("a size such as 64MiB or 10GiB, or a number of bytes")
-	}
-	*s = Size(n * unit)
+	*s = Size(n)
 	return nil
 }
 

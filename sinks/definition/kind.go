@@ -1,0 +1,91 @@
+package definition
+
+import (
+	"cmp"
+	"reflect"
+	"strings"
+)
+
+// The kinds of sink. Each is also the name of the option that selects the kind.
+const (
+	KindPostgres = "postgres"
+	KindFiles    = "files"
+	KindWebhook  = "webhook"
+	KindAction   = "action"
+)
+
+// The values of From other than a time or a duration.
+const (
+	FromStart = "start"
+	FromNow   = "now"
+)
+
+// Kind returns the kind of the sink, or "" if no kind is selected.
+func (s *Sink) Kind() string {
+	if kinds := s.kinds(); len(kinds) > 0 {
+		return kinds[0]
+	}
+	return ""
+}
+
+// kinds returns all kinds that the definition selects. A valid definition selects exactly one.
+func (s *Sink) kinds() (kinds []string) {
+	for _, o := range s.Options() {
+		if o.selectsKind() && o.IsSet() {
+			kinds = append(kinds, o.Key)
+		}
+	}
+	return kinds
+}
+
+// WithDefaults returns the definition with the default values of the options that are not set.
+func (s Sink) WithDefaults() Sink {
+	switch s.Kind() {
+	case KindPostgres:
+		s.Table = cmp.Or(s.Table, s.Topic)
+	case KindFiles:
+		s.Format, s.Every, s.FileSize = cmp.Or(s.Format, "parquet"), cmp.Or(s.Every, "5m"), cmp.Or(s.FileSize, "128MiB")
+	case KindAction:
+		s.From = cmp.Or(s.From, FromNow)
+	}
+	s.From = cmp.Or(s.From, FromStart)
+	return s
+}
+
+// Option is a field of a definition, other than its name.
+type Option struct {
+	Key    string // in the configuration file, such as file_size
+	Usage  string
+	Secret bool
+	Kinds  []string // that have the option; nil: all kinds
+	Value  any      // points to the field: *string, *[]string or *bool
+}
+
+// Options returns the options of s in the order of its fields.
+func (s *Sink) Options() []Option {
+	var all []Option
+	for field, value := range reflect.ValueOf(s).Elem().Fields() {
+		if field.Name == "Name" {
+			continue
+		}
+		o := Option{Key: field.Tag.Get("yaml"), Usage: field.Tag.Get("usage"), Secret: field.Tag.Get("secret") != "", Value: value.Addr().Interface()}
+		if kinds := field.Tag.Get("kinds"); kinds != "" {
+			o.Kinds = strings.Split(kinds, ",")
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+// Flag returns the name of the option's flag, such as file-size.
+func (o Option) Flag() string { return strings.ReplaceAll(o.Key, "_", "-") }
+
+// IsSet reports whether the option has a value.
+func (o Option) IsSet() bool {
+	if list, ok := o.Value.(*[]string); ok {
+		return len(*list) > 0
+	}
+	return !reflect.ValueOf(o.Value).Elem().IsZero()
+}
+
+func (o Option) selectsKind() bool { return len(o.Kinds) == 1 && o.Kinds[0] == o.Key }

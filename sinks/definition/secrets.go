@@ -1,0 +1,88 @@
+package definition
+
+import (
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// NoAuthorization is the value of Authorization that removes the stored value.
+const NoAuthorization = "none"
+
+// hidden stands for a destination of which no part is known to be free of secrets.
+const hidden = "(hidden)"
+
+// Destination describes where the sink delivers. It contains the host and the database or
+// folder, but no user name, password, token or path of a webhook.
+func (s *Sink) Destination() string {
+	switch s.Kind() {
+	case KindPostgres:
+		return shownDatabase(s.Postgres) + ", table " + s.WithDefaults().Table
+	case KindFiles:
+		if s.IsFolder() {
+			return s.Files
+		}
+		u, err := url.Parse(s.Files)
+		if err != nil || u.Host == "" || strings.Contains(u.Path, "@") {
+			return hidden
+		}
+		return u.Scheme + "://" + u.Host + u.Path
+	case KindWebhook:
+		u, err := url.Parse(s.Webhook)
+		if err != nil || u.Host == "" {
+			return hidden
+		}
+		if strings.Trim(u.Path, "/") == "" && u.RawQuery == "" {
+			return u.Scheme + "://" + u.Host
+		}
+		return u.Scheme + "://" + u.Host + "/…"
+	}
+	return s.Action
+}
+
+// IsFolder reports whether the sink writes files to a folder below archive.dir.
+func (s *Sink) IsFolder() bool { return s.Files != "" && !strings.Contains(s.Files, "://") }
+
+// shownDatabase returns the host and the database of a PostgreSQL URL.
+func shownDatabase(address string) string {
+	u, err := url.Parse(address)
+	// If a password contains an unescaped "/", "?" or "#", its beginning is parsed as the port.
+	if err != nil || u.Opaque != "" || u.Scheme == "" || strings.Contains(u.Path+u.Fragment, "@") || u.User == nil && strings.Contains(u.RawQuery, "@") {
+		return hidden
+	}
+	return u.Scheme + "://" + u.Host + u.Path
+}
+
+var passwordParameter = regexp.MustCompile(`(^|[\s?&])(ssl)?password\s*=|^[^/]*//[^:/@]*:.*@`)
+
+// HasPassword reports whether a PostgreSQL URL or connection string contains a password.
+func HasPassword(postgres string) bool { return passwordParameter.MatchString(postgres) }
+
+// Redacted returns the definition without its secrets. The name of a folder is no secret.
+func (s Sink) Redacted() Sink {
+	folder := s.IsFolder()
+	for _, o := range s.Options() {
+		if o.Secret && (o.Key != KindFiles || !folder) {
+			*o.Value.(*string) = ""
+		}
+	}
+	return s
+}
+
+// KeepSecrets fills the secrets that s leaves out from the stored definition of the same sink.
+// Credentials are kept only while the address stays the same, because whoever changes the address
+// must not be able to have them sent there.
+func (s *Sink) KeepSecrets(stored *Sink) {
+	if s.Kind() == "" {
+		s.Postgres, s.Files, s.Webhook, s.Action = stored.Postgres, stored.Files, stored.Webhook, stored.Action
+	}
+	if s.Webhook != "" && s.Secret == "" {
+		s.Secret = stored.Secret // signs the posts, and is never sent
+	}
+	if s.Webhook != "" && s.Webhook == stored.Webhook && s.Authorization == "" {
+		s.Authorization = stored.Authorization
+	}
+	if s.IsS3() && s.S3Endpoint == stored.S3Endpoint && s.S3SecretKey == "" && (s.S3AccessKey == "" || s.S3AccessKey == stored.S3AccessKey) {
+		s.S3AccessKey, s.S3SecretKey = stored.S3AccessKey, stored.S3SecretKey
+	}
+}

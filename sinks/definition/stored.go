@@ -1,0 +1,47 @@
+package definition
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+// StoredVersion is the version of the format of [Stored] (docs/internals/formats/settings.md).
+const StoredVersion = 1
+
+// Stored is a sink as the hub's settings hold it.
+type Stored struct {
+	Version int `json:"version"`
+	// ID stays the same while the sink keeps its position.
+	ID string `json:"id"`
+	// Definition has its defaults applied and its secrets removed.
+	Definition Sink `json:"definition"`
+	// Sealed is the JSON of the whole definition, encrypted with the hub key.
+	Sealed      []byte    `json:"sealed"`
+	Kind        string    `json:"kind"`
+	Destination string    `json:"destination"`
+	Created     time.Time `json:"created"`
+	Paused      bool      `json:"paused,omitempty"`
+
+	// StartOffsets are the offsets at which the sink begins, by partition. They apply only to the
+	// topic with the ID StartTopic, so they are ignored in a hub that was restored from a backup.
+	StartTopic   []byte          `json:"startTopic,omitempty"`
+	StartOffsets map[int32]int64 `json:"startOffsets,omitempty"`
+
+	// Lost counts the offsets that retention deleted before the sink delivered them, since an
+	// admin last acknowledged such a loss.
+	Lost   int64     `json:"lost,omitempty"`
+	LostAt time.Time `json:"lostAt,omitzero"`
+}
+
+// DecodeStored parses the stored value of a sink.
+func DecodeStored(value []byte) (*Stored, error) {
+	s := &Stored{}
+	if err := json.Unmarshal(value, s); err != nil {
+		return nil, fmt.Errorf("cannot parse the stored sink: %w", err)
+	}
+	if s.Version != StoredVersion {
+		return nil, fmt.Errorf("the sink is stored in format version %d, which this release cannot read; upgrade this node", s.Version)
+	}
+	return s, nil
+}
