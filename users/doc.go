@@ -1,0 +1,12 @@
+// Package users defines the people and programs that use a hub's console, admin API and Kafka
+// ports, and decides what each of them may do.
+//
+// A [User] has a name, a [Role] and, for a viewer, optional topic patterns. [User.May] is the only
+// place that maps roles to rights, and [User.MayRead] is the only place that decides which topics a
+// user can read. The admin API and the embedded log both call them.
+//
+// An [Account] is a user with the credentials derived from the user's secret. The secret itself
+// is never stored. A [Directory] is an immutable set of accounts.
+//
+// The package does no I/O and reads no clock. Package hub/accounts stores the accounts.
+package users

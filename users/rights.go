@@ -1,0 +1,135 @@
+package users
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// Role is a named set of rights.
+type Role string
+
+// The roles, from the fewest rights to the most.
+const (
+	Viewer   Role = "viewer"
+	Operator Role = "operator"
+	Admin    Role = "admin"
+)
+
+// Right is what an operation requires of its user. No user has the zero Right, so an operation
+// that does not declare a right is refused.
+type Right string
+
+// The rights. Each right is held by fewer users than the right before it.
+const (
+	// SignedIn is held by every user. It covers the user's own session and public facts, such as
+	// the hub's CA certificate.
+	SignedIn Right = "signed-in"
+	// ReadTopics is held by every user, but only for the topics that [User.MayRead] allows.
+	ReadTopics Right = "read-topics"
+	// ReadHub covers devices, twins, jobs, pipelines, sinks and the hub's status, without any key.
+	// A viewer with topic patterns does not have this right.
+	ReadHub Right = "read-hub"
+	// Operate covers changes to devices, twins, jobs and pipelines, without access to any key.
+	Operate Right = "operate"
+	// Administer covers everything else: users, sinks, webhooks, the cluster, and every operation
+	// that returns or sets a key.
+	Administer Right = "administer"
+)
+
+// AllRights returns the rights in the order of their declaration.
+func AllRights() []Right { return []Right{SignedIn, ReadTopics, ReadHub, Operate, Administer} }
+
+// User is who makes a request. The zero User has no rights.
+type User struct {
+	Name string `json:"name"`
+	Role Role   `json:"role"`
+	// Topics, if not empty, limits a viewer to the topics that match one of these patterns. In a
+	// pattern, * matches any text and ? matches one character.
+	Topics []string `json:"topics,omitempty"`
+}
+
+// TokenName is the name of the user who holds the admin token.
+const TokenName = "admin"
+
+// TokenHolder returns the user who holds the admin token.
+func TokenHolder() User { return User{Name: TokenName, Role: Admin} }
+
+// May reports whether the user has a right.
+func (u User) May(r Right) bool {
+	if u.Role != Viewer && u.Role != Operator && u.Role != Admin {
+		return false
+	}
+	switch r {
+	case SignedIn, ReadTopics:
+		return true
+	case ReadHub:
+		return len(u.Topics) == 0
+	case Operate:
+		return u.Role != Viewer
+	case Administer:
+		return u.Role == Admin
+	}
+	return false
+}
+
+// Rights returns all rights that the user has.
+func (u User) Rights() []Right {
+	return slices.DeleteFunc(AllRights(), func(r Right) bool { return !u.May(r) })
+}
+
+// MayRead reports whether the user may read a topic on the log of the hub with the given name.
+//
+//   - The hub's internal topics, such as the device log, contain sealed keys and the audit trail.
+//     Only admins pass this check for them, and the admin API and the log close them further.
+//   - Twins, late records and dead letters require [ReadHub], whatever the user's patterns are.
+//   - The events topic can contain twin changes, so a pattern matches it only if the pattern
+//     begins with the hub's name and a dot. The pattern * does not match it.
+func (u User) MayRead(hub, topic string) bool {
+	kind := kindOf(hub, topic)
+	switch {
+	case kind == internalTopic:
+		return u.May(Administer)
+	case u.May(ReadHub):
+		return true
+	case kind == deviceTopic || !u.May(ReadTopics):
+		return false
+	}
+	return slices.ContainsFunc(u.Topics, func(pattern string) bool {
+		matched, _ := path.Match(pattern, topic) // an invalid pattern matches nothing
+		return matched && (kind != eventsTopic || strings.HasPrefix(pattern, hub+"."))
+	})
+}
+
+type topicKind int
+
+const (
+	ordinaryTopic topicKind = iota
+	eventsTopic
+	deviceTopic // twins, late records and dead letters
+	internalTopic
+)
+
+// kindOf classifies a topic by its name. Other names that begin with the hub's name are free for
+// pipelines and producers to use.
+func kindOf(hub, topic string) topicKind {
+	if strings.HasPrefix(topic, "__") { // Kafka's own, such as __consumer_offsets
+		return internalTopic
+	}
+	name, ok := strings.CutPrefix(topic, hub+".")
+	if !ok {
+		return ordinaryTopic
+	}
+	switch name {
+	case "events":
+		return eventsTopic
+	case "twins", "late", "dead-letter":
+		return deviceTopic
+	case "device-log", "checkpoints", "journal", "state", "settings", "shuffle":
+		return internalTopic
+	}
+	if strings.HasPrefix(name, "webhook.") {
+		return internalTopic
+	}
+	return ordinaryTopic
+}
