@@ -16,7 +16,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/users"
 )
 
 // AdminOptions says what an Admin works with. Parties that are nil are answered
@@ -30,6 +32,8 @@ type AdminOptions struct {
 	Hosts []string
 	// Hostnames are the hub's names; the first is HostName of connection strings.
 	Hostnames []string
+	// HubName is the prefix of the hub's own topics, which not every user may read.
+	HubName string
 
 	Hub      Hub
 	Moves    Moves
@@ -85,7 +89,7 @@ const minToken = 16
 // Admin answers the node's own interface. It is an http.Handler for the admin
 // listener.
 type Admin struct {
-	surface
+	rest.Surface
 	o     AdminOptions
 	token [sha256.Size]byte
 	tails chan struct{}
@@ -111,7 +115,7 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	case o.Hub != nil && (o.Sealer == nil || o.Policies == nil):
 		return nil, errors.New("api: the admin API requires the options Sealer and Policies when Hub is set")
 	}
-	m, err := newMetrics(o.Registerer, "admin")
+	m, err := rest.NewMetrics(o.Registerer, "admin")
 	if err != nil {
 		return nil, fmt.Errorf("api: cannot register the admin API's metrics: %w", err)
 	}
@@ -121,15 +125,15 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	}
 	a := &Admin{
 		origins:  http.NewCrossOriginProtection(),
-		surface:  newSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
+		Surface:  rest.NewSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
 		o:        o,
 		token:    sha256.Sum256([]byte(o.Token)),
 		tails:    make(chan struct{}, maxTails),
 		moves:    make(chan struct{}, maxMoves),
 		document: document,
 	}
-	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.random, Trouble: o.Trouble})
-	if a.signIns, err = newSignIns(a.now(), o.Registerer); err != nil {
+	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.Random, Trouble: o.Trouble})
+	if a.signIns, err = newSignIns(a.Now(), o.Registerer); err != nil {
 		return nil, fmt.Errorf("api: cannot register the admin API's metrics: %w", err)
 	}
 	a.routes, a.probes = a.allRoutes(), a.allProbes()
@@ -141,23 +145,23 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
-	c := a.newCall(w, r)
+	c := a.NewCall(w, r)
 	if err := a.comesFromHere(r); err != nil {
-		a.answer(c, func(context.Context, *call) error { return told(c, err) }, a.render(c))
+		a.Answer(c, func(context.Context, *rest.Call) error { return told(c, err) }, a.render(c))
 		return
 	}
-	if probe := a.probes[strings.ToLower(c.path[0])]; probe != nil && len(c.path) == 1 {
+	if probe := a.probes[strings.ToLower(c.Path[0])]; probe != nil && len(c.Path) == 1 {
 		probe.ServeHTTP(w, r)
 		return
 	}
 	switch {
-	case c.word(0, "api"):
-		a.answer(c, func(ctx context.Context, c *call) error { return told(c, a.serve(ctx, c)) }, a.render(c))
+	case c.Word(0, "api"):
+		a.Answer(c, func(ctx context.Context, c *rest.Call) error { return told(c, a.serve(ctx, c)) }, a.render(c))
 	case a.o.Console != nil:
 		clear(h) // the pages have headers of their own
 		a.o.Console.ServeHTTP(w, r)
 	default:
-		a.answer(c, func(context.Context, *call) error { return errRoute }, a.render(c))
+		a.Answer(c, func(context.Context, *rest.Call) error { return rest.ErrRoute }, a.render(c))
 	}
 }
 
@@ -166,7 +170,7 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // no Origin, and are not meant.
 func (a *Admin) comesFromHere(r *http.Request) error {
 	if !a.ownHost(r.Host) {
-		return errHost
+		return rest.ErrHost
 	}
 	if a.origins.Check(r) != nil {
 		return a.refuse("origin", forbidden("cross-origin requests cannot make changes; open the console at the node's own address, or omit the Origin header"))
@@ -175,15 +179,15 @@ func (a *Admin) comesFromHere(r *http.Request) error {
 }
 
 // told answers with an error that is a refusal, and returns others.
-func told(c *call, err error) error {
-	if r := (*refusal)(nil); c.status == 0 && errors.As(err, &r) {
-		return r.tell(c)
+func told(c *rest.Call, err error) error {
+	if r := (*rest.Refusal)(nil); c.Status == 0 && errors.As(err, &r) {
+		return r.Tell(c)
 	}
 	return err
 }
 
-func (a *Admin) render(c *call) func(failure, string) []byte {
-	return func(f failure, message string) []byte { return f.adminShape(message, c.requestID) }
+func (a *Admin) render(c *rest.Call) func(rest.Failure, string) []byte {
+	return func(f rest.Failure, message string) []byte { return f.AdminShape(message, c.RequestID) }
 }
 
 func (a *Admin) ownHost(host string) bool {
@@ -207,7 +211,7 @@ func (a *Admin) ownHost(host string) bool {
 const adminActor = "admin"
 
 // authorize checks the credential of a request, as often as it is asked.
-func (a *Admin) authorize(c *call) error {
+func (a *Admin) authorize(c *rest.Call) error {
 	s, err := a.admit(c)
 	if s != nil {
 		a.signIns.sessions.leave(s, a.elapsed())
@@ -217,22 +221,24 @@ func (a *Admin) authorize(c *call) error {
 
 // admit looks for the bearer token, and else for a session, which is in use from then on. A
 // proxy may have put a password of its own where the token would be.
-func (a *Admin) admit(c *call) (*session, error) {
-	scheme, token, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
+func (a *Admin) admit(c *rest.Call) (*session, error) {
+	scheme, token, _ := strings.Cut(c.R.Header.Get("Authorization"), " ")
 	bearer := strings.EqualFold(scheme, "Bearer")
 	if a.isToken(token) && bearer {
-		c.audit.Actor, c.audit.Credential = adminActor, credentialToken
+		c.Audit.Actor, c.Audit.Credential = adminActor, credentialToken
+		c.User = users.TokenHolder()
 		return nil, nil
 	}
 	if s := a.enter(c); s != nil {
-		c.audit.Actor, c.audit.Credential = adminActor, credentialSession
+		c.Audit.Actor, c.Audit.Credential = adminActor, credentialSession
+		c.User = users.TokenHolder()
 		return s, nil
 	}
-	c.w.Header().Set("WWW-Authenticate", `Bearer realm="gemello"`)
-	if !bearer && showsSession(c.r) {
+	c.W.Header().Set("WWW-Authenticate", `Bearer realm="gemello"`)
+	if !bearer && showsSession(c.R) {
 		return nil, a.refuse("session", unauthorized("the console session has expired, or the request has incomplete session credentials; run gemello console to get a new sign-in link"))
 	}
-	return nil, a.deny("token")
+	return nil, a.Deny("token")
 }
 
 // isToken compares with the admin token in constant time.
@@ -241,9 +247,9 @@ func (a *Admin) isToken(token string) bool {
 	return subtle.ConstantTimeCompare(got[:], a.token[:]) == 1
 }
 
-func (a *Admin) serve(ctx context.Context, c *call) error {
-	if c.signsIn() {
-		c.operation = "sign_in"
+func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
+	if signsIn(c) {
+		c.Operation = "sign_in"
 		return a.signIn(ctx, c)
 	}
 	s, err := a.admit(c)
@@ -253,20 +259,23 @@ func (a *Admin) serve(ctx context.Context, c *call) error {
 	if s != nil {
 		defer a.during(s, c)()
 	}
-	if !c.word(1, "v1") || len(c.path) < 3 {
-		return errRoute
+	if !c.Word(1, "v1") || len(c.Path) < 3 {
+		return rest.ErrRoute
 	}
-	route := a.route(c.path[2:])
+	route := a.route(c.Path[2:])
 	if route == nil {
-		return errRoute
+		return rest.ErrRoute
 	}
-	o, ok := route.methods[c.r.Method]
+	o, ok := route.methods[c.R.Method]
 	if !ok {
-		return fmt.Errorf("%w: %.16q", errMethod, c.r.Method)
+		return fmt.Errorf("%w: %.16q", rest.ErrMethod, c.R.Method)
 	}
-	c.operation = o.name
+	c.Operation = o.name
+	if err := a.permit(c, o.right, route.topicIn(c.Path[2:])); err != nil {
+		return err
+	}
 	if route.missing {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
 	if err := await(ctx, c, a.o.Queries); err != nil {
 		return err
@@ -274,10 +283,10 @@ func (a *Admin) serve(ctx context.Context, c *call) error {
 	return o.handle(ctx, c)
 }
 
-func (a *Admin) status(ctx context.Context, c *call) error {
+func (a *Admin) status(ctx context.Context, c *rest.Call) error {
 	s, err := a.o.Status.Status(ctx)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(s))
+	return c.Reply(http.StatusOK, rest.Marshal(s))
 }

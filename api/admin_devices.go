@@ -7,25 +7,26 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
 
 // adminRef is the device, or module, in the path of the admin API, where ids are
 // always percent-encoded.
-func (c *call) adminRef() (device.Ref, error) { return refIn(c.path[2:]) }
+func adminRef(c *rest.Call) (device.Ref, error) { return refIn(c.Path[2:]) }
 
 // adminDevice is adminRef for what only devices have.
-func (c *call) adminDevice() (string, error) {
-	ref, err := c.adminRef()
+func adminDevice(c *rest.Call) (string, error) {
+	ref, err := adminRef(c)
 	if err == nil && ref.Module != "" {
-		err = ErrNotYet
+		err = rest.ErrNotYet
 	}
 	return ref.Device, err
 }
 
-func (a *Admin) listDevices(ctx context.Context, c *call) error {
-	q := c.r.URL.Query()
+func (a *Admin) listDevices(ctx context.Context, c *rest.Call) error {
+	q := c.R.URL.Query()
 	limit := 100
 	if v := q.Get("limit"); v != "" {
 		n, err := strconv.Atoi(v)
@@ -50,11 +51,11 @@ func (a *Admin) listDevices(ctx context.Context, c *call) error {
 	if len(entries) == limit {
 		out.Next = entries[limit-1].Identity.DeviceID
 	}
-	return c.reply(http.StatusOK, marshal(out))
+	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 
-func (a *Admin) getDevice(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) getDevice(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
@@ -65,32 +66,32 @@ func (a *Admin) getDevice(ctx context.Context, c *call) error {
 	return a.replyDevice(c, http.StatusOK, e)
 }
 
-func (a *Admin) replyDevice(c *call, status int, e device.Entry) error {
+func (a *Admin) replyDevice(c *rest.Call, status int, e device.Entry) error {
 	body, err := render(a.o.Sealer, e)
 	if err != nil {
 		return err
 	}
-	setETag(c.w.Header(), e.Identity.ETag)
-	return c.reply(status, body)
+	rest.SetETag(c.W.Header(), e.Identity.ETag)
+	return c.Reply(status, body)
 }
 
 // putDevice creates with If-None-Match: *, updates with If-Match, and does what
 // fits without either.
-func (a *Admin) putDevice(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) putDevice(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
 	var in deviceInput
-	if err := c.decode(maxDeviceBody, &in); err != nil {
+	if err := c.Decode(maxDeviceBody, &in); err != nil {
 		return err
 	}
-	match := ifMatch(c.r.Header)
-	create := bareETag(c.r.Header.Get("If-None-Match")) == "*"
+	match := rest.IfMatch(c.R.Header)
+	create := rest.BareETag(c.R.Header.Get("If-None-Match")) == "*"
 	if create && match != "" {
 		return fmt.Errorf("%w: If-Match and If-None-Match cannot be used together", device.ErrArgument)
 	}
-	change, err := in.change(ref, match, a.o.Sealer, a.random, c.audit)
+	change, err := in.change(ref, match, a.o.Sealer, a.Random, c.Audit)
 	if err != nil {
 		return err
 	}
@@ -110,70 +111,70 @@ func (a *Admin) putDevice(ctx context.Context, c *call) error {
 	return a.replyDevice(c, status, e)
 }
 
-func (a *Admin) deleteDevice(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) deleteDevice(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
-	if err := a.o.Hub.DeleteIdentity(ctx, ref, ifMatch(c.r.Header), c.audit); err != nil {
+	if err := a.o.Hub.DeleteIdentity(ctx, ref, rest.IfMatch(c.R.Header), c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }
 
-func (a *Admin) getTwin(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) getTwin(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
-	if q := c.r.URL.Query(); q.Has("at") || q.Has("version") {
+	if q := c.R.URL.Query(); q.Has("at") || q.Has("version") {
 		return a.pastTwin(c, ref)
 	}
 	d, err := a.o.Hub.Twin(ctx, ref)
 	if err != nil {
 		return err
 	}
-	return c.replyTwin(d)
+	return replyTwin(c, d)
 }
 
-func (a *Admin) patchTwin(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) patchTwin(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
-	body, err := c.body(device.MaxPatchBytes)
+	body, err := c.Body(device.MaxPatchBytes)
 	if err != nil {
 		return err
 	}
 	d, err := a.o.Hub.PatchTwin(ctx, device.TwinChange{
-		DeviceID: ref.Device, ModuleID: ref.Module, Body: body, Replace: c.r.Method == http.MethodPut,
-		IfMatch: ifMatch(c.r.Header), Audit: c.audit,
+		DeviceID: ref.Device, ModuleID: ref.Module, Body: body, Replace: c.R.Method == http.MethodPut,
+		IfMatch: rest.IfMatch(c.R.Header), Audit: c.Audit,
 	})
 	if err != nil {
 		return err
 	}
-	return c.replyTwin(d)
+	return replyTwin(c, d)
 }
 
 // filesConnectionString answers with what storage tools take, which holds the key of all files.
-func (a *Admin) filesConnectionString(c *call) error {
+func (a *Admin) filesConnectionString(c *rest.Call) error {
 	if a.o.Files == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
-	text, err := a.o.Files.FilesConnectionString(c.r.URL.Query().Get("hostname"))
+	text, err := a.o.Files.FilesConnectionString(c.R.URL.Query().Get("hostname"))
 	if err != nil {
 		return err
 	}
-	a.log.Info("returned a connection string to a client", "name", "files", "address", c.r.RemoteAddr, "request", c.requestID)
-	return c.reply(http.StatusOK, marshal(struct {
+	a.Log.Info("returned a connection string to a client", "name", "files", "address", c.R.RemoteAddr, "request", c.RequestID)
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		ConnectionString string `json:"connectionString"`
 	}{text}))
 }
 
 // connectionString answers with the connection string of a policy, device or
 // module. It is a view of a key, so it is logged with its name.
-func (a *Admin) connectionString(ctx context.Context, c *call) error {
-	q := c.r.URL.Query()
+func (a *Admin) connectionString(ctx context.Context, c *rest.Call) error {
+	q := c.R.URL.Query()
 	if len(a.o.Hostnames) == 0 {
 		return fmt.Errorf("%w: cannot build a connection string because this node has no host name", device.ErrNoObject)
 	}
@@ -224,8 +225,8 @@ func (a *Admin) connectionString(ctx context.Context, c *call) error {
 		cs.DeviceID, cs.ModuleID, cs.Key = id, module, pick(keys)
 		cs.X509 = e.Identity.Auth.Type != device.AuthSAS
 	}
-	a.log.Info("returned a connection string to a client", "policy", name, "device", id, "module", module, "address", c.r.RemoteAddr, "request", c.requestID)
-	return c.reply(http.StatusOK, marshal(struct {
+	a.Log.Info("returned a connection string to a client", "policy", name, "device", id, "module", module, "address", c.R.RemoteAddr, "request", c.RequestID)
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		ConnectionString string `json:"connectionString"`
 	}{cs.Reveal()}))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 )
@@ -18,7 +19,7 @@ type Indexes interface {
 	DropIndex(ctx context.Context, path string, a device.Audit) error
 }
 
-func (a *Admin) listIndexes(ctx context.Context, c *call) error {
+func (a *Admin) listIndexes(ctx context.Context, c *rest.Call) error {
 	list, err := a.o.Indexes.Indexes(ctx)
 	if err != nil {
 		return err
@@ -26,13 +27,13 @@ func (a *Admin) listIndexes(ctx context.Context, c *call) error {
 	if list == nil {
 		list = []query.Index{}
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Indexes []query.Index `json:"indexes"`
 	}{list}))
 }
 
-func (a *Admin) createIndex(ctx context.Context, c *call) error {
-	text, created, err := a.o.Indexes.CreateIndex(ctx, c.path[3], c.audit)
+func (a *Admin) createIndex(ctx context.Context, c *rest.Call) error {
+	text, created, err := a.o.Indexes.CreateIndex(ctx, c.Path[3], c.Audit)
 	if err != nil {
 		return err
 	}
@@ -40,14 +41,14 @@ func (a *Admin) createIndex(ctx context.Context, c *call) error {
 	if created {
 		status = http.StatusCreated
 	}
-	return c.reply(status, marshal(struct {
+	return c.Reply(status, rest.Marshal(struct {
 		Path string `json:"path"`
 	}{text}))
 }
 
-func (a *Admin) dropIndex(ctx context.Context, c *call) error {
-	if err := a.o.Indexes.DropIndex(ctx, c.path[3], c.audit); err != nil {
+func (a *Admin) dropIndex(ctx context.Context, c *rest.Call) error {
+	if err := a.o.Indexes.DropIndex(ctx, c.Path[3], c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/ipfilter"
 )
@@ -26,16 +27,16 @@ type filterJSON struct {
 	Rules      []string `json:"rules"`
 }
 
-func (a *Admin) getIPFilter(_ context.Context, c *call) error {
+func (a *Admin) getIPFilter(_ context.Context, c *rest.Call) error {
 	configured, rules := a.o.IPFilters.Rules()
-	return c.reply(http.StatusOK, marshal(filterJSON{configured.Texts(), rules.Texts()}))
+	return c.Reply(http.StatusOK, rest.Marshal(filterJSON{configured.Texts(), rules.Texts()}))
 }
 
 // putIPFilter replaces the hub's rules. Rules that shut out the address that
 // they come from are refused unless force=true.
-func (a *Admin) putIPFilter(ctx context.Context, c *call) error {
+func (a *Admin) putIPFilter(ctx context.Context, c *rest.Call) error {
 	var in filterJSON
-	if err := c.decode(maxFilterBody, &in); err != nil {
+	if err := c.Decode(maxFilterBody, &in); err != nil {
 		return err
 	}
 	next, err := ipfilter.Parse(in.Rules)
@@ -44,10 +45,10 @@ func (a *Admin) putIPFilter(ctx context.Context, c *call) error {
 	}
 	configured, _ := a.o.IPFilters.Rules()
 	all := append(append(ipfilter.Filter{}, configured...), next...)
-	if from := c.remote(); c.r.URL.Query().Get("force") != "true" && !all.Accepts(ipfilter.Service, from) {
+	if from := c.Remote(); c.R.URL.Query().Get("force") != "true" && !all.Accepts(ipfilter.Service, from) {
 		return fmt.Errorf(`%w: these rules would block your own address %s; put "accept %s service" first, or repeat the request with force=true`, ErrConflict, from, from)
 	}
-	if err := a.o.IPFilters.Replace(ctx, next, c.audit); err != nil {
+	if err := a.o.IPFilters.Replace(ctx, next, c.Audit); err != nil {
 		return err
 	}
 	return a.getIPFilter(ctx, c)

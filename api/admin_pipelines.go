@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -20,31 +22,31 @@ func (a *Admin) pipelineRoutes() []adminRoute {
 	noPipelines := a.o.Pipelines == nil
 	return []adminRoute{
 		{"pipelines", noPipelines, methods{
-			"GET": {"list_pipelines", a.listPipelines},
-			"PUT": {"apply_pipelines", a.applyPipelines},
+			"GET": {"list_pipelines", users.ReadHub, a.listPipelines},
+			"PUT": {"apply_pipelines", users.Operate, a.applyPipelines},
 		}},
 		{"pipelines/{pipeline}", noPipelines, methods{
-			"GET":    {"get_pipeline", a.getPipeline},
-			"PUT":    {"apply_pipeline", a.applyPipeline},
-			"DELETE": {"delete_pipeline", a.deletePipeline},
+			"GET":    {"get_pipeline", users.ReadHub, a.getPipeline},
+			"PUT":    {"apply_pipeline", users.Operate, a.applyPipeline},
+			"DELETE": {"delete_pipeline", users.Operate, a.deletePipeline},
 		}},
-		{"pipelines/{pipeline}/check", noPipelines, methods{"POST": {"check_pipeline", a.checkPipeline}}},
-		{"pipelines/{pipeline}/explain", noPipelines, methods{"GET": {"explain_pipeline", a.explainPipeline}}},
-		{"pipelines/{pipeline}/time", noPipelines, methods{"GET": {"pipeline_time", a.pipelineTime}}},
-		{"pipelines/{pipeline}/try", noPipelines, methods{"POST": {"try_pipeline", a.tryPipeline}}},
-		{"pipelines/{pipeline}/why", noPipelines, methods{"GET": {"why_pipeline", a.whyPipeline}}},
-		{"topics/{topic}/fields", noPipelines, methods{"GET": {"list_fields", a.sourceFields}}},
+		{"pipelines/{pipeline}/check", noPipelines, methods{"POST": {"check_pipeline", users.ReadHub, a.checkPipeline}}},
+		{"pipelines/{pipeline}/explain", noPipelines, methods{"GET": {"explain_pipeline", users.ReadHub, a.explainPipeline}}},
+		{"pipelines/{pipeline}/time", noPipelines, methods{"GET": {"pipeline_time", users.ReadHub, a.pipelineTime}}},
+		{"pipelines/{pipeline}/try", noPipelines, methods{"POST": {"try_pipeline", users.ReadHub, a.tryPipeline}}},
+		{"pipelines/{pipeline}/why", noPipelines, methods{"GET": {"why_pipeline", users.ReadHub, a.whyPipeline}}},
+		{"topics/{topic}/fields", noPipelines, methods{"GET": {"list_fields", users.ReadTopics, a.sourceFields}}},
 	}
 }
 
-func (c *call) pipeline() (string, error) {
-	if e := pipeline.CheckName(c.path[3]); e != nil {
+func pipelineName(c *rest.Call) (string, error) {
+	if e := pipeline.CheckName(c.Path[3]); e != nil {
 		return "", fmt.Errorf("pipeline %w", e)
 	}
-	return c.path[3], nil
+	return c.Path[3], nil
 }
 
-func (a *Admin) listPipelines(ctx context.Context, c *call) error {
+func (a *Admin) listPipelines(ctx context.Context, c *rest.Call) error {
 	list, err := a.o.Pipelines.List(ctx)
 	if err != nil {
 		return err
@@ -52,30 +54,30 @@ func (a *Admin) listPipelines(ctx context.Context, c *call) error {
 	if list == nil {
 		list = []Pipeline{}
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Pipelines []Pipeline `json:"pipelines"`
 	}{list}))
 }
 
-func (a *Admin) applyPipeline(ctx context.Context, c *call) error {
+func (a *Admin) applyPipeline(ctx context.Context, c *rest.Call) error {
 	var body pipelineBody
-	if err := c.pipelineBody(&body); err != nil {
+	if err := decodePipeline(c, &body); err != nil {
 		return err
 	}
 	list, err := a.apply(ctx, c, body)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(list[0]))
+	return c.Reply(http.StatusOK, rest.Marshal(list[0]))
 }
 
 // applyPipelines takes a list as one change: a hub of hundreds of pipelines looks at all
 // of them after each.
-func (a *Admin) applyPipelines(ctx context.Context, c *call) error {
+func (a *Admin) applyPipelines(ctx context.Context, c *rest.Call) error {
 	var body struct {
 		Pipelines []pipelineBody `json:"pipelines"`
 	}
-	if err := c.decode(maxPipelinesBody, &body); err != nil {
+	if err := c.Decode(maxPipelinesBody, &body); err != nil {
 		return err
 	}
 	if n := len(body.Pipelines); n == 0 || n > maxPipelines {
@@ -85,32 +87,32 @@ func (a *Admin) applyPipelines(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Pipelines []Pipeline `json:"pipelines"`
 	}{list}))
 }
 
-func (a *Admin) apply(ctx context.Context, c *call, bodies ...pipelineBody) ([]Pipeline, error) {
+func (a *Admin) apply(ctx context.Context, c *rest.Call, bodies ...pipelineBody) ([]Pipeline, error) {
 	defs, err := definitions(bodies)
 	if err != nil {
 		return nil, err
 	}
-	return a.o.Pipelines.Apply(ctx, defs, c.audit)
+	return a.o.Pipelines.Apply(ctx, defs, c.Audit)
 }
 
-func (a *Admin) deletePipeline(ctx context.Context, c *call) error {
-	name, err := c.pipeline()
+func (a *Admin) deletePipeline(ctx context.Context, c *rest.Call) error {
+	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
-	if err := a.o.Pipelines.Delete(ctx, name, c.audit); err != nil {
+	if err := a.o.Pipelines.Delete(ctx, name, c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }
 
-func (a *Admin) explainPipeline(ctx context.Context, c *call) error {
-	name, err := c.pipeline()
+func (a *Admin) explainPipeline(ctx context.Context, c *rest.Call) error {
+	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
@@ -118,15 +120,15 @@ func (a *Admin) explainPipeline(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(e))
+	return c.Reply(http.StatusOK, rest.Marshal(e))
 }
 
-func (a *Admin) whyPipeline(ctx context.Context, c *call) error {
-	name, err := c.pipeline()
+func (a *Admin) whyPipeline(ctx context.Context, c *rest.Call) error {
+	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
-	q := c.r.URL.Query()
+	q := c.R.URL.Query()
 	end, err := requiredTimeOf(q, "end")
 	if err != nil {
 		return err
@@ -135,5 +137,5 @@ func (a *Admin) whyPipeline(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(e))
+	return c.Reply(http.StatusOK, rest.Marshal(e))
 }

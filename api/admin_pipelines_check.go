@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -54,14 +55,14 @@ type PipelineMistake struct {
 	Expected string `json:"expected,omitempty"`
 }
 
-func (a *Admin) checkPipeline(ctx context.Context, c *call) error {
+func (a *Admin) checkPipeline(ctx context.Context, c *rest.Call) error {
 	var body pipelineBody
-	if err := c.pipelineBody(&body); err != nil {
+	if err := decodePipeline(c, &body); err != nil {
 		return err
 	}
 	defs, err := definitions([]pipelineBody{body})
 	if errors.Is(err, pipeline.ErrDefinition) {
-		return c.reply(http.StatusOK, marshal(PipelineCheck{
+		return c.Reply(http.StatusOK, rest.Marshal(PipelineCheck{
 			Errors: []PipelineMistake{{Message: err.Error()}}, Warnings: []string{}, WarningDetails: []PipelineWarning{}, Into: []string{},
 		}))
 	}
@@ -72,22 +73,22 @@ func (a *Admin) checkPipeline(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(checked))
+	return c.Reply(http.StatusOK, rest.Marshal(checked))
 }
 
 // pipelineBody reads the pipeline that a request is about. Its name stands in the path; one in
 // the body must be the same.
-func (c *call) pipelineBody(body *pipelineBody) error {
-	name, err := c.pipeline()
+func decodePipeline(c *rest.Call, body *pipelineBody) error {
+	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
-	return c.pipelineInto(name, body, &body.Name)
+	return decodePipelineInto(c, name, body, &body.Name)
 }
 
 // pipelineInto reads a body that has a pipeline's name among its members.
-func (c *call) pipelineInto(name string, body any, own *string) error {
-	if err := c.decode(maxPipelineBody, body); err != nil {
+func decodePipelineInto(c *rest.Call, name string, body any, own *string) error {
+	if err := c.Decode(maxPipelineBody, body); err != nil {
 		return err
 	}
 	if *own != "" && *own != name {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -26,16 +27,16 @@ type SourceField struct {
 	Records int      `json:"records,omitempty"` // how many of the recent records have the field
 }
 
-func (a *Admin) sourceFields(ctx context.Context, c *call) error {
-	format, wrong := payloadSettings(c.r.URL.Query())
+func (a *Admin) sourceFields(ctx context.Context, c *rest.Call) error {
+	format, wrong := payloadSettings(c.R.URL.Query())
 	if wrong != nil {
 		return wrong
 	}
-	fields, err := a.o.Pipelines.Fields(ctx, c.path[3], format)
+	fields, err := a.o.Pipelines.Fields(ctx, c.Path[3], format)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(fields))
+	return c.Reply(http.StatusOK, rest.Marshal(fields))
 }
 
 // payloadSettings reads the payload settings of a pipeline from the parameters of a URL.

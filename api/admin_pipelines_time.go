@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // PipelineTime is where a pipeline stands in event time: the clocks of its partitions, and its
@@ -71,8 +73,8 @@ type SampledRecord struct {
 	Reason    string    `json:"reason,omitempty"` // late, out_of_order, early, past_grace
 }
 
-func (a *Admin) pipelineTime(ctx context.Context, c *call) error {
-	name, err := c.pipeline()
+func (a *Admin) pipelineTime(ctx context.Context, c *rest.Call) error {
+	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
@@ -80,11 +82,11 @@ func (a *Admin) pipelineTime(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(t))
+	return c.Reply(http.StatusOK, rest.Marshal(t))
 }
 
-func (a *Admin) getPipeline(ctx context.Context, c *call) error {
-	name, err := c.pipeline()
+func (a *Admin) getPipeline(ctx context.Context, c *rest.Call) error {
+	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
@@ -92,5 +94,5 @@ func (a *Admin) getPipeline(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(p))
+	return c.Reply(http.StatusOK, rest.Marshal(p))
 }

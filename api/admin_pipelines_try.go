@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -44,20 +45,20 @@ type trialBody struct {
 	Since string `json:"since"`
 }
 
-func (a *Admin) tryPipeline(ctx context.Context, c *call) error {
-	name, err := c.pipeline()
+func (a *Admin) tryPipeline(ctx context.Context, c *rest.Call) error {
+	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
 	var body trialBody
-	if err := c.pipelineInto(name, &body, &body.Name); err != nil {
+	if err := decodePipelineInto(c, name, &body, &body.Name); err != nil {
 		return err
 	}
 	defs, err := definitions([]pipelineBody{body.pipelineBody})
 	if err != nil {
 		return err
 	}
-	q := c.r.URL.Query()
+	q := c.R.URL.Query()
 	if body.Since != "" && !q.Has("since") {
 		q.Set("since", body.Since)
 	}
@@ -65,8 +66,8 @@ func (a *Admin) tryPipeline(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	if wantsEvents(c.r) {
-		w := &trialWriter{eventWriter: eventWriter{c: c, control: http.NewResponseController(c.w)}}
+	if wantsEvents(c.R) {
+		w := &trialWriter{eventWriter: eventWriter{c: c, control: http.NewResponseController(c.W)}}
 		end, err := a.o.Pipelines.TryEvents(ctx, defs[0], since.UTC(), w.tell)
 		return w.end(end, err)
 	}
@@ -88,7 +89,7 @@ func (a *Admin) tryPipeline(ctx context.Context, c *call) error {
 	for _, list := range []*[]Refusal{&t.Refused, &t.Late} {
 		*list = append([]Refusal{}, (*list)[:min(len(*list), tryRefusals)]...)
 	}
-	return c.reply(http.StatusOK, marshal(t))
+	return c.Reply(http.StatusOK, rest.Marshal(t))
 }
 
 // trialWriter writes the events of a trial. An error before the first one becomes the answer.
@@ -113,27 +114,27 @@ func (w *trialWriter) tell(e TrialEvent) error {
 }
 
 func (w *trialWriter) append(name string, data any) {
-	if w.c.status == 0 {
-		h := w.c.w.Header()
+	if w.c.Status == 0 {
+		h := w.c.W.Header()
 		h.Set("Content-Type", eventStream)
 		h.Set("Cache-Control", "no-store")
 		h.Set("X-Accel-Buffering", "no") // nginx keeps events back otherwise
-		w.c.status = http.StatusOK
-		w.c.w.WriteHeader(http.StatusOK)
+		w.c.Status = http.StatusOK
+		w.c.W.WriteHeader(http.StatusOK)
 	}
 	w.buf = append(append(append(w.buf, "event: "...), name...), "\ndata: "...)
-	w.buf = append(append(w.buf, marshal(data)...), "\n\n"...)
+	w.buf = append(append(w.buf, rest.Marshal(data)...), "\n\n"...)
 }
 
 func (w *trialWriter) end(end TrialEnd, err error) error {
 	switch {
-	case err != nil && w.c.status == 0:
+	case err != nil && w.c.Status == 0:
 		return err
 	case err != nil:
-		f := classify(err)
+		f := rest.Classify(err)
 		w.append("error", struct {
-			Error adminFault `json:"error"`
-		}{f.fault(f.message(err), w.c.requestID)})
+			Error rest.AdminFault `json:"error"`
+		}{f.Fault(f.Message(err), w.c.RequestID)})
 	default:
 		w.append("end", end)
 	}

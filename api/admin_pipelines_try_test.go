@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/windows/sql"
@@ -52,7 +53,7 @@ func TestATrialThatCantBeginIsAnError(t *testing.T) {
 		t.Errorf("the place is lost: %s", w.Body)
 	}
 	_, err := query.Parse("SELECT *\nFROM things")
-	if got := placeOf(err); got != (place{2, 6, "devices, devices.modules or devices.jobs"}) {
+	if got := rest.PlaceOf(err); got != (rest.Place{Line: 2, Column: 6, Expected: "devices, devices.modules or devices.jobs"}) {
 		t.Errorf("the place in a device query: %+v", got)
 	}
 }

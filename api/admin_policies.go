@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -44,37 +45,37 @@ func policyOf(p credential.Policy) policyJSON {
 	return policyJSON{p.Name, strings.Split(p.Permissions.String(), ", ")}
 }
 
-func (a *Admin) listPolicies(_ context.Context, c *call) error {
+func (a *Admin) listPolicies(_ context.Context, c *rest.Call) error {
 	list := a.o.PolicyStore.List()
 	out := make([]policyJSON, len(list))
 	for i := range list {
 		out[i] = policyOf(list[i])
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Policies []policyJSON `json:"policies"`
 	}{out}))
 }
 
-func (a *Admin) getPolicy(_ context.Context, c *call) error {
+func (a *Admin) getPolicy(_ context.Context, c *rest.Call) error {
 	for _, p := range a.o.PolicyStore.List() {
-		if p.Name == c.path[3] {
-			return c.reply(http.StatusOK, marshal(policyOf(p)))
+		if p.Name == c.Path[3] {
+			return c.Reply(http.StatusOK, rest.Marshal(policyOf(p)))
 		}
 	}
-	return fmt.Errorf("%w: shared access policy %.70q does not exist", device.ErrNoObject, c.path[3])
+	return fmt.Errorf("%w: shared access policy %.70q does not exist", device.ErrNoObject, c.Path[3])
 }
 
 // putPolicy creates or changes; with If-None-Match: * it only creates.
-func (a *Admin) putPolicy(ctx context.Context, c *call) error {
+func (a *Admin) putPolicy(ctx context.Context, c *rest.Call) error {
 	var in struct {
 		Permissions  []string
 		PrimaryKey   string
 		SecondaryKey string
 	}
-	if err := c.decode(maxPolicyBody, &in); err != nil {
+	if err := c.Decode(maxPolicyBody, &in); err != nil {
 		return err
 	}
-	change := PolicyChange{Name: c.path[3], Create: bareETag(c.r.Header.Get("If-None-Match")) == "*"}
+	change := PolicyChange{Name: c.Path[3], Create: rest.BareETag(c.R.Header.Get("If-None-Match")) == "*"}
 	var err error
 	if len(in.Permissions) > 0 {
 		if change.Permissions, err = credential.ParsePermission(strings.Join(in.Permissions, ",")); err != nil {
@@ -92,7 +93,7 @@ func (a *Admin) putPolicy(ctx context.Context, c *call) error {
 			return fmt.Errorf("%w: %w", device.ErrArgument, err)
 		}
 	}
-	p, created, err := a.o.PolicyStore.Put(ctx, change, c.audit)
+	p, created, err := a.o.PolicyStore.Put(ctx, change, c.Audit)
 	if err != nil {
 		return err
 	}
@@ -100,28 +101,28 @@ func (a *Admin) putPolicy(ctx context.Context, c *call) error {
 	if created {
 		status = http.StatusCreated
 	}
-	return c.reply(status, marshal(policyOf(p)))
+	return c.Reply(status, rest.Marshal(policyOf(p)))
 }
 
-func (a *Admin) rotatePolicy(ctx context.Context, c *call) error {
+func (a *Admin) rotatePolicy(ctx context.Context, c *rest.Call) error {
 	var in struct{ Key string }
-	if err := c.decode(maxPolicyBody, &in); err != nil {
+	if err := c.Decode(maxPolicyBody, &in); err != nil {
 		return err
 	}
 	slot := strings.ToLower(in.Key)
 	if slot != credential.Primary && slot != credential.Secondary {
 		return fmt.Errorf("%w: the parameter 'key' must be %s or %s, not %.20q", device.ErrArgument, credential.Primary, credential.Secondary, in.Key)
 	}
-	p, err := a.o.PolicyStore.Rotate(ctx, c.path[3], slot, c.audit)
+	p, err := a.o.PolicyStore.Rotate(ctx, c.Path[3], slot, c.Audit)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(policyOf(p)))
+	return c.Reply(http.StatusOK, rest.Marshal(policyOf(p)))
 }
 
-func (a *Admin) deletePolicy(ctx context.Context, c *call) error {
-	if err := a.o.PolicyStore.Delete(ctx, c.path[3], c.audit); err != nil {
+func (a *Admin) deletePolicy(ctx context.Context, c *rest.Call) error {
+	if err := a.o.PolicyStore.Delete(ctx, c.Path[3], c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }

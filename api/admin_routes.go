@@ -2,9 +2,13 @@ package api
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/users"
 )
 
 // adminRoute is a resource of the admin API. In its path, which is below /api/v1,
@@ -16,10 +20,11 @@ type adminRoute struct {
 	methods map[string]adminOperation
 }
 
-// adminOperation is what a method and path stand for.
+// adminOperation is what a method and path stand for. Admin.permit checks its right.
 type adminOperation struct {
 	name   string // label of the metrics
-	handle func(context.Context, *call) error
+	right  users.Right
+	handle func(context.Context, *rest.Call) error
 }
 
 // route is the first one that a path fits, nil if there is none.
@@ -76,96 +81,121 @@ func (a *Admin) allRoutes() []adminRoute {
 		noTopics         = a.o.Topics == nil
 	)
 	commands := methods{
-		"GET":    {"list_commands", a.listCommands},
-		"POST":   {"send_command", a.sendCommand},
-		"DELETE": {"purge_commands", a.purgeCommands},
+		"GET":    {"list_commands", users.ReadHub, a.listCommands},
+		"POST":   {"send_command", users.Operate, a.sendCommand},
+		"DELETE": {"purge_commands", users.Operate, a.purgeCommands},
 	}
-	deleteRouting := methods{"DELETE": {"delete_routing", a.deleteRouting}}
-	return slices.Concat(a.sessionRoutes(), a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.figureRoutes(), a.fileRoutes(), []adminRoute{
-		{"openapi.json", false, methods{"GET": {"openapi", a.openAPI}}},
-		{"status", a.o.Status == nil, methods{"GET": {"status", a.status}}},
-		{"ca", a.o.Authority == nil, methods{"GET": {"get_ca", a.getCA}}},
-		{"cluster", a.o.Cluster == nil, methods{"GET": {"cluster", a.cluster}}},
-		{"cluster/nodes/{node}", a.o.Roster == nil, methods{"DELETE": {"forget_node", a.forgetNode}}},
-		{"node/drain", a.o.Drain == nil, methods{"POST": {"drain_node", a.drainNode}}},
-		{"connection-string", noHub, methods{"GET": {"connection_string", a.connectionString}}},
-		{"export", noMoves, methods{"GET": {"export_devices", a.exportDevices}}},
-		{"import", noMoves, methods{"POST": {"import_devices", a.importDevices}}},
-		{"backup", a.o.Backups == nil, methods{"GET": {"backup", a.backup}}},
-		{"audit", noTopics || a.o.AuditTopic == "", methods{"GET": {"audit", a.auditTrail}}},
-		{"query", noHub || a.o.Queries == nil, methods{"POST": {"query", a.query}}},
+	deleteRouting := methods{"DELETE": {"delete_routing", users.Administer, a.deleteRouting}}
+	return joinRoutes(slices.Concat(a.sessionRoutes(), a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.figureRoutes(), a.fileRoutes(), a.mountedRoutes(), []adminRoute{
+		{"openapi.json", false, methods{"GET": {"openapi", users.SignedIn, a.openAPI}}},
+		{"status", a.o.Status == nil, methods{"GET": {"status", users.ReadHub, a.status}}},
+		{"ca", a.o.Authority == nil, methods{"GET": {"get_ca", users.SignedIn, a.getCA}}},
+		{"cluster", a.o.Cluster == nil, methods{"GET": {"cluster", users.ReadHub, a.cluster}}},
+		{"cluster/nodes/{node}", a.o.Roster == nil, methods{"DELETE": {"forget_node", users.Administer, a.forgetNode}}},
+		{"node/drain", a.o.Drain == nil, methods{"POST": {"drain_node", users.Administer, a.drainNode}}},
+		{"connection-string", noHub, methods{"GET": {"connection_string", users.Administer, a.connectionString}}},
+		{"export", noMoves, methods{"GET": {"export_devices", users.Administer, a.exportDevices}}},
+		{"import", noMoves, methods{"POST": {"import_devices", users.Administer, a.importDevices}}},
+		{"backup", a.o.Backups == nil, methods{"GET": {"backup", users.Administer, a.backup}}},
+		{"audit", noTopics || a.o.AuditTopic == "", methods{"GET": {"audit", users.Administer, a.auditTrail}}},
+		{"query", noHub || a.o.Queries == nil, methods{"POST": {"query", users.ReadHub, a.query}}},
 
-		{"devices", noHub, methods{"GET": {"list_devices", a.listDevices}}},
+		{"devices", noHub, methods{"GET": {"list_devices", users.ReadHub, a.listDevices}}},
 		{"devices/{device}", noHub, methods{
-			"GET":    {"get_device", a.getDevice},
-			"PUT":    {"put_device", a.putDevice},
-			"DELETE": {"delete_device", a.deleteDevice},
+			"GET":    {"get_device", users.ReadHub, a.getDevice},
+			"PUT":    {"put_device", users.Operate, a.putDevice},
+			"DELETE": {"delete_device", users.Operate, a.deleteDevice},
 		}},
 		{"devices/{device}/commands", noCommands, commands},
-		{"devices/{device}/modules", noHub, methods{"GET": {"list_modules", a.listModules}}},
+		{"devices/{device}/modules", noHub, methods{"GET": {"list_modules", users.ReadHub, a.listModules}}},
 		{"devices/{device}/modules/{module}", noHub, methods{
-			"GET":    {"get_module", a.getDevice},
-			"PUT":    {"put_module", a.putDevice},
-			"DELETE": {"delete_module", a.deleteDevice},
+			"GET":    {"get_module", users.ReadHub, a.getDevice},
+			"PUT":    {"put_module", users.Operate, a.putDevice},
+			"DELETE": {"delete_module", users.Operate, a.deleteDevice},
 		}},
 		{"devices/{device}/modules/{module}/commands", noCommands, commands},
 
 		{"twins/{device}", noHub, methods{
-			"GET":   {"get_twin", a.getTwin},
-			"PATCH": {"patch_twin", a.patchTwin},
-			"PUT":   {"replace_twin", a.patchTwin},
+			"GET":   {"get_twin", users.ReadHub, a.getTwin},
+			"PATCH": {"patch_twin", users.Operate, a.patchTwin},
+			"PUT":   {"replace_twin", users.Operate, a.patchTwin},
 		}},
-		{"twins/{device}/history", noHistories, methods{"GET": {"twin_history", a.twinHistory}}},
-		{"twins/{device}/diff", noHistories, methods{"GET": {"twin_diff", a.twinDiff}}},
-		{"twins/{device}/methods", noMethods, methods{"POST": {"invoke_method", a.invokeMethod}}},
+		{"twins/{device}/history", noHistories, methods{"GET": {"twin_history", users.ReadHub, a.twinHistory}}},
+		{"twins/{device}/diff", noHistories, methods{"GET": {"twin_diff", users.ReadHub, a.twinDiff}}},
+		{"twins/{device}/methods", noMethods, methods{"POST": {"invoke_method", users.Operate, a.invokeMethod}}},
 		{"twins/{device}/modules/{module}", noHub, methods{
-			"GET":   {"get_module_twin", a.getTwin},
-			"PATCH": {"patch_module_twin", a.patchTwin},
-			"PUT":   {"replace_module_twin", a.patchTwin},
+			"GET":   {"get_module_twin", users.ReadHub, a.getTwin},
+			"PATCH": {"patch_module_twin", users.Operate, a.patchTwin},
+			"PUT":   {"replace_module_twin", users.Operate, a.patchTwin},
 		}},
-		{"twins/{device}/modules/{module}/methods", noMethods, methods{"POST": {"invoke_module_method", a.invokeMethod}}},
+		{"twins/{device}/modules/{module}/methods", noMethods, methods{"POST": {"invoke_module_method", users.Operate, a.invokeMethod}}},
 
-		{"jobs", noJobs, methods{"GET": {"list_jobs", a.listJobs}}},
+		{"jobs", noJobs, methods{"GET": {"list_jobs", users.ReadHub, a.listJobs}}},
 		{"jobs/{job}", noJobs, methods{
-			"GET": {"get_job", a.getJob},
-			"PUT": {"create_job", a.createJob},
+			"GET": {"get_job", users.ReadHub, a.getJob},
+			"PUT": {"create_job", users.Operate, a.createJob},
 		}},
-		{"jobs/{job}/cancel", noJobs, methods{"POST": {"cancel_job", a.cancelJob}}},
+		{"jobs/{job}/cancel", noJobs, methods{"POST": {"cancel_job", users.Operate, a.cancelJob}}},
 
-		{"configurations", noConfigurations, methods{"GET": {"list_configurations", a.listConfigurations}}},
-		{"configurations/testQueries", noConfigurations, methods{"POST": {"test_configuration_queries", testConfigurationQueries}}},
+		{"configurations", noConfigurations, methods{"GET": {"list_configurations", users.ReadHub, a.listConfigurations}}},
+		{"configurations/testQueries", noConfigurations, methods{"POST": {"test_configuration_queries", users.ReadHub, testConfigurationQueries}}},
 		{"configurations/{configuration}", noConfigurations, methods{
-			"GET":    {"get_configuration", a.getConfiguration},
-			"PUT":    {"put_configuration", a.putConfiguration},
-			"DELETE": {"delete_configuration", a.deleteConfiguration},
+			"GET":    {"get_configuration", users.ReadHub, a.getConfiguration},
+			"PUT":    {"put_configuration", users.Operate, a.putConfiguration},
+			"DELETE": {"delete_configuration", users.Operate, a.deleteConfiguration},
 		}},
 
-		{"indexes", noIndexes, methods{"GET": {"list_indexes", a.listIndexes}}},
+		{"indexes", noIndexes, methods{"GET": {"list_indexes", users.ReadHub, a.listIndexes}}},
 		{"indexes/{path}", noIndexes, methods{
-			"PUT":    {"create_index", a.createIndex},
-			"DELETE": {"drop_index", a.dropIndex},
+			"PUT":    {"create_index", users.Operate, a.createIndex},
+			"DELETE": {"drop_index", users.Operate, a.dropIndex},
 		}},
 
-		{"policies", noPolicies, methods{"GET": {"list_policies", a.listPolicies}}},
+		{"policies", noPolicies, methods{"GET": {"list_policies", users.Administer, a.listPolicies}}},
 		{"policies/{policy}", noPolicies, methods{
-			"GET":    {"get_policy", a.getPolicy},
-			"PUT":    {"put_policy", a.putPolicy},
-			"DELETE": {"delete_policy", a.deletePolicy},
+			"GET":    {"get_policy", users.Administer, a.getPolicy},
+			"PUT":    {"put_policy", users.Administer, a.putPolicy},
+			"DELETE": {"delete_policy", users.Administer, a.deletePolicy},
 		}},
-		{"policies/{policy}/regenerate", noPolicies, methods{"POST": {"rotate_policy", a.rotatePolicy}}},
+		{"policies/{policy}/regenerate", noPolicies, methods{"POST": {"rotate_policy", users.Administer, a.rotatePolicy}}},
 
 		{"ip-filter", noFilters, methods{
-			"GET": {"get_ip_filter", a.getIPFilter},
-			"PUT": {"put_ip_filter", a.putIPFilter},
+			"GET": {"get_ip_filter", users.ReadHub, a.getIPFilter},
+			"PUT": {"put_ip_filter", users.Administer, a.putIPFilter},
 		}},
 
 		{"routing", noRouting, methods{
-			"GET":   {"get_routing", a.getRouting},
-			"PATCH": {"apply_routing", a.applyRouting},
+			"GET":   {"get_routing", users.ReadHub, a.getRouting},
+			"PATCH": {"apply_routing", users.Administer, a.applyRouting},
 		}},
-		{"routing/test", noRouting, methods{"POST": {"test_routing", a.testRouting}}},
+		{"routing/test", noRouting, methods{"POST": {"test_routing", users.ReadHub, a.testRouting}}},
 		{"routing/routes/{name}", noRouting, deleteRouting},
 		{"routing/enrichments/{key}", noRouting, deleteRouting},
 		{"routing/webhooks/{name}", noRouting, deleteRouting},
-	})
+	}))
+}
+
+// mount converts the routes of a part of the admin API that has its own package.
+func mount(routes []rest.Route) []adminRoute {
+	table := make([]adminRoute, len(routes))
+	for i, r := range routes {
+		table[i] = adminRoute{r.Path, r.Missing, map[string]adminOperation{r.Method: {r.Name, r.Right, r.Handle}}}
+	}
+	return table
+}
+
+// joinRoutes merges the entries that have the same path, so that different files and packages can
+// declare the methods of one resource.
+func joinRoutes(routes []adminRoute) []adminRoute {
+	var table []adminRoute
+	for _, r := range routes {
+		i := slices.IndexFunc(table, func(t adminRoute) bool { return t.path == r.path })
+		if i < 0 {
+			table = append(table, adminRoute{r.path, r.missing, maps.Clone(r.methods)})
+			continue
+		}
+		table[i].missing = table[i].missing || r.missing
+		maps.Copy(table[i].methods, r.methods)
+	}
+	return table
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -128,35 +129,35 @@ const (
 	maxRoutingTestBody = 2 << 20
 )
 
-func (a *Admin) getRouting(ctx context.Context, c *call) error {
+func (a *Admin) getRouting(ctx context.Context, c *rest.Call) error {
 	s, err := a.o.Routing.Status(ctx)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(s))
+	return c.Reply(http.StatusOK, rest.Marshal(s))
 }
 
-func (a *Admin) applyRouting(ctx context.Context, c *call) error {
+func (a *Admin) applyRouting(ctx context.Context, c *rest.Call) error {
 	var change RoutingChange
-	if err := c.decode(maxRoutingBody, &change); err != nil {
+	if err := c.Decode(maxRoutingBody, &change); err != nil {
 		return err
 	}
-	if err := a.o.Routing.Apply(ctx, change, c.audit); err != nil {
+	if err := a.o.Routing.Apply(ctx, change, c.Audit); err != nil {
 		return err
 	}
 	return a.getRouting(ctx, c)
 }
 
-func (a *Admin) deleteRouting(ctx context.Context, c *call) error {
-	if err := a.o.Routing.Delete(ctx, c.path[3], c.path[4], c.audit); err != nil {
+func (a *Admin) deleteRouting(ctx context.Context, c *rest.Call) error {
+	if err := a.o.Routing.Delete(ctx, c.Path[3], c.Path[4], c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }
 
-func (a *Admin) testRouting(ctx context.Context, c *call) error {
+func (a *Admin) testRouting(ctx context.Context, c *rest.Call) error {
 	var t RoutingTest
-	if err := c.decode(maxRoutingTestBody, &t); err != nil {
+	if err := c.Decode(maxRoutingTestBody, &t); err != nil {
 		return err
 	}
 	if err := device.ValidID(t.DeviceID); err != nil {
@@ -166,5 +167,5 @@ func (a *Admin) testRouting(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(v))
+	return c.Reply(http.StatusOK, rest.Marshal(v))
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -71,12 +72,12 @@ type auditRequest struct {
 	limit         int             // lines
 }
 
-func (a *Admin) auditRequest(c *call) (r auditRequest, err error) {
-	q := c.r.URL.Query()
+func (a *Admin) auditRequest(c *rest.Call) (r auditRequest, err error) {
+	q := c.R.URL.Query()
 	r = auditRequest{device: q.Get("device"), actor: q.Get("actor"), limit: auditLimit}
 	switch v := q.Get("since"); v {
 	case "":
-		r.since = a.now().Add(-auditWindow)
+		r.since = a.Now().Add(-auditWindow)
 	case "start":
 	default:
 		if r.since, err = time.Parse(time.RFC3339Nano, v); err != nil {
@@ -106,7 +107,7 @@ func (r *auditRequest) next() []byte {
 	if !r.since.IsZero() {
 		since = r.since.UTC().Format(time.RFC3339Nano)
 	}
-	return marshal(struct {
+	return rest.Marshal(struct {
 		Next  string `json:"next"`
 		Since string `json:"since"`
 	}{positionsText(r.after), since})
@@ -123,7 +124,7 @@ func positionsText(at map[int32]int64) string {
 
 // auditTrail streams a page of the control records of the device log. It holds one
 // record at a time.
-func (a *Admin) auditTrail(ctx context.Context, c *call) error {
+func (a *Admin) auditTrail(ctx context.Context, c *rest.Call) error {
 	q, err := a.auditRequest(c)
 	if err != nil {
 		return err
@@ -135,7 +136,7 @@ func (a *Admin) auditTrail(ctx context.Context, c *call) error {
 		q.after[r.Partition] = r.Offset + 1
 		if l, ok := auditOf(r); ok && q.wants(&l) {
 			lines++
-			if err := w.line(marshal(l)); err != nil {
+			if err := w.line(rest.Marshal(l)); err != nil {
 				return err
 			}
 		}

@@ -37,8 +37,8 @@ func TestAuditTrailIsAViewOfTheLog(t *testing.T) {
 			if strings.HasPrefix(line, `{"next":`) {
 				continue
 			}
-			_, rest, _ := strings.Cut(line, `"requestId":"`)
-			id, _, _ := strings.Cut(rest, `"`)
+			_, remainder, _ := strings.Cut(line, `"requestId":"`)
+			id, _, _ := strings.Cut(remainder, `"`)
 			got = append(got, id)
 		}
 		if w.Code != 200 || strings.Join(got, " ") != tt.want {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -22,9 +23,9 @@ type Backups interface {
 
 // backup streams a backup. One that fails on its way is cut off, so that nobody
 // takes it for a whole.
-func (a *Admin) backup(_ context.Context, c *call) error {
+func (a *Admin) backup(_ context.Context, c *rest.Call) error {
 	withKey := false
-	if v := c.r.URL.Query().Get("key"); v != "" {
+	if v := c.R.URL.Query().Get("key"); v != "" {
 		var err error
 		if withKey, err = strconv.ParseBool(v); err != nil {
 			return fmt.Errorf("%w: the parameter 'key' must be true or false, not %.20q", device.ErrArgument, v)
@@ -35,30 +36,30 @@ func (a *Admin) backup(_ context.Context, c *call) error {
 		return err
 	}
 	defer done()
-	a.log.Info("backup started", "key", withKey, "address", c.r.RemoteAddr, "request", c.requestID)
-	w := &binaryStream{c: c, control: http.NewResponseController(c.w)}
-	err = a.o.Backups.Backup(c.r.Context(), w, withKey)
-	if err == nil || c.status == 0 {
+	a.Log.Info("backup started", "key", withKey, "address", c.R.RemoteAddr, "request", c.RequestID)
+	w := &binaryStream{c: c, control: http.NewResponseController(c.W)}
+	err = a.o.Backups.Backup(c.R.Context(), w, withKey)
+	if err == nil || c.Status == 0 {
 		return err
 	}
-	a.log.Error("backup was interrupted", "request", c.requestID, "err", err)
+	a.Log.Error("backup was interrupted", "request", c.RequestID, "err", err)
 	panic(http.ErrAbortHandler)
 }
 
 // binaryStream answers with bytes as they come.
 type binaryStream struct {
-	c       *call
+	c       *rest.Call
 	control *http.ResponseController
 }
 
 func (s *binaryStream) Write(p []byte) (int, error) {
-	if s.c.status == 0 {
-		s.c.w.Header().Set("Content-Type", "application/octet-stream")
-		s.c.status = http.StatusOK
-		s.c.w.WriteHeader(http.StatusOK)
+	if s.c.Status == 0 {
+		s.c.W.Header().Set("Content-Type", "application/octet-stream")
+		s.c.Status = http.StatusOK
+		s.c.W.WriteHeader(http.StatusOK)
 	}
 	if err := s.control.SetWriteDeadline(time.Now().Add(tailWrite)); err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return 0, errGone
 	}
-	return s.c.w.Write(p)
+	return s.c.W.Write(p)
 }

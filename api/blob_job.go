@@ -2,12 +2,12 @@ package api
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -64,9 +64,6 @@ func (j *BlobJob) Over() bool {
 	return j.Status == BlobJobCompleted || j.Status == BlobJobFailed || j.Status == BlobJobCancelled
 }
 
-// errContainer: the address of a container can't be used.
-var errContainer = errors.New("invalid blob container")
-
 // parseBlobJob reads the request for a job. The error wraps device.ErrFormat, ErrArgument
 // or errContainer.
 func parseBlobJob(body []byte) (BlobJob, error) {
@@ -81,7 +78,7 @@ func parseBlobJob(body []byte) (BlobJob, error) {
 		Configurations *bool   `json:"includeConfigurations"`
 		ConfigsBlob    *string `json:"configurationsBlobName"`
 	}
-	if err := decodeText(body, 1, &in); err != nil {
+	if err := rest.DecodeText(body, 1, &in); err != nil {
 		return BlobJob{}, err
 	}
 	if a := text(in.Authentication); a != "" && !strings.EqualFold(a, "keyBased") {
@@ -132,11 +129,11 @@ func checkContainer(member, address string) error {
 	u, err := url.Parse(address)
 	switch {
 	case address == "":
-		return fmt.Errorf("%w: the request has no container URL in the field %s", errContainer, member)
+		return fmt.Errorf("%w: the request has no container URL in the field %s", rest.ErrContainer, member)
 	case err != nil, u.Scheme != "https" && u.Scheme != "http", u.Host == "", strings.Trim(u.Path, "/") == "":
-		return fmt.Errorf("%w: %s must be a container URL such as https://HOST/CONTAINER?SAS", errContainer, member)
+		return fmt.Errorf("%w: %s must be a container URL such as https://HOST/CONTAINER?SAS", rest.ErrContainer, member)
 	case u.User != nil, u.Fragment != "":
-		return fmt.Errorf("%w: the URL in %s must not contain a user name or a fragment", errContainer, member)
+		return fmt.Errorf("%w: the URL in %s must not contain a user name or a fragment", rest.ErrContainer, member)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -24,13 +25,13 @@ type BlobJobs interface {
 	BlobJobs(ctx context.Context) ([]BlobJob, error)
 }
 
-func (s *Service) blobJobRoutes(c *call) map[string]operation {
+func (s *Service) blobJobRoutes(c *rest.Call) map[string]operation {
 	switch {
-	case len(c.path) == 1:
+	case len(c.Path) == 1:
 		return map[string]operation{http.MethodGet: {"list_blob_jobs", credential.RegistryRead, s.listBlobJobs}}
-	case len(c.path) == 2 && c.word(1, "create"):
+	case len(c.Path) == 2 && c.Word(1, "create"):
 		return map[string]operation{http.MethodPost: {"create_blob_job", credential.RegistryWrite, s.createBlobJob}}
-	case len(c.path) == 2:
+	case len(c.Path) == 2:
 		return map[string]operation{
 			http.MethodGet:    {"get_blob_job", credential.RegistryRead, s.getBlobJob},
 			http.MethodDelete: {"cancel_blob_job", credential.RegistryWrite, s.cancelBlobJob},
@@ -39,11 +40,11 @@ func (s *Service) blobJobRoutes(c *call) map[string]operation {
 	return nil
 }
 
-func (s *Service) createBlobJob(ctx context.Context, c *call) error {
+func (s *Service) createBlobJob(ctx context.Context, c *rest.Call) error {
 	if s.blobJobs == nil {
-		return fmt.Errorf("%w: import and export jobs that use blob storage are not enabled on this node; use gemello device import and gemello device export with local files", ErrNotYet)
+		return fmt.Errorf("%w: import and export jobs that use blob storage are not enabled on this node; use gemello device import and gemello device export with local files", rest.ErrNotYet)
 	}
-	body, err := c.body(maxBlobJobBody)
+	body, err := c.Body(maxBlobJobBody)
 	if err != nil {
 		return err
 	}
@@ -51,15 +52,15 @@ func (s *Service) createBlobJob(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	j.ID = s.newID()
-	j, err = s.blobJobs.CreateBlobJob(ctx, j, c.audit)
+	j.ID = s.NewID()
+	j, err = s.blobJobs.CreateBlobJob(ctx, j, c.Audit)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(blobJobOf(&j)))
+	return c.Reply(http.StatusOK, rest.Marshal(blobJobOf(&j)))
 }
 
-func (s *Service) listBlobJobs(ctx context.Context, c *call) error {
+func (s *Service) listBlobJobs(ctx context.Context, c *rest.Call) error {
 	out := []blobJobJSON{}
 	if s.blobJobs != nil {
 		all, err := s.blobJobs.BlobJobs(ctx)
@@ -70,26 +71,26 @@ func (s *Service) listBlobJobs(ctx context.Context, c *call) error {
 			out = append(out, blobJobOf(&all[i]))
 		}
 	}
-	return c.reply(http.StatusOK, marshal(out))
+	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 
-func (s *Service) getBlobJob(ctx context.Context, c *call) error {
+func (s *Service) getBlobJob(ctx context.Context, c *rest.Call) error {
 	if s.blobJobs == nil {
-		return fmt.Errorf("%w: %s", device.ErrJobNotFound, c.path[1])
+		return fmt.Errorf("%w: %s", device.ErrJobNotFound, c.Path[1])
 	}
-	j, err := s.blobJobs.BlobJob(ctx, c.path[1])
+	j, err := s.blobJobs.BlobJob(ctx, c.Path[1])
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(blobJobOf(&j)))
+	return c.Reply(http.StatusOK, rest.Marshal(blobJobOf(&j)))
 }
 
-func (s *Service) cancelBlobJob(ctx context.Context, c *call) error {
+func (s *Service) cancelBlobJob(ctx context.Context, c *rest.Call) error {
 	if s.blobJobs == nil {
-		return fmt.Errorf("%w: %s", device.ErrJobNotFound, c.path[1])
+		return fmt.Errorf("%w: %s", device.ErrJobNotFound, c.Path[1])
 	}
-	if err := s.blobJobs.CancelBlobJob(ctx, c.path[1], c.audit); err != nil {
+	if err := s.blobJobs.CancelBlobJob(ctx, c.Path[1], c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -126,7 +127,7 @@ func FuzzBlobJobRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		j, err := parseBlobJob(body)
 		if err != nil {
-			if classify(err).status != 400 {
+			if rest.Classify(err).Status != 400 {
 				t.Errorf("%q: %v", body, err)
 			}
 			return

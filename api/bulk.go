@@ -10,13 +10,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/throttle"
 )
 
 const (
-	maxBulk = 100
 	// maxBulkBody is room for a hundred devices with twins of usual size.
 	maxBulkBody = 4 << 20
 	// bulkWorkers is how many devices of a request are worked on at a time: they
@@ -73,13 +73,13 @@ type bulkResult struct {
 }
 
 // bulkDevices carries out the items of a request independently of each other.
-func (s *Service) bulkDevices(ctx context.Context, c *call) error {
+func (s *Service) bulkDevices(ctx context.Context, c *rest.Call) error {
 	var records []importRecord
-	if err := c.decode(maxBulkBody, &records); err != nil {
+	if err := c.Decode(maxBulkBody, &records); err != nil {
 		return err
 	}
-	if len(records) > maxBulk {
-		return errTooMany
+	if len(records) > rest.MaxBulk {
+		return rest.ErrTooMany
 	}
 	// The request itself has been counted as one.
 	if err := s.take(throttle.Registry, len(records)-1); err != nil {
@@ -93,12 +93,12 @@ func (s *Service) bulkDevices(ctx context.Context, c *call) error {
 	for i := range records {
 		ref := records[i].ref()
 		if seen[ref] {
-			failed[i] = fmt.Errorf("%w: %.280q", errTwice, ref)
+			failed[i] = fmt.Errorf("%w: %.280q", rest.ErrTwice, ref)
 			continue
 		}
 		seen[ref] = true
 		g.Go(func() error {
-			failed[i], withoutTwin[i] = s.records().importOne(ctx, &records[i], c.audit)
+			failed[i], withoutTwin[i] = s.records().importOne(ctx, &records[i], c.Audit)
 			return nil
 		})
 	}
@@ -109,23 +109,23 @@ func (s *Service) bulkDevices(ctx context.Context, c *call) error {
 	for i := range records {
 		r := &records[i]
 		if err := failed[i]; err != nil {
-			f := classify(err)
+			f := rest.Classify(err)
 			out.IsSuccessful = false
-			out.Errors = append(out.Errors, bulkError{r.ID, f.name, f.message(err), r.ModuleID, string(r.ImportMode)})
+			out.Errors = append(out.Errors, bulkError{r.ID, f.Name, f.Message(err), r.ModuleID, string(r.ImportMode)})
 		}
 		if err := withoutTwin[i]; err != nil {
-			out.Warnings = append(out.Warnings, bulkWarning{r.ID, "DeviceRegisteredWithoutTwin", classify(err).message(err)})
+			out.Warnings = append(out.Warnings, bulkWarning{r.ID, "DeviceRegisteredWithoutTwin", rest.Classify(err).Message(err)})
 		}
 	}
 	status := http.StatusOK
 	if !out.IsSuccessful {
 		status = http.StatusBadRequest
-		c.w.Header().Set("iothub-errorcode", "BulkRegistryOperationFailure")
+		c.W.Header().Set("iothub-errorcode", "BulkRegistryOperationFailure")
 	}
-	return c.reply(status, marshal(out))
+	return c.Reply(status, rest.Marshal(out))
 }
 
-func (s *Service) records() *importer { return &importer{s.hub, s.sealer, s.random} }
+func (s *Service) records() *importer { return &importer{s.hub, s.sealer, s.Random} }
 
 // importOne carries out one item. twin is the error of setting the twin of a
 // device that was made.
@@ -164,10 +164,10 @@ func (s *importer) importOne(ctx context.Context, r *importRecord, a device.Audi
 
 // given is an etag from a body; a missing one must not turn into "no condition".
 func given(etag string) string {
-	if e := bareETag(etag); e != "" {
+	if e := rest.BareETag(etag); e != "" {
 		return e
 	}
-	return noETag
+	return rest.NoETag
 }
 
 func (s *importer) putIdentity(ctx context.Context, r *importRecord, match string, a device.Audit) error {
@@ -204,5 +204,5 @@ func (r *importRecord) twinChange(match string, a device.Audit) device.TwinChang
 	if r.Properties != nil && len(r.Properties.Desired) > 0 {
 		patch["properties"] = map[string]any{"desired": r.Properties.Desired}
 	}
-	return device.TwinChange{DeviceID: r.ID, ModuleID: r.ModuleID, Body: marshal(patch), IfMatch: match, Audit: a}
+	return device.TwinChange{DeviceID: r.ID, ModuleID: r.ModuleID, Body: rest.Marshal(patch), IfMatch: match, Audit: a}
 }

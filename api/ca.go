@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -19,7 +20,7 @@ type Authority interface {
 
 // getCA returns the CA certificates as a PEM file. It encodes the parsed certificates and does
 // not send the file itself, because an operator's CA file may also contain a private key.
-func (a *Admin) getCA(_ context.Context, c *call) error {
+func (a *Admin) getCA(_ context.Context, c *rest.Call) error {
 	certs, err := a.o.Authority.CACertificates()
 	if err != nil {
 		return err
@@ -32,11 +33,11 @@ func (a *Admin) getCA(_ context.Context, c *call) error {
 	for _, cert := range certs {
 		body = append(body, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})...)
 	}
-	h := c.w.Header()
+	h := c.W.Header()
 	h.Set("Content-Type", "application/x-pem-file")
 	h.Set("Content-Disposition", `attachment; filename="ca.pem"`)
-	c.status = http.StatusOK
-	if _, err := c.w.Write(body); err != nil {
+	c.Status = http.StatusOK
+	if _, err := c.W.Write(body); err != nil {
 		return errGone
 	}
 	return nil

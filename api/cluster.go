@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -101,17 +102,17 @@ type ClusterTakeOver struct {
 	Seconds  float64 `json:"seconds"`            // until the partition answers
 }
 
-func (a *Admin) cluster(ctx context.Context, c *call) error {
+func (a *Admin) cluster(ctx context.Context, c *rest.Call) error {
 	s, err := a.o.Cluster.Cluster(ctx)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(s))
+	return c.Reply(http.StatusOK, rest.Marshal(s))
 }
 
-func (a *Admin) forgetNode(ctx context.Context, c *call) error {
-	if err := a.o.Roster.ForgetNode(ctx, c.path[4], c.audit); err != nil {
+func (a *Admin) forgetNode(ctx context.Context, c *rest.Call) error {
+	if err := a.o.Roster.ForgetNode(ctx, c.Path[4], c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }

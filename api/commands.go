@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -101,25 +102,25 @@ const maxCommandBag = 7 << 10
 
 func escapeBag(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-func (a *Admin) sendCommand(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) sendCommand(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
 	var in commandInput
-	if err := c.decode(maxCommandBody, &in); err != nil {
+	if err := c.Decode(maxCommandBody, &in); err != nil {
 		return err
 	}
 	cmd, err := in.command(ref)
 	if err != nil {
 		return err
 	}
-	cmd.Audit = c.audit
+	cmd.Audit = c.Audit
 	seq, err := a.o.Commands.SendCommand(ctx, cmd)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusCreated, marshal(struct {
+	return c.Reply(http.StatusCreated, rest.Marshal(struct {
 		Sequence int64 `json:"sequenceNumber"`
 	}{seq}))
 }
@@ -136,8 +137,8 @@ type commandJSON struct {
 	Size       int       `json:"size"`
 }
 
-func (a *Admin) listCommands(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) listCommands(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
@@ -153,7 +154,7 @@ func (a *Admin) listCommands(ctx context.Context, c *call) error {
 			out[i].State = "invisible"
 		}
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Commands []commandJSON `json:"commands"`
 	}{out}))
 }
@@ -165,16 +166,16 @@ type purged struct {
 	ModuleID *string `json:"moduleId"`
 }
 
-func (a *Admin) purgeCommands(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) purgeCommands(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
-	return c.purgeCommands(ctx, a.o.Commands, ref)
+	return purgeCommands(ctx, c, a.o.Commands, ref)
 }
 
-func (c *call) purgeCommands(ctx context.Context, hub Commands, ref device.Ref) error {
-	n, err := hub.PurgeCommands(ctx, ref, c.audit)
+func purgeCommands(ctx context.Context, c *rest.Call, hub Commands, ref device.Ref) error {
+	n, err := hub.PurgeCommands(ctx, ref, c.Audit)
 	if err != nil {
 		return err
 	}
@@ -182,46 +183,46 @@ func (c *call) purgeCommands(ctx context.Context, hub Commands, ref device.Ref) 
 	if ref.Module != "" {
 		answer.ModuleID = &ref.Module
 	}
-	return c.reply(http.StatusOK, marshal(answer))
+	return c.Reply(http.StatusOK, rest.Marshal(answer))
 }
 
-func (s *Service) purgeCommands(ctx context.Context, c *call) error {
+func (s *Service) purgeCommands(ctx context.Context, c *rest.Call) error {
 	if s.commands == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
-	return c.forRef(func(ref device.Ref) error { return c.purgeCommands(ctx, s.commands, ref) })
+	return forRef(c, func(ref device.Ref) error { return purgeCommands(ctx, c, s.commands, ref) })
 }
 
 // isFeedback reports whether the path is below the feedback of commands.
-func (c *call) isFeedback() bool {
-	return c.word(0, "messages") && c.word(1, "serviceBound") && c.word(2, "feedback")
+func isFeedback(c *rest.Call) bool {
+	return c.Word(0, "messages") && c.Word(1, "serviceBound") && c.Word(2, "feedback")
 }
 
-func (s *Service) receiveFeedback(ctx context.Context, c *call) error {
+func (s *Service) receiveFeedback(ctx context.Context, c *rest.Call) error {
 	if s.commands == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
-	b, err := s.commands.ReceiveFeedback(ctx, c.audit)
+	b, err := s.commands.ReceiveFeedback(ctx, c.Audit)
 	if err != nil {
 		return err
 	}
 	if b == nil {
-		return c.empty(http.StatusNoContent)
+		return c.Empty(http.StatusNoContent)
 	}
-	h := c.w.Header()
-	setETag(h, b.Lock)
-	h.Set("iothub-enqueuedtime", stamp(b.Enqueued))
-	return c.reply(http.StatusOK, device.AppendFeedback(nil, b.Records))
+	h := c.W.Header()
+	rest.SetETag(h, b.Lock)
+	h.Set("iothub-enqueuedtime", rest.Stamp(b.Enqueued))
+	return c.Reply(http.StatusOK, device.AppendFeedback(nil, b.Records))
 }
 
-func (s *Service) settleFeedback(o device.Outcome) func(context.Context, *call) error {
-	return func(ctx context.Context, c *call) error {
+func (s *Service) settleFeedback(o device.Outcome) func(context.Context, *rest.Call) error {
+	return func(ctx context.Context, c *rest.Call) error {
 		if s.commands == nil {
-			return ErrNotYet
+			return rest.ErrNotYet
 		}
-		if err := s.commands.SettleFeedback(ctx, bareETag(c.path[3]), o, c.audit); err != nil {
+		if err := s.commands.SettleFeedback(ctx, rest.BareETag(c.Path[3]), o, c.Audit); err != nil {
 			return err
 		}
-		return c.empty(http.StatusNoContent)
+		return c.Empty(http.StatusNoContent)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/query"
@@ -27,13 +28,13 @@ type Configurations interface {
 	ApplyContent(ctx context.Context, deviceID string, content []byte, a device.Audit) error
 }
 
-func (s *Service) configurationRoutes(c *call) map[string]operation {
+func (s *Service) configurationRoutes(c *rest.Call) map[string]operation {
 	switch {
-	case len(c.path) == 1:
+	case len(c.Path) == 1:
 		return map[string]operation{http.MethodGet: {"list_configurations", credential.RegistryRead, s.listConfigurations}}
-	case len(c.path) == 2 && c.word(1, "testQueries") && c.r.Method == http.MethodPost:
+	case len(c.Path) == 2 && c.Word(1, "testQueries") && c.R.Method == http.MethodPost:
 		return map[string]operation{http.MethodPost: {"test_configuration_queries", credential.RegistryRead, testConfigurationQueries}}
-	case len(c.path) == 2:
+	case len(c.Path) == 2:
 		return map[string]operation{
 			http.MethodGet:    {"get_configuration", credential.RegistryRead, s.getConfiguration},
 			http.MethodPut:    {"put_configuration", credential.RegistryWrite, s.putConfiguration},
@@ -43,21 +44,21 @@ func (s *Service) configurationRoutes(c *call) map[string]operation {
 	return nil
 }
 
-var errNoConfigurations = fmt.Errorf("%w: this node does not serve automatic device configurations", ErrNotYet)
+var errNoConfigurations = fmt.Errorf("%w: this node does not serve automatic device configurations", rest.ErrNotYet)
 
-func (s *Service) putConfiguration(ctx context.Context, c *call) error {
-	return putConfiguration(ctx, c, s.configurations, c.path[1])
+func (s *Service) putConfiguration(ctx context.Context, c *rest.Call) error {
+	return putConfiguration(ctx, c, s.configurations, c.Path[1])
 }
 
-func (a *Admin) putConfiguration(ctx context.Context, c *call) error {
-	return putConfiguration(ctx, c, a.o.Configurations, c.path[3])
+func (a *Admin) putConfiguration(ctx context.Context, c *rest.Call) error {
+	return putConfiguration(ctx, c, a.o.Configurations, c.Path[3])
 }
 
-func putConfiguration(ctx context.Context, c *call, all Configurations, id string) error {
+func putConfiguration(ctx context.Context, c *rest.Call, all Configurations, id string) error {
 	if all == nil {
 		return errNoConfigurations
 	}
-	body, err := c.body(device.MaxConfigurationBody)
+	body, err := c.Body(device.MaxConfigurationBody)
 	if err != nil {
 		return err
 	}
@@ -65,7 +66,7 @@ func putConfiguration(ctx context.Context, c *call, all Configurations, id strin
 	if err != nil {
 		return err
 	}
-	v, created, err := all.PutConfiguration(ctx, in, ifMatch(c.r.Header), c.audit)
+	v, created, err := all.PutConfiguration(ctx, in, rest.IfMatch(c.R.Header), c.Audit)
 	if err != nil {
 		return err
 	}
@@ -73,18 +74,18 @@ func putConfiguration(ctx context.Context, c *call, all Configurations, id strin
 	if created {
 		status = http.StatusCreated
 	}
-	return c.replyConfiguration(status, &v)
+	return replyConfiguration(c, status, &v)
 }
 
-func (s *Service) getConfiguration(ctx context.Context, c *call) error {
-	return getConfiguration(ctx, c, s.configurations, c.path[1])
+func (s *Service) getConfiguration(ctx context.Context, c *rest.Call) error {
+	return getConfiguration(ctx, c, s.configurations, c.Path[1])
 }
 
-func (a *Admin) getConfiguration(ctx context.Context, c *call) error {
-	return getConfiguration(ctx, c, a.o.Configurations, c.path[3])
+func (a *Admin) getConfiguration(ctx context.Context, c *rest.Call) error {
+	return getConfiguration(ctx, c, a.o.Configurations, c.Path[3])
 }
 
-func getConfiguration(ctx context.Context, c *call, all Configurations, id string) error {
+func getConfiguration(ctx context.Context, c *rest.Call, all Configurations, id string) error {
 	if all == nil {
 		return errNoConfigurations
 	}
@@ -92,28 +93,28 @@ func getConfiguration(ctx context.Context, c *call, all Configurations, id strin
 	if err != nil {
 		return err
 	}
-	return c.replyConfiguration(http.StatusOK, &v)
+	return replyConfiguration(c, http.StatusOK, &v)
 }
 
-func (c *call) replyConfiguration(status int, v *device.ConfigurationView) error {
-	setETag(c.w.Header(), v.ETag())
-	return c.reply(status, marshal(configurationOf(v)))
+func replyConfiguration(c *rest.Call, status int, v *device.ConfigurationView) error {
+	rest.SetETag(c.W.Header(), v.ETag())
+	return c.Reply(status, rest.Marshal(configurationOf(v)))
 }
 
-func (s *Service) listConfigurations(ctx context.Context, c *call) error {
+func (s *Service) listConfigurations(ctx context.Context, c *rest.Call) error {
 	return listConfigurations(ctx, c, s.configurations)
 }
 
-func (a *Admin) listConfigurations(ctx context.Context, c *call) error {
+func (a *Admin) listConfigurations(ctx context.Context, c *rest.Call) error {
 	return listConfigurations(ctx, c, a.o.Configurations)
 }
 
-func listConfigurations(ctx context.Context, c *call, from Configurations) error {
+func listConfigurations(ctx context.Context, c *rest.Call, from Configurations) error {
 	if from == nil {
 		return errNoConfigurations
 	}
 	limit := 0
-	if text := c.r.URL.Query().Get("top"); text != "" {
+	if text := c.R.URL.Query().Get("top"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
 			return fmt.Errorf("%w: the parameter 'top' must be a positive number, not %.20q", device.ErrArgument, text)
@@ -128,35 +129,35 @@ func listConfigurations(ctx context.Context, c *call, from Configurations) error
 	for i := range all {
 		documents[i] = configurationOf(&all[i])
 	}
-	return c.reply(http.StatusOK, marshal(documents))
+	return c.Reply(http.StatusOK, rest.Marshal(documents))
 }
 
-func (s *Service) deleteConfiguration(ctx context.Context, c *call) error {
-	return deleteConfiguration(ctx, c, s.configurations, c.path[1])
+func (s *Service) deleteConfiguration(ctx context.Context, c *rest.Call) error {
+	return deleteConfiguration(ctx, c, s.configurations, c.Path[1])
 }
 
-func (a *Admin) deleteConfiguration(ctx context.Context, c *call) error {
-	return deleteConfiguration(ctx, c, a.o.Configurations, c.path[3])
+func (a *Admin) deleteConfiguration(ctx context.Context, c *rest.Call) error {
+	return deleteConfiguration(ctx, c, a.o.Configurations, c.Path[3])
 }
 
-func deleteConfiguration(ctx context.Context, c *call, all Configurations, id string) error {
+func deleteConfiguration(ctx context.Context, c *rest.Call, all Configurations, id string) error {
 	if all == nil {
 		return errNoConfigurations
 	}
-	if err := all.DeleteConfiguration(ctx, id, ifMatch(c.r.Header), c.audit); err != nil {
+	if err := all.DeleteConfiguration(ctx, id, rest.IfMatch(c.R.Header), c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }
 
 // testConfigurationQueries says what is wrong with a condition and the queries
 // of custom metrics.
-func testConfigurationQueries(_ context.Context, c *call) error {
+func testConfigurationQueries(_ context.Context, c *rest.Call) error {
 	var in struct {
 		Condition string            `json:"targetCondition"`
 		Queries   map[string]string `json:"customMetricQueries"`
 	}
-	if err := c.decode(device.MaxConfigurationBody, &in); err != nil {
+	if err := c.Decode(device.MaxConfigurationBody, &in); err != nil {
 		return err
 	}
 	out := struct {
@@ -171,28 +172,28 @@ func testConfigurationQueries(_ context.Context, c *call) error {
 			out.Queries[name] = err.Error()
 		}
 	}
-	return c.reply(http.StatusOK, marshal(out))
+	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 
-func (s *Service) applyContent(ctx context.Context, c *call) error {
+func (s *Service) applyContent(ctx context.Context, c *rest.Call) error {
 	if s.configurations == nil {
 		return errNoConfigurations
 	}
-	id := c.path[1]
+	id := c.Path[1]
 	if err := device.ValidID(id); err != nil {
 		return err
 	}
-	body, err := c.body(device.MaxConfigurationBody)
+	body, err := c.Body(device.MaxConfigurationBody)
 	if err != nil {
 		return err
 	}
 	if !json.Valid(body) {
 		return fmt.Errorf("%w: the configuration content is not valid JSON", device.ErrFormat)
 	}
-	if err := s.configurations.ApplyContent(ctx, id, body, c.audit); err != nil {
+	if err := s.configurations.ApplyContent(ctx, id, body, c.Audit); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.Empty(http.StatusNoContent)
 }
 
 type configurationMetrics struct {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -85,13 +86,13 @@ func render(s *credential.Sealer, e device.Entry) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return marshal(m), nil
+		return rest.Marshal(m), nil
 	}
 	d, err := deviceOf(s, e)
 	if err != nil {
 		return nil, err
 	}
-	return marshal(d), nil
+	return rest.Marshal(d), nil
 }
 
 func deviceOf(s *credential.Sealer, e device.Entry) (deviceJSON, error) {

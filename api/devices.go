@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -15,8 +16,8 @@ const (
 	maxTop = 1000
 )
 
-func (s *Service) getDevice(ctx context.Context, c *call) error {
-	return c.forRef(func(ref device.Ref) error {
+func (s *Service) getDevice(ctx context.Context, c *rest.Call) error {
+	return forRef(c, func(ref device.Ref) error {
 		e, err := s.hub.Identity(ctx, ref)
 		if err != nil {
 			return err
@@ -25,26 +26,26 @@ func (s *Service) getDevice(ctx context.Context, c *call) error {
 	})
 }
 
-func (s *Service) replyDevice(c *call, status int, e device.Entry) error {
+func (s *Service) replyDevice(c *rest.Call, status int, e device.Entry) error {
 	body, err := render(s.sealer, e)
 	if err != nil {
 		return err
 	}
-	setETag(c.w.Header(), e.Identity.ETag)
-	return c.reply(status, body)
+	rest.SetETag(c.W.Header(), e.Identity.ETag)
+	return c.Reply(status, body)
 }
 
 // putDevice creates without If-Match and updates with it.
-func (s *Service) putDevice(ctx context.Context, c *call) error {
+func (s *Service) putDevice(ctx context.Context, c *rest.Call) error {
 	var in deviceInput
-	if err := c.decode(maxDeviceBody, &in); err != nil {
+	if err := c.Decode(maxDeviceBody, &in); err != nil {
 		return err
 	}
-	id := c.path[1]
-	if in.DeviceID == c.literal[1] { // an id that looks encoded and is not
+	id := c.Path[1]
+	if in.DeviceID == c.Literal[1] { // an id that looks encoded and is not
 		id = in.DeviceID
 	}
-	change, err := in.change(device.Ref{Device: id}, ifMatch(c.r.Header), s.sealer, s.random, c.audit)
+	change, err := in.change(device.Ref{Device: id}, rest.IfMatch(c.R.Header), s.sealer, s.Random, c.Audit)
 	if err != nil {
 		return err
 	}
@@ -55,17 +56,17 @@ func (s *Service) putDevice(ctx context.Context, c *call) error {
 	return s.replyDevice(c, http.StatusOK, e)
 }
 
-func (s *Service) deleteDevice(ctx context.Context, c *call) error {
-	return c.forRef(func(ref device.Ref) error {
-		if err := s.hub.DeleteIdentity(ctx, ref, ifMatch(c.r.Header), c.audit); err != nil {
+func (s *Service) deleteDevice(ctx context.Context, c *rest.Call) error {
+	return forRef(c, func(ref device.Ref) error {
+		if err := s.hub.DeleteIdentity(ctx, ref, rest.IfMatch(c.R.Header), c.Audit); err != nil {
 			return err
 		}
-		return c.empty(http.StatusNoContent)
+		return c.Empty(http.StatusNoContent)
 	})
 }
 
-func (s *Service) listDevices(ctx context.Context, c *call) error {
-	top, err := strconv.Atoi(c.r.URL.Query().Get("top"))
+func (s *Service) listDevices(ctx context.Context, c *rest.Call) error {
+	top, err := strconv.Atoi(c.R.URL.Query().Get("top"))
 	if err != nil || top < 1 || top > maxTop {
 		top = maxTop
 	}
@@ -79,15 +80,15 @@ func (s *Service) listDevices(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	return c.reply(http.StatusOK, marshal(out))
+	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 
-func (s *Service) deviceStatistics(ctx context.Context, c *call) error {
+func (s *Service) deviceStatistics(ctx context.Context, c *rest.Call) error {
 	n, err := s.hub.Statistics(ctx)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Total    int64 `json:"totalDeviceCount"`
 		Enabled  int64 `json:"enabledDeviceCount"`
 		Java     int64 `json:"enableDeviceCount"` // the name that Java's client reads
@@ -95,12 +96,12 @@ func (s *Service) deviceStatistics(ctx context.Context, c *call) error {
 	}{n.Total, n.Enabled, n.Enabled, n.Disabled}))
 }
 
-func (s *Service) serviceStatistics(ctx context.Context, c *call) error {
+func (s *Service) serviceStatistics(ctx context.Context, c *rest.Call) error {
 	n, err := s.hub.Statistics(ctx)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Connected int64 `json:"connectedDeviceCount"`
 	}{n.Connected}))
 }

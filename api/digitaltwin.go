@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -18,30 +19,24 @@ import (
 // and Play (azure-iot-wire 5.9): a member with "__t":"c" is a component, and a
 // reported {"value":…,"ac":…,"av":…,"ad":…} acknowledges a desired property.
 
-// Errors of a patch of a digital twin.
-var (
-	errJSONPatch = errors.New("invalid JSON Patch for a digital twin")
-	errPatchPath = errors.New("invalid digital twin property path")
-)
-
 // digitalTwins are the operations below /digitaltwins.
-func (s *Service) digitalTwins(c *call) map[string]operation {
-	switch n := len(c.path); {
+func (s *Service) digitalTwins(c *rest.Call) map[string]operation {
+	switch n := len(c.Path); {
 	case n == 2:
 		return map[string]operation{
 			http.MethodGet:   {"get_digital_twin", credential.ServiceConnect, s.getDigitalTwin},
 			http.MethodPatch: {"patch_digital_twin", credential.ServiceConnect, s.patchDigitalTwin},
 		}
-	case n == 4 && c.word(2, "commands"):
+	case n == 4 && c.Word(2, "commands"):
 		return map[string]operation{http.MethodPost: {"digital_twin_command", credential.ServiceConnect, s.digitalTwinCommand}}
-	case n == 6 && c.word(2, "components") && c.word(4, "commands"):
+	case n == 6 && c.Word(2, "components") && c.Word(4, "commands"):
 		return map[string]operation{http.MethodPost: {"digital_twin_component_command", credential.ServiceConnect, s.digitalTwinCommand}}
 	}
 	return nil
 }
 
-func (s *Service) getDigitalTwin(ctx context.Context, c *call) error {
-	return c.forRef(func(ref device.Ref) error {
+func (s *Service) getDigitalTwin(ctx context.Context, c *rest.Call) error {
+	return forRef(c, func(ref device.Ref) error {
 		d, err := s.hub.Twin(ctx, ref)
 		if err != nil {
 			return err
@@ -50,16 +45,16 @@ func (s *Service) getDigitalTwin(ctx context.Context, c *call) error {
 		if err != nil {
 			return err
 		}
-		setETag(c.w.Header(), d.Twin.ETag())
-		return c.reply(http.StatusOK, body)
+		rest.SetETag(c.W.Header(), d.Twin.ETag())
+		return c.Reply(http.StatusOK, body)
 	})
 }
 
 // patchTries is how often a patch is tried while others change the twin.
 const patchTries = 5
 
-func (s *Service) patchDigitalTwin(ctx context.Context, c *call) error {
-	body, err := c.body(device.MaxPatchBytes)
+func (s *Service) patchDigitalTwin(ctx context.Context, c *rest.Call) error {
+	body, err := c.Body(device.MaxPatchBytes)
 	if err != nil {
 		return err
 	}
@@ -67,8 +62,8 @@ func (s *Service) patchDigitalTwin(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.forRef(func(ref device.Ref) error {
-		match := ifMatch(c.r.Header)
+	return forRef(c, func(ref device.Ref) error {
+		match := rest.IfMatch(c.R.Header)
 		for try := 1; ; try++ {
 			d, err := s.hub.Twin(ctx, ref)
 			if err != nil {
@@ -80,7 +75,7 @@ func (s *Service) patchDigitalTwin(ctx context.Context, c *call) error {
 			}
 			// What replaces an object names the members that go, so the patch fits
 			// this version of the twin alone.
-			change := device.TwinChange{DeviceID: ref.Device, Body: merge, IfMatch: d.Twin.ETag(), Audit: c.audit}
+			change := device.TwinChange{DeviceID: ref.Device, Body: merge, IfMatch: d.Twin.ETag(), Audit: c.Audit}
 			if match != "" && match != "*" {
 				change.IfMatch = match
 			}
@@ -91,30 +86,30 @@ func (s *Service) patchDigitalTwin(ctx context.Context, c *call) error {
 			if err != nil {
 				return err
 			}
-			setETag(c.w.Header(), after.Twin.ETag())
-			c.w.Header().Set("Location", "https://"+c.r.Host+"/digitaltwins/"+c.literal[1])
-			return c.empty(http.StatusAccepted)
+			rest.SetETag(c.W.Header(), after.Twin.ETag())
+			c.W.Header().Set("Location", "https://"+c.R.Host+"/digitaltwins/"+c.Literal[1])
+			return c.Empty(http.StatusAccepted)
 		}
 	})
 }
 
 // digitalTwinCommand runs a command of the device or of a component, which is
 // the method COMPONENT*COMMAND.
-func (s *Service) digitalTwinCommand(_ context.Context, c *call) error {
+func (s *Service) digitalTwinCommand(_ context.Context, c *rest.Call) error {
 	if s.methods == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
-	payload, err := c.body(device.MaxMethodPayload)
+	payload, err := c.Body(device.MaxMethodPayload)
 	if err != nil {
 		return err
 	}
-	m := device.MethodCall{Name: c.path[len(c.path)-1], Payload: bytes.TrimSpace(payload)}
-	if len(c.path) == 6 {
-		m.Name = c.path[3] + "*" + m.Name
+	m := device.MethodCall{Name: c.Path[len(c.Path)-1], Payload: bytes.TrimSpace(payload)}
+	if len(c.Path) == 6 {
+		m.Name = c.Path[3] + "*" + m.Name
 	}
 	var seconds [2]int
 	for i, name := range []string{"connectTimeoutInSeconds", "responseTimeoutInSeconds"} {
-		if v := c.r.URL.Query().Get(name); v != "" {
+		if v := c.R.URL.Query().Get(name); v != "" {
 			n, err := strconv.Atoi(v)
 			if err != nil {
 				return fmt.Errorf("%w: %s must be a number of seconds, not %.20q", device.ErrArgument, name, v)
@@ -128,13 +123,13 @@ func (s *Service) digitalTwinCommand(_ context.Context, c *call) error {
 	if err := m.Check(); err != nil {
 		return err
 	}
-	return c.forRef(func(ref device.Ref) error {
+	return forRef(c, func(ref device.Ref) error {
 		r, err := s.open.invoke(c, s.methods, ref, m, append([]byte(m.Name+"\x00"), payload...))
 		if err != nil {
 			return err
 		}
-		c.w.Header().Set("x-ms-command-statuscode", strconv.Itoa(r.Status))
-		return c.reply(http.StatusOK, r.Payload)
+		c.W.Header().Set("x-ms-command-statuscode", strconv.Itoa(r.Status))
+		return c.Reply(http.StatusOK, r.Payload)
 	})
 }
 
@@ -182,7 +177,7 @@ func digitalTwin(d *device.Document) ([]byte, error) {
 			doc[name] = properties(member(desired, name), member(reported, name), member(wanted, name), member(said, name), version)
 		}
 	}
-	return marshal(doc), nil
+	return rest.Marshal(doc), nil
 }
 
 func union(a, b object) map[string]bool {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -27,18 +28,18 @@ func parsePatch(body []byte) ([]patchOp, error) {
 		Path  *string         `json:"path"`
 		Value json.RawMessage `json:"value"`
 	}
-	if err := decodeJSON(body, &raw); errors.Is(err, device.ErrArgument) {
-		return nil, fmt.Errorf("%w: %w", errJSONPatch, err)
+	if err := rest.DecodeJSON(body, &raw); errors.Is(err, device.ErrArgument) {
+		return nil, fmt.Errorf("%w: %w", rest.ErrJSONPatch, err)
 	} else if err != nil {
 		return nil, err
 	}
 	if len(raw) == 0 || len(raw) > maxPatchOps {
-		return nil, fmt.Errorf("%w: the patch has %d operations; it must have 1 to %d", errJSONPatch, len(raw), maxPatchOps)
+		return nil, fmt.Errorf("%w: the patch has %d operations; it must have 1 to %d", rest.ErrJSONPatch, len(raw), maxPatchOps)
 	}
 	ops := make([]patchOp, len(raw))
 	for i, r := range raw {
 		if r.Path == nil {
-			return nil, fmt.Errorf("%w: patch operation %d has no path", errJSONPatch, i)
+			return nil, fmt.Errorf("%w: patch operation %d has no path", rest.ErrJSONPatch, i)
 		}
 		var err error
 		if ops[i].path, err = patchPath(*r.Path); err != nil {
@@ -49,12 +50,12 @@ func parsePatch(body []byte) ([]patchOp, error) {
 			continue
 		case "add", "replace":
 		default:
-			return nil, fmt.Errorf("%w: patch operation %d has the op %.20q; use add, replace or remove", errJSONPatch, i, r.Op)
+			return nil, fmt.Errorf("%w: patch operation %d has the op %.20q; use add, replace or remove", rest.ErrJSONPatch, i, r.Op)
 		}
 		d := json.NewDecoder(bytes.NewReader(r.Value))
 		d.UseNumber()
 		if err := d.Decode(&ops[i].value); err != nil || ops[i].value == nil {
-			return nil, fmt.Errorf("%w: patch operation %d has no value; use the op remove to delete a property", errJSONPatch, i)
+			return nil, fmt.Errorf("%w: patch operation %d has no value; use the op remove to delete a property", rest.ErrJSONPatch, i)
 		}
 	}
 	return ops, nil
@@ -62,15 +63,15 @@ func parsePatch(body []byte) ([]patchOp, error) {
 
 // patchPath splits a JSON pointer (RFC 6901).
 func patchPath(p string) ([]string, error) {
-	rest, ok := strings.CutPrefix(p, "/")
+	remainder, ok := strings.CutPrefix(p, "/")
 	if !ok {
-		return nil, fmt.Errorf("%w: the path must be /PROPERTY or /COMPONENT/PROPERTY, not %.100q", errPatchPath, p)
+		return nil, fmt.Errorf("%w: the path must be /PROPERTY or /COMPONENT/PROPERTY, not %.100q", rest.ErrPatchPath, p)
 	}
-	path := strings.Split(rest, "/")
+	path := strings.Split(remainder, "/")
 	for i, s := range path {
 		path[i] = strings.ReplaceAll(strings.ReplaceAll(s, "~1", "/"), "~0", "~")
 		if path[i] == "" || path[i][0] == '$' {
-			return nil, fmt.Errorf("%w: %.100q", errPatchPath, p)
+			return nil, fmt.Errorf("%w: %.100q", rest.ErrPatchPath, p)
 		}
 	}
 	return path, nil
@@ -111,7 +112,7 @@ func mergePatch(d *device.Document, ops []patchOp) ([]byte, error) {
 			o[componentMark] = "c"
 		}
 	}
-	return marshal(object{"properties": object{"desired": difference(desired, after)}}), nil
+	return rest.Marshal(object{"properties": object{"desired": difference(desired, after)}}), nil
 }
 
 // apply changes one value of a document; objects on the way are made.
@@ -120,7 +121,7 @@ func apply(o object, path []string, value any) error {
 		next, ok := o[name].(object)
 		if !ok {
 			if o[name] != nil {
-				return fmt.Errorf("%w: cannot patch the path /%.100s because %q is not an object", errPatchPath, strings.Join(path, "/"), name)
+				return fmt.Errorf("%w: cannot patch the path /%.100s because %q is not an object", rest.ErrPatchPath, strings.Join(path, "/"), name)
 			}
 			if value == nil {
 				return nil // nothing to remove
@@ -163,4 +164,4 @@ func difference(a, b object) object {
 	return out
 }
 
-func equalJSON(a, b any) bool { return bytes.Equal(marshal(a), marshal(b)) }
+func equalJSON(a, b any) bool { return bytes.Equal(rest.Marshal(a), rest.Marshal(b)) }

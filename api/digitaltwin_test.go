@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -106,7 +107,7 @@ func canonical(t *testing.T, b []byte) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(marshal(o))
+	return string(rest.Marshal(o))
 }
 
 // wantShape3 checks status, header and body of an error of the digital twin.

@@ -3,10 +3,12 @@ package api
 import (
 	"context"
 	"net/http"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // drainNode answers before the node has ended.
-func (a *Admin) drainNode(_ context.Context, c *call) error {
+func (a *Admin) drainNode(_ context.Context, c *rest.Call) error {
 	a.o.Drain()
-	return c.empty(http.StatusAccepted)
+	return c.Empty(http.StatusAccepted)
 }

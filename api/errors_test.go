@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -23,10 +24,10 @@ func TestErrorsOfTheHub(t *testing.T) {
 		{device.ErrExists, 409, "DeviceAlreadyExists", 409001},
 		{device.ErrPrecondition, 412, "PreconditionFailed", 412001},
 		{device.ErrTooLarge, 413, "MessageTooLarge", 413001},
-		{ErrUnauthorized, 401, "IotHubUnauthorizedAccess", 401002},
+		{rest.ErrUnauthorized, 401, "IotHubUnauthorizedAccess", 401002},
 		{device.ErrBusy, 429, "ThrottlingException", 429001},
 		{device.ErrUnavailable, 503, "ServiceUnavailable", 503001},
-		{ErrNotYet, 501, "NotImplemented", 501000},
+		{rest.ErrNotYet, 501, "NotImplemented", 501000},
 		{errors.New("secret internals"), 500, "ServerError", 500001},
 	}
 	for _, tt := range tests {
@@ -41,18 +42,18 @@ func TestErrorsOfTheHub(t *testing.T) {
 			if retry := header(w, "Retry-After") != ""; retry != (tt.status == 429 || tt.status == 503) {
 				t.Errorf("Retry-After: %v", w.Header())
 			}
-			f := classify(b.hub.fail)
-			body := f.shape3(f.message(b.hub.fail), "t-1", testTime)
+			f := rest.Classify(b.hub.fail)
+			body := f.Shape3(f.Message(b.hub.fail), "t-1", testTime)
 			var shape3 struct {
 				ErrorCode                         int
 				TrackingID, Message, TimestampUTC string
 			}
-			if err := json.Unmarshal(body, &shape3); err != nil || f.status != tt.status || shape3.ErrorCode != tt.number ||
+			if err := json.Unmarshal(body, &shape3); err != nil || f.Status != tt.status || shape3.ErrorCode != tt.number ||
 				shape3.TrackingID != "t-1" || shape3.Message == "" || shape3.TimestampUTC != "2026-01-02T03:04:05.0000000Z" {
-				t.Errorf("shape 3: %d %s %v", f.status, body, err)
+				t.Errorf("shape 3: %d %s %v", f.Status, body, err)
 			}
 			var shape2 struct{ Message, ExceptionMessage string }
-			body = f.shape2(f.message(b.hub.fail), "t-2", testTime)
+			body = f.Shape2(f.Message(b.hub.fail), "t-2", testTime)
 			if err := json.Unmarshal(body, &shape2); err != nil || shape2.ExceptionMessage != "" {
 				t.Errorf("shape 2: %v %v", shape2, err)
 			}

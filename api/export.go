@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -65,7 +66,7 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool) ([]byte, erro
 		e.Authentication.SymmetricKey = keysJSON{}
 	}
 	t := &d.Twin
-	return marshal(exportLine{
+	return rest.Marshal(exportLine{
 		ID: e.DeviceID, ModuleID: d.Identity.ModuleID, ManagedBy: d.Identity.ManagedBy, ETag: e.ETag, Status: e.Status, StatusReason: e.StatusReason,
 		Authentication: e.Authentication, TwinETag: t.ETag(), Tags: t.Tags.AppendDocument(nil),
 		Properties:   exportProperties{t.Desired.AppendDocument(nil), t.Reported.AppendDocument(nil)},
@@ -75,9 +76,9 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool) ([]byte, erro
 
 // exportDevices streams all devices and their modules, one import record a line, partition by
 // partition. An error after the first line is the last line.
-func (a *Admin) exportDevices(_ context.Context, c *call) error {
+func (a *Admin) exportDevices(_ context.Context, c *rest.Call) error {
 	keys := true
-	if v := c.r.URL.Query().Get("keys"); v != "" {
+	if v := c.R.URL.Query().Get("keys"); v != "" {
 		var err error
 		if keys, err = strconv.ParseBool(v); err != nil {
 			return fmt.Errorf("%w: the parameter 'keys' must be true or false, not %.20q", device.ErrArgument, v)
@@ -88,9 +89,9 @@ func (a *Admin) exportDevices(_ context.Context, c *call) error {
 		return err
 	}
 	defer done()
-	a.log.Info("devices exported", "keys", keys, "address", c.r.RemoteAddr, "request", c.requestID)
+	a.Log.Info("devices exported", "keys", keys, "address", c.R.RemoteAddr, "request", c.RequestID)
 	w := newLineWriter(c)
-	return w.close(a.mover.Export(c.r.Context(), keys, w.line))
+	return w.close(a.mover.Export(c.R.Context(), keys, w.line))
 }
 
 // beginMove takes one of the places for exports and imports; done gives it back.

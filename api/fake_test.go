@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -298,12 +299,12 @@ func wantError(t *testing.T, w *httptest.ResponseRecorder, status int, name stri
 	if err := json.Unmarshal(w.Body.Bytes(), &body); err != nil {
 		t.Fatalf("%v: %s", err, w.Body)
 	}
-	_, rest, _ := strings.Cut(body.Message, ":")
-	code, _, _ := strings.Cut(rest, ";")
+	_, remainder, _ := strings.Cut(body.Message, ":")
+	code, _, _ := strings.Cut(remainder, ";")
 	if code != name || !strings.HasPrefix(body.ExceptionMessage, "Tracking ID:") {
 		t.Fatalf("not shape 1 of %s: %s", name, w.Body)
 	}
-	if got := header(w, "Content-Type"); got != jsonType {
+	if got := header(w, "Content-Type"); got != rest.JSONType {
 		t.Fatalf("content type %q", got)
 	}
 }

@@ -11,8 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/users"
 )
 
 // Figures are series of numbers about the node, kept in memory.
@@ -120,19 +122,19 @@ func checkFigureNames(names []string) error {
 
 func (a *Admin) figureRoutes() []adminRoute {
 	return []adminRoute{
-		{"statistics", a.o.Hub == nil, map[string]adminOperation{"GET": {"statistics", a.statistics}}},
-		{"refusals", a.o.Refusals == nil, map[string]adminOperation{"GET": {"list_refusals", a.listRefusals}}},
-		{"metrics", a.o.Figures == nil, map[string]adminOperation{"GET": {"figures", a.figures}}},
+		{"statistics", a.o.Hub == nil, map[string]adminOperation{"GET": {"statistics", users.ReadHub, a.statistics}}},
+		{"refusals", a.o.Refusals == nil, map[string]adminOperation{"GET": {"list_refusals", users.ReadHub, a.listRefusals}}},
+		{"metrics", a.o.Figures == nil, map[string]adminOperation{"GET": {"figures", users.ReadHub, a.figures}}},
 	}
 }
 
 // figures answers with a part of the history.
-func (a *Admin) figures(ctx context.Context, c *call) error {
-	r, err := a.figuresRequest(c.r.URL.Query())
+func (a *Admin) figures(ctx context.Context, c *rest.Call) error {
+	r, err := a.figuresRequest(c.R.URL.Query())
 	if err != nil {
 		return err
 	}
-	cluster, err := isClusterScope(c.r.URL.Query().Get("scope"))
+	cluster, err := isClusterScope(c.R.URL.Query().Get("scope"))
 	if err != nil {
 		return err
 	}
@@ -142,7 +144,7 @@ func (a *Admin) figures(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	return c.reply(http.StatusOK, marshal(history))
+	return c.Reply(http.StatusOK, rest.Marshal(history))
 }
 
 func (a *Admin) figuresRequest(q url.Values) (r FiguresRequest, err error) {
@@ -154,7 +156,7 @@ func (a *Admin) figuresRequest(q url.Values) (r FiguresRequest, err error) {
 		return r, err
 	}
 	if r.Since.IsZero() {
-		r.Since = a.now().Add(-time.Hour)
+		r.Since = a.Now().Add(-time.Hour)
 	}
 	if v := q.Get("step"); v != "" {
 		r.Step, err = duration.Parse(v)

@@ -9,7 +9,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
 )
 
 // Files are what devices have uploaded. A name begins with the id of the device. Errors wrap
@@ -53,10 +55,10 @@ func (a *Admin) fileRoutes() []adminRoute {
 	type methods = map[string]adminOperation
 	missing := a.o.Files == nil
 	return []adminRoute{
-		{"files", missing, methods{"GET": {"list_files", a.listFiles}}},
-		{"files/{file}", missing, methods{"GET": {"get_file", a.getFile}, "DELETE": {"delete_file", a.deleteFile}}},
-		{"files/{file}/url", missing, methods{"GET": {"file_url", a.fileURL}}},
-		{"files-key/regenerate", missing, methods{"POST": {"rotate_files_key", a.rotateFilesKey}}},
+		{"files", missing, methods{"GET": {"list_files", users.Administer, a.listFiles}}},
+		{"files/{file}", missing, methods{"GET": {"get_file", users.Administer, a.getFile}, "DELETE": {"delete_file", users.Administer, a.deleteFile}}},
+		{"files/{file}/url", missing, methods{"GET": {"file_url", users.Administer, a.fileURL}}},
+		{"files-key/regenerate", missing, methods{"POST": {"rotate_files_key", users.Administer, a.rotateFilesKey}}},
 	}
 }
 
@@ -65,8 +67,8 @@ const (
 	maxFilesPage = 5000
 )
 
-func (a *Admin) listFiles(ctx context.Context, c *call) error {
-	q := c.r.URL.Query()
+func (a *Admin) listFiles(ctx context.Context, c *rest.Call) error {
+	q := c.R.URL.Query()
 	most, err := pageSize(q.Get("limit"), filesPage, maxFilesPage)
 	if err != nil {
 		return err
@@ -75,36 +77,36 @@ func (a *Admin) listFiles(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Files []File `json:"files"`
 		Next  string `json:"next,omitempty"`
 	}{append([]File{}, list...), next}))
 }
 
 // getFile streams a file. One that breaks off is cut off, so that nobody takes it for a whole.
-func (a *Admin) getFile(_ context.Context, c *call) error {
-	f, err := a.o.Files.ReadFile(c.r.Context(), c.path[3])
+func (a *Admin) getFile(_ context.Context, c *rest.Call) error {
+	f, err := a.o.Files.ReadFile(c.R.Context(), c.Path[3])
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	w := &binaryStream{c: c, control: http.NewResponseController(c.w)}
+	w := &binaryStream{c: c, control: http.NewResponseController(c.W)}
 	if _, err := w.Write(nil); err != nil {
 		return err
 	}
 	if _, err := io.Copy(w, f); err != nil && !errors.Is(err, errGone) {
-		a.log.Error("a file download was interrupted", "request", c.requestID, "err", err)
+		a.Log.Error("a file download was interrupted", "request", c.RequestID, "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil
 }
 
-func (a *Admin) deleteFile(ctx context.Context, c *call) error {
-	if err := a.o.Files.DeleteFile(ctx, c.path[3], c.r.URL.Query().Get("force") == "true"); err != nil {
+func (a *Admin) deleteFile(ctx context.Context, c *rest.Call) error {
+	if err := a.o.Files.DeleteFile(ctx, c.Path[3], c.R.URL.Query().Get("force") == "true"); err != nil {
 		return err
 	}
-	a.log.Info("file deleted", "file", c.path[3], "address", c.r.RemoteAddr, "request", c.requestID)
-	return c.empty(http.StatusNoContent)
+	a.Log.Info("file deleted", "file", c.Path[3], "address", c.R.RemoteAddr, "request", c.RequestID)
+	return c.Empty(http.StatusNoContent)
 }
 
 // Times that the address of a file is good for.
@@ -113,8 +115,8 @@ const (
 	maxFileURLTime = 7 * 24 * time.Hour
 )
 
-func (a *Admin) fileURL(_ context.Context, c *call) error {
-	q := c.r.URL.Query()
+func (a *Admin) fileURL(_ context.Context, c *rest.Call) error {
+	q := c.R.URL.Query()
 	expires := fileURLTime
 	if text := q.Get("seconds"); text != "" {
 		n, err := strconv.Atoi(text)
@@ -123,55 +125,55 @@ func (a *Admin) fileURL(_ context.Context, c *call) error {
 			return fmt.Errorf("%w: the parameter 'seconds' must be a number from 1 to %d, not %.20q", device.ErrArgument, int(maxFileURLTime.Seconds()), text)
 		}
 	}
-	until := a.now().Add(expires)
-	address, err := a.o.Files.FileURL(c.path[3], q.Get("write") == "true", until)
+	until := a.Now().Add(expires)
+	address, err := a.o.Files.FileURL(c.Path[3], q.Get("write") == "true", until)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		URL     string    `json:"url"`
 		Expires time.Time `json:"expires"`
 	}{address, until.UTC().Truncate(time.Second)}))
 }
 
-func (a *Admin) rotateFilesKey(ctx context.Context, c *call) error {
-	if err := a.o.Files.RotateFilesKey(ctx, c.audit); err != nil {
+func (a *Admin) rotateFilesKey(ctx context.Context, c *rest.Call) error {
+	if err := a.o.Files.RotateFilesKey(ctx, c.Audit); err != nil {
 		return err
 	}
-	a.log.Info("storage account key rotated", "address", c.r.RemoteAddr, "request", c.requestID)
-	return c.empty(http.StatusNoContent)
+	a.Log.Info("storage account key rotated", "address", c.R.RemoteAddr, "request", c.RequestID)
+	return c.Empty(http.StatusNoContent)
 }
 
 // isFileNotice reports whether the path is below the notices of files.
-func (c *call) isFileNotice() bool {
-	return c.word(0, "messages") && c.word(1, "serviceBound") && c.word(2, "filenotifications")
+func isFileNotice(c *rest.Call) bool {
+	return c.Word(0, "messages") && c.Word(1, "serviceBound") && c.Word(2, "filenotifications")
 }
 
-func (s *Service) receiveFile(ctx context.Context, c *call) error {
+func (s *Service) receiveFile(ctx context.Context, c *rest.Call) error {
 	if s.files == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
-	n, err := s.files.ReceiveFile(ctx, c.audit)
+	n, err := s.files.ReceiveFile(ctx, c.Audit)
 	if err != nil {
 		return err
 	}
 	if n == nil {
-		return c.empty(http.StatusNoContent)
+		return c.Empty(http.StatusNoContent)
 	}
-	h := c.w.Header()
-	setETag(h, n.Lock)
-	h.Set("iothub-enqueuedtime", stamp(n.Enqueued))
-	return c.reply(http.StatusOK, marshal(n.FileNotice))
+	h := c.W.Header()
+	rest.SetETag(h, n.Lock)
+	h.Set("iothub-enqueuedtime", rest.Stamp(n.Enqueued))
+	return c.Reply(http.StatusOK, rest.Marshal(n.FileNotice))
 }
 
-func (s *Service) settleFile(o device.Outcome) func(context.Context, *call) error {
-	return func(ctx context.Context, c *call) error {
+func (s *Service) settleFile(o device.Outcome) func(context.Context, *rest.Call) error {
+	return func(ctx context.Context, c *rest.Call) error {
 		if s.files == nil {
-			return ErrNotYet
+			return rest.ErrNotYet
 		}
-		if err := s.files.SettleFile(ctx, bareETag(c.path[3]), o, c.audit); err != nil {
+		if err := s.files.SettleFile(ctx, rest.BareETag(c.Path[3]), o, c.Audit); err != nil {
 			return err
 		}
-		return c.empty(http.StatusNoContent)
+		return c.Empty(http.StatusNoContent)
 	}
 }

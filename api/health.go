@@ -3,6 +3,8 @@ package api
 import (
 	"net/http"
 	"slices"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // Probes answers the health checks of a node. They need no credentials.
@@ -64,17 +66,17 @@ func (p Probes) Readyz(w http.ResponseWriter, _ *http.Request) {
 		w.Write([]byte("ok\n"))
 		return
 	}
-	w.Header().Set("Content-Type", jsonType)
+	w.Header().Set("Content-Type", rest.JSONType)
 	w.WriteHeader(http.StatusServiceUnavailable)
-	w.Write(marshal(r))
+	w.Write(rest.Marshal(r))
 }
 
 // Healthz shows every component.
 func (p Probes) Healthz(w http.ResponseWriter, _ *http.Request) {
 	r := p.report()
-	w.Header().Set("Content-Type", jsonType)
+	w.Header().Set("Content-Type", rest.JSONType)
 	if r.Status == Unavailable {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
-	w.Write(marshal(r))
+	w.Write(rest.Marshal(r))
 }

@@ -49,7 +49,7 @@ func TestProbesAndMetricsAreOpen(t *testing.T) {
 		t.Errorf("livez: %d", w.Code)
 	}
 	b.call("GET", "/api/v1/devices", "", "Authorization", "")
-	if n := testutil.ToFloat64(b.admin.metrics.denied.WithLabelValues("token")); n != 1 {
+	if n := testutil.ToFloat64(b.admin.Metrics.Denied.WithLabelValues("token")); n != 1 {
 		t.Errorf("%v refusals were counted", n)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -54,7 +55,7 @@ func stepLine(s *device.TwinStep) []byte {
 	if d := s.Document; d != nil {
 		out.Version, out.DesiredVersion, out.ReportedVersion = d.Twin.Version, d.Twin.Desired.Version, d.Twin.Reported.Version
 	}
-	return marshal(out)
+	return rest.Marshal(out)
 }
 
 // span is a stretch of time; zero ends are open.
@@ -90,12 +91,12 @@ func requiredTimeOf(q url.Values, name string) (time.Time, error) {
 }
 
 // twinHistory streams the changes of a device.
-func (a *Admin) twinHistory(_ context.Context, c *call) error {
-	id, err := c.adminDevice()
+func (a *Admin) twinHistory(_ context.Context, c *rest.Call) error {
+	id, err := adminDevice(c)
 	if err != nil {
 		return err
 	}
-	s, err := spanOf(c.r.URL.Query())
+	s, err := spanOf(c.R.URL.Query())
 	if err != nil {
 		return err
 	}
@@ -105,7 +106,7 @@ func (a *Admin) twinHistory(_ context.Context, c *call) error {
 	}
 	defer done()
 	w := newLineWriter(c)
-	_, err = a.o.Histories.TwinHistory(c.r.Context(), id, func(step *device.TwinStep) error {
+	_, err = a.o.Histories.TwinHistory(c.R.Context(), id, func(step *device.TwinStep) error {
 		if step.Time.Before(s.from) || !s.to.IsZero() && step.Time.After(s.to) {
 			return nil
 		}
@@ -116,9 +117,9 @@ func (a *Admin) twinHistory(_ context.Context, c *call) error {
 
 // past finds the device as each of the conditions last held; they are asked of
 // every change in order.
-func (a *Admin) past(c *call, id string, conditions ...func(*device.TwinStep) bool) ([]*device.Document, error) {
+func (a *Admin) past(c *rest.Call, id string, conditions ...func(*device.TwinStep) bool) ([]*device.Document, error) {
 	if a.o.Histories == nil {
-		return nil, ErrNotYet
+		return nil, rest.ErrNotYet
 	}
 	done, err := a.beginMove()
 	if err != nil {
@@ -127,7 +128,7 @@ func (a *Admin) past(c *call, id string, conditions ...func(*device.TwinStep) bo
 	defer done()
 	found := make([]*device.Document, len(conditions))
 	known := make([]bool, len(conditions))
-	whole, err := a.o.Histories.TwinHistory(c.r.Context(), id, func(step *device.TwinStep) error {
+	whole, err := a.o.Histories.TwinHistory(c.R.Context(), id, func(step *device.TwinStep) error {
 		for i, holds := range conditions {
 			if holds(step) {
 				found[i], known[i] = step.Document, true
@@ -146,12 +147,12 @@ func until(at time.Time) func(*device.TwinStep) bool {
 }
 
 // pastTwin answers with a twin as it was.
-func (a *Admin) pastTwin(c *call, ref device.Ref) error {
+func (a *Admin) pastTwin(c *rest.Call, ref device.Ref) error {
 	if ref.Module != "" {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
 	id := ref.Device
-	q := c.r.URL.Query()
+	q := c.R.URL.Query()
 	if q.Has("at") && q.Has("version") {
 		return fmt.Errorf("%w: the parameters 'at' and 'version' cannot be used together", device.ErrArgument)
 	}
@@ -176,7 +177,7 @@ func (a *Admin) pastTwin(c *call, ref device.Ref) error {
 	if found[0] == nil {
 		return fmt.Errorf("%w: %s did not exist at the requested time or version", device.ErrNotFound, id)
 	}
-	return c.replyTwin(*found[0])
+	return replyTwin(c, *found[0])
 }
 
 // memberChange is one member that differs.
@@ -187,12 +188,12 @@ type memberChange struct {
 }
 
 // twinDiff answers with the members that differ between two times.
-func (a *Admin) twinDiff(_ context.Context, c *call) error {
-	id, err := c.adminDevice()
+func (a *Admin) twinDiff(_ context.Context, c *rest.Call) error {
+	id, err := adminDevice(c)
 	if err != nil {
 		return err
 	}
-	s, err := spanOf(c.r.URL.Query())
+	s, err := spanOf(c.R.URL.Query())
 	if err != nil {
 		return err
 	}
@@ -223,7 +224,7 @@ func (a *Admin) twinDiff(_ context.Context, c *call) error {
 		}
 		changes = diffMembers(changes, part.path, sides[0], sides[1])
 	}
-	return c.reply(200, marshal(struct {
+	return c.Reply(200, rest.Marshal(struct {
 		Changes []memberChange `json:"changes"`
 	}{changes}))
 }

@@ -2,20 +2,18 @@ package api
 
 import (
 	"context"
-	"errors"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
 
-// Errors that a Hub and the other parties answer with, beside those of package
-// device. Any other error is answered as a server error (500001).
+// Errors that a Hub and the other dependencies return, besides those of package device. The table
+// in package rest maps them to responses.
 var (
-	ErrUnauthorized = errors.New("unauthorized")  // 401002
-	ErrConflict     = errors.New("conflict")      // 409, admin only
-	ErrSQL          = errors.New("invalid query") // 400, admin only: the text says where
-	ErrNotYet       = errors.New("not supported") // 501
+	ErrConflict = rest.ErrConflict
+	ErrSQL      = rest.ErrSQL
 )
 
 // Hub is the device hub as the API needs it. Its methods may be called from any

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -18,8 +19,8 @@ const importRead = 30 * time.Second
 // importDevices carries out the import records of the body, one a line. Lines of
 // one device are carried out in their order, others side by side. Unless the hub
 // breaks down, each line succeeds or is refused for itself.
-func (a *Admin) importDevices(_ context.Context, c *call) error {
-	q := c.r.URL.Query()
+func (a *Admin) importDevices(_ context.Context, c *rest.Call) error {
+	q := c.R.URL.Query()
 	first := 1
 	if v := q.Get("line"); v != "" {
 		n, err := strconv.Atoi(v)
@@ -41,17 +42,17 @@ func (a *Admin) importDevices(_ context.Context, c *call) error {
 		return err
 	}
 	defer done()
-	body := &patientBody{c: c, control: http.NewResponseController(c.w)}
-	report, err := a.mover.Import(c.r.Context(), body, ImportOptions{Line: first, Overwrite: overwrite, Audit: c.audit})
+	body := &patientBody{c: c, control: http.NewResponseController(c.W)}
+	report, err := a.mover.Import(c.R.Context(), body, ImportOptions{Line: first, Overwrite: overwrite, Audit: c.Audit})
 	if err != nil {
 		return a.stopped(c, &report, err)
 	}
-	return c.reply(http.StatusOK, marshal(report))
+	return c.Reply(http.StatusOK, rest.Marshal(report))
 }
 
 // patientBody moves the deadline on with every piece: the whole may take hours.
 type patientBody struct {
-	c       *call
+	c       *rest.Call
 	control *http.ResponseController
 }
 
@@ -59,5 +60,5 @@ func (b *patientBody) Read(p []byte) (int, error) {
 	if err := b.control.SetReadDeadline(time.Now().Add(importRead)); err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return 0, err
 	}
-	return b.c.r.Body.Read(p)
+	return b.c.R.Body.Read(p)
 }

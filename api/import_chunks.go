@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/textfile"
 )
@@ -51,8 +52,8 @@ func (f LineFault) Refused() RefusedLine {
 
 // RefusedBy is a line that was refused with an error.
 func RefusedBy(line int, err error) RefusedLine {
-	f := classify(err)
-	return RefusedLine{Line: line, Status: f.status, Number: f.number, Code: f.name, Message: f.message(err)}
+	f := rest.Classify(err)
+	return RefusedLine{Line: line, Status: f.Status, Number: f.Number, Code: f.Name, Message: f.Message(err)}
 }
 
 // NewImportChunks cuts what in has from a line on, counted from 1.

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -183,7 +184,7 @@ func (r *importRun) split(ctx context.Context, in io.Reader, lanes []chan import
 		}
 		r.begin(number)
 		l := importLine{number: number, bytes: int64(len(text))}
-		if err := decodeText(text, number, &l.record); err != nil {
+		if err := rest.DecodeText(text, number, &l.record); err != nil {
 			r.refuse(&importLine{number: number}, err)
 			continue
 		}
@@ -240,7 +241,7 @@ func (r *importRun) decide(ctx context.Context, l *importLine) error {
 			r.report.Imported++
 		}
 		return nil
-	case classify(err).status >= http.StatusInternalServerError && !errors.Is(err, ErrNotYet):
+	case rest.Classify(err).Status >= http.StatusInternalServerError && !errors.Is(err, rest.ErrNotYet):
 		return fmt.Errorf("line %d: %w", l.number, err)
 	case errors.Is(err, device.ErrScope):
 		r.mu.Lock()
@@ -255,13 +256,13 @@ func (r *importRun) decide(ctx context.Context, l *importLine) error {
 }
 
 func (r *importRun) refuse(l *importLine, err error) {
-	f := classify(err)
+	f := rest.Classify(err)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.under, l.number)
 	r.report.Failed++
 	if len(r.report.Refused) < maxRefused {
-		r.report.Refused = append(r.report.Refused, RefusedLine{l.number, l.record.ID, l.record.ModuleID, f.status, f.number, f.name, f.message(err)})
+		r.report.Refused = append(r.report.Refused, RefusedLine{l.number, l.record.ID, l.record.ModuleID, f.Status, f.Number, f.Name, f.Message(err)})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -29,34 +30,34 @@ const (
 	defaultJobsPage = 100
 )
 
-func (s *Service) jobRoutes(c *call) map[string]operation {
+func (s *Service) jobRoutes(c *rest.Call) map[string]operation {
 	switch {
-	case len(c.path) == 3 && c.word(2, "query") && c.r.Method == http.MethodGet:
+	case len(c.Path) == 3 && c.Word(2, "query") && c.R.Method == http.MethodGet:
 		return map[string]operation{http.MethodGet: {"list_jobs", credential.ServiceConnect, s.listJobs}}
-	case len(c.path) == 3:
+	case len(c.Path) == 3:
 		return map[string]operation{
 			http.MethodPut: {"create_job", credential.ServiceConnect, s.createJob},
 			http.MethodGet: {"get_job", credential.ServiceConnect, s.getJob},
 		}
-	case len(c.path) == 4 && c.word(3, "cancel"):
+	case len(c.Path) == 4 && c.Word(3, "cancel"):
 		return map[string]operation{http.MethodPost: {"cancel_job", credential.ServiceConnect, s.cancelJob}}
 	}
 	return nil
 }
 
-func (s *Service) createJob(ctx context.Context, c *call) error {
-	return createJob(ctx, c, s.jobs, c.path[2])
+func (s *Service) createJob(ctx context.Context, c *rest.Call) error {
+	return createJob(ctx, c, s.jobs, c.Path[2])
 }
 
-func (a *Admin) createJob(ctx context.Context, c *call) error {
-	return createJob(ctx, c, a.o.Jobs, c.path[3])
+func (a *Admin) createJob(ctx context.Context, c *rest.Call) error {
+	return createJob(ctx, c, a.o.Jobs, c.Path[3])
 }
 
-func createJob(ctx context.Context, c *call, jobs Jobs, id string) error {
+func createJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", rest.ErrNotYet)
 	}
-	body, err := c.body(device.MaxJobBody)
+	body, err := c.Body(device.MaxJobBody)
 	if err != nil {
 		return err
 	}
@@ -64,43 +65,43 @@ func createJob(ctx context.Context, c *call, jobs Jobs, id string) error {
 	if err != nil {
 		return err
 	}
-	v, err := jobs.CreateJob(ctx, j, c.audit)
-	return c.replyJob(&v, err)
+	v, err := jobs.CreateJob(ctx, j, c.Audit)
+	return replyJob(c, &v, err)
 }
 
-func (s *Service) getJob(ctx context.Context, c *call) error {
-	return getJob(ctx, c, s.jobs, c.path[2])
+func (s *Service) getJob(ctx context.Context, c *rest.Call) error {
+	return getJob(ctx, c, s.jobs, c.Path[2])
 }
 
-func (a *Admin) getJob(ctx context.Context, c *call) error {
-	return getJob(ctx, c, a.o.Jobs, c.path[3])
+func (a *Admin) getJob(ctx context.Context, c *rest.Call) error {
+	return getJob(ctx, c, a.o.Jobs, c.Path[3])
 }
 
-func getJob(ctx context.Context, c *call, jobs Jobs, id string) error {
+func getJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", rest.ErrNotYet)
 	}
 	v, err := jobs.Job(ctx, id)
-	return c.replyJob(&v, err)
+	return replyJob(c, &v, err)
 }
 
-func (s *Service) cancelJob(ctx context.Context, c *call) error {
-	return cancelJob(ctx, c, s.jobs, c.path[2])
+func (s *Service) cancelJob(ctx context.Context, c *rest.Call) error {
+	return cancelJob(ctx, c, s.jobs, c.Path[2])
 }
 
-func (a *Admin) cancelJob(ctx context.Context, c *call) error {
-	return cancelJob(ctx, c, a.o.Jobs, c.path[3])
+func (a *Admin) cancelJob(ctx context.Context, c *rest.Call) error {
+	return cancelJob(ctx, c, a.o.Jobs, c.Path[3])
 }
 
-func cancelJob(ctx context.Context, c *call, jobs Jobs, id string) error {
+func cancelJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", rest.ErrNotYet)
 	}
-	v, err := jobs.CancelJob(ctx, id, c.audit)
-	return c.replyJob(&v, err)
+	v, err := jobs.CancelJob(ctx, id, c.Audit)
+	return replyJob(c, &v, err)
 }
 
-func (c *call) replyJob(v *device.JobView, err error) error {
+func replyJob(c *rest.Call, v *device.JobView, err error) error {
 	if err != nil {
 		return err
 	}
@@ -108,22 +109,22 @@ func (c *call) replyJob(v *device.JobView, err error) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, b)
+	return c.Reply(http.StatusOK, b)
 }
 
-func (s *Service) listJobs(ctx context.Context, c *call) error { return listJobs(ctx, c, s.jobs) }
+func (s *Service) listJobs(ctx context.Context, c *rest.Call) error { return listJobs(ctx, c, s.jobs) }
 
-func (a *Admin) listJobs(ctx context.Context, c *call) error { return listJobs(ctx, c, a.o.Jobs) }
+func (a *Admin) listJobs(ctx context.Context, c *rest.Call) error { return listJobs(ctx, c, a.o.Jobs) }
 
 // listJobs answers a page of jobs. Page size and continuation come as headers
 // or, from older clients, in the query string.
-func listJobs(ctx context.Context, c *call, jobs Jobs) error {
+func listJobs(ctx context.Context, c *rest.Call, jobs Jobs) error {
 	if jobs == nil {
-		return fmt.Errorf("%w: this node does not serve jobs", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve jobs", rest.ErrNotYet)
 	}
-	v := c.r.URL.Query()
+	v := c.R.URL.Query()
 	first := func(header, parameter string) string {
-		if h := c.r.Header.Get(header); h != "" {
+		if h := c.R.Header.Get(header); h != "" {
 			return h
 		}
 		return v.Get(parameter)
@@ -148,7 +149,7 @@ func listJobs(ctx context.Context, c *call, jobs Jobs) error {
 	if err != nil {
 		return err
 	}
-	h := c.w.Header()
+	h := c.W.Header()
 	h.Set("x-ms-item-type", "JobResponse")
 	if len(page) > limit {
 		page = page[:limit]
@@ -163,7 +164,7 @@ func listJobs(ctx context.Context, c *call, jobs Jobs) error {
 			return err
 		}
 	}
-	return c.reply(http.StatusOK, append(body, ']'))
+	return c.Reply(http.StatusOK, append(body, ']'))
 }
 
 // jobFilter reads a type and status of jobs; clients spell some in other ways.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 )
@@ -35,9 +36,8 @@ type LiveQuery interface {
 }
 
 const (
-	eventStream   = "text/event-stream"
-	headerLastID  = "Last-Event-ID"
-	liveHeartbeat = 15 * time.Second
+	eventStream  = "text/event-stream"
+	headerLastID = "Last-Event-ID"
 	// liveWrite is how long a client may take to accept what is sent.
 	liveWrite = 30 * time.Second
 )
@@ -63,15 +63,15 @@ func wantsEvents(r *http.Request) bool {
 
 // followQuery answers a query with server-sent events for as long as the client
 // listens and allowed says that it may.
-func followQuery(ctx context.Context, c *call, live LiveQueries, heartbeat time.Duration, q *query.Query, allowed func() error) error {
-	c.operation = "live_query"
+func followQuery(ctx context.Context, c *rest.Call, live LiveQueries, heartbeat time.Duration, q *query.Query, allowed func() error) error {
+	c.Operation = "live_query"
 	if live == nil {
-		return fmt.Errorf("%w: this node does not serve live queries", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve live queries", rest.ErrNotYet)
 	}
-	if c.r.Header.Get(headerContinuation) != "" {
+	if c.R.Header.Get(headerContinuation) != "" {
 		return fmt.Errorf("%w: a live query cannot be paged; omit either the %s header or Accept: %s", device.ErrArgument, headerContinuation, eventStream)
 	}
-	after, err := device.ParsePositions(c.r.Header.Get(headerLastID))
+	after, err := device.ParsePositions(c.R.Header.Get(headerLastID))
 	if err != nil {
 		return fmt.Errorf("%s: %w", headerLastID, err)
 	}
@@ -80,26 +80,26 @@ func followQuery(ctx context.Context, c *call, live LiveQueries, heartbeat time.
 		return err
 	}
 	defer l.Close()
-	w := &eventWriter{c: c, control: http.NewResponseController(c.w)}
-	h := c.w.Header()
+	w := &eventWriter{c: c, control: http.NewResponseController(c.W)}
+	h := c.W.Header()
 	h.Set("Content-Type", eventStream)
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // nginx keeps events back otherwise
 	h.Set(headerItemType, itemType(q))
-	c.status = http.StatusOK
-	c.w.WriteHeader(http.StatusOK)
+	c.Status = http.StatusOK
+	c.W.WriteHeader(http.StatusOK)
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
 	w.comment("live")
 	for err := w.flush(); err == nil; err = w.flush() {
 		alive := false
 		select {
-		case <-c.r.Context().Done(): // of the client or of its session
+		case <-c.R.Context().Done(): // of the client or of its session
 		case <-l.Ready():
 		case <-beat.C:
 			alive = true
 		}
-		gone := c.r.Context().Err() != nil
+		gone := c.R.Context().Err() != nil
 		if (alive || gone) && allowed() != nil {
 			w.event(&query.Event{Kind: query.Cut, Reason: cutUnauthorized})
 			return w.end()
@@ -124,7 +124,7 @@ func followQuery(ctx context.Context, c *call, live LiveQueries, heartbeat time.
 
 // eventWriter writes the events of one answer.
 type eventWriter struct {
-	c       *call
+	c       *rest.Call
 	control *http.ResponseController
 	buf     []byte
 	last    string // position sent last
@@ -142,18 +142,18 @@ func (w *eventWriter) event(e *query.Event) {
 func liveData(e *query.Event) []byte {
 	switch e.Kind {
 	case query.Added, query.Changed, query.Removed:
-		return marshal(struct {
+		return rest.Marshal(struct {
 			DeviceID string          `json:"deviceId"`
 			ModuleID string          `json:"moduleId,omitempty"`
 			Position string          `json:"position"`
 			Row      json.RawMessage `json:"row,omitempty"`
 		}{e.Ref.Device, e.Ref.Module, fmt.Sprintf("%d:%d", e.Position.Partition, e.Position.Next), e.Row})
 	case query.Reset:
-		return marshal(struct {
+		return rest.Marshal(struct {
 			Reason string `json:"reason"`
 		}{e.Reason})
 	case query.Cut:
-		return marshal(struct {
+		return rest.Marshal(struct {
 			Reason  string `json:"reason"`
 			Message string `json:"message"`
 		}{e.Reason, cutMessage(e.Reason)})
@@ -200,7 +200,7 @@ func (w *eventWriter) flush() error {
 	if err := w.control.SetWriteDeadline(time.Now().Add(liveWrite)); err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return errGone
 	}
-	if _, err := w.c.w.Write(w.buf); err != nil {
+	if _, err := w.c.W.Write(w.buf); err != nil {
 		return errGone
 	}
 	if err := w.control.Flush(); err != nil && !errors.Is(err, http.ErrNotSupported) {

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"net/url"
 	"time"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // How often a stream asks for what has no events of its own.
@@ -44,7 +46,7 @@ func (f *liveFeed) putNews(ctx context.Context, d time.Duration, ask func() (eve
 }
 
 // followTime puts the clocks and windows of a pipeline into a feed when they have changed.
-func (a *Admin) followTime(ctx context.Context, c *call, l *liveFollow, f *liveFeed) error {
+func (a *Admin) followTime(ctx context.Context, c *rest.Call, l *liveFollow, f *liveFeed) error {
 	query := url.Values{}
 	if l.Samples {
 		query.Set("samples", "true")
@@ -65,12 +67,12 @@ func withoutNow(object []byte) []byte {
 		return object
 	}
 	delete(members, "now")
-	return marshal(members)
+	return rest.Marshal(members)
 }
 
 // followStatus puts the answers of several calls into a feed, each as one member, and later
 // those that have changed. What one of them refuses stands in its place.
-func (a *Admin) followStatus(ctx context.Context, c *call, f *liveFeed) error {
+func (a *Admin) followStatus(ctx context.Context, c *rest.Call, f *liveFeed) error {
 	last := map[string][]byte{}
 	return every(ctx, statusEvery, func() error {
 		changed := map[string]json.RawMessage{}
@@ -89,28 +91,28 @@ func (a *Admin) followStatus(ctx context.Context, c *call, f *liveFeed) error {
 		if len(changed) == 0 {
 			return nil
 		}
-		return f.put(ctx, marshal(changed), "")
+		return f.put(ctx, rest.Marshal(changed), "")
 	})
 }
 
 // statusMemberSoon is statusMember, except that on a node whose last health report was bad it
 // gives up early on the members that ask all partitions. They would hold back that report for
 // as long as a partition is out of reach.
-func (a *Admin) statusMemberSoon(ctx context.Context, c *call, member string, health []byte) ([]byte, error) {
+func (a *Admin) statusMemberSoon(ctx context.Context, c *rest.Call, member string, health []byte) ([]byte, error) {
 	var report healthReport
 	if member == "status" || member == "health" || json.Unmarshal(health, &report) != nil || report.Status == Available {
 		return a.statusMember(ctx, c, member)
 	}
-	ctx, cancel := context.WithTimeout(ctx, troubledTimeout)
+	ctx, cancel := context.WithTimeout(ctx, rest.TroubledTimeout)
 	defer cancel()
 	return a.statusMember(ctx, c, member)
 }
 
-func (a *Admin) statusMember(ctx context.Context, c *call, member string) ([]byte, error) {
+func (a *Admin) statusMember(ctx context.Context, c *rest.Call, member string) ([]byte, error) {
 	switch member {
 	case "health":
 		w := &innerAnswer{}
-		Probes{a.o.Health}.Healthz(w, a.inner(ctx, c, w, nil, nil).r)
+		Probes{a.o.Health}.Healthz(w, a.inner(ctx, c, w, nil, nil).R)
 		return w.body.Bytes(), nil
 	case "pipelines":
 		answer, err := a.get(ctx, c, nil, member)
@@ -127,7 +129,7 @@ func (a *Admin) statusMember(ctx context.Context, c *call, member string) ([]byt
 // followMetrics puts the newest values of series into a feed.
 func (a *Admin) followMetrics(ctx context.Context, names []string, scope string, f *liveFeed) error {
 	if a.o.Figures == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
 	if err := checkFigureNames(names); err != nil {
 		return err
@@ -141,7 +143,7 @@ func (a *Admin) followMetrics(ctx context.Context, names []string, scope string,
 		if cluster {
 			latest.MissingNodes, err = mergeReports(ctx, a.o.Peers, reportRequest{Latest: names}, latest.merge)
 		}
-		event = marshal(latest)
+		event = rest.Marshal(latest)
 		return event, event, err
 	})
 }

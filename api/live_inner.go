@@ -6,6 +6,8 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // innerAnswer keeps the answer of a call that a stream makes for its client.
@@ -26,29 +28,32 @@ func (w *innerAnswer) WriteHeader(int) {}
 func (w *innerAnswer) Write(b []byte) (int, error) { return w.body.Write(b) }
 
 // inner is a call below the one of a stream, with the same rights.
-func (a *Admin) inner(ctx context.Context, c *call, w http.ResponseWriter, path []string, query url.Values) *call {
+func (a *Admin) inner(ctx context.Context, c *rest.Call, w http.ResponseWriter, path []string, query url.Values) *rest.Call {
 	r := &http.Request{
-		Method: http.MethodGet, URL: &url.URL{Path: c.r.URL.Path, RawQuery: query.Encode()}, Host: c.r.Host, RemoteAddr: c.r.RemoteAddr,
+		Method: http.MethodGet, URL: &url.URL{Path: c.R.URL.Path, RawQuery: query.Encode()}, Host: c.R.Host, RemoteAddr: c.R.RemoteAddr,
 		Header: http.Header{}, Body: http.NoBody,
 	}
-	return &call{
-		w: w, r: r.WithContext(ctx), path: append([]string{"api", "v1"}, path...), literal: append([]string{"api", "v1"}, path...),
-		requestID: c.requestID, operation: c.operation, audit: c.audit,
+	return &rest.Call{
+		W: w, R: r.WithContext(ctx), Path: append([]string{"api", "v1"}, path...), Literal: append([]string{"api", "v1"}, path...),
+		RequestID: c.RequestID, Operation: c.Operation, Audit: c.Audit, User: c.User,
 	}
 }
 
 // get returns what GET answers below /api/v1, as JSON. So a stream has the data of the single
 // calls, and what they refuse.
-func (a *Admin) get(ctx context.Context, c *call, query url.Values, path ...string) ([]byte, error) {
+func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ...string) ([]byte, error) {
 	route := a.route(path)
 	if route == nil || route.missing {
-		return nil, ErrNotYet
+		return nil, rest.ErrNotYet
 	}
 	o, ok := route.methods[http.MethodGet]
 	if !ok {
-		return nil, ErrNotYet
+		return nil, rest.ErrNotYet
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+	if err := a.permit(c, o.right, route.topicIn(path)); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	w := &innerAnswer{}
 	if err := o.handle(ctx, a.inner(ctx, c, w, path, query)); err != nil {
@@ -58,17 +63,17 @@ func (a *Admin) get(ctx context.Context, c *call, query url.Values, path ...stri
 }
 
 // errorJSON is an error as the admin API answers it.
-func (a *Admin) errorJSON(c *call, err error) []byte {
-	if r := (*refusal)(nil); errors.As(err, &r) {
-		return r.adminShape(r.text, c.requestID)
+func (a *Admin) errorJSON(c *rest.Call, err error) []byte {
+	if r := (*rest.Refusal)(nil); errors.As(err, &r) {
+		return r.AdminShape(r.Text, c.RequestID)
 	}
-	told := a.explain(err)
-	f := classify(told)
-	return a.render(c)(f, f.message(told))
+	told := a.Explain(err)
+	f := rest.Classify(told)
+	return a.render(c)(f, f.Message(told))
 }
 
 // stillAllowed checks the rights of a stream's client again. Its answer has begun, so that
 // what the check writes goes nowhere.
-func (a *Admin) stillAllowed(c *call) error {
-	return a.authorize(&call{w: &innerAnswer{}, r: c.r, path: c.path, literal: c.literal, requestID: c.requestID, operation: c.operation})
+func (a *Admin) stillAllowed(c *rest.Call) error {
+	return a.authorize(&rest.Call{W: &innerAnswer{}, R: c.R, Path: c.Path, Literal: c.Literal, RequestID: c.RequestID, Operation: c.Operation})
 }

@@ -11,7 +11,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
 )
 
 // One stream carries all that a page follows, because a browser opens few connections to a
@@ -54,7 +56,7 @@ var followName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
 
 func (a *Admin) liveRoutes() []adminRoute {
 	open := make(chan struct{}, maxLive)
-	return []adminRoute{{"live", false, map[string]adminOperation{"POST": {"live", func(_ context.Context, c *call) error {
+	return []adminRoute{{"live", false, map[string]adminOperation{"POST": {"live", users.SignedIn, func(_ context.Context, c *rest.Call) error {
 		select {
 		case open <- struct{}{}:
 			defer func() { <-open }()
@@ -66,11 +68,11 @@ func (a *Admin) liveRoutes() []adminRoute {
 }
 
 // live answers POST /live.
-func (a *Admin) live(c *call) error {
+func (a *Admin) live(c *rest.Call) error {
 	var in struct {
 		Follow map[string]liveFollow `json:"follow"`
 	}
-	if err := c.decode(maxLiveBody, &in); err != nil {
+	if err := c.Decode(maxLiveBody, &in); err != nil {
 		return err
 	}
 	if len(in.Follow) == 0 || len(in.Follow) > maxFollowed {
@@ -82,20 +84,20 @@ func (a *Admin) live(c *call) error {
 			return fmt.Errorf("%w: the name %.40q in the request's \"follow\" field must consist of 1 to 32 letters, digits, - and _", device.ErrArgument, name)
 		}
 	}
-	resume, err := parseLivePositions(c.r.Header.Get(headerLastID))
+	resume, err := parseLivePositions(c.R.Header.Get(headerLastID))
 	if err != nil {
 		return err
 	}
 	ctx, cancel := a.endless(c)
-	s := &liveStream{w: eventWriter{c: c, control: http.NewResponseController(c.w)}, wake: make(chan struct{}, 1)}
+	s := &liveStream{w: eventWriter{c: c, control: http.NewResponseController(c.W)}, wake: make(chan struct{}, 1)}
 	ended := make(chan struct{}, len(names))
-	a.metrics.streams.Inc()
+	a.Metrics.Streams.Inc()
 	defer func() {
 		cancel()
 		for range names {
 			<-ended
 		}
-		a.metrics.streams.Dec()
+		a.Metrics.Streams.Dec()
 	}()
 	for _, name := range names {
 		follow := in.Follow[name]
@@ -106,17 +108,17 @@ func (a *Admin) live(c *call) error {
 		s.feeds = append(s.feeds, f)
 		go func() {
 			defer func() { ended <- struct{}{} }()
-			err := a.guard(ctx, c, func(ctx context.Context, c *call) error { return a.follow(ctx, c, &follow, f) })
+			err := a.Guard(ctx, c, func(ctx context.Context, c *rest.Call) error { return a.follow(ctx, c, &follow, f) })
 			if err != nil && ctx.Err() == nil {
 				_ = f.put(ctx, a.errorJSON(c, err), "") // it fails when the page has gone
 			}
 		}()
 	}
-	return s.write(ctx, a.heartbeat, func() error { return a.stillAllowed(c) }, func(err error) []byte { return a.errorJSON(c, err) })
+	return s.write(ctx, a.Heartbeat, func() error { return a.stillAllowed(c) }, func(err error) []byte { return a.errorJSON(c, err) })
 }
 
 // follow puts the events of one name into its feed until ctx ends.
-func (a *Admin) follow(ctx context.Context, c *call, l *liveFollow, f *liveFeed) error {
+func (a *Admin) follow(ctx context.Context, c *rest.Call, l *liveFollow, f *liveFeed) error {
 	kinds := 0
 	for _, there := range []bool{l.Query != "", l.Topic != "", l.Pipeline != "", l.Status, len(l.Metrics) > 0} {
 		if there {
@@ -150,12 +152,12 @@ type liveStream struct {
 
 // write sends events until the client goes or may read no more.
 func (s *liveStream) write(ctx context.Context, heartbeat time.Duration, allowed func() error, failure func(error) []byte) error {
-	h := s.w.c.w.Header()
+	h := s.w.c.W.Header()
 	h.Set("Content-Type", eventStream)
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // nginx keeps events back otherwise
-	s.w.c.status = http.StatusOK
-	s.w.c.w.WriteHeader(http.StatusOK)
+	s.w.c.Status = http.StatusOK
+	s.w.c.W.WriteHeader(http.StatusOK)
 	s.w.comment("live")
 	if s.w.flush() != nil {
 		return nil // the client has gone

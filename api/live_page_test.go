@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 )
@@ -123,7 +124,7 @@ func TestAPageFollowsSeveralThings(t *testing.T) {
 		Status     struct{ Hub string }
 		Health     struct{ Status string }
 		Pipelines  []Pipeline
-		Statistics struct{ Error *adminFault }
+		Statistics struct{ Error *rest.AdminFault }
 	}
 	if err := json.Unmarshal([]byte(strings.Join(got["node"], "")), &node); err != nil || node.Status.Hub != "gemello" || node.Health.Status != "available" || node.Pipelines == nil {
 		t.Errorf("node has %q, %v", got["node"], err)
@@ -133,7 +134,7 @@ func TestAPageFollowsSeveralThings(t *testing.T) {
 			t.Errorf("%s has %q, want %s", name, got[name], code)
 		}
 	}
-	if n := testutil.ToFloat64(b.admin.metrics.streams); n != 1 {
+	if n := testutil.ToFloat64(b.admin.Metrics.Streams); n != 1 {
 		t.Errorf("%v streams are open", n)
 	}
 	p.close()
@@ -199,7 +200,7 @@ func TestAPageThatAsksForNonsense(t *testing.T) {
 	for i := range maxFollowed + 1 {
 		many[fmt.Sprint("n", i)] = map[string]bool{"status": true}
 	}
-	for _, body := range []string{`{}`, `{"follow":{}}`, `{"follow":{"a b":{"status":true}}}`, `{"follow":{"":{"status":true}}}`, `{"follow":{"a\nevent: x":{"status":true}}}`, string(marshal(map[string]any{"follow": many}))} {
+	for _, body := range []string{`{}`, `{"follow":{}}`, `{"follow":{"a b":{"status":true}}}`, `{"follow":{"":{"status":true}}}`, `{"follow":{"a\nevent: x":{"status":true}}}`, string(rest.Marshal(map[string]any{"follow": many}))} {
 		wantAdminError(t, b.call("POST", "/api/v1/live", body), 400, "ArgumentInvalid")
 	}
 	wantAdminError(t, b.call("POST", "/api/v1/live", `{"follow":`), 400, "IotHubFormatError")
@@ -210,18 +211,18 @@ func TestAPageThatAsksForNonsense(t *testing.T) {
 // The stream ends with the rights of its client.
 func TestAPageEndsWithItsSession(t *testing.T) {
 	b := newAdminBench(t)
-	b.admin.heartbeat = 5 * time.Millisecond
+	b.admin.Heartbeat = 5 * time.Millisecond
 	failure := func(error) []byte { return []byte(`{"error":{}}`) }
 	w := httptest.NewRecorder()
 	r := httptest.NewRequest("POST", "/api/v1/live", nil)
-	s := &liveStream{w: eventWriter{c: b.admin.newCall(w, r), control: http.NewResponseController(w)}, wake: make(chan struct{}, 1)}
+	s := &liveStream{w: eventWriter{c: b.admin.NewCall(w, r), control: http.NewResponseController(w)}, wake: make(chan struct{}, 1)}
 	s.feeds = []*liveFeed{newLiveFeed("a", "t", s.wake)}
 	beats := 0
-	if err := s.write(t.Context(), b.admin.heartbeat, func() error {
+	if err := s.write(t.Context(), b.admin.Heartbeat, func() error {
 		if beats++; beats < 3 {
 			return nil
 		}
-		return ErrUnauthorized
+		return rest.ErrUnauthorized
 	}, failure); err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 )
@@ -12,7 +13,7 @@ import (
 // taking more, and then the live query's own bounds count.
 func (a *Admin) followRows(ctx context.Context, text string, f *liveFeed) error {
 	if a.o.Live == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
 	q, err := query.Parse(text)
 	if err != nil {
@@ -22,7 +23,7 @@ func (a *Admin) followRows(ctx context.Context, text string, f *liveFeed) error 
 	if err != nil {
 		return err
 	}
-	beginning, cancel := context.WithTimeout(ctx, a.timeout)
+	beginning, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	l, err := a.o.Live.Follow(beginning, q, after)
 	if err != nil {
@@ -30,7 +31,7 @@ func (a *Admin) followRows(ctx context.Context, text string, f *liveFeed) error 
 	}
 	defer l.Close()
 	// The position moves while no row does.
-	beat := time.NewTicker(a.heartbeat)
+	beat := time.NewTicker(a.Heartbeat)
 	defer beat.Stop()
 	for open := true; open; {
 		select {
@@ -59,8 +60,8 @@ func (a *Admin) followRows(ctx context.Context, text string, f *liveFeed) error 
 func rowEvent(e *query.Event) []byte {
 	data := append([]byte(`{"kind":"`), e.Kind.String()...)
 	data = append(data, '"')
-	if rest := liveData(e)[1:]; len(rest) > 1 {
-		return append(append(data, ','), rest...)
+	if remainder := liveData(e)[1:]; len(remainder) > 1 {
+		return append(append(data, ','), remainder...)
 	}
 	return append(data, '}')
 }

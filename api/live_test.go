@@ -164,7 +164,7 @@ func TestLiveQueryIsAStreamOfEvents(t *testing.T) {
 func TestHeartbeatsOfALiveQueryCarryThePosition(t *testing.T) {
 	b := newBench(t)
 	m := newScriptedLive()
-	b.service.queries, b.service.live, b.service.heartbeat = &memoryQueries{}, m, time.Millisecond
+	b.service.queries, b.service.live, b.service.Heartbeat = &memoryQueries{}, m, time.Millisecond
 	m.steps <- liveStep{position: "0:5"}
 	s := listen(t, b.service, "/devices/query?api-version=2021-04-12", b.token("service", "", time.Hour), "SELECT * FROM devices")
 	s.want(": live")
@@ -178,7 +178,7 @@ func TestHeartbeatsOfALiveQueryCarryThePosition(t *testing.T) {
 func TestLiveQueryEndsWithTheRightToIt(t *testing.T) {
 	b := newBench(t)
 	m := newScriptedLive()
-	b.service.queries, b.service.live, b.service.heartbeat = &memoryQueries{}, m, time.Millisecond
+	b.service.queries, b.service.live, b.service.Heartbeat = &memoryQueries{}, m, time.Millisecond
 	allowed := make(chan struct{})
 	b.service.policies = changingPolicies{b.policies, allowed}
 	s := listen(t, b.service, "/devices/query?api-version=2021-04-12", b.token("service", "", time.Hour), "SELECT * FROM devices")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -39,7 +40,7 @@ type topicFollower struct {
 
 // followTopics puts the records of a topic into a feed, and those of another one that is made under
 // the same name after it was deleted.
-func (a *Admin) followTopics(ctx context.Context, c *call, q *topicQuery, f *liveFeed) error {
+func (a *Admin) followTopics(ctx context.Context, c *rest.Call, q *topicQuery, f *liveFeed) error {
 	for again := false; ; again = true {
 		err := a.followTopic(ctx, q, f, again)
 		if !errors.Is(err, device.ErrNoObject) {
@@ -89,12 +90,12 @@ func (a *Admin) followTopic(ctx context.Context, q *topicQuery, f *liveFeed, aga
 			r.From[p.Partition] = p.Next
 		}
 	}
-	finding, cancel := context.WithTimeout(ctx, a.timeout)
+	finding, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	if err := a.o.Topics.Find(finding, r.Topic); err != nil {
 		return err
 	}
-	t := &topicFollower{ctx: ctx, feed: f, rate: recordRate{rate: q.Rate}, left: a.metrics.skipped, since: time.Now()}
+	t := &topicFollower{ctx: ctx, feed: f, rate: recordRate{rate: q.Rate}, left: a.Metrics.Skipped, since: time.Now()}
 	r.Progress, r.Rest = t.progress, func() time.Duration { return t.rate.rest(time.Now()) }
 	return a.o.Topics.Tail(ctx, r, t.record)
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -66,13 +67,13 @@ func methodTimes(connect, response int) (time.Duration, time.Duration, error) {
 	return c, r - methodMargin, nil
 }
 
-func (s *Service) invokeMethod(ctx context.Context, c *call) error {
-	return invokeMethod(c, s.methods, &s.open, c.forRef)
+func (s *Service) invokeMethod(ctx context.Context, c *rest.Call) error {
+	return invokeMethod(c, s.methods, &s.open, func(f func(device.Ref) error) error { return forRef(c, f) })
 }
 
-func (a *Admin) invokeMethod(ctx context.Context, c *call) error {
+func (a *Admin) invokeMethod(ctx context.Context, c *rest.Call) error {
 	return invokeMethod(c, a.o.Methods, &a.open, func(f func(device.Ref) error) error {
-		ref, err := c.adminRef()
+		ref, err := adminRef(c)
 		if err != nil {
 			return err
 		}
@@ -81,16 +82,16 @@ func (a *Admin) invokeMethod(ctx context.Context, c *call) error {
 }
 
 // invokeMethod answers {"status":…,"payload":…}.
-func invokeMethod(c *call, hub Methods, open *openCalls, forRef func(func(device.Ref) error) error) error {
+func invokeMethod(c *rest.Call, hub Methods, open *openCalls, forRef func(func(device.Ref) error) error) error {
 	if hub == nil {
-		return ErrNotYet
+		return rest.ErrNotYet
 	}
-	raw, err := c.body(maxMethodBody)
+	raw, err := c.Body(maxMethodBody)
 	if err != nil {
 		return err
 	}
 	var in methodInput
-	if err := decodeJSON(raw, &in); err != nil {
+	if err := rest.DecodeJSON(raw, &in); err != nil {
 		return err
 	}
 	m, err := in.call()
@@ -105,7 +106,7 @@ func invokeMethod(c *call, hub Methods, open *openCalls, forRef func(func(device
 		body := strconv.AppendInt([]byte(`{"status":`), int64(r.Status), 10)
 		body = append(body, `,"payload":`...)
 		body = append(body, r.Payload...)
-		return c.reply(http.StatusOK, append(body, '}'))
+		return c.Reply(http.StatusOK, append(body, '}'))
 	})
 }
 
@@ -131,18 +132,18 @@ type openCall struct {
 	err    error
 }
 
-func (o *openCalls) invoke(c *call, hub Methods, ref device.Ref, m device.MethodCall, raw []byte) (device.MethodResult, error) {
+func (o *openCalls) invoke(c *rest.Call, hub Methods, ref device.Ref, m device.MethodCall, raw []byte) (device.MethodResult, error) {
 	limit := m.ConnectTimeout + m.ResponseTimeout + methodGrace
-	if c.r.Header.Get("Request-Id") == "" {
-		ctx, cancel := context.WithTimeout(c.r.Context(), limit)
+	if c.R.Header.Get("Request-Id") == "" {
+		ctx, cancel := context.WithTimeout(c.R.Context(), limit)
 		defer cancel()
 		return hub.InvokeMethod(ctx, ref, m)
 	}
-	host, _, err := net.SplitHostPort(c.r.RemoteAddr)
+	host, _, err := net.SplitHostPort(c.R.RemoteAddr)
 	if err != nil {
-		host = c.r.RemoteAddr
+		host = c.R.RemoteAddr
 	}
-	key := openKey{c.audit.Actor, host, c.requestID, ref, sha256.Sum256(raw)}
+	key := openKey{c.Audit.Actor, host, c.RequestID, ref, sha256.Sum256(raw)}
 	o.mu.Lock()
 	first := o.m[key]
 	if first != nil {
@@ -150,8 +151,8 @@ func (o *openCalls) invoke(c *call, hub Methods, ref device.Ref, m device.Method
 		select {
 		case <-first.done:
 			return first.result, first.err
-		case <-c.r.Context().Done():
-			return device.MethodResult{}, c.r.Context().Err()
+		case <-c.R.Context().Done():
+			return device.MethodResult{}, c.R.Context().Err()
 		}
 	}
 	mine := &openCall{done: make(chan struct{}), err: device.ErrUnavailable}
@@ -168,7 +169,7 @@ func (o *openCalls) invoke(c *call, hub Methods, ref device.Ref, m device.Method
 	}()
 	// The call goes on when its client has gone: the one that repeats it takes
 	// the answer.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.r.Context()), limit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.R.Context()), limit)
 	defer cancel()
 	mine.result, mine.err = hub.InvokeMethod(ctx, ref, m)
 	return mine.result, mine.err

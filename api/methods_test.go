@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -48,7 +49,7 @@ func TestMethodPayloadsPassExactly(t *testing.T) {
 	for _, payload := range []string{"null", `""`, `"foo"`, "{}", `{"k":1.50}`, "[]", "0", "false", `"<&>"`} {
 		f.result = device.MethodResult{Status: -3, Payload: []byte(payload)}
 		w := b.do("POST", "/twins/dev%3A1/methods", `{"methodName":"a*b","payload":`+payload+`,"responseTimeoutInSeconds":20,"connectTimeoutInSeconds":7}`)
-		if w.Code != 200 || w.Body.String() != `{"status":-3,"payload":`+payload+`}` || header(w, "Content-Type") != jsonType {
+		if w.Code != 200 || w.Body.String() != `{"status":-3,"payload":`+payload+`}` || header(w, "Content-Type") != rest.JSONType {
 			t.Errorf("%s: %d %s", payload, w.Code, w.Body)
 		}
 		got := f.calls[len(f.calls)-1]

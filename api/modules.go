@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -43,8 +44,8 @@ func modulesOf(s *credential.Sealer, entries []device.Entry) ([]moduleJSON, erro
 	return out, nil
 }
 
-func (s *Service) listModules(ctx context.Context, c *call) error {
-	return c.forRef(func(ref device.Ref) error {
+func (s *Service) listModules(ctx context.Context, c *rest.Call) error {
+	return forRef(c, func(ref device.Ref) error {
 		entries, err := s.hub.Modules(ctx, ref.Device)
 		if err != nil {
 			return err
@@ -53,24 +54,24 @@ func (s *Service) listModules(ctx context.Context, c *call) error {
 		if err != nil {
 			return err
 		}
-		return c.reply(http.StatusOK, marshal(out))
+		return c.Reply(http.StatusOK, rest.Marshal(out))
 	})
 }
 
 // putModule creates (201) without If-Match and updates (200) with it.
-func (s *Service) putModule(ctx context.Context, c *call) error {
+func (s *Service) putModule(ctx context.Context, c *rest.Call) error {
 	var in deviceInput
-	if err := c.decode(maxDeviceBody, &in); err != nil {
+	if err := c.Decode(maxDeviceBody, &in); err != nil {
 		return err
 	}
-	ref, err := refIn(c.path)
-	if literal, e := refIn(c.literal); e == nil && in.DeviceID == literal.Device && in.ModuleID == literal.Module {
+	ref, err := refIn(c.Path)
+	if literal, e := refIn(c.Literal); e == nil && in.DeviceID == literal.Device && in.ModuleID == literal.Module {
 		ref, err = literal, nil // ids that look encoded and are not
 	}
 	if err != nil {
 		return err
 	}
-	change, err := in.change(ref, ifMatch(c.r.Header), s.sealer, s.random, c.audit)
+	change, err := in.change(ref, rest.IfMatch(c.R.Header), s.sealer, s.Random, c.Audit)
 	if err != nil {
 		return err
 	}
@@ -85,8 +86,8 @@ func (s *Service) putModule(ctx context.Context, c *call) error {
 	return s.replyDevice(c, status, e)
 }
 
-func (a *Admin) listModules(ctx context.Context, c *call) error {
-	ref, err := c.adminRef()
+func (a *Admin) listModules(ctx context.Context, c *rest.Call) error {
+	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
@@ -98,7 +99,7 @@ func (a *Admin) listModules(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Modules []moduleJSON `json:"modules"`
 	}{out}))
 }

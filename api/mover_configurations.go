@@ -8,6 +8,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -32,7 +33,7 @@ func (m *Mover) ExportConfigurations(ctx context.Context, line func([]byte) erro
 		return err
 	})
 	for i := range all {
-		if err = line(marshal(configurationOf(&all[i]))); err != nil {
+		if err = line(rest.Marshal(configurationOf(&all[i]))); err != nil {
 			return err
 		}
 	}
@@ -51,7 +52,7 @@ func (m *Mover) ImportConfiguration(ctx context.Context, line []byte, a device.A
 		Mode string `json:"importMode"`
 		ETag string `json:"etag"`
 	}
-	if err := decodeText(line, 1, &in); err != nil {
+	if err := rest.DecodeText(line, 1, &in); err != nil {
 		return "", err
 	}
 	c, err := device.ParseConfiguration(in.ID, line)

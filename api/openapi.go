@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // openAPIParts describe the admin API to programs (OpenAPI 3.1): document.json what all
@@ -58,6 +60,6 @@ func joinObjects(into, from map[string]any) error {
 	return nil
 }
 
-func (a *Admin) openAPI(_ context.Context, c *call) error {
-	return c.reply(http.StatusOK, a.document)
+func (a *Admin) openAPI(_ context.Context, c *rest.Call) error {
+	return c.Reply(http.StatusOK, a.document)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -37,7 +38,7 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 		}
 	}
 	want := `{"name":"p","query":"q","late":"1s","outOfOrder":"2m0s","early":"72h0m0s","onLate":"accept","onOutOfOrder":"drop","onEarly":"clamp","grace":"4h0m0s","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`
-	text := string(marshal(SpecOf(&d)))
+	text := string(rest.Marshal(SpecOf(&d)))
 	if text != want {
 		t.Errorf("%s\nwant %s", text, want)
 	}

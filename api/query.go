@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/query"
@@ -27,7 +28,6 @@ const (
 	headerMaxItems     = "x-ms-max-item-count"
 	headerContinuation = "x-ms-continuation"
 	headerItemType     = "x-ms-item-type"
-	headerPosition     = "x-gemello-log-position"
 	headerAfter        = "x-gemello-after"
 	headerExplain      = "x-gemello-explain"
 )
@@ -40,68 +40,61 @@ const (
 	maxContinuation = 4 << 10
 )
 
-// setPosition says what of the log the answer reflects.
-func (c *call) setPosition() {
-	if p := c.reflected.String(); p != "" {
-		c.w.Header().Set(headerPosition, p)
-	}
-}
-
 // await holds a request back until the hub reflects what it names.
-func await(ctx context.Context, c *call, q Queries) error {
-	positions, err := device.ParsePositions(c.r.Header.Get(headerAfter))
+func await(ctx context.Context, c *rest.Call, q Queries) error {
+	positions, err := device.ParsePositions(c.R.Header.Get(headerAfter))
 	if err != nil || len(positions) == 0 {
 		return err
 	}
 	if q == nil {
-		return fmt.Errorf("%w: %s", ErrNotYet, headerAfter)
+		return fmt.Errorf("%w: %s", rest.ErrNotYet, headerAfter)
 	}
 	return q.Await(ctx, positions)
 }
 
-func (s *Service) query(ctx context.Context, c *call) error {
+func (s *Service) query(ctx context.Context, c *rest.Call) error {
 	return answerQuery(ctx, c, s.queries, s.sealer, func(q *query.Query) error {
-		return followQuery(ctx, c, s.live, s.heartbeat, q, func() error {
-			if s.accepts != nil && !s.accepts(c.remote()) {
-				return s.deny("address")
+		return followQuery(ctx, c, s.live, s.Heartbeat, q, func() error {
+			if s.accepts != nil && !s.accepts(c.Remote()) {
+				return s.Deny("address")
 			}
 			return s.authorize(c, credential.ServiceConnect)
 		})
 	})
 }
 
-func (a *Admin) query(ctx context.Context, c *call) error {
+func (a *Admin) query(ctx context.Context, c *rest.Call) error {
 	return answerQuery(ctx, c, a.o.Queries, a.o.Sealer, func(q *query.Query) error {
-		return followQuery(ctx, c, a.o.Live, a.heartbeat, q, func() error { return a.authorize(c) })
+		return followQuery(ctx, c, a.o.Live, a.Heartbeat, q, func() error { return a.authorize(c) })
 	})
 }
 
 // answerQuery answers with a page, or by follow when the client asks for events.
-func answerQuery(ctx context.Context, c *call, queries Queries, sealer *credential.Sealer, follow func(*query.Query) error) error {
+func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *credential.Sealer, follow func(*query.Query) error) error {
 	if queries == nil {
-		return fmt.Errorf("%w: this node does not serve device queries", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve device queries", rest.ErrNotYet)
 	}
 	var in struct {
 		Query string `json:"query"`
 	}
-	if err := c.decode(maxQueryBody, &in); err != nil {
+	if err := c.Decode(maxQueryBody, &in); err != nil {
 		return err
 	}
 	q, err := query.Parse(in.Query)
 	if err != nil {
 		return err
 	}
-	if wantsEvents(c.r) {
+	if wantsEvents(c.R) {
 		return follow(q)
 	}
-	limit, err := pageSize(c.r.Header.Get(headerMaxItems), defaultPage, maxQueryPage)
+	limit, err := pageSize(c.R.Header.Get(headerMaxItems), defaultPage, maxQueryPage)
 	if err != nil {
 		return err
 	}
 	// A continuation is of one query as this version reads it.
 	place := "query continuation\n" + q.String()
 	var from query.Cursor
-	if v := c.r.Header.Get(headerContinuation); v != "" {
+	if v := c.R.Header.Get(headerContinuation); v != "" {
 		if from, err = openCursor(sealer, place, v); err != nil {
 			return err
 		}
@@ -110,10 +103,10 @@ func answerQuery(ctx context.Context, c *call, queries Queries, sealer *credenti
 	if err != nil {
 		return err
 	}
-	h := c.w.Header()
+	h := c.W.Header()
 	h.Set(headerItemType, itemType(q))
-	if c.r.Header.Get(headerExplain) == "true" {
-		h.Set(headerExplain, string(marshal(page.Plan)))
+	if c.R.Header.Get(headerExplain) == "true" {
+		h.Set(headerExplain, string(rest.Marshal(page.Plan)))
 	}
 	if page.Next != nil {
 		b, err := page.Next.AppendBinary(nil)
@@ -125,7 +118,7 @@ func answerQuery(ctx context.Context, c *call, queries Queries, sealer *credenti
 		}
 		h.Set(headerContinuation, base64.RawURLEncoding.EncodeToString(b))
 	}
-	return c.reply(http.StatusOK, array(page.Rows))
+	return c.Reply(http.StatusOK, array(page.Rows))
 }
 
 // openCursor reads a continuation, which only a node with the hub key can have

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -32,8 +33,8 @@ type RefusedSignIn struct {
 // maxRefusals is how many refused sign-ins are remembered, and so returned.
 const maxRefusals = 1000
 
-func (a *Admin) listRefusals(ctx context.Context, c *call) error {
-	q := c.r.URL.Query()
+func (a *Admin) listRefusals(ctx context.Context, c *rest.Call) error {
+	q := c.R.URL.Query()
 	limit, err := limitOf(q, maxRefusals)
 	if err != nil {
 		return err
@@ -52,7 +53,7 @@ func (a *Admin) listRefusals(ctx context.Context, c *call) error {
 		slices.SortStableFunc(list, func(a, b RefusedSignIn) int { return b.Time.Compare(a.Time) })
 		list = list[:min(len(list), limit)]
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Refusals     []RefusedSignIn `json:"refusals"`
 		MissingNodes []string        `json:"missingNodes,omitempty"`
 	}{list, missing}))

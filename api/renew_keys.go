@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/throttle"
@@ -55,17 +56,17 @@ func (r *renewal) keys() (primary, secondary bool, err error) {
 
 // renewKeys gives devices and modules new keys, each independently of the others:
 // 200 when all have them, 207 when some do, 400 when none does.
-func (s *Service) renewKeys(ctx context.Context, c *call) error {
+func (s *Service) renewKeys(ctx context.Context, c *rest.Call) error {
 	var in renewal
-	if err := c.decode(maxBulkBody, &in); err != nil {
+	if err := c.Decode(maxBulkBody, &in); err != nil {
 		return err
 	}
 	primary, secondary, err := in.keys()
 	if err != nil {
 		return err
 	}
-	if len(in.Devices) > maxBulk {
-		return errTooMany
+	if len(in.Devices) > rest.MaxBulk {
+		return rest.ErrTooMany
 	}
 	in.Devices = once(in.Devices)
 	// The request itself has been counted as one.
@@ -78,7 +79,7 @@ func (s *Service) renewKeys(ctx context.Context, c *call) error {
 	g.SetLimit(bulkWorkers)
 	for i, d := range in.Devices {
 		g.Go(func() error {
-			keys[i], failed[i] = s.renewKeysOf(ctx, device.Ref{Device: d.ID, Module: d.ModuleID}, primary, secondary, c.audit)
+			keys[i], failed[i] = s.renewKeysOf(ctx, device.Ref{Device: d.ID, Module: d.ModuleID}, primary, secondary, c.Audit)
 			return nil
 		})
 	}
@@ -92,8 +93,8 @@ func (s *Service) renewKeys(ctx context.Context, c *call) error {
 	}{in.PolicyKey, []renewedKeys{}, []renewalError{}}
 	for i, d := range in.Devices {
 		if err := failed[i]; err != nil {
-			f := classify(err)
-			out.Errors = append(out.Errors, renewalError{d, f.name, f.message(err)})
+			f := rest.Classify(err)
+			out.Errors = append(out.Errors, renewalError{d, f.Name, f.Message(err)})
 			continue
 		}
 		out.Renewed = append(out.Renewed, renewedKeys{d, keys[i].Primary.Reveal(), keys[i].Secondary.Reveal()})
@@ -105,9 +106,9 @@ func (s *Service) renewKeys(ctx context.Context, c *call) error {
 		status = http.StatusMultiStatus
 	default:
 		status = http.StatusBadRequest
-		c.w.Header().Set("iothub-errorcode", "BulkRegenerateDeviceKeyOperationFailure")
+		c.W.Header().Set("iothub-errorcode", "BulkRegenerateDeviceKeyOperationFailure")
 	}
-	return c.reply(status, marshal(out))
+	return c.Reply(status, rest.Marshal(out))
 }
 
 // once leaves out what was there before: Azure's command line names edge devices twice
@@ -145,7 +146,7 @@ func (s *Service) renewKeysOf(ctx context.Context, ref device.Ref, primary, seco
 			key   *credential.Key
 		}{{primary, &keys.Primary}, {secondary, &keys.Secondary}} {
 			if k.renew {
-				if *k.key, err = credential.NewKey(s.random); err != nil {
+				if *k.key, err = credential.NewKey(s.Random); err != nil {
 					return credential.Keys{}, err
 				}
 			}

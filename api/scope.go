@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
 )
@@ -31,7 +32,7 @@ type reportRequest struct {
 }
 
 // FileStorageRequest returns the request that [Admin.Report] answers with [Files.StorageReport].
-func FileStorageRequest() []byte { return marshal(reportRequest{FileStorage: true}) }
+func FileStorageRequest() []byte { return rest.Marshal(reportRequest{FileStorage: true}) }
 
 type refusalsRequest struct {
 	Device string `json:"device"`
@@ -46,15 +47,15 @@ func (a *Admin) Report(request []byte) ([]byte, error) {
 	}
 	switch {
 	case r.History != nil && a.o.Figures != nil:
-		return marshal(a.o.Figures.History(*r.History)), nil
+		return rest.Marshal(a.o.Figures.History(*r.History)), nil
 	case r.Latest != nil && a.o.Figures != nil:
-		return marshal(a.o.Figures.Latest().Of(r.Latest)), nil
+		return rest.Marshal(a.o.Figures.Latest().Of(r.Latest)), nil
 	case r.Refusals != nil && a.o.Refusals != nil:
-		return marshal(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit)), nil
+		return rest.Marshal(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit)), nil
 	case r.FileStorage && a.o.Files != nil:
 		return a.o.Files.StorageReport()
 	}
-	return nil, fmt.Errorf("%w: this node cannot produce the requested kind of report", ErrNotYet)
+	return nil, fmt.Errorf("%w: this node cannot produce the requested kind of report", rest.ErrNotYet)
 }
 
 // isClusterScope reports whether the value of a scope parameter selects all nodes.
@@ -71,7 +72,7 @@ func mergeReports[T any](ctx context.Context, peers Peers, r reportRequest, merg
 	if peers == nil {
 		return nil, nil
 	}
-	reports, missing := peers.CollectReports(ctx, marshal(r))
+	reports, missing := peers.CollectReports(ctx, rest.Marshal(r))
 	for _, body := range reports {
 		var report T
 		if err := json.Unmarshal(body, &report); err != nil {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -14,29 +15,29 @@ const applicationHeader = "iothub-app-"
 
 // sendCommand queues a message for a device that comes in a request of its own, as
 // Azure's IoT Explorer posts it: the body as it is, all else in headers.
-func (s *Service) sendCommand(ctx context.Context, c *call) error {
+func (s *Service) sendCommand(ctx context.Context, c *rest.Call) error {
 	if s.commands == nil {
-		return fmt.Errorf("%w: this node does not serve cloud-to-device messages", ErrNotYet)
+		return fmt.Errorf("%w: this node does not serve cloud-to-device messages", rest.ErrNotYet)
 	}
-	body, err := c.body(device.MaxCommandBytes)
+	body, err := c.Body(device.MaxCommandBytes)
 	if err != nil {
 		return err
 	}
-	in, err := commandIn(c.r.Header)
+	in, err := commandIn(c.R.Header)
 	if err != nil {
 		return err
 	}
 	in.Body = string(body)
-	return c.forRef(func(ref device.Ref) error {
+	return forRef(c, func(ref device.Ref) error {
 		cmd, err := in.command(ref)
 		if err != nil {
 			return err
 		}
-		cmd.Audit = c.audit
+		cmd.Audit = c.Audit
 		if _, err := s.commands.SendCommand(ctx, cmd); err != nil {
 			return err
 		}
-		return c.empty(http.StatusNoContent)
+		return c.Empty(http.StatusNoContent)
 	})
 }
 
@@ -45,7 +46,7 @@ func (s *Service) sendCommand(ctx context.Context, c *call) error {
 func commandIn(h http.Header) (commandInput, error) {
 	in := commandInput{Properties: map[string]string{}}
 	for name, values := range h {
-		name, value := strings.ToLower(name), headerText(strings.Join(values, ","))
+		name, value := strings.ToLower(name), rest.HeaderText(strings.Join(values, ","))
 		switch name {
 		case "iothub-messageid":
 			in.MessageID = value

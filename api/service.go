@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 )
@@ -50,7 +51,7 @@ type ServiceOptions struct {
 // Service answers the service REST interface (azure-iot-wire 5). It is an
 // http.Handler for the HTTPS listener.
 type Service struct {
-	surface
+	rest.Surface
 	hub            Hub
 	methods        Methods
 	commands       Commands
@@ -77,12 +78,12 @@ func NewService(o ServiceOptions) (*Service, error) {
 	case len(o.Hostnames) == 0:
 		return nil, errors.New("api: the service API requires a host name to validate SAS tokens against")
 	}
-	m, err := newMetrics(o.Registerer, "service")
+	m, err := rest.NewMetrics(o.Registerer, "service")
 	if err != nil {
 		return nil, fmt.Errorf("api: cannot register the service API's metrics: %w", err)
 	}
 	s := &Service{
-		surface: newSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
+		Surface: rest.NewSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
 		hub:     o.Hub, methods: o.Methods, commands: o.Commands, files: o.Files, policies: o.Policies, sealer: o.Sealer, skew: o.Skew, queries: o.Queries, live: o.Live, jobs: o.Jobs, blobJobs: o.BlobJobs, configurations: o.Configurations,
 		throttle: o.Throttle, accepts: o.Accepts,
 	}
@@ -94,28 +95,28 @@ func NewService(o ServiceOptions) (*Service, error) {
 
 // ServeHTTP answers one request.
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := s.newCall(w, r)
-	s.answer(c, s.serve, func(f failure, message string) []byte {
-		return c.errorBody(f, message, s.now())
+	c := s.NewCall(w, r)
+	s.Answer(c, s.serve, func(f rest.Failure, message string) []byte {
+		return errorBody(c, f, message, s.Now())
 	})
 }
 
-func (s *Service) serve(ctx context.Context, c *call) error {
-	if s.accepts != nil && !s.accepts(c.remote()) {
-		return s.deny("address")
+func (s *Service) serve(ctx context.Context, c *rest.Call) error {
+	if s.accepts != nil && !s.accepts(c.Remote()) {
+		return s.Deny("address")
 	}
 	o, err := s.route(c)
 	if err != nil {
 		return err
 	}
-	c.operation = o.name
-	if err := apiVersion(device.APIVersion(c.r.URL.Query())); err != nil {
+	c.Operation = o.name
+	if err := apiVersion(device.APIVersion(c.R.URL.Query())); err != nil {
 		return err
 	}
 	if err := s.authorize(c, o.right); err != nil {
 		return err
 	}
-	if err := s.take(cost(o.name, c.r.ContentLength)); err != nil {
+	if err := s.take(cost(o.name, c.R.ContentLength)); err != nil {
 		return err
 	}
 	if err := await(ctx, c, s.queries); err != nil {
@@ -126,114 +127,114 @@ func (s *Service) serve(ctx context.Context, c *call) error {
 
 // errorBody is an error in the shape that the resource's clients read
 // (azure-iot-wire 5.1).
-func (c *call) errorBody(f failure, message string, at time.Time) []byte {
+func errorBody(c *rest.Call, f rest.Failure, message string, at time.Time) []byte {
 	switch {
-	case c.word(0, "twins") && c.word(len(c.path)-1, "methods"):
-		return f.shape2(message, c.requestID, at)
-	case c.word(0, "digitaltwins"):
-		return f.shape3(message, c.requestID, at)
+	case c.Word(0, "twins") && c.Word(len(c.Path)-1, "methods"):
+		return f.Shape2(message, c.RequestID, at)
+	case c.Word(0, "digitaltwins"):
+		return f.Shape3(message, c.RequestID, at)
 	}
-	return f.shape1(message, c.requestID, at)
+	return f.Shape1(message, c.RequestID, at)
 }
 
 // operation is what a method and path stand for.
 type operation struct {
 	name   string
 	right  credential.Permission
-	handle func(context.Context, *call) error
+	handle func(context.Context, *rest.Call) error
 }
 
 // route finds the operation of a request. Fixed words are compared without case.
-func (s *Service) route(c *call) (operation, error) {
-	method := c.r.Method
+func (s *Service) route(c *rest.Call) (operation, error) {
+	method := c.R.Method
 	if method == http.MethodPost {
-		if m := c.r.Header.Get("X-HTTP-Method-Override"); strings.EqualFold(m, http.MethodPatch) {
+		if m := c.R.Header.Get("X-HTTP-Method-Override"); strings.EqualFold(m, http.MethodPatch) {
 			method = http.MethodPatch
 		}
 	}
 	type methods map[string]operation
 	var allowed methods
 	switch {
-	case len(c.path) == 1 && c.word(0, "devices"):
+	case len(c.Path) == 1 && c.Word(0, "devices"):
 		allowed = methods{
 			http.MethodGet:  {"list_devices", credential.RegistryRead, s.listDevices},
 			http.MethodPost: {"bulk_devices", credential.RegistryWrite, s.bulkDevices},
 		}
-	case len(c.path) == 2 && c.word(0, "devices") && c.word(1, "query") && method == http.MethodPost:
+	case len(c.Path) == 2 && c.Word(0, "devices") && c.Word(1, "query") && method == http.MethodPost:
 		allowed = methods{http.MethodPost: {"query", credential.ServiceConnect, s.query}}
-	case len(c.path) == 2 && c.word(0, "devices"):
+	case len(c.Path) == 2 && c.Word(0, "devices"):
 		allowed = methods{
 			http.MethodGet:    {"get_device", credential.RegistryRead, s.getDevice},
 			http.MethodPut:    {"put_device", credential.RegistryWrite, s.putDevice},
 			http.MethodDelete: {"delete_device", credential.RegistryWrite, s.deleteDevice},
 		}
-	case len(c.path) == 2 && c.word(0, "twins"):
+	case len(c.Path) == 2 && c.Word(0, "twins"):
 		allowed = methods{
 			http.MethodGet:   {"get_twin", credential.ServiceConnect, s.getTwin},
 			http.MethodPatch: {"patch_twin", credential.ServiceConnect, s.patchTwin},
 			http.MethodPut:   {"replace_twin", credential.ServiceConnect, s.patchTwin},
 		}
-	case c.word(0, "digitaltwins"):
+	case c.Word(0, "digitaltwins"):
 		if allowed = s.digitalTwins(c); allowed == nil {
-			return operation{}, errRoute
+			return operation{}, rest.ErrRoute
 		}
-	case len(c.path) == 3 && c.word(0, "devices") && c.word(2, "commands"),
-		len(c.path) == 5 && c.word(0, "devices") && c.word(2, "modules") && c.word(4, "commands"):
+	case len(c.Path) == 3 && c.Word(0, "devices") && c.Word(2, "commands"),
+		len(c.Path) == 5 && c.Word(0, "devices") && c.Word(2, "modules") && c.Word(4, "commands"):
 		allowed = methods{http.MethodDelete: {"purge_commands", credential.ServiceConnect, s.purgeCommands}}
-	case c.isFeedback() && len(c.path) == 3:
+	case isFeedback(c) && len(c.Path) == 3:
 		allowed = methods{http.MethodGet: {"receive_feedback", credential.ServiceConnect, s.receiveFeedback}}
-	case c.isFeedback() && len(c.path) == 4:
+	case isFeedback(c) && len(c.Path) == 4:
 		allowed = methods{http.MethodDelete: {"complete_feedback", credential.ServiceConnect, s.settleFeedback(device.OutcomeComplete)}}
-	case c.isFeedback() && len(c.path) == 5 && c.word(4, "abandon"):
+	case isFeedback(c) && len(c.Path) == 5 && c.Word(4, "abandon"):
 		allowed = methods{http.MethodPost: {"abandon_feedback", credential.ServiceConnect, s.settleFeedback(device.OutcomeAbandon)}}
-	case c.isFileNotice() && len(c.path) == 3:
+	case isFileNotice(c) && len(c.Path) == 3:
 		allowed = methods{http.MethodGet: {"receive_file_notice", credential.ServiceConnect, s.receiveFile}}
-	case c.isFileNotice() && len(c.path) == 4:
+	case isFileNotice(c) && len(c.Path) == 4:
 		allowed = methods{http.MethodDelete: {"complete_file_notice", credential.ServiceConnect, s.settleFile(device.OutcomeComplete)}}
-	case c.isFileNotice() && len(c.path) == 5 && c.word(4, "abandon"):
+	case isFileNotice(c) && len(c.Path) == 5 && c.Word(4, "abandon"):
 		allowed = methods{http.MethodPost: {"abandon_file_notice", credential.ServiceConnect, s.settleFile(device.OutcomeAbandon)}}
-	case len(c.path) == 3 && c.word(0, "twins") && c.word(2, "methods"):
+	case len(c.Path) == 3 && c.Word(0, "twins") && c.Word(2, "methods"):
 		allowed = methods{http.MethodPost: {"invoke_method", credential.ServiceConnect, s.invokeMethod}}
-	case len(c.path) == 5 && c.word(0, "twins") && c.word(2, "modules") && c.word(4, "methods"):
+	case len(c.Path) == 5 && c.Word(0, "twins") && c.Word(2, "modules") && c.Word(4, "methods"):
 		allowed = methods{http.MethodPost: {"invoke_module_method", credential.ServiceConnect, s.invokeMethod}}
-	case len(c.path) == 3 && c.word(0, "devices") && c.word(2, "modules"):
+	case len(c.Path) == 3 && c.Word(0, "devices") && c.Word(2, "modules"):
 		allowed = methods{http.MethodGet: {"list_modules", credential.RegistryRead, s.listModules}}
-	case len(c.path) == 4 && c.word(0, "devices") && c.word(2, "modules"):
+	case len(c.Path) == 4 && c.Word(0, "devices") && c.Word(2, "modules"):
 		allowed = methods{
 			http.MethodGet:    {"get_module", credential.RegistryRead, s.getDevice},
 			http.MethodPut:    {"put_module", credential.RegistryWrite, s.putModule},
 			http.MethodDelete: {"delete_module", credential.RegistryWrite, s.deleteDevice},
 		}
-	case len(c.path) == 4 && c.word(0, "twins") && c.word(2, "modules"):
+	case len(c.Path) == 4 && c.Word(0, "twins") && c.Word(2, "modules"):
 		allowed = methods{
 			http.MethodGet:   {"get_module_twin", credential.ServiceConnect, s.getTwin},
 			http.MethodPatch: {"patch_module_twin", credential.ServiceConnect, s.patchTwin},
 			http.MethodPut:   {"replace_module_twin", credential.ServiceConnect, s.patchTwin},
 		}
-	case c.word(0, "configurations"):
+	case c.Word(0, "configurations"):
 		if allowed = s.configurationRoutes(c); allowed == nil {
-			return operation{}, errRoute
+			return operation{}, rest.ErrRoute
 		}
-	case len(c.path) == 3 && c.word(0, "devices") && c.word(2, "applyConfigurationContent"):
+	case len(c.Path) == 3 && c.Word(0, "devices") && c.Word(2, "applyConfigurationContent"):
 		allowed = methods{http.MethodPost: {"apply_configuration_content", credential.RegistryWrite, s.applyContent}}
-	case c.word(0, "jobs") && c.word(1, "v2"):
+	case c.Word(0, "jobs") && c.Word(1, "v2"):
 		if allowed = s.jobRoutes(c); allowed == nil {
-			return operation{}, errRoute
+			return operation{}, rest.ErrRoute
 		}
-	case c.word(0, "jobs"):
+	case c.Word(0, "jobs"):
 		if allowed = s.blobJobRoutes(c); allowed == nil {
-			return operation{}, errRoute
+			return operation{}, rest.ErrRoute
 		}
-	case len(c.path) == 3 && c.word(0, "devices") && c.word(1, "keys") && c.word(2, "regenerate"):
+	case len(c.Path) == 3 && c.Word(0, "devices") && c.Word(1, "keys") && c.Word(2, "regenerate"):
 		allowed = methods{http.MethodPost: {"renew_keys", credential.RegistryWrite, s.renewKeys}}
-	case len(c.path) == 4 && c.word(0, "devices") && c.word(2, "messages") && c.word(3, "deviceBound"):
+	case len(c.Path) == 4 && c.Word(0, "devices") && c.Word(2, "messages") && c.Word(3, "deviceBound"):
 		allowed = methods{http.MethodPost: {"send_command", credential.ServiceConnect, s.sendCommand}}
-	case len(c.path) == 2 && c.word(0, "statistics") && c.word(1, "devices"):
+	case len(c.Path) == 2 && c.Word(0, "statistics") && c.Word(1, "devices"):
 		allowed = methods{http.MethodGet: {"device_statistics", credential.RegistryRead, s.deviceStatistics}}
-	case len(c.path) == 2 && c.word(0, "statistics") && c.word(1, "service"):
+	case len(c.Path) == 2 && c.Word(0, "statistics") && c.Word(1, "service"):
 		allowed = methods{http.MethodGet: {"service_statistics", credential.RegistryRead, s.serviceStatistics}}
 	default:
-		return operation{}, fmt.Errorf("%w: %s", errRoute, strings.Join(c.literal, "/"))
+		return operation{}, fmt.Errorf("%w: %s", rest.ErrRoute, strings.Join(c.Literal, "/"))
 	}
 	o, ok := allowed[method]
 	if !ok {
@@ -243,8 +244,8 @@ func (s *Service) route(c *call) (operation, error) {
 				names = append(names, m)
 			}
 		}
-		c.w.Header().Set("Allow", strings.Join(names, ", "))
-		return operation{}, fmt.Errorf("%w: %.16q", errMethod, method)
+		c.W.Header().Set("Allow", strings.Join(names, ", "))
+		return operation{}, fmt.Errorf("%w: %.16q", rest.ErrMethod, method)
 	}
 	return o, nil
 }
@@ -255,40 +256,35 @@ func apiVersion(v string) error {
 	case device.KnownAPIVersion(v):
 		return nil
 	case v == "":
-		return fmt.Errorf("%w: add ?api-version=2021-04-12 to the URL", errAPIVersion)
+		return fmt.Errorf("%w: add ?api-version=2021-04-12 to the URL", rest.ErrAPIVersion)
 	}
-	return fmt.Errorf("%w: version %.32q is not supported; use 2021-04-12", errAPIVersion, v)
+	return fmt.Errorf("%w: version %.32q is not supported; use 2021-04-12", rest.ErrAPIVersion, v)
 }
 
 // authorize checks the SAS token of a policy: signature, expiry, audience and
 // right. The client learns no more than that it failed; the metrics tell why.
-func (s *Service) authorize(c *call, right credential.Permission) error {
-	token, err := credential.ParseToken(c.r.Header.Get("Authorization"))
+func (s *Service) authorize(c *rest.Call, right credential.Permission) error {
+	token, err := credential.ParseToken(c.R.Header.Get("Authorization"))
 	if err != nil {
-		return s.deny("malformed")
+		return s.Deny("malformed")
 	}
 	policy, known := s.policies.Policy(token.Policy)
 	if token.Policy == "" || !known {
 		policy = credential.Policy{}
 	}
-	which, err := token.Verify(policy.Keys, s.now(), s.skew)
+	which, err := token.Verify(policy.Keys, s.Now(), s.skew)
 	switch {
 	case errors.Is(err, credential.ErrExpired):
-		return s.deny("expired")
+		return s.Deny("expired")
 	case err != nil:
-		return s.deny("signature")
-	case token.Covers(s.hosts, c.path...) != nil && token.Covers(s.hosts, c.literal...) != nil:
-		return s.deny("audience")
+		return s.Deny("signature")
+	case token.Covers(s.hosts, c.Path...) != nil && token.Covers(s.hosts, c.Literal...) != nil:
+		return s.Deny("audience")
 	case !policy.Permissions.Has(right):
-		return s.deny("permission")
+		return s.Deny("permission")
 	}
-	c.audit.Actor, c.audit.Credential = "policy:"+policy.Name, which
+	c.Audit.Actor, c.Audit.Credential = "policy:"+policy.Name, which
 	return nil
-}
-
-func (s *surface) deny(reason string) error {
-	s.metrics.denied.WithLabelValues(reason).Inc()
-	return ErrUnauthorized
 }
 
 // refIn reads /devices/{id}[/modules/{mid}…] and its likes under /twins.
@@ -305,13 +301,13 @@ func refIn(path []string) (device.Ref, error) {
 // forRef calls f with the device or module of the path. Java does not encode
 // ids: when the decoded one is unknown and the text as it came is another, that
 // one is meant.
-func (c *call) forRef(f func(device.Ref) error) error {
-	ref, invalid := refIn(c.path)
+func forRef(c *rest.Call, f func(device.Ref) error) error {
+	ref, invalid := refIn(c.Path)
 	err := invalid
 	if err == nil {
 		err = f(ref)
 	}
-	if other, e := refIn(c.literal); err != nil && e == nil && other != ref && (invalid != nil || isNotFound(err)) {
+	if other, e := refIn(c.Literal); err != nil && e == nil && other != ref && (invalid != nil || isNotFound(err)) {
 		if e := f(other); !isNotFound(e) {
 			return e
 		}

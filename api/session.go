@@ -10,7 +10,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
 )
 
 const (
@@ -45,67 +47,48 @@ func newSignIns(now time.Time, r prometheus.Registerer) (*signIns, error) {
 }
 
 // elapsed is the time since the start by the monotonic clock.
-func (a *Admin) elapsed() time.Duration { return a.now().Sub(a.signIns.started) }
-
-// refusal is an answer that says how to get in. The table of errors tells nobody why a
-// credential was refused.
-type refusal struct{ failure }
-
-func (r *refusal) Error() string { return r.text }
-
-func (r *refusal) Unwrap() error {
-	if r.status == http.StatusUnauthorized {
-		return ErrUnauthorized
-	}
-	return nil
-}
+func (a *Admin) elapsed() time.Duration { return a.Now().Sub(a.signIns.started) }
 
 // refuse counts a refusal and returns it.
-func (a *Admin) refuse(reason string, f failure) error {
-	_ = a.deny(reason) // it is the same error for all
-	return &refusal{f}
+func (a *Admin) refuse(reason string, f rest.Failure) error {
+	_ = a.Deny(reason) // it is the same error for all
+	return &rest.Refusal{Failure: f}
 }
 
-func unauthorized(text string) failure {
-	return failure{status: http.StatusUnauthorized, name: "IotHubUnauthorizedAccess", text: text}
+func unauthorized(text string) rest.Failure {
+	return rest.Failure{Status: http.StatusUnauthorized, Name: "IotHubUnauthorizedAccess", Text: text}
 }
 
-func forbidden(text string) failure {
-	return failure{status: http.StatusForbidden, name: "Forbidden", text: text}
-}
-
-// tell answers with a refusal.
-func (r *refusal) tell(c *call) error {
-	r.writeHeader(c.w.Header())
-	return c.reply(r.status, r.adminShape(r.text, c.requestID))
+func forbidden(text string) rest.Failure {
+	return rest.Failure{Status: http.StatusForbidden, Name: "Forbidden", Text: text}
 }
 
 func (a *Admin) sessionRoutes() []adminRoute {
 	type methods = map[string]adminOperation
 	return []adminRoute{
-		{"sign-in-codes", false, methods{"POST": {"create_sign_in_code", a.createSignInCode}}},
+		{"sign-in-codes", false, methods{"POST": {"create_sign_in_code", users.SignedIn, a.createSignInCode}}},
 		{"session", false, methods{
-			"POST":   {"sign_in", a.signIn},
-			"GET":    {"get_session", a.getSession},
-			"DELETE": {"sign_out", a.signOut},
+			"POST":   {"sign_in", users.SignedIn, a.signIn},
+			"GET":    {"get_session", users.SignedIn, a.getSession},
+			"DELETE": {"sign_out", users.SignedIn, a.signOut},
 		}},
 	}
 }
 
 // signsIn reports whether a call is the only one that needs no credential.
-func (c *call) signsIn() bool {
-	return c.r.Method == http.MethodPost && len(c.path) == 3 && c.word(1, "v1") && c.word(2, "session")
+func signsIn(c *rest.Call) bool {
+	return c.R.Method == http.MethodPost && len(c.Path) == 3 && c.Word(1, "v1") && c.Word(2, "session")
 }
 
 // expiry is a moment of the monotonic clock by the wall clock as it is set at present.
 func (a *Admin) expiry(until time.Duration) time.Time {
-	return a.now().Add(until - a.elapsed()).UTC().Truncate(time.Second)
+	return a.Now().Add(until - a.elapsed()).UTC().Truncate(time.Second)
 }
 
 // createSignInCode makes what is behind the # of a link. A session may not: a script that
 // got into a page would carry the code away, and sign in elsewhere.
-func (a *Admin) createSignInCode(_ context.Context, c *call) error {
-	if c.audit.Credential != credentialToken {
+func (a *Admin) createSignInCode(_ context.Context, c *rest.Call) error {
+	if c.Audit.Credential != credentialToken {
 		return a.refuse("code_by_session", forbidden("creating a sign-in link requires the admin token; run gemello console"))
 	}
 	code, err := a.newSecret()
@@ -114,16 +97,16 @@ func (a *Admin) createSignInCode(_ context.Context, c *call) error {
 	}
 	at := a.elapsed()
 	a.signIns.codes.add(code, at)
-	return c.reply(http.StatusCreated, marshal(struct {
+	return c.Reply(http.StatusCreated, rest.Marshal(struct {
 		Code    string    `json:"code"`
 		Expires time.Time `json:"expires"`
 	}{code, a.expiry(at + codeFor)}))
 }
 
 // signIn begins a session for a code or the admin token.
-func (a *Admin) signIn(_ context.Context, c *call) error {
+func (a *Admin) signIn(_ context.Context, c *rest.Call) error {
 	var in struct{ Code, Token string }
-	if err := c.decode(maxSignIn, &in); err != nil {
+	if err := c.Decode(maxSignIn, &in); err != nil {
 		return err
 	}
 	if (in.Code == "") == (in.Token == "") {
@@ -137,11 +120,11 @@ func (a *Admin) signIn(_ context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	at, from := a.elapsed(), guesser(c.remote())
+	at, from := a.elapsed(), guesser(c.Remote())
 	if wait := a.signIns.guesses.take(from, at); wait > 0 {
 		wait = (wait + time.Second - 1).Truncate(time.Second)
-		return a.refuse("guesses", failure{status: http.StatusTooManyRequests, name: "ThrottlingException", wait: wait,
-			text: fmt.Sprintf("%d sign-ins from this address have failed within a minute; try again in %ds", maxGuesses, wait/time.Second)})
+		return a.refuse("guesses", rest.Failure{Status: http.StatusTooManyRequests, Name: "ThrottlingException", Wait: wait,
+			Text: fmt.Sprintf("%d sign-ins from this address have failed within a minute; try again in %ds", maxGuesses, wait/time.Second)})
 	}
 	by := "code"
 	if in.Token != "" {
@@ -155,9 +138,9 @@ func (a *Admin) signIn(_ context.Context, c *call) error {
 	a.signIns.guesses.forgive(from)
 	a.signIns.sessions.begin(cookie, key, at)
 	a.signIns.begun.WithLabelValues(by).Inc()
-	a.log.Info("signed in to the console", "by", by, "address", c.audit.Address)
-	http.SetCookie(c.w, sessionCookie(c.r, cookie))
-	return c.reply(http.StatusCreated, marshal(struct {
+	a.Log.Info("signed in to the console", "by", by, "address", c.Audit.Address)
+	http.SetCookie(c.W, sessionCookie(c.R, cookie))
+	return c.Reply(http.StatusCreated, rest.Marshal(struct {
 		Key     string    `json:"key"`
 		Actor   string    `json:"actor"`
 		Expires time.Time `json:"expires"`
@@ -178,28 +161,28 @@ func (a *Admin) redeem(code string, at time.Duration) error {
 }
 
 // getSession says who is signed in until when. The admin token has no end.
-func (a *Admin) getSession(_ context.Context, c *call) error {
+func (a *Admin) getSession(_ context.Context, c *rest.Call) error {
 	out := struct {
 		Actor   string     `json:"actor"`
 		Expires *time.Time `json:"expires,omitempty"`
-	}{Actor: c.audit.Actor}
+	}{Actor: c.Audit.Actor}
 	if s := a.enter(c); s != nil {
 		defer a.signIns.sessions.leave(s, a.elapsed())
 		expires := a.expiry(s.until)
 		out.Expires = &expires
 	}
-	return c.reply(http.StatusOK, marshal(out))
+	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 
 // signOut ends the session of the request, if it has one.
-func (a *Admin) signOut(_ context.Context, c *call) error {
+func (a *Admin) signOut(_ context.Context, c *rest.Call) error {
 	if s := a.enter(c); s != nil {
 		a.signIns.sessions.remove(s)
 	}
-	gone := sessionCookie(c.r, "")
+	gone := sessionCookie(c.R, "")
 	gone.MaxAge = -1
-	http.SetCookie(c.w, gone)
-	return c.empty(http.StatusNoContent)
+	http.SetCookie(c.W, gone)
+	return c.Empty(http.StatusNoContent)
 }
 
 // sessionCookie makes the cookie of a session. It is named after the port, since a browser
@@ -224,9 +207,9 @@ func sessionCookieName(r *http.Request) string {
 }
 
 // enter returns the session whose two halves a request shows, nil if there is none.
-func (a *Admin) enter(c *call) *session {
-	key := c.r.Header.Get(headerSession)
-	cookie, err := c.r.Cookie(sessionCookieName(c.r))
+func (a *Admin) enter(c *rest.Call) *session {
+	key := c.R.Header.Get(headerSession)
+	cookie, err := c.R.Cookie(sessionCookieName(c.R))
 	if err != nil || key == "" {
 		return nil
 	}
@@ -241,15 +224,15 @@ func showsSession(r *http.Request) bool {
 
 // during has answers without an end go on until the session ends. The function that it
 // returns has to be called when the request was answered.
-func (a *Admin) during(s *session, c *call) (leave func()) {
-	request := c.r
+func (a *Admin) during(s *session, c *rest.Call) (leave func()) {
+	request := c.R
 	ctx, cancel := context.WithTimeout(request.Context(), s.until-a.elapsed())
 	stop := context.AfterFunc(s.over, cancel)
-	c.r = request.WithContext(ctx)
+	c.R = request.WithContext(ctx)
 	return func() {
 		stop()
 		cancel()
-		c.r = request // whose context tells whether the client is still there
+		c.R = request // whose context tells whether the client is still there
 		a.signIns.sessions.leave(s, a.elapsed())
 	}
 }

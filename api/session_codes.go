@@ -22,9 +22,9 @@ const (
 
 // newSecret makes a text of letters and digits: terminals and mail programs take a link
 // apart at other characters.
-func (s *surface) newSecret() (string, error) {
+func (s *Admin) newSecret() (string, error) {
 	var b [secretBytes]byte
-	if _, err := io.ReadFull(s.random, b[:]); err != nil {
+	if _, err := io.ReadFull(s.Random, b[:]); err != nil {
 		return "", fmt.Errorf("cannot generate a random secret: %w", err)
 	}
 	return hex.EncodeToString(b[:]), nil

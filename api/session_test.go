@@ -122,7 +122,7 @@ func TestALinkSignsInOnce(t *testing.T) {
 	wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "expired after 10 minutes", "gemello console")
 	wantRefusal(t, b.open(`{"code":"0123456789abcdef"}`), 401, "is not valid", "gemello console")
 	for reason, want := range map[string]float64{"code_used": 1, "code_old": 1, "code_unknown": 1} {
-		if got := testutil.ToFloat64(b.admin.metrics.denied.WithLabelValues(reason)); got != want {
+		if got := testutil.ToFloat64(b.admin.Metrics.Denied.WithLabelValues(reason)); got != want {
 			t.Errorf("%v refusals for %s are counted, want %v", got, reason, want)
 		}
 	}
@@ -178,8 +178,8 @@ func TestTheCookieIsForThisPortAndNoScript(t *testing.T) {
 		{"localhost", "https://localhost", "gemello", "; Secure"}, // behind a proxy that ends TLS
 	} {
 		w := b.open(`{"code":"`+b.code()+`"}`, "Host", tc.host, "Origin", tc.origin)
-		name, rest, _ := strings.Cut(header(w, "Set-Cookie"), "=")
-		_, attributes, _ := strings.Cut(rest, ";")
+		name, remainder, _ := strings.Cut(header(w, "Set-Cookie"), "=")
+		_, attributes, _ := strings.Cut(remainder, ";")
 		if want := " Path=/; HttpOnly" + tc.more + "; SameSite=Strict"; name != tc.name || attributes != want {
 			t.Errorf("%s: cookie %s with%s, want %s with%s", tc.host, name, attributes, tc.name, want)
 		}
@@ -284,13 +284,13 @@ func TestASessionIsAnsweredAsTheTokenIs(t *testing.T) {
 
 func TestTheAuditTrailNamesTheSession(t *testing.T) {
 	b := newConsoleBench(t)
-	c := b.admin.newCall(httptest.NewRecorder(), httptest.NewRequest("GET", "/api/v1/devices", nil))
+	c := b.admin.NewCall(httptest.NewRecorder(), httptest.NewRequest("GET", "/api/v1/devices", nil))
 	p := b.signIn()
-	c.r.Host = "localhost:7080"
-	c.r.Header.Set("Cookie", p.cookie)
-	c.r.Header.Set(headerSession, p.key)
-	if err := b.admin.authorize(c); err != nil || c.audit.Actor != "admin" || c.audit.Credential != "session" {
-		t.Errorf("%+v, %v", c.audit, err)
+	c.R.Host = "localhost:7080"
+	c.R.Header.Set("Cookie", p.cookie)
+	c.R.Header.Set(headerSession, p.key)
+	if err := b.admin.authorize(c); err != nil || c.Audit.Actor != "admin" || c.Audit.Credential != "session" {
+		t.Errorf("%+v, %v", c.Audit, err)
 	}
 }
 

@@ -3,15 +3,17 @@ package api
 import (
 	"context"
 	"net/http"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // statistics counts the devices of the hub.
-func (a *Admin) statistics(ctx context.Context, c *call) error {
+func (a *Admin) statistics(ctx context.Context, c *rest.Call) error {
 	n, err := a.o.Hub.Statistics(ctx)
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Devices   int64 `json:"devices"`
 		Enabled   int64 `json:"enabled"`
 		Disabled  int64 `json:"disabled"`

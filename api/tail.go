@@ -10,7 +10,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
 )
 
 const (
@@ -32,14 +34,14 @@ const (
 
 func (a *Admin) topicRoutes() []adminRoute {
 	return []adminRoute{
-		{"topics", a.o.Topics == nil, map[string]adminOperation{"GET": {"list_topics", a.listTopics}}},
-		{"topics/{topic}/records", a.o.Topics == nil, map[string]adminOperation{"GET": {"tail_topic", a.tailTopic}}},
+		{"topics", a.o.Topics == nil, map[string]adminOperation{"GET": {"list_topics", users.ReadTopics, a.listTopics}}},
+		{"topics/{topic}/records", a.o.Topics == nil, map[string]adminOperation{"GET": {"tail_topic", users.ReadTopics, a.tailTopic}}},
 	}
 }
 
 // tailTopic streams the records of a topic, one JSON a line.
-func (a *Admin) tailTopic(ctx context.Context, c *call) error {
-	q, err := topicQueryOf(c.path[3], c.r.URL.Query())
+func (a *Admin) tailTopic(ctx context.Context, c *rest.Call) error {
+	q, err := topicQueryOf(c.Path[3], c.R.URL.Query())
 	if err != nil {
 		return err
 	}
@@ -64,8 +66,8 @@ func (a *Admin) tailTopic(ctx context.Context, c *call) error {
 }
 
 // endless returns the context of an answer that goes on until its client or the node stops.
-func (a *Admin) endless(c *call) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(c.r.Context())
+func (a *Admin) endless(c *rest.Call) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(c.R.Context())
 	go func() {
 		select {
 		case <-a.o.Stopping:
@@ -84,7 +86,7 @@ var errTails = fmt.Errorf("%w: this node has reached its limit of %d topic reade
 
 // stream lets write send the lines that records become. ctx bounds the search for the
 // topic alone.
-func (a *Admin) stream(ctx context.Context, c *call, request TailRequest, write func(*lineWriter, *TopicRecord) error) error {
+func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, write func(*lineWriter, *TopicRecord) error) error {
 	select {
 	case a.tails <- struct{}{}:
 		defer func() { <-a.tails }()
@@ -100,7 +102,7 @@ func (a *Admin) stream(ctx context.Context, c *call, request TailRequest, write 
 	ctx, cancel := a.endless(c)
 	defer cancel()
 	w := newLineWriter(c)
-	w.left = a.metrics.skipped
+	w.left = a.Metrics.Skipped
 	if request.Follow {
 		request.Rest = w.rest
 	}
@@ -125,7 +127,7 @@ var errGone = errors.New("the client has disconnected")
 
 // lineWriter gathers lines and sends them when there are many or they are old.
 type lineWriter struct {
-	c       *call
+	c       *rest.Call
 	control *http.ResponseController
 	mu      sync.Mutex // guards what follows; held while writing to the client
 	buf     []byte
@@ -139,8 +141,8 @@ type lineWriter struct {
 	left    prometheus.Counter // nil where nothing is left out
 }
 
-func newLineWriter(c *call) *lineWriter {
-	w := &lineWriter{c: c, control: http.NewResponseController(c.w)}
+func newLineWriter(c *rest.Call) *lineWriter {
+	w := &lineWriter{c: c, control: http.NewResponseController(c.W)}
 	w.timer = time.AfterFunc(tailStart, func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -202,11 +204,11 @@ func (w *lineWriter) tellLocked(now time.Time, last bool) {
 }
 
 func (w *lineWriter) startLocked() {
-	if w.c.status == 0 {
-		w.c.w.Header().Set("Content-Type", "application/x-ndjson")
-		w.c.w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx holds the lines back
-		w.c.status = http.StatusOK
-		w.c.w.WriteHeader(http.StatusOK)
+	if w.c.Status == 0 {
+		w.c.W.Header().Set("Content-Type", "application/x-ndjson")
+		w.c.W.Header().Set("X-Accel-Buffering", "no") // otherwise nginx holds the lines back
+		w.c.Status = http.StatusOK
+		w.c.W.WriteHeader(http.StatusOK)
 	}
 }
 
@@ -240,7 +242,7 @@ func (w *lineWriter) flushLocked() {
 		w.err = errGone
 		return
 	}
-	if _, err := w.c.w.Write(w.buf); err != nil {
+	if _, err := w.c.W.Write(w.buf); err != nil {
 		w.err = errGone
 		return
 	}
@@ -261,11 +263,11 @@ func (w *lineWriter) close(err error) error {
 	w.closed = true
 	w.tellLocked(time.Now(), true)
 	if err != nil && !errors.Is(err, errGone) {
-		if w.c.status == 0 && len(w.buf) == 0 {
+		if w.c.Status == 0 && len(w.buf) == 0 {
 			return err
 		}
-		f := classify(err)
-		w.buf = append(append(w.buf, f.adminShape(f.message(err), w.c.requestID)...), '\n')
+		f := rest.Classify(err)
+		w.buf = append(append(w.buf, f.AdminShape(f.Message(err), w.c.RequestID)...), '\n')
 	}
 	w.startLocked()
 	w.flushLocked()

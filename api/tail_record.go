@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/windows/payload"
 )
 
@@ -59,9 +60,9 @@ func recordLine(r *TopicRecord) []byte {
 	case utf8.Valid(r.Value) && json.Compact(&compact, r.Value) == nil:
 		out.Value = compact.Bytes()
 	case utf8.Valid(r.Value):
-		out.Value, out.Encoding = marshal(string(r.Value)), "text"
+		out.Value, out.Encoding = rest.Marshal(string(r.Value)), "text"
 	default:
-		out.Value, out.Encoding = marshal(base64.StdEncoding.EncodeToString(r.Value)), "base64"
+		out.Value, out.Encoding = rest.Marshal(base64.StdEncoding.EncodeToString(r.Value)), "base64"
 	}
 	if out.Encoding != "" {
 		out.Compression, out.Decompressed = decompressed(r.Value)
@@ -76,11 +77,11 @@ func recordLine(r *TopicRecord) []byte {
 			out.Headers[h.Key] = v
 		}
 	}
-	line := marshal(out)
+	line := rest.Marshal(out)
 	// The record is one level around the value. Readers refuse one level more than they allow.
 	if len(line) > 2*maxLevels && !json.Valid(line) {
-		out.Value, out.Encoding = marshal(string(r.Value)), "text"
-		line = marshal(out)
+		out.Value, out.Encoding = rest.Marshal(string(r.Value)), "text"
+		line = rest.Marshal(out)
 	}
 	return line
 }

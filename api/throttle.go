@@ -1,12 +1,10 @@
 package api
 
 import (
-	"fmt"
-	"net/netip"
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/throttle"
 )
 
@@ -17,25 +15,13 @@ type Throttle interface {
 	Take(c throttle.Class, n int) time.Duration
 }
 
-// throttled is device.ErrBusy with the time after which there is room.
-type throttled struct {
-	class throttle.Class
-	wait  time.Duration
-}
-
-func (t *throttled) Error() string {
-	return fmt.Sprintf("%v: the rate limit for %s was exceeded; try again in %v", device.ErrBusy, t.class, t.wait.Round(time.Millisecond))
-}
-
-func (t *throttled) Unwrap() error { return device.ErrBusy }
-
 // take counts n operations of a class.
 func (s *Service) take(c throttle.Class, n int) error {
 	if s.throttle == nil || c == "" || n <= 0 {
 		return nil
 	}
 	if wait := s.throttle.Take(c, n); wait > 0 {
-		return &throttled{c, wait}
+		return &rest.Throttled{Class: c, Wait: wait}
 	}
 	return nil
 }
@@ -71,14 +57,4 @@ func cost(operation string, bodyBytes int64) (throttle.Class, int) {
 		return throttle.TwinUpdates, 1
 	}
 	return throttle.Registry, 1
-}
-
-// remote is the address of the connection that a request came by. Headers such
-// as X-Forwarded-For are what the client says, and not looked at.
-func (c *call) remote() netip.Addr {
-	a, err := netip.ParseAddrPort(c.r.RemoteAddr)
-	if err != nil {
-		return netip.Addr{}
-	}
-	return a.Addr()
 }

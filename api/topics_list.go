@@ -5,10 +5,12 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/api/rest"
 )
 
 // listTopics answers with the topics that may be read and who writes them.
-func (a *Admin) listTopics(ctx context.Context, c *call) error {
+func (a *Admin) listTopics(ctx context.Context, c *rest.Call) error {
 	list, err := a.o.Topics.List(ctx)
 	if err != nil {
 		return err
@@ -25,7 +27,7 @@ func (a *Admin) listTopics(ctx context.Context, c *call) error {
 			addRoutes(list, s.Routes)
 		}
 	}
-	return c.reply(http.StatusOK, marshal(struct {
+	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Topics []Topic `json:"topics"`
 	}{append([]Topic{}, list...)}))
 }

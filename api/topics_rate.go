@@ -1,6 +1,10 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"github.com/gemello/gemello/api/rest"
+)
 
 // recordRate lets at most so many records a second pass. Each second begins with the first
 // record after the one before, so that a topic which gets all its records at once loses none
@@ -62,7 +66,7 @@ func (s *skipped) due(now time.Time) (time.Duration, bool) {
 
 // line tells the count, and begins anew.
 func (s *skipped) line() []byte {
-	line := marshal(struct {
+	line := rest.Marshal(struct {
 		Skipped int64 `json:"skipped"`
 	}{s.n})
 	s.n = 0

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
@@ -69,12 +70,12 @@ func TestAnImportThatIsStoppedSaysHowFarItGot(t *testing.T) {
 	}
 	type answer struct {
 		ImportReport
-		Error adminFault
+		Error rest.AdminFault
 	}
 	send := func(first int) (a answer) {
 		t.Helper()
-		rest := strings.Join(strings.SplitAfter(body.String(), "\n")[first-1:], "")
-		w := b.call("POST", fmt.Sprintf("/api/v1/import?line=%d", first), rest)
+		remainder := strings.Join(strings.SplitAfter(body.String(), "\n")[first-1:], "")
+		w := b.call("POST", fmt.Sprintf("/api/v1/import?line=%d", first), remainder)
 		if err := json.Unmarshal(w.Body.Bytes(), &a); err != nil {
 			t.Fatalf("status %d: %s: %v", w.Code, w.Body, err)
 		}
@@ -90,8 +91,8 @@ func TestAnImportThatIsStoppedSaysHowFarItGot(t *testing.T) {
 	h := b.admin.o.Hub.(*fullHub)
 	h.left.Store(10 * lines)
 	h.full.Store(false)
-	rest := send(stopped.Next)
-	if rest.Error.Code != "" || rest.Imported != lines-room || rest.Failed != 0 {
-		t.Errorf("%+v", rest)
+	remainder := send(stopped.Next)
+	if remainder.Error.Code != "" || remainder.Imported != lines-room || remainder.Failed != 0 {
+		t.Errorf("%+v", remainder)
 	}
 }

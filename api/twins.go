@@ -4,38 +4,39 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 )
 
-func (s *Service) getTwin(ctx context.Context, c *call) error {
-	return c.forRef(func(ref device.Ref) error {
+func (s *Service) getTwin(ctx context.Context, c *rest.Call) error {
+	return forRef(c, func(ref device.Ref) error {
 		d, err := s.hub.Twin(ctx, ref)
 		if err != nil {
 			return err
 		}
-		return c.replyTwin(d)
+		return replyTwin(c, d)
 	})
 }
 
 // patchTwin merges (PATCH) or replaces (PUT) tags and desired properties.
-func (s *Service) patchTwin(ctx context.Context, c *call) error {
-	body, err := c.body(device.MaxPatchBytes)
+func (s *Service) patchTwin(ctx context.Context, c *rest.Call) error {
+	body, err := c.Body(device.MaxPatchBytes)
 	if err != nil {
 		return err
 	}
-	return c.forRef(func(ref device.Ref) error {
+	return forRef(c, func(ref device.Ref) error {
 		d, err := s.hub.PatchTwin(ctx, device.TwinChange{
-			DeviceID: ref.Device, ModuleID: ref.Module, Body: body, Replace: c.r.Method == http.MethodPut,
-			IfMatch: ifMatch(c.r.Header), Audit: c.audit,
+			DeviceID: ref.Device, ModuleID: ref.Module, Body: body, Replace: c.R.Method == http.MethodPut,
+			IfMatch: rest.IfMatch(c.R.Header), Audit: c.Audit,
 		})
 		if err != nil {
 			return err
 		}
-		return c.replyTwin(d)
+		return replyTwin(c, d)
 	})
 }
 
-func (c *call) replyTwin(d device.Document) error {
-	setETag(c.w.Header(), d.Twin.ETag())
-	return c.reply(http.StatusOK, d.AppendServiceView(nil))
+func replyTwin(c *rest.Call, d device.Document) error {
+	rest.SetETag(c.W.Header(), d.Twin.ETag())
+	return c.Reply(http.StatusOK, d.AppendServiceView(nil))
 }

@@ -203,7 +203,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 	return api.NewAdmin(api.AdminOptions{
 		Stopping:  ctx.Done(),
 		Authority: n.Env.Identity,
-		Token:     n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames,
+		Token:     n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node},

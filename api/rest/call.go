@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"runtime/debug"
 	"strings"
@@ -18,27 +19,35 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/users"
 )
 
-const jsonType = "application/json; charset=utf-8"
+// JSONType is the content type of JSON responses.
+const JSONType = "application/json; charset=utf-8"
 
-// surface is what the two handlers have in common.
-type surface struct {
-	log     *slog.Logger
-	metrics *metrics
-	now     func() time.Time
-	random  io.Reader
-	timeout time.Duration
+// HeaderPosition names the log positions that a response reflects.
+const HeaderPosition = "x-gemello-log-position"
+
+const liveHeartbeat = 15 * time.Second
+
+// Surface holds what all handlers of one HTTP API share.
+type Surface struct {
+	Log     *slog.Logger
+	Metrics *Metrics
+	Now     func() time.Time
+	Random  io.Reader
+	Timeout time.Duration
 	trouble func() error // ServiceOptions.Trouble
-	// heartbeat is how often a stream of events shows that it is alive.
-	heartbeat time.Duration
+	// Heartbeat is how often a stream of events shows that it is alive.
+	Heartbeat time.Duration
 }
 
-// defaultTimeout bounds how long a call may wait for the hub: below the minute
+// DefaultTimeout bounds how long a call may wait for the hub: below the minute
 // after which load balancers tend to give up.
-const defaultTimeout = 30 * time.Second
+const DefaultTimeout = 30 * time.Second
 
-func newSurface(log *slog.Logger, m *metrics, now func() time.Time, random io.Reader, timeout time.Duration, trouble func() error) surface {
+// NewSurface returns a Surface. Nil and zero arguments other than m get defaults.
+func NewSurface(log *slog.Logger, m *Metrics, now func() time.Time, random io.Reader, timeout time.Duration, trouble func() error) Surface {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
@@ -49,63 +58,65 @@ func newSurface(log *slog.Logger, m *metrics, now func() time.Time, random io.Re
 		random = rand.Reader
 	}
 	if timeout <= 0 {
-		timeout = defaultTimeout
+		timeout = DefaultTimeout
 	}
-	return surface{log, m, now, random, timeout, trouble, liveHeartbeat}
+	return Surface{log, m, now, random, timeout, trouble, liveHeartbeat}
 }
 
-// call is one request on its way.
-type call struct {
-	w         http.ResponseWriter
-	r         *http.Request
-	path      []string // decoded segments
-	literal   []string // the same, as they came
-	requestID string
-	operation string // label of the metrics
-	audit     device.Audit
-	reflected device.Positions
-	status    int
+// Call is one request and its response.
+type Call struct {
+	W         http.ResponseWriter
+	R         *http.Request
+	Path      []string // decoded segments
+	Literal   []string // the same, as they came
+	RequestID string
+	Operation string // label of the metrics
+	Audit     device.Audit
+	Reflected device.Positions
+	Status    int // of the response; 0 until its header is written
+	// User is who makes a request to the admin API. It is set before the handler runs.
+	User users.User
 }
 
-// newCall splits the path and settles the request id.
-func (s *surface) newCall(w http.ResponseWriter, r *http.Request) *call {
-	c := &call{w: w, r: r, operation: "unknown"}
+// NewCall splits the path and settles the request id.
+func (s *Surface) NewCall(w http.ResponseWriter, r *http.Request) *Call {
+	c := &Call{W: w, R: r, Operation: "unknown"}
 	for _, segment := range device.PathSegments(r.URL.EscapedPath()) {
 		decoded, err := url.PathUnescape(segment)
 		if err != nil {
 			decoded = segment
 		}
-		c.literal = append(c.literal, segment)
-		c.path = append(c.path, decoded)
+		c.Literal = append(c.Literal, segment)
+		c.Path = append(c.Path, decoded)
 	}
-	c.requestID = requestID(r.Header.Get("Request-Id"))
-	if c.requestID == "" {
-		c.requestID = s.newID()
+	c.RequestID = requestID(r.Header.Get("Request-Id"))
+	if c.RequestID == "" {
+		c.RequestID = s.NewID()
 	}
-	w.Header().Set("x-ms-request-id", c.requestID)
-	c.audit = device.Audit{Address: r.RemoteAddr, RequestID: c.requestID}
+	w.Header().Set("x-ms-request-id", c.RequestID)
+	c.Audit = device.Audit{Address: r.RemoteAddr, RequestID: c.RequestID}
 	return c
 }
 
-// word reports whether the i-th segment is a fixed word, without case.
-func (c *call) word(i int, w string) bool {
-	return i < len(c.path) && strings.EqualFold(c.path[i], w)
+// Word reports whether the i-th segment is a fixed word, without case.
+func (c *Call) Word(i int, w string) bool {
+	return i < len(c.Path) && strings.EqualFold(c.Path[i], w)
 }
 
-// newID makes an id for tracking; it names nothing, so it need not be secret.
-func (s *surface) newID() string {
+// NewID makes an id for tracking; it names nothing, so it need not be secret.
+func (s *Surface) NewID() string {
 	var b [16]byte
-	if _, err := io.ReadFull(s.random, b[:]); err != nil {
+	if _, err := io.ReadFull(s.Random, b[:]); err != nil {
 		return "0"
 	}
 	return hex.EncodeToString(b[:])
 }
 
-const maxRequestID = 128
+const MaxRequestID = 128
 
 // requestID returns the id that a client gave, if it is fit to be repeated.
 func requestID(s string) string {
-	if len(s) > maxRequestID {
+	if len(s) > MaxRequestID {
 		return ""
 	}
 	for i := 0; i < len(s); i++ {
@@ -116,13 +127,13 @@ func requestID(s string) string {
 	return s
 }
 
-// body reads the request's body, which has at most limit bytes. A byte order mark in
+// Body reads the request's body, which has at most limit bytes. A byte order mark in
 // front goes: clients send files as an editor saved them.
-func (c *call) body(limit int64) ([]byte, error) {
-	if c.r.ContentLength > limit {
+func (c *Call) Body(limit int64) ([]byte, error) {
+	if c.R.ContentLength > limit {
 		return nil, &http.MaxBytesError{Limit: limit}
 	}
-	b, err := io.ReadAll(http.MaxBytesReader(c.w, c.r.Body, limit))
+	b, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, limit))
 	var tooLong *http.MaxBytesError
 	if err != nil && !errors.As(err, &tooLong) {
 		return nil, fmt.Errorf("%w: the request body is incomplete", device.ErrFormat)
@@ -130,19 +141,19 @@ func (c *call) body(limit int64) ([]byte, error) {
 	return bytes.TrimPrefix(b, []byte("\ufeff")), err
 }
 
-// decode reads a JSON body; unknown members are ignored.
-func (c *call) decode(limit int64, into any) error {
-	b, err := c.body(limit)
+// Decode reads a JSON body; unknown members are ignored.
+func (c *Call) Decode(limit int64, into any) error {
+	b, err := c.Body(limit)
 	if err != nil {
 		return err
 	}
-	return decodeText(b, 1, into)
+	return DecodeText(b, 1, into)
 }
 
-// decodeText is decodeJSON for what people may have saved. A text in another encoding
+// DecodeText is decodeJSON for what people may have saved. A text in another encoding
 // is refused: encoding/json would put other letters in place of its own. line is the
 // number of its first line, for the places of mistakes.
-func decodeText(b []byte, line int, into any) error {
+func DecodeText(b []byte, line int, into any) error {
 	text, err := textfile.Decode(b, nil)
 	var other *textfile.EncodingError
 	if errors.As(err, &other) {
@@ -151,7 +162,7 @@ func decodeText(b []byte, line int, into any) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", device.ErrFormat, err)
 	}
-	err = decodeJSON(text, into)
+	err = DecodeJSON(text, into)
 	var wrong *textfile.JSONError
 	if errors.Is(err, device.ErrFormat) && errors.As(textfile.CheckJSON(text), &wrong) {
 		wrong.Line += line - 1
@@ -160,7 +171,8 @@ func decodeText(b []byte, line int, into any) error {
 	return err
 }
 
-func decodeJSON(b []byte, into any) error {
+// DecodeJSON unmarshals b, and reports mistakes as device.ErrFormat or device.ErrArgument.
+func DecodeJSON(b []byte, into any) error {
 	err := json.Unmarshal(b, into)
 	var kind *json.UnmarshalTypeError
 	switch {
@@ -175,98 +187,122 @@ func decodeJSON(b []byte, into any) error {
 // maxETag bounds an etag that a client sends.
 const maxETag = 256
 
-// noETag is an etag that no object has.
-const noETag = `""`
+// NoETag is an etag that no object has.
+const NoETag = `""`
 
-// ifMatch returns the etag that a header names without quotes and W/, "*", or ""
+// IfMatch returns the etag that a header names without quotes and W/, "*", or ""
 // when the header is absent or empty.
-func ifMatch(h http.Header) string { return bareETag(h.Get("If-Match")) }
+func IfMatch(h http.Header) string { return BareETag(h.Get("If-Match")) }
 
-// bareETag strips quotes and W/. Only empty text gives "", which means that
+// BareETag strips quotes and W/. Only empty text gives "", which means that
 // there is no condition.
-func bareETag(v string) string {
+func BareETag(v string) string {
 	v = strings.TrimSpace(v)
 	if v == "" {
 		return ""
 	}
 	if len(v) > maxETag {
-		return noETag
+		return NoETag
 	}
 	v = strings.TrimPrefix(v, "W/")
 	if len(v) >= 2 && v[0] == '"' && v[len(v)-1] == '"' {
 		v = v[1 : len(v)-1]
 	}
 	if v == "" {
-		return noETag
+		return NoETag
 	}
 	return v
 }
 
-// setETag sets the header as ETag: Java's client looks for that spelling, and
+// SetETag sets the header as ETag: Java's client looks for that spelling, and
 // Go's canonical form is another.
-func setETag(h http.Header, etag string) { h["ETag"] = []string{`"` + etag + `"`} }
+func SetETag(h http.Header, etag string) { h["ETag"] = []string{`"` + etag + `"`} }
 
-// reply writes a JSON answer.
-func (c *call) reply(status int, body []byte) error {
-	h := c.w.Header()
-	h.Set("Content-Type", jsonType)
+// Reply writes a JSON answer.
+func (c *Call) Reply(status int, body []byte) error {
+	h := c.W.Header()
+	h.Set("Content-Type", JSONType)
 	h.Set("Cache-Control", "no-store")
-	c.setPosition()
-	c.status = status
-	ownHeaders(h)
-	c.w.WriteHeader(status)
+	c.SetPosition()
+	c.Status = status
+	OwnHeaders(h)
+	c.W.WriteHeader(status)
 	if len(body) > 0 {
-		c.w.Write(body) // a client that has gone needs no answer
+		c.W.Write(body) // a client that has gone needs no answer
 	}
 	return nil
 }
 
-// empty answers without a body.
-func (c *call) empty(status int) error {
-	c.setPosition()
-	c.status = status
-	ownHeaders(c.w.Header())
-	c.w.WriteHeader(status)
+// Empty answers without a body.
+func (c *Call) Empty(status int) error {
+	c.SetPosition()
+	c.Status = status
+	OwnHeaders(c.W.Header())
+	c.W.WriteHeader(status)
 	return nil
 }
 
-// answer runs a handler, turns its error or panic into an answer by render, and
+// Answer runs a handler, turns its error or panic into an answer by render, and
 // counts the call.
-func (s *surface) answer(c *call, handle func(context.Context, *call) error, render func(f failure, message string) []byte) {
-	start := s.now()
-	timeout := s.timeout
-	if s.whyNot() != nil {
-		timeout = min(timeout, troubledTimeout)
+func (s *Surface) Answer(c *Call, handle func(context.Context, *Call) error, render func(f Failure, message string) []byte) {
+	start := s.Now()
+	timeout := s.Timeout
+	if s.WhyNot() != nil {
+		timeout = min(timeout, TroubledTimeout)
 	}
-	ctx, cancel := context.WithTimeout(c.r.Context(), timeout)
+	ctx, cancel := context.WithTimeout(c.R.Context(), timeout)
 	defer cancel()
-	err := s.guard(device.WithPositions(ctx, &c.reflected), c, handle)
+	err := s.Guard(device.WithPositions(ctx, &c.Reflected), c, handle)
 	if err != nil {
-		told := s.explain(err)
-		f := classify(told)
-		if f.status >= 500 && f.status != http.StatusNotImplemented && !f.device && c.r.Context().Err() == nil {
-			s.log.Error("request failed", "operation", c.operation, "request", c.requestID, "status", f.status, "err", err)
+		told := s.Explain(err)
+		f := Classify(told)
+		if f.Status >= 500 && f.Status != http.StatusNotImplemented && !f.Device && c.R.Context().Err() == nil {
+			s.Log.Error("request failed", "operation", c.Operation, "request", c.RequestID, "status", f.Status, "err", err)
 		}
-		if c.status == 0 {
-			f.writeHeader(c.w.Header())
-			c.status = f.status
-			ownHeaders(c.w.Header())
-			c.w.WriteHeader(f.status)
-			c.w.Write(render(f, f.message(told)))
+		if c.Status == 0 {
+			f.WriteHeader(c.W.Header())
+			c.Status = f.Status
+			OwnHeaders(c.W.Header())
+			c.W.WriteHeader(f.Status)
+			c.W.Write(render(f, f.Message(told)))
 		}
 	}
-	s.metrics.observe(c.operation, c.status, s.now().Sub(start))
+	s.Metrics.observe(c.Operation, c.Status, s.Now().Sub(start))
 }
 
-func (s *surface) guard(ctx context.Context, c *call, handle func(context.Context, *call) error) (err error) {
+// Guard runs a handler, and turns its panic into an error.
+func (s *Surface) Guard(ctx context.Context, c *Call, handle func(context.Context, *Call) error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			if e, ok := p.(error); ok && errors.Is(e, http.ErrAbortHandler) {
 				panic(p)
 			}
-			s.log.Error("handler panicked", "operation", c.operation, "request", c.requestID, "stack", string(debug.Stack()))
+			s.Log.Error("handler panicked", "operation", c.Operation, "request", c.RequestID, "stack", string(debug.Stack()))
 			err = fmt.Errorf("panic: %v", p)
 		}
 	}()
 	return handle(ctx, c)
+}
+
+// SetPosition says what of the log the answer reflects.
+func (c *Call) SetPosition() {
+	if p := c.Reflected.String(); p != "" {
+		c.W.Header().Set(HeaderPosition, p)
+	}
+}
+
+// Remote is the address of the connection that a request came by. Headers such
+// as X-Forwarded-For are what the client says, and not looked at.
+func (c *Call) Remote() netip.Addr {
+	a, err := netip.ParseAddrPort(c.R.RemoteAddr)
+	if err != nil {
+		return netip.Addr{}
+	}
+	return a.Addr()
+}
+
+// Deny counts a failed authentication by its reason, and returns ErrUnauthorized.
+func (s *Surface) Deny(reason string) error {
+	s.Metrics.Denied.WithLabelValues(reason).Inc()
+	return ErrUnauthorized
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -11,185 +11,199 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// failure is one row of the table of errors (azure-iot-wire 12).
-type failure struct {
-	status int
-	number int           // as Azure numbers it; status×1000 where Azure has none
-	name   string        // code name, which Node's typed errors and the header carry
-	hide   bool          // the client is not told the error's text
-	text   string        // said instead, or before, the error's text
-	device bool          // the device's fault, not the node's: no line in the log
-	wait   time.Duration // after which to try again; zero: retryAfter
-	place  place         // in the text of a query
+// Failure is one row of the table of errors (azure-iot-wire 12).
+type Failure struct {
+	Status int
+	Number int           // as Azure numbers it; status×1000 where Azure has none
+	Name   string        // code name, which Node's typed errors and the header carry
+	Hide   bool          // the client is not told the error's text
+	Text   string        // said instead, or before, the error's text
+	Device bool          // the device's fault, not the node's: no line in the log
+	Wait   time.Duration // after which to try again; zero: retryAfter
+	Place  Place         // in the text of a query
 }
 
-// place is where a query or SQL is wrong, and what may stand there.
-type place struct {
+// Place is where a query or SQL is wrong, and what may stand there.
+type Place struct {
 	Line     int    `json:"line,omitempty"` // from 1, as Column
 	Column   int    `json:"column,omitempty"`
 	Expected string `json:"expected,omitempty"`
 }
 
-// placeOf finds the first mistake that an error tells of.
-func placeOf(err error) place {
+// PlaceOf finds the first mistake that an error tells of.
+func PlaceOf(err error) Place {
 	var script *sql.Error
 	if errors.As(err, &script) {
-		return place{script.Line, script.Column, script.Expected}
+		return Place{script.Line, script.Column, script.Expected}
 	}
 	var q *query.Error
 	if errors.As(err, &q) {
-		return place{q.Line, q.Column, q.Expected()}
+		return Place{q.Line, q.Column, q.Expected()}
 	}
-	return place{}
+	return Place{}
 }
 
-// Errors of the HTTP layer itself.
+// MaxBulk is the most devices that a bulk request can contain.
+const MaxBulk = 100
+
+// Errors that the table maps to responses, besides those of package device.
 var (
-	errAPIVersion = errors.New("api-version is missing or unknown")
-	errRoute      = errors.New("no such resource")
-	errMethod     = errors.New("method not allowed")
-	errTooMany    = fmt.Errorf("a bulk request can contain at most %d devices", maxBulk)
-	errTwice      = errors.New("the request lists the same device twice")
-	errHost       = errors.New("the Host header does not match any host name of this node")
+	ErrUnauthorized = errors.New("unauthorized")
+	ErrForbidden    = errors.New("permission denied") // admin API only: the user lacks a right
+	ErrConflict     = errors.New("conflict")          // admin API only
+	ErrSQL          = errors.New("invalid query")     // admin API only: the text says where
+	ErrNotYet       = errors.New("not supported")
+	ErrContainer    = errors.New("invalid blob container")
+	ErrJSONPatch    = errors.New("invalid JSON Patch for a digital twin")
+	ErrPatchPath    = errors.New("invalid digital twin property path")
+	ErrAPIVersion   = errors.New("api-version is missing or unknown")
+	ErrRoute        = errors.New("no such resource")
+	ErrMethod       = errors.New("method not allowed")
+	ErrTooMany      = fmt.Errorf("a bulk request can contain at most %d devices", MaxBulk)
+	ErrTwice        = errors.New("the request lists the same device twice")
+	ErrHost         = errors.New("the Host header does not match any host name of this node")
 )
 
-// classify finds the row of an error, and the place that it names.
-func classify(err error) failure {
+// Classify finds the row of an error, and the place that it names.
+func Classify(err error) Failure {
 	f := rowOf(err)
-	if !f.hide {
-		f.place = placeOf(err)
+	if !f.Hide {
+		f.Place = PlaceOf(err)
 	}
 	return f
 }
 
 // rowOf is the table. The first row whose error is in the chain wins; what is
 // not in the table is a server error, whose text stays in the log.
-func rowOf(err error) failure {
+func rowOf(err error) Failure {
 	var tooLong *http.MaxBytesError
-	var full *throttled
+	var full *Throttled
 	switch {
-	case errors.Is(err, errAPIVersion):
-		return failure{status: 400, number: 400001, name: "InvalidProtocolVersion"}
-	case errors.Is(err, errTwice):
-		return failure{status: 400, number: 400011, name: "DeviceDefinedMultipleTimes"}
-	case errors.Is(err, errJSONPatch):
-		return failure{status: 400, number: 400000, name: "InvalidDigitalTwinJsonPatch"}
-	case errors.Is(err, errPatchPath):
-		return failure{status: 400, number: 400000, name: "InvalidDigitalTwinPatchPath"}
-	case errors.Is(err, errTooMany):
-		return failure{status: 413, number: 413002, name: "TooManyDevices"}
-	case errors.Is(err, errHost):
-		return failure{status: 403, number: 403000, name: "Forbidden"}
-	case errors.Is(err, errRoute):
-		return failure{status: 404, number: 404000, name: "NotFound"}
-	case errors.Is(err, errMethod):
-		return failure{status: 405, number: 405000, name: "MethodNotAllowed"}
+	case errors.Is(err, ErrAPIVersion):
+		return Failure{Status: 400, Number: 400001, Name: "InvalidProtocolVersion"}
+	case errors.Is(err, ErrTwice):
+		return Failure{Status: 400, Number: 400011, Name: "DeviceDefinedMultipleTimes"}
+	case errors.Is(err, ErrJSONPatch):
+		return Failure{Status: 400, Number: 400000, Name: "InvalidDigitalTwinJsonPatch"}
+	case errors.Is(err, ErrPatchPath):
+		return Failure{Status: 400, Number: 400000, Name: "InvalidDigitalTwinPatchPath"}
+	case errors.Is(err, ErrTooMany):
+		return Failure{Status: 413, Number: 413002, Name: "TooManyDevices"}
+	case errors.Is(err, ErrHost), errors.Is(err, ErrForbidden):
+		return Failure{Status: 403, Number: 403000, Name: "Forbidden"}
+	case errors.Is(err, ErrRoute):
+		return Failure{Status: 404, Number: 404000, Name: "NotFound"}
+	case errors.Is(err, ErrMethod):
+		return Failure{Status: 405, Number: 405000, Name: "MethodNotAllowed"}
 	case errors.As(err, &tooLong):
-		return failure{status: 413, number: 413001, name: "MessageTooLarge", hide: true,
-			text: fmt.Sprintf("the request body exceeds the limit of %d bytes", tooLong.Limit)}
-	case errors.Is(err, errContainer):
-		return failure{status: 400, number: 400000, name: "BlobContainerValidationError"}
+		return Failure{Status: 413, Number: 413001, Name: "MessageTooLarge", Hide: true,
+			Text: fmt.Sprintf("the request body exceeds the limit of %d bytes", tooLong.Limit)}
+	case errors.Is(err, ErrContainer):
+		return Failure{Status: 400, Number: 400000, Name: "BlobContainerValidationError"}
 	case errors.Is(err, device.ErrJobExists):
-		return failure{status: 409, number: 409000, name: "JobAlreadyExists"}
+		return Failure{Status: 409, Number: 409000, Name: "JobAlreadyExists"}
 	case errors.Is(err, device.ErrJobNotFound):
-		return failure{status: 404, number: 404002, name: "JobNotFound"}
+		return Failure{Status: 404, Number: 404002, Name: "JobNotFound"}
 	case errors.Is(err, device.ErrJobEnded):
-		return failure{status: 400, number: 400003, name: "InvalidOperation"}
+		return Failure{Status: 400, Number: 400003, Name: "InvalidOperation"}
 	case errors.Is(err, device.ErrJobQuota):
-		return failure{status: 403, number: 403000, name: "JobQuotaExceeded"}
+		return Failure{Status: 403, Number: 403000, Name: "JobQuotaExceeded"}
 	case errors.Is(err, device.ErrConfigurationExists):
-		return failure{status: 409, number: 409000, name: "ConfigurationAlreadyExists"}
+		return Failure{Status: 409, Number: 409000, Name: "ConfigurationAlreadyExists"}
 	case errors.Is(err, device.ErrConfigurationNotFound):
-		return failure{status: 404, number: 404000, name: "ConfigurationNotFound"}
+		return Failure{Status: 404, Number: 404000, Name: "ConfigurationNotFound"}
 	case errors.Is(err, device.ErrConfigurationQuota):
-		return failure{status: 403, number: 403000, name: "ConfigurationCountLimitExceeded"}
+		return Failure{Status: 403, Number: 403000, Name: "ConfigurationCountLimitExceeded"}
 	case errors.Is(err, device.ErrConfigurationContent):
-		return failure{status: 400, number: 400000, name: "InvalidConfigurationContent"}
+		return Failure{Status: 400, Number: 400000, Name: "InvalidConfigurationContent"}
 	case errors.Is(err, device.ErrTargetCondition):
-		return failure{status: 400, number: 400000, name: "InvalidConfigurationTargetCondition"}
+		return Failure{Status: 400, Number: 400000, Name: "InvalidConfigurationTargetCondition"}
 	case errors.Is(err, device.ErrMetricQuery):
-		return failure{status: 400, number: 400000, name: "InvalidConfigurationCustomMetricsQuery"}
+		return Failure{Status: 400, Number: 400000, Name: "InvalidConfigurationCustomMetricsQuery"}
 	case errors.Is(err, device.ErrScope):
-		return failure{status: 400, number: 400000, name: "InvalidDeviceScope"}
+		return Failure{Status: 400, Number: 400000, Name: "InvalidDeviceScope"}
 	case errors.Is(err, device.ErrFormat):
-		return failure{status: 400, number: 400006, name: "IotHubFormatError"}
+		return Failure{Status: 400, Number: 400006, Name: "IotHubFormatError"}
 	case errors.Is(err, device.ErrTooLarge):
-		return failure{status: 413, number: 413001, name: "MessageTooLarge"}
+		return Failure{Status: 413, Number: 413001, Name: "MessageTooLarge"}
 	case errors.Is(err, device.ErrNull):
-		return failure{status: 400, number: 400005, name: "ArgumentNull"}
+		return Failure{Status: 400, Number: 400005, Name: "ArgumentNull"}
 	case errors.Is(err, device.ErrArgument), errors.Is(err, ErrSQL), errors.Is(err, pipeline.ErrDefinition):
-		return failure{status: 400, number: 400004, name: "ArgumentInvalid"}
+		return Failure{Status: 400, Number: 400004, Name: "ArgumentInvalid"}
 	case errors.Is(err, ErrUnauthorized):
-		return failure{status: 401, number: 401002, name: "IotHubUnauthorizedAccess", hide: true, text: "Unauthorized"}
+		return Failure{Status: 401, Number: 401002, Name: "IotHubUnauthorizedAccess", Hide: true, Text: "Unauthorized"}
 	case errors.Is(err, device.ErrNotFound):
-		return failure{status: 404, number: 404001, name: "DeviceNotFound"}
+		return Failure{Status: 404, Number: 404001, Name: "DeviceNotFound"}
 	case errors.Is(err, device.ErrModuleNotFound):
-		return failure{status: 404, number: 404010, name: "ModuleNotFound"}
+		return Failure{Status: 404, Number: 404010, Name: "ModuleNotFound"}
 	case errors.Is(err, device.ErrNotOnline):
-		return failure{status: 404, number: 404103, name: "DeviceNotOnline"}
+		return Failure{Status: 404, Number: 404103, Name: "DeviceNotOnline"}
 	case errors.Is(err, device.ErrConnection):
-		return failure{status: 404, number: 404104, name: "DeviceConnectionClosedRemotely"}
+		return Failure{Status: 404, Number: 404104, Name: "DeviceConnectionClosedRemotely"}
 	case errors.Is(err, device.ErrBadAnswer):
-		return failure{status: 502, number: 502000, name: "InvalidResponseWhileProxying", device: true}
+		return Failure{Status: 502, Number: 502000, Name: "InvalidResponseWhileProxying", Device: true}
 	case errors.Is(err, device.ErrNoAnswer):
-		return failure{status: 504, number: 504101, name: "GatewayTimeout", device: true}
+		return Failure{Status: 504, Number: 504101, Name: "GatewayTimeout", Device: true}
 	case errors.Is(err, device.ErrNoObject):
-		return failure{status: 404, number: 404000, name: "NotFound"}
+		return Failure{Status: 404, Number: 404000, Name: "NotFound"}
 	case errors.Is(err, device.ErrNoHistory):
-		return failure{status: 410, number: 410000, name: "HistoryGone"}
+		return Failure{Status: 410, Number: 410000, Name: "HistoryGone"}
 	case errors.Is(err, device.ErrExists):
-		return failure{status: 409, number: 409001, name: "DeviceAlreadyExists"}
+		return Failure{Status: 409, Number: 409001, Name: "DeviceAlreadyExists"}
 	case errors.Is(err, device.ErrModuleExists):
-		return failure{status: 409, number: 409301, name: "ModuleAlreadyExistsOnDevice"}
+		return Failure{Status: 409, Number: 409301, Name: "ModuleAlreadyExistsOnDevice"}
 	case errors.Is(err, device.ErrTooManyModules):
-		return failure{status: 413, number: 413003, name: "TooManyModulesOnDevice"}
+		return Failure{Status: 413, Number: 413003, Name: "TooManyModulesOnDevice"}
 	case errors.Is(err, ErrConflict):
-		return failure{status: 409, number: 409000, name: "Conflict"}
+		return Failure{Status: 409, Number: 409000, Name: "Conflict"}
 	case errors.Is(err, device.ErrQueueFull):
-		return failure{status: 403, number: 403004, name: "DeviceMaximumQueueDepthExceeded"}
+		return Failure{Status: 403, Number: 403004, Name: "DeviceMaximumQueueDepthExceeded"}
 	case errors.Is(err, device.ErrLockLost):
-		return failure{status: 412, number: 412002, name: "DeviceMessageLockLost"}
+		return Failure{Status: 412, Number: 412002, Name: "DeviceMessageLockLost"}
 	case errors.Is(err, device.ErrPrecondition):
-		return failure{status: 412, number: 412001, name: "PreconditionFailed"}
+		return Failure{Status: 412, Number: 412001, Name: "PreconditionFailed"}
 	case errors.As(err, &full):
-		return failure{status: 429, number: 429001, name: "ThrottlingException", wait: full.wait}
+		return Failure{Status: 429, Number: 429001, Name: "ThrottlingException", Wait: full.Wait}
 	case errors.Is(err, device.ErrBusy):
-		return failure{status: 429, number: 429001, name: "ThrottlingException"}
+		return Failure{Status: 429, Number: 429001, Name: "ThrottlingException"}
 	case errors.Is(err, ErrNotYet), errors.Is(err, errors.ErrUnsupported):
-		return failure{status: 501, number: 501000, name: "NotImplemented"}
+		return Failure{Status: 501, Number: 501000, Name: "NotImplemented"}
 	case errors.Is(err, device.ErrUnavailable), errors.Is(err, context.DeadlineExceeded):
-		return failure{status: 503, number: 503001, name: "ServiceUnavailable"}
+		return Failure{Status: 503, Number: 503001, Name: "ServiceUnavailable"}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return failure{status: 503, number: 503001, name: "ServiceUnavailable", hide: true, text: "the request timed out in the hub"}
+		return Failure{Status: 503, Number: 503001, Name: "ServiceUnavailable", Hide: true, Text: "the request timed out in the hub"}
 	}
-	return failure{status: 500, number: 500001, name: "ServerError", hide: true, text: "internal error; search the node's log for the tracking ID to find the cause"}
+	return Failure{Status: 500, Number: 500001, Name: "ServerError", Hide: true, Text: "internal error; search the node's log for the tracking ID to find the cause"}
 }
 
-// maxErrorText bounds what an answer repeats of an error.
-const maxErrorText = 1 << 10
+// MaxErrorText bounds what an answer repeats of an error.
+const MaxErrorText = 1 << 10
 
-func (f failure) message(err error) string {
-	if f.hide {
-		return f.text
+// Message returns what the client is told about err.
+func (f Failure) Message(err error) string {
+	if f.Hide {
+		return f.Text
 	}
-	if text := err.Error(); len(text) <= maxErrorText {
+	if text := err.Error(); len(text) <= MaxErrorText {
 		return text
 	}
-	return err.Error()[:maxErrorText]
+	return err.Error()[:MaxErrorText]
 }
 
 // retryAfter is what throttled and unavailable clients are asked to wait.
 const retryAfter = 2 * time.Second
 
-func (f failure) writeHeader(h http.Header) {
-	h.Set("iothub-errorcode", f.name)
-	h.Set("Content-Type", jsonType)
-	if f.status == http.StatusTooManyRequests || f.status == http.StatusServiceUnavailable {
-		wait := f.wait
+// WriteHeader sets the headers of an error response.
+func (f Failure) WriteHeader(h http.Header) {
+	h.Set("iothub-errorcode", f.Name)
+	h.Set("Content-Type", JSONType)
+	if f.Status == http.StatusTooManyRequests || f.Status == http.StatusServiceUnavailable {
+		wait := f.Wait
 		if wait == 0 {
 			wait = retryAfter
 		}
@@ -197,67 +211,68 @@ func (f failure) writeHeader(h http.Header) {
 	}
 }
 
-// stamp is the time of an error body.
-func stamp(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.0000000Z") }
+// Stamp is the time of an error body.
+func Stamp(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.0000000Z") }
 
-// shape1 is the body of registry, twin, job and query errors. Node takes the
+// Shape1 is the body of registry, twin, job and query errors. Node takes the
 // code between the first colon and the first semicolon.
-func (f failure) shape1(message, tracking string, at time.Time) []byte {
-	return marshal(struct {
+func (f Failure) Shape1(message, tracking string, at time.Time) []byte {
+	return Marshal(struct {
 		Message          string
 		ExceptionMessage string
 	}{
-		"ErrorCode:" + f.name + ";" + message,
+		"ErrorCode:" + f.Name + ";" + message,
 		"Tracking ID:" + tracking + "-G:0-TimeStamp:" + at.UTC().Format("01/02/2006 15:04:05"),
 	})
 }
 
-// shape2 is the body of direct methods' errors: JSON inside a string.
-func (f failure) shape2(message, tracking string, at time.Time) []byte {
-	inner := marshal(struct {
+// Shape2 is the body of direct methods' errors: JSON inside a string.
+func (f Failure) Shape2(message, tracking string, at time.Time) []byte {
+	inner := Marshal(struct {
 		ErrorCode    int      `json:"errorCode"`
 		TrackingID   string   `json:"trackingId"`
 		Message      string   `json:"message"`
 		Info         struct{} `json:"info"`
 		TimestampUTC string   `json:"timestampUtc"`
-	}{f.number, tracking, message, struct{}{}, stamp(at)})
-	return marshal(struct {
+	}{f.Number, tracking, message, struct{}{}, Stamp(at)})
+	return Marshal(struct {
 		Message          string
 		ExceptionMessage string
 	}{string(inner), ""})
 }
 
-// shape3 is the body of device twin operations and digital twins.
-func (f failure) shape3(message, tracking string, at time.Time) []byte {
-	return marshal(struct {
+// Shape3 is the body of device twin operations and digital twins.
+func (f Failure) Shape3(message, tracking string, at time.Time) []byte {
+	return Marshal(struct {
 		ErrorCode    int    `json:"errorCode"`
 		TrackingID   string `json:"trackingId"`
 		Message      string `json:"message"`
 		TimestampUTC string `json:"timestampUtc"`
-	}{f.number, tracking, message, stamp(at)})
+	}{f.Number, tracking, message, Stamp(at)})
 }
 
-// adminFault is an error as the admin API tells it.
-type adminFault struct {
+// AdminFault is an error as the admin API tells it.
+type AdminFault struct {
 	Code     string `json:"code"`
 	Message  string `json:"message"`
 	Tracking string `json:"trackingId"`
-	place
+	Place
 }
 
-func (f failure) fault(message, tracking string) adminFault {
-	return adminFault{f.name, message, tracking, f.place}
+// Fault returns the error in the form of the admin API.
+func (f Failure) Fault(message, tracking string) AdminFault {
+	return AdminFault{f.Name, message, tracking, f.Place}
 }
 
-// adminShape is the body of the admin API's errors.
-func (f failure) adminShape(message, tracking string) []byte {
-	return marshal(struct {
-		Error adminFault `json:"error"`
-	}{f.fault(message, tracking)})
+// AdminShape is the body of the admin API's errors.
+func (f Failure) AdminShape(message, tracking string) []byte {
+	return Marshal(struct {
+		Error AdminFault `json:"error"`
+	}{f.Fault(message, tracking)})
 }
 
-// marshal encodes without HTML escapes; all that is passed to it can be encoded.
-func marshal(v any) []byte {
+// Marshal encodes without HTML escapes; all that is passed to it can be encoded.
+func Marshal(v any) []byte {
 	var b jsonBuffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -272,4 +287,35 @@ type jsonBuffer []byte
 func (b *jsonBuffer) Write(p []byte) (int, error) {
 	*b = append(*b, p...)
 	return len(p), nil
+}
+
+// Throttled is device.ErrBusy with the time after which there is room.
+type Throttled struct {
+	Class throttle.Class
+	Wait  time.Duration
+}
+
+func (t *Throttled) Error() string {
+	return fmt.Sprintf("%v: the rate limit for %s was exceeded; try again in %v", device.ErrBusy, t.Class, t.Wait.Round(time.Millisecond))
+}
+
+func (t *Throttled) Unwrap() error { return device.ErrBusy }
+
+// Refusal is an answer that says how to get in. The table of errors tells nobody why a
+// credential was refused.
+type Refusal struct{ Failure }
+
+func (r *Refusal) Error() string { return r.Text }
+
+func (r *Refusal) Unwrap() error {
+	if r.Status == http.StatusUnauthorized {
+		return ErrUnauthorized
+	}
+	return nil
+}
+
+// Tell answers with a refusal.
+func (r *Refusal) Tell(c *Call) error {
+	r.WriteHeader(c.W.Header())
+	return c.Reply(r.Status, r.AdminShape(r.Text, c.RequestID))
 }

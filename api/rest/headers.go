@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"net/http"
@@ -6,10 +6,10 @@ import (
 	"unicode/utf8"
 )
 
-// ownHeaders gives the hub's own headers the names that azure-iot-wire has for
+// OwnHeaders gives the hub's own headers the names that azure-iot-wire has for
 // them: SDKs generated from Azure's descriptions look for x-ms-command-statuscode
 // as it is written there, and Header.Set has made X-Ms-Command-Statuscode of it.
-func ownHeaders(h http.Header) {
+func OwnHeaders(h http.Header) {
 	for name, values := range h {
 		if lower := strings.ToLower(name); lower != name && (strings.HasPrefix(lower, "x-ms-") || strings.HasPrefix(lower, "iothub-")) {
 			delete(h, name)
@@ -18,8 +18,8 @@ func ownHeaders(h http.Header) {
 	}
 }
 
-// headerText is a header's value as UTF-8. Node sends other letters as ISO 8859-1.
-func headerText(v string) string {
+// HeaderText is a header's value as UTF-8. Node sends other letters as ISO 8859-1.
+func HeaderText(v string) string {
 	if utf8.ValidString(v) {
 		return v
 	}

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"net/http"
@@ -11,8 +11,8 @@ func TestOwnHeadersGoOutInLowerCase(t *testing.T) {
 	for _, name := range []string{"x-ms-command-statuscode", "iothub-errorcode", "Content-Type"} {
 		h.Set(name, "v")
 	}
-	setETag(h, "e")
-	ownHeaders(h)
+	SetETag(h, "e")
+	OwnHeaders(h)
 	var names []string
 	for name := range h {
 		names = append(names, name)

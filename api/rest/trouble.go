@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"fmt"
@@ -8,25 +8,25 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// troubledTimeout bounds a call while the node has told why it can't do its work:
+// TroubledTimeout bounds a call while the node has told why it can't do its work:
 // what works nevertheless is quick, and the rest is to be told soon.
-const troubledTimeout = 3 * time.Second
+const TroubledTimeout = 3 * time.Second
 
-// whyNot is what keeps the node from its work at present, nil when nothing is known.
-func (s *surface) whyNot() error {
+// WhyNot is what keeps the node from its work at present, nil when nothing is known.
+func (s *Surface) WhyNot() error {
 	if s.trouble == nil {
 		return nil
 	}
 	return s.trouble()
 }
 
-// explain puts what is wrong with the node in the place of an error that only says
+// Explain puts what is wrong with the node in the place of an error that only says
 // that something is.
-func (s *surface) explain(err error) error {
-	switch f := classify(err); {
-	case f.device:
-	case f.status == http.StatusInternalServerError, f.status == http.StatusServiceUnavailable:
-		if why := s.whyNot(); why != nil {
+func (s *Surface) Explain(err error) error {
+	switch f := Classify(err); {
+	case f.Device:
+	case f.Status == http.StatusInternalServerError, f.Status == http.StatusServiceUnavailable:
+		if why := s.WhyNot(); why != nil {
 			return fmt.Errorf("%w: %w", device.ErrUnavailable, why)
 		}
 	}

@@ -1,0 +1,23 @@
+package rest
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/users"
+)
+
+// Route is one operation of the admin API, as a package other than api declares it.
+type Route struct {
+	Method string
+	// Path is relative to /api/v1, such as "sinks/{sink}". A segment in braces matches any text,
+	// and the handler finds the first segment in Call.Path[2]. The user must be allowed to read the
+	// topic that a segment {topic} names.
+	Path string
+	// Name labels the operation in the metrics.
+	Name string
+	// Right is checked before Handle is called.
+	Right users.Right
+	// Missing makes the path return 501, because the node lacks the handler's dependency.
+	Missing bool
+	Handle  func(context.Context, *Call) error
+}
