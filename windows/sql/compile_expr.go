@@ -60,6 +60,8 @@ type compiler struct {
 	busy    map[string]bool // aliases being resolved
 	// meaning collects what Query.Meaning is made of.
 	meaning map[string]bool
+	// kinds caches the results of kindOf.
+	kinds map[expr]windows.Kind
 	sharing
 }
 

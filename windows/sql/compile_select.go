@@ -33,10 +33,11 @@ func (c *compiler) selectList(s *selectStmt) {
 			q.Columns = append(q.Columns, name)
 		}
 		q.stars = q.stars || item.added
-		q.outputs = append(q.outputs, output{
-			name: name, expr: x, added: item.added,
-			prefix: string(appendQuoted(nil, name)) + ":",
-		})
+		out := output{name: name, expr: x, added: item.added, prefix: string(appendQuoted(nil, name)) + ":"}
+		if !c.checking {
+			out.kind = c.kindOf(item.expr)
+		}
+		q.outputs = append(q.outputs, out)
 	}
 }
 

@@ -86,15 +86,11 @@ func Builtins(devices bool) (list []Builtin) {
 		first, last = builtinDevice, builtinHubStream
 	}
 	for b := first; b <= last; b++ {
-		v := (&Envelope{}).column(b)
-		path, kind := []string{builtinNames[b]}, v.Kind()
+		path := []string{builtinNames[b]}
 		if b > builtinHub {
 			path = []string{builtinNames[builtinHub], builtinNames[b]}
 		}
-		if kind == windows.Null { // an empty text
-			kind = windows.String
-		}
-		list = append(list, Builtin{path, kind})
+		list = append(list, Builtin{path, b.kind()})
 	}
 	return list
 }

@@ -102,8 +102,9 @@ type Query struct {
 // output is one item of the select list.
 type output struct {
 	name   string
-	prefix string // the name as JSON with the colon
-	expr   *Expr  // of a star: the record whose members are meant, nil for the payload
+	prefix string       // the name as JSON with the colon
+	expr   *Expr        // of a star: the record whose members are meant, nil for the payload
+	kind   windows.Kind // see OutputColumn
 	star   bool
 	added  bool  // see selectItem
 	at     int   // of a star: the field that holds the payload

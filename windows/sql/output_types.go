@@ -1,0 +1,208 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// OutputColumn is a column of a query's rows.
+type OutputColumn struct {
+	Name string
+	// Kind is the type of all values of the column other than NULL. It is windows.Null if the type
+	// depends on the input. A Float column may also hold bigints.
+	Kind windows.Kind
+}
+
+// OutputColumns returns the columns of the query's rows in order. Of the columns of SELECT *, it
+// returns only the built-in columns that every row has.
+func (q *Query) OutputColumns() []OutputColumn {
+	var columns []OutputColumn
+	add := func(name string, kind windows.Kind) {
+		if !slices.ContainsFunc(columns, func(c OutputColumn) bool { return c.Name == name }) {
+			columns = append(columns, OutputColumn{name, kind})
+		}
+	}
+	for i := range q.outputs {
+		switch out := &q.outputs[i]; {
+		case !out.star:
+			add(out.name, out.kind)
+		case out.expr == nil && q.Input != nil:
+			for _, c := range q.Input.OutputColumns() {
+				add(c.Name, c.Kind)
+			}
+		default:
+			for _, h := range out.hidden {
+				if b := q.fields[h].builtin; b != builtinModule {
+					add(builtinNames[b], b.kind())
+				}
+			}
+		}
+	}
+	return columns
+}
+
+// kind returns the type of a built-in column.
+func (b builtin) kind() windows.Kind {
+	v := (&Envelope{}).column(b)
+	if v.IsNull() { // an empty text
+		return windows.String
+	}
+	return v.Kind()
+}
+
+// anyKind is the type of an expression whose type depends on the input.
+const anyKind = windows.Null
+
+// kindOf infers the type of an expression. Types belong to values in this dialect, so the result
+// has no effect on evaluation. It tells a sink which column to create, which the rows alone cannot
+// tell because JSON writes 20.0 as 20.
+func (c *compiler) kindOf(x expr) windows.Kind {
+	// The column of a step is one node that all of its uses share, so a walk without a cache
+	// could take exponential time.
+	kind, ok := c.kinds[x]
+	if !ok {
+		kind = c.inferKind(x)
+		if c.kinds == nil {
+			c.kinds = map[expr]windows.Kind{}
+		}
+		c.kinds[x] = kind
+	}
+	return kind
+}
+
+func (c *compiler) inferKind(x expr) windows.Kind {
+	if isCondition(x) {
+		return windows.Bit
+	}
+	switch x := x.(type) {
+	case *literal:
+		return x.value.Kind()
+	case *corrected:
+		return c.kindOf(x.now)
+	case *castExpr:
+		return x.typ
+	case *recordExpr:
+		return windows.Record
+	case *columnRef:
+		return c.kindOfColumn(x)
+	case *unaryExpr:
+		return numberKind(c.kindOf(x.x))
+	case *binaryExpr:
+		return kindOfOperation(x.op, c.kindOf(x.x), c.kindOf(x.y))
+	case *caseExpr:
+		results := []expr{x.other}
+		for _, w := range x.whens {
+			results = append(results, w.then)
+		}
+		return c.commonKind(results...)
+	case *call:
+		return c.kindOfCall(x)
+	}
+	return anyKind
+}
+
+func (c *compiler) kindOfColumn(x *columnRef) windows.Kind {
+	if x.apply > 0 || c.united { // the other parts of a union have columns of their own
+		return anyKind
+	}
+	if c.q.Input != nil {
+		kind := anyKind
+		for _, column := range slices.Backward(c.q.Input.OutputColumns()) {
+			if len(x.path) == 1 && equalNames(column.Name, x.path[0]) {
+				if kind = column.Kind; column.Name == x.path[0] {
+					break
+				}
+			}
+		}
+		return kind
+	}
+	f, err := c.resolve(x)
+	if err != nil || f.builtin == noBuiltin {
+		return anyKind
+	}
+	// Where the payload may supply the column, only a time is likely to keep its type.
+	if kind := f.builtin.kind(); len(f.path) == 0 || kind == windows.Datetime {
+		return kind
+	}
+	return anyKind
+}
+
+func kindOfOperation(op string, a, b windows.Kind) windows.Kind {
+	switch {
+	case strings.Contains("&|^", op) || a == windows.Bigint && b == windows.Bigint:
+		return windows.Bigint
+	case a == windows.Float || b == windows.Float:
+		return windows.Float
+	case op == "+" && a == windows.String && b == windows.String:
+		return windows.String
+	}
+	return anyKind
+}
+
+// commonKind returns the type of an expression that has the value of one of xs.
+func (c *compiler) commonKind(xs ...expr) windows.Kind {
+	common := anyKind
+	for _, x := range xs {
+		if l, ok := x.(*literal); x == nil || ok && l.value.IsNull() {
+			continue
+		}
+		switch kind := c.kindOf(x); {
+		case kind == anyKind:
+			return anyKind
+		case common == anyKind || common == kind:
+			common = kind
+		case numberKind(common) != anyKind && numberKind(kind) != anyKind:
+			common = windows.Float
+		default:
+			return anyKind
+		}
+	}
+	return common
+}
+
+// numberKind returns the type of an operation that keeps the type of a number. A number in quotes
+// can be either a bigint or a float.
+func numberKind(kind windows.Kind) windows.Kind {
+	if kind == windows.Bigint || kind == windows.Float {
+		return kind
+	}
+	return anyKind
+}
+
+func (c *compiler) kindOfCall(x *call) windows.Kind {
+	argument := func(i int) windows.Kind {
+		if i >= len(x.args) || c.united && aggregates(x) {
+			return anyKind
+		}
+		return c.kindOf(x.args[i])
+	}
+	if x.name == atTimeZone {
+		return windows.Datetime
+	}
+	switch strings.ToUpper(x.name) {
+	case "COUNT", "APPROX_COUNT_DISTINCT", "LEN", "UNICODE", "CHARINDEX", "PATINDEX", "REGEXMATCH",
+		"DATEDIFF", "DATEPART", "YEAR", "MONTH", "DAY", "GETARRAYLENGTH":
+		return windows.Bigint
+	case "AVG", "STDEV", "STDEVP", "VAR", "VARP", "PERCENTILE_CONT", "PERCENTILE_DISC", "APPROX_PERCENTILE",
+		"EXP", "POWER", "SQRT", "SQUARE":
+		return windows.Float
+	case "STRING_AGG", "UPPER", "LOWER", "TRIM", "LTRIM", "RTRIM", "CONCAT", "CONCAT_WS", "LEFT", "RIGHT",
+		"SUBSTRING", "REPLACE", "TRANSLATE", "STUFF", "REPLICATE", "SPACE", "REVERSE", "NCHAR", "DATENAME", "GETTYPE":
+		return windows.String
+	case "SYSTEM.TIMESTAMP", "SYSTEM.WINDOWSTART", "SYSTEM.WINDOWEND", "DATEADD", "DATETIMEFROMPARTS":
+		return windows.Datetime
+	case "COLLECT", "COLLECTTOP":
+		return windows.Array
+	case "SUM", "ABS", "CEILING", "FLOOR", "ROUND", "SIGN":
+		return numberKind(argument(0))
+	case "MIN", "MAX", "FIRST", "LASTVALUE", "TOPONE", "NULLIF":
+		return argument(0)
+	case "COALESCE":
+		return c.commonKind(x.args...)
+	case "IIF":
+		return c.commonKind(x.args[min(1, len(x.args)):]...)
+	}
+	return anyKind
+}
