@@ -1,5 +1,7 @@
 package streams
 
+import "github.com/gemello/gemello/windows/sql"
+
 // ResultTopics returns the topics that pipelines write to. A topic can appear more than once.
 func (rn *Runner) ResultTopics() []string {
 	var topics []string
@@ -10,4 +12,20 @@ func (rn *Runner) ResultTopics() []string {
 		}
 	}
 	return topics
+}
+
+// QueriesInto returns the queries that write to a topic, in the order of their pipelines' names.
+// It reads the stored definitions, so the result is complete before the pipelines have started.
+func (rn *Runner) QueriesInto(topic string) []*sql.Query {
+	var queries []*sql.Query
+	defs, _, _ := rn.Settings.Pipelines() // a definition that cannot be read or compiled writes no rows
+	for i := range defs {
+		t, _ := rn.topicsOf(&defs[i])
+		for _, q := range t.plans[0] {
+			if q.Into == topic {
+				queries = append(queries, q)
+			}
+		}
+	}
+	return queries
 }
