@@ -26,6 +26,13 @@ type Sink interface {
 	Close()
 }
 
+// A Warner is a Sink that reports problems which do not stop delivery.
+type Warner interface {
+	Sink
+	// Warnings returns the current problems as sentences for the user. It must not block.
+	Warnings() []string
+}
+
 // Limits bound the batches and retries of a sink.
 type Limits struct {
 	Records int           // in one batch; 0: 100
@@ -34,6 +41,9 @@ type Limits struct {
 	// Attempts is how often the worker tries to write a batch before its records become dead
 	// letters. With 0 the worker tries until it succeeds, so an outage loses nothing.
 	Attempts int
+	// Concurrency is how many writers of the sink are in a call at the same time on one node.
+	// Each of them needs memory for two batches. 0: 4.
+	Concurrency int
 }
 
 // Partition identifies the records that one writer delivers.
@@ -50,8 +60,12 @@ type Partition struct {
 	// DeadLetter writes a record to the dead-letter topic, and returns when the record is
 	// durable there. A writer that knows which record is bad calls DeadLetter and leaves the
 	// record out, which is cheaper than returning ErrRefused. It may be called from any
-	// goroutine until the writer is closed.
+	// goroutine until the writer is closed. A second call for the same record, as in a retry,
+	// writes nothing.
 	DeadLetter func(ctx context.Context, r *Record, cause error) error
+	// Skip counts a record that the writer leaves out on purpose, so that the status does not
+	// report the record as delivered. The rules for calling DeadLetter apply to Skip too.
+	Skip func(r *Record)
 }
 
 // Record is a committed record of the topic. A writer must not change it.
@@ -71,11 +85,22 @@ type Batch struct {
 // record, writes the record to the dead-letter topic, and delivers the other records.
 var ErrRefused = errors.New("the destination rejected the record")
 
+// RetryAfter wraps the error of a destination that has asked for a pause. The worker then calls no
+// writer of the sink until d has passed.
+func RetryAfter(err error, d time.Duration) error { return &retryAfterError{err, d} }
+
+type retryAfterError struct {
+	error
+	wait time.Duration
+}
+
+func (e *retryAfterError) Unwrap() error { return e.error }
+
 // A Writer delivers the records of one partition in order. It is used by one goroutine.
 //
 // The worker keeps the position of a plain Writer in a consumer group, and writes a batch again
-// after an error. Records are therefore delivered at least once. A writer that is also a
-// [Resumer] or a [Flusher] changes these rules.
+// after an error, possibly with more records at its end. Records are therefore delivered at least
+// once. A writer that is also a [Resumer] or a [Flusher] changes these rules.
 type Writer interface {
 	// Write delivers a batch. The writer may keep the records after Write returns only if it is
 	// a Flusher.
@@ -92,7 +117,8 @@ type Writer interface {
 type Resumer interface {
 	Writer
 	// Resume returns the offset of the first record that is not delivered, as Open found it.
-	// found is false if the destination has no position for the partition.
+	// found is false if the destination has no position for the partition. The worker then
+	// continues at the offset in the consumer group, or else where a new sink begins.
 	Resume() (offset int64, found bool)
 }
 

@@ -1,0 +1,45 @@
+package eventlog
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// GroupOffset is an offset of a consumer group with the metadata that was committed with it.
+type GroupOffset struct {
+	Offset   int64
+	Metadata string
+}
+
+// CommitWithMetadata writes the offsets of one topic to a consumer group, each with the same
+// metadata.
+func (l *Log) CommitWithMetadata(ctx context.Context, group, topic string, offsets map[int32]int64, metadata string) error {
+	var all kadm.Offsets
+	for p, at := range offsets {
+		all.Add(kadm.Offset{Topic: topic, Partition: p, At: l.ownOffset(topic, at), LeaderEpoch: -1, Metadata: metadata})
+	}
+	if err := l.adm.CommitAllOffsets(ctx, group, all); err != nil {
+		return fmt.Errorf("cannot commit the offsets of consumer group %s: %w", group, err)
+	}
+	return nil
+}
+
+// OffsetsWithMetadata is [Log.GroupOffsets] with the metadata of each offset.
+func (l *Log) OffsetsWithMetadata(ctx context.Context, group, topic string) (map[int32]GroupOffset, error) {
+	got, err := l.adm.FetchOffsetsForTopics(ctx, group, topic)
+	if err == nil {
+		err = got.Error()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the offsets of consumer group %s: %w", group, err)
+	}
+	offsets := map[int32]GroupOffset{}
+	for _, o := range got.Offsets()[topic] {
+		if o.At >= 0 {
+			offsets[o.Partition] = GroupOffset{o.At + l.first(topic), o.Metadata}
+		}
+	}
+	return offsets, nil
+}

@@ -1,0 +1,250 @@
+package sinks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// minWait is the pause after the first failure. It doubles with each further failure.
+const minWait = 200 * time.Millisecond
+
+// partition delivers one partition of the topic. Its offsets are in this order:
+//
+//	delivered <= written <= the position of tail
+//
+// The first two differ only for a Flusher, and the last two only during a turn. After a failed
+// write, the partition goes back to delivered, or to where a Resumer says it stopped.
+type partition struct {
+	w      *Worker
+	topic  eventlog.TopicInfo
+	number int32
+
+	// Owned by the goroutine of Worker.Run.
+	committed int64              // the offset in the consumer group, or -1
+	cancel    context.CancelFunc // nil while the partition is stopped
+	done      chan struct{}
+
+	// Owned by the partition's goroutine.
+	tail     *eventlog.Tail
+	writer   Writer    // nil until it is opened
+	written  int64     // where the next batch begins
+	flushAt  time.Time // when the Flusher is due; zero if the writer holds no records
+	failures int       // since the partition last worked
+
+	progress // guarded by w.mu
+}
+
+func newPartition(w *Worker, number int32, offset, committed int64) *partition {
+	p := &partition{w: w, topic: w.topic, number: number, committed: committed}
+	p.delivered, p.reached = offset, offset
+	return p
+}
+
+// start starts the partition's goroutine, unless it is running.
+func (p *partition) start(ctx context.Context) {
+	if p.cancel != nil {
+		return
+	}
+	ctx, p.cancel = context.WithCancel(ctx)
+	p.done = make(chan struct{})
+	go func() {
+		defer close(p.done)
+		p.run(ctx)
+	}()
+}
+
+// stopAll stops the goroutines of partitions and waits for them.
+func stopAll(partitions []*partition) {
+	for _, p := range partitions {
+		if p.cancel != nil {
+			p.cancel()
+		}
+	}
+	for _, p := range partitions {
+		if p.cancel != nil {
+			<-p.done
+			p.cancel = nil
+		}
+	}
+}
+
+func (p *partition) run(ctx context.Context) {
+	p.tail = p.w.o.Log.NewTail(p.topic, p.number, 0) // open sets the position
+	defer p.tail.Close()
+	defer p.closeWriter()
+	for p.w.turns.take(ctx) {
+		err := p.work(ctx)
+		p.w.turns.give()
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+			p.wait(ctx)
+		default:
+			p.fail(err)
+			p.tail.Close() // frees the records that were fetched ahead
+			p.tail.MoveTo(p.written)
+			pause.For(ctx, p.backoff())
+		}
+	}
+}
+
+// backoff returns the pause before the next attempt.
+func (p *partition) backoff() time.Duration {
+	wait := min(minWait<<min(p.failures-1, 20), p.w.o.MaxWait)
+	return wait/2 + rand.N(wait)
+}
+
+// wait returns when the partition may have new records or the Flusher is due.
+func (p *partition) wait(ctx context.Context) {
+	moved := p.tail.Moved()
+	if moved == nil {
+		return
+	}
+	var due <-chan time.Time
+	if p.flushAt.IsZero() {
+		p.setIdle(true)
+		defer p.setIdle(false)
+	} else {
+		due = time.After(p.flushAt.Sub(p.w.o.Now()))
+	}
+	select {
+	case <-moved:
+	case <-due:
+	case <-ctx.Done():
+	}
+}
+
+// work does what is possible in one turn.
+func (p *partition) work(ctx context.Context) error {
+	if p.writer == nil {
+		if err := p.open(ctx); err != nil {
+			return err
+		}
+	}
+	b, readErr := p.read(ctx)
+	for readErr == nil && b.Next > b.From {
+		// While partitions wait for a turn, the other turns keep the destination busy.
+		readAhead := p.tail.Moved() == nil && !p.w.turns.wanted()
+		var reading sync.WaitGroup
+		var next Batch
+		if readAhead {
+			reading.Go(func() { next, readErr = p.read(ctx) })
+		}
+		err := p.deliver(ctx, b)
+		reading.Wait()
+		if err != nil {
+			return p.writerFailed(err)
+		}
+		b = next
+	}
+	if !p.flushAt.IsZero() && !p.w.o.Now().Before(p.flushAt) {
+		if err := p.flush(ctx); err != nil {
+			return p.writerFailed(err)
+		}
+	}
+	if errors.Is(readErr, eventlog.ErrOffsetOutOfRange) {
+		return p.skipDeleted(ctx)
+	}
+	if readErr == nil {
+		p.succeed(p.flushAt.IsZero())
+	}
+	return readErr
+}
+
+func (p *partition) read(ctx context.Context) (Batch, error) {
+	b, err := p.tail.Read(ctx, p.w.limits.Records, p.w.limits.Bytes)
+	return Batch{From: b.First, Next: b.Next, Records: b.Records}, err
+}
+
+// open opens the writer, and moves to the offset at which the writer continues.
+func (p *partition) open(ctx context.Context) error {
+	o := &p.w.o
+	ctx, cancel := context.WithTimeout(ctx, p.w.limits.Timeout)
+	defer cancel()
+	writer, err := o.Sink.Open(ctx, Partition{
+		HubID: o.HubID, Sink: o.Name, SinkID: o.ID, Topic: o.Topic, TopicID: p.topic.ID, Number: p.number,
+		DeadLetter: p.deadLetter, Skip: p.skip,
+	})
+	if err != nil {
+		return err
+	}
+	p.writer = writer
+	p.written = p.setOpen(true)
+	if r, ok := writer.(Resumer); ok {
+		if at, found := r.Resume(); found {
+			p.written = at
+			p.resumeAt(at)
+		}
+	}
+	p.tail.MoveTo(p.written)
+	p.succeed(false)
+	return nil
+}
+
+func (p *partition) closeWriter() {
+	if p.writer != nil {
+		p.writer.Close()
+		p.writer, p.flushAt = nil, time.Time{}
+		p.setOpen(false)
+	}
+}
+
+// writeError marks an error of Write or Flush.
+type writeError struct{ error }
+
+func (e writeError) Unwrap() error { return e.error }
+
+// writerFailed closes a writer that cannot continue after an error, and returns the error.
+func (p *partition) writerFailed(err error) error {
+	if !isPlain(p.writer) {
+		p.closeWriter()
+	}
+	return writeError{err}
+}
+
+func isPlain(w Writer) bool {
+	_, resumes := w.(Resumer)
+	_, flushes := w.(Flusher)
+	return !resumes && !flushes
+}
+
+// skipDeleted moves to the start of the partition after a read outside of the log.
+func (p *partition) skipDeleted(ctx context.Context) error {
+	o := &p.w.o
+	ranges, err := o.Log.Offsets(ctx, o.Topic)
+	if err != nil {
+		return err
+	}
+	if info, err := o.Log.Topic(ctx, o.Topic); err != nil || info.ID != p.topic.ID {
+		return errors.Join(err, fmt.Errorf("topic %s was deleted: %w", o.Topic, eventlog.ErrNoTopic))
+	}
+	r := ranges[p.number]
+	_, resumes := p.writer.(Resumer)
+	switch {
+	case p.written < r.Start:
+		p.lose(p.written, r.Start)
+	case p.written <= r.High:
+		return fmt.Errorf("cannot read topic %s partition %d at offset %d: %w", o.Topic, p.number, p.written, eventlog.ErrOffsetOutOfRange)
+	case resumes:
+		p.closeWriter()
+		return writeError{fmt.Errorf("the destination has received topic %s partition %d up to offset %d, but the partition ends at offset %d; if the log was restored or replaced, create the sink again", o.Topic, p.number, p.written, r.High)}
+	default:
+		o.Logger.Warn("a sink's position is beyond the end of the partition, so the sink delivers the partition again", "partition", p.number, "offset", p.written, "end", r.High)
+		p.closeWriter()
+		p.resumeAt(r.Start)
+	}
+	p.written = r.Start
+	p.tail.MoveTo(p.written)
+	if p.flushAt.IsZero() {
+		p.advance(p.written)
+	}
+	return nil
+}
