@@ -3,39 +3,43 @@ package device
 // Header names of device-log records (docs/internals/formats/device-log.md). The record's
 // key is the device id and its value the body bytes as received.
 const (
-	HeaderKind       = "kind"    // one of the Kind constants
-	HeaderModule     = "module"  // module id, absent for the device itself
-	HeaderBag        = "props"   // canonical property bag (azure-iot-wire 2.3), absent when empty
-	HeaderAuth       = "auth"    // scope and type of the session's credential, "device;sas"
-	HeaderGeneration = "gen"     // generation id of the identity that sent it
-	HeaderModel      = "model"   // telemetry and connection records: model id of the session, absent when it has none
-	HeaderClock      = "clock"   // the gateway's wall clock, Unix milliseconds in decimal
-	HeaderActor      = "actor"   // control records: who asked, "device:ID" or "policy:NAME"
-	HeaderCredential = "cred"    // control records: which credential, never the secret
-	HeaderAddress    = "addr"    // control records: source address
-	HeaderRequest    = "request" // control records: NODE/SEQUENCE, where the answer goes
-	HeaderAudit      = "reqid"   // control records: the client's request id
-	HeaderSession    = "session" // connection records: the session's id
-	HeaderExpiry     = "expiry"  // connection records: seconds that the session outlives its connection; absent on connected: it does not
-	HeaderClean      = "clean"   // connected: "true" begins a new session, whatever an earlier one has left
-	HeaderIfMatch    = "ifmatch" // delete and twin records: etag that the change is conditional on; reported: version; absent when empty
-	HeaderAck        = "ack"     // command: what feedback is asked for, absent for none
-	HeaderExpires    = "expires" // command: Unix milliseconds, absent for the default
-	HeaderMessageID  = "mid"     // command: its message id, absent when it has none
-	HeaderTTL        = "ttl"     // command, file: milliseconds that it waits when it has no expiry, absent for the default
-	HeaderDeliveries = "deliv"   // command: how often it is delivered at most, absent for the default
-	HeaderFeedback   = "fbttl"   // command: milliseconds that feedback on it waits, absent for the default
-	HeaderLockTime   = "locks"   // receive: milliseconds that the locks are in force, absent for the default
-	HeaderSize       = "size"    // command: bytes of body and properties as limits count them
-	HeaderMax        = "max"     // receive: how many commands at most
-	HeaderLock       = "lock"    // settle, feedback, files: the token of the delivery
-	HeaderOutcome    = "outcome" // settle, feedback, files: complete, abandon or reject
-	HeaderJob        = "job"     // job records: the job's id
-	HeaderConfig     = "config"  // config records: the configuration's id
-	HeaderAction     = "action"  // job records: what is done
-	HeaderTaken      = "taken"   // restored: when the backup was made, Unix milliseconds in decimal
-	HeaderEdge       = "edge"    // identity records: "true" gives a new edge device its modules
-	HeaderReplace    = "replace" // twin records: "true" makes tags and desired exactly the body
+	HeaderKind       = "kind"     // one of the Kind constants
+	HeaderModule     = "module"   // module id, absent for the device itself
+	HeaderBag        = "props"    // canonical property bag (azure-iot-wire 2.3), absent when empty
+	HeaderAuth       = "auth"     // scope and type of the session's credential, "device;sas"
+	HeaderGeneration = "gen"      // generation id of the identity that sent it
+	HeaderModel      = "model"    // telemetry and connection records: model id of the session, absent when it has none
+	HeaderClock      = "clock"    // the gateway's wall clock, Unix milliseconds in decimal
+	HeaderActor      = "actor"    // control records: who asked, "device:ID" or "policy:NAME"
+	HeaderCredential = "cred"     // control records: which credential, never the secret
+	HeaderAddress    = "addr"     // control records: source address
+	HeaderRequest    = "request"  // control records: NODE/SEQUENCE, where the answer goes
+	HeaderAudit      = "reqid"    // control records: the client's request id
+	HeaderSession    = "session"  // connection records: the session's id
+	HeaderExpiry     = "expiry"   // connection records: seconds that the session outlives its connection; absent on connected: it does not
+	HeaderClean      = "clean"    // connected: "true" begins a new session, whatever an earlier one has left
+	HeaderIfMatch    = "ifmatch"  // delete and twin records: etag that the change is conditional on; reported: version; absent when empty
+	HeaderAck        = "ack"      // command: what feedback is asked for, absent for none
+	HeaderExpires    = "expires"  // command: Unix milliseconds, absent for the default
+	HeaderMessageID  = "mid"      // command: its message id, absent when it has none
+	HeaderTTL        = "ttl"      // command, file: milliseconds that it waits when it has no expiry, absent for the default
+	HeaderDeliveries = "deliv"    // command: how often it is delivered at most, absent for the default
+	HeaderFeedback   = "fbttl"    // command: milliseconds that feedback on it waits, absent for the default
+	HeaderLockTime   = "locks"    // receive: milliseconds that the locks are in force, absent for the default
+	HeaderSize       = "size"     // command: bytes of body and properties as limits count them
+	HeaderMax        = "max"      // receive: how many commands at most
+	HeaderLock       = "lock"     // settle, feedback, files: the token of the delivery
+	HeaderOutcome    = "outcome"  // settle, feedback, files: complete, abandon or reject
+	HeaderJob        = "job"      // job records: the job's id
+	HeaderConfig     = "config"   // config records: the configuration's id
+	HeaderAction     = "action"   // job records: what is done
+	HeaderTaken      = "taken"    // restored: when the backup was made, Unix milliseconds in decimal
+	HeaderEdge       = "edge"     // identity records: "true" gives a new edge device its modules
+	HeaderReplace    = "replace"  // twin records: "true" makes tags and desired exactly the body
+	HeaderSource     = "source"   // actions: the sink, topic and partition of the row
+	HeaderRow        = "row"      // actions: the row's offset
+	HeaderDeadline   = "deadline" // actions: Unix milliseconds after which the action is refused
+	HeaderCaller     = "caller"   // method: who is about to invoke the method
 )
 
 // Kinds of device-log records.
@@ -48,6 +52,7 @@ const (
 	KindConnected    = "connected"    // body: empty
 	KindSubscribed   = "subscribed"   // body: all that the session has subscribed to, as its protocol writes it
 	KindCommand      = "command"      // body: the command's
+	KindMethod       = "method"       // body: the name of a direct method that an action sink is about to invoke
 	KindReceive      = "receive"      // body: empty; locks commands for a session, or for a poll without one
 	KindSettle       = "settle"       // body: empty; ends a delivery
 	KindPurge        = "purge"        // body: empty; ends all commands of a device

@@ -40,6 +40,8 @@ func Errors() map[string]error {
 		"device.connection":              device.ErrConnection,
 		"device.no-answer":               device.ErrNoAnswer,
 		"device.bad-answer":              device.ErrBadAnswer,
+		"device.repeated":                device.ErrRepeated,
+		"device.expired":                 device.ErrExpired,
 		"devices.session":                devices.ErrSession,
 		"devices.routing":                devices.ErrRouting,
 	}

@@ -50,6 +50,8 @@ type Core struct {
 	suppressed bool
 	unsaved    int64
 	router     *router
+	sweep      markSweep
+	refused    error // of the newest reply, even if the reply was not sent
 }
 
 // New returns the core at the given position with the state that
@@ -152,7 +154,15 @@ func (d *Core) apply(r *partition.Record) error {
 	d.position = r.Offset + 1
 	d.arrival = max(d.arrival, r.Arrival)
 	d.unsaved++
+	if !d.sweep.loaded || r.Arrival >= d.sweep.at {
+		if err := d.forgetMarks(r.Arrival); err != nil {
+			return err
+		}
+	}
 	kind := r.Header(device.HeaderKind)
+	if isAction(partition.Text(kind), r) {
+		return d.action(string(kind), r)
+	}
 	if isCommand(string(kind)) {
 		return d.command(string(kind), r)
 	}
@@ -384,6 +394,7 @@ func (d *Core) put(key string, doc *Device) {
 }
 
 func (d *Core) reply(r *partition.Record, reply partition.Reply) {
+	d.refused = reply.Err
 	if request := r.Header(device.HeaderRequest); len(request) > 0 && !d.suppressed {
 		reply.Request, reply.Next = string(request), d.position
 		d.effects.Replies = append(d.effects.Replies, reply)
@@ -528,7 +539,7 @@ func (d *Core) Save(b windows.Batch) error {
 func (d *Core) Restore(key string, value []byte) error {
 	if d.values.restore(key, value) {
 		d.unsaved++
-		d.configs.loaded = false
+		d.configs.loaded, d.sweep.loaded = false, false
 		return nil
 	}
 	if ok, err := d.restoreQueues(key, value); ok {
