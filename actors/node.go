@@ -54,6 +54,7 @@ type Node struct {
 	links       links
 	reconciled  reconciled
 	readers     sharedReaders
+	flows       actionFlowsCache
 	reporter    atomic.Pointer[Reporter]
 
 	methodBase  uint64        // a random start for the ids of method calls
@@ -152,6 +153,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.life = host.NewLife(n.options.Node, n.clocks().Stamp)
 	groupOptions := n.options.groupOptions(n.topics, n.life)
 	groupOptions.NumberEvents = n.settings.NumbersEvents
+	groupOptions.BeforeActions = n.topicsBeforeActions
 	if n.options.Peers != nil {
 		if err := n.join(&groupOptions); err != nil {
 			return err

@@ -259,8 +259,9 @@ func (r *restore) writeSettings(ctx context.Context) error {
 	if len(r.settings) == 0 {
 		return fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
 	}
-	// No node of an earlier build runs on the new log, so its first events are already numbered.
-	entries := []settings.Entry{settings.EventNumbersEntry()}
+	// No node of an earlier build runs on the new log, so its first events are already numbered, and
+	// actions may start.
+	entries := []settings.Entry{settings.EventNumbersEntry(), settings.SinksReadyEntry()}
 	if r.o.Begin == nil {
 		entries = append(entries, settings.RestoredEntries(r.first)...)
 	}

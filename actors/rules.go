@@ -33,13 +33,19 @@ func (n *Node) startRules(ctx context.Context) error {
 }
 
 // completeUpgrade turns on what the hub may use only when all of its nodes run this build: sequence
-// numbers for events, and the newest rules if the hub follows older ones.
+// numbers for events, actions, and the newest rules if the hub follows older ones.
 func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error {
 	if !n.settings.NumbersEvents() {
 		if err := n.settings.Put(ctx, settings.EventNumbersEntry()); err != nil {
 			return fmt.Errorf("cannot upgrade the hub to consecutive sequence numbers for events: %w", err)
 		}
 		n.logger.Info("all nodes are upgraded; new events now have consecutive sequence numbers")
+	}
+	if !n.settings.SinksReady() {
+		if err := n.settings.Put(ctx, settings.SinksReadyEntry()); err != nil {
+			return fmt.Errorf("cannot record that all nodes support sinks: %w", err)
+		}
+		n.logger.Info("all nodes are upgraded; sinks can now apply actions to devices")
 	}
 	if rules >= partition.NewestRules {
 		return nil
@@ -57,7 +63,7 @@ func (n *Node) raiseRules(ctx context.Context) error {
 
 // upgrade raises the hub's rules when all of its nodes know the newest version. Nodes announce
 // the version that they know as [peers.Member.Formats]; f558cfa9 announces 1. Sequence numbers for
-// events wait in the same way, for [peers.Member.Numbers].
+// events wait in the same way, for [peers.Member.Numbers], and actions for [peers.Member.Sinks].
 //
 // The members alone would not do: a node that has just started, or that is cut off, sees only
 // itself. So the rules also wait for what the log says of other nodes:
@@ -89,11 +95,22 @@ func (v *fleetView) older(rules partition.Rules) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-// awaited returns the names of the nodes that may lack the newest rules or sequence numbers, sorted.
+// withoutSinks returns the names of the members that do not support sinks, sorted.
+func (v *fleetView) withoutSinks() (nodes []string) {
+	for _, m := range v.members {
+		if !m.Sinks {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// awaited returns the names of the nodes that may lack the newest rules, sequence numbers or sinks, sorted.
 func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	nodes := v.older(partition.NewestRules)
 	for _, m := range v.members {
-		if !m.Numbers {
+		if !m.Numbers || !m.Sinks {
 			nodes = append(nodes, m.Node)
 		}
 	}
@@ -133,11 +150,15 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	}
 	v := n.fleetView()
 	var notice string
-	if rules := partition.Rules(version); rules >= partition.NewestRules && n.settings.NumbersEvents() {
+	if rules := partition.Rules(version); rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() {
 		if nodes := v.older(rules); len(nodes) > 0 {
 			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
+		} else if nodes := v.withoutSinks(); len(nodes) > 0 {
+			notice = "some nodes run a build that is too old for sinks and may repeat actions; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
 		}
-	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && rules >= partition.NewestRules {
+	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() {
+		notice = "action sinks cannot be used until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
+	} else if len(nodes) > 0 && rules >= partition.NewestRules {
 		notice = "the sequence numbers of events have gaps until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
 	} else if len(nodes) > 0 {
 		notice = "pipelines use the previous build's processing rules until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")

@@ -42,6 +42,9 @@ type GroupOptions struct {
 
 	// NumberEvents reports whether devices cores may begin to give sequence numbers to their events.
 	NumberEvents func() bool
+	// BeforeActions returns the topics whose rows lead to actions. Such a row says so if it was
+	// computed from old input. nil: there are no such topics.
+	BeforeActions func() map[string]bool
 
 	// Owners is nil where this process has all partitions. Else AwaitSettings returns when
 	// the cores would start on a version of the settings or a later one.

@@ -2,13 +2,19 @@ package host
 
 import (
 	"context"
+	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
 )
 
 // partRows is how many rows of a transaction exist at a time beside their text: few enough for
 // the processor's cache, since windows can close with a million.
 const partRows = 1 << 9
+
+// oldInput is the age from which the input of a row is noted in a header: see
+// [GroupOptions.BeforeActions]. The rows of a pipeline that keeps up have no such header.
+const oldInput = 2 * time.Second
 
 // produce runs on the committing goroutine: outputs, journal and checkpoint in
 // one transaction.
@@ -18,6 +24,9 @@ func (t *term) produce(ctx context.Context, c *commit) error {
 	}
 	p := parts{term: t, commit: c, slab: t.group.buffers.slab()}
 	defer t.group.buffers.giveSlab(p.slab)
+	if t.group.BeforeActions != nil && c.effects.HasInputTimes() {
+		p.beforeActions = t.group.BeforeActions()
+	}
 	if err := t.producer.CommitParts(ctx, p.next); err != nil {
 		return err
 	}
@@ -59,6 +68,8 @@ type parts struct {
 	row    int            // next one
 	last   []eventlog.Row // the newest part
 	ended  bool
+
+	beforeActions map[string]bool // topics
 }
 
 // next returns the rows that come next, nil after the last. They are valid until
@@ -83,6 +94,8 @@ func (p *parts) next() []eventlog.Row {
 			// The key selects the same partition, unless someone has added partitions to the topic.
 			r.Partition = t.Partition
 			headers = numbers.appendHeaders(headers, e, p.row, o.Hidden)
+		} else if len(p.beforeActions) > 0 && p.beforeActions[o.Topic] {
+			headers = e.AppendHeadersWithInput(headers, p.row, windows.TickOf(r.Timestamp.Add(-oldInput)))
 		} else {
 			headers = e.AppendHeaders(headers, p.row)
 		}

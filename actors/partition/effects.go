@@ -22,6 +22,7 @@ type Effects struct {
 	chunks  [][]byte
 	bytes   int
 	places  map[int]int32 // partitions of the outputs that are placed
+	inputs  []inputTime
 
 	// Replies answer requests whose record has been applied; they depend on the
 	// log prefix alone and may be sent at once.
@@ -278,6 +279,7 @@ func (e *Effects) Reset() {
 	e.chunks = e.chunks[:0]
 	e.bytes = 0
 	clear(e.places)
+	e.inputs = e.inputs[:0]
 	clear(e.Replies)
 	e.Replies = e.Replies[:0]
 	clear(e.Notices)

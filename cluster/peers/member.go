@@ -24,6 +24,7 @@ type Member struct {
 	Reports bool // it publishes through the log whom it reaches
 	NoLog   bool // the log does not answer it
 	Numbers bool // it gives sequence numbers to events
+	Sinks   bool // it runs sinks, and drops repeated actions
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -60,6 +61,7 @@ const (
 	metaReports
 	metaNoLog
 	metaNumbers
+	metaSinks
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -78,6 +80,9 @@ func (m Member) meta(linksPort int) []byte {
 	}
 	if m.Numbers {
 		flags |= metaNumbers
+	}
+	if m.Sinks {
+		flags |= metaSinks
 	}
 	b := []byte{metaVersion, flags}
 	for _, n := range []int{linksPort, m.Weight, m.Formats} {
@@ -115,6 +120,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Reports: flags&metaReports != 0,
 		NoLog:   flags&metaNoLog != 0,
 		Numbers: flags&metaNumbers != 0,
+		Sinks:   flags&metaSinks != 0,
 	}
 	return m, m.check()
 }

@@ -72,8 +72,9 @@ type Core struct {
 	event      partition.Record // of several in a record
 	shuffled   shuffled         // scratch of merge
 	sharing    sharing
-	watches    []*watch // nil: nobody looks at a pipeline
-	other      bool     // the payload at hand names another device than its sender
+	watches    []*watch     // nil: nobody looks at a pipeline
+	other      bool         // the payload at hand names another device than its sender
+	inputAge   windows.Tick // of the newest record: see inputAgeOf
 
 	// Of payloads that are more than one plain JSON object: see format.
 	decoder        payload.Decoder
@@ -220,7 +221,9 @@ func (c *Core) describe(r *partition.Record) bool {
 	e := &c.envelope
 	*e = sql.Envelope{Enqueued: r.Arrival, Processed: r.Arrival, Partition: c.o.Partition, Key: r.Key, Offset: r.Offset, Property: c.property, Properties: c.properties, System: c.system}
 	c.headers = r
-	if c.o.FromDevices {
+	if !c.o.FromDevices {
+		c.inputAge = inputAgeOf(r)
+	} else {
 		if kind := r.Header(device.HeaderKind); len(kind) > 0 && string(kind) != device.KindTelemetry {
 			return false
 		}

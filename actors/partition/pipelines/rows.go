@@ -42,6 +42,7 @@ func (p *pipeline) project(r *partition.Record) error {
 			return nil
 		}
 	}
+	p.noteRecordInput(r)
 	e.Done(topic, b, from, mid)
 	p.figures.Out++
 	return nil
@@ -97,6 +98,7 @@ func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error 
 		p.windowError(q, env, res, text)
 		return nil
 	}
+	p.noteWindowInput(res)
 	e.Done(p.into, b, from, mid)
 	p.figures.Out++
 	if len(b)-from > p.core.o.MaxRow {

@@ -1,0 +1,97 @@
+package actors
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/streams"
+)
+
+// ActionsReady returns an error while a node of the hub may run a build that cannot drop repeated
+// actions.
+func (n *Node) ActionsReady() error {
+	if n.owners != nil {
+		if old := n.fleetView().withoutSinks(); len(old) > 0 {
+			return fmt.Errorf("actions cannot be used while nodes run an earlier build; upgrade or stop these nodes: %s", strings.Join(old, ", "))
+		}
+	}
+	if !n.settings.SinksReady() {
+		return errors.New(`actions cannot be used until all nodes of the hub are known to be upgraded; "gemello pipeline list" and the log name the nodes that the hub waits for`)
+	}
+	return nil
+}
+
+// FedByTwinChanges reports whether changes of twins can lead to rows in a topic that an action
+// sink reads.
+func (n *Node) FedByTwinChanges(topic string) bool { return n.actionFlows().fromTwins[topic] }
+
+// topicsBeforeActions returns the topics of action sinks, and all topics from which queries compute
+// them. The caller must not change the set.
+func (n *Node) topicsBeforeActions() map[string]bool { return n.actionFlows().toActions }
+
+// actionFlows says how topics are connected to actions, as of a version of the settings and a
+// routing plan. Both sets are empty if the hub has no action sink.
+type actionFlows struct {
+	version              uint64
+	plan                 *devices.RoutingPlan
+	toActions, fromTwins map[string]bool
+}
+
+// actionFlowsCache holds the newest actionFlows.
+type actionFlowsCache struct {
+	mu     sync.Mutex // guards newest
+	newest *actionFlows
+}
+
+// actionFlows follows the settings on demand instead of in the reconcile loop, so that it already
+// knows a new pipeline when that pipeline commits its first rows.
+func (n *Node) actionFlows() *actionFlows {
+	_, version := n.settings.Versioned("")
+	plan := n.Plan()
+	c := &n.flows
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if f := c.newest; f != nil && f.version >= version && f.plan == plan {
+		return f
+	}
+	c.newest = &actionFlows{version: version, plan: plan}
+	if topics := n.settings.ActionTopics(); len(topics) > 0 {
+		flows := n.Flows()
+		c.newest.toActions = reachable(topics, flows, func(f streams.Flow) (string, string) { return f.Into, f.From })
+		delete(c.newest.toActions, n.topics.Late) // these hold no result rows
+		delete(c.newest.toActions, n.topics.DeadLetter)
+		twins := append(twinChangeTopics(&plan.Routing), n.topics.Events, n.topics.Twins)
+		c.newest.fromTwins = reachable(twins, flows, func(f streams.Flow) (string, string) { return f.From, f.Into })
+	}
+	return c.newest
+}
+
+// twinChangeTopics returns the topics to which routes send twin change events.
+func twinChangeTopics(r *devices.Routing) []string {
+	twins := devices.Routing{Routes: slices.DeleteFunc(slices.Clone(r.Routes), func(route devices.Route) bool {
+		return route.Disabled || !strings.EqualFold(route.Source, devices.SourceTwin) && !strings.EqualFold(route.Source, devices.SourceDigital)
+	})}
+	return twins.Topics()
+}
+
+// reachable returns the given topics and all topics that a chain of flows leads to. step gives the
+// direction in which a flow is followed.
+func reachable(topics []string, flows []streams.Flow, step func(streams.Flow) (from, to string)) map[string]bool {
+	next := map[string][]string{}
+	for _, f := range flows {
+		from, to := step(f)
+		next[from] = append(next[from], to)
+	}
+	found := map[string]bool{}
+	for todo := slices.Clone(topics); len(todo) > 0; todo = todo[1:] {
+		if topic := todo[0]; !found[topic] {
+			found[topic] = true
+			todo = append(todo, next[topic]...)
+		}
+	}
+	return found
+}

@@ -1,0 +1,47 @@
+package pipelines
+
+import (
+	"strconv"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+)
+
+// The input time of a row is when the row would have been written if the pipeline had read its
+// input live. An action sink uses it to recognize a backfill. It affects only a header of some
+// rows and never the state, so it needs no journal entry.
+
+// noteRecordInput notes the input time of a row that a query without windows makes of a record.
+func (p *pipeline) noteRecordInput(r *partition.Record) {
+	p.core.effects.NoteInput(min(p.arrival(r), p.env.Timestamp+p.tolerance()) - p.core.inputAge)
+}
+
+// noteWindowInput notes the input time of a window's row.
+func (p *pipeline) noteWindowInput(res *windows.Result) {
+	at := res.End + p.tolerance()
+	if arrival := p.timeline.Arrival(); !p.core.o.Merges && arrival != windows.Unset {
+		at = min(at, arrival)
+	}
+	p.core.effects.NoteInput(at - p.core.inputAge)
+}
+
+// tolerance is the longest time that live input can take to produce a row, counted from the row's
+// timestamp.
+func (p *pipeline) tolerance() windows.Tick {
+	return p.def.Late + p.def.OutOfOrder + max(p.def.Grace, p.query.Grace)
+}
+
+// inputAgeOf returns how old the input was from which another query computed a record, or 0 if the
+// record does not say.
+func inputAgeOf(r *partition.Record) windows.Tick {
+	text := r.Header(device.HeaderInputTime)
+	if text == nil {
+		return 0
+	}
+	ms, err := strconv.ParseInt(partition.Text(text), 10, 64)
+	if err != nil || ms > int64(r.Arrival/windows.Millisecond) {
+		return 0
+	}
+	return r.Arrival - windows.Tick(max(ms, 0))*windows.Millisecond
+}

@@ -1,0 +1,34 @@
+package settings
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/sinks/definition"
+)
+
+// ProtectedTopics returns the topics that only the hub may write to, sorted. These are the topics of
+// action sinks that do not allow other writers. A paused sink protects its topic as well, because
+// it applies the rows when it resumes.
+func ProtectedTopics(values map[string][]byte) []string {
+	return actionTopics(values, func(d *definition.Sink) bool { return !d.AllowWriters })
+}
+
+// ActionTopics returns the topics of all action sinks, sorted.
+func (s *Settings) ActionTopics() []string {
+	return actionTopics(s.all(), func(*definition.Sink) bool { return true })
+}
+
+func actionTopics(values map[string][]byte, wanted func(*definition.Sink) bool) (topics []string) {
+	for key, value := range values {
+		if !strings.HasPrefix(key, Sink) {
+			continue
+		}
+		// A sink that cannot be decoded does not run.
+		if s, err := definition.DecodeStored(value); err == nil && s.Definition.Action != "" && wanted(&s.Definition) {
+			topics = append(topics, s.Definition.Topic)
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
