@@ -8,5 +8,7 @@ import (
 
 // mountedRoutes returns the routes of the parts of the admin API that have their own packages.
 func (a *Admin) mountedRoutes() []adminRoute {
-	return mount(slices.Concat[[]rest.Route]())
+	return mount(slices.Concat[[]rest.Route](
+		a.seriesRoutes(),
+	))
 }

@@ -50,6 +50,9 @@ export type Routing = components["schemas"]["Routing"];
 export type RoutingChange = components["schemas"]["RoutingChange"];
 export type RoutingTest = components["schemas"]["RoutingTest"];
 export type RoutingVerdict = components["schemas"]["RoutingVerdict"];
+export type TopicSeries = components["schemas"]["TopicSeries"];
+export type SeriesPoint = components["schemas"]["SeriesPoint"];
+export type SeriesRow = components["schemas"]["SeriesRow"];
 export type SignInCode = components["schemas"]["SignInCode"];
 export type NewSession = components["schemas"]["NewSession"];
 export type Session = components["schemas"]["Session"];
@@ -910,6 +913,65 @@ export interface components {
                     [key: string]: string;
                 };
             }[];
+        };
+        TopicSeries: {
+            /** @description False if the node stopped reading after 20 seconds, so that rows may be missing. */
+            complete: boolean;
+            /** @description Number of rows in the range. */
+            count: number;
+            /** @description Number of those rows that belong to the requested groups. */
+            selected: number;
+            /** @description Number of rows in the range whose value is not a number or a boolean. */
+            withoutValue: number;
+            /** @description Number of rows in the range that are early or corrected results of a window. */
+            revisions: number;
+            /** @description Number of records that were written in the range, but are not JSON objects or have no time in the time column. */
+            unreadable: number;
+            /** @description Length of an interval in milliseconds. */
+            step: number;
+            /** @description The points of all rows in the range. */
+            all: components["schemas"]["SeriesPoint"][];
+            lines: {
+                group: string;
+                points: components["schemas"]["SeriesPoint"][];
+            }[];
+            /** @description The first 100 groups. Rows without a group form the group with the empty name. */
+            groups: {
+                group: string;
+                count: number;
+                min: number;
+                max: number;
+                sum: number;
+            }[];
+            /** @description Number of groups that match `find`, up to 20,000. */
+            groupCount: number;
+            /** @description True if further groups exist. Their rows count in `all`, but the groups are not listed. */
+            moreGroups: boolean;
+            /** @description The newest rows, newest first. */
+            rows: components["schemas"]["SeriesRow"][];
+        };
+        /** @description The values in one interval of time. */
+        SeriesPoint: {
+            /** @description Time of the oldest row, in milliseconds since 1970. */
+            first: number;
+            /** @description Time of the newest row, in milliseconds since 1970. */
+            last: number;
+            count: number;
+            min: number;
+            max: number;
+            sum: number;
+        };
+        SeriesRow: {
+            /** @description In milliseconds since 1970. */
+            time: number;
+            partition: number;
+            offset: number;
+            /** @description The columns of the row. A number that a double cannot hold is a string. */
+            values: {
+                [key: string]: unknown;
+            };
+            /** @description True if long values were cut, or if columns were left out. */
+            shortened?: boolean;
         };
         SignInCode: {
             code: string;
