@@ -967,9 +967,7 @@ export interface components {
             partition: number;
             offset: number;
             /** @description The columns of the row. A number that a double cannot hold is a string. */
-            values: {
-                [key: string]: unknown;
-            };
+            values: JSONObject;
             /** @description True if long values were cut, or if columns were left out. */
             shortened?: boolean;
         };
