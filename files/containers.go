@@ -56,6 +56,24 @@ func (c Containers) Write(ctx context.Context, container, blob string, content i
 	return missing(err)
 }
 
+// Owns reports whether a container's URL names the hub's own endpoint.
+func (c Containers) Owns(u *url.URL) bool {
+	return u.Scheme == "https" && c.files.handler != nil && slices.ContainsFunc(c.files.o.Hostnames, func(host string) bool {
+		return strings.EqualFold(host, u.Host) || strings.EqualFold(host, u.Hostname())
+	})
+}
+
+// CheckWrite returns an error if the URI does not allow writing, or if it names a container that
+// the hub's own endpoint does not have.
+func (c Containers) CheckWrite(container string) error {
+	own, elsewhere, err := c.find(container, "w")
+	if err != nil || elsewhere != nil {
+		return err
+	}
+	_, err = c.files.own.Container(own)
+	return missing(err)
+}
+
 // find tells where a container is: its name in the own endpoint, or a client of another.
 func (c Containers) find(container, letters string) (own string, elsewhere *account.Container, err error) {
 	f := c.files
@@ -67,7 +85,7 @@ func (c Containers) find(container, letters string) (own string, elsewhere *acco
 		return strings.EqualFold(host, u.Host) || strings.EqualFold(host, u.Hostname())
 	}
 	switch {
-	case f.handler != nil && slices.ContainsFunc(f.o.Hostnames, is):
+	case c.Owns(u):
 		if own, err = f.handler.Allowed(u, letters); err != nil {
 			return "", nil, err
 		}

@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,10 +40,19 @@ type Peer struct {
 	Process string
 }
 
+// Directory is the directory that the nodes should share. [store.Store] and [store.MarkerDir]
+// implement it.
+type Directory interface {
+	PlaceMarker(name string) error
+	HasMarker(name string) (bool, error)
+}
+
 // Options configure a Watch. Store, Peers and Ask are required.
 type Options struct {
-	Store *store.Store
-	Node  string // the name of this node
+	Store Directory
+	// Setting is the configuration key of the directory; "" is files.dir.
+	Setting string
+	Node    string // the name of this node
 	// AssumeShared is the answer for a node that has not reported. It should be true if the operator
 	// has chosen the directory, and false if the directory is the default one.
 	AssumeShared bool
@@ -100,13 +110,14 @@ func New(o Options) *Watch {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	o.Setting = cmp.Or(o.Setting, "files.dir")
 	return &Watch{o: o, marker: store.NewMarker(o.Node), results: map[string]result{}}
 }
 
 // Report creates this node's marker if it is missing, and returns the report for another node.
 func (w *Watch) Report() ([]byte, error) {
 	if err := w.o.Store.PlaceMarker(w.marker); err != nil {
-		return nil, fmt.Errorf("cannot create the node's marker in the file storage directory: %w", err)
+		return nil, fmt.Errorf("cannot create the node's marker in %s: %w", w.o.Setting, err)
 	}
 	return json.Marshal(report{w.o.Node, w.marker})
 }
@@ -137,9 +148,9 @@ func (w *Watch) Status() Status {
 	switch slices.Sort(apart); {
 	case len(apart) == 0:
 	case w.o.AssumeShared:
-		s.Cause = fmt.Sprintf("files.dir on node %s is not the directory used by %s", w.o.Node, nodeList(apart))
+		s.Cause = fmt.Sprintf("%s on node %s is not the directory used by %s", w.o.Setting, w.o.Node, nodeList(apart))
 	default:
-		s.Cause = fmt.Sprintf("files.dir is not set on node %s, so its files are not visible to %s", w.o.Node, nodeList(apart))
+		s.Cause = fmt.Sprintf("%s is not set on node %s, so its files are not visible to %s", w.o.Setting, w.o.Node, nodeList(apart))
 	}
 	return s
 }
