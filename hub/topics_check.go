@@ -14,10 +14,9 @@ import (
 // topicConfigsTimeout bounds a request for the settings of topics, or to change one.
 const topicConfigsTimeout = 15 * time.Second
 
-// allHubTopics are the topics that a hub starts with, and the one that it creates on demand.
+// allHubTopics are the topics that a hub starts with, and those that it creates on demand.
 func allHubTopics(cfg *config.Config, o eventlog.HubTopicOptions) []eventlog.TopicSpec {
-	partitions := int32(cfg.Log.Partitions)
-	return append(eventlog.HubTopics(cfg.Hub, partitions, o), eventlog.ShuffleTopic(cfg.Hub, partitions, o))
+	return eventlog.AllHubTopics(cfg.Hub, int32(cfg.Log.Partitions), o)
 }
 
 func describeTopics(ctx context.Context, log *eventlog.Log, specs []eventlog.TopicSpec) (map[string]eventlog.TopicConfigs, error) {

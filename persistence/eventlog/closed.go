@@ -8,6 +8,6 @@ func ClosedTopic(hub, name string) bool {
 	if name == HubTopic(hub, TopicDeviceLog) {
 		return false
 	}
-	own := append(HubTopics(hub, 1, HubTopicOptions{}), ShuffleTopic(hub, 1, HubTopicOptions{}))
+	own := AllHubTopics(hub, 1, HubTopicOptions{})
 	return slices.ContainsFunc(own, func(t TopicSpec) bool { return t.Internal && t.Name == name })
 }

@@ -20,6 +20,7 @@ const (
 	TopicDeadLetter  = "dead-letter"
 	TopicLate        = "late"
 	TopicShuffle     = "shuffle"
+	TopicSinkFiles   = "sink-files"
 )
 
 // HubTopic returns the full name of one of a hub's topics.
@@ -45,11 +46,11 @@ func NamesOf(hub string) TopicNames {
 func WebhookPrefix(hub string) string { return HubTopic(hub, "webhook.") }
 
 // OwnTopic reports whether only the hub may write a topic: it is one of
-// HubTopics or of a webhook. What else begins with the hub's name is free, for
+// AllHubTopics or of a webhook. What else begins with the hub's name is free, for
 // programs use such names.
 func OwnTopic(hub, name string) bool {
-	return strings.HasPrefix(name, WebhookPrefix(hub)) || name == NamesOf(hub).Shuffle ||
-		slices.ContainsFunc(HubTopics(hub, 1, HubTopicOptions{}), func(t TopicSpec) bool { return t.Name == name })
+	return strings.HasPrefix(name, WebhookPrefix(hub)) ||
+		slices.ContainsFunc(AllHubTopics(hub, 1, HubTopicOptions{}), func(t TopicSpec) bool { return t.Name == name })
 }
 
 // HubTopicOptions tune HubTopics.
@@ -98,4 +99,15 @@ func HubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
 func ShuffleTopic(hub string, partitions int32, o HubTopicOptions) TopicSpec {
 	retention := cmp.Or(o.Retention, defaultRetention) // of the messages that the partials come from
 	return TopicSpec{Name: NamesOf(hub).Shuffle, Partitions: partitions, Retention: max(retention, o.ReplayHorizon), MaxMessageBytes: o.MaxMessageBytes, Internal: true}
+}
+
+// SinkFilesTopic returns the topic that stores the positions of file sinks. The first file sink
+// creates it.
+func SinkFilesTopic(hub string) TopicSpec {
+	return TopicSpec{Name: HubTopic(hub, TopicSinkFiles), Partitions: 1, Compacted: true, Internal: true}
+}
+
+// AllHubTopics returns the topics that a hub starts with, and those that it creates on demand.
+func AllHubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
+	return append(HubTopics(hub, partitions, o), ShuffleTopic(hub, partitions, o), SinkFilesTopic(hub))
 }
