@@ -1,0 +1,104 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/gemello/gemello/files/account"
+)
+
+// OwnBlobs reaches the containers of the hub's own blob endpoint within the process. Each method
+// takes the SAS URL of a container.
+type OwnBlobs interface {
+	// Owns reports whether the container is in the hub's own endpoint.
+	Owns(container *url.URL) bool
+	// CheckWrite returns an error if the container does not exist or the URL may not write to it.
+	CheckWrite(container string) error
+	// Write creates or replaces a blob in one step.
+	Write(ctx context.Context, container, blob string, content io.Reader) error
+}
+
+// container is a prefix in an Azure container.
+type container struct {
+	o      *Options
+	url    *url.URL // of the container, with the signature
+	prefix string
+	remote *account.Container // nil if the container is in the hub's own endpoint
+}
+
+func newContainer(u *url.URL, o *Options) (*container, error) {
+	if strings.Trim(u.Path, "/") == "" || u.Query().Get("sig") == "" || u.User != nil {
+		return nil, errors.New("the URL of an Azure container must have the form https://HOST/CONTAINER?SAS with a signature (sig=); for S3, use s3://BUCKET/PREFIX")
+	}
+	c := &container{o: o, url: u}
+	if o.OwnBlobs != nil && o.OwnBlobs.Owns(u) {
+		u.Path, c.prefix, _ = strings.Cut(strings.Trim(u.Path, "/"), "/")
+		u.Path, u.RawPath = "/"+u.Path, ""
+		return c, nil
+	}
+	// The names of blobs are appended to the URL's path, so a prefix can stay there. That also suits
+	// emulators, whose paths begin with the name of the account.
+	c.remote = &account.Container{URL: u, Client: account.NewClient()}
+	c.remote.Client.Transport = newTransport()
+	return c, nil
+}
+
+func (c *container) check(ctx context.Context) error {
+	if c.remote == nil {
+		return c.explain(c.o.OwnBlobs.CheckWrite(c.url.String()))
+	}
+	return c.explain(c.remote.CheckWrite(ctx, probeName))
+}
+
+func (c *container) prepare(string) error { return nil }
+
+func (c *container) exists(ctx context.Context, name string) (bool, error) {
+	if c.remote == nil {
+		return false, c.check(ctx)
+	}
+	_, err := c.remote.Stat(ctx, name)
+	if errors.Is(err, fs.ErrNotExist) || forbidden(err) {
+		return false, nil
+	}
+	return err == nil, c.explain(err)
+}
+
+func (c *container) put(ctx context.Context, name, _ string, write func(io.Writer) error) error {
+	return c.o.stage(write, func(content *io.SectionReader) error {
+		if c.remote == nil {
+			return c.explain(c.o.OwnBlobs.Write(ctx, c.url.String(), path.Join(c.prefix, name), content))
+		}
+		return c.explain(c.remote.Write(ctx, name, content))
+	})
+}
+
+func forbidden(err error) bool {
+	e, ok := errors.AsType[*account.Error](err)
+	return ok && e.Status == http.StatusForbidden
+}
+
+func (c *container) explain(err error) error {
+	remedy := ""
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fs.ErrNotExist):
+		remedy = "; create the container first"
+	case forbidden(err):
+		remedy = "; use a SAS that has not expired and has the write permission"
+	}
+	return fmt.Errorf("cannot write to the Azure container %s%s: %w%s", c.url.Host, c.url.Path, err, remedy)
+}
+
+func (c *container) close() {
+	if c.remote != nil {
+		c.remote.Client.CloseIdleConnections()
+	}
+}

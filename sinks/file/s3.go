@@ -1,0 +1,110 @@
+package file
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"github.com/gemello/gemello/sinks/definition"
+)
+
+// maxSinglePut is below the 5 GiB that S3 accepts in one request. Smaller files are not uploaded in
+// parts, because the parts of an interrupted upload stay in the bucket and cost money.
+const maxSinglePut = 4 << 30
+
+// bucket is a prefix in an S3 bucket. It uses only the credentials of the definition, and never
+// those of the node's environment or machine.
+type bucket struct {
+	o            *Options
+	client       *minio.Client
+	transport    *http.Transport
+	name, prefix string
+}
+
+func newBucket(u *url.URL, def *definition.Sink, o *Options) (*bucket, error) {
+	if u.RawQuery != "" || u.Port() != "" || s3utils.CheckValidBucketName(u.Host) != nil {
+		return nil, errors.New("an S3 destination must have the form s3://BUCKET/PREFIX with a valid bucket name; name the server with --s3-endpoint")
+	}
+	password, _ := u.User.Password()
+	access, secret := cmp.Or(def.S3AccessKey, u.User.Username()), cmp.Or(def.S3SecretKey, password)
+	if (access == "") != (secret == "") || access == "" && def.S3Endpoint == "" {
+		return nil, errors.New("the S3 bucket needs credentials; specify --s3-access-key and --s3-secret-key")
+	}
+	address := cmp.Or(def.S3Endpoint, "s3.amazonaws.com")
+	if !strings.Contains(address, "://") {
+		address = "https://" + address
+	}
+	endpoint, err := url.Parse(address)
+	if err != nil || endpoint.Scheme != "https" && endpoint.Scheme != "http" || endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" {
+		return nil, errors.New("the S3 endpoint must have the form https://HOST[:PORT] or http://HOST[:PORT]")
+	}
+	b := &bucket{o: o, transport: newTransport(), name: u.Host, prefix: strings.Trim(path.Clean("/"+u.Path), "/")}
+	b.client, err = minio.New(endpoint.Host, &minio.Options{
+		Creds: credentials.NewStaticV4(access, secret, ""), Secure: endpoint.Scheme == "https", Region: def.S3Region,
+		Transport: b.transport, MaxRetries: 2, // the worker retries as well, and shows the error meanwhile
+	})
+	if err != nil {
+		return nil, fmt.Errorf("invalid S3 endpoint: %w", err)
+	}
+	return b, nil
+}
+
+func (b *bucket) check(ctx context.Context) error {
+	if err := b.upload(ctx, probeName, "text/plain", strings.NewReader("\n"), 1); err != nil {
+		return err
+	}
+	// The sink itself never deletes, so the credentials need not allow it.
+	_ = b.client.RemoveObject(ctx, b.name, path.Join(b.prefix, probeName), minio.RemoveObjectOptions{})
+	return nil
+}
+
+func (b *bucket) prepare(string) error { return nil }
+
+func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
+	_, err := b.client.StatObject(ctx, b.name, path.Join(b.prefix, name), minio.StatObjectOptions{})
+	if status := minio.ToErrorResponse(err).StatusCode; status == http.StatusNotFound || status == http.StatusForbidden {
+		return false, nil
+	}
+	return err == nil, b.explain(err)
+}
+
+func (b *bucket) put(ctx context.Context, name, contentType string, write func(io.Writer) error) error {
+	return b.o.stage(write, func(content *io.SectionReader) error {
+		return b.upload(ctx, name, contentType, content, content.Size())
+	})
+}
+
+func (b *bucket) upload(ctx context.Context, name, contentType string, content io.Reader, size int64) error {
+	_, err := b.client.PutObject(ctx, b.name, path.Join(b.prefix, name), content, size, minio.PutObjectOptions{
+		ContentType: contentType, DisableMultipart: size <= maxSinglePut,
+		// Not every server understands a signature for each chunk. The checksum protects the content.
+		SendContentMd5: true, DisableContentSha256: true,
+	})
+	return b.explain(err)
+}
+
+func (b *bucket) explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	remedy := ""
+	switch response := minio.ToErrorResponse(err); {
+	case response.Code == minio.NoSuchBucket:
+		remedy = "; create the bucket first"
+	case response.StatusCode == http.StatusForbidden:
+		remedy = "; check --s3-access-key and --s3-secret-key, and that the key may write to the bucket"
+	}
+	return fmt.Errorf("cannot write to the S3 bucket %s at %s: %w%s", b.name, b.client.EndpointURL().Host, err, remedy)
+}
+
+func (b *bucket) close() { b.transport.CloseIdleConnections() }
