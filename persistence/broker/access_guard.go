@@ -26,6 +26,11 @@ type guard struct {
 	rules *access.Rules
 	// anonymous tells that clients on this machine need not authenticate.
 	anonymous bool
+	// limited are the users who have grants, and so cannot do everything.
+	limited []access.Principal
+
+	accounts  atomic.Pointer[accounts]        // never nil
+	protected atomic.Pointer[map[string]bool] // see Server.Protect
 
 	mu       sync.Mutex // guards throttle; not held while an answer waits
 	throttle access.Throttle
@@ -34,11 +39,15 @@ type guard struct {
 // newGuard makes verifiers of all passwords, that of the node included.
 func newGuard(o Options, nodePassword string) (*guard, error) {
 	g := &guard{anonymous: len(o.Users) == 0, rules: access.Open()}
+	g.accounts.Store(&accounts{})
 	logins := []access.Login{{Name: nodeUser, Password: nodePassword, Super: true}}
 	var rules []access.Rule
 	for _, u := range o.Users {
 		grants := o.Grants[u.Name]
 		logins = append(logins, access.Login{Name: u.Name, Password: u.Password, Super: len(grants) == 0})
+		if len(grants) > 0 {
+			g.limited = append(g.limited, access.Principal{Name: u.Name})
+		}
 		for _, grant := range grants {
 			rules = append(rules, grant.Rules(u.Name)...)
 		}
@@ -75,7 +84,7 @@ func newGuard(o Options, nodePassword string) (*guard, error) {
 
 // session is what a connection has shown of its user. The zero value is a
 // connection that has not authenticated. It belongs to the goroutine that
-// reads the connection, but for who: parked requests ask for that as well.
+// reads the connection, but for who: parked requests and SetAccounts read that as well.
 type session struct {
 	who      *atomic.Pointer[access.Principal]
 	admitted bool // requests other than those of open handlers are served
@@ -99,7 +108,7 @@ func (s *session) admit(p access.Principal) {
 func (g *guard) newSession(c *conn) session {
 	s := session{who: new(atomic.Pointer[access.Principal])}
 	s.admit(access.Principal{})
-	if g.anonymous && local(c.nc.RemoteAddr()) {
+	if g.anonymous && !c.via.secure && local(c.nc.RemoteAddr()) {
 		s.admit(access.Principal{Name: anonymousUser})
 	}
 	return s
@@ -131,7 +140,18 @@ func (g *guard) wrong(c *conn, now time.Time) time.Duration {
 // allowed reports whether the connection's user may do op to the resource.
 func (s *Server) allowed(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourceType, name string) bool {
 	p := c.session.principal()
-	return s.guard.rules.Allowed(p, op, resource, name) || s.guard.rules.Owns(p, op, resource, name, access.Neighbours{
+	switch {
+	case resource == kmsg.ACLResourceTypeTopic && s.guard.protects(p, op, name):
+		return false
+	case p.Account != "":
+		return s.accountAllowed(p, op, resource, name)
+	case s.guard.rules.Allowed(p, op, resource, name):
+		return true
+	}
+	if _, owned := s.owners.of(name); owned && resource == kmsg.ACLResourceTypeGroup && s.groupInUse(name) {
+		return false // A user's name gives no right to the group of an account.
+	}
+	return s.guard.rules.Owns(p, op, resource, name, access.Neighbours{
 		Users: s.guard.names, HubTopic: HubTopic,
 		Exists: func(topic string) bool { _, ok := s.log.Topic(topic); return ok },
 	})
@@ -141,7 +161,8 @@ func (s *Server) allowed(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourc
 // connection's user may do op to: without a name, an idempotent producer has to
 // have the right to write some topic (KIP-679).
 func (s *Server) allowedSome(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourceType) bool {
-	return s.guard.rules.AllowedSome(c.session.principal(), op, resource)
+	p := c.session.principal()
+	return p.Account == "" && s.guard.rules.AllowedSome(p, op, resource)
 }
 
 // operations are those that make sense on a resource, as Apache Kafka lists

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/persistence/broker/access"
 )
 
@@ -39,6 +40,7 @@ func (s *Server) saslHandshake(r *request) (kmsg.Response, error) {
 		resp.ErrorCode = kerr.UnsupportedSaslMechanism.Code
 		return resp, nil
 	}
+	e.Accounts = func(name string) (*access.Account, error) { return s.findAccount(r.conn.ctx, name) }
 	l.exchange, l.bare = e, r.header.version == 0
 	return resp, nil
 }
@@ -57,6 +59,10 @@ func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
 		return resp, nil
 	}
 	answer, done, err := e.Step(req.SASLAuthBytes)
+	if errors.Is(err, errAccountsUnknown) {
+		s.opts.Logger.Warn("cannot check the login of a Kafka client; the client has to try again", "error", err)
+		return nil, err
+	}
 	if done && session.login.mechanism != "" {
 		// Rights don't change in the middle of a connection.
 		switch {
@@ -66,6 +72,9 @@ func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
 			err = errors.New("cannot re-authenticate with a different SASL mechanism; open a new connection")
 		}
 	}
+	if done && err == nil && e.Principal().Account != "" {
+		err = s.admitAccount(r.conn, e.Principal())
+	}
 	if err != nil {
 		return s.saslFailed(r, resp, e, err)
 	}
@@ -73,6 +82,9 @@ func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
 	if done {
 		session.admit(e.Principal())
 		session.login = login{mechanism: e.Mechanism()}
+		if limited := connlimit.Of(r.conn.nc); limited != nil {
+			limited.Admit()
+		}
 	}
 	return resp, nil
 }

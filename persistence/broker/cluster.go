@@ -51,6 +51,9 @@ func (s *Server) findCoordinator(r *request) (kmsg.Response, error) {
 		c.Key = key
 		if err := s.coordinates(r.conn, req.CoordinatorType, key); err != nil {
 			c.ErrorCode, c.ErrorMessage, c.NodeID, c.Port = err.Code, message(err.Code), -1, -1
+			if err.Code == kerr.GroupAuthorizationFailed.Code {
+				c.ErrorMessage = groupRefusal(r.conn)
+			}
 		} else {
 			c.NodeID, c.Host, c.Port = nodeID, r.conn.via.host, r.conn.via.port
 		}

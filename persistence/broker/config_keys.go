@@ -181,7 +181,14 @@ func (s *Server) brokerConfigs() []brokerConfig {
 	case len(o.Users) > 0:
 		protocol = "SASL_PLAINTEXT"
 	}
-	each := func(addrs []string) string { return protocol + "://" + strings.Join(addrs, ","+protocol+"://") }
+	each := func(addrs []string) string {
+		for i, addr := range addrs {
+			if addrs[i] = protocol + "://" + addr; s.endpoints[i].secure {
+				addrs[i] = "SASL_SSL://" + addr
+			}
+		}
+		return strings.Join(addrs, ",")
+	}
 	listens := []string{o.Listen}
 	for _, e := range o.More {
 		listens = append(listens, e.Listener.Addr().String())

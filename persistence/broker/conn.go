@@ -81,15 +81,16 @@ type conn struct {
 
 func newConn(s *Server, nc net.Conn, via *endpoint) *conn {
 	ctx, cancel := context.WithCancel(s.ctx)
-	return &conn{
+	c := &conn{
 		server: s, nc: nc, via: via, ctx: ctx, cancel: cancel,
 		fetch: make(chan struct{}, 1), wake: make(chan struct{}, 1), room: make(chan struct{}, 1),
 	}
+	c.session = s.guard.newSession(c)
+	return c
 }
 
 // run serves the connection until either side ends it.
 func (c *conn) run() {
-	c.session = c.server.guard.newSession(c)
 	var writer sync.WaitGroup
 	writer.Go(c.write)
 	err := c.shakeHands()
@@ -126,7 +127,11 @@ func (c *conn) shakeHands() error {
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, handshakeTimeout)
 	defer cancel()
-	return tc.HandshakeContext(ctx)
+	if err := tc.HandshakeContext(ctx); err != nil {
+		return err
+	}
+	c.via = c.via.reachedAs(tc.ConnectionState().ServerName, c.nc.LocalAddr())
+	return nil
 }
 
 // read takes requests until the connection ends.
@@ -244,6 +249,17 @@ func (c *conn) beginFetch() bool {
 }
 
 func (c *conn) endFetch() { <-c.fetch }
+
+// cut ends the connection at once. Unlike abort, it does not send a TLS alert, which takes seconds
+// if the client does not read.
+func (c *conn) cut() {
+	c.cancel()
+	if tc, ok := c.nc.(*tls.Conn); ok {
+		tc.NetConn().Close()
+	} else {
+		c.nc.Close()
+	}
+}
 
 // abort ends the connection from any goroutine.
 func (c *conn) abort() {

@@ -67,6 +67,15 @@ func (s *Server) Watch(topic string, partition int32) <-chan struct{} {
 // Topic returns a topic if it exists.
 func (s *Server) Topic(name string) (Topic, bool) { return s.log.Topic(name) }
 
+// Topics returns all topics.
+func (s *Server) Topics() []Topic { return s.log.Topics() }
+
+// Stable returns the range of a partition's offsets that readers of committed records can read.
+func (s *Server) Stable(topic string, partition int32) (start, end int64, err error) {
+	start, end, _, err = s.log.Offsets(storage.TopicPartition{Topic: topic, Partition: partition})
+	return start, end, err
+}
+
 // Writable returns a topic that records may be written to. Errors:
 // UnknownTopicOrPartition, NotEnoughReplicas.
 func (s *Server) Writable(topic string) (Topic, error) {

@@ -37,6 +37,7 @@ type handler struct {
 	// server wants to know its users.
 	open bool
 
+	right  right
 	served prometheus.Counter
 }
 
@@ -123,12 +124,15 @@ type table map[int16]*handler
 
 // handlers assembles the table from what the families of requests define.
 func (s *Server) handlers() table {
-	t := make(table)
+	t, declared := make(table), rights()
 	for _, h := range slices.Concat(
 		s.dataHandlers(), s.adminHandlers(), s.txnHandlers(), s.groupHandlers(), s.accessHandlers(),
 	) {
 		if t[h.key.Int16()] != nil {
 			panic(fmt.Sprintf("broker: two handlers are registered for %s requests", h.key.Name()))
+		}
+		if h.right = declared[h.key]; h.right == (right{}) {
+			panic(fmt.Sprintf("broker: no right is declared for %s requests", h.key.Name()))
 		}
 		h.served = s.metrics.requests.WithLabelValues(h.key.Name())
 		t[h.key.Int16()] = &h

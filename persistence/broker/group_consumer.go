@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -12,7 +13,13 @@ func (s *Server) consumerGroupHeartbeat(r *request) (kmsg.Response, error) {
 	if !s.mayReadGroup(r, req.Group) {
 		resp := r.response().(*kmsg.ConsumerGroupHeartbeatResponse)
 		resp.ErrorCode = kerr.GroupAuthorizationFailed.Code
-		resp.ErrorMessage = message(resp.ErrorCode)
+		resp.ErrorMessage = groupRefusal(r.conn)
+		return resp, nil
+	}
+	if req.MemberID == ownerMember {
+		resp := r.response().(*kmsg.ConsumerGroupHeartbeatResponse)
+		resp.ErrorCode = kerr.InvalidRequest.Code
+		resp.ErrorMessage = kmsg.StringPtr("the member ID is reserved")
 		return resp, nil
 	}
 	for _, name := range req.SubscribedTopicNames {
@@ -55,6 +62,10 @@ func (s *Server) consumerGroupDescribe(r *request) (kmsg.Response, error) {
 			s.groups.mu.Lock()
 			d = s.groups.c.DescribeConsumer(name)
 			s.groups.mu.Unlock()
+			if !s.seesAssignments(r.conn, d.Members) {
+				d = kmsg.NewConsumerGroupDescribeResponseGroup()
+				d.Group, d.ErrorCode = name, kerr.TopicAuthorizationFailed.Code
+			}
 			if req.IncludeAuthorizedOperations && d.ErrorCode == 0 {
 				d.AuthorizedOperations = s.authorized(r.conn, kmsg.ACLResourceTypeGroup, name)
 			}
@@ -62,4 +73,17 @@ func (s *Server) consumerGroupDescribe(r *request) (kmsg.Response, error) {
 		resp.Groups = append(resp.Groups, d)
 	}
 	return resp, nil
+}
+
+// seesAssignments reports whether the client may know of all topics that are assigned to the
+// members. A subscription by regular expression would otherwise reveal the names of hidden topics.
+func (s *Server) seesAssignments(c *conn, members []kmsg.ConsumerGroupDescribeResponseGroupMember) bool {
+	for i := range members {
+		for _, t := range slices.Concat(members[i].Assignment.TopicPartitions, members[i].TargetAssignment.TopicPartitions) {
+			if !s.allowed(c, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, t.Topic) {
+				return false
+			}
+		}
+	}
+	return true
 }

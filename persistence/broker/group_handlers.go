@@ -233,10 +233,6 @@ func (s *Server) groupHandlers() []handler {
 	}
 }
 
-func (s *Server) mayReadGroup(r *request, name string) bool {
-	return s.allowed(r.conn, kmsg.ACLOperationRead, kmsg.ACLResourceTypeGroup, name)
-}
-
 func (s *Server) joinGroup(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.JoinGroupRequest)
 	if !s.mayReadGroup(r, req.Group) {

@@ -15,6 +15,7 @@ import (
 // restore makes the groups of the last life.
 func (g *groups) restore() {
 	stored, err := g.server.log.Members()
+	g.server.owners.restore(stored)
 	saved := make(map[group.Key][]byte, len(stored))
 	for k, v := range stored {
 		saved[group.Key(k)] = v

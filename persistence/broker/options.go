@@ -2,6 +2,7 @@ package broker
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -46,6 +47,9 @@ type Options struct {
 	Users []User
 	// Grants say what a user may do; one without any may do everything.
 	Grants map[string][]access.Grant
+	// RefreshAccounts, if set, is called when a client logs in with a name that is not one of
+	// Users. It returns once Server.SetAccounts has been given the current accounts.
+	RefreshAccounts func(context.Context) error
 	// Reserved names are for clients of the server's own process alone. If it
 	// is empty, those without credentials may do everything.
 	Reserved access.Reserved
@@ -110,6 +114,12 @@ type Options struct {
 type Endpoint struct {
 	Listener  net.Listener
 	Advertise string
+	// TLS, if set, encrypts the connections of this socket, whose clients must then authenticate
+	// even on a loopback address.
+	TLS *tls.Config
+	// Names are host names and IP addresses in the certificate. A client that has connected to one
+	// of them is told that name instead of the host in Advertise.
+	Names []string
 }
 
 // User may connect to a server that wants to know its users.
@@ -158,6 +168,9 @@ func (o Options) validate() error {
 		return err
 	}
 	for _, e := range o.More {
+		if e.TLS != nil && e.Advertise != "" {
+			continue // It needs no users file, because it admits no anonymous clients.
+		}
 		if err := o.validateEndpoint(e.Listener.Addr().String(), e.Advertise); err != nil {
 			return err
 		}

@@ -10,7 +10,9 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -38,6 +40,7 @@ type Server struct {
 	configs []topicConfig // by name
 	guard   *guard
 	groups  *groups
+	owners  groupOwners
 
 	ctx   context.Context // ends all connections
 	stop  context.CancelFunc
@@ -130,9 +133,9 @@ func (s *Server) start(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, e := range append([]Endpoint{{ln, s.opts.Advertise}}, s.opts.More...) {
+	for _, e := range append([]Endpoint{{Listener: ln, Advertise: s.opts.Advertise}}, s.opts.More...) {
 		host, port, bad := splitHostPort(cmp.Or(e.Advertise, e.Listener.Addr().String()))
-		s.endpoints = append(s.endpoints, endpoint{e.Listener, host, port})
+		s.endpoints = append(s.endpoints, endpoint{listener: e.Listener, host: host, port: port, tls: cmp.Or(e.TLS, s.opts.TLS), secure: e.TLS != nil, names: e.Names})
 		err = errors.Join(err, bad)
 	}
 	if err == nil {
@@ -155,8 +158,8 @@ func (s *Server) start(ctx context.Context) error {
 	s.table = s.handlers()
 	for i := range s.endpoints {
 		e := &s.endpoints[i]
-		if s.opts.TLS != nil {
-			e.listener = tls.NewListener(e.listener, s.opts.TLS)
+		if e.tls != nil {
+			e.listener = tls.NewListener(e.listener, e.tls)
 		}
 		s.tasks.Go(func() { s.accept(e) })
 	}
@@ -240,6 +243,24 @@ type endpoint struct {
 	listener net.Listener
 	host     string
 	port     int32
+	tls      *tls.Config
+	secure   bool // clients must authenticate, wherever they are
+	names    []string
+}
+
+// reachedAs returns the endpoint as it is advertised to a TLS client. A hub can have several names,
+// of which the client may be able to reach only the one that it has used. Clients send no server
+// name when they connect to an IP address.
+func (e *endpoint) reachedAs(serverName string, local net.Addr) *endpoint {
+	if tcp, ok := local.(*net.TCPAddr); ok && serverName == "" {
+		serverName = tcp.IP.String()
+	}
+	if !slices.ContainsFunc(e.names, func(name string) bool { return strings.EqualFold(name, serverName) }) {
+		return e
+	}
+	reached := *e
+	reached.host = serverName
+	return &reached
 }
 
 func (e *endpoint) addr() string { return net.JoinHostPort(e.host, strconv.Itoa(int(e.port))) }

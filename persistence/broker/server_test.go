@@ -125,7 +125,7 @@ func TestEachListenerHasAnAddressToTell(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := start(t, Options{Advertise: "localhost:19092", More: []Endpoint{{inside, "log:9092"}}, MaxConnections: 2})
+	s := start(t, Options{Advertise: "localhost:19092", More: []Endpoint{{Listener: inside, Advertise: "log:9092"}}, MaxConnections: 2})
 	for want, at := range map[string]net.Listener{"localhost:19092": s.endpoints[0].listener, "log:9092": inside} {
 		w := dialAt(t, at.Addr().String())
 		b := ask[*kmsg.MetadataResponse](w, kmsg.NewPtrMetadataRequest(), 12).Brokers[0]

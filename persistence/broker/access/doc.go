@@ -4,6 +4,7 @@
 //
 //   - [Users] holds the users who may log in. It stores SCRAM verifiers (RFC 5802, RFC 7677),
 //     which do not reveal the passwords.
+//   - An [Account] is a user of a hub, who can be created and deleted while the log runs.
 //   - An [Exchange] is the server side of one login. It takes each client message and returns
 //     the response.
 //   - A [Principal] is the authenticated identity of a connection.

@@ -29,6 +29,10 @@ const nonceBytes = 24
 // Exchange is the server's side of one login: client-first, client-final and no
 // more. It serves one connection and is not safe for concurrent use.
 type Exchange struct {
+	// Accounts, if set, is called for a name that is not one of the users. It returns the
+	// account with that name, or nil. Step returns its error.
+	Accounts func(name string) (*Account, error)
+
 	users     *Users
 	mechanism string
 	hash      func() hash.Hash
@@ -41,6 +45,8 @@ type Exchange struct {
 	client    string // the client's alone
 	auth      string // AuthMessage so far: client-first-bare, server-first
 	principal Principal
+	claimed   Principal // who the client says it is; zero if nobody has the name
+	verifier  Verifier
 }
 
 // Begin starts a login; the error is ErrMechanism. random should be
@@ -143,10 +149,28 @@ func (e *Exchange) first(message string) ([]byte, error) {
 	e.name = name
 	e.client = nonce
 	e.nonce = nonce + base64.RawStdEncoding.EncodeToString(own)
-	_, v, _ := e.users.find(e.mechanism, name)
+	if err := e.find(); err != nil {
+		return nil, err
+	}
+	v := e.verifier
 	answer := "r=" + e.nonce + ",s=" + base64.StdEncoding.EncodeToString(v.Salt) + ",i=" + strconv.Itoa(v.Iterations)
 	e.auth = bare + "," + answer
 	return []byte(answer), nil
+}
+
+// find looks up the verifier that the client's proof is checked against.
+func (e *Exchange) find() error {
+	var known bool
+	if e.claimed, e.verifier, known = e.users.find(e.mechanism, e.name); known || e.Accounts == nil {
+		return nil
+	}
+	account, err := e.Accounts(e.name)
+	if account != nil {
+		if v, ok := account.Verifiers[e.mechanism]; ok {
+			e.claimed, e.verifier = account.Principal(), v
+		}
+	}
+	return err
 }
 
 // final reads "c=biws,r=nonce,p=proof".
@@ -172,14 +196,14 @@ func (e *Exchange) final(message string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the client-final message has an invalid proof: %w", ErrMessage)
 	}
-	principal, v, known := e.users.find(e.mechanism, e.name)
+	v, known := e.verifier, e.claimed != Principal{}
 	auth := e.auth + "," + unproven
 	fits := v.check(e.hash, auth, proof)
 	signature := mac(e.hash, v.ServerKey, auth)
 	if !fits || !known {
 		return []byte("e=invalid-proof"), ErrCredentials
 	}
-	e.principal = principal
+	e.principal = e.claimed
 	return []byte("v=" + base64.StdEncoding.EncodeToString(signature)), nil
 }
 

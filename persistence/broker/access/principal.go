@@ -9,6 +9,8 @@ type Principal struct {
 	Name string
 	// Super may do everything, whatever the rules say.
 	Super bool
+	// Account is set if the principal is an [Account], and identifies the secret that was used.
+	Account string
 }
 
 // String is the name as Kafka's tools write it.
