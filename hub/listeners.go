@@ -16,7 +16,7 @@ import (
 
 // BoundListener is one listener of the configuration: all sockets of one port.
 type BoundListener struct {
-	Name    string // mqtts, amqps, https, mqtt, admin, metrics
+	Name    string // mqtts, amqps, https, mqtt, admin, metrics, kafka-tls
 	Sockets []net.Listener
 	Port    int
 	// Loopback: no other machine reaches it.
@@ -127,6 +127,14 @@ func (b *binder) Bind(c *config.Config) (*BoundListeners, error) {
 			bound.Close()
 			return nil, err
 		}
+	}
+	if c.Log.ListenTLS != "" {
+		l, err := b.bindOne(c, config.ListenerEntry{Name: kafkaTLSListener, Key: "log.listen_tls", Addr: c.Log.ListenTLS})
+		if err != nil {
+			bound.Close()
+			return nil, err
+		}
+		bound.All = append(bound.All, l)
 	}
 	return bound, nil
 }

@@ -34,6 +34,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 		Floor:                 floor.get, HeldBack: floor.raise, Clock: env.Clock, Logger: env.Logger, Registerer: registry,
 	}
 	ServeOn(&bo, Endpoints(cfg.LogAddresses(), env.Listeners.Log))
+	bo.More = append(bo.More, kafkaTLSEndpoints(cfg, env)...)
 	shares.BoundLog(&bo)
 	if cfg.Log.AuthFile != "" {
 		var err error

@@ -28,7 +28,9 @@ type RunInfo struct {
 	Ports     map[string]int      `json:"ports"`  // listener → port
 	Listen    map[string][]string `json:"listen"` // listener → addresses
 	Kafka     []string            `json:"kafka"`  // where Kafka clients read results
-	CA        string              `json:"ca,omitempty"`
+	// KafkaTLS is where Kafka clients read results with TLS, if log.listen_tls is set.
+	KafkaTLS string `json:"kafkaTLS,omitempty"`
+	CA       string `json:"ca,omitempty"`
 	// Directory is the directoryID of where the file was written, "" where there is
 	// none.
 	Directory string `json:"directory,omitempty"`

@@ -116,7 +116,11 @@ func Serve(ctx context.Context, o Options) (err error) {
 		if err := data.WriteRunInfo(info); err != nil {
 			return err
 		}
-		logger.Info("ready", "hub", cfg.Hub, "node", env.Node, "hostnames", cfg.Hostnames, "mqtts", info.Port("mqtts"), "https", info.Port("https"), "admin", info.Admin, "kafka", info.Kafka)
+		attrs := []any{"hub", cfg.Hub, "node", env.Node, "hostnames", cfg.Hostnames, "mqtts", info.Port("mqtts"), "https", info.Port("https"), "admin", info.Admin, "kafka", info.Kafka}
+		if info.KafkaTLS != "" {
+			attrs = append(attrs, "kafka_tls", info.KafkaTLS)
+		}
+		logger.Info("ready", attrs...)
 		if o.Ready != nil {
 			o.Ready(info)
 		}
@@ -147,7 +151,7 @@ func newRunInfo(version string, cfg *config.Config, data *DataDir, identity *pki
 		PID: os.Getpid(), Version: version, Hub: cfg.Hub, StartedAt: time.Now().UTC(),
 		TokenFile: data.Join(TokenFile), Hostnames: cfg.Hostnames,
 		Ports: make(map[string]int), Listen: make(map[string][]string),
-		Kafka: cfg.Log.Kafka, CA: Absolute(identity.CAFile()),
+		Kafka: cfg.Log.Kafka, KafkaTLS: kafkaTLSAddress(cfg, ports), CA: Absolute(identity.CAFile()),
 	}
 	for i, s := range ports.Log {
 		at := s.Addr().String()

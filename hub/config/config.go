@@ -48,7 +48,9 @@ type LogConfig struct {
 	Kafka          []string  `yaml:"kafka" usage:"Kafka bootstrap brokers, each as HOST:PORT; if empty, the node runs its embedded Kafka-compatible log"`
 	Listen         Addresses `yaml:"listen" usage:"addresses on which the embedded log accepts Kafka clients; only loopback addresses are allowed unless log.auth_file is set"`
 	Advertise      Addresses `yaml:"advertise" usage:"addresses (HOST:PORT) that the embedded log tells Kafka clients to connect to, one per address in log.listen; if empty, log.listen is used"`
-	AuthFile       string    `yaml:"auth_file" usage:"file that lists the users of the embedded log and their permissions; if empty, clients connect without authentication"`
+	ListenTLS      string    `yaml:"listen_tls" usage:"address of a second Kafka port of the embedded log, such as :9093, which uses TLS with the hub's certificate and requires clients to sign in; if empty, there is no such port"`
+	AdvertiseTLS   string    `yaml:"advertise_tls" usage:"address (HOST:PORT) that clients of log.listen_tls are told to connect to, for a port that is published under another number; if empty, they are told the name from hostnames that they have used"`
+	AuthFile       string    `yaml:"auth_file" usage:"file that lists the users of the embedded log and their permissions; if empty, clients of log.listen can connect without authentication"`
 	Partitions     int       `yaml:"partitions" usage:"number of partitions that devices are spread over, from 1 to 1024; it cannot be changed after the first start"`
 	Replication    int       `yaml:"replication" usage:"replication factor of the topics that the hub creates, at most 32; 0 uses the default of the Kafka cluster"`
 	MinInsync      int       `yaml:"min_insync" usage:"min.insync.replicas of the topics that the hub creates; 0 uses the default of the Kafka cluster"`

@@ -3,6 +3,7 @@ package config
 import (
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -79,4 +80,28 @@ func (c *Config) LogAddresses() *LogAddresses {
 		Listen: c.Log.Listen, Advertise: c.Log.Advertise, ListenKey: "log.listen", AdvertiseKey: "log.advertise", Users: c.Log.AuthFile != "",
 		Remedy: "set log.auth_file to a users file (for a cluster, use 'gemello log' or Kafka instead of the embedded log)",
 	}
+}
+
+func (c *Config) validateLogTLS() error {
+	l := &c.Log
+	if l.ListenTLS == "" {
+		if l.AdvertiseTLS != "" {
+			return c.unusable("log.advertise_tls", l.AdvertiseTLS, "there is no Kafka port with TLS", "set log.listen_tls, or remove this key")
+		}
+		return nil
+	}
+	if len(l.Kafka) > 0 {
+		return c.unusable("log.listen_tls", l.ListenTLS, "this key only applies to the embedded log, but log.kafka is set",
+			"remove the key, and turn on TLS in Kafka or with gemello log --tls-cert")
+	}
+	if host, port, err := net.SplitHostPort(l.ListenTLS); err != nil || !validPort(port, 0) || host != "" && !validListenHost(host) {
+		return c.Bad("log.listen_tls", l.ListenTLS, "[HOST]:PORT, such as :9093", "")
+	}
+	if l.AdvertiseTLS == "" {
+		return nil
+	}
+	if host, port, err := net.SplitHostPort(l.AdvertiseTLS); err != nil || !validPort(port, 1) || !slices.Contains(c.Hostnames, host) {
+		return c.Bad("log.advertise_tls", l.AdvertiseTLS, "HOST:PORT with a host that is listed in hostnames, because clients check it against the certificate", "")
+	}
+	return nil
 }

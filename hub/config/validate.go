@@ -85,6 +85,9 @@ func (c *Config) validateLog() error {
 	} else if len(l.Advertise) > 0 {
 		return c.unusable("log.advertise", l.Advertise.String(), embeddedOnly, "remove one of the two keys")
 	}
+	if err := c.validateLogTLS(); err != nil {
+		return err
+	}
 	if l.AuthFile != "" {
 		if len(l.Kafka) > 0 {
 			return c.unusable("log.auth_file", l.AuthFile, embeddedOnly, "remove one of the two keys")

@@ -1,0 +1,56 @@
+package hub
+
+import (
+	"crypto/tls"
+	"net"
+	"slices"
+	"strconv"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/persistence/broker"
+)
+
+const (
+	// kafkaTLSListener is the name of the listener that log.listen_tls configures.
+	kafkaTLSListener = "kafka-tls"
+	// kafkaStrangers limits the connections to that listener that have not signed in, so that
+	// they cannot take the connections that the node itself needs from its log.
+	kafkaStrangers = 256
+)
+
+// kafkaTLSEndpoints returns the embedded log's sockets with TLS, or nil if there are none.
+func kafkaTLSEndpoints(cfg *config.Config, env *Env) []broker.Endpoint {
+	l := env.Listeners.Named(kafkaTLSListener)
+	if l == nil {
+		return nil
+	}
+	// The clone still asks the hub's identity for the certificate, so it sees renewals.
+	secure := env.TLS.Clone()
+	secure.ClientAuth = tls.NoClientCert
+	strangers := connlimit.New(kafkaStrangers, nil)
+	var all []broker.Endpoint
+	for _, socket := range l.Sockets {
+		e := broker.Endpoint{Listener: strangers.Listener(socket), Advertise: kafkaTLSAddress(cfg, env.Listeners), TLS: secure}
+		if cfg.Log.AdvertiseTLS == "" {
+			e.Names = cfg.Hostnames
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// kafkaTLSAddress returns the address of the Kafka port with TLS, or "" if there is no such port.
+// The host is one of the certificate's names, and one that leads to the port if that can be known.
+func kafkaTLSAddress(cfg *config.Config, ports *BoundListeners) string {
+	l := ports.Named(kafkaTLSListener)
+	if l == nil || cfg.Log.AdvertiseTLS != "" {
+		return cfg.Log.AdvertiseTLS
+	}
+	bound, _, _ := net.SplitHostPort(cfg.Log.ListenTLS) // validated with the configuration
+	i := slices.Index(cfg.Hostnames, bound)
+	if i < 0 {
+		i = slices.IndexFunc(cfg.Hostnames, func(name string) bool { return config.IsLoopbackName(name) == l.Loopback })
+	}
+	return net.JoinHostPort(cfg.Hostnames[max(i, 0)], strconv.Itoa(l.Port))
+}
