@@ -83,7 +83,7 @@ type Watch struct {
 	results  map[string]result
 	rejected time.Time // when CheckWrite last failed
 
-	// Only the goroutine that calls look uses the following.
+	// Only the goroutine that calls Check uses the following.
 	asked      time.Time
 	askedPeers []Peer
 	retry      time.Duration // the current wait between requests
@@ -186,7 +186,9 @@ func (w *Watch) Run(ctx context.Context) {
 	}
 }
 
-func (w *Watch) look(ctx context.Context) {
+// Check asks the other nodes if their reports are due, and returns the result. It is for a caller
+// that does not use Run, and must not be called from two goroutines at once.
+func (w *Watch) Check(ctx context.Context) Status {
 	peers := w.o.Peers()
 	if slices.ContainsFunc(peers, func(p Peer) bool { return !slices.Contains(w.askedPeers, p) }) {
 		w.retry = 0
@@ -195,7 +197,11 @@ func (w *Watch) look(ctx context.Context) {
 		w.asked, w.askedPeers, w.retry = w.o.Now(), slices.Clone(peers), min(max(retryAfter, 2*w.retry), recheckAfter)
 		w.check(peers, w.o.Ask(ctx))
 	}
-	switch cause := w.Status().Cause; {
+	return w.Status()
+}
+
+func (w *Watch) look(ctx context.Context) {
+	switch cause := w.Check(ctx).Cause; {
 	case cause == w.logged || ctx.Err() != nil:
 	case cause == "":
 		w.logged = cause

@@ -57,7 +57,7 @@ func (c *container) check(ctx context.Context) error {
 	return c.explain(c.remote.CheckWrite(ctx, probeName))
 }
 
-func (c *container) prepare(string) error { return nil }
+func (c *container) prepare(context.Context, string) error { return nil }
 
 func (c *container) exists(ctx context.Context, name string) (bool, error) {
 	if c.remote == nil {

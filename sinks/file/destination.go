@@ -26,7 +26,7 @@ type destination interface {
 	check(ctx context.Context) error
 	// prepare is called when a writer opens. It removes what earlier writers have left of
 	// incomplete files whose base names begin with prefix.
-	prepare(prefix string) error
+	prepare(ctx context.Context, prefix string) error
 	// exists reports whether a file is there. It returns false if the sink may not look.
 	exists(ctx context.Context, name string) (bool, error)
 	// put creates or replaces a file in one step, with the content that write produces.

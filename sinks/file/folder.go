@@ -48,9 +48,9 @@ func newFolder(name string, o *Options) (*folder, error) {
 func (f *folder) path() string { return filepath.Join(f.o.ArchiveDir, f.name) }
 
 // within creates the folder if it is missing, and calls do with it.
-func (f *folder) within(do func(*os.Root) error) (err error) {
+func (f *folder) within(ctx context.Context, do func(*os.Root) error) (err error) {
 	if f.o.CheckShared != nil {
-		if err := f.o.CheckShared(); err != nil {
+		if err := f.o.CheckShared(ctx); err != nil {
 			return err
 		}
 	}
@@ -81,8 +81,8 @@ func (f *folder) within(do func(*os.Root) error) (err error) {
 	return do(root)
 }
 
-func (f *folder) check(context.Context) error {
-	return f.within(func(root *os.Root) error {
+func (f *folder) check(ctx context.Context) error {
+	return f.within(ctx, func(root *os.Root) error {
 		temp, err := f.writeTemp(root, probeName, func(w io.Writer) error {
 			_, err := w.Write([]byte{0})
 			return err
@@ -95,8 +95,8 @@ func (f *folder) check(context.Context) error {
 }
 
 // prepare also removes old temporary files of other writers, whose sink may no longer exist.
-func (f *folder) prepare(prefix string) error {
-	return f.within(func(root *os.Root) error {
+func (f *folder) prepare(ctx context.Context, prefix string) error {
+	return f.within(ctx, func(root *os.Root) error {
 		entries, err := fs.ReadDir(root.FS(), tempDir)
 		if err != nil {
 			return err
@@ -111,8 +111,8 @@ func (f *folder) prepare(prefix string) error {
 	})
 }
 
-func (f *folder) exists(_ context.Context, name string) (found bool, err error) {
-	err = f.within(func(root *os.Root) error {
+func (f *folder) exists(ctx context.Context, name string) (found bool, err error) {
+	err = f.within(ctx, func(root *os.Root) error {
 		_, err := root.Stat(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -125,8 +125,8 @@ func (f *folder) exists(_ context.Context, name string) (found bool, err error) 
 	return found, err
 }
 
-func (f *folder) put(_ context.Context, name, _ string, write func(io.Writer) error) error {
-	return f.within(func(root *os.Root) error {
+func (f *folder) put(ctx context.Context, name, _ string, write func(io.Writer) error) error {
+	return f.within(ctx, func(root *os.Root) error {
 		dir, base := path.Dir(name), path.Base(name)
 		temp, err := f.writeTemp(root, strings.TrimSuffix(base, path.Ext(base)), write)
 		if err != nil {

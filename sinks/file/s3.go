@@ -68,7 +68,7 @@ func (b *bucket) check(ctx context.Context) error {
 	return nil
 }
 
-func (b *bucket) prepare(string) error { return nil }
+func (b *bucket) prepare(context.Context, string) error { return nil }
 
 func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
 	_, err := b.client.StatObject(ctx, b.name, path.Join(b.prefix, name), minio.StatObjectOptions{})

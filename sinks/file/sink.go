@@ -36,7 +36,7 @@ type Options struct {
 	Free func(dir string) (int64, bool)
 	// CheckShared returns an error if other nodes would not see a file in ArchiveDir. If
 	// CheckShared is nil, the node is alone.
-	CheckShared func() error
+	CheckShared func(context.Context) error
 	// OwnBlobs is the hub's blob endpoint. If it is nil, all containers are reached over HTTP.
 	OwnBlobs OwnBlobs
 	// Columns returns the current columns of the topic's query, with the types that the user

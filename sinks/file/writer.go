@@ -89,7 +89,7 @@ func (w *writer) recover(ctx context.Context) (err error) {
 	if w.stored, err = w.ledger.read(ctx); err != nil {
 		return err
 	}
-	if err := w.sink.destination.prepare(w.namePrefix()); err != nil || w.stored == nil {
+	if err := w.sink.destination.prepare(ctx, w.namePrefix()); err != nil || w.stored == nil {
 		return err
 	}
 	w.delivered = w.stored.Next
