@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/users"
 )
@@ -63,6 +64,7 @@ type AdminOptions struct {
 	// PolicyStore manages what Policies finds.
 	PolicyStore PolicyStore
 	Routing     Routing
+	Sinks       sinkapi.Sinks
 	IPFilters   IPFilters
 	Files       Files
 	Figures     Figures

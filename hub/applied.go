@@ -40,8 +40,8 @@ type sections struct {
 	sums   map[string]string // of what was applied last, by section
 }
 
-// applySections applies all that the configuration says of the hub, at a start.
-func applySections(ctx context.Context, cfg *config.Config, env *Env, node *actors.Node, sealer *credential.Sealer) error {
+// openSections reads which sections the node has applied last.
+func openSections(cfg *config.Config, env *Env) (*sections, error) {
 	s := &sections{data: env.Data, key: env.HubKey, alone: cfg.Cluster.Listen == "", logger: env.Logger, sums: map[string]string{}}
 	b, err := textfile.Read(s.data.Join(appliedFile))
 	if err == nil {
@@ -51,7 +51,16 @@ func applySections(ctx context.Context, cfg *config.Config, env *Env, node *acto
 		err = errors.New("the file does not contain a JSON object")
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return config.Usagef("data: cannot read %s (%v); remove the file, and the node will apply its configuration again", s.data.Join(appliedFile), err)
+		return nil, config.Usagef("data: cannot read %s (%v); remove the file, and the node will apply its configuration again", s.data.Join(appliedFile), err)
+	}
+	return s, nil
+}
+
+// applySections applies the pipelines and the routing of the configuration, at a start.
+func applySections(ctx context.Context, cfg *config.Config, env *Env, node *actors.Node, sealer *credential.Sealer) error {
+	s, err := openSections(cfg, env)
+	if err != nil {
+		return err
 	}
 	if err := s.pipelines(ctx, node, cfg.Pipelines); err != nil {
 		return err

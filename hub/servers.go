@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/files"
 	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/delivery"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/ingest"
@@ -51,6 +52,7 @@ type nodeServers struct {
 	files    *files.Files
 	blobJobs *transfer.Jobs
 	bridges  *bridges.Bridges
+	sinks    *delivery.Manager
 }
 
 // serve answers on all listeners until ctx ends, the node has drained, or one of them fails.
@@ -113,6 +115,11 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	releaseSinks, err := n.openSinks(ctx)
+	if err != nil {
+		return err
+	}
+	defer releaseSinks()
 	n.watch = newClusterWatch(n.Env.Logger)
 	n.watch.register(n.registry)
 	n.figures = n.newFigures()
@@ -125,7 +132,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.node.SetReporter(admin.Report)
+	n.node.SetReporter(n.sinks.Reporter(admin.Report))
 	var g actor.Group
 	g.Add(func() error { <-ctx.Done(); return nil }, func(error) { cancel() })
 	g.Add(func() error { return n.node.Wait(ctx) }, func(error) {})
@@ -133,6 +140,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	g.Add(func() error { filters.follow(ctx, access.RecheckAddresses); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.watchCluster(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.figures.Run(ctx); return nil }, func(error) { cancel() })
+	g.Add(func() error { n.sinks.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.files.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { return n.blobJobs.Run(ctx) }, func(error) { cancel() })
 	g.Add(func() error {
@@ -206,7 +214,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Token:     n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
-		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node},
+		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, Sinks: n.sinks,
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),

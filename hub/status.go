@@ -36,6 +36,7 @@ func (h healthAdapter) Components() []api.Component {
 	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.component(h.n.started))
 	list = append(list, h.cores(report)...)
 	list = append(list, h.n.bridges.Components()...)
+	list = append(list, h.n.sinks.Components()...)
 	for _, m := range h.n.Env.Listeners.Missing {
 		list = append(list, m.component())
 	}

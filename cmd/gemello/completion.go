@@ -29,6 +29,7 @@ var (
 	listedPipelines = listing{path: "/pipelines", list: "pipelines", name: "name"}
 	listedResults   = listing{path: "/pipelines", list: "pipelines", name: "into"}
 	listedTopics    = listing{path: "/status", list: "topics", name: "topic"}
+	listedSinks     = listing{path: "/sinks", list: "sinks", name: "name"}
 	listedPolicies  = listing{path: "/policies", list: "policies", name: "name"}
 )
 
@@ -39,6 +40,7 @@ func (a *app) completeNames(root *cobra.Command) {
 		"device show": {listedDevices}, "device delete": {listedDevices}, "method invoke": {listedDevices}, "command send": {listedDevices},
 		"pipeline apply": {listedPipelines}, "pipeline delete": {listedPipelines}, "pipeline explain": {listedPipelines}, "pipeline why": {listedPipelines},
 		"tail": {listedResults, listedTopics}, "policy delete": {listedPolicies},
+		"sink apply": {listedSinks}, "sink show": {listedSinks}, "sink pause": {listedSinks}, "sink resume": {listedSinks}, "sink delete": {listedSinks},
 	} {
 		words := strings.Fields(line)
 		cmd, rest, err := root.Find(words)
@@ -47,6 +49,7 @@ func (a *app) completeNames(root *cobra.Command) {
 		}
 		cmd.ValidArgsFunction = a.complete(from...)
 	}
+	completeSinkFlags(a, root)
 	for flag, from := range map[string]listing{"device": listedDevices, "policy": listedPolicies} {
 		eachCommand(root, func(cmd *cobra.Command) {
 			if f := cmd.Flags().Lookup(flag); f != nil && cmd.Flags().Lookup("admin") != nil {

@@ -18,7 +18,8 @@ var changingCommands = []string{
 	"device create", "device delete", "device import", "file delete", "file rotate-key", "index create", "index drop",
 	"ipfilter set", "job cancel", "job create-method", "job create-twin", "method invoke", "node drain", "node forget",
 	"pipeline apply", "pipeline delete", "policy create", "policy delete", "policy rotate", "policy update",
-	"route apply", "route delete", "route fallback", "route system-events", "simulate", "twin patch",
+	"route apply", "route delete", "route fallback", "route system-events", "simulate",
+	"sink apply", "sink delete", "sink pause", "sink resume", "twin patch",
 }
 
 func TestEveryCommandThatTalksToANodeIsClassified(t *testing.T) {

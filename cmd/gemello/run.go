@@ -39,7 +39,7 @@ func sections() []section {
 			newDeviceCmd, newTwinCmd, newQueryCmd, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
 			newFileCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
 		}},
-		{"Streams", list{newPipelineCmd, newRouteCmd, newTailCmd, newTopicCmd}},
+		{"Streams", list{newPipelineCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Operations", list{
 			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
 			newRestoreCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,

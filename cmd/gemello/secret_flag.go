@@ -42,8 +42,8 @@ func (s *secretFlags) read() error {
 	for _, f := range s.flags {
 		file, isFile := strings.CutPrefix(*f.value, "@")
 		switch {
-		case isFile:
-		case *f.value != "-":
+		case isFile && file != "-":
+		case !isFile && *f.value != "-":
 			continue
 		case from != "":
 			return config.Usagef("%s: --%s cannot read standard input, because --%s already does; pass one of them as @FILE", s.command, f.name, from)

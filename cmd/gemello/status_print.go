@@ -16,13 +16,14 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/hub/config"
 )
 
 func newStatusCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show a node's health, listeners, devices and pipelines",
+		Short: "Show a node's health, listeners, devices, pipelines and sinks",
 		Args:  cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -76,15 +77,18 @@ func (c *adminClient) summary(ctx context.Context) (*nodeSummary, error) {
 		s.Unknown["pipelines"] = cause
 	}
 	s.Pipelines = list.Pipelines
+	// A node of an earlier release has no sinks. The problems of sinks are also in the health report.
+	s.Sinks, _ = c.sinks(ctx, "")
 	return s, nil
 }
 
-// nodeSummary is what the admin interface says of a node in three answers.
+// nodeSummary is what the admin interface reports about a node in several responses.
 type nodeSummary struct {
 	api.Status
-	Pipelines []api.Pipeline `json:"pipelines"`
-	Health    nodeHealth     `json:"health"`
-	Kafka     []string       `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
+	Pipelines []api.Pipeline   `json:"pipelines"`
+	Sinks     []sinkapi.Status `json:"sinks,omitempty"`
+	Health    nodeHealth       `json:"health"`
+	Kafka     []string         `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
 }
 
 type nodeHealth struct {
@@ -126,6 +130,7 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 		fmt.Fprintf(&b, "devices: unknown: %s\n", config.OneLine(cause))
 	}
 	s.printPipelines(&b)
+	s.printSinks(&b)
 	s.printBridges(&b)
 	s.printProblems(&b)
 	_, err := io.WriteString(w, b.String())

@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -26,10 +27,12 @@ type Config struct {
 	Limits    LimitsConfig          `yaml:"limits"`
 	Commands  CommandsConfig        `yaml:"commands"`
 	Files     FilesConfig           `yaml:"files"`
+	Archive   ArchiveConfig         `yaml:"archive"`
 	Throttle  ThrottleConfig        `yaml:"throttle"`
 	IPFilter  []string              `yaml:"ip_filter" usage:"IP filter rules for this node, such as 'accept 10.0.0.0/8' or 'reject 0.0.0.0/0 devices'; the first matching rule applies"`
 	Logging   LoggingConfig         `yaml:"logging"`
 	Pipelines []pipeline.Definition `yaml:"pipelines" usage:"pipelines to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
+	Sinks     []definition.Sink     `yaml:"sinks" usage:"sinks to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
 	Bridges   []BridgeConfig        `yaml:"bridges" usage:"bridges that receive telemetry from other MQTT brokers; as a flag or environment variable, give YAML text or @FILE"`
 
 	Routing     RoutingConfig      `yaml:"routing"`

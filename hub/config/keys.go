@@ -120,7 +120,7 @@ func DecodeNode(file, prefix string, n *yaml.Node, v reflect.Value, origin map[s
 	}
 	seen := make(map[string]bool)
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		key, val := n.Content[i], resolveAlias(n.Content[i+1])
+		key, val := expandFileKey(v, n.Content[i], resolveAlias(n.Content[i+1]))
 		path := prefix + key.Value
 		if seen[key.Value] {
 			return Usagef("%s: the key %q appears twice; remove one of them", at(key), path)

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/gemello/gemello/sinks/definition"
 )
 
 // Print writes the effective configuration as a file that loads back to the
@@ -21,6 +23,9 @@ func (c *Config) Print(w io.Writer) error {
 }
 
 func encodeNode(v reflect.Value) *yaml.Node {
+	if sink, ok := v.Interface().(definition.Sink); ok {
+		v = reflect.ValueOf(maskSink(sink))
+	}
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	var masked []string
 	for i := range v.NumField() {

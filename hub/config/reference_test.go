@@ -15,10 +15,11 @@ var update = flag.Bool("update", false, "rewrite the reference page")
 
 const referencePage = "../../docs/reference/configuration.md"
 
-// withoutUsage describes the fields of a pipeline that have no usage tag, because the tag would
-// make them flags of "pipeline apply".
+// withoutUsage describes the fields of a pipeline or sink that have no usage tag, because the tag would
+// make them flags of the apply command.
 var withoutUsage = map[string]string{
 	"pipelines[].name":  "name of the pipeline: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"sinks[].name":      "name of the sink: 1 to 64 letters, digits, hyphens, underscores or dots",
 	"pipelines[].query": "SQL query, of the form 'SELECT … INTO … FROM …'",
 }
 

@@ -4,19 +4,19 @@ package definition
 // and selects the kind of the sink. Durations and sizes are kept as the user wrote them.
 //
 // The YAML names are the keys in the configuration file. A field with a usage is also a flag of
-// "gemello sink apply". A field that is tagged secret is stored sealed and is never shown.
+// "gemello sink apply". A field that is tagged sealed is stored encrypted and is never shown.
 // The tag kinds lists the kinds that have the option; without the tag, all kinds have it.
 type Sink struct {
 	Name  string `json:"name" yaml:"name"`
 	Topic string `json:"topic" yaml:"topic" usage:"topic whose records the sink delivers"`
 	From  string `json:"from,omitempty" yaml:"from" usage:"where a new sink starts: start, now, a time or a duration such as 1h (default: start, and now for actions)"`
 
-	Postgres string   `json:"postgres,omitempty" yaml:"postgres" kinds:"postgres" secret:"true" usage:"URL of the PostgreSQL database that receives the rows"`
+	Postgres string   `json:"postgres,omitempty" yaml:"postgres" kinds:"postgres" sealed:"true" usage:"URL of the PostgreSQL database that receives the rows"`
 	Table    string   `json:"table,omitempty" yaml:"table" kinds:"postgres" usage:"table that receives the rows, as NAME or SCHEMA.NAME (default: the topic's name)"`
 	Key      []string `json:"key,omitempty" yaml:"key" kinds:"postgres,webhook" usage:"columns that identify a row: PostgreSQL updates the row that has the same values, and --quiet posts one alert for each key"`
 	Columns  string   `json:"columns,omitempty" yaml:"columns" kinds:"postgres,files" usage:"column types that override the inferred types, such as n:bigint,time:timestamptz"`
 
-	Files    string `json:"files,omitempty" yaml:"files" kinds:"files" secret:"true" usage:"where files are written: a folder below archive.dir, s3://BUCKET/PREFIX, or the SAS URL of an Azure container"`
+	Files    string `json:"files,omitempty" yaml:"files" kinds:"files" sealed:"true" usage:"where files are written: a folder below archive.dir, s3://BUCKET/PREFIX, or the SAS URL of an Azure container"`
 	Format   string `json:"format,omitempty" yaml:"format" kinds:"files" usage:"format of the files: parquet, csv or jsonl (default: parquet)"`
 	Every    string `json:"every,omitempty" yaml:"every" kinds:"files" usage:"how long a file collects rows before it is closed (default: 5m)"`
 	FileSize string `json:"fileSize,omitempty" yaml:"file_size" kinds:"files" usage:"size at which a file is closed (default: 128MiB)"`
@@ -24,11 +24,11 @@ type Sink struct {
 	S3Endpoint  string `json:"s3Endpoint,omitempty" yaml:"s3_endpoint" kinds:"files" usage:"URL of the S3 server, for services other than Amazon S3"`
 	S3Region    string `json:"s3Region,omitempty" yaml:"s3_region" kinds:"files" usage:"region of the S3 bucket"`
 	S3AccessKey string `json:"s3AccessKey,omitempty" yaml:"s3_access_key" kinds:"files" usage:"access key ID for the S3 bucket"`
-	S3SecretKey string `json:"s3SecretKey,omitempty" yaml:"s3_secret_key" kinds:"files" secret:"true" usage:"secret access key for the S3 bucket"`
+	S3SecretKey string `json:"s3SecretKey,omitempty" yaml:"s3_secret_key" kinds:"files" sealed:"true" usage:"secret access key for the S3 bucket"`
 
-	Webhook       string `json:"webhook,omitempty" yaml:"webhook" kinds:"webhook" secret:"true" usage:"URL that the rows are posted to"`
-	Authorization string `json:"authorization,omitempty" yaml:"authorization" kinds:"webhook" secret:"true" usage:"value of the Authorization header of each post, or none to remove the stored value"`
-	Secret        string `json:"secret,omitempty" yaml:"secret" kinds:"webhook" secret:"true" usage:"secret that signs each post, as Standard Webhooks describes"`
+	Webhook       string `json:"webhook,omitempty" yaml:"webhook" kinds:"webhook" sealed:"true" usage:"URL that the rows are posted to"`
+	Authorization string `json:"authorization,omitempty" yaml:"authorization" kinds:"webhook" sealed:"true" usage:"value of the Authorization header of each post, or none to remove the stored value"`
+	Secret        string `json:"secret,omitempty" yaml:"secret" kinds:"webhook" sealed:"true" usage:"secret that signs each post, as Standard Webhooks describes"`
 	Template      string `json:"template,omitempty" yaml:"template" kinds:"webhook" usage:"template for the body of each post, for example for a chat service; each row is then posted separately"`
 	Quiet         string `json:"quiet,omitempty" yaml:"quiet" kinds:"webhook" usage:"post at most one alert for each key in this time, such as 10m"`
 

@@ -42,6 +42,7 @@ func TestValidateNamesTheInvalidOption(t *testing.T) {
 }
 
 func TestSecretsAreNotShown(t *testing.T) {
+	hasPassword := func(address string) bool { return Option{Key: KindPostgres, Secret: true, Value: &address}.NeedsFile() }
 	for _, c := range []struct {
 		sink Sink
 		want string
@@ -61,11 +62,11 @@ func TestSecretsAreNotShown(t *testing.T) {
 		if b, _ := json.Marshal(c.sink.Redacted()); strings.Contains(string(b), "SECRET") {
 			t.Errorf("redacted: %s", b)
 		}
-		if c.sink.Postgres != "" && !HasPassword(c.sink.Postgres) {
+		if c.sink.Postgres != "" && !hasPassword(c.sink.Postgres) {
 			t.Errorf("no password found in %s", c.sink.Postgres)
 		}
 	}
-	if HasPassword("postgres://u@h:5432/d?sslmode=disable") {
+	if hasPassword("postgres://u@h:5432/d?sslmode=disable") {
 		t.Error("a URL without a password has one")
 	}
 }

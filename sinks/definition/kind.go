@@ -68,7 +68,7 @@ func (s *Sink) Options() []Option {
 		if field.Name == "Name" {
 			continue
 		}
-		o := Option{Key: field.Tag.Get("yaml"), Usage: field.Tag.Get("usage"), Secret: field.Tag.Get("secret") != "", Value: value.Addr().Interface()}
+		o := Option{Key: field.Tag.Get("yaml"), Usage: field.Tag.Get("usage"), Secret: field.Tag.Get("sealed") != "", Value: value.Addr().Interface()}
 		if kinds := field.Tag.Get("kinds"); kinds != "" {
 			o.Kinds = strings.Split(kinds, ",")
 		}

@@ -55,8 +55,23 @@ func shownDatabase(address string) string {
 
 var passwordParameter = regexp.MustCompile(`(^|[\s?&])(ssl)?password\s*=|^[^/]*//[^:/@]*:.*@`)
 
-// HasPassword reports whether a PostgreSQL URL or connection string contains a password.
-func HasPassword(postgres string) bool { return passwordParameter.MatchString(postgres) }
+// NeedsFile reports whether the option's value is certainly a secret, which must be read from a
+// file or from standard input. That is not true of a folder, a webhook's URL, or the URL of a
+// database without a password.
+func (o Option) NeedsFile() bool {
+	if !o.Secret || !o.IsSet() {
+		return false
+	}
+	switch value := *o.Value.(*string); o.Key {
+	case KindPostgres:
+		return passwordParameter.MatchString(value)
+	case KindFiles, KindWebhook:
+		return false
+	case "authorization":
+		return value != NoAuthorization
+	}
+	return true
+}
 
 // Redacted returns the definition without its secrets. The name of a folder is no secret.
 func (s Sink) Redacted() Sink {

@@ -1,0 +1,239 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/sinkapi"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/sinks/definition"
+)
+
+func newSinkCmd(a *app) *cobra.Command {
+	return commandGroup("sink", "Deliver a topic to PostgreSQL, files, a webhook or devices",
+		newSinkApplyCmd(a), newSinkListCmd(a), newSinkShowCmd(a),
+		newSinkStateCmd(a, "pause", "paused", "Stop a sink from delivering, and keep its position"),
+		newSinkStateCmd(a, "resume", "resumed", "Let a paused sink continue, and acknowledge the records that a sink has lost"),
+		newSinkDeleteCmd(a))
+}
+
+// sinkPath returns the path of a sink in the admin API.
+func sinkPath(cmd *cobra.Command, name string) (string, error) {
+	if err := definition.CheckName(name); err != nil {
+		return "", config.Usagef("%s: %v", commandName(cmd), err)
+	}
+	return "/sinks/" + name, nil
+}
+
+func newSinkApplyCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "apply NAME", Short: "Create or update a sink", Args: cobra.ExactArgs(1),
+		Long: "Create or update a sink, which delivers the records of a topic to one destination: --postgres, --files, --webhook or --action. " +
+			"The node tries the connection first, and stores nothing if that fails.\n\n" +
+			"An existing sink keeps its position, and keeps the destination and secrets that you do not give again. Its other options return " +
+			"to their defaults unless you repeat them. Use --restart to begin again at --from.\n\n" +
+			"For an S3 bucket, the options that you leave out are taken from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL.",
+		Example: "  gemello sink apply warehouse --topic temperature --postgres @url.txt --table temperature\n" +
+			"  gemello sink apply archive --topic temperature --files history --format parquet\n" +
+			"  gemello sink apply pager --topic alarms --webhook https://pager.example.com/hook\n" +
+			"  gemello sink apply cool-down --topic too-hot --action twin",
+	}
+	f := addAdminFlags(a, cmd)
+	d, secrets := &definition.Sink{}, a.secretFlags("sink apply")
+	for _, o := range d.Options() {
+		switch v := o.Value.(type) {
+		case *bool:
+			cmd.Flags().BoolVar(v, o.Flag(), false, o.Usage)
+		case *[]string:
+			cmd.Flags().StringSliceVar(v, o.Flag(), nil, o.Usage)
+		case *string:
+			if o.Secret {
+				secrets.add(cmd.Flags(), v, o.Flag(), o.Usage)
+			} else {
+				cmd.Flags().StringVar(v, o.Flag(), "", o.Usage)
+			}
+		}
+	}
+	cmd.Flags().Lookup("template").Usage += "; give the text or @FILE"
+	restart := cmd.Flags().Bool("restart", false, "forget the position of an existing sink and begin again at --from, which can deliver records a second time")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		d.Name = args[0]
+		path, err := sinkPath(cmd, d.Name)
+		if err != nil {
+			return err
+		}
+		if err := a.completeSink(d, secrets); err != nil {
+			return err
+		}
+		q := url.Values{}
+		if *restart {
+			q.Set("restart", "true")
+		}
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var out sinkapi.Applied
+			if err := c.Call(ctx, http.MethodPut, path, q, nil, d, &out); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(out)
+			}
+			return a.printAppliedSink(&out)
+		})
+	}
+	return cmd
+}
+
+// completeSink reads the values that the flags refer to, and checks the definition.
+func (a *app) completeSink(d *definition.Sink, secrets *secretFlags) error {
+	for _, o := range d.Options() {
+		if value, _ := o.Value.(*string); o.NeedsFile() && *value != "-" && !strings.HasPrefix(*value, "@") {
+			return config.Usagef("sink apply: --%s contains a secret, which other users of this machine can see in the process list; pass the value as @FILE, or as - to read it from standard input", o.Flag())
+		}
+	}
+	if err := secrets.read(); err != nil {
+		return err
+	}
+	if file, named := strings.CutPrefix(d.Template, "@"); named {
+		_, text, err := a.readText(file, nil)
+		if err != nil {
+			return config.Usagef("sink apply: --template: %v", err)
+		}
+		if d.Template = strings.TrimSpace(string(text)); d.Template == "" {
+			return config.Usagef("sink apply: --template: the file is empty")
+		}
+	}
+	for i := range d.Key {
+		d.Key[i] = strings.TrimSpace(d.Key[i])
+	}
+	if d.IsS3() {
+		a.addS3Environment(d)
+	}
+	if d.Topic == "" {
+		return config.Usagef("sink apply: --topic is required; run gemello topic list to see the topics")
+	}
+	if d.Kind() == "" {
+		return nil // only the node knows whether the sink exists and has a destination
+	}
+	if err := d.Validate(); err != nil {
+		return config.Usagef("sink apply: --%s: %s", definition.Option{Key: err.Key}.Flag(), err.Reason)
+	}
+	return nil
+}
+
+// addS3Environment fills the options of a bucket from the variables that other S3 tools use.
+func (a *app) addS3Environment(d *definition.Sink) {
+	env := func(name string) string {
+		value, _ := a.lookupEnv(name)
+		return value
+	}
+	// The two halves of a key must not come from different places.
+	if d.S3SecretKey == "" && (d.S3AccessKey == "" || d.S3AccessKey == env("AWS_ACCESS_KEY_ID")) {
+		d.S3SecretKey = env("AWS_SECRET_ACCESS_KEY")
+	}
+	d.S3AccessKey = cmp.Or(d.S3AccessKey, env("AWS_ACCESS_KEY_ID"))
+	d.S3Region = cmp.Or(d.S3Region, env("AWS_REGION"), env("AWS_DEFAULT_REGION"))
+	d.S3Endpoint = cmp.Or(d.S3Endpoint, env("AWS_ENDPOINT_URL_S3"), env("AWS_ENDPOINT_URL"))
+}
+
+func newSinkListCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List the sinks with their state and lag", Args: cobra.NoArgs}
+	f := addAdminFlags(a, cmd)
+	topic := cmd.Flags().String("topic", "", "list only the sinks of this topic")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			list, err := c.sinks(ctx, *topic)
+			if err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(list)
+			}
+			return a.printSinks(list)
+		})
+	}
+	return cmd
+}
+
+// sinks returns the sinks of a topic, or all sinks if topic is empty.
+func (c *adminClient) sinks(ctx context.Context, topic string) ([]sinkapi.Status, error) {
+	q := url.Values{}
+	if topic != "" {
+		q.Set("topic", topic)
+	}
+	var out struct{ Sinks []sinkapi.Status }
+	err := c.Call(ctx, http.MethodGet, "/sinks", q, nil, nil, &out)
+	return out.Sinks, err
+}
+
+func newSinkShowCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "show NAME", Short: "Show a sink's options, state and lag, without its secrets", Args: cobra.ExactArgs(1)}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.callSink(cmd, http.MethodGet, args[0], "", a.printSink)
+	}
+	return cmd
+}
+
+func newSinkStateCmd(a *app, verb, done, short string) *cobra.Command {
+	cmd := &cobra.Command{Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1)}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.callSink(cmd, http.MethodPost, args[0], "/"+verb, func(*sinkapi.Status) error {
+			_, err := fmt.Fprintf(a.stdout, "%s %s\n", done, args[0])
+			return err
+		})
+	}
+	return cmd
+}
+
+// callSink makes a request whose response is the status of a sink, and prints the response.
+func (f *adminFlags) callSink(cmd *cobra.Command, method, name, suffix string, show func(*sinkapi.Status) error) error {
+	path, err := sinkPath(cmd, name)
+	if err != nil {
+		return err
+	}
+	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+		var s sinkapi.Status
+		if err := c.Call(ctx, method, path+suffix, nil, nil, nil, &s); err != nil {
+			return err
+		}
+		if f.json {
+			return f.printJSON(s)
+		}
+		return show(&s)
+	})
+}
+
+func newSinkDeleteCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete a sink (the topic and the delivered data are kept)", Args: cobra.ExactArgs(1)}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		path, err := sinkPath(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return f.deleteNamed(cmd, path, args[0])
+	}
+	return cmd
+}
+
+// completeSinkFlags completes the values of the flags of "sink apply".
+func completeSinkFlags(a *app, root *cobra.Command) {
+	cmd, _, err := root.Find([]string{"sink", "apply"})
+	cobra.CheckErr(err)
+	for flag, values := range map[string][]string{
+		"format": {"parquet", "csv", "jsonl"}, "action": {"twin", "command", "method"}, "from": {definition.FromStart, definition.FromNow},
+	} {
+		cobra.CheckErr(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
+	}
+	topics := a.complete(listing{path: "/topics", list: "topics", name: "topic"})
+	cobra.CheckErr(cmd.RegisterFlagCompletionFunc("topic", func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+		return topics(cmd, nil, begun)
+	}))
+}

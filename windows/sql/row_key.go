@@ -1,0 +1,28 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+)
+
+// RowKey returns the output columns that identify a row of a query with a window: the GROUP BY
+// expressions and the end of the window. It returns nil if the query does not select all of them.
+func (q *Query) RowKey() []string {
+	if q.Window == nil {
+		return nil
+	}
+	var texts, names []string
+	for _, key := range q.Keys {
+		texts = append(texts, key.text)
+	}
+	for _, text := range append(texts, "System.Timestamp()") {
+		i := slices.IndexFunc(q.outputs, func(out output) bool { return !out.star && strings.EqualFold(out.expr.text, text) })
+		if i < 0 {
+			return nil
+		}
+		if !slices.Contains(names, q.outputs[i].name) {
+			names = append(names, q.outputs[i].name)
+		}
+	}
+	return names
+}
