@@ -85,6 +85,13 @@ type Batch struct {
 // record, writes the record to the dead-letter topic, and delivers the other records.
 var ErrRefused = errors.New("the destination rejected the record")
 
+// Refused returns an error that has the text of err and wraps both err and ErrRefused.
+func Refused(err error) error { return refusedError{err} }
+
+type refusedError struct{ error }
+
+func (e refusedError) Unwrap() []error { return []error{e.error, ErrRefused} }
+
 // RetryAfter wraps the error of a destination that has asked for a pause. The worker then calls no
 // writer of the sink until d has passed.
 func RetryAfter(err error, d time.Duration) error { return &retryAfterError{err, d} }

@@ -80,6 +80,12 @@ const (
 // answer within a few seconds, the lag is that of the last measurement.
 func (w *Worker) Status(ctx context.Context) Status {
 	w.measure(ctx)
+	return w.LastStatus()
+}
+
+// LastStatus is Status with the lag of the last measurement, which may be a few seconds old. It
+// sends no request to the log.
+func (w *Worker) LastStatus() Status {
 	var warnings []string
 	if warner, ok := w.o.Sink.(Warner); ok {
 		warnings = warner.Warnings()

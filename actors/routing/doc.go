@@ -6,8 +6,9 @@
 // a replay.
 //
 // Messages for a topic endpoint are written as part of the core's commit. Each webhook has its
-// own topic, and the node that runs the core posts the messages from that topic in order and at
-// least once. A message that the receiver does not accept becomes a dead letter.
+// own topic, and on the node that runs the core, a worker of package sinks posts the messages from
+// that topic in order and at least once. A message that the receiver does not accept becomes a
+// dead letter.
 //
 // If an endpoint's topic rejects records, that endpoint is suspended. Devices and other
 // endpoints are not affected.

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
@@ -59,8 +58,6 @@ type Router struct {
 	plan    atomic.Pointer[devices.RoutingPlan]
 	reached atomic.Uint64 // version of the settings that the plan was last brought in line with
 
-	ctx  context.Context // of the posting to webhooks
-	work *errgroup.Group // that posts
 	seen settings.SeenTopics
 
 	reconciling sync.Mutex // held while the plan or the running webhooks change; taken before mu
@@ -85,7 +82,6 @@ func New(o Options) (*Router, error) {
 		Options: o, name: rand.Text(), topics: eventlog.NamesOf(o.Hub), metrics: newWebhookMetrics(),
 		rejected: map[string]refusal{}, setupErrors: map[string]string{}, webhooks: map[string]*webhook{},
 	}
-	rt.work, rt.ctx = errgroup.WithContext(context.Background())
 	if o.Registerer != nil {
 		rt.metrics.register(prometheus.WrapRegistererWithPrefix("gemello_", o.Registerer))
 	}
@@ -97,22 +93,14 @@ func New(o Options) (*Router, error) {
 	return rt, nil
 }
 
-// Run posts to webhooks until ctx ends. An error is one that all posting has.
+// Run waits until ctx ends, and then stops the webhooks. It always returns nil.
 func (rt *Router) Run(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-	case <-rt.ctx.Done():
-		return rt.work.Wait()
-	}
+	<-ctx.Done()
 	rt.reconciling.Lock()
+	defer rt.reconciling.Unlock()
+	rt.runWebhooks(nil)
 	rt.stopped = true
-	rt.mu.Lock()
-	for _, w := range rt.webhooks {
-		w.cancel()
-	}
-	rt.mu.Unlock()
-	rt.reconciling.Unlock()
-	return rt.work.Wait()
+	return nil
 }
 
 // Plan is the routing in force.
@@ -256,7 +244,7 @@ func (rt *Router) Refused(err *eventlog.SinkError) bool {
 
 // recreateTopic makes the topic of a webhook again.
 func (rt *Router) recreateTopic(topic string) bool {
-	ctx, cancel := context.WithTimeout(rt.ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	spec := webhookTopic(topic)
 	spec.Partitions = rt.Registry.Partitions()

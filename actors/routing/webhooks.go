@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks"
 )
 
 // WebhookSender posts messages to webhooks.
@@ -40,15 +39,6 @@ type WebhookOptions struct {
 	MaxWait  time.Duration // longest pause between two of them; 0: 1 min
 }
 
-// Bounds of one post.
-const (
-	webhookBatch        = 100
-	webhookBatchBytes   = 1 << 20
-	webhookTimeout      = 30 * time.Second
-	webhookMinBackoff   = 200 * time.Millisecond
-	webhookSyncInterval = time.Second // between calls of syncPartitions
-)
-
 func (o WebhookOptions) orDefaults() WebhookOptions {
 	o.Attempts = cmp.Or(o.Attempts, 12)
 	o.MaxWait = cmp.Or(o.MaxWait, time.Minute)
@@ -65,24 +55,13 @@ type WebhookStatus struct {
 	DeadLetters int64
 }
 
-// webhook posts the messages of one webhook's topic, in the order of each partition and at
-// least once: it commits its offsets to a consumer group of the topic's name, and posts
-// what comes after them again after a crash.
+// webhook is a running webhook. Its worker posts the messages of the webhook's topic, and keeps
+// its position in a consumer group of the topic's name.
 type webhook struct {
-	router *Router
-	name   string
-	topic  string
+	worker *sinks.Worker
+	sink   *webhookSink
 	cancel context.CancelFunc
 	done   chan struct{}
-
-	// Owned by run's goroutine.
-	position   map[int32]int64 // next offset to post, by assigned partition
-	committed  map[int32]int64 // offsets in the consumer group
-	topicID    [16]byte        // of the topic that the offsets belong to
-	unreadable bool            // the topic can't be read now
-
-	mu     sync.Mutex // guards the following; nothing is called while it is held
-	status WebhookStatus
 }
 
 // runWebhooks starts and stops webhooks, so that exactly those with the given names run. It
@@ -100,207 +79,64 @@ func (rt *Router) runWebhooks(names []string) {
 		}
 	}
 	for _, name := range names {
-		if rt.webhooks[name] != nil {
-			continue
+		if rt.webhooks[name] == nil {
+			rt.webhooks[name] = rt.startWebhook(name)
 		}
-		w := &webhook{router: rt, name: name, topic: rt.webhookPrefix() + name, done: make(chan struct{}), position: map[int32]int64{}, committed: map[int32]int64{}}
-		w.status = WebhookStatus{Name: name, State: "idle"}
-		var ctx context.Context
-		ctx, w.cancel = context.WithCancel(rt.ctx)
-		rt.webhooks[name] = w
-		rt.work.Go(func() error {
-			defer close(w.done)
-			return w.run(ctx)
-		})
 	}
 	rt.mu.Unlock()
 	for _, w := range gone {
 		w.cancel()
+	}
+	for _, w := range gone {
 		<-w.done
 	}
 }
 
+func (rt *Router) startWebhook(name string) *webhook {
+	topic := rt.webhookPrefix() + name
+	ctx, cancel := context.WithCancel(context.Background())
+	w := &webhook{sink: &webhookSink{router: rt, name: name}, cancel: cancel, done: make(chan struct{})}
+	w.worker = sinks.NewWorker(sinks.WorkerOptions{
+		Name: "webhook:" + name, Topic: topic, Group: topic, Sink: w.sink,
+		// The node that runs a partition's devices posts their messages.
+		Mine: func(p int32) bool { return p < rt.Registry.Partitions() && rt.Registry.Runs(p) },
+		Log:  rt.Log, Appender: rt.Appender, DeadLetterTopic: rt.topics.DeadLetter,
+		DeadLetterRow: func(r *sinks.Record, cause error) []byte {
+			return partition.Undelivered(name, cause.Error(), topic, r.Partition, r.Offset, r.Key, r.Value)
+		},
+		Meters: sinks.Meters{
+			Delivered:   rt.metrics.posted.WithLabelValues(name, "ok"),
+			DeadLetters: rt.metrics.posted.WithLabelValues(name, "dead_letter"),
+		},
+		MaxWait: rt.Webhooks.MaxWait, Now: rt.Now, Logger: rt.Logger,
+	})
+	go func() {
+		defer close(w.done)
+		w.worker.Run(ctx)
+	}()
+	return w
+}
+
 func (rt *Router) webhookStatus() []WebhookStatus {
 	rt.mu.Lock()
-	defer rt.mu.Unlock()
+	webhooks := maps.Clone(rt.webhooks)
+	rt.mu.Unlock()
 	var all []WebhookStatus
-	for _, w := range rt.webhooks {
-		w.mu.Lock()
-		all = append(all, w.status)
-		w.mu.Unlock()
-	}
-	slices.SortFunc(all, func(a, b WebhookStatus) int {
-		if a.Name < b.Name {
-			return -1
+	for _, name := range slices.Sorted(maps.Keys(webhooks)) {
+		w := webhooks[name]
+		s := w.worker.LastStatus()
+		status := WebhookStatus{Name: name, State: sinks.StateIdle, Cause: s.Cause, Lag: s.Lag, Delivered: s.Delivered, DeadLetters: s.DeadLetters}
+		// A failed post is reported until a post succeeds, even if its messages are dead letters.
+		if cause := w.sink.lastFailure.Load(); cause != nil && status.Cause == "" {
+			status.Cause = *cause
 		}
-		return 1
-	})
+		switch {
+		case status.Cause != "":
+			status.State = sinks.StateRetrying
+		case w.sink.posting.Load():
+			status.State = sinks.StateDelivering
+		}
+		all = append(all, status)
+	}
 	return all
-}
-
-// errTopicGone: the topic was deleted, and perhaps created again.
-var errTopicGone = errors.New("the webhook's queue topic was deleted; delivery continues when the node has created the topic again")
-
-// run posts until ctx ends. When the log can't be reached it waits.
-//
-// A reader is bound to the id of its topic, so a topic that was deleted and created again
-// needs a new reader. Its offsets start again as well: those of the old topic must not be
-// committed or used.
-func (w *webhook) run(ctx context.Context) error {
-	for ctx.Err() == nil {
-		if err := w.consume(ctx); !errors.Is(err, errTopicGone) {
-			return err
-		}
-		w.position, w.committed, w.topicID = map[int32]int64{}, map[int32]int64{}, [16]byte{}
-		pause.For(ctx, webhookSyncInterval)
-	}
-	return nil
-}
-
-// consume posts the messages of the topic until ctx ends or the topic is deleted.
-func (w *webhook) consume(ctx context.Context) error {
-	reader, err := w.router.Log.NewReader(eventlog.ReaderOptions{Budgeted: true, MaxBytes: webhookBatchBytes / 2})
-	if err != nil {
-		return err
-	}
-	defer reader.Close()
-	defer func() {
-		if ctx.Err() != nil {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-			defer cancel()
-			_ = w.commit(ctx)
-		}
-	}()
-	synced := time.Time{}
-	for ctx.Err() == nil {
-		if now := w.router.Now(); now.Sub(synced) >= webhookSyncInterval {
-			synced = now
-			err := w.syncPartitions(ctx, reader)
-			if ctx.Err() != nil {
-				return nil
-			}
-			w.setReadError(err)
-			if errors.Is(err, errTopicGone) {
-				return err
-			}
-		}
-		polled, cancel := context.WithTimeout(ctx, webhookSyncInterval)
-		batches, err := reader.Poll(polled)
-		cancel()
-		if err != nil && polled.Err() == nil {
-			pause.For(ctx, webhookSyncInterval)
-		}
-		for _, b := range batches {
-			err := w.postBatch(ctx, reader, b)
-			if ctx.Err() != nil {
-				return nil // the offsets are committed at the end
-			}
-			if err != nil {
-				w.setReadError(err)
-				if errors.Is(err, eventlog.ErrNoTopic) {
-					return errTopicGone
-				}
-				reader.Unassign(b.Topic, b.Partition)
-				delete(w.position, b.Partition)
-			}
-		}
-	}
-	return nil
-}
-
-// setReadError sets the result of a request to the log. An error is the cause in the status
-// until a request succeeds.
-func (w *webhook) setReadError(err error) {
-	switch {
-	case err != nil:
-		if !w.unreadable {
-			w.router.Logger.Warn("cannot read a webhook's queue topic", "webhook", w.name, "topic", w.topic, "err", err)
-		}
-		w.setState("retrying", err)
-	case w.unreadable:
-		w.setState("idle", nil)
-	}
-	w.unreadable = err != nil
-}
-
-// syncPartitions commits the offsets, assigns the partitions whose core of devices runs
-// here, and measures the lag. So one of several nodes posts each message.
-func (w *webhook) syncPartitions(ctx context.Context, reader *eventlog.Reader) error {
-	info, err := w.router.Log.Topic(ctx, w.topic)
-	if errors.Is(err, eventlog.ErrNoTopic) || err == nil && len(w.position) > 0 && info.ID != w.topicID {
-		return errTopicGone
-	}
-	if err != nil {
-		return err
-	}
-	w.topicID = info.ID
-	if err := w.commit(ctx); err != nil {
-		return err
-	}
-	var missing []int32
-	for p := range w.router.Registry.Partitions() {
-		_, reads := w.position[p]
-		switch runs := w.router.Registry.Runs(p); {
-		case runs && !reads:
-			missing = append(missing, p)
-		case !runs && reads:
-			reader.Unassign(w.topic, p)
-			delete(w.position, p)
-		}
-	}
-	if len(missing) > 0 {
-		committed, err := w.router.Log.GroupOffsets(ctx, w.topic, w.topic)
-		if err != nil {
-			return err
-		}
-		ranges, err := w.router.Log.Offsets(ctx, w.topic)
-		if err != nil {
-			return err
-		}
-		for _, p := range missing {
-			r, ok := ranges[p]
-			if !ok {
-				continue
-			}
-			at, ok := committed[p]
-			if !ok || at < r.Start || at > r.High {
-				at = r.Start
-			}
-			w.position[p], w.committed[p] = at, at
-			reader.Assign(w.topic, p, at)
-			reader.Resume(w.topic, p)
-		}
-	}
-	stable, err := w.router.Log.Stable(ctx, w.topic)
-	if err != nil {
-		return err
-	}
-	lag := int64(0)
-	for p, at := range w.position {
-		lag += max(0, stable[p]-at)
-	}
-	w.mu.Lock()
-	w.status.Lag = lag
-	w.mu.Unlock()
-	return nil
-}
-
-// commit writes the offsets that have changed to the consumer group.
-func (w *webhook) commit(ctx context.Context) error {
-	moved := map[int32]int64{}
-	for p, at := range w.position {
-		if w.committed[p] != at {
-			moved[p] = at
-		}
-	}
-	if len(moved) == 0 {
-		return nil
-	}
-	if err := w.router.Log.CommitGroupOffsets(ctx, w.topic, map[string]map[int32]int64{w.topic: moved}); err != nil {
-		return err
-	}
-	for p, at := range moved {
-		w.committed[p] = at
-	}
-	return nil
 }
