@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/docs"
 	"github.com/gemello/gemello/files"
+	"github.com/gemello/gemello/hub/archive"
 	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/delivery"
@@ -53,6 +54,7 @@ type nodeServers struct {
 	blobJobs *transfer.Jobs
 	bridges  *bridges.Bridges
 	sinks    *delivery.Manager
+	archive  *archive.Archive
 }
 
 // serve answers on all listeners until ctx ends, the node has drained, or one of them fails.
@@ -132,7 +134,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.node.SetReporter(n.sinks.Reporter(admin.Report))
+	n.node.SetReporter(n.sinks.Reporter(n.archive.Reporter(admin.Report)))
 	var g actor.Group
 	g.Add(func() error { <-ctx.Done(); return nil }, func(error) { cancel() })
 	g.Add(func() error { return n.node.Wait(ctx) }, func(error) {})

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/action"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/rows"
 )
 
 // sinkKinds holds what the kinds of sink need of a node.
@@ -23,7 +24,14 @@ func newSinkKinds(n *nodeServers, appender *eventlog.Appender) *sinkKinds {
 // build creates a sink from a definition that has its defaults and its secrets. It does no I/O.
 // A new kind of sink needs a case here.
 func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
+	chosen, err := rows.ParseColumns(d.Columns)
+	if err != nil {
+		return nil, fmt.Errorf("columns: %w", err)
+	}
+	columns := func() []rows.Column { return rows.Override(declaredColumns(k.node, k.cfg.Hub, d.Topic), chosen) }
 	switch d.Kind() {
+	case definition.KindFiles:
+		return k.archive.NewSink(d, columns)
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.node, Metrics: k.actions, Logger: k.Env.Logger, Now: k.Env.Clock.Now})
 	}

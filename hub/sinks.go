@@ -7,15 +7,20 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/archive"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/delivery"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/file"
 )
 
 // openSinks creates the manager of the sinks, and applies the sinks of the configuration. The
 // caller calls release after the manager has stopped.
 func (n *nodeServers) openSinks(ctx context.Context) (release func(), err error) {
+	if n.archive, err = n.openArchive(); err != nil {
+		return nil, err
+	}
 	// With the node's appender, a flood of dead letters would delay the messages of devices.
 	appender, err := n.log.NewAppender(eventlog.AppenderOptions{MaxRecords: 10_000, MaxBytes: 8 << 20})
 	if err != nil {
@@ -37,6 +42,21 @@ func (n *nodeServers) openSinks(ctx context.Context) (release func(), err error)
 		return nil, err
 	}
 	return appender.Close, nil
+}
+
+// openArchive prepares what the sinks that write files share.
+func (n *nodeServers) openArchive() (*archive.Archive, error) {
+	return archive.Open(archive.Options{
+		Data: n.Env.Data.Path, Node: n.Env.Node, Chosen: n.cfg.Archive.Dir != "", Peers: n.sharingOptions().Peers,
+		Collect: func(ctx context.Context, request []byte) [][]byte {
+			reports, _ := n.node.CollectReports(ctx, request)
+			return reports
+		},
+		Sinks: file.Options{
+			Log: n.log, Hub: n.cfg.Hub, ArchiveDir: n.cfg.ArchiveDir(n.Env.Data.Path), KeepFree: int64(n.cfg.Files.KeepFree),
+			OwnBlobs: n.files.Containers(), Now: n.Env.Clock.Now,
+		},
+	})
 }
 
 // applySinks makes the sinks of the configuration those of the hub. Other sinks stay.
