@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/logusers"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/broker/access"
@@ -54,11 +55,11 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	if disk.quota != nil {
 		bo.FS = disk.quota
 	}
-	server, err := broker.Start(ctx, bo)
+	server, err := logusers.Start(ctx, bo, cfg.Hub)
 	if err != nil {
 		return o, nil, config.Usagef("%v", err)
 	}
-	o.Broker = server
+	o.Broker = server.Server
 	return o, server.Close, nil
 }
 
@@ -90,7 +91,7 @@ func RemoteLog(cfg *config.Config, logger *slog.Logger) (eventlog.Options, error
 // well (design 6).
 func EmbeddedAccess(hub string) access.Reserved {
 	r := access.Reserved{PrivatePrefix: eventlog.WebhookPrefix(hub), Owner: hub}
-	for _, t := range append(eventlog.HubTopics(hub, 1, eventlog.HubTopicOptions{}), eventlog.ShuffleTopic(hub, 1, eventlog.HubTopicOptions{})) {
+	for _, t := range eventlog.AllHubTopics(hub, 1, eventlog.HubTopicOptions{}) {
 		if t.Internal {
 			r.Private = append(r.Private, t.Name)
 		} else {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/logusers"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker"
@@ -31,7 +32,8 @@ func newLogCmd(a *app) *cobra.Command {
 			"a users file. Each line of that file has the form USER:PASSWORD [GRANT …], and lines that start with # are " +
 			"comments.\n\n" +
 			"A grant is read:PREFIX, write:PREFIX or admin:PREFIX, and applies to the topics whose names start with " +
-			"PREFIX. If a line in the users file lists no grants, that user can read and write every topic.",
+			"PREFIX. If a line in the users file lists no grants, that user can read and write every topic.\n\n" +
+			"The users that you create with 'gemello user create' can sign in too, with the rights of their role.",
 		Args: cobra.NoArgs,
 	}
 	f := &logFlags{app: a}
@@ -40,6 +42,7 @@ func newLogCmd(a *app) *cobra.Command {
 	fs.StringVar(&f.listen, "listen", "127.0.0.1:9092", "address to listen on, or several addresses separated by commas")
 	fs.StringVar(&f.advertise, "advertise", "", "address (host:port) to advertise to clients, one per listen address (default: the listen address)")
 	fs.StringVar(&f.auth, "auth", "", "users file; clients must then authenticate with SASL/SCRAM")
+	fs.StringVar(&f.hub, "hub", "", "name of the hub whose users can sign in (default: the only hub that the log stores)")
 	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with the TLS certificate (default: no TLS)")
 	fs.StringVar(&f.key, "tls-key", "", "PEM file with the private key of the TLS certificate")
 	f.retention, f.retentionBytes = config.Default().Log.Retention, config.Default().Log.RetentionBytes
@@ -88,7 +91,7 @@ type logFlags struct {
 	app                     *app
 	data, listen, advertise string
 	addresses               config.LogAddresses // what the last two say
-	auth, cert, key         string
+	auth, hub, cert, key    string
 	metrics                 string
 	cpuProfile              string
 	retention               config.Duration
@@ -131,7 +134,7 @@ func (f *logFlags) run(cmd *cobra.Command) error {
 		return err
 	}
 	hub.ServeOn(&o, hub.Endpoints(&f.addresses, sockets))
-	server, err := broker.Start(ctx, o)
+	server, err := logusers.Start(ctx, o, f.hub)
 	if err != nil {
 		return config.Usagef("%v", err)
 	}

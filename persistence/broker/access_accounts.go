@@ -55,6 +55,11 @@ func (s *Server) SetAccounts(hub string, all []access.Account) {
 
 	var revoked []*conn
 	s.mu.Lock()
+	select {
+	case <-s.informed:
+	default:
+		close(s.informed)
+	}
 	for c := range s.conns {
 		if p := c.session.principal(); p.Account != "" && next.of(p) == nil {
 			revoked = append(revoked, c)

@@ -48,7 +48,8 @@ type Options struct {
 	// Grants say what a user may do; one without any may do everything.
 	Grants map[string][]access.Grant
 	// RefreshAccounts, if set, is called when a client logs in with a name that is not one of
-	// Users. It returns once Server.SetAccounts has been given the current accounts.
+	// Users. It returns once Server.SetAccounts has been given the current accounts. With
+	// this option, the server accepts no connection before the first call of SetAccounts.
 	RefreshAccounts func(context.Context) error
 	// Reserved names are for clients of the server's own process alone. If it
 	// is empty, those without credentials may do everything.

@@ -41,6 +41,8 @@ type Server struct {
 	guard   *guard
 	groups  *groups
 	owners  groupOwners
+	// informed is closed by the first call of SetAccounts.
+	informed chan struct{}
 
 	ctx   context.Context // ends all connections
 	stop  context.CancelFunc
@@ -96,6 +98,7 @@ func Start(ctx context.Context, o Options) (server *Server, err error) {
 		password: rand.Text(),
 		// Each listener holds one while it waits for a connection.
 		slots:    make(chan struct{}, o.MaxConnections+len(o.More)),
+		informed: make(chan struct{}),
 		conns:    make(map[*conn]struct{}),
 		configs:  topicConfigs(),
 		inflight: newBudget(o.MaxInflightBytes),
@@ -190,6 +193,13 @@ func (s *Server) storageOptions() storage.Options {
 // accept takes connections until the listener is closed. Those above the limit
 // wait in the system's queue until one has ended or was idle for long enough.
 func (s *Server) accept(e *endpoint) {
+	if s.opts.RefreshAccounts != nil {
+		select {
+		case <-s.informed:
+		case <-s.ctx.Done():
+			return
+		}
+	}
 	for {
 		if !s.awaitSlot() {
 			return
