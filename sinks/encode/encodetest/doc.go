@@ -1,0 +1,2 @@
+// Package encodetest reads Parquet files back for tests and checks.
+package encodetest
