@@ -56,11 +56,25 @@ func (c Containers) Write(ctx context.Context, container, blob string, content i
 	return missing(err)
 }
 
-// Owns reports whether a container's URL names the hub's own endpoint.
-func (c Containers) Owns(u *url.URL) bool {
+// owns reports whether a container's URL names the hub's own endpoint.
+func (c Containers) owns(u *url.URL) bool {
 	return u.Scheme == "https" && c.files.handler != nil && slices.ContainsFunc(c.files.o.Hostnames, func(host string) bool {
 		return strings.EqualFold(host, u.Host) || strings.EqualFold(host, u.Hostname())
 	})
+}
+
+// Split separates the URL of a folder in the hub's own endpoint into the URL of its container and
+// the folder's path. It returns false for a URL of another service.
+func (c Containers) Split(u *url.URL) (container *url.URL, folder string, own bool) {
+	if !c.owns(u) {
+		return nil, "", false
+	}
+	segments, length := strings.Split(strings.Trim(u.Path, "/"), "/"), 1
+	if len(segments) > 1 && segments[0] == c.files.key.Account {
+		length = 2
+	}
+	container = &url.URL{Scheme: u.Scheme, Host: u.Host, Path: "/" + strings.Join(segments[:length], "/"), RawQuery: u.RawQuery}
+	return container, strings.Join(segments[length:], "/"), true
 }
 
 // CheckWrite returns an error if the URI does not allow writing, or if it names a container that
@@ -85,7 +99,7 @@ func (c Containers) find(container, letters string) (own string, elsewhere *acco
 		return strings.EqualFold(host, u.Host) || strings.EqualFold(host, u.Hostname())
 	}
 	switch {
-	case c.Owns(u):
+	case c.owns(u):
 		if own, err = f.handler.Allowed(u, letters); err != nil {
 			return "", nil, err
 		}

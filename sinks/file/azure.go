@@ -14,11 +14,12 @@ import (
 	"github.com/gemello/gemello/files/account"
 )
 
-// OwnBlobs reaches the containers of the hub's own blob endpoint within the process. Each method
-// takes the SAS URL of a container.
+// OwnBlobs reaches the containers of the hub's own blob endpoint within the process, by their SAS
+// URLs. A node would not trust the hub's certificate over HTTPS.
 type OwnBlobs interface {
-	// Owns reports whether the container is in the hub's own endpoint.
-	Owns(container *url.URL) bool
+	// Split separates a URL into the container's URL and a prefix. It returns false for a URL of
+	// another service.
+	Split(u *url.URL) (container *url.URL, prefix string, own bool)
 	// CheckWrite returns an error if the container does not exist or the URL may not write to it.
 	CheckWrite(container string) error
 	// Write creates or replaces a blob in one step.
@@ -37,15 +38,14 @@ func newContainer(u *url.URL, o *Options) (*container, error) {
 	if strings.Trim(u.Path, "/") == "" || u.Query().Get("sig") == "" || u.User != nil {
 		return nil, errors.New("the URL of an Azure container must have the form https://HOST/CONTAINER?SAS with a signature (sig=); for S3, use s3://BUCKET/PREFIX")
 	}
-	c := &container{o: o, url: u}
-	if o.OwnBlobs != nil && o.OwnBlobs.Owns(u) {
-		u.Path, c.prefix, _ = strings.Cut(strings.Trim(u.Path, "/"), "/")
-		u.Path, u.RawPath = "/"+u.Path, ""
-		return c, nil
+	if o.OwnBlobs != nil {
+		if own, prefix, ok := o.OwnBlobs.Split(u); ok {
+			return &container{o: o, url: own, prefix: prefix}, nil
+		}
 	}
 	// The names of blobs are appended to the URL's path, so a prefix can stay there. That also suits
 	// emulators, whose paths begin with the name of the account.
-	c.remote = &account.Container{URL: u, Client: account.NewClient()}
+	c := &container{o: o, url: u, remote: &account.Container{URL: u, Client: account.NewClient()}}
 	c.remote.Client.Transport = newTransport()
 	return c, nil
 }
