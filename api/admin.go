@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/device/credential"
@@ -52,6 +53,7 @@ type AdminOptions struct {
 	Sealer         *credential.Sealer
 	Pipelines      Pipelines
 	Topics         Topics
+	Exports        export.Exporter
 	Health         Health
 	Status         NodeStatus
 	Cluster        Cluster

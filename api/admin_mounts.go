@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
 )
@@ -11,6 +12,7 @@ import (
 func (a *Admin) mountedRoutes() []adminRoute {
 	return mount(slices.Concat[[]rest.Route](
 		a.seriesRoutes(),
+		export.Routes(export.Options{Exporter: a.o.Exports, Endless: a.endless, Logger: a.Log, Now: a.Now}),
 		sinkapi.Routes(a.o.Sinks, a.o.HubName),
 	))
 }

@@ -25,8 +25,8 @@ var readOnlyCommands = []string{
 	"connection-string", "console", "device export", "device list", "device show", "file get", "file list", "file url",
 	"index list", "ipfilter list", "job list", "job rows", "job show", "metrics", "pipeline explain", "pipeline list",
 	"pipeline show", "pipeline time", "pipeline try", "pipeline why", "policy list", "policy show-connection-string",
-	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic list", "trust",
-	"twin diff", "twin get", "twin log",
+	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic export", "topic list",
+	"trust", "twin diff", "twin get", "twin log",
 }
 
 // commandName returns the command's path without the program's name.

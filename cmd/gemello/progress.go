@@ -27,6 +27,7 @@ type progress struct {
 	what  string
 	unit  string
 	count int64
+	drawn string // the bar, if the command knows how far it is
 	since time.Time
 	shown int // columns of the line that is there
 	timer *time.Timer
@@ -39,7 +40,24 @@ func isTerminal(w io.Writer) bool {
 		return false
 	}
 	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
+	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return false
+	}
+	null, err := os.Stat(os.DevNull)
+	return err != nil || !os.SameFile(info, null)
+}
+
+// dataOutput returns standard output for a command that writes a file there, and reports whether
+// the output is a terminal. Unless it is, writing to it does not end the progress line.
+func (a *app) dataOutput() (w io.Writer, terminal bool) {
+	w = a.stdout
+	if beside, ok := w.(*besideProgress); ok {
+		w = beside.to
+	}
+	if isTerminal(w) {
+		return a.stdout, true
+	}
+	return w, false
 }
 
 // watch gives the app a progress and keeps what commands write apart from it.
@@ -80,13 +98,26 @@ func (p *progress) add(n int, unit string) {
 	p.count, p.unit = p.count+int64(n), unit
 }
 
+// bar shows at once which share of the work is done, from 0 to 1.
+func (p *progress) bar(done float64) {
+	if p == nil {
+		return
+	}
+	const width = 30
+	percent := min(max(int(100*done), 0), 100)
+	p.mu.Lock()
+	p.drawn = fmt.Sprintf("[%-*s] %3d%%, ", width, strings.Repeat("#", percent*width/100), percent)
+	p.mu.Unlock()
+	p.show()
+}
+
 func (p *progress) show() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.timer == nil {
 		return
 	}
-	text := fmt.Sprintf("%s: ", p.what)
+	text := fmt.Sprintf("%s: %s", p.what, p.drawn)
 	switch {
 	case p.unit == unitBytes:
 		text += fmt.Sprintf("%d MiB, ", p.count>>20)

@@ -13,7 +13,7 @@ import (
 )
 
 func newTopicCmd(a *app) *cobra.Command {
-	return commandGroup("topic", "List the hub's topics", newTopicListCmd(a))
+	return commandGroup("topic", "List the hub's topics", newTopicListCmd(a), newTopicExportCmd(a))
 }
 
 const offsetsNote = "The OFFSETS column can be higher than the number of records, because transaction markers also use offsets."

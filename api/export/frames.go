@@ -1,0 +1,84 @@
+package export
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+)
+
+// FramesType is the media type of an export with progress reports. Each frame is one byte for its
+// kind, the length of its content in 4 bytes (big-endian), and the content.
+const FramesType = "application/vnd.gemello.export"
+
+const (
+	frameData   = 'd' // the next bytes of the file
+	frameStatus = 's' // a Status as JSON
+	frameHeader = 5
+	maxStatus   = 64 << 10
+)
+
+// Status reports how far an export is. The last frame is a Status with Complete or Error.
+type Status struct {
+	Done     float64 `json:"done"` // from 0 to 1
+	Complete bool    `json:"complete,omitempty"`
+	Rows     int64   `json:"rows,omitempty"` // of the complete file
+	Error    string  `json:"error,omitempty"`
+}
+
+func writeFrame(w io.Writer, kind byte, content []byte) error {
+	if _, err := w.Write(binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(content)))); err != nil {
+		return err
+	}
+	_, err := w.Write(content)
+	return err
+}
+
+// ReadFrames copies the file in a response to w, and calls progress with each Status.Done. It
+// returns the number of rows, or an error unless the node has confirmed that the file is complete.
+func ReadFrames(response io.Reader, w io.Writer, progress func(done float64)) (rows int64, err error) {
+	buffer := make([]byte, maxStatus)
+	read := func(n int) ([]byte, error) {
+		if _, err := io.ReadFull(response, buffer[:n]); err != nil {
+			return nil, fmt.Errorf("the export is incomplete, because the connection to the node ended: %w", err)
+		}
+		return buffer[:n], nil
+	}
+	for {
+		header, err := read(frameHeader)
+		if err != nil {
+			return 0, err
+		}
+		kind, length := header[0], int64(binary.BigEndian.Uint32(header[1:]))
+		if kind == frameData {
+			for ; length > 0; length -= maxStatus {
+				data, err := read(int(min(length, maxStatus)))
+				if err == nil {
+					_, err = w.Write(data)
+				}
+				if err != nil {
+					return 0, err
+				}
+			}
+			continue
+		}
+		if kind != frameStatus || length > maxStatus {
+			return 0, errors.New("the response is not an export of a gemello node")
+		}
+		content, err := read(int(length))
+		if err != nil {
+			return 0, err
+		}
+		var s Status
+		switch err := json.Unmarshal(content, &s); {
+		case err != nil:
+			return 0, fmt.Errorf("cannot decode the status of the export: %w", err)
+		case s.Error != "":
+			return 0, fmt.Errorf("the export is incomplete: %s", s.Error)
+		case s.Complete:
+			return s.Rows, nil
+		}
+		progress(s.Done)
+	}
+}

@@ -1,0 +1,129 @@
+package export
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/topicname"
+	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/users"
+)
+
+const (
+	// maxExports bounds the exports of a node, each of which may hold a Parquet row group.
+	maxExports = 4
+	// writeTimeout is how long a client may take to accept a part of the file.
+	writeTimeout  = 5 * time.Minute
+	progressEvery = 100 * time.Millisecond
+)
+
+// An Exporter writes topics as files.
+type Exporter interface {
+	// Export writes the file to w and returns the number of its rows. It returns the errors of the
+	// request, such as an unknown topic, before it calls r.Progress or writes.
+	Export(ctx context.Context, r Request, w io.Writer) (rows int64, err error)
+}
+
+// Request says what to export.
+type Request struct {
+	Topic  string
+	Format encode.Format
+	// From and To select the records whose timestamps are in [From, To). A zero time is no bound.
+	From, To time.Time
+	Where    string // a condition on the records; "" selects all
+	// Progress is called with the share of the work that is done. An error ends the export.
+	Progress func(done float64) error
+}
+
+// Options configure the route. All are required, except that without an Exporter the route
+// returns 501.
+type Options struct {
+	Exporter Exporter
+	// Endless returns a context that ends when the client has left or the node stops.
+	Endless func(*rest.Call) (context.Context, context.CancelFunc)
+	Logger  *slog.Logger
+	Now     func() time.Time
+}
+
+type handler struct {
+	Options
+	running chan struct{} // one token for each export
+}
+
+// Routes returns the route of exports.
+func Routes(o Options) []rest.Route {
+	h := &handler{o, make(chan struct{}, maxExports)}
+	return []rest.Route{{Method: "GET", Path: "topics/{topic}/export", Name: "export_topic", Right: users.ReadTopics, Missing: o.Exporter == nil, Handle: h.export}}
+}
+
+// export streams the file. The call's context bounds only the wait for other exports.
+func (h *handler) export(ctx context.Context, c *rest.Call) error {
+	r, err := parseRequest(c.Path[3], c.R.URL.Query())
+	if err != nil {
+		return fmt.Errorf("%w: %w", device.ErrArgument, err)
+	}
+	select {
+	case h.running <- struct{}{}:
+		defer func() { <-h.running }()
+	case <-ctx.Done():
+		return fmt.Errorf("%w: this node is already running %d exports; try again when one of them has finished", device.ErrBusy, maxExports)
+	}
+	ctx, cancel := h.Endless(c)
+	defer cancel()
+	w := &response{c: c, request: &r, control: http.NewResponseController(c.W), now: h.Now, framed: strings.Contains(c.R.Header.Get("Accept"), FramesType)}
+	defer w.abortWhenDone(ctx)()
+	r.Progress = w.progress
+	rows, err := h.Exporter.Export(ctx, r, w)
+	if err == nil {
+		err = w.status(Status{Done: 1, Complete: true, Rows: rows})
+	}
+	if err == nil || c.Status == 0 {
+		return err
+	}
+	if ctx.Err() == nil {
+		h.Logger.Warn("an export of a topic failed", "topic", r.Topic, "request", c.RequestID, "err", err)
+		if w.framed && w.status(Status{Error: rest.Classify(err).Message(err)}) == nil {
+			return nil
+		}
+	}
+	// The status is sent. Only a broken connection shows the client that the file is incomplete.
+	panic(http.ErrAbortHandler)
+}
+
+func parseRequest(topic string, q url.Values) (r Request, err error) {
+	r = Request{Topic: topic, Where: q.Get("where")}
+	if err := topicname.Check(topic); err != nil {
+		return r, fmt.Errorf("invalid topic name %.40q: %w; a topic name must have %s", topic, err, topicname.Allowed)
+	}
+	if r.Format, err = encode.ParseFormat(q.Get("format")); err != nil {
+		return r, err
+	}
+	if r.From, err = parseTime(q, "from"); err != nil {
+		return r, err
+	}
+	if r.To, err = parseTime(q, "to"); err != nil {
+		return r, err
+	}
+	if !r.To.IsZero() && r.To.Before(r.From) {
+		return r, errors.New("the time 'to' is before the time 'from'; swap them")
+	}
+	return r, nil
+}
+
+func parseTime(q url.Values, name string) (time.Time, error) {
+	text := q.Get(name)
+	t, err := time.Parse(time.RFC3339Nano, text)
+	if text != "" && err != nil {
+		return t, fmt.Errorf("the parameter '%s' must be a time such as 2030-01-02T15:04:05Z, not %.40q", name, text)
+	}
+	return t, nil
+}

@@ -1,0 +1,56 @@
+package hub
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/gemello/gemello/api"
+	exportapi "github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks/export"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// exportAdapter exports the topics that topicsAdapter may read.
+type exportAdapter struct {
+	topics  topicsAdapter
+	columns func(topic string) []rows.Column
+}
+
+func (n *nodeServers) exportAdapter() exportAdapter {
+	return exportAdapter{
+		topics:  topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
+		columns: func(topic string) []rows.Column { return declaredColumns(n.node, n.cfg.Hub, topic) },
+	}
+}
+
+// Export implements exportapi.Exporter.
+func (e exportAdapter) Export(ctx context.Context, r exportapi.Request, w io.Writer) (int64, error) {
+	if err := e.topics.Find(ctx, r.Topic); err != nil {
+		return 0, err
+	}
+	request := export.Request{Topic: r.Topic, Format: r.Format, Columns: e.columns(r.Topic), From: r.From, To: r.To, Progress: r.Progress}
+	if r.Where != "" {
+		accept, err := e.topics.Condition(r.Topic, r.Where)
+		if err != nil {
+			return 0, err
+		}
+		reading := topicReading{r: &api.TailRequest{Topic: r.Topic}}
+		request.Accept = func(record *eventlog.Record) bool { return accept(reading.fill(record.Partition, record)) }
+	}
+	if err := e.topics.settle(ctx, r.Topic); err != nil {
+		return 0, err
+	}
+	count, err := export.Write(ctx, e.topics.log, request, w)
+	switch {
+	case errors.Is(err, eventlog.ErrNoTopic):
+		err = fmt.Errorf("%w: topic %q was deleted", device.ErrNoObject, r.Topic)
+	case errors.Is(err, export.ErrOvertaken):
+		err = fmt.Errorf("%w: %w", api.ErrConflict, err)
+	}
+	return count, err
+}

@@ -1,0 +1,129 @@
+package export
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// Request says what to export.
+type Request struct {
+	Topic   string
+	Format  encode.Format
+	Columns []rows.Column // the declared columns of the topic
+	// From and To select the records whose timestamps are in [From, To). A zero time is no bound.
+	From, To time.Time
+	// Accept leaves out the records for which it returns false. If it is nil, all are accepted.
+	Accept func(*eventlog.Record) bool
+	// Progress is called before the first record is read and then often, with the share of the
+	// work that is done, from 0 to 1. An error ends the export. Progress may be nil.
+	Progress func(done float64) error
+}
+
+// progressRecords is how many records are read between two calls of Request.Progress.
+const progressRecords = 1024
+
+// Write writes the file to w and returns the number of its rows. After an error, what was written
+// is not a complete export.
+func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (count int64, err error) {
+	spans, err := spansOf(ctx, log, &r)
+	if err != nil {
+		return 0, err
+	}
+	e := &exporter{log: log, Request: r, share: 1}
+	var columns []rows.Column
+	if r.Format.HasColumns() {
+		survey := encode.NewSurvey(r.Format, r.Columns)
+		e.share = 0.5
+		spans, err = e.pass(ctx, spans, func(row []rows.Member) error {
+			survey.Add(row)
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+		columns, e.done = survey.Columns(nil), e.share
+	}
+	encoder := r.Format.NewEncoder(w, columns)
+	_, err = e.pass(ctx, spans, func(row []rows.Member) error {
+		count++
+		return encoder.Write(row)
+	})
+	if err != nil {
+		return 0, err
+	}
+	return count, encoder.Close()
+}
+
+// span is the range of offsets [from, to) of a partition.
+type span struct{ from, to int64 }
+
+// spansOf returns the offsets to read, by partition. Request.To cannot bound them, because
+// timestamps need not rise with the offsets.
+func spansOf(ctx context.Context, log *eventlog.Log, r *Request) (map[int32]span, error) {
+	ranges, err := log.Offsets(ctx, r.Topic)
+	if err != nil {
+		return nil, err
+	}
+	var since map[int32]int64
+	if r.From.UnixMilli() > 0 {
+		if since, err = log.OffsetsSince(ctx, r.Topic, r.From); err != nil {
+			return nil, err
+		}
+	}
+	spans := map[int32]span{}
+	for partition, have := range ranges {
+		if from := max(have.Start, since[partition]); from < have.Stable {
+			spans[partition] = span{from, have.Stable}
+		}
+	}
+	return spans, nil
+}
+
+type exporter struct {
+	Request
+	log         *eventlog.Log
+	splitter    encode.Splitter
+	done, share float64 // of the work: before the current pass, and in it
+}
+
+// pass visits the selected rows of the spans. It returns the smallest spans that hold these rows.
+func (e *exporter) pass(ctx context.Context, spans map[int32]span, visit func([]rows.Member) error) (map[int32]span, error) {
+	if err := e.report(0); err != nil {
+		return nil, err
+	}
+	m := newMerge(e.log, e.Topic, spans)
+	defer m.close()
+	for n := 1; ; n++ {
+		source, err := m.next(ctx)
+		if source == nil {
+			return m.used(), err
+		}
+		if n%progressRecords == 0 {
+			if err := e.report(m.progress()); err != nil {
+				return nil, err
+			}
+		}
+		r := source.head
+		if !e.From.IsZero() && r.Timestamp.Before(e.From) || !e.To.IsZero() && !r.Timestamp.Before(e.To) || e.Accept != nil && !e.Accept(r) {
+			continue
+		}
+		if row, ok := e.splitter.Split(r.Value, rows.SenderOf(r.Headers)); ok {
+			source.use()
+			if err := visit(row); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+func (e *exporter) report(ofPass float64) error {
+	if e.Progress == nil {
+		return nil
+	}
+	return e.Progress(e.done + e.share*ofPass)
+}
