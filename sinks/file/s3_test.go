@@ -1,0 +1,104 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/gemello/gemello/internal/freeport"
+	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/sinktest"
+)
+
+// startSeaweed starts an S3 server with the bucket "history", and returns a definition for it.
+func startSeaweed(t *testing.T) (definition.Sink, *minio.Client) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	weed, err := exec.LookPath("weed")
+	if err != nil {
+		t.Skip("needs weed, the server of SeaweedFS")
+	}
+	dir := t.TempDir()
+	const identities = `{"identities":[{"name":"sink","credentials":[{"accessKey":"id","secretKey":"SECRET"}],"actions":["Admin","Read","Write","List"]}]}`
+	must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
+	args := []string{
+		"-logtostderr", "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3", "-s3.config=s3.json", "-s3.port.iceberg=0",
+		"-master.telemetry=false", "-master.peers=none", "-master.volumeSizeLimitMB=16", "-volume.max=32", "-volume.minFreeSpace=0",
+		"-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock",
+	}
+	flags := []string{"s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc"}
+	addresses, err := freeport.Pairs("127.0.0.1", len(flags))
+	must(t, err)
+	for i, flag := range flags {
+		_, port, _ := net.SplitHostPort(addresses[i])
+		args = append(args, fmt.Sprintf("-%s=%s", flag, port))
+	}
+	log, err := os.Create(filepath.Join(dir, "log"))
+	must(t, err)
+	cmd := exec.Command(weed, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
+	must(t, cmd.Start())
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+		log.Close()
+		if text, _ := os.ReadFile(log.Name()); t.Failed() {
+			t.Logf("the end of the server's log:\n%s", text[max(len(text)-3000, 0):])
+		}
+	})
+	def := definition.Sink{Files: "s3://history", S3Endpoint: "http://" + addresses[0], S3AccessKey: "id", S3SecretKey: "SECRET", Every: soon}
+	b := newSink(t, def, Options{}).destination.(*bucket)
+	sinktest.Eventually(t, func() error {
+		_ = b.client.MakeBucket(t.Context(), "history", minio.MakeBucketOptions{}) // the check shows whether it exists
+		return b.check(t.Context())
+	})
+	return def, b.client
+}
+
+func objectsIn(ctx context.Context, t *testing.T, client *minio.Client, prefix string) map[string][]byte {
+	objects := map[string][]byte{}
+	for info := range client.ListObjectsIter(ctx, "history", minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
+		must(t, info.Err)
+		object, err := client.GetObject(ctx, "history", info.Key, minio.GetObjectOptions{})
+		must(t, err)
+		objects[info.Key], err = io.ReadAll(object)
+		must(t, errors.Join(err, object.Close()))
+	}
+	return objects
+}
+
+func TestBucket(t *testing.T) {
+	def, client := startSeaweed(t)
+	for want, change := range map[string]func(*definition.Sink){
+		"--s3-secret-key": func(d *definition.Sink) { d.S3SecretKey = "SECRET2" },
+		"--s3-access-key": func(d *definition.Sink) { d.S3AccessKey, d.S3SecretKey = "", "" },
+	} {
+		bad := def
+		change(&bad)
+		if err := newSink(t, bad, Options{}).Check(t.Context()); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "SECRET") {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+	if left := objectsIn(t.Context(), t, client, ""); len(left) > 0 {
+		t.Errorf("the checks have left %q", left)
+	}
+	sinktest.Run(t, sinktest.Kind{ExactlyOnce: true, New: func(t *testing.T, env sinktest.Env) sinktest.Destination {
+		def, o := def, options(t, env)
+		def.Files += "/" + env.Hub
+		return sinktest.Destination{
+			Sink:      func() sinks.Sink { return newSink(t, def, o) },
+			Delivered: func() []int { return numbersIn(t, objectsIn(t.Context(), t, client, env.Hub+"/date=")) },
+		}
+	}})
+}
