@@ -4,11 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -48,59 +44,25 @@ type commandInput struct {
 	Properties      map[string]string `json:"properties"`
 }
 
-// command builds the command with its property bag (azure-iot-wire 2.3).
-func (in *commandInput) command(ref device.Ref) (device.NewCommand, error) {
-	c := device.NewCommand{DeviceID: ref.Device, ModuleID: ref.Module, MessageID: in.MessageID, Content: device.Content{Body: []byte(in.Body)}}
-	var err error
+// command builds the request that queues the command.
+func (in *commandInput) command(ref device.Ref) (none device.NewCommand, err error) {
+	m := device.CommandMessage{
+		Body: []byte(in.Body), MessageID: in.MessageID, CorrelationID: in.CorrelationID, UserID: in.UserID,
+		ContentType: in.ContentType, ContentEncoding: in.ContentEncoding, Expires: in.Expiry, Properties: in.Properties,
+	}
 	if in.BodyBase64 != "" {
 		if in.Body != "" {
-			return c, fmt.Errorf("%w: body and bodyBase64 cannot be used together", device.ErrArgument)
+			return none, fmt.Errorf("%w: body and bodyBase64 cannot be used together", device.ErrArgument)
 		}
-		if c.Body, err = base64.StdEncoding.DecodeString(in.BodyBase64); err != nil {
-			return c, fmt.Errorf("%w: bodyBase64 is not valid base64", device.ErrArgument)
-		}
-	}
-	if c.Ack, err = device.ParseAck(in.Ack); err != nil {
-		return c, err
-	}
-	c.Size = len(c.Body)
-	var bag []string
-	add := func(key, value string, name int) {
-		c.Size += name + len(value)
-		bag = append(bag, escapeBag(key)+"="+escapeBag(value))
-	}
-	if in.Expiry != nil {
-		c.Expires = in.Expiry.UTC()
-		add("$.exp", c.Expires.Format("2006-01-02T15:04:05.0000000Z"), 0)
-	}
-	for _, p := range [...]struct{ key, value string }{
-		{"$.mid", in.MessageID}, {"$.cid", in.CorrelationID}, {"$.uid", in.UserID},
-		{"$.ct", in.ContentType}, {"$.ce", in.ContentEncoding},
-	} {
-		if p.value != "" {
-			add(p.key, p.value, 0)
+		if m.Body, err = base64.StdEncoding.DecodeString(in.BodyBase64); err != nil {
+			return none, fmt.Errorf("%w: bodyBase64 is not valid base64", device.ErrArgument)
 		}
 	}
-	if c.Ack != device.AckNone {
-		add("iothub-ack", c.Ack.String(), len("iothub-ack"))
+	if m.Ack, err = device.ParseAck(in.Ack); err != nil {
+		return none, err
 	}
-	for _, k := range slices.Sorted(maps.Keys(in.Properties)) {
-		if k == "" || strings.HasPrefix(k, "$.") || strings.EqualFold(k, "iothub-ack") {
-			return c, fmt.Errorf("%w: %.40q is not a valid application property name", device.ErrArgument, k)
-		}
-		add(k, in.Properties[k], len(k))
-	}
-	c.Bag = strings.Join(bag, "&")
-	if len(c.Bag) > maxCommandBag {
-		return c, fmt.Errorf("%w: the properties have %d bytes when encoded; at most %d are allowed", device.ErrTooLarge, len(c.Bag), maxCommandBag)
-	}
-	return c, c.Validate()
+	return m.To(ref)
 }
-
-// maxCommandBag bounds the encoded properties, which travel in an MQTT topic.
-const maxCommandBag = 7 << 10
-
-func escapeBag(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
 func (a *Admin) sendCommand(ctx context.Context, c *rest.Call) error {
 	ref, err := adminRef(c)

@@ -18,7 +18,7 @@ type CommandMessage struct {
 	MessageID, CorrelationID, UserID string
 	ContentType, ContentEncoding     string
 	Ack                              Ack
-	Expires                          time.Time
+	Expires                          *time.Time
 	Properties                       map[string]string // application properties
 }
 
@@ -31,7 +31,7 @@ func (m *CommandMessage) To(ref Ref) (NewCommand, error) {
 		c.Size += name + len(value)
 		bag = append(bag, escapeBag(key)+"="+escapeBag(value))
 	}
-	if !m.Expires.IsZero() {
+	if m.Expires != nil {
 		c.Expires = m.Expires.UTC()
 		add("$.exp", c.Expires.Format("2006-01-02T15:04:05.0000000Z"), 0)
 	}
