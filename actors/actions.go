@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/streams"
@@ -29,16 +30,16 @@ func (n *Node) ActionsReady() error {
 // sink reads.
 func (n *Node) FedByTwinChanges(topic string) bool { return n.actionFlows().fromTwins[topic] }
 
-// topicsBeforeActions returns the topics of action sinks, and all topics from which queries compute
-// them. The caller must not change the set.
-func (n *Node) topicsBeforeActions() map[string]bool { return n.actionFlows().toActions }
+// topicsBeforeActions is [host.GroupOptions.BeforeActions].
+func (n *Node) topicsBeforeActions() map[string]time.Time { return n.actionFlows().toActions }
 
 // actionFlows says how topics are connected to actions, as of a version of the settings and a
-// routing plan. Both sets are empty if the hub has no action sink.
+// routing plan. Both maps are empty if the hub has no action sink.
 type actionFlows struct {
-	version              uint64
-	plan                 *devices.RoutingPlan
-	toActions, fromTwins map[string]bool
+	version   uint64
+	plan      *devices.RoutingPlan
+	toActions map[string]time.Time
+	fromTwins map[string]bool
 }
 
 // actionFlowsCache holds the newest actionFlows.
@@ -61,9 +62,14 @@ func (n *Node) actionFlows() *actionFlows {
 	c.newest = &actionFlows{version: version, plan: plan}
 	if topics := n.settings.ActionTopics(); len(topics) > 0 {
 		flows := n.Flows()
-		c.newest.toActions = reachable(topics, flows, func(f streams.Flow) (string, string) { return f.Into, f.From })
-		delete(c.newest.toActions, n.topics.Late) // these hold no result rows
-		delete(c.newest.toActions, n.topics.DeadLetter)
+		upstream := reachable(topics, flows, func(f streams.Flow) (string, string) { return f.Into, f.From })
+		c.newest.toActions = map[string]time.Time{}
+		for _, f := range flows {
+			// Of several queries that write one topic, the oldest counts, so that no live row is ignored.
+			if since, found := c.newest.toActions[f.Into]; upstream[f.Into] && (!found || f.Since.Before(since)) {
+				c.newest.toActions[f.Into] = f.Since
+			}
+		}
 		twins := append(twinChangeTopics(&plan.Routing), n.topics.Events, n.topics.Twins)
 		c.newest.fromTwins = reachable(twins, flows, func(f streams.Flow) (string, string) { return f.From, f.Into })
 	}

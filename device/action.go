@@ -11,6 +11,7 @@ const MaxActionAge = 24 * time.Hour
 
 // HeaderInputTime is a header of a result row that leads to an action. It is present if the query
 // computed the row from old input, and holds the time of that input in decimal Unix milliseconds.
+// The value 0 means that the query replayed input from before the query was applied.
 const HeaderInputTime = "gemello-input-time"
 
 // Errors of actions.

@@ -42,9 +42,10 @@ type GroupOptions struct {
 
 	// NumberEvents reports whether devices cores may begin to give sequence numbers to their events.
 	NumberEvents func() bool
-	// BeforeActions returns the topics whose rows lead to actions. Such a row says so if it was
-	// computed from old input. nil: there are no such topics.
-	BeforeActions func() map[string]bool
+	// BeforeActions returns the result topics whose rows lead to actions, each with the time before
+	// which its queries' input is replayed history. Such a row says so if it was computed from old
+	// input. The caller must not change the map. nil: there are no such topics.
+	BeforeActions func() map[string]time.Time
 
 	// Owners is nil where this process has all partitions. Else AwaitSettings returns when
 	// the cores would start on a version of the settings or a later one.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows"
 )
 
 // partRows is how many rows of a transaction exist at a time beside their text: few enough for
@@ -13,7 +12,8 @@ import (
 const partRows = 1 << 9
 
 // oldInput is the age from which the input of a row is noted in a header: see
-// [GroupOptions.BeforeActions]. The rows of a pipeline that keeps up have no such header.
+// [GroupOptions.BeforeActions]. The rows of a pipeline that keeps up have no such header, even
+// while the pipeline is changed.
 const oldInput = 2 * time.Second
 
 // produce runs on the committing goroutine: outputs, journal and checkpoint in
@@ -69,7 +69,7 @@ type parts struct {
 	last   []eventlog.Row // the newest part
 	ended  bool
 
-	beforeActions map[string]bool // topics
+	beforeActions map[string]time.Time // see GroupOptions.BeforeActions
 }
 
 // next returns the rows that come next, nil after the last. They are valid until
@@ -94,8 +94,8 @@ func (p *parts) next() []eventlog.Row {
 			// The key selects the same partition, unless someone has added partitions to the topic.
 			r.Partition = t.Partition
 			headers = numbers.appendHeaders(headers, e, p.row, o.Hidden)
-		} else if len(p.beforeActions) > 0 && p.beforeActions[o.Topic] {
-			headers = e.AppendHeadersWithInput(headers, p.row, windows.TickOf(r.Timestamp.Add(-oldInput)))
+		} else if since, ok := p.beforeActions[o.Topic]; ok {
+			headers = e.AppendHeadersWithInput(headers, p.row, r.Timestamp.Add(-oldInput), since.Add(-oldInput))
 		} else {
 			headers = e.AppendHeaders(headers, p.row)
 		}

@@ -3,6 +3,7 @@ package partition
 import (
 	"sort"
 	"strconv"
+	"time"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
@@ -30,13 +31,21 @@ func (e *Effects) NoteInput(at windows.Tick) {
 // HasInputTimes reports whether NoteInput was called.
 func (e *Effects) HasInputTimes() bool { return len(e.inputs) > 0 }
 
-// AppendHeadersWithInput is AppendHeaders for a row that leads to an action. If the row's input is
-// older than a time, it adds the header [device.HeaderInputTime].
-func (e *Effects) AppendHeadersWithInput(dst []byte, i int, before windows.Tick) []byte {
+// AppendHeadersWithInput is AppendHeaders for a row that leads to an action. It adds the header
+// [device.HeaderInputTime] if the row's input is from before the time old. The header's value is 0
+// if the input is also from before the time replayed.
+func (e *Effects) AppendHeadersWithInput(dst []byte, i int, old, replayed time.Time) []byte {
 	n := sort.Search(len(e.inputs), func(n int) bool { return e.inputs[n].from > i })
-	if n == 0 || e.inputs[n-1].at >= before {
+	if n == 0 {
 		return e.AppendHeaders(dst, i)
 	}
+	ms := int64(e.inputs[n-1].at / windows.Millisecond)
+	switch {
+	case ms >= old.UnixMilli():
+		return e.AppendHeaders(dst, i)
+	case ms < replayed.UnixMilli():
+		ms = 0
+	}
 	var digits [20]byte
-	return e.AppendHeadersWith(dst, i, device.HeaderInputTime, strconv.AppendInt(digits[:0], int64(e.inputs[n-1].at/windows.Millisecond), 10))
+	return e.AppendHeadersWith(dst, i, device.HeaderInputTime, strconv.AppendInt(digits[:0], ms, 10))
 }

@@ -46,6 +46,8 @@ type Settings struct {
 	values map[string][]byte
 	// written has the version of the newest record of each key, see Written.
 	written map[string]uint64
+	// changedAt has the timestamp of the record that gave each key its value.
+	changedAt map[string]time.Time
 	// version is the offset of the newest record applied, plus one, and so the same on all
 	// nodes that have applied it. What isPassing does not count.
 	version  uint64
@@ -61,7 +63,8 @@ type Settings struct {
 func Open(ctx context.Context, log *eventlog.Log, topic string) (*Settings, error) {
 	s := &Settings{
 		log: log, topic: topic, Changed: make(chan struct{}, 1), changing: make(chan struct{}, 1),
-		values: map[string][]byte{}, written: map[string]uint64{}, changed: make(chan struct{}), moved: make(chan struct{}),
+		values: map[string][]byte{}, written: map[string]uint64{}, changedAt: map[string]time.Time{},
+		changed: make(chan struct{}), moved: make(chan struct{}),
 		takeTurn: pauseBetween,
 	}
 	o, err := log.Offsets(ctx, topic)
@@ -110,7 +113,11 @@ func (s *Settings) apply(records []*eventlog.Record, next int64) {
 		if r.Value == nil {
 			delete(s.values, string(r.Key))
 			delete(s.written, string(r.Key))
+			delete(s.changedAt, string(r.Key))
 		} else {
+			if !slices.Equal(s.values[string(r.Key)], r.Value) {
+				s.changedAt[string(r.Key)] = r.Timestamp
+			}
 			s.values[string(r.Key)] = slices.Clone(r.Value)
 			s.written[string(r.Key)] = uint64(r.Offset) + 1
 		}
@@ -178,6 +185,14 @@ func (s *Settings) Written(key string) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.written[key]
+}
+
+// ChangedAt returns when a setting got its value, by the log's clock, or the zero time if there is
+// no such setting.
+func (s *Settings) ChangedAt(key string) time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.changedAt[key]
 }
 
 // Snapshot copies the settings as they are at one version, without the members of the

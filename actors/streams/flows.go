@@ -1,7 +1,18 @@
 package streams
 
+import (
+	"time"
+
+	"github.com/gemello/gemello/actors/settings"
+)
+
 // Flow says that a query reads one topic and writes another.
-type Flow struct{ From, Into string }
+type Flow struct {
+	From, Into string
+	// Since is when the pipeline was last changed. Older input is history that the pipeline replays.
+	// Since is the zero time for the devices, whose earlier messages a pipeline never reads.
+	Since time.Time
+}
 
 // Flows returns the flows of all pipelines in the settings, including those that do not run yet.
 func (rn *Runner) Flows() (flows []Flow) {
@@ -9,7 +20,11 @@ func (rn *Runner) Flows() (flows []Flow) {
 	for i := range defs {
 		t, _ := rn.topicsOf(&defs[i]) // an invalid definition has no queries
 		for _, q := range t.queries {
-			flows = append(flows, Flow{q.source, q.into})
+			f := Flow{From: q.source, Into: q.into}
+			if q.source != rn.topics.DeviceLog {
+				f.Since = rn.Settings.ChangedAt(settings.Pipeline + defs[i].Name)
+			}
+			flows = append(flows, f)
 		}
 	}
 	return flows

@@ -152,7 +152,7 @@ func (w *writer) take(record *sinks.Record) {
 	deadline := inputTime(record).Add(w.limits.MaxAge)
 	if deadline.Before(record.Timestamp) {
 		w.counters.count(backfill)
-		w.warn(aboutBackfill, fmt.Sprintf("rows are ignored as a backfill, because their query computed them from input that was more than %s old", duration.Format(w.limits.MaxAge)))
+		w.warn(aboutBackfill, fmt.Sprintf("rows are ignored as a backfill, because their query computed them from input that was older than the query or more than %s old", duration.Format(w.limits.MaxAge)))
 		w.partition.Skip(record)
 		return
 	}
