@@ -19,7 +19,7 @@ func newBenchCmd(a *app) *cobra.Command {
 	return commandGroup("bench", "Run benchmarks on this machine",
 		a.newBenchHoppingCmd(), a.newBenchMQTTCmd(), a.newBenchAMQPCmd(), a.newBenchEventsCmd(), a.newBenchIdleCmd(), a.newBenchLogCmd(), a.newBenchLogSizeCmd(),
 		a.newBenchOverlapCmd(), a.newBenchMemoryCmd(), a.newBenchIsolationCmd(), a.newBenchTwinCmd(), a.newBenchMethodsCmd(),
-		a.newBenchRegistryCmd(), a.newBenchFloodCmd(), a.newBenchQueryCmd(), a.newBenchFleetCmd(), a.newBenchTakeoverCmd(), a.newBenchClusterCmd())
+		a.newBenchActionCmd(), a.newBenchRegistryCmd(), a.newBenchFloodCmd(), a.newBenchQueryCmd(), a.newBenchFleetCmd(), a.newBenchTakeoverCmd(), a.newBenchClusterCmd())
 }
 
 func (a *app) newBenchHoppingCmd() *cobra.Command {
