@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/sinks/action"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/sinks/webhook"
 )
 
 // sinkKinds holds what the kinds of sink need of a node.
@@ -32,6 +33,8 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	switch d.Kind() {
 	case definition.KindFiles:
 		return k.archive.NewSink(d, columns)
+	case definition.KindWebhook:
+		return webhook.NewSink(d, webhook.SinkOptions{Private: k.cfg.Routing.PrivateWebhooks, Log: k.log, Appender: k.appender, Hub: k.cfg.Hub})
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.node, Metrics: k.actions, Logger: k.Env.Logger, Now: k.Env.Clock.Now})
 	}

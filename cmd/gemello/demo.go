@@ -56,8 +56,8 @@ FROM devices TIMESTAMP BY COALESCE(time, EventEnqueuedUtcTime)
 }
 
 // demoConfig adapts a configuration to the demo: it must be loopback only, it gets the demo's
-// pipelines unless it has others, and it logs only warnings by default. Ports that are in use are
-// replaced later, when the listeners open.
+// pipelines unless it has others, and by default it logs only warnings and allows webhooks on this
+// machine. Ports that are in use are replaced later, when the listeners open.
 func demoConfig(c *config.Config, window string) error {
 	if !c.LoopbackOnly() {
 		return c.Bad("hostnames", c.Hostnames[0], "localhost and loopback addresses with --demo", "run gemello serve without --demo")
@@ -75,6 +75,9 @@ func demoConfig(c *config.Config, window string) error {
 	}
 	if _, given := c.Origin["limits.connections"]; !given {
 		c.Limits.Connections = demoConnections
+	}
+	if _, given := c.Origin["routing.private_webhooks"]; !given {
+		c.Routing.PrivateWebhooks = true
 	}
 	return c.ValidatePipelines()
 }

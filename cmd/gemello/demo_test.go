@@ -29,6 +29,9 @@ func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	if c.Logging.Level != "warn" {
 		t.Errorf("log lines of level %s among the results", c.Logging.Level)
 	}
+	if !c.Routing.PrivateWebhooks {
+		t.Error("the demo cannot post to a local webhook")
+	}
 	mine := config.Default()
 	p := pipeline.Default()
 	p.Name, p.Query = "mine", "SELECT deviceId INTO x FROM devices"

@@ -2,14 +2,18 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
+	"net/url"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -29,7 +33,14 @@ var (
 )
 
 // Poster posts batches. It may be used from many goroutines.
-type Poster struct{ client *http.Client }
+type Poster struct {
+	client *http.Client
+	dialer *net.Dialer
+	tls    *tls.Config
+}
+
+// maxConnections is how many posts of a sink are in flight at a time.
+const maxConnections = 8
 
 // maxAnswer bounds what is read of an answer; only its beginning is repeated.
 const (
@@ -52,14 +63,14 @@ func New(o Options) *Poster {
 	}
 	t := &http.Transport{
 		DialContext: dialer.DialContext, TLSClientConfig: o.TLS, ForceAttemptHTTP2: true,
-		MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second,
+		MaxIdleConnsPerHost: maxConnections, IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second,
 		MaxResponseHeaderBytes: 64 << 10,
 	}
 	timeout := o.Timeout
 	if timeout == 0 {
 		timeout = 30 * time.Second
 	}
-	return &Poster{&http.Client{Transport: t, Timeout: timeout, CheckRedirect: sameHost}}
+	return &Poster{&http.Client{Transport: t, Timeout: timeout, CheckRedirect: sameHost}, dialer, o.TLS}
 }
 
 // Close ends idle connections.
@@ -84,18 +95,26 @@ func sameHost(r *http.Request, via []*http.Request) error {
 // none. The error wraps ErrRefused when the receiver will never take it. Of the
 // address it tells no more than the host: the rest may hold keys.
 func (p *Poster) Post(ctx context.Context, address, authorization string, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
-	if err != nil {
-		return errors.New("cannot parse the webhook's stored URL; apply the webhook again")
-	}
-	secrets := secretsOf(req.URL, authorization)
-	if err := p.post(req, authorization, secrets); err != nil {
-		return redact(err, secrets)
-	}
-	return nil
+	_, err := p.send(ctx, address, authorization, nil, body)
+	return err
 }
 
-func (p *Poster) post(req *http.Request, authorization string, secrets []string) error {
+// send is Post with further headers. After an error, it also returns the pause that the receiver
+// has asked for, or 0.
+func (p *Poster) send(ctx context.Context, address, authorization string, header http.Header, body []byte) (retryAfter time.Duration, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
+	if err != nil {
+		return 0, errors.New("cannot parse the webhook's stored URL; apply the webhook again")
+	}
+	maps.Copy(req.Header, header)
+	secrets := secretsOf(req.URL, authorization)
+	if retryAfter, err = p.post(req, authorization, secrets); err != nil {
+		return retryAfter, redact(err, secrets)
+	}
+	return 0, nil
+}
+
+func (p *Poster) post(req *http.Request, authorization string, secrets []string) (retryAfter time.Duration, err error) {
 	req.Header.Set("Content-Type", "application/json; charset=utf-8")
 	req.Header.Set("User-Agent", "gemello")
 	if authorization != "" {
@@ -103,19 +122,45 @@ func (p *Poster) post(req *http.Request, authorization string, secrets []string)
 	}
 	resp, err := p.client.Do(req)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer resp.Body.Close()
 	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if resp.StatusCode/100 == 2 {
-		return nil
+		return 0, nil
 	}
 	// Many receivers that don't know a path repeat it. It is taken out before the
 	// rest is cut and quoted, which would hide it from the search.
 	err = fmt.Errorf("%s: %.*q", resp.Status, maxQuoted, without(string(answer), secrets))
 	switch resp.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
-		return fmt.Errorf("%w: %w", ErrRefused, err)
+		return 0, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	return err
+	return parseRetryAfter(resp.Header.Get("Retry-After"), time.Now()), err
+}
+
+// parseRetryAfter returns the pause that a Retry-After header asks for, in seconds or as a date.
+// It returns 0 for any other value.
+func parseRetryAfter(value string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if at, err := http.ParseTime(value); err == nil {
+		return max(0, at.Sub(now))
+	}
+	return 0
+}
+
+// connect opens and closes a connection to the receiver, including the TLS handshake.
+func (p *Poster) connect(ctx context.Context, u *url.URL) error {
+	dial, port := p.dialer.DialContext, "80"
+	if u.Scheme == "https" {
+		dial, port = (&tls.Dialer{NetDialer: p.dialer, Config: p.tls}).DialContext, "443"
+	}
+	conn, err := dial(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
+	if err != nil {
+		return fmt.Errorf("cannot connect to the webhook at %s: %w", u.Host, err)
+	}
+	_ = conn.Close() // the receiver was reached, whatever happens now
+	return nil
 }

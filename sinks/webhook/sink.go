@@ -1,0 +1,150 @@
+package webhook
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// SinkOptions are what a webhook sink needs of its node.
+type SinkOptions struct {
+	Private bool        // see Options
+	TLS     *tls.Config // nil: the system's roots
+
+	// Log and Appender keep the quiet times in a topic of the hub with the name Hub. Only a sink
+	// with a quiet time uses them.
+	Log      *eventlog.Log
+	Appender *eventlog.Appender
+	Hub      string
+
+	Now func() time.Time // nil: time.Now
+}
+
+// sink posts each row in a request of its own. Standard Webhooks identifies a request by one ID,
+// which must be the same when the request is repeated. A batch could not keep its ID, because a
+// worker may cut the batches differently after a restart.
+type sink struct {
+	address       string
+	url           *url.URL
+	authorization string
+	signer        signer
+	template      template // nil: the row is posted in an envelope
+	quiet         *quiet   // nil: every row is posted
+	poster        *Poster
+	now           func() time.Time
+}
+
+// NewSink returns the sink of a definition whose secrets are in clear. It does no I/O.
+func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if err := CheckURL(d.Webhook, o.Private); err != nil {
+		return nil, fmt.Errorf("the webhook's %w", err)
+	}
+	if strings.ContainsFunc(d.Authorization, unicode.IsControl) {
+		return nil, errors.New("the authorization value must be one line without control characters")
+	}
+	s := &sink{address: d.Webhook, authorization: d.Authorization, now: o.Now}
+	s.url, _ = url.Parse(d.Webhook) // CheckURL has parsed it
+	var err error
+	if s.signer, err = parseSecrets(d.Secret); err != nil {
+		return nil, err
+	}
+	if d.Template != "" {
+		if s.template, err = parseTemplate(d.Template); err != nil {
+			return nil, err
+		}
+	}
+	if d.Quiet != "" {
+		if s.quiet, err = newQuiet(d.Quiet, d.Key, o); err != nil {
+			return nil, err
+		}
+	}
+	s.poster = New(Options{Private: o.Private, TLS: o.TLS})
+	return s, nil
+}
+
+func (s *sink) Limits() sinks.Limits { return sinks.Limits{Records: 1, Concurrency: maxConnections} }
+
+// Check only connects, because any request could raise an alert at the receiver.
+func (s *sink) Check(ctx context.Context) error {
+	if err := s.poster.connect(ctx, s.url); err != nil || s.quiet == nil {
+		return err
+	}
+	return s.quiet.journal.ensureTopic(ctx)
+}
+
+func (s *sink) Open(_ context.Context, p sinks.Partition) (sinks.Writer, error) {
+	return &writer{sink: s, partition: p}, nil
+}
+
+func (s *sink) Close() {
+	s.poster.Close()
+	if s.quiet != nil {
+		s.quiet.journal.close()
+	}
+}
+
+// Warnings implements sinks.Warner.
+func (s *sink) Warnings() []string {
+	if s.quiet == nil {
+		return nil
+	}
+	return s.quiet.warnings()
+}
+
+type writer struct {
+	sink      *sink
+	partition sinks.Partition
+}
+
+func (w *writer) Close() {}
+
+// Write posts the batch's record. The sink's Limits allow only one.
+func (w *writer) Write(ctx context.Context, b sinks.Batch) error {
+	if len(b.Records) == 0 {
+		return nil
+	}
+	a := newAlert(new(rows.Scanner), &w.partition, b.Records[0])
+	if w.sink.quiet == nil {
+		return w.sink.post(ctx, a)
+	}
+	posted, err := w.sink.quiet.pass(ctx, w.partition.SinkID, a, func() error { return w.sink.post(ctx, a) })
+	if err == nil && !posted {
+		w.partition.Skip(a.record)
+	}
+	return err
+}
+
+func (s *sink) post(ctx context.Context, a *alert) error {
+	body, err := s.body(a)
+	if err != nil {
+		return sinks.Refused(err)
+	}
+	retryAfter, err := s.poster.send(ctx, s.address, s.authorization, s.signer.headers(a.id, s.now(), body), body)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, ErrRefused):
+		return sinks.Refused(err)
+	}
+	return sinks.RetryAfter(fmt.Errorf("cannot post to the webhook at %s: %w", s.url.Host, err), retryAfter)
+}
+
+func (s *sink) body(a *alert) ([]byte, error) {
+	if s.template != nil {
+		return s.template.render(a)
+	}
+	return a.envelope()
+}
