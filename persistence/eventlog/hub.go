@@ -21,6 +21,7 @@ const (
 	TopicLate        = "late"
 	TopicShuffle     = "shuffle"
 	TopicSinkFiles   = "sink-files"
+	TopicSinkAlerts  = "sink-alerts"
 )
 
 // HubTopic returns the full name of one of a hub's topics.
@@ -107,7 +108,13 @@ func SinkFilesTopic(hub string) TopicSpec {
 	return TopicSpec{Name: HubTopic(hub, TopicSinkFiles), Partitions: 1, Compacted: true, Internal: true}
 }
 
+// SinkAlertsTopic returns the topic that stores when webhook sinks have posted their alerts. The
+// first sink with a quiet time creates it. Its retention exceeds the longest quiet time.
+func SinkAlertsTopic(hub string) TopicSpec {
+	return TopicSpec{Name: HubTopic(hub, TopicSinkAlerts), Partitions: 1, Retention: 31 * 24 * time.Hour, Internal: true}
+}
+
 // AllHubTopics returns the topics that a hub starts with, and those that it creates on demand.
 func AllHubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
-	return append(HubTopics(hub, partitions, o), ShuffleTopic(hub, partitions, o), SinkFilesTopic(hub))
+	return append(HubTopics(hub, partitions, o), ShuffleTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub))
 }
