@@ -81,6 +81,9 @@ func (p *partition) run(ctx context.Context) {
 	defer p.closeWriter()
 	for p.w.turns.take(ctx) {
 		err := p.work(ctx)
+		if err != nil && ctx.Err() == nil {
+			p.fail(err) // before the next turn begins, in case the destination asks for a pause
+		}
 		p.w.turns.give()
 		switch {
 		case ctx.Err() != nil:
@@ -88,7 +91,6 @@ func (p *partition) run(ctx context.Context) {
 		case err == nil:
 			p.wait(ctx)
 		default:
-			p.fail(err)
 			p.tail.Close() // frees the records that were fetched ahead
 			p.tail.MoveTo(p.written)
 			pause.For(ctx, p.backoff())
@@ -223,8 +225,8 @@ func (p *partition) skipDeleted(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if info, err := o.Log.Topic(ctx, o.Topic); err != nil || info.ID != p.topic.ID {
-		return errors.Join(err, fmt.Errorf("topic %s was deleted: %w", o.Topic, eventlog.ErrNoTopic))
+	if err := p.w.requireTopic(ctx, p.topic); err != nil {
+		return err
 	}
 	r := ranges[p.number]
 	_, resumes := p.writer.(Resumer)

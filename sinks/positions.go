@@ -109,6 +109,9 @@ func (w *Worker) commit(ctx context.Context, partitions []*partition) error {
 	if len(offsets) == 0 {
 		return nil
 	}
+	if err := w.requireTopic(ctx, w.topic); err != nil {
+		return err
+	}
 	if err := w.o.Log.CommitWithMetadata(ctx, w.o.Group, w.o.Topic, offsets, w.metadata()); err != nil {
 		return err
 	}

@@ -50,15 +50,12 @@ func (p *partition) setIdle(idle bool) {
 func (p *partition) resumeAt(offset int64) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	p.delivered, p.reached = offset, max(p.reached, offset)
-	p.uncounted = 0
 	for at := range p.leftOut {
-		if at < offset {
-			delete(p.leftOut, at)
-		} else {
-			p.uncounted++
+		if p.delivered <= at && at < offset { // in a batch that this worker will not count
+			p.uncounted = max(0, p.uncounted-1)
 		}
 	}
+	p.delivered, p.reached = offset, max(p.reached, offset)
 }
 
 // hold notes a batch whose records advance counts when they are delivered.

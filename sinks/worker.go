@@ -200,6 +200,16 @@ func (w *Worker) checkTopic(ctx context.Context) error {
 	return nil
 }
 
+// requireTopic returns an error that wraps eventlog.ErrNoTopic if a topic was deleted, even if
+// another topic has its name now.
+func (w *Worker) requireTopic(ctx context.Context, topic eventlog.TopicInfo) error {
+	info, err := w.o.Log.Topic(ctx, topic.Name)
+	if err == nil && info.ID != topic.ID {
+		return fmt.Errorf("topic %s was deleted and created again: %w", topic.Name, eventlog.ErrNoTopic)
+	}
+	return err
+}
+
 type missingTopicError string
 
 func (topic missingTopicError) Error() string {
