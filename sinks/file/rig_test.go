@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/encode/encodetest"
@@ -82,13 +83,15 @@ var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 // rig calls the writers of one partition as the worker does, with a clock that stands still.
 type rig struct {
 	*testing.T
+	env       sinktest.Env
 	o         Options
 	partition sinks.Partition
 	now       time.Time
 }
 
 func newRig(t *testing.T, env sinktest.Env) *rig {
-	r := &rig{T: t, o: options(t, env), now: noon, partition: sinks.Partition{HubID: t.Name(), Sink: "s", SinkID: "1", Topic: "t"}}
+	r := &rig{T: t, env: env, o: options(t, env), now: noon, partition: sinks.Partition{HubID: t.Name(), Sink: "s", SinkID: "1", Topic: "t"}}
+	must(t, env.Log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "t", Partitions: 2}))
 	r.o.Now = func() time.Time { return r.now }
 	return r
 }

@@ -135,7 +135,7 @@ func (s *Sink) Check(ctx context.Context) error {
 func (s *Sink) Open(ctx context.Context, p sinks.Partition) (sinks.Writer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	w := &writer{sink: s, partition: p, stream: streamID(&p), started: s.o.Now(), catchingUp: true, delivered: -1}
+	w := &writer{sink: s, partition: p, stream: streamID(&p), delivered: -1}
 	var err error
 	if w.ledger, err = openLedger(ctx, s.o.Log, s.o.Hub, fmt.Sprintf("%s.%d", w.stream, p.Number)); err != nil {
 		return nil, err

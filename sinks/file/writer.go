@@ -18,9 +18,7 @@ const (
 	// period of --every, or of a minute if that is longer. A file with largeFile rows is not small.
 	earlyCloses = 10
 	largeFile   = 10_000
-	// caughtUpAfter is how long a writer must get no old rows before it takes the backlog as read.
-	caughtUpAfter = 2 * time.Second
-	day           = 24 * time.Hour
+	day         = 24 * time.Hour
 )
 
 // writer writes the files of one partition. A file takes these steps:
@@ -48,18 +46,13 @@ type writer struct {
 	stored    *entry // the newest entry of the ledger; nil if there is none
 	delivered int64  // -1 if there is no entry
 	next      int64  // where the last batch ended
-	file      *openFile
+	// backlogEnd is where the partition ended when the writer was opened.
+	backlogEnd int64
+	file       *openFile
 
 	newestDate  time.Time
 	earlySince  time.Time // the start of the period in which earlyClosed counts
 	earlyClosed int
-
-	// A backlog is not held for the whole of --every again. Otherwise a new sink would show nothing
-	// for minutes, and a node that restarts often would never write a file.
-	started    time.Time
-	catchingUp bool      // no file has been closed by time yet
-	gotOldRows bool      // since the last Flush
-	oldRowsAt  time.Time // of the last Flush that had gotOldRows
 }
 
 var (
@@ -85,7 +78,12 @@ type buffers struct {
 }
 
 // recover reads the position, and finds out whether a pending file must be written again.
-func (w *writer) recover(ctx context.Context) (err error) {
+func (w *writer) recover(ctx context.Context) error {
+	ends, err := w.sink.o.Log.Stable(ctx, w.partition.Topic)
+	if err != nil {
+		return err
+	}
+	w.backlogEnd = ends[w.partition.Number]
 	if w.stored, err = w.ledger.read(ctx); err != nil {
 		return err
 	}
@@ -154,7 +152,6 @@ func (w *writer) Write(ctx context.Context, b sinks.Batch) error {
 			}
 		}
 		buf.block = appendRow(buf.block, row)
-		w.gotOldRows = w.gotOldRows || at.Before(w.started)
 	}
 	w.next = b.Next
 	return w.file.spool.add(buf.block)
@@ -210,9 +207,6 @@ func (w *writer) Flush(ctx context.Context, now time.Time) (delivered int64, aga
 	if f.opened.IsZero() {
 		f.opened = now
 	}
-	if w.gotOldRows {
-		w.gotOldRows, w.oldRowsAt = false, now
-	}
 	switch {
 	case w.repeats():
 		if w.next < w.stored.Next { // the rest of the range is in the log, and arrives soon
@@ -226,26 +220,21 @@ func (w *writer) Flush(ctx context.Context, now time.Time) (delivered int64, aga
 		if due := w.due(); now.Before(due) {
 			return w.delivered, due, nil
 		}
-		w.catchingUp = false
 	}
 	err = w.closeFile(ctx, w.next)
 	return w.delivered, time.Time{}, err
 }
 
-// due returns when the open file is closed at the latest.
+// due returns when the open file is closed. The last file of a backlog counts the time that its rows
+// have already waited. Otherwise a new sink would show nothing for minutes, and a node that restarts
+// often would never write a file. Later files do not, or slow rows with old timestamps would each
+// get a file.
 func (w *writer) due() time.Time {
-	due := w.file.opened.Add(w.sink.every)
-	if !w.catchingUp {
-		return due
+	f := w.file
+	if f.from < w.backlogEnd && w.next >= w.backlogEnd && f.first.Before(f.opened) {
+		return f.first.Add(w.sink.every)
 	}
-	early := w.file.first.Add(w.sink.every)
-	if quiet := w.oldRowsAt.Add(caughtUpAfter); quiet.After(early) {
-		early = quiet
-	}
-	if early.Before(due) {
-		return early
-	}
-	return due
+	return f.opened.Add(w.sink.every)
 }
 
 // closeFile takes steps 2 to 4 for the open file, which ends before the offset next. A range

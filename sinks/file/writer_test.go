@@ -62,20 +62,18 @@ func closesByTimeAndSize(r *rig) {
 }
 
 func closesABacklog(r *rig) {
-	first, second := r.numbered(0, 3), r.numbered(3, 4)
+	r.partition.Topic = r.env.Topic
+	r.env.Commit(r, make([]sinks.Record, 2)...) // with the transaction's marker, three offsets
+	batches := []sinks.Batch{r.numbered(0, 2), r.numbered(2, 3), r.numbered(3, 4)}
 	r.now = noon.Add(time.Hour)
 	w := r.open(definition.Sink{})
-	// Only the first file is closed early, or slow rows with old timestamps would each get a file.
-	for i, want := range []time.Duration{caughtUpAfter, 5 * time.Minute} {
-		must(r, w.Write(r.Context(), []sinks.Batch{first, second}[i]))
-		_, again, err := w.Flush(r.Context(), r.now)
-		if again.Sub(r.now) != want || err != nil {
-			r.Errorf("file %d is due after %v: %v", i, again.Sub(r.now), err)
+	for i, want := range []int64{-1, 3, 3} {
+		must(r, w.Write(r.Context(), batches[i]))
+		if delivered, _, err := w.Flush(r.Context(), r.now); delivered != want || err != nil {
+			r.Errorf("batch %d: delivered up to %d, %v", i, delivered, err)
 		}
-		_, _, err = w.Flush(r.Context(), again)
-		must(r, err)
 	}
-	r.wantFiles("01-02 0-2.parquet 3", "01-02 3-3.parquet 1")
+	r.wantFiles("01-02 0-2.parquet 3")
 }
 
 // interrupted lets a test act around the writing of a file.
