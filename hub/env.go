@@ -12,6 +12,8 @@ import (
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/pki"
+	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/definition"
 )
 
 // certificateCheck is how often certificate files are looked at.
@@ -39,6 +41,7 @@ type Env struct {
 	Devices      func(ingest.Hub) ingest.Hub
 	NewTerm      host.NewTerm
 	Peers        func(actors.Peers) actors.Peers
+	Sink         func(definition.Sink, sinks.Sink) sinks.Sink
 	FlushRecords int64
 	FreeFile     string      // holds how many bytes are free on the disk
 	Net          *cutnet.Net // on the way to the log, where it is called that, and to other nodes; nil: the machine's

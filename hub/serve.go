@@ -19,6 +19,8 @@ import (
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/pki"
+	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/definition"
 )
 
 // Options say how a node runs, beside its configuration.
@@ -45,7 +47,8 @@ type Options struct {
 	// guarantee breaks it there.
 	Devices      func(ingest.Hub) ingest.Hub
 	NewTerm      host.NewTerm
-	Peers        func(actors.Peers) actors.Peers // what the node reaches others by; nil: it stays
+	Peers        func(actors.Peers) actors.Peers              // what the node reaches others by; nil: it stays
+	Sink         func(definition.Sink, sinks.Sink) sinks.Sink // replaces each sink; nil: they stay
 	FlushRecords int64
 	FreeFile     string
 	Net          *cutnet.Net
@@ -71,7 +74,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	defer data.Close()
 	env := &Env{
 		Logger: logger, Data: data, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version,
-		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Net: o.Net,
+		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, Sink: o.Sink, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Net: o.Net,
 	}
 	if env.HubKey, err = data.HubKey(cfg); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/action"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/postgres"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sinks/webhook"
 )
@@ -31,6 +32,8 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	}
 	columns := func() []rows.Column { return rows.Override(declaredColumns(k.node, k.cfg.Hub, d.Topic), chosen) }
 	switch d.Kind() {
+	case definition.KindPostgres:
+		return postgres.New(d, postgres.Options{Columns: columns, Logger: k.Env.Logger.With("sink", d.Name)})
 	case definition.KindFiles:
 		return k.archive.NewSink(d, columns)
 	case definition.KindWebhook:

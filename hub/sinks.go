@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/delivery"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/file"
 )
@@ -30,6 +31,15 @@ func (n *nodeServers) openSinks(ctx context.Context) (release func(), err error)
 		Hub: n.cfg.Hub, NodeName: n.Env.Node, Node: n.node, Log: n.log, Appender: appender, Sealer: n.sealer,
 		Build: newSinkKinds(n, appender).build, FindTopic: topicsAdapter{log: n.log, hub: n.cfg.Hub}.Find,
 		Now: n.Env.Clock.Now, Logger: n.Env.Logger, Registerer: n.registry,
+	}
+	if build, replace := o.Build, n.Env.Sink; replace != nil {
+		o.Build = func(d definition.Sink) (sinks.Sink, error) {
+			sink, err := build(d)
+			if err != nil {
+				return nil, err
+			}
+			return replace(d, sink), nil
+		}
 	}
 	if !n.log.Remote() {
 		o.LogBytes = int64(n.cfg.Log.RetentionBytes)

@@ -85,7 +85,7 @@ var directions = []direction{
 		why: "it reaches a node over HTTP only, so commands and benchmarks can use it without linking the server"},
 	{from: []string{"hub/config"}, not: []string{"hub", "actors", "api/..."},
 		why: "it is text and checks: what it configures reads it, not the other way round"},
-	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/..."}, not: []string{"bench/...", "cmd/...", "internal/hubtest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/sim"},
+	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/..."}, not: []string{"bench/...", "cmd/...", "internal/hubtest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/sim", "internal/pgserver"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 
