@@ -74,6 +74,8 @@ func TestParquetKeepsEveryValueWithItsType(t *testing.T) {
 		{"declared in another case", "N:bigint", `{"n":1} {"n":2,"N":3}`, "n:" + bigint + " N:DOUBLE", `[{"n":1},{"N":3,"n":2}]`},
 		{"unusable names", "", `{"":1,"_other":2,"a\u0000":3,"a.b":4}`, "a.b:DOUBLE _other:JSON", `[{"_other":{"":1,"_other":2,"a\u0000":3},"a.b":4}]`},
 		{"no object", "", "[1] \xff", "body:STRING bodyBase64:STRING", `[{"body":"[1]"},{"bodyBase64":"/w=="}]`},
+		{"half of a character", "", `{"r":["\ud800","\ud83d\ude00\ude00","\\ud800","\ud800\u0041"]}`, "r:JSON", `[{"r":["\ufffd","\ud83d\ude00\ufffd","\\ud800","\ufffd\u0041"]}]`},
+		{"only nulls", "", `{"v":null,"n":1} {"v":null}`, "v:STRING n:DOUBLE", `[{"n":1},{}]`},
 		{"no members", "", `{} {}`, "_other:JSON", `[{},{}]`},
 		{"no rows", "n:bigint", ``, "n:" + bigint, `null`},
 	} {

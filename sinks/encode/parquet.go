@@ -73,7 +73,7 @@ func parquetNode(t rows.Type) parquet.Node {
 		return parquet.Timestamp(parquet.Microsecond)
 	case rows.JSON:
 		return parquet.Encoded(parquet.JSON(), &parquet.Plain)
-	default:
+	default: // also for a column of nulls, because DuckDB and pandas stumble over Parquet's null type
 		return parquet.Encoded(parquet.String(), &parquet.Plain)
 	}
 }
