@@ -33,7 +33,7 @@ const (
 
 // parseFault checks a name; empty is no fault.
 func parseFault(name string) (fault, error) {
-	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle}
+	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction}
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -47,6 +47,8 @@ func (f fault) plant(o *hub.Options) {
 		o.Devices = func(h ingest.Hub) ingest.Hub { return faultyHub{h, f} }
 	case faultFence, faultCommit, faultStandby, faultShuffle:
 		o.NewTerm = f.newTerm
+	case faultPosition, faultFile, faultAction:
+		o.Sink = f.breakSink
 	case faultRoute:
 		o.Peers = func(p actors.Peers) actors.Peers { return repeating{p} }
 	case faultCut:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,13 +30,16 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--nodes tests a cluster, and adds network partitions, log outages, clock jumps and full disks. Once a network " +
 			"partition has lasted 20 seconds, every device must be able to connect to a ready node and receive direct " +
 			"methods.\n\n" +
+			"--sinks tests the sinks instead, on one node or on --nodes. It also restarts a PostgreSQL server of its own, so " +
+			"PostgreSQL must be installed. Afterwards, tables and files must equal their topic, and each twin patch and " +
+			"cloud-to-device message must have happened once.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args: cobra.NoArgs,
 	}
 	o := sim.Options{}
 	var disturb, dir string
-	var keep, twins bool
+	var keep, twins, sinks bool
 	var patches int
 	var cluster clusterFlags
 	fs := cmd.Flags()
@@ -45,7 +49,9 @@ func newVerifyCmd(a *app) *cobra.Command {
 	fs.StringSliceVar(&o.Kafka, "kafka", nil, "addresses of Kafka brokers to use as the log (default: start a \"gemello log\" process, which is never killed)")
 	fs.BoolVar(&o.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
 	fs.StringVar(&o.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
-		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle")
+		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
+		"The --sinks test accepts position, file or action")
+	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
 	fs.BoolVar(&twins, "twins", false, "test concurrent twin updates instead of telemetry")
 	fs.IntVar(&patches, "patches", 1000, "with --twins, the total number of patches from devices and the service")
 	fs.BoolVar(&o.Compact, "compact", false, "run log compaction on the checkpoint topic once per second during the test")
@@ -62,6 +68,12 @@ func newVerifyCmd(a *app) *cobra.Command {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		o.Out = a.stdout
+		if sinks {
+			if err := checkSinkFlags(cmd, o.Fault); err != nil {
+				return err
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifySinks(ctx, o, cmp.Or(cluster.nodes, 1)) })
+		}
 		if err := cluster.check(cmd); err != nil {
 			return err
 		}

@@ -106,7 +106,7 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 // begin brings up a log, all nodes at once, pipelines and devices.
 func (r *clusterRun) begin(ctx context.Context) error {
 	if r.seeds = r.o.Kafka; len(r.seeds) == 0 {
-		p, addr, err := startLog(ctx, &r.o.Options, filepath.Join(r.o.Dir, "log"))
+		p, addr, err := StartLog(ctx, &r.o.Options, filepath.Join(r.o.Dir, "log"))
 		if err != nil {
 			return err
 		}

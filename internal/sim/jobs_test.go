@@ -35,7 +35,7 @@ func newJobRig(t *testing.T) *jobRig {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute+time.Duration(*jobDevices)*100*time.Millisecond)
 	o, address := buildAndStartLog(t, ctx)
 	// Thousands of handshakes after each kill would be what is measured.
-	plain := loopback(1) + ":0"
+	plain := Loopback(1) + ":0"
 	r := &jobRig{T: t, ctx: ctx, node: newNode(o, "node", 1, "--kafka", address, "--hub", "verify_jobs", "--listeners.mqtt", plain)}
 	r.start()
 	t.Cleanup(func() { r.node.kill() })

@@ -49,7 +49,7 @@ const (
 // newNode makes a node that may take over from others without asking, as there is no
 // cluster; it commits often, so that a kill hits a commit.
 func newNode(o *Options, name string, n int, args ...string) *node {
-	return newNodeAt(o, name, loopback(n), append([]string{"--adopt", "--logging.level", "debug", "--commit.interval", "100ms"}, args...)...)
+	return newNodeAt(o, name, Loopback(n), append([]string{"--adopt", "--logging.level", "debug", "--commit.interval", "100ms"}, args...)...)
 }
 
 func newNodeAt(o *Options, name, address string, args ...string) *node {
@@ -86,7 +86,7 @@ func (n *node) launch(flush int64) (err error) {
 	if n.o.Fault != "" {
 		args = append(args, "--break", n.o.Fault)
 	}
-	n.process, err = child.Start(processOptions(n.o, n.name), n.o.Binary, args...)
+	n.process, err = child.Start(ProcessOptions(n.o, n.name), n.o.Binary, args...)
 	return err
 }
 
@@ -96,7 +96,7 @@ func (n *node) ready(ctx context.Context) (*endpoint, error) {
 	defer cancel()
 	info, err := n.process.AwaitNode(ctx, n.data)
 	if err != nil {
-		return nil, fmt.Errorf("%w; see the node's log file %s", err, processOptions(n.o, n.name).Log)
+		return nil, fmt.Errorf("%w; see the node's log file %s", err, ProcessOptions(n.o, n.name).Log)
 	}
 	return n.endpoint(info)
 }

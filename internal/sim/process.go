@@ -14,16 +14,16 @@ import (
 	"github.com/gemello/gemello/internal/nodelist"
 )
 
-// processOptions returns the options of a child process, whose output is appended to NAME.log.
-func processOptions(o *Options, name string) child.Options {
+// ProcessOptions returns the options of a child process, whose output is appended to NAME.log.
+func ProcessOptions(o *Options, name string) child.Options {
 	// The settings of the user who runs the verification must not reach the nodes.
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GEMELLO_") })
 	return child.Options{Name: "node " + name, Log: filepath.Join(o.Dir, name+".log"), Env: append(env, nodelist.Off)}
 }
 
-// loopback is an address of this run's own, so that the ports of two runs never
+// Loopback returns an address of this run's own, so that the ports of two runs never
 // meet; systems other than Linux have only one.
-func loopback(n int) string {
+func Loopback(n int) string {
 	if runtime.GOOS != "linux" {
 		return "127.0.0.1"
 	}
@@ -42,11 +42,11 @@ func freePort(host string) (string, error) {
 	return l.Addr().String(), nil
 }
 
-// startLog runs gemello log on a directory and returns its address.
-func startLog(ctx context.Context, o *Options, dir string) (*child.Process, string, error) {
-	flags := []string{"--data", dir, "--listen", loopback(0) + ":0", "--log-level", "info"}
+// StartLog runs gemello log on a directory and returns its address.
+func StartLog(ctx context.Context, o *Options, dir string) (*child.Process, string, error) {
+	flags := []string{"--data", dir, "--listen", Loopback(0) + ":0", "--log-level", "info"}
 	if o.Compact {
 		flags = append(flags, "--housekeeping", "1s")
 	}
-	return child.StartLog(ctx, processOptions(o, "log"), o.Binary, flags...)
+	return child.StartLog(ctx, ProcessOptions(o, "log"), o.Binary, flags...)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestNodesStayOutOfTheUsersListOfRunningNodes(t *testing.T) {
-	if env := processOptions(&Options{}, "a").Env; !slices.Contains(env, nodelist.Off) {
+	if env := ProcessOptions(&Options{}, "a").Env; !slices.Contains(env, nodelist.Off) {
 		t.Errorf("the environment of a node lacks %s", nodelist.Off)
 	}
 }

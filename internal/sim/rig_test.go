@@ -21,7 +21,7 @@ func buildAndStartLog(t *testing.T, ctx context.Context) (o *Options, address st
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	log, address, err := startLog(ctx, o, filepath.Join(o.Dir, "log-data"))
+	log, address, err := StartLog(ctx, o, filepath.Join(o.Dir, "log-data"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -100,14 +100,14 @@ func (r *run) startLogs(ctx context.Context) (stop func(), err error) {
 	seeds := r.o.Kafka
 	switch {
 	case r.o.OneProcess:
-		addr, err := freePort(loopback(1))
+		addr, err := freePort(Loopback(1))
 		if err != nil {
 			return stop, err
 		}
 		seeds = []string{addr}
 		args = append(args, "--log.listen", addr)
 	case len(seeds) == 0:
-		p, addr, err := startLog(ctx, r.o, filepath.Join(r.o.Dir, "log"))
+		p, addr, err := StartLog(ctx, r.o, filepath.Join(r.o.Dir, "log"))
 		if err != nil {
 			return stop, err
 		}
@@ -118,7 +118,7 @@ func (r *run) startLogs(ctx context.Context) (stop func(), err error) {
 		args = append(args, "--kafka", strings.Join(seeds, ","))
 	}
 	if r.plain {
-		args = append(args, "--listeners.mqtt", loopback(1)+":0")
+		args = append(args, "--listeners.mqtt", Loopback(1)+":0")
 	}
 	r.active, r.other = newNode(r.o, "a", 1, args...), newNode(r.o, "b", 2, args...)
 	closers = append(closers, func() {
@@ -442,7 +442,7 @@ func (r *run) audit(ctx context.Context, read func(*eventlog.Log) error) error {
 	if err := r.active.process.Stop(stopWithin); err != nil {
 		return err
 	}
-	p, addr, err := startLog(ctx, r.o, filepath.Join(r.active.data, "log"))
+	p, addr, err := StartLog(ctx, r.o, filepath.Join(r.active.data, "log"))
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,70 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"time"
+
+	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/definition"
+)
+
+// The faults of sinks, one for each kind that gemello verify --sinks tests.
+const (
+	faultPosition fault = "position" // a PostgreSQL sink resumes a little before its stored position
+	faultFile     fault = "file"     // a file sink loses the first record that a new writer receives
+	faultAction   fault = "action"   // an action sink does not recognize the rows of an earlier writer
+)
+
+// breakSink returns a sink with the fault, if the fault applies to the sink's kind.
+func (f fault) breakSink(d definition.Sink, s sinks.Sink) sinks.Sink {
+	switch kind := d.Kind(); {
+	case f == faultPosition && kind == definition.KindPostgres, f == faultFile && kind == definition.KindFiles,
+		f == faultAction && kind == definition.KindAction:
+		return faultySink{s, f}
+	}
+	return s
+}
+
+type faultySink struct {
+	sinks.Sink
+	fault fault
+}
+
+func (s faultySink) Open(ctx context.Context, p sinks.Partition) (sinks.Writer, error) {
+	if s.fault == faultAction {
+		p.SinkID = rand.Text()
+	}
+	w, err := s.Sink.Open(ctx, p)
+	if r, ok := w.(sinks.Resumer); ok && s.fault == faultPosition {
+		return earlyResumer{r}, err
+	}
+	if f, ok := w.(fileWriter); ok && s.fault == faultFile {
+		return &lossyWriter{fileWriter: f}, err
+	}
+	return w, err
+}
+
+type earlyResumer struct{ sinks.Resumer }
+
+func (r earlyResumer) Resume() (int64, bool) {
+	offset, found := r.Resumer.Resume()
+	return max(0, offset-10), found
+}
+
+type fileWriter interface {
+	sinks.Resumer
+	Flush(ctx context.Context, now time.Time) (delivered int64, again time.Time, err error)
+}
+
+type lossyWriter struct {
+	fileWriter
+	lost bool
+}
+
+func (w *lossyWriter) Write(ctx context.Context, b sinks.Batch) error {
+	if !w.lost && len(b.Records) > 0 {
+		w.lost, b.Records = true, b.Records[1:]
+	}
+	return w.fileWriter.Write(ctx, b)
+}

@@ -1,0 +1,106 @@
+package sinksim
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/gemello/gemello/internal/pause"
+)
+
+type incidentKind int
+
+const (
+	none incidentKind = iota
+	killNode
+	freezeNode
+	stopNode
+	restartDatabase
+	crashDatabase
+	killBoth
+)
+
+// incident is the failure of one round.
+type incident struct {
+	kind  incidentKind
+	node  int
+	after time.Duration // from the start of the round
+	lasts time.Duration
+}
+
+// takeoverTime is long enough for the other nodes to take over the partitions of a node.
+const takeoverTime = 6 * time.Second
+
+// plan returns the incidents of all rounds. It deals them from a shuffled deck, so that even a
+// short run has every kind.
+func plan(rounds, nodes int, rng *rand.Rand) []incident {
+	var incidents []incident
+	var deck []incidentKind
+	upTo := func(d time.Duration) time.Duration { return time.Duration(rng.Int64N(int64(d))) }
+	for range rounds {
+		if len(deck) == 0 {
+			deck = []incidentKind{killNode, killNode, freezeNode, freezeNode, stopNode, restartDatabase, crashDatabase, killBoth}
+			rng.Shuffle(len(deck), func(i, j int) { deck[i], deck[j] = deck[j], deck[i] })
+		}
+		i := incident{kind: deck[0], node: rng.IntN(nodes), after: upTo(feedTime), lasts: upTo(500 * time.Millisecond)}
+		deck = deck[1:]
+		// In a cluster, half of the nodes that fail come back only after they were replaced.
+		if nodes > 1 && (i.kind == killNode || i.kind == freezeNode) && rng.IntN(2) == 0 {
+			i.lasts = takeoverTime/2 + upTo(takeoverTime/2)
+		}
+		incidents = append(incidents, i)
+	}
+	return incidents
+}
+
+func (i incident) String() string {
+	if i.kind == none {
+		return "no incident"
+	}
+	node := fmt.Sprintf("node n%d", i.node+1)
+	return [...]string{
+		killNode: node + " is killed and stays down", freezeNode: node + " is frozen", stopNode: node + " is stopped",
+		restartDatabase: "PostgreSQL is stopped", crashDatabase: "PostgreSQL crashes and stays down",
+		killBoth: node + " and PostgreSQL crash and stay down",
+	}[i.kind] + " for " + i.lasts.Round(time.Millisecond).String()
+}
+
+// inject makes an incident happen. When it returns, all nodes and the database are running.
+func (r *run) inject(ctx context.Context, i incident) error {
+	pause.For(ctx, i.after)
+	n := r.hub.nodes[i.node]
+	switch i.kind {
+	case none:
+	case killNode:
+		n.kill()
+	case freezeNode:
+		if err := n.process.Freeze(); err != nil {
+			return err
+		}
+		pause.For(ctx, i.lasts)
+		return n.process.Thaw()
+	case stopNode:
+		if err := n.process.Stop(timeout); err != nil {
+			return err
+		}
+		n.process = nil
+	case restartDatabase:
+		r.database.Stop()
+	case crashDatabase:
+		r.database.Crash()
+	case killBoth:
+		n.kill()
+		r.database.Crash()
+	}
+	if !pause.For(ctx, i.lasts) {
+		return ctx.Err()
+	}
+	// The nodes start first, because a node must not need the database in order to start.
+	if err := r.hub.startNodes(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return r.database.Start(ctx)
+}
