@@ -1,0 +1,27 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/bench"
+)
+
+func (a *app) newBenchSinksCmd() *cobra.Command {
+	o := bench.SinksOptions{}
+	cmd := &cobra.Command{
+		Use:   "sinks",
+		Short: "Measure how fast sinks deliver a backlog of rows",
+		Long: "Fill a topic with rows, deliver them to PostgreSQL with a sink, and load the same rows with psql's \\copy for comparison. " +
+			"The results include the node's peak memory for each size of backlog. The benchmark starts its own PostgreSQL server, " +
+			"so PostgreSQL must be installed.",
+	}
+	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+		return bench.Sinks(ctx, o, a.stdout)
+	})
+	f := cmd.Flags()
+	f.IntSliceVar(&o.Rows, "rows", []int{1_000_000, 4_000_000}, "sizes of the backlog, in rows")
+	f.Int32Var(&o.Partitions, "partitions", 4, "number of partitions of the topic")
+	return cmd
+}
