@@ -1,9 +1,8 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"crypto/subtle"
 	"errors"
 	"fmt"
 	"io"
@@ -16,11 +15,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/users"
 )
 
 // AdminOptions says what an Admin works with. Parties that are nil are answered
@@ -28,6 +27,8 @@ import (
 type AdminOptions struct {
 	// Token is the bearer token of all of /api/v1, at least 16 characters.
 	Token string
+	// Users stores the users and the console's sign-ins. If it is nil, only Token is accepted.
+	Users access.Store
 	// Hosts are the names and addresses, without port, that a Host header may
 	// carry; others are refused, which stops web pages that point a name of
 	// theirs at this node.
@@ -95,13 +96,12 @@ const minToken = 16
 type Admin struct {
 	rest.Surface
 	o     AdminOptions
-	token [sha256.Size]byte
 	tails chan struct{}
 	moves chan struct{} // one token for each export and import under way
 	mover *Mover
 	open  openCalls
 
-	signIns *signIns
+	gate    *access.Gate
 	origins *http.CrossOriginProtection // against pages of others
 
 	routes   []adminRoute            // of /api/v1
@@ -131,14 +131,16 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 		origins:  http.NewCrossOriginProtection(),
 		Surface:  rest.NewSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
 		o:        o,
-		token:    sha256.Sum256([]byte(o.Token)),
 		tails:    make(chan struct{}, maxTails),
 		moves:    make(chan struct{}, maxMoves),
 		document: document,
 	}
 	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.Random, Trouble: o.Trouble})
-	if a.signIns, err = newSignIns(a.Now(), o.Registerer); err != nil {
-		return nil, fmt.Errorf("api: cannot register the admin API's metrics: %w", err)
+	a.gate, err = access.New(access.Options{
+		Surface: &a.Surface, Token: o.Token, Hub: o.HubName, Store: o.Users, Operations: a.operationsOf, Registerer: o.Registerer,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("api: %w", err)
 	}
 	a.routes, a.probes = a.allRoutes(), a.allProbes()
 	return a, nil
@@ -151,7 +153,7 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	c := a.NewCall(w, r)
 	if err := a.comesFromHere(r); err != nil {
-		a.Answer(c, func(context.Context, *rest.Call) error { return told(c, err) }, a.render(c))
+		a.Answer(c, func(context.Context, *rest.Call) error { return err }, a.render(c))
 		return
 	}
 	if probe := a.probes[strings.ToLower(c.Path[0])]; probe != nil && len(c.Path) == 1 {
@@ -160,7 +162,7 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case c.Word(0, "api"):
-		a.Answer(c, func(ctx context.Context, c *rest.Call) error { return told(c, a.serve(ctx, c)) }, a.render(c))
+		a.Answer(c, a.serve, a.render(c))
 	case a.o.Console != nil:
 		clear(h) // the pages have headers of their own
 		a.o.Console.ServeHTTP(w, r)
@@ -177,17 +179,10 @@ func (a *Admin) comesFromHere(r *http.Request) error {
 		return rest.ErrHost
 	}
 	if a.origins.Check(r) != nil {
-		return a.refuse("origin", forbidden("cross-origin requests cannot make changes; open the console at the node's own address, or omit the Origin header"))
+		a.Metrics.Denied.WithLabelValues("origin").Inc()
+		return fmt.Errorf("%w: cross-origin requests cannot make changes; open the console at the node's own address, or omit the Origin header", rest.ErrForbidden)
 	}
 	return nil
-}
-
-// told answers with an error that is a refusal, and returns others.
-func told(c *rest.Call, err error) error {
-	if r := (*rest.Refusal)(nil); c.Status == 0 && errors.As(err, &r) {
-		return r.Tell(c)
-	}
-	return err
 }
 
 func (a *Admin) render(c *rest.Call) func(rest.Failure, string) []byte {
@@ -211,58 +206,28 @@ func (a *Admin) ownHost(host string) bool {
 	return false
 }
 
-// adminActor is who the holder of the admin token is in the audit trail.
-const adminActor = "admin"
-
-// authorize checks the credential of a request, as often as it is asked.
-func (a *Admin) authorize(c *rest.Call) error {
-	s, err := a.admit(c)
-	if s != nil {
-		a.signIns.sessions.leave(s, a.elapsed())
-	}
-	return err
-}
-
-// admit looks for the bearer token, and else for a session, which is in use from then on. A
-// proxy may have put a password of its own where the token would be.
-func (a *Admin) admit(c *rest.Call) (*session, error) {
-	scheme, token, _ := strings.Cut(c.R.Header.Get("Authorization"), " ")
-	bearer := strings.EqualFold(scheme, "Bearer")
-	if a.isToken(token) && bearer {
-		c.Audit.Actor, c.Audit.Credential = adminActor, credentialToken
-		c.User = users.TokenHolder()
-		return nil, nil
-	}
-	if s := a.enter(c); s != nil {
-		c.Audit.Actor, c.Audit.Credential = adminActor, credentialSession
-		c.User = users.TokenHolder()
-		return s, nil
-	}
-	c.W.Header().Set("WWW-Authenticate", `Bearer realm="gemello"`)
-	if !bearer && showsSession(c.R) {
-		return nil, a.refuse("session", unauthorized("the console session has expired, or the request has incomplete session credentials; run gemello console to get a new sign-in link"))
-	}
-	return nil, a.Deny("token")
-}
-
-// isToken compares with the admin token in constant time.
-func (a *Admin) isToken(token string) bool {
-	got := sha256.Sum256([]byte(strings.TrimSpace(token)))
-	return subtle.ConstantTimeCompare(got[:], a.token[:]) == 1
-}
+// Run ends the requests of deleted users and ended sessions, and shares the sign-ins with the other
+// nodes, until ctx ends.
+func (a *Admin) Run(ctx context.Context) { a.gate.Run(ctx) }
 
 func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
-	if signsIn(c) {
+	if access.IsSignIn(c) {
 		c.Operation = "sign_in"
-		return a.signIn(ctx, c)
+		return a.gate.SignIn(ctx, c)
 	}
-	s, err := a.admit(c)
+	ctx, leave, err := a.gate.Admit(ctx, c)
 	if err != nil {
 		return err
 	}
-	if s != nil {
-		defer a.during(s, c)()
+	defer leave()
+	if err := a.dispatch(ctx, c); err != nil {
+		return cmp.Or(access.Revoked(c), withoutHints(c, err))
 	}
+	return nil
+}
+
+// dispatch finds the operation of an authenticated request, checks its right and calls it.
+func (a *Admin) dispatch(ctx context.Context, c *rest.Call) error {
 	if !c.Word(1, "v1") || len(c.Path) < 3 {
 		return rest.ErrRoute
 	}
@@ -275,7 +240,7 @@ func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
 		return fmt.Errorf("%w: %.16q", rest.ErrMethod, c.R.Method)
 	}
 	c.Operation = o.name
-	if err := a.permit(c, o.right, route.topicIn(c.Path[2:])); err != nil {
+	if err := a.permit(c, o.right, route.topicsIn(c.Path[2:])...); err != nil {
 		return err
 	}
 	if route.missing {

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/users"
 )
 
 // adminRef is the device, or module, in the path of the admin API, where ids are
@@ -44,7 +45,7 @@ func (a *Admin) listDevices(ctx context.Context, c *rest.Call) error {
 		Next    string       `json:"next,omitempty"`
 	}{Devices: make([]deviceJSON, len(entries))}
 	for i, e := range entries {
-		if out.Devices[i], err = deviceOf(a.o.Sealer, e); err != nil {
+		if out.Devices[i], err = deviceOf(a.keyOpener(c), e); err != nil {
 			return err
 		}
 	}
@@ -67,7 +68,7 @@ func (a *Admin) getDevice(ctx context.Context, c *rest.Call) error {
 }
 
 func (a *Admin) replyDevice(c *rest.Call, status int, e device.Entry) error {
-	body, err := render(a.o.Sealer, e)
+	body, err := render(a.keyOpener(c), e)
 	if err != nil {
 		return err
 	}
@@ -90,6 +91,11 @@ func (a *Admin) putDevice(ctx context.Context, c *rest.Call) error {
 	create := rest.BareETag(c.R.Header.Get("If-None-Match")) == "*"
 	if create && match != "" {
 		return fmt.Errorf("%w: If-Match and If-None-Match cannot be used together", device.ErrArgument)
+	}
+	if !c.User.May(users.Administer) {
+		if match, create, err = a.keepCredentials(ctx, c, ref, &in, match, create); err != nil {
+			return err
+		}
 	}
 	change, err := in.change(ref, match, a.o.Sealer, a.Random, c.Audit)
 	if err != nil {

@@ -69,6 +69,9 @@ func (a *Admin) checkPipeline(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	if err := a.permitInputs(c, defs...); err != nil {
+		return err
+	}
 	checked, err := a.o.Pipelines.Check(ctx, defs[0])
 	if err != nil {
 		return err

@@ -5,9 +5,12 @@ import (
 	"encoding"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // SourceFields lists the fields that a query over a source can read.
@@ -28,6 +31,11 @@ type SourceField struct {
 }
 
 func (a *Admin) sourceFields(ctx context.Context, c *rest.Call) error {
+	if strings.EqualFold(c.Path[3], sql.DevicesSource) { // the devices' messages, whatever topic patterns match the word
+		if err := a.permit(c, users.ReadHub); err != nil {
+			return err
+		}
+	}
 	format, wrong := payloadSettings(c.R.URL.Query())
 	if wrong != nil {
 		return wrong

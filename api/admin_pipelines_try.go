@@ -58,6 +58,9 @@ func (a *Admin) tryPipeline(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	if err := a.permitInputs(c, defs...); err != nil {
+		return err
+	}
 	q := c.R.URL.Query()
 	if body.Since != "" && !q.Has("since") {
 		q.Set("since", body.Since)

@@ -1,18 +1,25 @@
 package api
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
 )
 
-// permit returns an error unless the user of a call has a right and, if topic is not empty, may
-// read that topic. Routes, the calls that a live page makes, and live feeds all go through permit.
-func (a *Admin) permit(c *rest.Call, right users.Right, topic string) error {
+// permit returns an error unless the user of a call has a right and may read the topics. Routes,
+// the calls that a live page makes, live feeds and the inputs of pipelines all go through permit.
+func (a *Admin) permit(c *rest.Call, right users.Right, topics ...string) error {
 	u := c.User
+	closed := slices.IndexFunc(topics, func(topic string) bool { return !u.MayRead(a.o.HubName, topic) })
 	var err error
 	switch {
 	case !u.May(right) && right == users.ReadHub:
@@ -21,8 +28,8 @@ func (a *Admin) permit(c *rest.Call, right users.Right, topic string) error {
 		err = fmt.Errorf("%w: this request requires the operator or admin role, and user %q has the %s role", rest.ErrForbidden, u.Name, u.Role)
 	case !u.May(right):
 		err = fmt.Errorf("%w: this request requires the admin role, and user %q has the %s role", rest.ErrForbidden, u.Name, u.Role)
-	case topic != "" && !u.MayRead(a.o.HubName, topic):
-		err = fmt.Errorf("%w: user %q cannot read topic %.250q; run gemello topic list to see the available topics", rest.ErrForbidden, u.Name, topic)
+	case closed >= 0:
+		err = fmt.Errorf("%w: user %q cannot read topic %.250q; run gemello topic list to see the available topics", rest.ErrForbidden, u.Name, topics[closed])
 	default:
 		return nil
 	}
@@ -30,10 +37,105 @@ func (a *Admin) permit(c *rest.Call, right users.Right, topic string) error {
 	return err
 }
 
-// topicIn returns the segment of a path that the route calls {topic}, or "" if there is none.
-func (r *adminRoute) topicIn(path []string) string {
+// topicsIn returns the segment of a path that the route calls {topic}, if the route has one.
+func (r *adminRoute) topicsIn(path []string) []string {
 	if i := slices.Index(strings.Split(r.path, "/"), "{topic}"); i >= 0 {
-		return path[i]
+		return path[i : i+1]
 	}
-	return ""
+	return nil
 }
+
+// operationsOf returns the sorted names of the operations that a user has the right to call.
+func (a *Admin) operationsOf(u users.User) []string {
+	var names []string
+	for _, r := range a.routes {
+		for _, o := range r.methods {
+			if u.May(o.right) {
+				names = append(names, o.name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// permitInputs checks that the user may read every topic that the pipelines read. Otherwise a
+// trial would show such a topic, and a pipeline would copy it to a topic that the user may read.
+func (a *Admin) permitInputs(c *rest.Call, defs ...pipeline.Definition) error {
+	if c.User.May(users.Administer) {
+		return nil
+	}
+	var topics []string
+	for i := range defs {
+		for _, use := range sql.TopicUses(defs[i].Query, sql.Options{Inputs: defs[i].Inputs.Map(), Outputs: defs[i].Outputs.Map()}) {
+			if !use.Output {
+				topics = append(topics, use.Topic)
+			}
+		}
+	}
+	return a.permit(c, users.ReadHub, topics...)
+}
+
+// keyOpener returns the sealer that opens device keys for a response, or nil if the user must not
+// see keys.
+func (a *Admin) keyOpener(c *rest.Call) *credential.Sealer {
+	if c.User.May(users.Administer) {
+		return a.o.Sealer
+	}
+	return nil
+}
+
+// keepCredentials makes sure that an operator's change leaves the credentials of a device alone.
+// Whoever chooses a key or a certificate thumbprint can connect as that device. A new device gets
+// generated keys, or uses a certificate from a CA that the hub trusts.
+//
+// It returns the preconditions for the change, which fail if the device changes in the meantime.
+func (a *Admin) keepCredentials(ctx context.Context, c *rest.Call, ref device.Ref, in *deviceInput, match string, create bool) (string, bool, error) {
+	var current authenticationJSON
+	e, err := a.o.Hub.Identity(ctx, ref)
+	switch {
+	case err == nil && !create:
+		d, _ := deviceOf(nil, e) // which fails only when it opens keys
+		current = d.Authentication
+		if match == "" || match == "*" {
+			match = e.Identity.ETag
+		}
+	case err == nil || isNotFound(err) && match == "":
+		create = true
+	default:
+		return "", false, err
+	}
+	wanted := in.Authentication
+	if wanted == nil {
+		in.Authentication = &current
+		return match, create, nil
+	}
+	wanted.Type = cmp.Or(wanted.Type, current.Type)
+	if text(wanted.SymmetricKey.Primary) == "" && text(wanted.SymmetricKey.Secondary) == "" &&
+		strings.EqualFold(text(wanted.X509Thumbprint.Primary), text(current.X509Thumbprint.Primary)) &&
+		strings.EqualFold(text(wanted.X509Thumbprint.Secondary), text(current.X509Thumbprint.Secondary)) &&
+		(create || strings.EqualFold(wanted.Type, current.Type)) {
+		return match, create, nil
+	}
+	return "", false, fmt.Errorf("%w; only an admin can set a device's keys or thumbprints, or change its authentication type", a.permit(c, users.Administer))
+}
+
+// withoutHints removes the suggestion of a similar name from an error for a user who is limited to
+// some topics, because the suggestion can name a topic that the user must not know about.
+func withoutHints(c *rest.Call, err error) error {
+	if err == nil || c.User.May(users.ReadHub) {
+		return err
+	}
+	if text, _, ok := strings.Cut(err.Error(), "; did you mean "); ok {
+		return rewordedError{err, text}
+	}
+	return err
+}
+
+type rewordedError struct {
+	error
+	text string
+}
+
+func (e rewordedError) Error() string { return e.text }
+func (e rewordedError) Unwrap() error { return e.error }

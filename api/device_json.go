@@ -95,11 +95,15 @@ func render(s *credential.Sealer, e device.Entry) ([]byte, error) {
 	return rest.Marshal(d), nil
 }
 
+// deviceOf returns a device as clients see it. Without a sealer, its keys are null.
 func deviceOf(s *credential.Sealer, e device.Entry) (deviceJSON, error) {
 	id := &e.Identity
-	keys, err := s.OpenDevice(id)
-	if err != nil {
-		return deviceJSON{}, err
+	var keys credential.Keys
+	if s != nil {
+		var err error
+		if keys, err = s.OpenDevice(id); err != nil {
+			return deviceJSON{}, err
+		}
 	}
 	d := deviceJSON{
 		DeviceID: id.DeviceID, GenerationID: id.GenerationID, ETag: id.ETag,

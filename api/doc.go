@@ -5,7 +5,7 @@
 // access policy.
 //
 // [Admin] implements the admin API under /api/v1 (docs/reference/admin-api.md). Clients
-// authenticate with a bearer token or a console session. Admin also serves /livez, /readyz,
+// authenticate with a bearer token or a console session (package access). Admin also serves /livez, /readyz,
 // /healthz and /metrics without authentication. To add a route, add it with the right that it
 // requires to the table in admin_routes.go, and to the matching file in the openapi directory. A
 // part that has its own package declares [rest.Route] values, which admin_mounts.go adds.

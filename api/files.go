@@ -54,8 +54,9 @@ type FileNotices interface {
 func (a *Admin) fileRoutes() []adminRoute {
 	type methods = map[string]adminOperation
 	missing := a.o.Files == nil
+	// Only admins can download files, because an export of the devices is a file that contains keys.
 	return []adminRoute{
-		{"files", missing, methods{"GET": {"list_files", users.Administer, a.listFiles}}},
+		{"files", missing, methods{"GET": {"list_files", users.ReadHub, a.listFiles}}},
 		{"files/{file}", missing, methods{"GET": {"get_file", users.Administer, a.getFile}, "DELETE": {"delete_file", users.Administer, a.deleteFile}}},
 		{"files/{file}/url", missing, methods{"GET": {"file_url", users.Administer, a.fileURL}}},
 		{"files-key/regenerate", missing, methods{"POST": {"rotate_files_key", users.Administer, a.rotateFilesKey}}},

@@ -3,7 +3,6 @@ package api
 import (
 	"bytes"
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 
@@ -50,7 +49,7 @@ func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ..
 	if !ok {
 		return nil, rest.ErrNotYet
 	}
-	if err := a.permit(c, o.right, route.topicIn(path)); err != nil {
+	if err := a.permit(c, o.right, route.topicsIn(path)...); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
@@ -64,16 +63,7 @@ func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ..
 
 // errorJSON is an error as the admin API answers it.
 func (a *Admin) errorJSON(c *rest.Call, err error) []byte {
-	if r := (*rest.Refusal)(nil); errors.As(err, &r) {
-		return r.AdminShape(r.Text, c.RequestID)
-	}
-	told := a.Explain(err)
+	told := a.Explain(withoutHints(c, err))
 	f := rest.Classify(told)
 	return a.render(c)(f, f.Message(told))
-}
-
-// stillAllowed checks the rights of a stream's client again. Its answer has begun, so that
-// what the check writes goes nowhere.
-func (a *Admin) stillAllowed(c *rest.Call) error {
-	return a.authorize(&rest.Call{W: &innerAnswer{}, R: c.R, Path: c.Path, Literal: c.Literal, RequestID: c.RequestID, Operation: c.Operation})
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/users"
@@ -114,31 +115,42 @@ func (a *Admin) live(c *rest.Call) error {
 			}
 		}()
 	}
-	return s.write(ctx, a.Heartbeat, func() error { return a.stillAllowed(c) }, func(err error) []byte { return a.errorJSON(c, err) })
+	return s.write(ctx, a.Heartbeat, func() error { return access.Revoked(c) }, func(err error) []byte { return a.errorJSON(c, err) })
+}
+
+// liveKind is a kind of feed that a page can follow, with the right that it requires.
+type liveKind struct {
+	field  string // of liveFollow in JSON, which selects this kind
+	right  users.Right
+	asked  bool
+	follow func(context.Context, *liveFeed) error
+}
+
+// liveKinds returns all kinds of feeds, prepared for one entry of a request.
+func (a *Admin) liveKinds(c *rest.Call, l *liveFollow) []liveKind {
+	return []liveKind{
+		{"query", users.ReadHub, l.Query != "", func(ctx context.Context, f *liveFeed) error { return a.followRows(ctx, l.Query, f) }},
+		{"topic", users.ReadTopics, l.Topic != "", func(ctx context.Context, f *liveFeed) error { return a.followTopics(ctx, c, &l.topicQuery, f) }},
+		{"pipeline", users.ReadHub, l.Pipeline != "", func(ctx context.Context, f *liveFeed) error { return a.followTime(ctx, c, l, f) }},
+		{"status", users.ReadHub, l.Status, func(ctx context.Context, f *liveFeed) error { return a.followStatus(ctx, c, f) }},
+		{"metrics", users.ReadHub, len(l.Metrics) > 0, func(ctx context.Context, f *liveFeed) error { return a.followMetrics(ctx, l.Metrics, l.Scope, f) }},
+	}
 }
 
 // follow puts the events of one name into its feed until ctx ends.
 func (a *Admin) follow(ctx context.Context, c *rest.Call, l *liveFollow, f *liveFeed) error {
-	kinds := 0
-	for _, there := range []bool{l.Query != "", l.Topic != "", l.Pipeline != "", l.Status, len(l.Metrics) > 0} {
-		if there {
-			kinds++
-		}
-	}
-	if kinds != 1 {
+	kinds := slices.DeleteFunc(a.liveKinds(c, l), func(k liveKind) bool { return !k.asked })
+	if len(kinds) != 1 {
 		return fmt.Errorf("%w: the entry %s in the request's \"follow\" field must have exactly one of the fields query, topic, pipeline, status and metrics", device.ErrArgument, f.name)
 	}
-	switch {
-	case l.Query != "":
-		return a.followRows(ctx, l.Query, f)
-	case l.Topic != "":
-		return a.followTopics(ctx, c, &l.topicQuery, f)
-	case l.Pipeline != "":
-		return a.followTime(ctx, c, l, f)
-	case l.Status:
-		return a.followStatus(ctx, c, f)
+	var topics []string
+	if l.Topic != "" {
+		topics = []string{l.Topic}
 	}
-	return a.followMetrics(ctx, l.Metrics, l.Scope, f)
+	if err := a.permit(c, kinds[0].right, topics...); err != nil {
+		return err
+	}
+	return kinds[0].follow(ctx, f)
 }
 
 // liveStream writes what the feeds hold. It belongs to the goroutine of the request.

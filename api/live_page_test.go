@@ -266,7 +266,7 @@ func TestHostileRecordsPassAsData(t *testing.T) {
 func TestAPageIsToldThatItsSessionEnded(t *testing.T) {
 	b := newConsoleBench(t)
 	s := b.signIn()
-	p := openPage(t, b.adminBench, `{"a":{"topic":"t"}}`, "Authorization", "", "Cookie", s.cookie, headerSession, s.key)
+	p := openPage(t, b.adminBench, `{"a":{"topic":"t"}}`, "Authorization", "", "Cookie", s.cookie, "x-gemello-session", s.key)
 	if got := p.of("a"); got != `{"end":true}` {
 		t.Fatal(got)
 	}

@@ -95,7 +95,7 @@ func (a *Admin) listModules(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	out, err := modulesOf(a.o.Sealer, entries)
+	out, err := modulesOf(a.keyOpener(c), entries)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
@@ -65,7 +66,7 @@ func (s *Service) query(ctx context.Context, c *rest.Call) error {
 
 func (a *Admin) query(ctx context.Context, c *rest.Call) error {
 	return answerQuery(ctx, c, a.o.Queries, a.o.Sealer, func(q *query.Query) error {
-		return followQuery(ctx, c, a.o.Live, a.Heartbeat, q, func() error { return a.authorize(c) })
+		return followQuery(ctx, c, a.o.Live, a.Heartbeat, q, func() error { return access.Revoked(c) })
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/gemello/gemello/internal/nodetime"
@@ -30,7 +31,7 @@ type consoleBench struct {
 
 func newConsoleBench(t *testing.T, change ...func(*AdminOptions)) *consoleBench {
 	clock := &machineClock{begin: time.Now()}
-	return &consoleBench{newAdminBench(t, append(change, func(o *AdminOptions) { o.Now = clock.now })...), clock}
+	return &consoleBench{newAdminBench(t, append(change, func(o *AdminOptions) { o.Now, o.Random = clock.now, nil })...), clock}
 }
 
 // code makes a sign-in code.
@@ -69,11 +70,16 @@ func (b *consoleBench) signIn() *browser {
 
 func (b *consoleBench) begun(w *httptest.ResponseRecorder) *browser {
 	b.t.Helper()
+	return b.begunAs("admin", w)
+}
+
+func (b *consoleBench) begunAs(actor string, w *httptest.ResponseRecorder) *browser {
+	b.t.Helper()
 	var out struct {
 		Key, Actor string
 		Expires    time.Time
 	}
-	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil || w.Code != 201 || out.Key == "" || out.Actor != "admin" {
+	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil || w.Code != 201 || out.Key == "" || out.Actor != actor {
 		b.t.Fatalf("session: %d %s", w.Code, w.Body)
 	}
 	if left := out.Expires.Sub(b.clock.now()); left > 12*time.Hour || left < 12*time.Hour-time.Second {
@@ -110,7 +116,8 @@ func wantRefusal(t *testing.T, w *httptest.ResponseRecorder, status int, parts .
 }
 
 func TestALinkSignsInOnce(t *testing.T) {
-	b := newConsoleBench(t)
+	registry := prometheus.NewRegistry()
+	b := newConsoleBench(t, func(o *AdminOptions) { o.Registerer = registry })
 	code := b.code()
 	p := b.begun(b.open(`{"code":"` + code + `"}`))
 	p.wantOpen(true)
@@ -126,8 +133,11 @@ func TestALinkSignsInOnce(t *testing.T) {
 			t.Errorf("%v refusals for %s are counted, want %v", got, reason, want)
 		}
 	}
-	if got := testutil.ToFloat64(b.admin.signIns.begun.WithLabelValues("code")); got != 1 {
-		t.Errorf("%v sessions are counted", got)
+	if err := testutil.GatherAndCompare(registry, strings.NewReader(`# HELP gemello_api_sessions_total Sign-ins to the console, by the credential used: code, token or secret.
+# TYPE gemello_api_sessions_total counter
+gemello_api_sessions_total{credential="code"} 1
+`), "gemello_api_sessions_total"); err != nil {
+		t.Error(err)
 	}
 	if strings.Contains(b.logged.String(), code) || strings.Contains(b.logged.String(), p.key) {
 		t.Errorf("the log has a secret: %s", &b.logged)
@@ -142,7 +152,7 @@ func TestTheAdminTokenSignsInToo(t *testing.T) {
 		wantAdminError(t, b.open(body), 400, "ArgumentInvalid")
 	}
 	wantAdminError(t, b.open(`{"code":`), 400, "IotHubFormatError")
-	wantAdminError(t, b.open(`{"code":"`+strings.Repeat("x", maxSignIn)+`"}`), 413, "MessageTooLarge")
+	wantAdminError(t, b.open(`{"code":"`+strings.Repeat("x", 8<<10)+`"}`), 413, "MessageTooLarge")
 }
 
 func TestNeitherHalfOfASessionOpensAnything(t *testing.T) {
@@ -244,7 +254,7 @@ func TestSigningOutEndsBothHalves(t *testing.T) {
 	}
 	p.wantOpen(false)
 	// The token has no session.
-	if w := b.call("GET", "/api/v1/session", ""); w.Code != 200 || w.Body.String() != `{"actor":"admin"}` {
+	if w := b.call("GET", "/api/v1/session", ""); w.Code != 200 || !strings.HasPrefix(w.Body.String(), `{"actor":"admin","role":"admin",`) {
 		t.Errorf("with the token: %d %s", w.Code, w.Body)
 	}
 	if w := b.call("DELETE", "/api/v1/session", ""); w.Code != 204 {
@@ -252,9 +262,12 @@ func TestSigningOutEndsBothHalves(t *testing.T) {
 	}
 }
 
-func TestBothHalvesEndWithTheNode(t *testing.T) {
-	p := newConsoleBench(t).signIn()
-	p.b = newConsoleBench(t, func(o *AdminOptions) { o.Random = &counter{n: 100} })
+func TestASessionOutlivesTheNodeButNotTheAdminToken(t *testing.T) {
+	store := &memoryUsers{}
+	p := newConsoleBench(t, withUsers(store)).signIn()
+	p.b = newConsoleBench(t, withUsers(store))
+	p.wantOpen(true)
+	p.b = newConsoleBench(t, withUsers(store), func(o *AdminOptions) { o.Token = strings.Repeat("x", 32) })
 	p.wantOpen(false)
 }
 
@@ -288,16 +301,20 @@ func TestTheAuditTrailNamesTheSession(t *testing.T) {
 	p := b.signIn()
 	c.R.Host = "localhost:7080"
 	c.R.Header.Set("Cookie", p.cookie)
-	c.R.Header.Set(headerSession, p.key)
-	if err := b.admin.authorize(c); err != nil || c.Audit.Actor != "admin" || c.Audit.Credential != "session" {
-		t.Errorf("%+v, %v", c.Audit, err)
+	c.R.Header.Set("x-gemello-session", p.key)
+	_, leave, err := b.admin.gate.Admit(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if leave(); c.Audit.Actor != "admin" || c.Audit.Credential != "session" {
+		t.Errorf("%+v", c.Audit)
 	}
 }
 
 // Guesses are slowed down for the address that they come from.
 func TestGuessesAreSlowedDown(t *testing.T) {
 	b := newConsoleBench(t)
-	for range maxGuesses {
+	for range 10 {
 		for range 2 { // those that succeed don't count
 			b.begun(b.open(fmt.Sprintf(`{"code":%q}`, b.code())))
 		}

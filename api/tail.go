@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/users"
@@ -117,7 +118,7 @@ func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, w
 		return ctx.Err()
 	})
 	if ctx.Err() != nil || errors.Is(err, errEnough) {
-		err = nil // the client or its session has gone, which is how following ends
+		err = access.Revoked(c) // nil if the client has gone, which is how following ends
 	}
 	return w.close(err)
 }

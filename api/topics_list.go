@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/users"
 )
 
 // listTopics answers with the topics that may be read and who writes them.
@@ -15,14 +16,16 @@ func (a *Admin) listTopics(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if a.o.Pipelines != nil {
+	list = slices.DeleteFunc(slices.Clone(list), func(t Topic) bool { return !c.User.MayRead(a.o.HubName, t.Topic) })
+	seesWriters := c.User.May(users.ReadHub)
+	if a.o.Pipelines != nil && seesWriters {
 		pipelines, err := a.o.Pipelines.List(ctx)
 		if err != nil {
 			return err
 		}
 		addWriters(list, pipelines)
 	}
-	if a.o.Routing != nil {
+	if a.o.Routing != nil && seesWriters {
 		if s, err := a.o.Routing.Status(ctx); err == nil { // which asks partitions that may be away
 			addRoutes(list, s.Routes)
 		}

@@ -140,6 +140,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	g.Add(func() error { return n.node.Wait(ctx) }, func(error) {})
 	g.Add(func() error { n.policies.Follow(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { filters.follow(ctx, access.RecheckAddresses); return nil }, func(error) { cancel() })
+	g.Add(func() error { admin.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.watchCluster(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.figures.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { n.sinks.Run(ctx); return nil }, func(error) { cancel() })
@@ -212,8 +213,8 @@ func (n *nodeServers) service(limiter *gateway.Limiter, filters *ipFilters) (*ap
 func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.Health) (*api.Admin, error) {
 	return api.NewAdmin(api.AdminOptions{
 		Stopping:  ctx.Done(),
-		Authority: n.Env.Identity,
-		Token:     n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
+		Authority: n.Env.Identity, Users: n.accounts(),
+		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, Sinks: n.sinks,

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"strings"
 	"time"
 )
 
@@ -86,4 +87,9 @@ func newVerifier(h func() hash.Hash, secret string, salt []byte) (Verifier, erro
 	stored := h()
 	stored.Write(mac("Client Key"))
 	return Verifier{Salt: salt, Iterations: iterations, StoredKey: stored.Sum(nil), ServerKey: mac("Server Key")}, nil
+}
+
+// LooksLikeSecret reports whether text has the form of a generated secret.
+func LooksLikeSecret(text string) bool {
+	return len(text) == len(secretPrefix)+2*secretBytes && strings.HasPrefix(text, secretPrefix)
 }

@@ -1,5 +1,5 @@
 // Package users defines the people and programs that use a hub's console, admin API and Kafka
-// ports, and decides what each of them may do.
+// ports, and decides what each of them may do (docs/operate/users.md).
 //
 // A [User] has a name, a [Role] and, for a viewer, optional topic patterns. [User.May] is the only
 // place that maps roles to rights, and [User.MayRead] is the only place that decides which topics a

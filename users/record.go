@@ -8,7 +8,7 @@ import (
 // SettingPrefix, followed by a user's name, is the key of the user's [Record] in the settings topic.
 const SettingPrefix = "user/"
 
-// RecordFormat is the version of [Record].
+// RecordFormat is the version of [Record] (docs/internals/formats/users.md).
 const RecordFormat = 1
 
 // Record is the stored form of an account.

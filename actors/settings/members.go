@@ -23,8 +23,11 @@ const AdvertisedFor = 24 * time.Hour
 func isMember(key string) bool { return strings.HasPrefix(key, Member) }
 
 // isPassing reports whether an entry changes by itself and nobody has to follow it: members,
-// and how far jobs on blobs are.
-func isPassing(key string) bool { return isMember(key) || key == BlobJobs }
+// the progress of jobs on blobs, and console sign-ins.
+func isPassing(key string) bool { return isMember(key) || key == BlobJobs || key == SignIns }
+
+// SignIns holds the console's sessions and sign-in codes, sealed.
+const SignIns = "sign-ins"
 
 // maxExpired bounds the expired entries that are kept as the trace of dead nodes. Nodes that lose
 // their data directory get a new name with each start, and would otherwise pile up.

@@ -83,7 +83,12 @@ func Classify(err error) Failure {
 func rowOf(err error) Failure {
 	var tooLong *http.MaxBytesError
 	var full *Throttled
+	var refusal *Refusal
 	switch {
+	case errors.As(err, &refusal):
+		f := refusal.Failure
+		f.Hide = true
+		return f
 	case errors.Is(err, ErrAPIVersion):
 		return Failure{Status: 400, Number: 400001, Name: "InvalidProtocolVersion"}
 	case errors.Is(err, ErrTwice):
@@ -312,10 +317,4 @@ func (r *Refusal) Unwrap() error {
 		return ErrUnauthorized
 	}
 	return nil
-}
-
-// Tell answers with a refusal.
-func (r *Refusal) Tell(c *Call) error {
-	r.WriteHeader(c.W.Header())
-	return c.Reply(r.Status, r.AdminShape(r.Text, c.RequestID))
 }

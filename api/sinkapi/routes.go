@@ -21,13 +21,13 @@ type handlers struct {
 	hub   string
 }
 
-// Routes returns the routes for the sinks of the hub with the given name. Every user can read the
-// state of the sinks whose topics the user may read.
+// Routes returns the routes for the sinks of the hub with the given name. A viewer who is limited to
+// some topics sees no sinks, because their state names other systems and can name devices.
 func Routes(sinks Sinks, hub string) []rest.Route {
 	h := handlers{sinks, hub}
 	routes := []rest.Route{
-		{Method: http.MethodGet, Path: "sinks", Name: "list_sinks", Right: users.ReadTopics, Handle: h.list},
-		{Method: http.MethodGet, Path: "sinks/{sink}", Name: "get_sink", Right: users.ReadTopics, Handle: h.get},
+		{Method: http.MethodGet, Path: "sinks", Name: "list_sinks", Right: users.ReadHub, Handle: h.list},
+		{Method: http.MethodGet, Path: "sinks/{sink}", Name: "get_sink", Right: users.ReadHub, Handle: h.get},
 		{Method: http.MethodPut, Path: "sinks/{sink}", Name: "put_sink", Right: users.Administer, Handle: h.put},
 		{Method: http.MethodDelete, Path: "sinks/{sink}", Name: "delete_sink", Right: users.Administer, Handle: h.delete},
 		{Method: http.MethodPost, Path: "sinks/{sink}/pause", Name: "pause_sink", Right: users.Administer, Handle: h.setPaused(true)},

@@ -39,7 +39,7 @@ func addAdminFlags(a *app, cmd *cobra.Command) *adminFlags {
 	f := &adminFlags{app: a, cmd: cmd}
 	fs := cmd.Flags()
 	fs.StringVar(&f.admin, "admin", "", "URL of a remote node's admin listener; requires --token-file")
-	fs.StringVar(&f.tokenFile, "token-file", "", "file that contains the admin token")
+	fs.StringVar(&f.tokenFile, "token-file", "", "file that contains a user's secret or the admin token")
 	fs.StringVar(&f.data, "data", f.defaultData(), "data directory of a node running on this machine")
 	fs.StringVar(&f.ca, "ca", "", "PEM file with the CA certificate to trust")
 	fs.BoolVar(&f.json, "json", false, "print the output as JSON")
@@ -92,7 +92,7 @@ func (f *adminFlags) client() (*adminClient, error) {
 		return nil, config.Usagef("--admin: %v", err)
 	}
 	if tokenFile == "" {
-		return nil, config.Usagef("--token-file is required with --admin; copy the file admin.token from the node's data directory")
+		return nil, config.Usagef("--token-file is required with --admin; specify a file with your user's secret, or a copy of admin.token from the node's data directory")
 	}
 	token, err := textfile.Secret(tokenFile)
 	if err != nil {

@@ -17,7 +17,7 @@ func newConsoleCmd(a *app) *cobra.Command {
 		Use:   "console",
 		Short: "Print a sign-in link for the web console",
 		Long: "Print a link that opens the web console and signs you in. The link works once and expires after ten minutes. " +
-			"Keep it private: it grants full admin access to the hub.",
+			"Keep it private: it signs in with the name and role of whoever created it, which is the admin unless --token-file has a user's secret.",
 		Args: cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)

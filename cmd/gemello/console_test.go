@@ -106,7 +106,7 @@ func TestConsolePrintsALinkThatSignsIn(t *testing.T) {
 	}
 	openLink(t, link.URL)
 
-	// Both halves end with the node.
+	// A session survives a restart.
 	n.stop()
 	at, err := url.Parse(p.at)
 	if err != nil {
@@ -116,7 +116,7 @@ func TestConsolePrintsALinkThatSignsIn(t *testing.T) {
 	wantOneLine(t, code, exitUsage, stdout, stderr, "no node is running", "gemello serve")
 	http.DefaultClient.CloseIdleConnections()
 	startTestNode(t, n.data, "--listeners.admin", net.JoinHostPort("127.0.0.1", at.Port()))
-	if status, answer := p.ask("GET", "/api/v1/session", ""); status != 401 || !strings.Contains(answer, "gemello console") {
+	if status, answer := p.ask("GET", "/api/v1/session", ""); status != 200 || !strings.Contains(answer, `"actor":"admin"`) {
 		t.Errorf("after a restart: %d %s", status, answer)
 	}
 }

@@ -19,6 +19,12 @@ var examples = map[string]string{
 	"log verify": "gemello log verify --data ./data/log",
 	"log repair": "gemello log repair --data ./data/log --dry-run",
 
+	"user create": "gemello user create ana --role viewer --topics 'temperature*'\n" +
+		"gemello user create deploy --role operator > deploy.secret",
+	"user list":   "gemello user list",
+	"user rotate": "gemello user rotate ana",
+	"user delete": "gemello user delete ana",
+
 	"device create": "gemello device create sensor-1\n" +
 		"gemello device create sensor-2 --thumbprint \\\n" +
 		"  0123456789ABCDEF0123456789ABCDEF01234567",

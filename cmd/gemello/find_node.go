@@ -26,7 +26,7 @@ var readOnlyCommands = []string{
 	"index list", "ipfilter list", "job list", "job rows", "job show", "metrics", "pipeline explain", "pipeline list",
 	"pipeline show", "pipeline time", "pipeline try", "pipeline why", "policy list", "policy show-connection-string",
 	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic export", "topic list",
-	"trust", "twin diff", "twin get", "twin log",
+	"trust", "twin diff", "twin get", "twin log", "user list",
 }
 
 // commandName returns the command's path without the program's name.

@@ -20,6 +20,7 @@ var changingCommands = []string{
 	"pipeline apply", "pipeline delete", "policy create", "policy delete", "policy rotate", "policy update",
 	"route apply", "route delete", "route fallback", "route system-events", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "twin patch",
+	"user create", "user delete", "user rotate",
 }
 
 func TestEveryCommandThatTalksToANodeIsClassified(t *testing.T) {

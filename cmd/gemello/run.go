@@ -42,7 +42,7 @@ func sections() []section {
 		{"Streams", list{newPipelineCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Operations", list{
 			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
-			newRestoreCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,
+			newRestoreCmd, newUserCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,
 		}},
 		{toolsSection, list{newSimulateCmd, newTrustCmd, newBenchCmd, newVerifyCmd, newVersionCmd}},
 	}

@@ -1,4 +1,4 @@
-package api
+package access
 
 import (
 	"net/netip"
@@ -7,7 +7,7 @@ import (
 )
 
 func TestGuessesAreCountedByAddress(t *testing.T) {
-	var g guesses
+	g := limiter[netip.Prefix]{most: maxGuesses}
 	address := func(s string) netip.Prefix { return guesser(netip.MustParseAddr(s)) }
 	for range maxGuesses {
 		if wait := g.take(address("2001:db8::1"), 0); wait != 0 {
@@ -24,20 +24,20 @@ func TestGuessesAreCountedByAddress(t *testing.T) {
 	if address("::ffff:10.0.0.2") != address("10.0.0.2") || guesser(netip.Addr{}).IsValid() {
 		t.Error("an address has two counts")
 	}
-	if wait := g.take(address("2001:db8::1"), guessesPer); wait != 0 {
+	if wait := g.take(address("2001:db8::1"), limitPeriod); wait != 0 {
 		t.Errorf("a minute later: wait %v", wait)
 	}
 }
 
 func TestGuessesFromManyAddressesShareOneCount(t *testing.T) {
-	var g guesses
+	g := limiter[netip.Prefix]{most: maxGuesses}
 	refused := 0
-	for i := range 2 * maxGuessers {
+	for i := range 2 * maxCounted {
 		if g.take(guesser(netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)})), 0) > 0 {
 			refused++
 		}
 	}
-	if want := maxGuessers - maxGuesses; refused != want || len(g.failed) > maxGuessers+1 {
-		t.Errorf("%d were refused, want %d; %d are counted", refused, want, len(g.failed))
+	if want := maxCounted - maxGuesses; refused != want || len(g.counts) > maxCounted+1 {
+		t.Errorf("%d were refused, want %d; %d are counted", refused, want, len(g.counts))
 	}
 }

@@ -1,0 +1,15 @@
+// Package access authenticates the clients of the admin API, and implements the routes for
+// console sign-ins and for managing users (docs/operate/users.md).
+//
+// A [Gate] accepts three kinds of credentials: the admin token, a user's secret, and a console
+// session. It tells the caller who the user is. Package users decides what that user may do.
+//
+// Guarantees:
+//
+//   - A request ends within seconds after its user is deleted, the user's secret is rotated, or
+//     its session ends. This holds on every node that can read the hub's settings.
+//   - Sessions and sign-in links work on every node and survive restarts. While the log is
+//     unavailable, a sign-in still works on the node that received it.
+//   - Secrets, sign-in codes and session keys are never stored or logged. Only hashes are stored.
+//   - The number of sessions, sign-in codes and counted addresses is limited.
+package access

@@ -1,0 +1,299 @@
+package access
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
+)
+
+// Store keeps the users and sign-ins that all nodes of a hub share. Its methods are safe for
+// concurrent use.
+type Store interface {
+	// Users returns the accounts as this node knows them. It must not block.
+	Users() *users.Directory
+	// CreateUser adds an account. The error wraps rest.ErrConflict if the name is taken.
+	CreateUser(ctx context.Context, a users.Account, by device.Audit) error
+	// RotateUser replaces a user's credentials. Like DeleteUser, it returns an error that wraps
+	// device.ErrNoObject if the user does not exist.
+	RotateUser(ctx context.Context, name string, c users.Credentials, at time.Time, by device.Audit) (users.Account, error)
+	DeleteUser(ctx context.Context, name string, by device.Audit) error
+
+	// SignIns returns the newest value of StoreSignIns that this node knows, or nil. It must not block.
+	SignIns() []byte
+	// StoreSignIns stores what value returns. It calls value when SignIns is up
+	// to date, and calls it again if another node has stored a value in the meantime.
+	StoreSignIns(ctx context.Context, value func() []byte) error
+
+	// CatchUp waits until this node knows the changes that other nodes have completed, or ctx ends.
+	CatchUp(ctx context.Context)
+}
+
+// Options configure a Gate.
+type Options struct {
+	// Surface provides the clock, the random source, the logger and the metrics.
+	Surface *rest.Surface
+	Token   string // the admin token
+	Hub     string // the hub's name
+	// Store may be nil. Then the hub has no users, and sign-ins end with the process.
+	Store Store
+	// Operations returns the names of the operations that a user may call.
+	Operations func(users.User) []string
+	Registerer prometheus.Registerer // nil: metrics are not exposed
+}
+
+// The kinds of credentials, as the audit trail names them.
+const (
+	credentialToken   = "token"
+	credentialSecret  = "secret"
+	credentialSession = "session"
+)
+
+const (
+	// reviewEvery is how often running requests are checked against the users and sessions.
+	reviewEvery = 500 * time.Millisecond
+	// storeTimeout limits how long a request waits for the Store before it goes on without it.
+	storeTimeout = 2 * time.Second
+	// cutOffAfter is how long a revoked request may take to finish its response. After that, its
+	// connection is broken, because the handler is probably blocked by a client that does not read.
+	cutOffAfter = 3 * time.Second
+)
+
+// Gate authenticates requests and revokes them. Its methods are safe for concurrent use.
+type Gate struct {
+	*rest.Surface
+	o       Options
+	token   [sha256.Size]byte
+	tokenID string // ties sessions to the current admin token
+	signIns *table
+	guesses limiter[netip.Prefix] // failed sign-ins
+	writes  limiter[string]       // sign-ins and links, by user
+	begun   *prometheus.CounterVec
+
+	mu      sync.Mutex // guards running
+	running map[*request]struct{}
+}
+
+// identity is an authenticated user with the credential that was used.
+type identity struct {
+	users.User
+	credential string // the ID of the user's secret or of the admin token
+	kind       string // credentialToken, credentialSecret or credentialSession
+	session    string // the ID of the session, or ""
+}
+
+// request is a request in progress.
+type request struct {
+	identity
+	cancel  func(cause error)
+	control *http.ResponseController
+
+	// Gate.mu guards the following.
+	cause   error // why the request was revoked; nil while it is valid
+	revoked time.Time
+}
+
+// New returns a Gate. The caller must call Run.
+func New(o Options) (*Gate, error) {
+	id := sha256.Sum256([]byte("credential ID\n" + o.Token))
+	g := &Gate{
+		Surface: o.Surface, o: o, token: sha256.Sum256([]byte(o.Token)), tokenID: hex.EncodeToString(id[:16]),
+		signIns: newTable(o.Store, o.Surface.Now), running: map[*request]struct{}{},
+		guesses: limiter[netip.Prefix]{most: maxGuesses}, writes: limiter[string]{most: maxWrites},
+		begun: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code, token or secret.",
+		}, []string{"credential"}),
+	}
+	if o.Registerer != nil {
+		if err := o.Registerer.Register(g.begun); err != nil {
+			return nil, fmt.Errorf("cannot register the sign-in metrics: %w", err)
+		}
+	}
+	return g, nil
+}
+
+// Run revokes the requests whose credentials are no longer valid, and stores the sign-ins, until
+// ctx ends.
+func (g *Gate) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	// A slow log must not delay a revocation, so the two jobs have separate goroutines.
+	wg.Go(func() { every(ctx, reviewEvery, g.review) })
+	every(ctx, storeTimeout, func() { _ = g.signIns.flush(ctx) }) // the next round tries again
+	wg.Wait()
+}
+
+func every(ctx context.Context, d time.Duration, f func()) {
+	t := time.NewTicker(d)
+	defer t.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.C:
+			f()
+		}
+	}
+}
+
+// Admit authenticates a request, and sets c.User and c.Audit. The returned context and the context
+// of c.R end when the credential is revoked, with a cause that wraps rest.ErrUnauthorized. Unless
+// there is an error, the caller must call leave after it has answered the request.
+func (g *Gate) Admit(ctx context.Context, c *rest.Call) (_ context.Context, leave func(), err error) {
+	id, ok := g.identify(c.R)
+	if !ok && mayBeNew(c.R) && g.catchUp(ctx) {
+		id, ok = g.identify(c.R)
+	}
+	if !ok {
+		c.W.Header().Set("WWW-Authenticate", `Bearer realm="gemello"`)
+		if _, bearer := bearerToken(c.R); !bearer && showsSession(c.R) {
+			return nil, nil, g.refuse("session", errSessionOver)
+		}
+		return nil, nil, g.Deny("token")
+	}
+	c.User, c.Audit.Actor, c.Audit.Credential = id.User, id.Name, id.kind
+
+	original := c.R
+	ctx, cancelCall := context.WithCancelCause(ctx)
+	stream, cancelStream := context.WithCancelCause(original.Context())
+	c.R = original.WithContext(stream)
+	r := &request{identity: id, control: http.NewResponseController(c.W), cancel: func(cause error) {
+		cancelStream(cause)
+		cancelCall(cause)
+	}}
+	g.mu.Lock()
+	g.running[r] = struct{}{}
+	g.mu.Unlock()
+	g.signIns.use(id.session)
+	return ctx, func() {
+		g.mu.Lock()
+		delete(g.running, r)
+		g.mu.Unlock()
+		g.signIns.use(id.session)
+		r.cancel(nil)
+		c.R = original // whose context tells whether the client is still there
+	}, nil
+}
+
+// review revokes the running requests whose credential or session is no longer valid. A session
+// with a running request, such as an open stream, counts as being in use.
+func (g *Gate) review() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for r := range g.running {
+		if r.cause == nil {
+			if r.cause = g.whyInvalid(r.identity); r.cause != nil {
+				r.revoked = time.Now()
+				r.cancel(r.cause)
+			}
+		} else if time.Since(r.revoked) >= cutOffAfter {
+			// The handler has not returned, because leave waits for g.mu. A connection without
+			// deadlines cannot be cut off.
+			_ = r.control.SetWriteDeadline(time.Now())
+			_ = r.control.SetReadDeadline(time.Now())
+		}
+	}
+}
+
+// whyInvalid returns why a running request must end, or nil.
+func (g *Gate) whyInvalid(id identity) error {
+	if _, ok := g.userOf(id.Name, id.credential); !ok {
+		return errRevoked
+	}
+	if id.session != "" && !g.signIns.use(id.session) {
+		return errSessionOver
+	}
+	return nil
+}
+
+// Revoked returns why the credential of a running request has been revoked, or nil.
+func Revoked(c *rest.Call) error {
+	if cause := context.Cause(c.R.Context()); errors.Is(cause, rest.ErrUnauthorized) {
+		return cause
+	}
+	return nil
+}
+
+// identify checks the credentials of a request. A session goes before HTTP Basic authentication,
+// because a browser also sends the password that a proxy has asked for.
+func (g *Gate) identify(r *http.Request) (identity, bool) {
+	if token, ok := bearerToken(r); ok {
+		if id, ok := g.bySecret("", token); ok {
+			return id, true
+		}
+	}
+	if session := sessionID(r); session != "" {
+		if s, ok := g.signIns.session(session); ok {
+			u, ok := g.userOf(s.User, s.Credential)
+			return identity{u, s.Credential, credentialSession, session}, ok
+		}
+	}
+	if name, secret, ok := r.BasicAuth(); ok && name != "" {
+		return g.bySecret(name, secret)
+	}
+	return identity{}, false
+}
+
+// bySecret finds the owner of the admin token or of a user's secret. If name is not empty, the
+// owner must have that name.
+func (g *Gate) bySecret(name, secret string) (id identity, ok bool) {
+	secret = strings.TrimSpace(secret)
+	if digest := sha256.Sum256([]byte(secret)); subtle.ConstantTimeCompare(digest[:], g.token[:]) == 1 {
+		id, ok = identity{User: users.TokenHolder(), credential: g.tokenID, kind: credentialToken}, true
+	} else if a, found := g.users().BySecret(secret); found {
+		id, ok = identity{User: a.User, credential: a.ID, kind: credentialSecret}, true
+	}
+	return id, ok && (name == "" || strings.EqualFold(name, id.Name))
+}
+
+// userOf returns a user if that user still has the credential with the given ID.
+func (g *Gate) userOf(name, credential string) (users.User, bool) {
+	if name == users.TokenName {
+		return users.TokenHolder(), credential == g.tokenID
+	}
+	a, ok := g.users().Find(name)
+	return a.User, ok && a.ID == credential
+}
+
+func (g *Gate) users() *users.Directory {
+	if g.o.Store == nil {
+		return nil
+	}
+	return g.o.Store.Users()
+}
+
+// mayBeNew reports whether a request has a credential that another node may have just issued.
+func mayBeNew(r *http.Request) bool {
+	token, _ := bearerToken(r)
+	_, password, _ := r.BasicAuth()
+	return sessionID(r) != "" || users.LooksLikeSecret(token) || users.LooksLikeSecret(password)
+}
+
+// catchUp waits for the changes of other nodes, because a load balancer can send a client here
+// right after another node has issued the client's credential. It returns false without a Store.
+func (g *Gate) catchUp(ctx context.Context) bool {
+	if g.o.Store == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	g.o.Store.CatchUp(ctx)
+	return true
+}
+
+func bearerToken(r *http.Request) (token string, ok bool) {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
+}

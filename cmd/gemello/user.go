@@ -1,0 +1,127 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/users"
+)
+
+func newUserCmd(a *app) *cobra.Command {
+	return commandGroup("user", "Manage the users of the console, the admin API and Kafka",
+		newUserCreateCmd(a), newUserListCmd(a), newUserRotateCmd(a), newUserDeleteCmd(a))
+}
+
+func userPath(name string) string { return "/users/" + url.PathEscape(name) }
+
+// userInfo is a user as the admin API returns it. Only create and rotate return the secret.
+type userInfo struct {
+	users.User
+	Created time.Time `json:"created"`
+	Rotated time.Time `json:"rotated,omitzero"`
+	Secret  string    `json:"secret,omitempty"`
+}
+
+func newUserCreateCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "create NAME --role viewer|operator|admin", Short: "Create a user and print the user's secret",
+		Long: "Create a user and print the user's generated secret. The secret is shown only once. " +
+			"It works in the console, as the token of the admin API and of this command, and as the SCRAM password on the Kafka port.\n\n" +
+			"A viewer can read, but never sees a key. With --topics, a viewer sees only those topics. " +
+			"An operator can also change devices, jobs and pipelines. " +
+			"Only an admin can manage users, sinks and routes, and can see or set keys.",
+		Args: cobra.ExactArgs(1),
+	}
+	f := addAdminFlags(a, cmd)
+	role := cmd.Flags().String("role", "", "role of the user: viewer, operator or admin")
+	topics := cmd.Flags().StringSlice("topics", nil, "limit a viewer to the topics that match these patterns, in which * matches any text; separate patterns with commas")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		u := users.User{Name: args[0], Role: users.Role(*role), Topics: *topics}
+		switch {
+		case !u.May(users.SignedIn):
+			return &config.Error{Key: "--role", Value: *role, Allowed: "viewer, operator or admin"}
+		case cmd.Flags().Changed("topics") && (len(u.Topics) == 0 || slices.Contains(u.Topics, "")):
+			return &config.Error{Key: "--topics", Value: strings.Join(u.Topics, ","), Allowed: "topic names or patterns such as 'temperature*'"}
+		case len(u.Topics) > 0 && u.Role != users.Viewer:
+			return config.Usagef("user create: --topics applies only to --role viewer, because operators and admins can copy any topic with a pipeline")
+		}
+		return f.printSecret(cmd, "/users", u, "created "+*role+" %s")
+	}
+	return cmd
+}
+
+func newUserRotateCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rotate NAME", Short: "Replace a user's secret and end the user's sessions and connections",
+		Args: cobra.ExactArgs(1),
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.printSecret(cmd, userPath(args[0])+"/rotate", nil, "replaced the secret of %s")
+	}
+	return cmd
+}
+
+// printSecret posts a request that generates a secret. Only the secret goes to standard output, so
+// that the output can be saved as a token file.
+func (f *adminFlags) printSecret(cmd *cobra.Command, path string, body any, done string) error {
+	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+		var u userInfo
+		if err := c.Call(ctx, "POST", path, nil, nil, body, &u); err != nil {
+			return err
+		}
+		if f.json {
+			return f.printJSON(u)
+		}
+		fmt.Fprintf(f.app.stderr, done+"; save this secret now, because it cannot be shown again:\n", u.Name)
+		_, err := fmt.Fprintln(f.app.stdout, u.Secret)
+		return err
+	})
+}
+
+func newUserListCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List users with their roles and topics", Args: cobra.NoArgs}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var out struct{ Users []userInfo }
+			if err := c.Call(ctx, "GET", "/users", nil, nil, nil, &out); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(out.Users)
+			}
+			w := newTable(a.stdout)
+			fmt.Fprintln(w, "USER\tROLE\tTOPICS\tCREATED\tROTATED")
+			for _, u := range out.Users {
+				rotated := "never"
+				if !u.Rotated.IsZero() {
+					rotated = u.Rotated.Format(time.RFC3339)
+				}
+				w.printf("%s\t%s\t%s\t%s\t%s\n", u.Name, string(u.Role), cmp.Or(strings.Join(u.Topics, ","), "all"), u.Created.Format(time.RFC3339), rotated)
+			}
+			return w.Flush()
+		})
+	}
+	return cmd
+}
+
+func newUserDeleteCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete NAME", Short: "Delete a user and end the user's sessions and connections",
+		Args: cobra.ExactArgs(1),
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.deleteNamed(cmd, userPath(args[0]), args[0])
+	}
+	return cmd
+}

@@ -1,0 +1,216 @@
+package main
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/internal/hubtest"
+)
+
+// createUser creates a user, and returns the secret and a file that contains it.
+func (n *testNode) createUser(t *testing.T, name string, args ...string) (secret, file string) {
+	t.Helper()
+	printed := n.must(t, append([]string{"user", "create", name}, args...)...)
+	file = filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(file, []byte(printed), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSpace(printed), file
+}
+
+// bearer sends a request with a user's secret. The caller closes the response's body.
+func (n *testNode) bearer(t *testing.T, secret, method, path, body string) *http.Response {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), method, n.info.Admin+path, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Header.Set("Authorization", "Bearer "+secret)
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp
+}
+
+func (n *testNode) get(t *testing.T, secret, path string) (status int, body string) {
+	t.Helper()
+	resp := n.bearer(t, secret, "GET", path, "")
+	defer resp.Body.Close()
+	b, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp.StatusCode, string(b)
+}
+
+func TestUsersOfANode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	defer http.DefaultClient.CloseIdleConnections()
+	logUsers := filepath.Join(t.TempDir(), "users")
+	if err := os.WriteFile(logUsers, []byte("reader:password read:*\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := startTestNode(t, t.TempDir(), "--log.auth_file", logUsers)
+	viewer, viewerFile := n.createUser(t, "vic", "--role", "viewer")
+	operator, operatorFile := n.createUser(t, "oli", "--role", "operator")
+	admin, adminFile := n.createUser(t, "ada", "--role", "admin")
+	_, limitedFile := n.createUser(t, "lim", "--role", "viewer", "--topics", "*")
+
+	n.must(t, "device", "create", "x", "--token-file", operatorFile)
+	n.must(t, "device", "create", "x", "--module", "x", "--token-file", operatorFile)
+	n.must(t, "pipeline", "apply", "x", "--query", "SELECT * INTO x FROM devices", "--token-file", operatorFile)
+	n.must(t, "policy", "create", "x", "--permissions", "ServiceConnect", "--token-file", adminFile)
+	audit := n.must(t, "audit", "--json")
+	for _, want := range []string{`"actor":"oli","credential":"secret"`, `"actor":"ada"`, `users/lim role=viewer topics=*`} {
+		if !strings.Contains(audit, want) {
+			t.Errorf("the audit trail lacks %s:\n%s", want, audit)
+		}
+	}
+	for want, args := range map[string][]string{
+		"the log has a user":        {"user", "create", "reader", "--role", "viewer"},
+		"is reserved":               {"user", "create", "node", "--role", "viewer"},
+		"already exists":            {"user", "create", "VIC", "--role", "viewer"},
+		"--role":                    {"user", "create", "new"},
+		"--topics":                  {"user", "create", "new", "--role", "viewer", "--topics", ""},
+		"does not exist":            {"user", "rotate", "nobody"},
+		"requires the admin role":   {"connection-string", "--device", "x", "--token-file", operatorFile},
+		"requires the operator":     {"device", "delete", "x", "--token-file", viewerFile},
+		"can only read the topics":  {"twin", "get", "x", "--token-file", limitedFile},
+		`read topic "gemello.late"`: {"tail", "gemello.late", "--token-file", limitedFile},
+	} {
+		if code, _, stderr := n.run(t, "", args...); code == exitDone || !strings.Contains(stderr, want) {
+			t.Errorf("%v: code %d, %s", args, code, stderr)
+		}
+	}
+
+	// Every documented GET route is searched for every key. The admin's responses prove that the
+	// search can find them.
+	keys := regexp.MustCompile(`(?:SharedAccessKey|AccountKey)=([^;\s]+)`).FindAllStringSubmatch(
+		n.must(t, "connection-string", "--device", "x")+n.must(t, "connection-string", "--device", "x", "--module", "x")+
+			n.must(t, "connection-string", "--policy", "x")+n.must(t, "connection-string", "--files"), -1)
+	var document struct{ Paths map[string]map[string]any }
+	if _, text := n.get(t, viewer, "/api/v1/openapi.json"); json.Unmarshal([]byte(text), &document) != nil || len(keys) != 4 {
+		t.Fatalf("%d keys, and the document %.100s", len(keys), text)
+	}
+	for secret, seesKeys := range map[string]bool{viewer: false, operator: false, admin: true} {
+		var leaks []string
+		for path, methods := range document.Paths {
+			if methods["get"] == nil {
+				continue
+			}
+			_, body := n.get(t, secret, regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "x")+"?device=x")
+			for _, key := range keys {
+				if strings.Contains(body, key[1]) {
+					leaks = append(leaks, path)
+				}
+			}
+		}
+		if seesKeys != (len(leaks) > 0) {
+			t.Errorf("may see keys: %v; keys are in %v", seesKeys, leaks)
+		}
+	}
+
+	// An admin who rotates their own secret still receives the new one.
+	admin = strings.TrimSpace(n.must(t, "user", "rotate", "ada", "--token-file", adminFile))
+	n.must(t, "user", "delete", "oli")
+	n = n.restored(t)
+	for secret, want := range map[string]int{viewer: 200, admin: 200, operator: 401} {
+		if status, body := n.get(t, secret, "/api/v1/session"); status != want {
+			t.Errorf("after a restore: %d %s, want %d", status, body, want)
+		}
+	}
+	if list := n.must(t, "user", "list"); !regexp.MustCompile(`(?s)ada +admin +all .*lim +viewer +\* .*vic +viewer`).MatchString(list) {
+		t.Errorf("the users are:\n%s", list)
+	}
+}
+
+func TestUsersAndSignInsOfACluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	defer http.DefaultClient.CloseIdleConnections()
+	seed, _ := startSharedLog(t)
+	key := filepath.Join(t.TempDir(), "hub.key")
+	if err := os.WriteFile(key, []byte(strings.Repeat("k", 32)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var nodes []*testNode
+	for range 3 {
+		address, err := freePair()
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := startProgram(t, t.TempDir(), "serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "2", "--cluster.listen", address,
+			"--listeners.mqtts=", "--listeners.amqps=", "--listeners.https=", "--listeners.mqtt", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
+		nodes = append(nodes, &testNode{data: p.data, info: awaitNode(t, p.data)})
+	}
+
+	// A load balancer gives all nodes one address, and so one cookie name.
+	everywhere := func(p *page, want int) {
+		t.Helper()
+		for _, n := range nodes {
+			there := &page{t, n.info.Admin, p.cookie, p.key}
+			hubtest.Eventually(t, "the session's state on every node", func() bool {
+				status, _ := there.ask("GET", "/api/v1/session", "", "Host", strings.TrimPrefix(p.at, "http://"))
+				return status == want
+			})
+		}
+	}
+	for _, end := range []string{"rotate", "delete"} {
+		secret, file := nodes[0].createUser(t, end, "--role", "viewer", "--topics", "gemello.events")
+		signIn := func() *page {
+			_, code, _ := strings.Cut(strings.TrimSpace(nodes[1].must(t, "console", "--token-file", file)), "#")
+			return openLink(t, nodes[2].info.Admin+"/#"+code)
+		}
+		stays, leaves := signIn(), signIn()
+		if _, who := stays.ask("GET", "/api/v1/session", ""); !strings.Contains(who, `"role":"viewer"`) {
+			t.Errorf("a viewer's link signs in as %s", who)
+		}
+		everywhere(leaves, 200)
+		leaves.ask("DELETE", "/api/v1/session", "")
+		everywhere(leaves, 401)
+		everywhere(stays, 200)
+
+		ended := make(chan string, 2*len(nodes))
+		for _, n := range nodes {
+			for _, r := range [][3]string{
+				{"POST", "/api/v1/live", `{"follow":{"a":{"topic":"gemello.events"}}}`},
+				{"GET", "/api/v1/topics/gemello.events/records?follow=true", ""},
+			} {
+				resp := n.bearer(t, secret, r[0], r[1], r[2])
+				defer resp.Body.Close()
+				if resp.StatusCode != 200 {
+					t.Fatalf("%s: status %d", r[1], resp.StatusCode)
+				}
+				go func() {
+					text, _ := io.ReadAll(resp.Body) // the text shows how the stream has ended
+					ended <- string(text)
+				}()
+			}
+		}
+		nodes[0].must(t, "user", end, end)
+		revoked := time.Now()
+		for range cap(ended) {
+			select {
+			case text := <-ended:
+				if !strings.Contains(text, "has been deleted or has a new secret") {
+					t.Errorf("a stream has ended with %q", text)
+				}
+			case <-time.After(hubtest.Patience):
+				t.Fatalf("a stream is still open after user %s", end)
+			}
+		}
+		t.Logf("all streams ended %v after user %s", time.Since(revoked), end)
+		everywhere(stays, 401)
+	}
+}

@@ -1,0 +1,54 @@
+package users
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Limits of the users of a hub.
+const (
+	MaxUsers    = 1000
+	MaxPatterns = 32 // of one user
+)
+
+var (
+	// A name has no colon, so it differs from the audit trail's device:ID, policy:NAME and
+	// sink:NAME, and fits into HTTP Basic authentication.
+	validName    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$`)
+	validPattern = regexp.MustCompile(`^[A-Za-z0-9._*?-]{1,249}$`)
+)
+
+// reservedNames are the actors of the audit trail and the built-in users of the embedded log.
+var reservedNames = []string{
+	TokenName, "configuration", "device", "hub", "node", "policy", "restore", "sink",
+	"anonymous", "gemello-node",
+}
+
+// Validate returns why the user cannot be created on the hub with the given name, or nil.
+func (u User) Validate(hub string) error {
+	name, ownName := strings.ToLower(u.Name), strings.ToLower(hub)
+	switch {
+	case !validName.MatchString(u.Name):
+		return fmt.Errorf("invalid user name %.70q; use 1 to 64 letters, digits and . _ @ -, and begin with a letter or a digit", u.Name)
+	case slices.Contains(reservedNames, name) || name == ownName || strings.HasPrefix(name, ownName+"."):
+		return fmt.Errorf("the user name %q is reserved, because the hub itself uses it in the audit trail or on the log; choose another name", u.Name)
+	case !u.May(SignedIn):
+		return fmt.Errorf("invalid role %.20q; use %s, %s or %s", u.Role, Viewer, Operator, Admin)
+	case len(u.Topics) > 0 && u.Role != Viewer:
+		return errors.New("only a viewer can be limited to topics, because operators and admins can copy any topic with a pipeline; use the viewer role, or omit the topics")
+	case len(u.Topics) > MaxPatterns:
+		return fmt.Errorf("the user has %d topic patterns; use at most %d", len(u.Topics), MaxPatterns)
+	}
+	for _, pattern := range u.Topics {
+		if !validPattern.MatchString(pattern) {
+			return fmt.Errorf("invalid topic pattern %.70q; use a topic name, in which * matches any text and ? matches one character", pattern)
+		}
+		if !strings.ContainsAny(pattern, "*?") && !u.MayRead(hub, pattern) {
+			return fmt.Errorf("a viewer who is limited to topics cannot read %s, which is one of the hub's own topics; remove it from the topics", pattern)
+		}
+	}
+	return nil
+}
