@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
+	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/credential"
 )
 
@@ -65,14 +66,15 @@ type AdminOptions struct {
 	Metrics http.Handler // of /metrics
 	Console http.Handler // of all paths that are not the API's
 	// PolicyStore manages what Policies finds.
-	PolicyStore PolicyStore
-	Routing     Routing
-	Sinks       sinkapi.Sinks
-	IPFilters   IPFilters
-	Files       Files
-	Figures     Figures
-	Refusals    Refusals
-	Peers       Peers // nil: there are no other nodes
+	PolicyStore  PolicyStore
+	Routing      Routing
+	Sinks        sinkapi.Sinks
+	TopicManager topicapi.Manager
+	IPFilters    IPFilters
+	Files        Files
+	Figures      Figures
+	Refusals     Refusals
+	Peers        Peers // nil: there are no other nodes
 	// AuditTopic is the device log, of which the audit trail is a view.
 	AuditTopic string
 

@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
+	"github.com/gemello/gemello/api/topicapi"
 )
 
 // mountedRoutes returns the routes of the parts of the admin API that have their own packages.
@@ -13,6 +14,7 @@ func (a *Admin) mountedRoutes() []adminRoute {
 	return mount(slices.Concat[[]rest.Route](
 		a.seriesRoutes(),
 		export.Routes(export.Options{Exporter: a.o.Exports, Endless: a.endless, Logger: a.Log, Now: a.Now}),
+		topicapi.Routes(a.o.TopicManager),
 		sinkapi.Routes(a.o.Sinks, a.o.HubName),
 	))
 }

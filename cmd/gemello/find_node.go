@@ -25,7 +25,7 @@ var readOnlyCommands = []string{
 	"connection-string", "console", "device export", "device list", "device show", "file get", "file list", "file url",
 	"index list", "ipfilter list", "job list", "job rows", "job show", "metrics", "pipeline explain", "pipeline list",
 	"pipeline show", "pipeline time", "pipeline try", "pipeline why", "policy list", "policy show-connection-string",
-	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic export", "topic list",
+	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic connect", "topic export", "topic list", "topic show",
 	"trust", "twin diff", "twin get", "twin log", "user list",
 }
 

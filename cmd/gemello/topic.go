@@ -13,7 +13,8 @@ import (
 )
 
 func newTopicCmd(a *app) *cobra.Command {
-	return commandGroup("topic", "List the hub's topics", newTopicListCmd(a), newTopicExportCmd(a))
+	return commandGroup("topic", "Manage, export and connect to topics", newTopicListCmd(a), newTopicShowCmd(a),
+		newTopicCreateCmd(a), newTopicSetCmd(a), newTopicDeleteCmd(a), newTopicExportCmd(a), newTopicConnectCmd(a))
 }
 
 const offsetsNote = "The OFFSETS column can be higher than the number of records, because transaction markers also use offsets."

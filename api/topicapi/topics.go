@@ -1,0 +1,102 @@
+package topicapi
+
+import (
+	"context"
+	"time"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// Manager works on the topics of a hub's log. Its errors wrap device.ErrNoObject for a topic that
+// does not exist or is internal.
+type Manager interface {
+	Show(ctx context.Context, topic string) (Detail, error)
+	Create(ctx context.Context, topic string, c Change, by device.Audit) error
+	Set(ctx context.Context, topic string, c Change, by device.Audit) error
+	// Delete refuses a topic that is in use, unless force is true.
+	Delete(ctx context.Context, topic string, force bool, by device.Audit) error
+	// Port describes the Kafka port on which clients read a topic.
+	Port(ctx context.Context, topic string) (Port, error)
+}
+
+// Settings is the body of a request that creates or changes a topic. Empty members keep their
+// value, or get the default.
+type Settings struct {
+	Partitions int32  `json:"partitions,omitempty"`
+	Retention  string `json:"retention,omitempty"` // a duration, "forever" or "default"
+	Size       string `json:"size,omitempty"`      // of all partitions together, or "unlimited"
+}
+
+// Change is the parsed form of Settings. Zero members keep their value, or get the default.
+type Change struct {
+	Partitions int32
+	Retention  time.Duration // positive, Forever or DefaultRetention
+	Bytes      int64         // positive or Unlimited
+}
+
+// Special values of a Change.
+const (
+	Forever          time.Duration = -1
+	DefaultRetention time.Duration = -2
+	Unlimited        int64         = -1
+)
+
+// Detail is everything that the hub knows about a topic.
+type Detail struct {
+	Topic      string    `json:"topic"`
+	Partitions int32     `json:"partitions"`
+	Records    int64     `json:"records"`         // newest minus oldest offset, over all partitions
+	Bytes      *int64    `json:"bytes,omitempty"` // on disk; nil if the log does not report it
+	Newest     time.Time `json:"newest,omitzero"`
+	Own        bool      `json:"own"` // only the hub writes to the topic
+	Compacted  bool      `json:"compacted"`
+	Retention  Retention `json:"retention"`
+	Columns    []Column  `json:"columns"`
+	Writers    []string  `json:"writers"` // "devices", "hub", "pipeline NAME" or "route NAME"
+	Readers    []Reader  `json:"readers"`
+	Notes      []string  `json:"notes"`
+}
+
+// Retention says how long a topic keeps its records.
+type Retention struct {
+	Time         string `json:"time"`         // a duration, "forever" or "unknown"
+	Milliseconds int64  `json:"milliseconds"` // -1 for forever, 0 for unknown
+	Default      bool   `json:"default"`      // the topic follows the log's retention
+	Bytes        int64  `json:"bytes,omitempty"`
+}
+
+// Column is a column of a topic's rows.
+type Column struct {
+	rows.Column
+	// Source is "query" if the hub knows the type without reading a record, and otherwise "records".
+	Source string `json:"source"`
+}
+
+// The kinds of readers.
+const (
+	GroupReader    = "group"
+	PipelineReader = "pipeline"
+	SinkReader     = "sink"
+)
+
+// Reader is a consumer group, pipeline or sink that reads a topic.
+type Reader struct {
+	Kind  string `json:"kind"`
+	Name  string `json:"name"`
+	State string `json:"state"`
+	Lag   *int64 `json:"lag,omitempty"` // unread records; nil if unknown
+}
+
+// Port is a Kafka port on which clients can read the hub's topics.
+type Port struct {
+	Bootstrap []string
+	TLS       bool
+	CA        string // PEM; empty if clients need no CA file
+	// Mechanism is the SASL mechanism that the port requires, or empty if anonymous clients can read.
+	Mechanism string
+	// Embedded is true if the port belongs to the node's embedded log, which accepts the hub's users.
+	Embedded bool
+	// LocalOnly is true if only clients on the node's machine can reach the port.
+	LocalOnly bool
+}

@@ -1,0 +1,7 @@
+// Package topicadmin creates, describes, changes and deletes the topics of a hub's log for the
+// admin API. It uses only the Kafka protocol, so it works the same on the embedded log and on an
+// external Kafka cluster.
+//
+// The log is the only place that stores a topic's settings. A change is written to the audit trail
+// before it is made.
+package topicadmin

@@ -1,0 +1,218 @@
+package topicadmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/api/sinkapi"
+	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// Manager implements topicapi.Manager. All fields are required.
+type Manager struct {
+	Config *config.Config
+	Log    *eventlog.Log
+	Node   *actors.Node
+	Topics api.Topics
+	Sinks  sinkapi.Sinks
+	// Declared returns the columns of a topic that are known without reading a record.
+	Declared func(topic string) []rows.Column
+	// KafkaPort returns the port on which clients should read.
+	KafkaPort func() (topicapi.Port, error)
+}
+
+var _ topicapi.Manager = (*Manager)(nil)
+
+// Port implements topicapi.Manager.
+func (m *Manager) Port(ctx context.Context, topic string) (topicapi.Port, error) {
+	if err := m.Topics.Find(ctx, topic); err != nil {
+		return topicapi.Port{}, err
+	}
+	if topic == eventlog.NamesOf(m.Config.Hub).DeviceLog || strings.HasPrefix(topic, eventlog.WebhookPrefix(m.Config.Hub)) {
+		return topicapi.Port{}, fmt.Errorf("%w: Kafka clients cannot read the hub's topic %s; use gemello tail instead", device.ErrArgument, topic)
+	}
+	return m.KafkaPort()
+}
+
+// Create implements topicapi.Manager.
+func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, by device.Audit) error {
+	if eventlog.OwnTopic(m.Config.Hub, topic) || strings.HasPrefix(topic, "__") || strings.HasSuffix(topic, "."+eventlog.TopicDeviceLog) {
+		return fmt.Errorf("%w: the topic name %s is reserved; choose another name", device.ErrArgument, topic)
+	}
+	switch _, err := m.Log.Topic(ctx, topic); {
+	case err == nil:
+		return fmt.Errorf("%w: topic %s already exists; change it with gemello topic set", rest.ErrConflict, topic)
+	case !errors.Is(err, eventlog.ErrNoTopic):
+		return explain(err)
+	}
+	spec := eventlog.TopicSpec{Name: topic, Partitions: cmp.Or(c.Partitions, 1)}
+	if c.Retention != topicapi.DefaultRetention {
+		spec.Retention = c.Retention
+	}
+	if c.Bytes > 0 {
+		spec.RetentionBytes = c.Bytes / int64(spec.Partitions)
+	}
+	if err := m.audit(ctx, "create", topic, by); err != nil {
+		return err
+	}
+	return explain(m.Log.EnsureTopics(ctx, spec))
+}
+
+// Set implements topicapi.Manager.
+func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by device.Audit) error {
+	d, err := m.describe(ctx, topic)
+	if err == nil {
+		err = m.checkChange(ctx, &d, c)
+	}
+	if err == nil {
+		err = m.audit(ctx, "change", topic, by)
+	}
+	if err != nil {
+		return err
+	}
+	if c.Partitions > d.Partitions {
+		if err := m.Log.GrowTopic(ctx, topic, c.Partitions); err != nil {
+			return explain(err)
+		}
+		// Kafka limits each partition, so the limit for the whole topic must be divided again.
+		d.Partitions, c.Bytes = c.Partitions, cmp.Or(c.Bytes, d.Retention.Bytes)
+	}
+	if c.Retention == topicapi.DefaultRetention && d.Own {
+		c.Retention = time.Duration(m.Config.Log.Retention) // The default of an external Kafka cluster may differ.
+	}
+	set := func(name string, value int64) error {
+		return m.Log.AlterConfig(ctx, topic, name, strconv.FormatInt(value, 10))
+	}
+	switch c.Retention {
+	case 0:
+	case topicapi.DefaultRetention:
+		err = m.Log.ResetConfig(ctx, topic, eventlog.ConfigRetention)
+	case topicapi.Forever:
+		err = set(eventlog.ConfigRetention, -1)
+	default:
+		err = set(eventlog.ConfigRetention, c.Retention.Milliseconds())
+	}
+	switch {
+	case err != nil || c.Bytes == 0:
+	case c.Bytes == topicapi.Unlimited:
+		err = set(eventlog.ConfigRetentionBytes, -1)
+	default:
+		err = set(eventlog.ConfigRetentionBytes, c.Bytes/int64(d.Partitions))
+	}
+	return explain(err)
+}
+
+// checkChange returns why a change must not be made to a topic, or nil.
+func (m *Manager) checkChange(ctx context.Context, d *topicapi.Detail, c topicapi.Change) error {
+	names := eventlog.NamesOf(m.Config.Hub)
+	switch {
+	case d.Compacted && (c.Retention != 0 || c.Bytes != 0):
+		return fmt.Errorf("%w: topic %s keeps the newest record of each key, so it has no retention to change", device.ErrArgument, d.Topic)
+	case d.Own && d.Topic != names.Events && d.Topic != names.Late && d.Topic != names.DeadLetter:
+		return fmt.Errorf("%w: the hub manages topic %s itself; set log.retention to change its retention", device.ErrArgument, d.Topic)
+	case c.Partitions == 0 || c.Partitions == d.Partitions:
+		return nil
+	case d.Own:
+		return fmt.Errorf("%w: topic %s belongs to the hub, and must have as many partitions as log.partitions", device.ErrArgument, d.Topic)
+	case c.Partitions < d.Partitions:
+		return fmt.Errorf("%w: topic %s has %d partitions, and partitions cannot be removed; create another topic", device.ErrArgument, d.Topic, d.Partitions)
+	}
+	users, err := m.usersOf(ctx, d, false)
+	if err == nil && users != "" {
+		err = fmt.Errorf("%w: cannot add partitions to topic %s, because keys would move to other partitions while it is used by %s; remove these first, or create another topic",
+			rest.ErrConflict, d.Topic, users)
+	}
+	return err
+}
+
+// Delete implements topicapi.Manager.
+func (m *Manager) Delete(ctx context.Context, topic string, force bool, by device.Audit) error {
+	if eventlog.OwnTopic(m.Config.Hub, topic) || strings.HasPrefix(topic, "__") {
+		return fmt.Errorf("%w: topic %s belongs to the hub and cannot be deleted", device.ErrArgument, topic)
+	}
+	if err := m.Topics.Find(ctx, topic); err != nil {
+		return err
+	}
+	if err := m.checkOtherHubs(ctx, topic); err != nil {
+		return err
+	}
+	if !force {
+		users, err := m.usersOf(ctx, &topicapi.Detail{Topic: topic}, true)
+		if err != nil {
+			return err
+		}
+		if users != "" {
+			return fmt.Errorf("%w: topic %s is used by %s; remove these first, or delete the topic anyway with --force", rest.ErrConflict, topic, users)
+		}
+	}
+	if err := m.audit(ctx, "delete", topic, by); err != nil {
+		return err
+	}
+	return explain(m.Log.DeleteTopics(ctx, topic))
+}
+
+// checkOtherHubs refuses a topic that belongs to another hub on the same log.
+func (m *Manager) checkOtherHubs(ctx context.Context, topic string) error {
+	names, err := m.Log.TopicNames(ctx)
+	for _, name := range names {
+		if hub, ok := strings.CutSuffix(name, "."+eventlog.TopicDeviceLog); ok && hub != m.Config.Hub && eventlog.OwnTopic(hub, topic) {
+			return fmt.Errorf("%w: topic %s belongs to the hub %s, which shares this log", device.ErrArgument, topic, hub)
+		}
+	}
+	return explain(err)
+}
+
+// usersOf lists the pipelines, routes and sinks that use a topic, for an error message. With
+// groups, the list includes the consumer groups that have members.
+func (m *Manager) usersOf(ctx context.Context, d *topicapi.Detail, groups bool) (string, error) {
+	if err := m.addHubUsers(ctx, d); err != nil {
+		return "", err
+	}
+	users := d.Writers
+	for _, r := range d.Readers {
+		users = append(users, r.Kind+" "+r.Name)
+	}
+	if groups {
+		readers, err := m.groupsOf(ctx, d.Topic)
+		if err != nil && !eventlog.Refused(err) {
+			return "", explain(err)
+		}
+		for _, g := range readers {
+			if g.Active {
+				users = append(users, "consumer group "+g.Name)
+			}
+		}
+	}
+	const shown = 5
+	if more := len(users) - shown; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(users[:shown], ", "), more), nil
+	}
+	return strings.Join(users, ", "), nil
+}
+
+func (m *Manager) audit(ctx context.Context, action, topic string, by device.Audit) error {
+	return m.Node.AuditSettings(ctx, device.SettingChange{Setting: "topic/" + topic, Action: action, Object: "topics/" + topic, Audit: by})
+}
+
+// explain classifies an error of the log, so that the caller sees the log's reason.
+func explain(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case eventlog.Refused(err):
+		return fmt.Errorf("%w: the log refused the request: %w; check the permissions of the node's Kafka user and the limits of the log", rest.ErrConflict, err)
+	}
+	return fmt.Errorf("%w: %w", device.ErrUnavailable, err)
+}

@@ -1,0 +1,89 @@
+package hub
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/topicadmin"
+	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/persistence/broker/access"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// topicManager returns what the admin API manages topics with.
+func (n *nodeServers) topicManager() *topicadmin.Manager {
+	return &topicadmin.Manager{
+		// The sample of a topic's records need not wait for commits that are in flight.
+		Config: n.cfg, Log: n.log, Node: n.node, Topics: topicsAdapter{log: n.log, hub: n.cfg.Hub}, Sinks: n.sinks,
+		Declared:  func(topic string) []rows.Column { return declaredColumns(n.node, n.cfg.Hub, topic) },
+		KafkaPort: func() (topicapi.Port, error) { return kafkaPort(n.cfg, n.Env) },
+	}
+}
+
+// kafkaPort returns the best port for Kafka clients: the port with TLS if there is one, and
+// otherwise a port that other machines can reach if there is one.
+func kafkaPort(cfg *config.Config, env *Env) (topicapi.Port, error) {
+	if len(cfg.Log.Kafka) > 0 {
+		return remoteKafkaPort(&cfg.Log)
+	}
+	if l := env.Listeners.Named(kafkaTLSListener); l != nil {
+		certs, err := env.Identity.CACertificates()
+		return topicapi.Port{
+			Bootstrap: []string{kafkaTLSAddress(cfg, env.Listeners)}, TLS: true, CA: encodeCertificates(certs),
+			Mechanism: access.ScramSHA512, Embedded: true, LocalOnly: l.Loopback && cfg.Log.AdvertiseTLS == "",
+		}, err
+	}
+	port := topicapi.Port{Embedded: true}
+	if cfg.Log.AuthFile != "" {
+		port.Mechanism = access.ScramSHA512
+	}
+	for i, socket := range env.Listeners.Log {
+		address := socket.Addr().String()
+		if len(cfg.Log.Advertise) > 0 {
+			address = cfg.Log.Advertise[i]
+		}
+		if i == 0 || port.LocalOnly && !isLoopbackAddress(address) {
+			port.Bootstrap, port.LocalOnly = []string{address}, isLoopbackAddress(address)
+		}
+	}
+	return port, nil
+}
+
+// remoteKafkaPort describes the log of another process as the node reaches it.
+func remoteKafkaPort(log *config.LogConfig) (topicapi.Port, error) {
+	port := topicapi.Port{
+		Bootstrap: log.Kafka, TLS: log.TLS.Enabled, Mechanism: log.SASL.Mechanism,
+		LocalOnly: !slices.ContainsFunc(log.Kafka, func(address string) bool { return !isLoopbackAddress(address) }),
+	}
+	if !log.TLS.Enabled || log.TLS.CA == "" {
+		return port, nil
+	}
+	text, err := textfile.Read(log.TLS.CA)
+	if err == nil {
+		var certs []*x509.Certificate
+		certs, err = textfile.Certificates(text) // The file may also contain a private key.
+		port.CA = encodeCertificates(certs)
+	}
+	if err != nil {
+		return port, fmt.Errorf("cannot read log.tls.ca: %w", err)
+	}
+	return port, nil
+}
+
+func isLoopbackAddress(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	return config.IsLoopbackName(host)
+}
+
+func encodeCertificates(certs []*x509.Certificate) string {
+	var text []byte
+	for _, cert := range certs {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})...)
+	}
+	return string(text)
+}
