@@ -242,7 +242,7 @@ func (a *Admin) dispatch(ctx context.Context, c *rest.Call) error {
 		return fmt.Errorf("%w: %.16q", rest.ErrMethod, c.R.Method)
 	}
 	c.Operation = o.name
-	if err := a.permit(c, o.right, route.topicsIn(c.Path[2:])...); err != nil {
+	if err := a.permitRoute(c, route, o, c.Path[2:]); err != nil {
 		return err
 	}
 	if route.missing {

@@ -37,12 +37,16 @@ func (a *Admin) permit(c *rest.Call, right users.Right, topics ...string) error 
 	return err
 }
 
-// topicsIn returns the segment of a path that the route calls {topic}, if the route has one.
-func (r *adminRoute) topicsIn(path []string) []string {
-	if i := slices.Index(strings.Split(r.path, "/"), "{topic}"); i >= 0 {
-		return path[i : i+1]
+// permitRoute checks the right of an operation, and the topic that the route's path calls {topic}.
+func (a *Admin) permitRoute(c *rest.Call, r *adminRoute, o adminOperation, path []string) error {
+	switch i := slices.Index(strings.Split(r.path, "/"), "{topic}"); {
+	case i < 0:
+		return a.permit(c, o.right)
+	case slices.Contains(viewOperations, o.name):
+		return a.permitView(c, o.right, path[i])
+	default:
+		return a.permit(c, o.right, path[i])
 	}
-	return nil
 }
 
 // operationsOf returns the sorted names of the operations that a user has the right to call.

@@ -81,6 +81,9 @@ func TestEveryRouteForEveryRole(t *testing.T) {
 					t.Errorf("the session of level %d lists %s: %v", level, o.name, listed)
 				}
 				for topic, lowest := range closedTopics {
+					if topic == "gemello.device-log" && (o.name == "tail_topic" || o.name == "list_fields") {
+						lowest = viewer
+					}
 					if strings.Contains(r.path, "{topic}") && level < lowest && call(secret, topic) != 403 {
 						t.Errorf("%s %s is not refused for topic %s at level %d", method, r.path, topic, level)
 					}
@@ -126,6 +129,7 @@ func TestEveryLiveFeedForEveryRole(t *testing.T) {
 	for topic, lowest := range closedTopics {
 		feeds[`{"topic":"`+topic+`"}`] = lowest
 	}
+	feeds[`{"topic":"gemello.device-log"}`] = viewer
 	b := newAdminBench(t, withUsers(&memoryUsers{}), func(o *AdminOptions) { o.Topics = &fakeTopics{missing: device.ErrBusy} })
 	for _, kind := range b.admin.liveKinds(nil, &liveFollow{}) {
 		if !slices.Contains(users.AllRights(), kind.right) {
@@ -143,6 +147,32 @@ func TestEveryLiveFeedForEveryRole(t *testing.T) {
 				t.Errorf("%s at level %d: %s", feed, level, event)
 			}
 		}
+	}
+}
+
+func TestAViewerSeesTheDeviceLogWithoutKeysAndAuditDetails(t *testing.T) {
+	b := newAdminBench(t, withUsers(&memoryUsers{}))
+	for _, r := range [][3]string{
+		{device.KindSetting, "/hidden", `"hidden"`}, {device.KindIdentity, "d", `"hidden"`}, {device.KindRestored, "d", `"hidden"`},
+		{"a-future-kind", "d", `"hidden"`}, {device.KindTwin, "d", `{"tags":{}}`},
+	} {
+		b.topics.records = append(b.topics.records, TopicRecord{Key: []byte(r[1]), Value: []byte(r[2]), Headers: []RecordHeader{
+			{device.HeaderKind, []byte(r[0])}, {device.HeaderAddress, []byte("hidden")},
+		}})
+	}
+	b.topics.records = append(b.topics.records, TopicRecord{Value: []byte(`{"t":20}`)})
+	secret := b.createUser("vic", users.Viewer)
+	const path = "topics/gemello.device-log/records?from=start"
+	if got := b.as(secret, "GET", path, "").Body.String(); strings.Contains(got, "hidden") || !strings.Contains(got, `{"tags":{}}`) || !strings.Contains(got, `{"t":20}`) {
+		t.Errorf("a viewer sees %s", got)
+	}
+	if got := b.as(testToken, "GET", path, "").Body.String(); strings.Count(got, "hidden") != 10 {
+		t.Errorf("an admin sees %s", got)
+	}
+	server := httptest.NewServer(b.admin)
+	defer server.Close()
+	if got := b.firstEvent(server, secret, `{"topic":"gemello.device-log"}`); strings.Contains(got, "hidden") || !strings.Contains(got, `"identity"`) {
+		t.Errorf("a viewer's live page begins with %s", got)
 	}
 }
 

@@ -49,7 +49,7 @@ func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ..
 	if !ok {
 		return nil, rest.ErrNotYet
 	}
-	if err := a.permit(c, o.right, route.topicsIn(path)...); err != nil {
+	if err := a.permitRoute(c, route, o, path); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)

@@ -143,11 +143,7 @@ func (a *Admin) follow(ctx context.Context, c *rest.Call, l *liveFollow, f *live
 	if len(kinds) != 1 {
 		return fmt.Errorf("%w: the entry %s in the request's \"follow\" field must have exactly one of the fields query, topic, pipeline, status and metrics", device.ErrArgument, f.name)
 	}
-	var topics []string
-	if l.Topic != "" {
-		topics = []string{l.Topic}
-	}
-	if err := a.permit(c, kinds[0].right, topics...); err != nil {
+	if err := a.permit(c, kinds[0].right); err != nil {
 		return err
 	}
 	return kinds[0].follow(ctx, f)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
 )
 
 // maxBehind is how far behind the end of its topic a stream may be. A reader that is slower
@@ -41,8 +42,11 @@ type topicFollower struct {
 // followTopics puts the records of a topic into a feed, and those of another one that is made under
 // the same name after it was deleted.
 func (a *Admin) followTopics(ctx context.Context, c *rest.Call, q *topicQuery, f *liveFeed) error {
+	if err := a.permitView(c, users.ReadTopics, q.Topic); err != nil {
+		return err
+	}
 	for again := false; ; again = true {
-		err := a.followTopic(ctx, q, f, again)
+		err := a.followTopic(ctx, c.User, q, f, again)
 		if !errors.Is(err, device.ErrNoObject) {
 			return err
 		}
@@ -67,7 +71,7 @@ var errFound = errors.New("the topic exists")
 // topicEvery is how often a page looks for a topic that is missing.
 const topicEvery = 2 * time.Second
 
-func (a *Admin) followTopic(ctx context.Context, q *topicQuery, f *liveFeed, again bool) error {
+func (a *Admin) followTopic(ctx context.Context, u users.User, q *topicQuery, f *liveFeed, again bool) error {
 	select {
 	case a.tails <- struct{}{}:
 		defer func() { <-a.tails }()
@@ -97,7 +101,12 @@ func (a *Admin) followTopic(ctx context.Context, q *topicQuery, f *liveFeed, aga
 	}
 	t := &topicFollower{ctx: ctx, feed: f, rate: recordRate{rate: q.Rate}, left: a.Metrics.Skipped, since: time.Now()}
 	r.Progress, r.Rest = t.progress, func() time.Duration { return t.rate.rest(time.Now()) }
-	return a.o.Topics.Tail(ctx, r, t.record)
+	return a.o.Topics.Tail(ctx, r, func(record *TopicRecord) error {
+		if record = a.viewOf(u, r.Topic, record); record == nil {
+			return nil
+		}
+		return t.record(record)
+	})
 }
 
 func (t *topicFollower) record(r *TopicRecord) error {

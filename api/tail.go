@@ -55,7 +55,7 @@ func (a *Admin) tailTopic(ctx context.Context, c *rest.Call) error {
 		limit, request.Limit = request.Limit, 0
 	}
 	return a.stream(ctx, c, request, func(w *lineWriter, r *TopicRecord) error {
-		if !w.pass(q.Rate) {
+		if r = a.viewOf(c.User, q.Topic, r); r == nil || !w.pass(q.Rate) {
 			return nil
 		}
 		err := w.line(recordLine(r))
