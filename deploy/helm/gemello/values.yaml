@@ -42,6 +42,9 @@ kafka:
 # Lets Kafka clients in other pods connect to the embedded log on port 9092. Give the contents of a
 # users file (see docs/operate/embedded-log.md), or the name of a Secret that contains the file.
 embeddedLog:
+  # Adds port 9093 to the Service: a Kafka port with TLS, on which the hub's users sign in. It does
+  # not need a users file.
+  tls: false
   users: ""
   existingSecret: ""
   existingSecretKey: users

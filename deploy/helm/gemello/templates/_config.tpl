@@ -53,11 +53,16 @@ log:
     password_file: {{ $secrets }}/kafka-password
     {{- end }}
   {{- end }}
-{{- else if include "gemello.logAddress" . }}
+{{- else if or .Values.embeddedLog.tls (include "gemello.logAddress" .) }}
 log:
+  {{- with include "gemello.logAddress" . }}
   listen: 0.0.0.0:9092
-  advertise: {{ include "gemello.logAddress" . }}
+  advertise: {{ . }}
   auth_file: {{ $secrets }}/log-users
+  {{- end }}
+  {{- if .Values.embeddedLog.tls }}
+  listen_tls: 0.0.0.0:9093
+  {{- end }}
 {{- end }}
 {{- if include "gemello.filesClaim" . }}
 {{- /* The node owns a directory that it creates, so it can keep other users of the volume out. */}}
@@ -93,7 +98,7 @@ files:
 {{- if hasKey (.Values.config.log | default dict) "kafka" -}}
   {{- fail "config.log.kafka cannot be set; use kafka.brokers instead" -}}
 {{- end -}}
-{{- if and $kafka.brokers (include "gemello.logAddress" .) -}}
+{{- if and $kafka.brokers (or .Values.embeddedLog.tls (include "gemello.logAddress" .)) -}}
   {{- fail "embeddedLog has no effect when kafka.brokers is set; remove one of the two" -}}
 {{- end -}}
 {{- if and $kafka.replication (gt (int $kafka.minInsync) (int $kafka.replication)) -}}

@@ -77,6 +77,9 @@ spec:
             {{- else if include "gemello.logAddress" . }}
             - {name: kafka, containerPort: 9092}
             {{- end }}
+            {{- if .Values.embeddedLog.tls }}
+            - {name: kafka-tls, containerPort: 9093}
+            {{- end }}
           {{- range $key := list "livenessProbe" "readinessProbe" "resources" "securityContext" }}
           {{- with get $.Values $key }}
           {{- toYaml (dict $key .) | nindent 10 }}
