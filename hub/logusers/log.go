@@ -15,8 +15,12 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-// lookEvery is how often the log looks for a hub that is new, and retries after a failure.
-const lookEvery = 500 * time.Millisecond
+const (
+	// lookEvery is how often the log looks for a hub that is new, and retries after a failure.
+	lookEvery = 500 * time.Millisecond
+	// readTimeout keeps a damaged settings topic from blocking the start of the log.
+	readTimeout = 30 * time.Second
+)
 
 // Log is a running log with the users of a hub.
 type Log struct {
@@ -121,6 +125,8 @@ func (l *Log) refresh(ctx context.Context) error {
 	}
 	// The records are applied only if all were read, so the log never sees half of a change.
 	read := map[string][]byte{}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
 	err = l.client.ReadRange(ctx, topic.Name, 0, max(start, l.position), end, func(r *eventlog.Record) error {
 		if key := string(r.Key); strings.HasPrefix(key, users.SettingPrefix) || strings.HasPrefix(key, settings.Sink) {
 			read[key] = slices.Clone(r.Value)
@@ -145,7 +151,9 @@ func (l *Log) chooseHub() (changed bool) {
 	var hubs []string
 	for _, t := range l.Topics() {
 		if hub, ok := strings.CutSuffix(t.Name, broker.HubTopic); ok && hub != "" {
-			hubs = append(hubs, hub)
+			if _, ok := l.Topic(eventlog.HubTopic(hub, eventlog.TopicSettings)); ok {
+				hubs = append(hubs, hub)
+			}
 		}
 	}
 	slices.Sort(hubs)
