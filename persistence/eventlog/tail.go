@@ -31,21 +31,21 @@ func (t *Tail) Read(ctx context.Context, maxRecords, maxBytes int) (Batch, error
 	// Keys and headers do not count towards maxBytes, but their memory is limited too.
 	values, memory := maxBytes, 2*maxBytes+maxRecords*RecordBytes(&Record{})
 	for {
-		r, end := c.head()
-		if r == nil {
-			c.MoveTo(end)
-		}
-		if len(b.Records) == maxRecords {
-			break
-		}
-		if r != nil {
-			values, memory = values-len(r.Value), memory-RecordBytes(r)
-			if len(b.Records) > 0 && (values < 0 || memory < 0) {
+		window, end := t.window()
+		n := 0
+		for ; n < len(window) && len(b.Records)+n < maxRecords; n++ {
+			values, memory = values-len(window[n].Value), memory-RecordBytes(window[n])
+			if len(b.Records)+n > 0 && (values < 0 || memory < 0) {
 				break
 			}
-			b.Records = append(b.Records, r)
-			c.MoveTo(r.Offset + 1)
-			continue
+		}
+		b.Records = append(b.Records, window[:n]...)
+		if n < len(window) {
+			end = window[n].Offset
+		}
+		c.MoveTo(end)
+		if n < len(window) || len(b.Records) == maxRecords {
+			break
 		}
 		err := t.source.fill(ctx, &t.part)
 		if err != nil && c.position == b.First {
@@ -57,6 +57,15 @@ func (t *Tail) Read(ctx context.Context, maxRecords, maxBytes int) (Batch, error
 	}
 	b.Next, b.Stable, b.High = c.position, c.stable, c.high
 	return b, nil
+}
+
+// window returns the records that the cursor has fetched, and the offset at which they end. The
+// slice is valid until the cursor moves, even if the budget drops the window meanwhile.
+func (t *Tail) window() ([]*Record, int64) {
+	c, b := t.part.cursor, t.source.log.reads
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return c.window, c.end
 }
 
 // Moved returns a channel that is closed when the partition may have new records, or nil if Read
