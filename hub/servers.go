@@ -220,6 +220,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, Sinks: n.sinks, TopicManager: n.topicManager(),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
+		Exports:    n.exportAdapter(),
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
 		Health: health, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
