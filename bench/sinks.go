@@ -75,8 +75,11 @@ func measureSinks(ctx context.Context, o SinksOptions, rows int, database *pgser
 	if err := b.fill(ctx, o.Partitions); err != nil {
 		return err
 	}
+	var exportTook time.Duration
 	for _, measure := range []func() error{
 		func() error { return b.intoPostgres(ctx, database, out) },
+		func() (err error) { exportTook, err = b.exportJSONLines(ctx, o.Binary); return err },
+		func() error { return b.intoParquet(ctx, exportTook, out) },
 	} {
 		// A new process has a peak memory of its own, and no rows in its caches.
 		b.node.stop()

@@ -14,6 +14,7 @@ func (a *app) newBenchSinksCmd() *cobra.Command {
 		Use:   "sinks",
 		Short: "Measure how fast sinks deliver a backlog of rows",
 		Long: "Fill a topic with rows, deliver them to PostgreSQL with a sink, and load the same rows with psql's \\copy for comparison. " +
+			"Then write the rows to Parquet files with a sink, and compare that with gemello topic export --format jsonl. " +
 			"The results include the node's peak memory for each size of backlog. The benchmark starts its own PostgreSQL server, " +
 			"so PostgreSQL must be installed.",
 	}

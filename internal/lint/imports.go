@@ -130,6 +130,8 @@ var libraries = []library{
 		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},
 	{prefix: "github.com/Azure/go-amqp", by: []string{"internal/sim", "bench/devices"}, tests: []string{"ingest/amqp/...", "cmd/gemello"},
 		why: "it is a client, and the hub is a server: simulated devices and tests check ours from outside"},
+	{prefix: "github.com/minio/minio-go", by: []string{"sinks/file"}, tests: []string{"sinks/file"},
+		why: "its default credentials ask the machine's metadata service, so one package configures it"},
 	{prefix: "github.com/jackc/pgx", by: []string{"sinks/postgres", "internal/pgserver"}, tests: []string{"sinks/postgres"},
 		why: "only the PostgreSQL sink and its test server talk to a database"},
 	{prefix: "github.com/spf13", by: []string{"cmd/..."}, tests: []string{"cmd/..."}, why: "flags are read in cmd and handed on as Options"},
