@@ -166,6 +166,9 @@ func TestAViewerSeesTheDeviceLogWithoutKeysAndAuditDetails(t *testing.T) {
 	if got := b.as(secret, "GET", path, "").Body.String(); strings.Contains(got, "hidden") || !strings.Contains(got, `{"tags":{}}`) || !strings.Contains(got, `{"t":20}`) {
 		t.Errorf("a viewer sees %s", got)
 	}
+	if got := b.as(secret, "GET", path+"&limit=1", "").Body.String(); strings.Count(got, "\n") != 1 || b.topics.request.Limit != 0 {
+		t.Errorf("the limit counts hidden records: %s", got)
+	}
 	if got := b.as(testToken, "GET", path, "").Body.String(); strings.Count(got, "hidden") != 10 {
 		t.Errorf("an admin sees %s", got)
 	}

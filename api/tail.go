@@ -51,7 +51,8 @@ func (a *Admin) tailTopic(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	limit, lines := 0, 0
-	if q.Rate > 0 { // then the limit is one of lines, not of records read
+	// If records are left out below, the limit is one of lines, not of records read.
+	if q.Rate > 0 || !c.User.MayRead(a.o.HubName, q.Topic) {
 		limit, request.Limit = request.Limit, 0
 	}
 	return a.stream(ctx, c, request, func(w *lineWriter, r *TopicRecord) error {
