@@ -42,9 +42,9 @@ type Surface struct {
 	Heartbeat time.Duration
 }
 
-// DefaultTimeout bounds how long a call may wait for the hub: below the minute
+// defaultTimeout bounds how long a call may wait for the hub: below the minute
 // after which load balancers tend to give up.
-const DefaultTimeout = 30 * time.Second
+const defaultTimeout = 30 * time.Second
 
 // NewSurface returns a Surface. Nil and zero arguments other than m get defaults.
 func NewSurface(log *slog.Logger, m *Metrics, now func() time.Time, random io.Reader, timeout time.Duration, trouble func() error) Surface {
@@ -58,7 +58,7 @@ func NewSurface(log *slog.Logger, m *Metrics, now func() time.Time, random io.Re
 		random = rand.Reader
 	}
 	if timeout <= 0 {
-		timeout = DefaultTimeout
+		timeout = defaultTimeout
 	}
 	return Surface{log, m, now, random, timeout, trouble, liveHeartbeat}
 }
@@ -112,11 +112,11 @@ func (s *Surface) NewID() string {
 	return hex.EncodeToString(b[:])
 }
 
-const MaxRequestID = 128
+const maxRequestID = 128
 
 // requestID returns the id that a client gave, if it is fit to be repeated.
 func requestID(s string) string {
-	if len(s) > MaxRequestID {
+	if len(s) > maxRequestID {
 		return ""
 	}
 	for i := 0; i < len(s); i++ {
@@ -247,7 +247,7 @@ func (c *Call) Empty(status int) error {
 func (s *Surface) Answer(c *Call, handle func(context.Context, *Call) error, render func(f Failure, message string) []byte) {
 	start := s.Now()
 	timeout := s.Timeout
-	if s.WhyNot() != nil {
+	if s.whyNot() != nil {
 		timeout = min(timeout, TroubledTimeout)
 	}
 	ctx, cancel := context.WithTimeout(c.R.Context(), timeout)

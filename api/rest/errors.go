@@ -186,18 +186,18 @@ func rowOf(err error) Failure {
 	return Failure{Status: 500, Number: 500001, Name: "ServerError", Hide: true, Text: "internal error; search the node's log for the tracking ID to find the cause"}
 }
 
-// MaxErrorText bounds what an answer repeats of an error.
-const MaxErrorText = 1 << 10
+// maxErrorText bounds what an answer repeats of an error.
+const maxErrorText = 1 << 10
 
 // Message returns what the client is told about err.
 func (f Failure) Message(err error) string {
 	if f.Hide {
 		return f.Text
 	}
-	if text := err.Error(); len(text) <= MaxErrorText {
+	if text := err.Error(); len(text) <= maxErrorText {
 		return text
 	}
-	return err.Error()[:MaxErrorText]
+	return err.Error()[:maxErrorText]
 }
 
 // retryAfter is what throttled and unavailable clients are asked to wait.

@@ -12,8 +12,8 @@ import (
 // what works nevertheless is quick, and the rest is to be told soon.
 const TroubledTimeout = 3 * time.Second
 
-// WhyNot is what keeps the node from its work at present, nil when nothing is known.
-func (s *Surface) WhyNot() error {
+// whyNot is what keeps the node from its work at present, nil when nothing is known.
+func (s *Surface) whyNot() error {
 	if s.trouble == nil {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (s *Surface) Explain(err error) error {
 	switch f := Classify(err); {
 	case f.Device:
 	case f.Status == http.StatusInternalServerError, f.Status == http.StatusServiceUnavailable:
-		if why := s.WhyNot(); why != nil {
+		if why := s.whyNot(); why != nil {
 			return fmt.Errorf("%w: %w", device.ErrUnavailable, why)
 		}
 	}
