@@ -55,15 +55,17 @@ func (b *batch) encode(s *Sink, t *table, records []*sinks.Record) error {
 	b.sink, b.table, b.growth, b.unfaithful = s, t, newGrowth(t, s.declared()), nil
 	b.text, b.cells, b.ends, b.runs = b.text[:0], b.cells[:0], b.ends[:0], nil
 	b.known, b.filledBy, b.filled, b.key = map[string]*column{}, nil, nil, nil
-	if b.text == nil {
-		b.text = []byte{} // copyData tells an empty string from a missing value by nil
+	size := 1 // text is never nil, because copyData tells a missing value from "" by nil
+	for _, r := range records {
+		size += len(r.Value)
 	}
-	b.growth.addDeclared()
+	b.text, b.ends = slices.Grow(b.text, size), slices.Grow(b.ends, len(records))
 	for _, r := range records {
 		if err := b.addRow(r); err != nil {
 			return err
 		}
 	}
+	b.growth.addDeclared() // last, so that the columns are in the order of the rows' members
 	for i := range b.runs {
 		b.runs[i].columns = b.columnsOf(b.runs[i].from, b.runs[i].to)
 	}
@@ -138,8 +140,12 @@ func (b *batch) findColumn(m *rows.Member) (c *column) {
 	if c != nil && c.generated {
 		c = nil
 	}
-	if c == nil && !b.table.ours {
+	switch {
+	case b.table.ours:
+	case c == nil:
 		b.sink.warnOfMember(b.table, name)
+	default:
+		b.sink.withdraw(noColumnWarning, name, b.table.name)
 	}
 	// A later value that is not null may still create the column.
 	if len(b.known) < maxKnownNames && (c != nil || m.Kind != rows.Null || !b.table.ours) {
@@ -258,7 +264,7 @@ const null = `\N`
 // copyData returns a range of rows as the input of COPY. With numbered, each line begins with the
 // row's number in the batch. The result is valid until the next call.
 func (b *batch) copyData(from, to int, columns []*column, numbered bool) []byte {
-	data := b.data[:0]
+	data := slices.Grow(b.data[:0], (len(b.text)+len(b.cells))/len(b.ends)*(to-from+1))
 	values := make([][]byte, len(b.table.columns))
 	for row := from; row < to; row++ {
 		for _, c := range b.cellsOf(row, row+1) {

@@ -72,19 +72,3 @@ func (g *growth) add(member string, ofValue rows.Type) *column {
 	g.added = append(g.added, c)
 	return c
 }
-
-// wanted returns the added columns: first those of the query in its order, then the others.
-func (g *growth) wanted() []rows.Column {
-	var columns []rows.Column
-	for _, c := range g.added {
-		columns = append(columns, rows.Column{Name: c.name, Type: c.class.rowsType()})
-	}
-	rank := func(c rows.Column) int {
-		if i, ok := g.rank[columnName(strings.ToLower(c.Name))]; ok {
-			return i
-		}
-		return len(g.declared)
-	}
-	slices.SortStableFunc(columns, func(a, b rows.Column) int { return rank(a) - rank(b) })
-	return columns
-}

@@ -90,36 +90,6 @@ func (s *Sink) declared() []rows.Column {
 	return columns
 }
 
-// maxWarnings limits the warnings of a sink, because devices choose the member names.
-const maxWarnings = 20
-
-// Warnings returns what Check and the writers on this node found that does not stop the sink,
-// such as members that have no column.
-func (s *Sink) Warnings() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.warnings)
-}
-
-func (s *Sink) warn(format string, args ...any) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.warnings) > maxWarnings {
-		return
-	}
-	text := fmt.Sprintf(format, args...)
-	if slices.Contains(s.warnings, text) {
-		return
-	}
-	if len(s.warnings) == maxWarnings {
-		text = "there are more warnings, which are not shown"
-	}
-	s.warnings = append(s.warnings, text)
-	if s.o.Logger != nil {
-		s.o.Logger.Warn("a PostgreSQL sink needs attention", "table", s.name.name, "warning", text)
-	}
-}
-
 // Check implements sinks.Sink. It tries what a writer needs in a transaction that it rolls back.
 func (s *Sink) Check(ctx context.Context) error {
 	return s.pool.use(ctx, func(c *conn) error {
@@ -186,18 +156,4 @@ func (s *Sink) checkTable(ctx context.Context, c *conn, t *table) error {
 
 func nulls(columns []*column) string {
 	return join(columns, func(c *column) string { return "NULL::" + c.typeName + " AS " + identifier(c.name) })
-}
-
-func (s *Sink) warnOfMember(t *table, name string) {
-	if t.column(name) != nil {
-		s.warn("member %.80q is not stored, because table %s generates that column or another member fills it", name, t.name)
-		return
-	}
-	s.warn("member %.80q is not stored, because table %s has no such column; add the column to store the member from then on", name, t.name)
-}
-
-func (s *Sink) warnOfType(t *table, c *column) {
-	if c.rounds {
-		s.warn("column %q of table %s has type %s, so PostgreSQL rounds values that are more precise", c.name, t.name, c.typeName)
-	}
 }

@@ -181,7 +181,7 @@ func (t *table) keyColumns(key []string) ([]*column, error) {
 // extend creates the table or adds columns to it. It returns the table as it is afterwards.
 // Writers on all nodes do this at the same time, so they take turns, and the first type that is
 // chosen for a column stays.
-func (s *Sink) extend(ctx context.Context, c *conn, name tableName, wanted []rows.Column) (*table, error) {
+func (s *Sink) extend(ctx context.Context, c *conn, name tableName, wanted []*column) (*table, error) {
 	if err := c.run(ctx, begin+lock(hash("table", name.schema, name.name))); err != nil {
 		return nil, err
 	}
@@ -191,7 +191,7 @@ func (s *Sink) extend(ctx context.Context, c *conn, name tableName, wanted []row
 	}
 	plan := newGrowth(t, s.declared())
 	for _, w := range wanted {
-		plan.add(w.Name, w.Type)
+		plan.add(w.name, w.class.rowsType())
 	}
 	var sql string
 	switch {

@@ -20,7 +20,7 @@ func TestACreatedTableHasTheTypesOfTheUserTheQueryAndTheValues(t *testing.T) {
 	}
 	r.expect("SELECT count(*) FROM pg_tables WHERE schemaname = current_schema()", "0")
 	w := r.open(s, 0)
-	w.write(`{"avg":20,"deviceId":"é\t\\.\n","n":3,"at":"2024-01-01T12:00:00+02:00","level":2.0,"later":null,"ok":true,"tags":{"a":["\n"]}}`)
+	w.write(`{"deviceId":"é\t\\.\n","n":3,"at":"2024-01-01T12:00:00+02:00","level":2.0,"avg":20,"later":null,"ok":true,"tags":{"a":["\n"]}}`)
 	w.write(`{"DEVICEID":"","avg":0.1,"later":"x","id":9007199254740993}`, `{}`)
 	r.expect(columnsOfT, "deviceId|text; n|bigint; at|timestamp with time zone; level|bigint; avg|double precision; ok|boolean; tags|jsonb; later|text; id|bigint")
 	r.expect("SELECT * FROM t", "é\t\\.\n|3|2024-01-01 10:00:00+00|2|20|t|{\"a\": [\"\\n\"]}|NULL|NULL; "+
@@ -108,6 +108,9 @@ func TestAnExistingTableIsUsedAsItIs(t *testing.T) {
 	r.expectError(w.try(append(values, `{"deviceId":"too long"}`)...), true, "value too long")
 	r.expectError(w.try(append(values, `{"s":10}`)...), true, "violates check constraint")
 	w.write(values...)
+	if got := strings.Join(s.Warnings(), "\n"); strings.Contains(got, `"unknown"`) {
+		t.Errorf("the member has a column now, but the warnings are:\n%s", got)
+	}
 	r.expect("SELECT count(*), string_agg(s::text, '' ORDER BY id) FROM t", fmt.Sprint(4*maxCopies, "|", strings.Repeat("71", 2*maxCopies)))
 }
 

@@ -146,7 +146,7 @@ func (w *writer) prepare(ctx context.Context, c *conn, b *batch, records []*sink
 		if t.exists && len(b.growth.added) == 0 {
 			return nil
 		}
-		if t, err = w.sink.extend(ctx, c, w.table, b.growth.wanted()); err != nil {
+		if t, err = w.sink.extend(ctx, c, w.table, b.growth.added); err != nil {
 			return err
 		}
 	}
