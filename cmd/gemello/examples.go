@@ -114,6 +114,17 @@ var examples = map[string]string{
 		"gemello pipeline try --query 'SELECT * INTO o FROM devices WHERE t > 80'",
 	"pipeline check": "gemello pipeline check alarms.asaql\n" +
 		"gemello pipeline check --json alarms.asaql totals.sql",
+	"sink apply": "gemello sink apply warehouse --topic temperature --postgres @url.txt\n" +
+		"gemello sink apply archive --topic temperature --files history\n" +
+		"gemello sink apply pager --topic alarms \\\n" +
+		"  --webhook https://pager.example.com/hook\n" +
+		"gemello sink apply cool-down --topic too-hot --action twin",
+	"sink list":   "gemello sink list",
+	"sink show":   "gemello sink show warehouse",
+	"sink pause":  "gemello sink pause warehouse",
+	"sink resume": "gemello sink resume warehouse",
+	"sink delete": "gemello sink delete warehouse",
+
 	"route list": "gemello route list",
 	"route apply": "gemello route apply alarms --endpoint topic:alarms \\\n" +
 		"  --condition \"level = 'high'\"\n" +

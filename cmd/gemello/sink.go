@@ -39,10 +39,6 @@ func newSinkApplyCmd(a *app) *cobra.Command {
 			"An existing sink keeps its position, and keeps the destination and secrets that you do not give again. Its other options return " +
 			"to their defaults unless you repeat them. Use --restart to begin again at --from.\n\n" +
 			"For an S3 bucket, the options that you leave out are taken from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL.",
-		Example: "  gemello sink apply warehouse --topic temperature --postgres @url.txt --table temperature\n" +
-			"  gemello sink apply archive --topic temperature --files history --format parquet\n" +
-			"  gemello sink apply pager --topic alarms --webhook https://pager.example.com/hook\n" +
-			"  gemello sink apply cool-down --topic too-hot --action twin",
 	}
 	f := addAdminFlags(a, cmd)
 	d, secrets := &definition.Sink{}, a.secretFlags("sink apply")

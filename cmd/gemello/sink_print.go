@@ -15,7 +15,7 @@ import (
 func (a *app) printAppliedSink(out *sinkapi.Applied) error {
 	s := &out.Sink
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s: topic %s to %s %s\n", out.Result, s.Name, s.Topic, s.Kind, config.OneLine(s.Destination))
+	fmt.Fprintf(&b, "%s %s: delivers topic %s to %s (%s)\n", out.Result, s.Name, s.Topic, config.OneLine(s.Destination), s.Kind)
 	if out.Secret != "" {
 		fmt.Fprintf(&b, "signing secret (shown only this once): %s\n", config.OneLine(out.Secret))
 	}
@@ -88,7 +88,7 @@ func (a *app) printSink(s *sinkapi.Status) error {
 	}
 	lag := sinkLag(s)
 	if s.LagSeconds != nil && *s.LagSeconds >= 1 {
-		lag += " (the oldest record is " + duration.Format(time.Duration(*s.LagSeconds)*time.Second) + " old)"
+		lag += " (the oldest record is " + duration.Rough(time.Duration(*s.LagSeconds)*time.Second) + " old)"
 	}
 	line("lag", lag)
 	line("delivered", strconv.FormatInt(s.Delivered, 10))

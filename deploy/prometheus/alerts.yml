@@ -197,6 +197,29 @@ groups:
           summary: 'Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on topic {{ $labels.topic }}.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      - alert: GemelloSinkDown
+        expr: max by (job, sink) (gemello_sink_up + gemello_sink_paused) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Sink {{ $labels.sink }} of {{ $labels.job }} cannot deliver its records.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloSinkNearRetention
+        expr: max by (job, sink) (gemello_sink_retention_used_ratio) >= 0.5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Sink {{ $labels.sink }} of {{ $labels.job }} is behind by {{ $value | humanizePercentage }} of the retention of its topic.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloSinkLostRecords
+        expr: max by (job, sink) (gemello_sink_lost_records) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'Retention deleted up to {{ $value }} records before sink {{ $labels.sink }} of {{ $labels.job }} delivered them.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       - alert: GemelloWebhookFailing
         expr: sum by (job, webhook) (rate(gemello_webhook_post_failures_total[5m])) > 0
         for: 10m

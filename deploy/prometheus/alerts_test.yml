@@ -342,6 +342,44 @@ tests:
               summary: 'Consumer group archive is 30m 0s behind on topic gemello.events.'
               runbook_url: *runbook
 
+  - name: a database is down until retention passes its sink, and another sink is paused
+    interval: 1m
+    input_series:
+      - series: gemello_sink_up{job="gemello", instance="a:7081", sink="warehouse"}
+        values: 1 0x30
+      - series: gemello_sink_paused{job="gemello", instance="a:7081", sink="warehouse"}
+        values: 0x31
+      - series: gemello_sink_up{job="gemello", instance="a:7081", sink="archive"}
+        values: 0x31
+      - series: gemello_sink_paused{job="gemello", instance="a:7081", sink="archive"}
+        values: 1x31
+      - series: gemello_sink_retention_used_ratio{job="gemello", instance="a:7081", sink="warehouse"}
+        values: 0x10 0.75x10 1x10
+      - series: gemello_sink_lost_records{job="gemello", instance="a:7081", sink="warehouse"}
+        values: 0x25 40x6
+    alert_rule_test:
+      - alertname: GemelloSinkDown
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, sink: warehouse}
+            exp_annotations:
+              summary: 'Sink warehouse of gemello cannot deliver its records.'
+              runbook_url: *runbook
+      - alertname: GemelloSinkNearRetention
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, sink: warehouse}
+            exp_annotations:
+              summary: 'Sink warehouse of gemello is behind by 75% of the retention of its topic.'
+              runbook_url: *runbook
+      - alertname: GemelloSinkLostRecords
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gemello, sink: warehouse}
+            exp_annotations:
+              summary: 'Retention deleted up to 40 records before sink warehouse of gemello delivered them.'
+              runbook_url: *runbook
+
   - name: a receiver is down
     interval: 1m
     input_series:

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,6 +19,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/webhook"
 	"github.com/gemello/gemello/users"
 )
 
@@ -55,7 +55,7 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 			rest.ErrConflict, c.Name, c.current.From, c.From)
 	}
 	if c.Webhook != "" && c.Secret == "" {
-		c.Secret = newSigningSecret()
+		c.Secret = webhook.NewSecret()
 		c.out.Secret = c.Secret
 	}
 	sink, err := m.prepare(c)
@@ -76,6 +76,9 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 	if err := sink.Check(checking); err != nil {
 		// The error is not wrapped, so that a destination's timeout is not taken for one of the hub.
 		return c.out, invalidf("sink %s was not saved, because its destination (%s) failed the check: %v", c.Name, c.Destination(), err)
+	}
+	if warner, ok := sink.(sinks.Warner); ok {
+		c.out.Notes = append(c.out.Notes, warner.Warnings()...)
 	}
 	if err := m.store(ctx, c, by); err != nil {
 		return c.out, err
@@ -114,13 +117,6 @@ func (m *Manager) Configure(ctx context.Context, d definition.Sink) error {
 		}
 		return err
 	}
-}
-
-// newSigningSecret returns a secret in the form that the Standard Webhooks libraries accept.
-func newSigningSecret() string {
-	var key [32]byte
-	rand.Read(key[:])
-	return "whsec_" + base64.StdEncoding.EncodeToString(key[:])
 }
 
 func (m *Manager) newChange(d definition.Sink, restart bool) *change {
@@ -166,7 +162,7 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 	}
 	sink, err := m.o.Build(c.Sink)
 	if err != nil {
-		return nil, invalidf("sink %s: %v", c.Name, err)
+		return nil, invalidf("%v", err)
 	}
 	return sink, nil
 }

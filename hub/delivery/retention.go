@@ -128,5 +128,5 @@ func (m *Manager) retentionWarning(s *sinkapi.Status, age time.Duration) string 
 		return ""
 	}
 	return fmt.Sprintf("the oldest undelivered record is %s old, and retention deletes the records of topic %s after about %s (let the sink catch up, or increase %s)",
-		duration.Format(age.Round(time.Second)), s.Topic, duration.Format(h.age.Round(time.Second)), h.remedy)
+		duration.Rough(age), s.Topic, duration.Rough(h.age), h.remedy)
 }

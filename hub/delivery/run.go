@@ -102,6 +102,9 @@ func (m *Manager) startLocked(name string, s *definition.Stored) *run {
 	if previous == nil {
 		previous = m.stopping[name]
 	}
+	if previous != nil {
+		previous.cancel()
+	}
 	r := &run{id: s.ID, sealed: s.Sealed, done: make(chan struct{})}
 	var ctx context.Context
 	ctx, r.cancel = context.WithCancel(m.ctx)
@@ -116,7 +119,6 @@ func (m *Manager) startLocked(name string, s *definition.Stored) *run {
 	}
 	m.workers.Go(func() {
 		if previous != nil {
-			previous.cancel()
 			<-previous.done
 			m.inherit(r, previous)
 		}

@@ -67,15 +67,19 @@ func (m *Manager) watch(ctx context.Context) {
 	var lossesStored time.Time
 	for pause.For(ctx, watchInterval) {
 		round, cancel := context.WithTimeout(ctx, watchTimeout)
-		m.look(round)
+		list := m.look(round)
 		if now := m.o.Now(); now.Sub(lossesStored) >= lossInterval && m.storeLosses(round) {
 			lossesStored = now
 		}
 		cancel()
+		m.mu.Lock()
+		m.watched = list
+		m.mu.Unlock()
 	}
 }
 
-func (m *Manager) look(ctx context.Context) {
+// look returns the status of all sinks, and updates the horizons and the metrics.
+func (m *Manager) look(ctx context.Context) []sinkapi.Status {
 	m.mu.Lock()
 	before := m.watched
 	m.mu.Unlock()
@@ -102,9 +106,7 @@ func (m *Manager) look(ctx context.Context) {
 		}
 	}
 	m.alarms.update(before, list)
-	m.mu.Lock()
-	m.watched = list
-	m.mu.Unlock()
+	return list
 }
 
 // storeLosses adds what this node's workers have lost to the stored sinks, so that the alarm

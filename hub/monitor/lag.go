@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks"
 )
 
 // Any Kafka client can create consumer groups, so their metrics need limits.
@@ -118,7 +119,9 @@ func measureGroups(ctx context.Context, meter *eventlog.BacklogMeter, hub string
 		return groupLags{}, err
 	}
 	// The hub's own groups have metrics of their own.
-	listed = slices.DeleteFunc(listed, func(g string) bool { return g == hub || strings.HasPrefix(g, eventlog.WebhookPrefix(hub)) })
+	listed = slices.DeleteFunc(listed, func(g string) bool {
+		return g == hub || strings.HasPrefix(g, eventlog.WebhookPrefix(hub)) || strings.HasPrefix(g, sinks.Group(hub, ""))
+	})
 	groups := slices.DeleteFunc(slices.Clone(listed), func(g string) bool { return len(g) > maxGroupName || !utf8.ValidString(g) })
 	positions := log.GroupPositions(ctx, groups[:min(len(groups), maxGroups)]...)
 	out := groupLags{omitted: len(listed) - len(positions)}
