@@ -57,7 +57,7 @@ func Start(ctx context.Context, o broker.Options, hub string) (*Log, error) {
 		return nil, err
 	}
 	_ = l.refresh(ctx) // follow repeats a failed read and logs the error
-	l.publish() // The log waits for this call before it accepts connections.
+	l.publish()        // The log waits for this call before it accepts connections.
 	ctx, l.stop = context.WithCancel(context.WithoutCancel(ctx))
 	l.done.Go(func() { l.follow(ctx) })
 	return l, nil

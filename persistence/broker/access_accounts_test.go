@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"net"
 	"strings"
 	"testing"
 
@@ -173,5 +174,19 @@ func TestAccountsOnALogWithUsers(t *testing.T) {
 	}
 	if served(shop, produce, names{topic: "results"}) || !served(signedIn(t, s, "node", "pw"), produce, names{topic: "results"}) {
 		t.Error("only the hub's nodes may write to a protected topic")
+	}
+}
+
+func TestATLSClientIsToldTheNameThatItHasUsed(t *testing.T) {
+	e := &endpoint{host: "hub.example.com", port: 9093, names: []string{"hub.example.com", "hub.internal", "192.0.2.1"}}
+	for _, c := range []struct{ serverName, local, want string }{
+		{"hub.internal", "192.0.2.1", "hub.internal:9093"},
+		{"", "192.0.2.1", "192.0.2.1:9093"},
+		{"", "192.0.2.2", "hub.example.com:9093"},
+		{"not.in.the.certificate", "192.0.2.1", "hub.example.com:9093"},
+	} {
+		if got := e.reachedAs(c.serverName, &net.TCPAddr{IP: net.ParseIP(c.local)}).addr(); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
 	}
 }
