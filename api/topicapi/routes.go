@@ -64,10 +64,10 @@ func (h handlers) reply(ctx context.Context, c *rest.Call, status int) error {
 	if err != nil {
 		return err
 	}
-	if !c.User.May(users.ReadHub) { // The user sees sinks, but no pipelines, routes or other users.
+	if !c.User.May(users.ReadHub) { // The user must not learn of pipelines, routes, sinks or other users.
 		d.Writers = slices.DeleteFunc(d.Writers, func(w string) bool { return w != "hub" })
 		d.Readers = slices.DeleteFunc(d.Readers, func(r Reader) bool {
-			return r.Kind != SinkReader && (r.Kind != GroupReader || !strings.HasPrefix(r.Name+"-", c.User.Name+"-"))
+			return r.Kind != GroupReader || !strings.HasPrefix(r.Name+"-", c.User.Name+"-")
 		})
 	}
 	return c.Reply(status, rest.Marshal(d))
