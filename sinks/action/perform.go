@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // The pause before a request is repeated doubles from minRetry to maxRetry.
@@ -62,7 +63,7 @@ func (w *writer) awaitToken(r *row) bool {
 		if now.Add(wait).After(r.action.Deadline) {
 			return false
 		}
-		w.Sleep(w.ctx, wait)
+		pause.For(w.ctx, wait)
 	}
 	return false
 }
@@ -84,7 +85,7 @@ func (w *writer) act(r *row) error {
 		if delay == maxRetry && w.ctx.Err() == nil {
 			w.warn(aboutRetries, "the hub cannot apply some actions at the moment, and keeps trying: "+err.Error())
 		}
-		if !w.Sleep(w.ctx, delay) {
+		if !pause.For(w.ctx, delay) {
 			return w.ctx.Err()
 		}
 	}
@@ -114,7 +115,7 @@ func (w *writer) invoke(r *row) error {
 		if err == nil && result.Status >= 400 {
 			return fmt.Errorf("device %s responded to the method %.60q with status %d: %.200s", r.action.Ref, r.call.Name, result.Status, result.Payload)
 		}
-		if !errors.Is(err, device.ErrBusy) || !w.Sleep(w.ctx, delay) {
+		if !errors.Is(err, device.ErrBusy) || !pause.For(w.ctx, delay) {
 			return err
 		}
 	}

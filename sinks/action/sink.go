@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -38,8 +37,6 @@ type Options struct {
 	Metrics *Metrics         // nil: metrics are kept but not exposed
 	Logger  *slog.Logger     // nil: nothing is logged
 	Now     func() time.Time // nil: time.Now
-	// Sleep waits for a time by the clock of Now, and returns false if ctx ends first. nil: a timer.
-	Sleep func(ctx context.Context, d time.Duration) bool
 }
 
 // Sink applies the rows of a topic to devices.
@@ -74,9 +71,6 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 	}
 	if o.Now == nil {
 		o.Now = time.Now
-	}
-	if o.Sleep == nil {
-		o.Sleep = pause.For
 	}
 	kinds := map[string]string{
 		definition.ActionTwin: device.KindTwin, definition.ActionCommand: device.KindCommand, definition.ActionMethod: device.KindMethod,
