@@ -95,6 +95,8 @@ func TestWorkerFollowsItsTopic(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	onBothLogs(t, func(t *testing.T, env sinktest.Env) {
+		// Another sink keeps alive what the readers of a log share, which may remember the old topic.
+		sinktest.Start(t, env.ForHub(t, "other").Options(&memory{}))
 		env.Topic = "later"
 		create := func() { must(t, env.Log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: env.Topic, Partitions: 1})) }
 		waiting := func(s sinks.Status) bool {
@@ -117,6 +119,18 @@ func TestWorkerFollowsItsTopic(t *testing.T) {
 		create()
 		env.Commit(t, numbered(0, 3, 8)...)
 		awaitRows(t, m, 0, 1, 2, 3, 4, 5, 6, 7)
+		w.AwaitIdle(t)
+		env.Commit(t, numbered(0, 8, 9)...)
+		awaitRows(t, m, 0, 1, 2, 3, 4, 5, 6, 7, 8)
+
+		// The worker need not see the topic missing to notice that it is another topic.
+		must(t, env.Log.DeleteTopics(t.Context(), env.Topic))
+		create()
+		env.Commit(t, numbered(0, 9, 10)...)
+		awaitRows(t, m, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
+		w.AwaitIdle(t)
+		env.Commit(t, numbered(0, 10, 11)...)
+		awaitRows(t, m, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10)
 	})
 }
 
