@@ -5,7 +5,9 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -64,7 +66,10 @@ func (h *testHub) desired(ctx context.Context, id string) (names []string, patch
 }
 
 // receive takes all messages from a device's queue over HTTPS, and returns their bodies.
-func (h *testHub) receive(ctx context.Context, d testDevice) (bodies []string, err error) {
+//
+// A message is delivered again if its partition moves while the message is locked. Such a delivery
+// has the same sequence number, whereas a message that a sink sent twice has two numbers.
+func (h *testHub) receive(ctx context.Context, d testDevice) ([]string, error) {
 	info := h.nodes[0].info
 	roots, err := textfile.LoadPool(info.CA)
 	if err != nil {
@@ -73,35 +78,50 @@ func (h *testHub) receive(ctx context.Context, d testDevice) (bodies []string, e
 	https := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}}
 	defer https.CloseIdleConnections()
 	token := credential.Sign(info.Hostnames[0]+"/devices/"+d.id, time.Now().Add(time.Hour), d.key, "")
-	request := func(method, path string) (body []byte, lock string, err error) {
+	request := func(ctx context.Context, method, path string) (http.Header, []byte, error) {
 		url := "https://" + info.Listen["https"][0] + "/devices/" + d.id + "/messages/deviceBound" + path + "?api-version=2021-04-12"
-		err = retry(ctx, func(ctx context.Context) (bool, error) {
-			req, err := http.NewRequestWithContext(ctx, method, url, nil)
-			if err != nil {
-				return false, err
-			}
-			req.Header.Set("Authorization", token)
-			resp, err := https.Do(req)
-			if err != nil {
-				return false, err
-			}
-			defer resp.Body.Close()
-			lock = strings.Trim(resp.Header.Get("ETag"), `"`)
-			if body, err = io.ReadAll(resp.Body); err == nil && resp.StatusCode >= 300 {
-				err = fmt.Errorf("device %s cannot receive its messages: %s: %s", d.id, resp.Status, body)
-			}
-			return resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= 500, err
-		})
-		return body, lock, err
-	}
-	for {
-		body, lock, err := request(http.MethodGet, "")
-		if err != nil || lock == "" {
-			return bodies, err
+		req, err := http.NewRequestWithContext(ctx, method, url, nil)
+		if err != nil {
+			return nil, nil, err
 		}
-		bodies = append(bodies, string(body))
-		if _, _, err := request(http.MethodDelete, "/"+lock); err != nil {
-			return nil, err
+		req.Header.Set("Authorization", token)
+		resp, err := https.Do(req)
+		if err != nil {
+			return nil, nil, err
 		}
+		defer resp.Body.Close()
+		body, err := io.ReadAll(resp.Body)
+		if err == nil && resp.StatusCode >= 300 {
+			err = fmt.Errorf("%s: %s", resp.Status, body)
+		}
+		return resp.Header, body, err
 	}
+	bodies := map[string]string{} // by sequence number
+	err = retry(ctx, func(ctx context.Context) (bool, error) {
+		for {
+			header, body, err := request(ctx, http.MethodGet, "")
+			if err != nil {
+				return true, err
+			}
+			lock := strings.Trim(header.Get("ETag"), `"`)
+			if lock == "" {
+				break
+			}
+			bodies[header.Get("iothub-sequencenumber")] = string(body)
+			if _, _, err := request(ctx, http.MethodDelete, "/"+lock); err != nil {
+				return true, err
+			}
+		}
+		// A request that failed may have locked a message, which returns when the lock expires.
+		var identity struct{ CloudToDeviceMessageCount int }
+		err := h.call(ctx, http.MethodGet, "/devices/"+d.id, nil, &identity)
+		if err == nil && identity.CloudToDeviceMessageCount > 0 {
+			err = fmt.Errorf("%d messages are still locked", identity.CloudToDeviceMessageCount)
+		}
+		return true, err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("device %s cannot receive its messages: %w", d.id, err)
+	}
+	return slices.Collect(maps.Values(bodies)), nil
 }
