@@ -22,6 +22,7 @@ type retentionSetting struct {
 func retentionSettings(cfg *config.Config, retention time.Duration) (all []retentionSetting) {
 	for _, s := range allHubTopics(cfg, eventlog.HubTopicOptions{Retention: retention}) {
 		switch {
+		case s.Name == eventlog.SinkAlertsTopic(cfg.Hub).Name: // Its retention is fixed.
 		case s.Retention != 0:
 			all = append(all, retentionSetting{topic: s.Name, name: eventlog.ConfigRetention, want: s.Retention.Milliseconds()})
 		case s.CompactionLag != 0:
