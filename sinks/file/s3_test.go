@@ -48,6 +48,8 @@ func startSeaweed(t *testing.T) (definition.Sink, *minio.Client) {
 	must(t, err)
 	cmd := exec.Command(weed, args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
+	// A new server pauses for 15 seconds before it creates a second volume.
+	cmd.Env = append(os.Environ(), "WEED_MASTER_VOLUME_GROWTH_COPY_1=1")
 	must(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
