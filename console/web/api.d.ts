@@ -56,12 +56,18 @@ export type SeriesRow = components["schemas"]["SeriesRow"];
 export type SignInCode = components["schemas"]["SignInCode"];
 export type NewSession = components["schemas"]["NewSession"];
 export type Session = components["schemas"]["Session"];
+export type SinkDefinition = components["schemas"]["SinkDefinition"];
+export type Sink = components["schemas"]["Sink"];
+export type AppliedSink = components["schemas"]["AppliedSink"];
 export type Follow = components["schemas"]["Follow"];
 export type StatusEvent = components["schemas"]["StatusEvent"];
 export type MetricsEvent = components["schemas"]["MetricsEvent"];
 export type Topic = components["schemas"]["Topic"];
 export type Skipped = components["schemas"]["Skipped"];
 export type Record = components["schemas"]["Record"];
+export type TopicSettings = components["schemas"]["TopicSettings"];
+export type TopicDetail = components["schemas"]["TopicDetail"];
+export type TopicConnection = components["schemas"]["TopicConnection"];
 export type ImportRecord = components["schemas"]["ImportRecord"];
 export type ImportReport = components["schemas"]["ImportReport"];
 export type RefusedLine = components["schemas"]["RefusedLine"];
@@ -70,6 +76,9 @@ export type Twin = components["schemas"]["Twin"];
 export type TwinPatch = components["schemas"]["TwinPatch"];
 export type TwinChange = components["schemas"]["TwinChange"];
 export type Index = components["schemas"]["Index"];
+export type Role = components["schemas"]["Role"];
+export type TopicPatterns = components["schemas"]["TopicPatterns"];
+export type User = components["schemas"]["User"];
 
 export interface components {
     schemas: {
@@ -977,6 +986,11 @@ export interface components {
             expires: string;
         };
         NewSession: {
+            role: components["schemas"]["Role"];
+            topics?: components["schemas"]["TopicPatterns"];
+            rights: ("signed-in" | "read-topics" | "read-hub" | "operate" | "administer")[];
+            /** @description The operations that the user may call, named as in the metric `gemello_api_requests_total`. */
+            operations: string[];
             /** @description Send this value in the `x-gemello-session` header. */
             key: string;
             actor: string;
@@ -987,9 +1001,117 @@ export interface components {
             expires: string;
         };
         Session: {
+            role: components["schemas"]["Role"];
+            topics?: components["schemas"]["TopicPatterns"];
+            rights: ("signed-in" | "read-topics" | "read-hub" | "operate" | "administer")[];
+            /** @description The operations that the user may call, named as in the metric `gemello_api_requests_total`. */
+            operations: string[];
+            /** @description The user's name. The holder of the admin token is `admin`. */
             actor: string;
             /** Format: date-time */
             expires?: string;
+        };
+        /** @description One of `postgres`, `files`, `webhook` and `action` selects the kind of the sink. Options of other kinds are rejected. */
+        SinkDefinition: {
+            /** @description The name of the sink. In a request, it must be absent or equal to the name in the path. */
+            name?: string;
+            /** @description Topic whose records the sink delivers. */
+            topic: string;
+            /** @description Where a new sink starts: start, now, a time or a duration such as 1h (default: start, and now for actions). */
+            from?: string;
+            /** @description URL of the PostgreSQL database that receives the rows. Never returned in responses. */
+            postgres?: string;
+            /** @description Table that receives the rows, as NAME or SCHEMA.NAME (default: the topic's name). */
+            table?: string;
+            /** @description Columns that identify a row: PostgreSQL updates the row that has the same values, and `quiet` posts one alert for each key. */
+            key?: string[];
+            /** @description Column types that override the inferred types, such as n:bigint,time:timestamptz. */
+            columns?: string;
+            /** @description Where files are written: a folder below archive.dir, s3://BUCKET/PREFIX, or the SAS URL of an Azure container. Only a folder is returned in responses. */
+            files?: string;
+            /** @description Format of the files: parquet, csv or jsonl (default: parquet). */
+            format?: string;
+            /** @description How long a file collects rows before it is closed (default: 5m). */
+            every?: string;
+            /** @description Size at which a file is closed (default: 128MiB). */
+            fileSize?: string;
+            /** @description URL of the S3 server, for services other than Amazon S3. */
+            s3Endpoint?: string;
+            /** @description Region of the S3 bucket. */
+            s3Region?: string;
+            /** @description Access key ID for the S3 bucket. */
+            s3AccessKey?: string;
+            /** @description Secret access key for the S3 bucket. Never returned in responses. */
+            s3SecretKey?: string;
+            /** @description URL that the rows are posted to. Never returned in responses. */
+            webhook?: string;
+            /** @description Value of the Authorization header of each post, or none to remove the stored value. Never returned in responses. */
+            authorization?: string;
+            /** @description Secret that signs each post, as Standard Webhooks describes. Never returned in responses. */
+            secret?: string;
+            /** @description Template for the body of each post, for example for a chat service; each row is then posted separately. */
+            template?: string;
+            /** @description Post at most one alert for each key in this time, such as 10m. */
+            quiet?: string;
+            /** @description What each row does to its device: twin, command or method. */
+            action?: string;
+            /** @description Age after which a row no longer causes an action (default: 5m). */
+            maxAge?: string;
+            /** @description Maximum rate of actions for each device, such as 10/s, 1/m or 5/10m (default: 100/10s). */
+            rate?: string;
+            /** @description Let Kafka clients write to the topic of an action, and so control devices. */
+            allowWriters?: boolean;
+        };
+        Sink: {
+            name: string;
+            topic: string;
+            /** @description `postgres`, `files`, `webhook` or `action`. */
+            kind: string;
+            /** @description Where the sink delivers, without credentials. */
+            destination: string;
+            definition: components["schemas"]["SinkDefinition"];
+            /** Format: date-time */
+            created: string;
+            paused: boolean;
+            /** @enum {string} */
+            state: "starting" | "running" | "retrying" | "waiting" | "paused" | "failed";
+            /** @description Why the sink is retrying, is waiting or has failed. */
+            cause?: string;
+            /**
+             * Format: date-time
+             * @description When the sink began to retry.
+             */
+            since?: string;
+            /** @description Records that are not delivered yet. A large number is an estimate. Absent unless every partition has a worker. */
+            lag?: number;
+            /** @description Age of the oldest record that is not delivered yet. */
+            lagSeconds?: number;
+            /** @description Records delivered since the running nodes started. */
+            delivered: number;
+            /** @description Records left out on purpose since the running nodes started, for example because of `quiet`. */
+            skipped: number;
+            /** @description Records sent to the dead-letter topic since the running nodes started. */
+            deadLetters: number;
+            /** @description Upper bound of the records that retention deleted before delivery, since an admin last acknowledged such a loss. */
+            lost: number;
+            /**
+             * Format: date-time
+             * @description When the last loss was noticed.
+             */
+            lostAt?: string;
+            /** @description Age of the oldest undelivered record as a share, from 0 to 1, of the time for which the topic is expected to keep the record. */
+            retentionUsed: number;
+            /** @description What an operator should know besides the state, such as a loss of records. */
+            warning?: string;
+        };
+        AppliedSink: {
+            sink: components["schemas"]["Sink"];
+            /** @enum {string} */
+            result: "created" | "updated" | "unchanged";
+            /** @description Consequences of the change, such as what happens to the sink's position. */
+            notes: string[];
+            /** @description The signing secret that the hub has just generated for a webhook. No later response contains the secret. */
+            secret?: string;
         };
         /** @description Set exactly one of `query`, `topic`, `pipeline`, `status` and `metrics`. With `topic`, the other fields work like the parameters for reading the records of a topic. */
         Follow: {
@@ -1078,6 +1200,87 @@ export interface components {
             headers?: {
                 [key: string]: string;
             };
+        };
+        TopicSettings: {
+            /** @description Number of partitions, from 1 to 1024. A new topic has 1 by default. */
+            partitions?: number;
+            /** @description How long the topic keeps records: a duration such as `30d`, `forever`, or `default` for the log's retention. */
+            retention?: string;
+            /** @description Size of the topic beyond which its oldest records are deleted, such as `10GiB`, or `unlimited`. Each partition gets an equal share. */
+            size?: string;
+        };
+        TopicDetail: {
+            topic: string;
+            partitions: number;
+            /** @description Number of offsets, which includes transaction markers. */
+            records: number;
+            /** @description Size on disk. It is absent if the log does not report sizes. */
+            bytes?: number;
+            /**
+             * Format: date-time
+             * @description Highest timestamp of a record.
+             */
+            newest?: string;
+            /** @description True if the topic belongs to the hub. */
+            own: boolean;
+            /** @description True if the topic keeps the newest record of each key instead of deleting records by age. */
+            compacted: boolean;
+            retention: {
+                /** @description A duration, `forever`, or `unknown` if the log does not report the retention. */
+                time: string;
+                /** @description The same as a number: -1 for forever, and 0 for unknown. */
+                milliseconds: number;
+                /** @description True if the topic follows the log's retention. */
+                default: boolean;
+                /** @description Size limit of the whole topic, if it has one. */
+                bytes?: number;
+            };
+            columns: {
+                name: string;
+                /** @description The type that a sink gives the column. */
+                type: string;
+                /**
+                 * @description Whether the type is declared, or was taken from the newest records.
+                 * @enum {unknown}
+                 */
+                source: "query" | "records";
+            }[];
+            /** @description Each entry is `devices`, `hub`, `pipeline NAME` or `route NAME`. */
+            writers: string[];
+            readers: {
+                /** @enum {unknown} */
+                kind: "group" | "pipeline" | "sink";
+                name: string;
+                /** @description The state of a pipeline or sink, or `connected` or `idle` for a consumer group. */
+                state: string;
+                /** @description Number of records that the reader has not read yet. It is absent if it is unknown. */
+                lag?: number;
+            }[];
+            /** @description Sentences about the retention, and about parts that may be incomplete. */
+            notes: string[];
+        };
+        TopicConnection: {
+            topic: string;
+            bootstrap: string[];
+            /** @enum {unknown} */
+            protocol: "PLAINTEXT" | "SSL" | "SASL_PLAINTEXT" | "SASL_SSL";
+            /** @description SASL mechanism. It is absent if clients do not sign in. */
+            mechanism?: string;
+            user?: string;
+            /** @description A consumer group that the user can use. */
+            group: string;
+            /** @description The CA certificates that clients must trust, in PEM format. */
+            ca?: string;
+            /** @description Path at which the code expects `ca`. */
+            caFile?: string;
+            /** @description Sentences that say what to do before running the code. */
+            notes: string[];
+            snippets: {
+                /** @enum {unknown} */
+                client: "kcat" | "python" | "kafka-python" | "java";
+                title: string;
+                code: string;
+            }[];
         };
         ImportRecord: {
             id: string;
@@ -1193,6 +1396,24 @@ export interface components {
             ready: boolean;
             /** @description The number of partitions in which the index is ready for use. */
             partitions: number;
+        };
+        /** @enum {string} */
+        Role: "viewer" | "operator" | "admin";
+        /** @description If present, the viewer sees only the topics that match these patterns. `*` matches any text, and `?` matches one character. */
+        TopicPatterns: string[];
+        User: {
+            name: string;
+            role: components["schemas"]["Role"];
+            topics?: components["schemas"]["TopicPatterns"];
+            /** Format: date-time */
+            created: string;
+            /**
+             * Format: date-time
+             * @description When the secret was last replaced.
+             */
+            rotated?: string;
+            /** @description Present only in the response that generates the secret. It cannot be retrieved later. */
+            secret?: string;
         };
     };
     responses: never;
