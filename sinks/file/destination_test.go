@@ -27,6 +27,7 @@ import (
 const soon = "20ms"
 
 func TestFolderPassesTheSuite(t *testing.T) {
+	t.Parallel()
 	sinktest.Run(t, sinktest.Kind{ExactlyOnce: true, New: func(t *testing.T, env sinktest.Env) sinktest.Destination {
 		o := options(t, env)
 		var full atomic.Bool
@@ -159,6 +160,7 @@ func (b *blobServer) blobs(t *testing.T, prefix string) map[string][]byte {
 }
 
 func TestContainerPassesTheSuite(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}

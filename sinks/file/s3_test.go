@@ -48,8 +48,6 @@ func startSeaweed(t *testing.T) (definition.Sink, *minio.Client) {
 	must(t, err)
 	cmd := exec.Command(weed, args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
-	// A new server pauses for 15 seconds before it creates a second volume.
-	cmd.Env = append(os.Environ(), "WEED_MASTER_VOLUME_GROWTH_COPY_1=1")
 	must(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
@@ -81,6 +79,7 @@ func objectsIn(ctx context.Context, t *testing.T, client *minio.Client, prefix s
 }
 
 func TestBucket(t *testing.T) {
+	t.Parallel() // a new server delays one of the first uploads for about 13 seconds
 	def, client := startSeaweed(t)
 	for want, change := range map[string]func(*definition.Sink){
 		"--s3-secret-key": func(d *definition.Sink) { d.S3SecretKey = "SECRET2" },
