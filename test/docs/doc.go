@@ -19,6 +19,8 @@
 //	<!-- test: background -->    the block runs until the page ends, as in another terminal;
 //	                             the page continues when the expected output has appeared
 //	<!-- test: exit 1 -->        the block must fail with this exit code
+//	<!-- test: eventually -->    the block is repeated until it succeeds with the expected output,
+//	                             where the page tells the reader to wait
 //	<!-- test: install -->       the block needs the internet; it runs once, before all pages,
 //	                             and the pages share what it installs
 //	<!-- test: save FILE -->     the block, in any language, is written to FILE

@@ -106,15 +106,16 @@ func TestAPageFailsWhenItDoesNotWorkAsPrinted(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
-		"~~~sh\nA=1\n~~~\n~~~sh\necho $A\n~~~\n~~~text\n1\n~~~":                                                 "",
-		"<!-- test: exit 3 -->\n~~~sh\n(exit 3)\n~~~\n~~~sh\ntrue\n~~~":                                         "",
-		"<!-- test: background -->\n~~~sh\necho up; tail -f /dev/null\n~~~\n~~~text\nup\n~~~\n~~~sh\ntrue\n~~~": "",
-		"<!-- test: background -->\n~~~sh\necho down\n~~~\n~~~text\nup\n~~~\n~~~sh\ntrue\n~~~":                  "p.md:2: the block ended without the expected output",
-		"~~~sh\necho 2\n~~~\n~~~text\n1\n~~~":                                                                   "p.md:1: the output differs",
-		"~~~sh\nfalse\ntrue\n~~~":                                                                               "p.md:1: a command failed",
-		"~~~sh\nfalse | cat\n~~~":                                                                               "p.md:1: a command failed",
-		"<!-- test: exit 1 -->\n~~~sh\ntrue\n~~~":                                                               "p.md:2: the exit code is 0, expected 1",
-		"<!-- test: skip why -->\n~~~sh\ntrue\n~~~":                                                             "p.md: the page has no sh block",
+		"~~~sh\nA=1\n~~~\n~~~sh\necho $A\n~~~\n~~~text\n1\n~~~":                                                   "",
+		"<!-- test: exit 3 -->\n~~~sh\n(exit 3)\n~~~\n~~~sh\ntrue\n~~~":                                           "",
+		"<!-- test: background -->\n~~~sh\necho up; tail -f /dev/null\n~~~\n~~~text\nup\n~~~\n~~~sh\ntrue\n~~~":   "",
+		"<!-- test: background -->\n~~~sh\necho down\n~~~\n~~~text\nup\n~~~\n~~~sh\ntrue\n~~~":                    "p.md:2: the block ended without the expected output",
+		"<!-- test: eventually -->\n~~~sh\necho x >>n; test $(wc -l <n) -gt 1; cat n\n~~~\n~~~text\nx\nx\nx\n~~~": "",
+		"~~~sh\necho 2\n~~~\n~~~text\n1\n~~~":                                                                     "p.md:1: the output differs",
+		"~~~sh\nfalse\ntrue\n~~~":                                                                                 "p.md:1: a command failed",
+		"~~~sh\nfalse | cat\n~~~":                                                                                 "p.md:1: a command failed",
+		"<!-- test: exit 1 -->\n~~~sh\ntrue\n~~~":                                                                 "p.md:2: the exit code is 0, expected 1",
+		"<!-- test: skip why -->\n~~~sh\ntrue\n~~~":                                                               "p.md: the page has no sh block",
 	} {
 		steps, err := parse(fences(text))
 		if err != nil {

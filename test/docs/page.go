@@ -35,6 +35,8 @@ type step struct {
 	file   string // for save and excerpt
 	exit   int    // the expected exit code
 	output string // the expected output; empty if the page shows none
+	// eventually repeats the block until it succeeds with the expected output.
+	eventually bool
 }
 
 type page struct {
@@ -147,6 +149,8 @@ func parseComment(comment string) (step, error) {
 		return step{}, fmt.Errorf("%s needs a relative path, not %q", word, argument)
 	case a == save || a == excerpt:
 		return step{action: a, file: argument}, nil
+	case word == "eventually":
+		return step{action: foreground, eventually: true}, nil
 	case word == "exit":
 		code, err := strconv.Atoi(argument)
 		if err != nil {

@@ -98,9 +98,12 @@ func (s *shell) run(ctx context.Context, st step) error {
 	}
 
 	var err error
-	if st.action == background {
+	switch {
+	case st.action == background:
 		err = s.runInBackground(ctx, source, func() bool { return matches(st.output+"\n"+wildcard, output()) })
-	} else {
+	case st.eventually:
+		err = s.runUntil(ctx, source, func() bool { return st.output == "" || matches(st.output, output()) })
+	default:
 		err = s.runInForeground(source, st.exit)
 		if err == nil && st.output != "" && !matches(st.output, output()) {
 			err = errors.New("the output differs from the page")
@@ -115,14 +118,35 @@ func (s *shell) run(ctx context.Context, st step) error {
 
 func (s *shell) runInForeground(source string, exit int) error {
 	line := source + "; echo $?"
-	if exit != 0 { // in a subshell, so that the failure does not end the page
-		line = "set +e; (set -e; " + source + "); echo $?; set -e"
+	if exit != 0 {
+		line = inSubshell(source)
 	}
 	code, err := s.send(line)
 	if err == nil && code != exit {
 		return fmt.Errorf("the exit code is %d, expected %d", code, exit)
 	}
 	return err
+}
+
+// inSubshell returns a line that runs source and prints its exit code. A failure does not end
+// the page.
+func inSubshell(source string) string { return "set +e; (set -e; " + source + "); echo $?; set -e" }
+
+// runUntil repeats a step until it succeeds and done reports true.
+func (s *shell) runUntil(ctx context.Context, source string, done func() bool) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	for {
+		code, err := s.send(inSubshell(source))
+		if err != nil || code == 0 && done() {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("the block never succeeded with the expected output: %w", ctx.Err())
+		case <-time.After(500 * time.Millisecond):
+		}
+	}
 }
 
 // runInBackground starts a step and waits until ready reports true.
