@@ -1,36 +1,69 @@
 // The frame: signs in, and opens the screen of the place in the address.
 
-import { arrive, current, go, takeCode } from './base/address.js';
+import { arrive, current, go, href, takeCode } from './base/address.js';
 import { gate } from './base/api.js';
 import { keys, typing } from './base/keys.js';
 import { h } from './base/nodes.js';
-import { problem } from './base/parts.js';
+import { empty, problem } from './base/parts.js';
+import { identify, may, pollSession, reloadIfChanged, user } from './base/rights.js';
 import { header } from './frame/header.js';
 import { followHub } from './frame/hub.js';
-import { places, screenOf } from './frame/places.js';
-import { askIn, useCode } from './frame/signin.js';
+import { allowed, places, screenOf } from './frame/places.js';
+import { askIn, patiently, useCode } from './frame/signin.js';
 
-gate.signIn = (why) => askIn(why);
+/** The screens are drawn for one user, so the page starts again when another user signs in. */
+function checkUser() {
+  if (user.actor) reloadIfChanged().catch(() => {}); // the next request reports the failure
+}
+gate.signIn = async (why) => {
+  await askIn(why);
+  checkUser();
+};
+addEventListener('storage', (e) => { if (e.key === 'gemello.session') checkUser(); });
+addEventListener('hashchange', async (e) => {
+  const later = takeCode(); // a link that was opened in this very tab
+  if (later) {
+    // The user was asked to sign in on the way to an address, such as one that a colleague shared.
+    if (document.querySelector('dialog.signin')) history.replaceState(null, '', e.oldURL);
+    await useCode(later);
+    dispatchEvent(new Event('signed-in'));
+    checkUser();
+  }
+  arrive();
+});
+
 const always = new AbortController().signal;
 const code = takeCode();
 if (code) await useCode(code);
+await patiently(identify).catch((e) => {
+  document.body.replaceChildren(h('main', {}, problem(e, () => location.reload())));
+  return new Promise(() => {}); // nothing can be shown without the user's rights
+});
 
 const top = header(always);
 let page = h('main', { id: 'page', tabindex: -1 });
 document.body.replaceChildren(
   h('button', { class: 'skip', type: 'button', click: () => page.focus() }, 'Skip to content'),
   top.node, top.notice, page, top.words);
-followHub(always);
+if (may('status')) followHub(always);
+else pollSession(); // without the status stream, nothing else would notice soon that the session has ended
 
 keys(always, {
-  '/': ['Search for a device, or enter a query', () => top.ask.focus()],
+  ...(may('query') && { '/': ['Search for a device, or enter a query', () => top.ask.focus()] }),
   '?': ['Show the keyboard shortcuts', top.help],
-  ...Object.fromEntries(places.map((p) => [`g ${p.key}`, [`Go to ${p.title}`, () => go(p.name)]])),
+  ...Object.fromEntries(allowed().map((p) => [`g ${p.key}`, [`Go to ${p.title}`, () => go(p.name)]])),
 });
 
 let visit = new AbortController();
 /** @param {import('./base/address.js').Place} place */
 async function show(place) {
+  const [first] = allowed();
+  // Every sign-in link leads to the overview, which not every user may open.
+  if (place.name === 'overview' && first && first.name !== 'overview') {
+    history.replaceState(null, '', href(first.name));
+    queueMicrotask(arrive);
+    return;
+  }
   visit.abort();
   visit = new AbortController();
   const { signal } = visit, name = screenOf(place), title = places.find((p) => p.name === place.name)?.title;
@@ -47,6 +80,10 @@ async function show(place) {
     page.append(problem(new Error(`The console has no page named “${place.name}”. Choose a page from the menu above.`)));
     return;
   }
+  if (!allowed().some((p) => p.name === place.name)) {
+    page.append(h('div', { class: 'title' }, h('h1', {}, title)), empty('Your role does not include this page. Choose a page from the menu above.'));
+    return;
+  }
   try {
     const screen = await import(`./screens/${name}.js`);
     if (!signal.aborted) await screen.open(page, place, signal);
@@ -56,13 +93,5 @@ async function show(place) {
     if (!(e instanceof Error && 'trackingId' in e)) reportError(e);
   }
 }
-addEventListener('hashchange', async () => {
-  const later = takeCode(); // a link that was opened in this very tab
-  if (later) {
-    await useCode(later);
-    dispatchEvent(new Event('signed-in'));
-  }
-  arrive();
-});
 arrive();
 current.watch(show, always);

@@ -16,11 +16,7 @@ test('a node that is killed and started again', async (t) => {
   await n.end('SIGKILL');
   await page.locator('.notice', { hasText: 'is not responding' }).waitFor();
   await n.start();
-  const dialog = page.getByRole('dialog');
-  await dialog.getByText('The node has restarted').waitFor();
-  await dialog.getByRole('textbox').fill(`${n.home}/#${(await n.call('POST', 'sign-in-codes')).code}`);
-  await page.keyboard.press('Enter');
-  await dialog.waitFor({ state: 'detached' });
+  // The session survives the restart, so the page continues without a sign-in.
   await page.locator('.notice').waitFor({ state: 'detached' });
   equal(await body.inputValue(), 'half a command');
   await n.call('PATCH', 'twins/d1', { properties: { desired: { interval: 8 } } });

@@ -1,7 +1,7 @@
 // A node whose API answers as a test wants: for what a real one does too rarely, such as having
 // no room or going away. Its pages, with their headers, are those of the real node.
 import { createServer, request } from 'node:http';
-import { home } from './console.js';
+import { call, home } from './console.js';
 
 /** @typedef {(body: any, answer: { status(code: number, headers?: Record<string, string>): void, json(value: unknown, code?: number): void, raw: any }, request: any) => unknown} Handler */
 
@@ -9,12 +9,13 @@ import { home } from './console.js';
 export async function mock(routes = {}, port = 0) {
   /** Streams that are open, newest last. @type {{ follow: Record<string, any>, after: string, send(name: string, data: unknown, id?: string): void, end(): void }[]} */
   const streams = [];
+  const session = await call('GET', 'session');
   /** @type {string[]} */
   const calls = [];
   /** @type {Record<string, Handler>} */
   const all = {
-    'POST session': (_, a) => a.json({ key: 'key', actor: 'admin', expires: new Date(Date.now() + 36e5).toISOString() }, 201),
-    'GET session': (_, a) => a.json({ actor: 'admin', expires: new Date(Date.now() + 36e5).toISOString() }),
+    'POST session': (_, a) => a.json({ ...session, key: 'key', expires: new Date(Date.now() + 36e5).toISOString() }, 201),
+    'GET session': (_, a) => a.json({ ...session, expires: new Date(Date.now() + 36e5).toISOString() }),
     'POST live': (body, a, r) => {
       a.status(200, { 'content-type': 'text/event-stream' });
       a.raw.write(': here\n\n');

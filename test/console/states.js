@@ -76,8 +76,9 @@ export async function suspended(name) {
 export const screens = {
   overview: 'overview', devices: 'devices', device: 'devices/demo-0007', lagging: 'devices/press-7', telemetry: 'telemetry',
   pipelines: 'pipelines', pipeline: 'pipelines/temperature', editor: 'pipelines/temperature?do=edit', suspended: 'pipelines/plant',
+  results: 'results', result: 'results/temperature',
   topics: 'topics', topic: 'topics/temperature', jobs: 'jobs', job: 'jobs/reboot-turin', 'new-job': "jobs?do=create&type=twin&where=tags.site = 'turin'",
-  routes: 'hub/routes', webhooks: 'hub/webhooks', files: 'hub/files', partitions: 'hub/partitions', access: 'hub/access', audit: 'hub/audit', figures: 'hub/figures', 'dead-letters': 'hub/dead-letters',
+  routes: 'hub/routes', webhooks: 'hub/webhooks', sinks: 'hub/sinks', 'new-sink': 'hub/sinks?do=create', users: 'hub/users', files: 'hub/files', partitions: 'hub/partitions', access: 'hub/access', audit: 'hub/audit', figures: 'hub/figures', 'dead-letters': 'hub/dead-letters',
 };
 
 /** A hub as its users have it after some weeks: changes, a job, a configuration, routes, and something wrong in each place. */
@@ -90,6 +91,8 @@ export async function seed() {
   await call('PATCH', 'routing', { fallback: true, routes: [{ name: 'hot', source: 'DeviceMessages', condition: '$body.temperature > 24', endpoints: ['topic:hot'], enabled: true }] });
   await call('PUT', 'configurations/pace', { priority: 10, targetCondition: "tags.site = 'rome'", content: { deviceContent: { 'properties.desired.pace': 2 } } });
   await call('PUT', 'jobs/reboot-turin', { type: 'scheduleDeviceMethod', cloudToDeviceMethod: { methodName: 'reboot', payload: { delay: 5 } }, queryCondition: "tags.site = 'turin'", startTime: new Date().toISOString(), maxExecutionTimeInSeconds: 120 });
+  await call('PUT', 'sinks/history', { topic: 'temperature', files: 'history' });
+  await call('POST', 'users', { name: 'ana', role: 'viewer', topics: ['temperature'] });
   await send('press-8', '{"temperature":');
 }
 

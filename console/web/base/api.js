@@ -24,7 +24,7 @@ export class Failure extends Error {
     this.column = e.column;
     this.expected = e.expected;
     this.wait = wait;
-    /** The session ended while the node was away: it ends all of them when it stops. */
+    /** The session ended while the node was away, for example because a demo started again with new data. */
     this.restarted = false;
   }
 }

@@ -5,9 +5,10 @@ import { current, go } from '../base/address.js';
 import { quoted } from '../base/format.js';
 import { allKeys } from '../base/keys.js';
 import { draw, h, keep } from '../base/nodes.js';
+import { may } from '../base/rights.js';
 import { pause } from '../base/state.js';
 import { hub } from './hub.js';
-import { places } from './places.js';
+import { allowed, places } from './places.js';
 
 /** @typedef {{ text: string, detail: string, act: () => void }} Option */
 
@@ -17,6 +18,8 @@ const verbs = {
   call: 'invoke a direct method: call DEVICE METHOD', send: 'send a cloud-to-device message: send DEVICE', edit: 'edit the device twin: edit DEVICE',
   enable: 'enable a device: enable DEVICE', disable: 'disable a device: disable DEVICE', delete: 'delete a device: delete DEVICE', create: 'create a device: create DEVICE',
 };
+/** Reports whether a word is a verb that the user may use. @param {string} word */
+const isVerb = (word) => Object.hasOwn(verbs, word) && may('put_device');
 const condition = /[<>=]|\b(and|or|in|like|is|between|not)\b.*\S|\w\(/i;
 
 /** What may be meant; the first is what Enter does. @param {string} text @param {string[]} ids of devices that begin so @returns {Option[]} */
@@ -25,7 +28,7 @@ export function options(text, ids) {
   if (!t) return [];
   const [verb, id, ...rest] = t.split(/\s+/);
   if (/^select\b/i.test(t)) return [{ text: t, detail: 'run a device query', act: () => go('devices', '', { query: t }) }];
-  if (Object.hasOwn(verbs, verb.toLowerCase()) && id) {
+  if (isVerb(verb.toLowerCase()) && id) {
     const act = verb.toLowerCase(), what = act === 'call' ? { method: rest[0], payload: rest.slice(1).join(' ') } : {};
     return [{ text: t, detail: verbs[act].split(':')[0], act: () => (act === 'create' ? go('devices', '', { do: act, id }) : go('devices', id, { do: act, ...what })) }];
   }
@@ -42,11 +45,11 @@ export function options(text, ids) {
   /** @type {Option[]} */
   const named = [
     ...ids.map((d) => ({ text: d, detail: 'device', act: () => go('devices', d) })),
-    ...places.filter((p) => begins(p.title)).map((p) => ({ text: p.title, detail: `page, shortcut g ${p.key}`, act: () => go(p.name) })),
+    ...allowed().filter((p) => begins(p.title)).map((p) => ({ text: p.title, detail: `page, shortcut g ${p.key}`, act: () => go(p.name) })),
     ...(hub.value.pipelines ?? []).filter((p) => begins(p.name)).map((p) => ({ text: p.name, detail: 'pipeline', act: () => go('pipelines', p.name) })),
     ...(hub.value.status?.topics ?? []).filter((p) => begins(p.topic)).map((p) => ({ text: p.topic, detail: 'topic', act: () => go('topics', p.topic) })),
     ...allKeys().filter((k) => k.what.toLowerCase().includes(low)).map((k) => ({ text: k.what, detail: `shortcut ${k.key}`, act: () => k.act(new Event('field')) })),
-    ...Object.keys(verbs).filter(begins).map((v) => ({ text: v, detail: verbs[v], act: () => {} })),
+    ...Object.keys(verbs).filter(isVerb).filter(begins).map((v) => ({ text: v, detail: verbs[v], act: () => {} })),
   ];
   named.sort((a, b) => Number(b.text === t) - Number(a.text === t));
   return named.length ? named : [{ text: t, detail: 'search for devices', act: () => find(t) }];
@@ -101,7 +104,7 @@ export function field(signal) {
 
   /** @param {Option} o */
   function take(o) {
-    if (Object.hasOwn(verbs, o.text)) {
+    if (isVerb(o.text)) {
       input.value = `${o.text} `;
       suggest();
       return;

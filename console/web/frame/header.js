@@ -8,10 +8,11 @@ import { allKeys, keysAct, letKeysAct } from '../base/keys.js';
 import { connection } from '../base/live.js';
 import { draw, h, keep, s } from '../base/nodes.js';
 import { manual, said } from '../base/parts.js';
+import { may, user } from '../base/rights.js';
 import { onceAFrame, redrawAll } from '../base/state.js';
 import { field } from './field.js';
 import { silent, slowest } from './hub.js';
-import { places } from './places.js';
+import { allowed } from './places.js';
 
 const THEME = 'gemello.theme', ZONE = 'gemello.zone';
 
@@ -38,14 +39,16 @@ export function header(signal) {
   }, h('option', { value: '' }, `Local (${localZone()})`), h('option', { value: 'utc' }, 'UTC'));
   const node = h('header', { class: 'frame' },
     h('a', { class: 'mark', href: href('overview') }, s('svg', { width: 18, height: 18, viewBox: '0 0 14 14', fill: 'currentColor', 'aria-hidden': 'true' }, s('path', { d: 'M2 1h4v12H2zM8 1h4v12H8z' })), 'gemello'),
-    nav, ask.node, h('div', { class: 'clocks m' }, behind, time),
+    nav, may('query') && ask.node, h('div', { class: 'clocks m' }, behind, time),
     h('div', { class: 'tools' }, zone, theme,
       h('button', { class: 'shortcuts', type: 'button', 'aria-label': 'Keyboard shortcuts', title: 'Keyboard shortcuts', click: help }, '?'),
-      manual('', 'Docs'), h('button', { type: 'button', click: async () => { await signOut(); location.reload(); } }, 'Sign out')));
+      manual('', 'Docs'),
+      h('span', { class: 'user', title: `Signed in as ${user.actor}, with the role ${user.role}` }, h('span', { class: 'unseen' }, 'Signed in as '), h('b', {}, user.actor), user.role !== user.actor && h('small', {}, ` ${user.role}`)),
+      h('button', { type: 'button', click: async () => { await signOut(); location.reload(); } }, 'Sign out')));
   const notice = h('div', { role: 'status' }), words = h('div', { class: 'said', role: 'status' });
 
   current.watch((place) => {
-    draw(nav, () => places.map((p) => h('a', { href: href(p.name), 'aria-current': p.name === place.name ? 'page' : null }, p.title)));
+    draw(nav, () => allowed().map((p) => h('a', { href: href(p.name), 'aria-current': p.name === place.name ? 'page' : null }, p.title)));
     // Narrow screens have room for some of them.
     requestAnimationFrame(() => {
       const here = /** @type {HTMLElement | null} */ (nav.querySelector('[aria-current]'));

@@ -7,17 +7,23 @@ import { address, command, manual } from '../base/parts.js';
 
 /** Signs in with the code of a link. One that is no longer good does no harm while a session goes on.
  * @param {string} code @returns {Promise<void>} */
-export async function useCode(code) {
-  const over = new AbortController(), words = keep(() => h('div', { role: 'status' }));
-  // Before the first sign-in there is no header yet that would say it.
-  if (!document.querySelector('header')) document.body.append(words);
-  tell(words, over.signal);
+export const useCode = (code) => patiently(async () => {
   try {
     await signIn({ code });
   } catch (e) {
     if (!(e instanceof Failure)) throw e;
     const still = await request('GET', 'session', { open: true }).catch(() => null);
     if (!still) await askIn(e, true);
+  }
+});
+
+/** Runs f, and shows why its requests are delayed if there is no header yet. @param {() => Promise<void>} f */
+export async function patiently(f) {
+  const over = new AbortController(), words = keep(() => h('div', { role: 'status' }));
+  if (!document.querySelector('header')) document.body.append(words);
+  tell(words, over.signal);
+  try {
+    await f();
   } finally {
     over.abort();
     words.remove();
@@ -34,14 +40,14 @@ export const askIn = (why, byLink = false) => new Promise((resolve) => keep(() =
   if (why.restarted) address({}); // the node may have another data directory now, as a demo does
   const had = localStorage.getItem('gemello.session') !== null;
   const title = byLink ? 'This sign-in link is not valid' : why.restarted ? 'The node has restarted' : had ? 'Your session has ended' : 'Sign in';
-  const reason = byLink ? why.message : why.restarted ? 'A restart ends all sessions. Sign in again to continue; your unsaved input is kept.' : had ? 'A session expires after 12 hours, or after 30 minutes without activity. Sign in again to continue; your unsaved input is kept.' : '';
-  const field = h('input', { type: 'password', autocomplete: 'off', spellcheck: 'false', required: true });
+  const reason = byLink ? why.message : why.restarted ? 'The node no longer accepts your session. Sign in again to continue; your unsaved input is kept.' : had ? 'A session ends when it expires, or when its user is deleted or gets a new secret. Sign in again to continue; your unsaved input is kept.' : '';
+  const field = h('input', { type: 'password', autocomplete: 'current-password', spellcheck: 'false', required: true });
   const act = h('button', { class: 'go', type: 'submit' }, 'Sign in'), wrong = h('div', { role: 'alert' });
   const box = h('dialog', { class: 'signin', 'aria-label': title, cancel: (e) => e.preventDefault(), close: () => { if (!over.signal.aborted) box.showModal(); } },
     h('form', { submit },
       h('h2', {}, title), reason && h('p', {}, sentence(reason)),
-      h('p', {}, 'Run this command on the node’s machine, then open the link that it prints:'), command('console'),
-      h('label', {}, 'Or paste the link or the admin token here', field), wrong,
+      h('label', {}, 'Your secret, a sign-in link or the admin token', field), wrong,
+      h('p', {}, 'If you have no secret, ask an admin to create a user for you. Or run this command on the node’s machine, and open the link that it prints:'), command('console'),
       h('div', { class: 'end' }, manual('guides/use-the-console.md', 'Help with signing in'), act)));
   function done() {
     over.abort();

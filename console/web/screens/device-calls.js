@@ -4,6 +4,7 @@ import { call, get, now } from '../base/api.js';
 import { counted, duration, iso, json, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, operand, problem, time } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { pause } from '../base/state.js';
 
 /** @typedef {{ sequence: number, id: string, body: string, at: number, state: string, words: string }} Sent */
@@ -143,12 +144,12 @@ export function calls(ctx, typed, tell) {
       method.answer && h('div', { class: 'answer', role: 'status' }, h('output', {}, h('b', { class: method.answer.status >= 400 ? 'bad' : '' }, method.answer.status), ' ', json(method.answer.payload)), h('small', {}, `took ${duration(method.answer.after)}`)),
       command('method', 'invoke', operand(ctx.id), operand(method.name || 'NAME'), ...of(), ...(method.payload.trim() ? ['--payload', method.payload.trim()] : []))),
     commands: () => h('section', { class: 'sheet commands', key: 'commands' }, h('h2', {}, 'Cloud-to-device messages ', h('small', {}, 'A message stays queued until the device receives it.')),
-      h('form', { class: 'call', submit: send },
+      !may('send_command') ? !queue.length && h('p', { class: 'empty' }, 'No messages are queued.') : h('form', { class: 'call', submit: send },
         h('label', {}, 'Message body', h('textarea', input(message, 'body', { rows: 2, required: true }))),
         h('div', { class: 'row' }, h('label', {}, 'Expires after (minutes)', h('input', input(message, 'minutes', { inputmode: 'numeric', size: 6 }))), h('button', { type: 'submit', disabled: message.busy || ctx.gone !== null }, 'Send message'))),
       message.error ? problem(message.error) : null,
       sent.length > 0 && h('ul', { class: 'life' }, sent.map((one) => h('li', { key: one.id }, time(one.at, { day: false }), h('span', {}, h('span', { class: 'm' }, one.body.slice(0, 200)), h('small', { class: one.words.startsWith('Rejected') || one.state === 'gone' ? 'bad' : one.state === 'taken' ? '' : 'late' }, one.words))))),
-      queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${counted(queue.length, 'message')} in the queue. The oldest message was sent at `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'Purge queue'))),
-      command('command', 'send', operand(ctx.id), ...of(), '--body', message.body || 'BODY', '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
+      queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${counted(queue.length, 'message')} in the queue. The oldest message was sent at `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), may('purge_commands') && h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'Purge queue'))),
+      may('send_command') && command('command', 'send', operand(ctx.id), ...of(), '--body', message.body || 'BODY', '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
   };
 }

@@ -5,6 +5,7 @@ import { Failure, call, get } from '../base/api.js';
 import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, operand, presence, problem, said, time } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { pause } from '../base/state.js';
 import { literal } from './devices-fields.js';
 import { connecting } from './device-code.js';
@@ -109,9 +110,9 @@ export function identity(ctx) {
     show() { open = !open; ctx.redraw(); },
     get newest() { return refusals[0]; },
     actions: () => [
-      ctx.twin?.authenticationType === 'sas' && h('button', { type: 'button', 'aria-expanded': open, click: () => { open = !open; ctx.redraw(); } }, 'Connection string'),
-      !ctx.module && h('button', { type: 'button', disabled: busy, click: () => enable(ctx.twin?.status === 'disabled') }, ctx.twin?.status === 'disabled' ? 'Enable' : 'Disable'),
-      h('button', { type: 'button', click: remove }, 'Delete'),
+      ctx.twin?.authenticationType === 'sas' && may('connection_string') && h('button', { type: 'button', 'aria-expanded': open, click: () => { open = !open; ctx.redraw(); } }, 'Connection string'),
+      !ctx.module && may('put_device') && h('button', { type: 'button', disabled: busy, click: () => enable(ctx.twin?.status === 'disabled') }, ctx.twin?.status === 'disabled' ? 'Enable' : 'Disable'),
+      may('delete_device') && h('button', { type: 'button', click: remove }, 'Delete'),
     ],
     /** What opens below the title. */
     way: () => [

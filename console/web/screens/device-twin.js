@@ -5,6 +5,7 @@ import { Failure, call } from '../base/api.js';
 import { json } from '../base/format.js';
 import { h, s } from '../base/nodes.js';
 import { command, operand, problem, said, time } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { conflicts, edit, nameOf, patchOf, short, textOf, valueOf } from './device-edits.js';
 import { MOST, leaves, parse, read, reported, same, write } from './devices-fields.js';
 
@@ -60,7 +61,7 @@ export function table(ctx, past) {
       h('td', { class: 'desired m' }, typing === name
         ? h('input', { class: 'value', 'aria-label': `${answered ? 'Desired' : 'Tag'} ${short(path)}`, autocomplete: 'off', spellcheck: 'false', value: text, input: (e) => { text = e.currentTarget.value; }, blur: () => end(path, true),
           keydown: (e) => { if (e.key === 'Enter' || e.key === 'Escape') { e.preventDefault(); e.stopPropagation(); end(path, e.key === 'Enter'); focus('.twin .save .go'); } } })
-        : ctx.past || (value === undefined && !changed) ? (value === undefined ? '' : shown(value))
+        : ctx.past || !may('patch_twin') || (value === undefined && !changed) ? (value === undefined ? '' : shown(value))
           : h('button', { type: 'button', title: 'Click to edit', click: () => begin(path) }, h('span', { class: 'unseen' }, `Edit ${short(path)}, `),
             changed ? [changed.base !== undefined && h('del', {}, shown(changed.base)), ' ', h('ins', {}, mine === null ? 'removed' : shown(mine))] : shown(value))),
       h('td', { class: 'seam' }, answered && value !== undefined ? seam(!late) : ''),
@@ -155,7 +156,7 @@ export function table(ctx, past) {
     draw: () => h('section', { class: 'sheet twin' },
       h('h2', {}, ctx.module ? 'Module twin ' : 'Device twin ', h('small', {}, ctx.past ? `earlier version ${ctx.past.twin?.version ?? '–'}` : `version ${ctx.twin?.version ?? '–'}`),
         h('span', { class: 'end' },
-          !ctx.past && !asJSON && h('button', { type: 'button', 'aria-expanded': adding, click: () => { adding = !adding; ctx.redraw(); if (adding) focus('.twin .add input'); } }, 'Add property or tag'), ' ',
+          !ctx.past && !asJSON && may('patch_twin') && h('button', { type: 'button', 'aria-expanded': adding, click: () => { adding = !adding; ctx.redraw(); if (adding) focus('.twin .add input'); } }, 'Add property or tag'), ' ',
           h('button', { type: 'button', 'aria-pressed': !asJSON, click: () => { asJSON = false; ctx.redraw(); } }, 'Table'), ' ',
           h('button', { type: 'button', 'aria-pressed': asJSON, click: () => { asJSON = true; ctx.redraw(); } }, 'JSON'))),
       asJSON ? h('pre', {}, json(ctx.past?.twin ?? ctx.twin, { indent: 2, longest: 100_000 })) : body(), adding && !asJSON && !ctx.past && adder(),

@@ -10,6 +10,7 @@ import { clock, counted, ms, when } from '../base/format.js';
 import { keys, typing } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { badge, presence, problem, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { calls } from './device-calls.js';
@@ -101,17 +102,17 @@ export async function open(page, place, signal) {
     return [
       h('div', { class: 'title' }, h('h1', { class: 'm' }, module ? `${id}/${module}` : id), state(),
         t && ctx.gone === null && h('span', { class: 'end' }, who.actions())),
-      ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module ? 'Module' : 'Device'} ${module || id} was deleted (noticed at ${clock(ctx.gone)}). ${kept ? 'Your unsaved changes are still shown below; they were not sent.' : 'This page shows its last known state.'}`), !module && h('button', { type: 'button', click: () => create(id, signal) }, 'Create device again')),
+      ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module ? 'Module' : 'Device'} ${module || id} was deleted (noticed at ${clock(ctx.gone)}). ${kept ? 'Your unsaved changes are still shown below; they were not sent.' : 'This page shows its last known state.'}`), !module && may('put_device') && h('button', { type: 'button', click: () => create(id, signal) }, 'Create device again')),
       error ? problem(error, ctx.read) : null,
       t && t.connectionState !== 'Connected' && refusal && ms(refusal.time) > now() - 864e5 && h('div', { class: 'problem', key: 'refused' }, h('p', {}, `The hub rejected this device ${seconds(now() - ms(refusal.time))} ago: ${refusal.reason}`)),
       missing ? [
-        h('div', { class: 'empty', key: 'missing' }, h('p', {}, module ? `Device ${id} has no module with the ID ${module}.` : `This hub has no device with the ID ${id}.`), !module && h('p', {}, h('button', { type: 'button', class: 'go', click: () => create(id, signal) }, 'Create device'))),
+        h('div', { class: 'empty', key: 'missing' }, h('p', {}, module ? `Device ${id} has no module with the ID ${module}.` : `This hub has no device with the ID ${id}.`), !module && may('put_device') && h('p', {}, h('button', { type: 'button', class: 'go', click: () => create(id, signal) }, 'Create device'))),
         who.refusals(),
       ] : !t ? !error && waiting('Loading the device') : [
         ...who.way(),
         h('div', { class: 'split', key: 'split' },
           h('div', { class: 'stack' }, plots.draw(), twin.draw(), asks.commands()),
-          h('div', { class: 'stack' }, asks.methods(), who.refusals(), story.happenings(), who.facts())),
+          h('div', { class: 'stack' }, may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
       ],
     ];
   });
@@ -126,12 +127,12 @@ export async function open(page, place, signal) {
     ctx.redraw();
   }, signal);
   hub.watch(() => then.offer(), signal);
-  keys(signal, { e: ['Edit the twin', () => twin.edit()], Escape: ['Discard the unsaved twin changes', (e) => { if (!(e.target instanceof Element) || !e.target.matches('input, textarea')) twin.discard(); }] });
+  if (may('patch_twin')) keys(signal, { e: ['Edit the twin', () => twin.edit()], Escape: ['Discard the unsaved twin changes', (e) => { if (!(e.target instanceof Element) || !e.target.matches('input, textarea')) twin.discard(); }] });
   await ctx.read();
   if (ctx.twin) asks.look();
 
   const wanted = q.get('do');
-  if (!wanted || !ctx.twin) return;
+  if (!wanted || !ctx.twin || !may('put_device')) return;
   amend({ do: null });
   // Unless one types elsewhere already.
   const to = (/** @type {string} */ what) => { if (!typing(document.activeElement)) /** @type {HTMLElement | null} */ (page.querySelector(what))?.focus(); };

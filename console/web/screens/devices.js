@@ -11,6 +11,7 @@ import { count, json, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { badge, command, empty, presence, problem, time, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
@@ -67,7 +68,7 @@ export function open(page, place, signal) {
   /** @param {string} id */
   function cells(id) {
     const d = answer?.rows.get(id);
-    const box = h('input', { type: 'checkbox', tabindex: -1, 'aria-label': `Select ${id}`, checked: state.selected.has(id), change: () => pick(id) });
+    const box = may('create_job') && h('input', { type: 'checkbox', tabindex: -1, 'aria-label': `Select ${id}`, checked: state.selected.has(id), change: () => pick(id) });
     const name = h('a', { href: href('devices', id), tabindex: -1 }, id);
     // As many cells of the same kind: a row keeps its nodes when its twin comes.
     if (!d) return [[box, name], '…', '', ...(state.columns ?? []).map(() => ''), ''];
@@ -108,7 +109,7 @@ export function open(page, place, signal) {
     if (answer && !answer.error) tally.update(state.by, answer);
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Devices'), all && h('span', {}, `${count(all.connected)} of ${count(all.devices)} online`),
-        h('span', { class: 'end' }, h('button', { type: 'button', click: () => make('') }, 'Create device'))),
+        may('put_device') && h('span', { class: 'end' }, h('button', { type: 'button', click: () => make('') }, 'Create device'))),
       h('div', { class: 'query' }, h('span', {}, state.query ? 'Query' : 'Filter'), bar.node,
         !state.query && h('button', { type: 'button', 'aria-pressed': state.lag, title: 'Show only devices whose reported properties differ from their desired properties', click: lag }, 'Only out-of-sync devices')),
       chosen ? chosen.draw() : h('div', { class: 'split' },
@@ -117,8 +118,8 @@ export function open(page, place, signal) {
             h('span', { role: 'status' }, !answer || !(answer.whole || answer.length) ? '' : state.selected.size ? `${count(state.selected.size)} of ${count(n)} selected` : `${answer.whole || n > answer.ids.length ? '' : 'More than '}${count(n)} ${n === 1 ? 'device' : 'devices'}`),
             state.selected.size > 0 && h('button', { type: 'button', key: 'none', click: () => { state.selected.clear(); list.redraw(); redraw(); } }, 'Clear selection'),
             h('span', { class: 'end' },
-              h('button', { type: 'button', disabled: !n, click: () => act('twin') }, state.selected.size ? 'Update selected twins' : 'Update twins'),
-              h('button', { type: 'button', disabled: !n, click: () => act('method') }, 'Invoke method'),
+              may('create_job') && h('button', { type: 'button', disabled: !n, click: () => act('twin') }, state.selected.size ? 'Update selected twins' : 'Update twins'),
+              may('create_job') && h('button', { type: 'button', disabled: !n, click: () => act('method') }, 'Invoke method'),
               h('button', { type: 'button', 'aria-expanded': state.picking, click: () => { state.picking = !state.picking; redraw(); } }, 'Choose columns'))),
           state.picking && picker(),
           state.error ? problem(state.error, ask1) : answer ? null : state.unread ? h('p', { class: 'empty' }, 'The filter has an error. See the message above.') : waiting('Loading devices'),
@@ -134,6 +135,7 @@ export function open(page, place, signal) {
     const id = /^STARTSWITH\(deviceId, '([^'\\]+)'\)$/.exec(state.where)?.[1];
     if (id) return h('div', { class: 'empty' }, h('p', {}, `No device ID starts with ${id}. If a device with this ID cannot connect, `, h('a', { href: href('devices', id) }, 'view its rejected connections'), '.'));
     if (state.where || state.lag) return h('div', { class: 'empty' }, h('p', {}, state.lag && !state.where ? 'No device is out of sync.' : 'No device matches this filter. The list updates automatically.'));
+    if (!may('put_device')) return empty('This hub has no devices yet.');
     return empty('This hub has no devices yet. Click Create device, or run this command:', 'device', 'create', 'sensor-1');
   }
 
@@ -260,12 +262,14 @@ export function open(page, place, signal) {
   const make = (id) => create(id, signal);
 
   keys(signal, {
-    e: ['Edit the filter', () => bar.area.focus()], c: ['Create a device', () => make('')], x: ['Select or deselect the device', () => { if (list.chosen) pick(list.chosen); }],
+    e: ['Edit the filter', () => bar.area.focus()],
+    ...(may('put_device') && { c: ['Create a device', () => make('')] }),
+    ...(may('create_job') && { x: ['Select or deselect the device', () => { if (list.chosen) pick(list.chosen); }] }),
     l: ['Show only out-of-sync devices', lag],
   });
   hub.watch(redraw, signal);
   moving(signal, () => { list.redraw(); return 5000; }); // “In the last minute” expires
-  if (q.get('do') === 'create') make(q.get('id') ?? '');
+  if (q.get('do') === 'create' && may('put_device')) make(q.get('id') ?? '');
   layout();
   return chosen ? chosen.read() : ask1();
 }

@@ -20,6 +20,7 @@ import {
   time,
   waiting,
 } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { pause, view } from '../base/state.js';
 import { download } from './hub-download.js';
 
@@ -63,22 +64,23 @@ export function files(page, place, signal) {
       state.loadError ? problem(state.loadError, () => load()) : listing(),
       command('file', 'list', ...(state.prefix ? [operand(state.prefix)] : [])),
     ),
-    h(
-      'section',
-      { class: 'sheet', 'aria-label': 'Storage account key' },
+    may('rotate_files_key') &&
       h(
-        'h2',
-        {},
-        'Storage account key',
-        h('span', { class: 'end' }, h('button', { type: 'button', click: rotate }, 'Rotate key')),
+        'section',
+        { class: 'sheet', 'aria-label': 'Storage account key' },
+        h(
+          'h2',
+          {},
+          'Storage account key',
+          h('span', { class: 'end' }, h('button', { type: 'button', click: rotate }, 'Rotate key')),
+        ),
+        h(
+          'p',
+          { class: 'body' },
+          'This key signs all upload and download links. It is also part of the storage connection string. Rotate the key if a link or the connection string has leaked.',
+        ),
+        command('file', 'rotate-key'),
       ),
-      h(
-        'p',
-        { class: 'body' },
-        'This key signs all upload and download links. It is also part of the storage connection string. Rotate the key if a link or the connection string has leaked.',
-      ),
-      command('file', 'rotate-key'),
-    ),
   ]);
 
   function search() {
@@ -176,9 +178,9 @@ export function files(page, place, signal) {
       h(
         'td',
         { class: 'n actions' },
-        button(busy ? 'Downloading …' : 'Download', fetchFile, busy),
-        button('Copy link', copyLink),
-        button('Delete', remove),
+        may('get_file') && button(busy ? 'Downloading …' : 'Download', fetchFile, busy),
+        may('file_url') && button('Copy link', copyLink),
+        may('delete_file') && button('Delete', remove),
       ),
     );
   }

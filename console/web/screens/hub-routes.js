@@ -6,6 +6,7 @@ import { count, counted, duration, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 import { routeForm } from './hub-route-form.js';
@@ -25,7 +26,8 @@ export function routes(page, place, signal) {
   // The form shows results of the tests, too, and is not always the one that started them.
   const tests = messageTests(signal, () => { redraw(); form.redraw(); });
   const form = routeForm({ signal, tests, done: (routing) => { if (routing) show(routing); close(); again(); } });
-  keys(signal, { n: ['new route', () => edit(null)] });
+  const editable = may('apply_routing');
+  if (editable) keys(signal, { n: ['new route', () => edit(null)] });
 
   const redraw = view(page, signal, () => {
     const { routing, error, refused } = state;
@@ -43,15 +45,15 @@ export function routes(page, place, signal) {
     const all = tests.taken('')?.[1];
     const taken = (/** @type {string} */ name) => h('td', { class: 'n m' }, count(tests.taken(name)?.[0]));
     return h('section', { class: 'sheet', 'aria-label': 'Routes' },
-      h('h2', {}, 'Routes', h('span', { class: 'end' }, h('button', { type: 'button', click: () => edit(null) }, 'New route ', h('kbd', { 'aria-hidden': 'true' }, 'n')))),
+      h('h2', {}, 'Routes', editable && h('span', { class: 'end' }, h('button', { type: 'button', click: () => edit(null) }, 'New route ', h('kbd', { 'aria-hidden': 'true' }, 'n')))),
       h('div', { class: 'scroll' }, h('table', {},
         h('thead', {}, h('tr', {}, h('th', {}, 'Route'), h('th', {}, 'Condition'), h('th', {}, 'Endpoints'), h('th', { class: 'n' }, all ? `Matches in last ${counted(all, 'message')}` : 'Recent matches'), h('th', { class: 'n', title: 'The number of matches is reset when a node restarts.' }, 'Total matches'))),
         h('tbody', {}, r.routes.slice(0, 1000).map((route) => routeRow(route, taken(route.name))),
           h('tr', { key: '$fallback' }, h('td', { class: 'm' }, '$fallback'),
-            h('td', { class: 'wide' }, 'Messages that match no route ', h('button', { type: 'button', class: 'small', click: fallback }, r.fallback ? 'Disable' : 'Enable'), h('div', { class: r.fallback ? 'narrow m' : 'narrow late' }, r.fallback ? 'Endpoint: events' : 'These messages are dropped.')),
+            h('td', { class: 'wide' }, 'Messages that match no route ', editable && h('button', { type: 'button', class: 'small', click: fallback }, r.fallback ? 'Disable' : 'Enable'), h('div', { class: r.fallback ? 'narrow m' : 'narrow late' }, r.fallback ? 'Endpoint: events' : 'These messages are dropped.')),
             r.fallback ? h('td', { class: 'm' }, 'events') : h('td', { class: 'late' }, 'None (messages are dropped)'), taken(''), h('td', { class: 'n m' }, count(r.fallback ? r.messages.fallback ?? 0 : null)))))),
       h('div', { class: 'body' }, r.systemEvents ? 'System events are on: Event Hubs consumers receive twin, lifecycle, connection and job events without a route. ' : 'System events are off: Event Hubs consumers receive twin, lifecycle, connection and job events only through a route. ',
-        h('button', { type: 'button', class: 'small', click: systemEvents }, r.systemEvents ? 'Turn off system events' : 'Turn on system events')),
+        editable && h('button', { type: 'button', class: 'small', click: systemEvents }, r.systemEvents ? 'Turn off system events' : 'Turn on system events')),
       command('route', 'list'));
   }
 
@@ -61,7 +63,7 @@ export function routes(page, place, signal) {
     const source = route.source && route.source !== 'DeviceMessages' ? route.source : '';
     const [hint] = !source && !route.matched && tests.all ? bodyHints(route.condition ?? '', tests.messages) : [];
     return h('tr', { key: route.name, class: hit ? 'hit' : off ? 'off' : '' },
-      h('td', {}, h('button', { type: 'button', class: 'link m', title: 'Edit or delete this route', click: () => edit(route) }, route.name), off && ' (disabled)'),
+      h('td', {}, !editable ? h('span', { class: 'm' }, route.name) : h('button', { type: 'button', class: 'link m', title: 'Edit or delete this route', click: () => edit(route) }, route.name), off && ' (disabled)'),
       h('td', { class: 'm wide' }, source, source && route.condition && ' where ', route.condition || (source ? '' : 'All messages'),
         hint && h('div', { class: 'late hint' }, hint.message),
         h('div', { class: 'narrow' }, `${counted(route.matched ?? 0, 'message')} routed to ${route.endpoints.join(', ')}`)),
@@ -74,7 +76,7 @@ export function routes(page, place, signal) {
     const all = new Map(r.endpoints.map((e) => [e.name, e]));
     for (const w of r.webhooks) if (!all.has(`webhook:${w.name}`)) all.set(`webhook:${w.name}`, { name: `webhook:${w.name}`, copies: 0 });
     return h('section', { class: 'sheet', 'aria-label': 'Endpoints' }, h('h2', {}, 'Endpoints', h('small', {}, 'The message counts are reset when a node restarts.')),
-      !all.size ? empty('No message has been routed to an endpoint yet. For example, this command creates a route to the topic alarms:', 'route', 'apply', 'hot', '--endpoint', 'topic:alarms', '--condition', '$body.temperature > 30')
+      !all.size ? !editable ? empty('No message has been routed to an endpoint yet.') : empty('No message has been routed to an endpoint yet. For example, this command creates a route to the topic alarms:', 'route', 'apply', 'hot', '--endpoint', 'topic:alarms', '--condition', '$body.temperature > 30')
         : h('div', { class: 'scroll' }, h('table', {},
           h('thead', {}, h('tr', {}, h('th', {}, 'Endpoint'), h('th', {}, 'State'), h('th', { class: 'n' }, 'Messages routed'), h('th', { class: 'n' }, 'Pending'), h('th', { class: 'n' }, 'Oldest pending'))),
           h('tbody', {}, [...all.values()].map((e) => endpointRow(e, r.webhooks.find((w) => e.name === `webhook:${w.name}`)))))));
@@ -84,7 +86,7 @@ export function routes(page, place, signal) {
   function endpointRow(e, hook) {
     const waits = e.waiting ?? hook?.lag ?? 0, behind = now() - ms(e.oldest), cause = e.cause || hook?.cause;
     const late = waits > 0 && (hook?.state === 'retrying' || behind > BEHIND) ? 'late' : '';
-    return h('tr', { key: e.name }, h('td', { class: 'm' }, hook ? h('a', { href: href('hub', 'webhooks', { webhook: hook.name }), title: 'Edit or delete this webhook' }, e.name) : e.name, hook && h('div', {}, h('small', {}, hook.url))),
+    return h('tr', { key: e.name }, h('td', { class: 'm' }, hook && may('apply_routing') ? h('a', { href: href('hub', 'webhooks', { webhook: hook.name }), title: 'Edit or delete this webhook' }, e.name) : e.name, hook && h('div', {}, h('small', {}, hook.url))),
       h('td', { class: `wide ${e.suspended ? 'bad' : late}` }, e.suspended ? 'suspended' : hook ? hook.state ?? 'idle' : 'active', cause && `: ${cause}`,
         hook?.deadLetters ? h('div', { class: 'bad' }, counted(hook.deadLetters, 'dead letter')) : null,
         h('div', { class: 'narrow' }, `${counted(e.copies, 'message')} routed`, waits > 0 && `, ${count(waits)} pending`)),
@@ -94,7 +96,7 @@ export function routes(page, place, signal) {
   const enrichmentsSheet = (/** @type {Routing} */ r) => r.enrichments.length > 0 && h('section', { class: 'sheet', 'aria-label': 'Enrichments' },
     h('h2', {}, 'Message enrichments', h('small', {}, 'The hub adds these properties to routed messages.')),
     h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Property', 'Value', 'Endpoints'].map((title) => h('th', {}, title)), h('td', { class: 'stay' }))), h('tbody', {}, r.enrichments.map((e) => h('tr', { key: e.key }, h('td', { class: 'm' }, e.key), h('td', { class: 'm wide' }, e.value), h('td', { class: 'm wide' }, e.endpoints.join(', ')),
-      h('td', { class: 'n stay' }, h('button', { type: 'button', class: 'small', 'aria-label': `Delete enrichment ${e.key}`, click: () => removeEnrichment(e.key) }, 'Delete'))))))));
+      h('td', { class: 'n stay' }, editable && h('button', { type: 'button', class: 'small', 'aria-label': `Delete enrichment ${e.key}`, click: () => removeEnrichment(e.key) }, 'Delete'))))))));
 
   /** @param {Route | null} route */
   function edit(route) {
@@ -156,7 +158,7 @@ export function routes(page, place, signal) {
     if (value) show(value);
     state.error = error;
     redraw();
-    if (first && value && wanted) edit(value.routes.find((/** @type {Route} */ r) => r.name === wanted) ?? null);
+    if (first && value && wanted && editable) edit(value.routes.find((/** @type {Route} */ r) => r.name === wanted) ?? null);
   });
   tests.read();
 }

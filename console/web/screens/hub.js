@@ -3,7 +3,8 @@
 import { go, href } from '../base/address.js';
 import { keys } from '../base/keys.js';
 import { h, keep } from '../base/nodes.js';
-import { problem, time } from '../base/parts.js';
+import { empty, problem, time } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { access } from './hub-access.js';
@@ -13,24 +14,29 @@ import { figures } from './hub-figures.js';
 import { files } from './hub-files.js';
 import { partitions } from './hub-partitions.js';
 import { routes } from './hub-routes.js';
+import { sinks } from './hub-sinks.js';
+import { users } from './hub-users.js';
 import { webhooks } from './hub-webhooks.js';
 
 /** @typedef {(page: HTMLElement, place: import('../base/address.js').Place, signal: AbortSignal) => void} Section */
-/** @type {{ name: string, title: string, open: Section }[]} */
-const sections = [
-  { name: 'routes', title: 'Routes', open: routes },
-  { name: 'webhooks', title: 'Webhooks', open: webhooks },
-  { name: 'dead-letters', title: 'Dead letters', open: deadLetters },
-  { name: 'files', title: 'Files', open: files },
-  { name: 'access', title: 'Access', open: access },
-  { name: 'partitions', title: 'Partitions', open: partitions },
-  { name: 'figures', title: 'Metrics', open: figures },
-  { name: 'audit', title: 'Audit log', open: audit },
+/** `needs` is the operation without which a section is left out. @type {{ name: string, title: string, open: Section, needs: string }[]} */
+const all = [
+  { name: 'routes', title: 'Routes', open: routes, needs: 'get_routing' },
+  { name: 'webhooks', title: 'Webhooks', open: webhooks, needs: 'apply_routing' },
+  { name: 'sinks', title: 'Sinks', open: sinks, needs: 'list_sinks' },
+  { name: 'dead-letters', title: 'Dead letters', open: deadLetters, needs: 'tail_topic' },
+  { name: 'files', title: 'Files', open: files, needs: 'list_files' },
+  { name: 'access', title: 'Access', open: access, needs: 'put_policy' },
+  { name: 'users', title: 'Users', open: users, needs: 'list_users' },
+  { name: 'partitions', title: 'Partitions', open: partitions, needs: 'cluster' },
+  { name: 'figures', title: 'Metrics', open: figures, needs: 'figures' },
+  { name: 'audit', title: 'Audit log', open: audit, needs: 'audit' },
 ];
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
-  const section = sections.find((s) => s.name === (place.id || 'routes'));
+  const sections = all.filter((s) => may(s.needs));
+  const section = place.id ? sections.find((s) => s.name === place.id) : sections[0];
   const inside = keep(() => h('div', { class: 'stack' }));
   const redraw = view(page, signal, () => {
     const { status } = hub.value;
@@ -42,7 +48,8 @@ export function open(page, place, signal) {
   });
   hub.watch(redraw, signal);
   page.querySelector('.sections [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
-  keys(signal, Object.fromEntries(sections.map((s, i) => [String(i + 1), [`go to Hub > ${s.title}`, () => go('hub', s.name)]])));
+  keys(signal, Object.fromEntries(sections.map((s, i) => [String((i + 1) % 10), [`go to Hub > ${s.title}`, () => go('hub', s.name)]])));
   if (section) section.open(inside, place, signal);
+  else if (all.some((s) => s.name === place.id)) inside.append(empty('Your role does not include this section. Choose one of the sections above.'));
   else inside.append(problem(new Error(`The hub has no section “${place.id}”. Choose one of the sections above.`)));
 }

@@ -5,6 +5,7 @@ import { call, get, path } from '../base/api.js';
 import { count, counted, json } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { command, confirm, empty, operand, problem, said, time, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 
@@ -29,7 +30,7 @@ export function configurations(place, signal) {
         h('h2', {}, 'Configurations ', h('small', {}, 'Counts show how many targeted devices have each configuration.')),
         error ? problem(error) : null,
         !all ? !error && waiting('Loading configurations') : !all.length
-          ? empty('There are no configurations yet. A configuration sets desired properties on every device that matches a condition, including devices that match later. Create one with a command like this:', 'configuration', 'create', 'net-a', '--target', "tags.site = 'a'", '--desired', '{"rate":5}')
+          ? !may('put_configuration') ? empty('There are no configurations yet.') : empty('There are no configurations yet. A configuration sets desired properties on every device that matches a condition, including devices that match later. Create one with a command like this:', 'configuration', 'create', 'net-a', '--target', "tags.site = 'a'", '--desired', '{"rate":5}')
           : h('table', {}, h('tbody', {}, all.slice(0, MOST).map((c) => {
             const [applied, targeted] = counts(c);
             return h('tr', { key: c.id }, h('td', { class: 'm cut' }, h('button', { type: 'button', class: 'pick', 'aria-pressed': c.id === chosen, click: () => choose(c.id === chosen ? '' : c.id) }, c.id)),
@@ -44,7 +45,7 @@ export function configurations(place, signal) {
   function detail() {
     const { one, oneError, chosen } = state;
     return h('section', { class: 'sheet', key: 'one' },
-      h('h2', { class: 'm' }, chosen, h('span', { class: 'end' }, one && h('button', { type: 'button', click: remove }, 'Delete'))),
+      h('h2', { class: 'm' }, chosen, h('span', { class: 'end' }, one && may('delete_configuration') && h('button', { type: 'button', click: remove }, 'Delete'))),
       oneError ? problem(oneError) : !one ? waiting('Loading the configuration') : [
         h('dl', { class: 'facts' },
           h('dt', {}, 'Target condition'), h('dd', { class: 'm' }, one.targetCondition || 'none'),

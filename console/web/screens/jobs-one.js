@@ -5,6 +5,7 @@ import { call, get, path } from '../base/api.js';
 import { count, counted, duration, json, ms, quoted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, operand, problem, said, time, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 import { bar, ended, haltRule, shares, status } from './jobs-bar.js';
@@ -23,8 +24,8 @@ export function openJob(page, place, signal) {
     return [
       h('div', { class: 'title' }, h('h1', { class: 'm' }, id), job && [status(job), h('span', { class: job.status === 'failed' ? 'bad' : '' }, job.failureReason || job.statusMessage || `This job ${deed(job)}.`)],
         job && h('span', { class: 'end' },
-          h('a', { class: 'button', href: href('jobs', '', again(job)) }, 'Duplicate job'),
-          !ended(job) && h('button', { type: 'button', click: cancel }, 'Cancel job'))),
+          may('create_job') && h('a', { class: 'button', href: href('jobs', '', again(job)) }, 'Duplicate job'),
+          !ended(job) && may('cancel_job') && h('button', { type: 'button', click: cancel }, 'Cancel job'))),
       error ? problem(error) : null,
       refused ? problem(refused) : null,
       !job ? !error && waiting('Loading the job') : h('div', { class: 'split' },

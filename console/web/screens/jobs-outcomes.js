@@ -5,6 +5,7 @@ import { href } from '../base/address.js';
 import { count, json, quoted } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { command, operand, problem, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { ended } from './jobs-bar.js';
 import { ask } from './jobs-make.js';
@@ -46,7 +47,7 @@ export function outcomes(id, signal) {
     const all = state.open.has(g.reason), devices = all ? g.devices.slice(0, 1000) : g.devices.slice(0, SHOWN);
     return h('div', { class: 'reason', key: g.reason },
       h('p', {}, h('b', { class: g.failed ? 'm bad' : 'm late' }, count(g.devices.length)), ' ', h('code', {}, g.reason), h('span', { class: 'end' },
-        h('button', { type: 'button', click: () => state.job && out.again(state.job, g.devices.slice(0, 100)) }, g.devices.length > 100 ? 'Retry the first 100 devices' : g.devices.length > 1 ? 'Retry these devices' : 'Retry this device'))),
+        may('create_job') && h('button', { type: 'button', click: () => state.job && out.again(state.job, g.devices.slice(0, 100)) }, g.devices.length > 100 ? 'Retry the first 100 devices' : g.devices.length > 1 ? 'Retry these devices' : 'Retry this device'))),
       h('p', {}, g.words),
       h('p', { class: 'm devices' }, devices.map((d) => h('a', { key: d, href: href('devices', d.split('/')[0]) }, d)),
         g.devices.length > SHOWN && h('button', { type: 'button', 'aria-expanded': all, click: () => { if (!state.open.delete(g.reason)) state.open.add(g.reason); redraw(); } }, all ? 'Show fewer' : `Show all ${count(g.devices.length)}`),

@@ -7,6 +7,7 @@ import { count, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { command, empty, problem, time, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
@@ -25,7 +26,7 @@ const stateOf = (job) => (job.status === 'queued' ? 'scheduled' : job.status);
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
   if (place.id) return openJob(page, place, signal);
-  if (place.query.get('do') === 'create') return create(page, place, signal);
+  if (place.query.get('do') === 'create' && may('create_job')) return create(page, place, signal);
   list(page, place, signal);
 }
 
@@ -60,14 +61,14 @@ function list(page, place, signal) {
   });
   const aside = configurations(place, signal);
   const make = () => go('jobs', '', { do: 'create' });
-  keys(signal, { n: ['Create a job', make] });
+  if (may('create_job')) keys(signal, { n: ['Create a job', make] });
 
   const redraw = view(page, signal, () => {
     const { jobs, error, only } = state;
     const of = (/** @type {string} */ s) => (jobs ?? []).filter((j) => !s || stateOf(j) === s).length;
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Jobs'), jobs && h('span', {}, of('running') ? `${count(of('running'))} running` : 'No jobs running'),
-        h('span', { class: 'end' }, h('button', { type: 'button', click: make }, 'New job ', h('kbd', {}, 'n')))),
+        may('create_job') && h('span', { class: 'end' }, h('button', { type: 'button', click: make }, 'New job ', h('kbd', {}, 'n')))),
       h('div', { class: 'split' },
         h('section', { class: 'sheet' },
           h('div', { class: 'bar', role: 'group', 'aria-label': 'Filter jobs by status' }, Object.entries(states).map(([s, words]) => (!s || of(s) > 0 || s === only) && h('button', {
@@ -75,7 +76,7 @@ function list(page, place, signal) {
           }, words, ' ', h('small', {}, count(of(s)))))),
           error ? problem(error) : null,
           !jobs ? !error && waiting('Loading jobs') : of(only) ? table.node : only ? h('p', { class: 'empty' }, 'No job has this status.')
-            : empty('There are no jobs yet. A job updates the twins of many devices, or invokes a direct method on them. Click New job, or run a command like this one:', 'job', 'create-method', 'restart-1', 'reboot', '--where', "tags.site = 'a'"),
+            : !may('create_job') ? empty('There are no jobs yet.') : empty('There are no jobs yet. A job updates the twins of many devices, or invokes a direct method on them. Click New job, or run a command like this one:', 'job', 'create-method', 'restart-1', 'reboot', '--where', "tags.site = 'a'"),
           command('job', 'list')),
         aside),
     ];

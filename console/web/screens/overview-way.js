@@ -27,7 +27,7 @@ export function way({ status, statistics, pipelines = [] }, figures) {
     ['Device log', href('topics', log), count(kept?.records), kept?.records === 1 ? 'record' : 'records', kept ? `stored in ${counted(kept.partitions, 'partition')}` : 'log size is unavailable'],
     ['Pipelines', href('pipelines'), count(running.length), 'running', idle ? h('span', { class: 'late' }, `${count(idle)} not running`)
       : isFinite(slowest()) ? `of ${counted(pipelines.length, 'pipeline')}` : pipelines.length ? 'waiting for records' : 'no pipelines yet'],
-    ['Results', into.length === 1 ? href('topics', into[0]) : href('topics'), into.length ? rate(sum(figures, 'rows')) : '–', 'rows per second', into.length ? missing ?? `written to ${into.length === 1 ? into[0] : `${count(into.length)} topics`}` : 'no result topics yet'],
+    ['Results', into.length === 1 ? href('results', into[0]) : href('results'), into.length ? rate(sum(figures, 'rows')) : '–', 'rows per second', into.length ? missing ?? `written to ${into.length === 1 ? into[0] : `${count(into.length)} topics`}` : 'no result topics yet'],
   ];
   return h('ol', { class: 'way', 'aria-label': 'Data flow' }, stops.map(([name, to, value, unit, detail]) => h('li', { key: name },
     h('a', { href: to }, h('span', { class: 'name' }, name), h('span', { class: 'value' }, value, h('small', {}, ` ${unit}`)), h('small', { class: 'detail' }, detail)))));

@@ -6,6 +6,7 @@ import { clock, count, counted, iso, json, ms, span } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h, keep } from '../base/nodes.js';
 import { command, empty, operand, problem, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { picture } from './pipeline-picture.js';
@@ -92,7 +93,7 @@ export function lastWindow(place, signal) {
     if (!pipelines) return waiting('Loading pipelines');
     if (!p) {
       return [h('h2', {}, 'Windows in event time'), empty('There are no pipelines yet. A pipeline runs a SQL query on incoming messages, for example to compute an average per minute. Its windows and latest results appear here.'),
-        h('p', { class: 'body' }, h('a', { class: 'button', href: href('pipelines') }, 'Create a pipeline'))];
+        may('apply_pipeline') && h('p', { class: 'body' }, h('a', { class: 'button', href: href('pipelines') }, 'Create a pipeline'))];
     }
     const size = span(time?.size), hop = span(time?.hop), names = pipelines.map((q) => q.name);
     return [

@@ -5,6 +5,7 @@ import { current } from '../base/address.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { bridges } from './overview-bridges.js';
@@ -17,13 +18,13 @@ import { lastWindow } from './overview-window.js';
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
   const state = { figures: /** @type {import('../api').MetricsEvent | null} */ (null) };
-  const window = lastWindow(place, signal), how = health(signal, () => redraw()), yours = connect(place, signal);
+  const window = lastWindow(place, signal), how = health(signal, () => redraw()), yours = may('connection_string') ? connect(place, signal) : null;
   const redraw = view(page, signal, () => {
     const { status } = hub.value;
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Overview'), status && h('span', {}, 'Hub ', h('span', { class: 'm' }, status.hub), status.members || status.absent ? ', totals for all nodes. Connected to node ' : ' on node ', h('span', { class: 'm' }, status.node))),
       status ? way(hub.value, state.figures) : waiting('Loading the hub’s status'),
-      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours.node), h('div', { class: 'stack' }, how(), status && nodes(status), status && bridges(status))),
+      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours?.node), h('div', { class: 'stack' }, how(), status && nodes(status), status && bridges(status))),
     ];
   });
   hub.watch(redraw, signal);

@@ -8,6 +8,7 @@ import { keys } from '../base/keys.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { fallen } from './pipeline-aside.js';
@@ -28,7 +29,7 @@ export async function open(page, place, signal) {
   const state = {
     pipeline: /** @type {Pipeline | null} */ (null), error: /** @type {unknown} */ (null), failed: '',
     chosen: ms(place.query.get('at')), key: place.query.get('key') ?? '', step: Number(place.query.get('step')) || 0,
-    detail: /** @type {import('./pipeline-why.js').Detail | null} */ (null), paused: false, edited: place.query.get('do') === 'edit', gone: false,
+    detail: /** @type {import('./pipeline-why.js').Detail | null} */ (null), paused: false, edited: place.query.get('do') === 'edit' && may('apply_pipeline'), gone: false,
   };
   let waits = false; // news that are drawn with the picture
   const time = picture({ line, signal, choose, drawn: (moved) => { if (moved || waits) redraw(); } });
@@ -68,8 +69,10 @@ export async function open(page, place, signal) {
       p && h('span', {}, pipelineState(p), ' Reads ',
         list(sources.map(source)), on > 0 && ` (${counted(on, 'partition')})`, p.into?.length ? [p.into.length === 1 ? ' and writes to the topic ' : ' and writes to the topics ', list(p.into.map((t) => h('a', { href: href('topics', t) }, t)))] : '', '.'),
       p && !state.edited && h('span', { class: 'end' },
-        h('button', { type: 'button', click: () => edit() }, 'Edit query ', h('kbd', { 'aria-hidden': 'true' }, 'e')),
-        h('button', { type: 'button', click: () => edit(true) }, 'Dry run on the last hour')));
+        p.into?.[0] && h('a', { class: 'button', href: href('results', p.into[0]) }, 'View results'),
+        may('apply_pipeline') && [
+          h('button', { type: 'button', click: () => edit() }, 'Edit query ', h('kbd', { 'aria-hidden': 'true' }, 'e')),
+          h('button', { type: 'button', click: () => edit(true) }, 'Dry run on the last hour')]));
   }
 
   /** What keeps the pipeline from running, and what is probably not meant. @param {Pipeline} p */
@@ -79,7 +82,7 @@ export async function open(page, place, signal) {
       p.state === 'suspended' && h('div', { class: 'problem', role: 'alert', key: 'suspended' },
         h('p', {}, h('b', {}, 'Suspended'), `: ${cause}.`),
         h('p', {}, 'The pipeline could not write its rows and has discarded its open windows. Other pipelines are not affected. Check that the hub can write to ', list((p.into ?? []).map((t) => h('a', { href: href('topics', t) }, t))), ', then apply the pipeline again. The pipeline skips all records that arrive while it is suspended.'),
-        h('button', { type: 'button', click: again }, 'Apply again'), state.failed && h('p', { class: 'bad' }, state.failed)),
+        may('apply_pipeline') && h('button', { type: 'button', click: again }, 'Apply again'), state.failed && h('p', { class: 'bad' }, state.failed)),
       p.state === 'waiting' && h('div', { class: 'problem yet', role: 'status', key: 'waiting' }, h('p', {}, h('b', {}, 'Waiting'), `: ${cause}. The pipeline will start automatically.`)),
       p.state === 'starting' && h('div', { class: 'problem yet', role: 'status', key: 'starting' }, h('p', {}, h('b', {}, 'Starting'), p.cause ? `: ${p.cause}.` : ': the pipeline is not running on all partitions yet.')),
       (p.remarks ?? []).map((text) => h('div', { class: 'problem yet', key: text }, h('p', {}, sentence(text)))),
@@ -194,7 +197,7 @@ export async function open(page, place, signal) {
     }
   }
 
-  const missing = () => h('section', { class: 'sheet' }, empty(`There is no pipeline named “${name}”. You can create the pipeline here or with this command:`, 'pipeline', 'apply', operand(name), '-f', 'query.sql'),
+  const missing = () => !may('apply_pipeline') ? h('section', { class: 'sheet' }, empty(`There is no pipeline named “${name}”.`)) : h('section', { class: 'sheet' }, empty(`There is no pipeline named “${name}”. You can create the pipeline here or with this command:`, 'pipeline', 'apply', operand(name), '-f', 'query.sql'),
     h('div', { class: 'body' }, h('button', { type: 'button', click: () => edit() }, 'Create this pipeline')));
 
   /** @param {Pipeline} p */
@@ -218,7 +221,7 @@ export async function open(page, place, signal) {
   }
 
   keys(signal, {
-    e: ['edit the query', () => edit()], space: ['pause or resume the timeline', pause],
+    ...(may('apply_pipeline') && { e: ['edit the query', () => edit()] }), space: ['pause or resume the timeline', pause],
     '[': ['select the previous window', () => time.step(-1)], ']': ['select the next window', () => time.step(1)], '.': ['select the window that closes next', () => choose(NaN)],
   });
   await load();

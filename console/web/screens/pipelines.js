@@ -5,6 +5,7 @@ import { now } from '../base/api.js';
 import { count, duration, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, empty, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
@@ -18,7 +19,7 @@ const NAME = /^[\w.-]{1,64}$/;
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
-  const state = { find: place.query.get('find') ?? '', making: place.query.get('do') === 'create', name: place.query.get('id') ?? '' };
+  const state = { find: place.query.get('find') ?? '', making: place.query.get('do') === 'create' && may('apply_pipeline'), name: place.query.get('id') ?? '' };
   const rates = pipelineRates(signal, () => table.redraw());
 
   const table = rows({
@@ -28,7 +29,7 @@ export function open(page, place, signal) {
     cells: (p) => [
       h('a', { href: href('pipelines', p.name) }, p.name),
       pipelineState(p),
-      rate(rates.input(p.name)), rate(rates.output(p.name)), h('span', { class: 'time' }, duration(behind(p))), p.into?.join(', '),
+      rate(rates.input(p.name)), rate(rates.output(p.name)), h('span', { class: 'time' }, duration(behind(p))), p.into?.map((t, i) => [i > 0 && ', ', h('a', { href: href('results', t), title: `View the results in ${t}` }, t)]),
       h('span', { class: p.state === 'suspended' ? 'bad' : 'late', title: remarks(p) }, remarks(p)),
     ],
     open: (p) => go('pipelines', p.name),
@@ -40,13 +41,13 @@ export function open(page, place, signal) {
       h('div', { class: 'title' }, h('h1', {}, 'Pipelines'), all && h('span', {}, `${count(all.length - ill)} running${ill ? `, ${count(ill)} not running` : ''}`),
         h('span', { class: 'end' },
           (all?.length ?? 0) > 8 && h('input', { type: 'search', 'aria-label': 'Find a pipeline', placeholder: 'Name, topic or warning', value: state.find, input: (e) => { state.find = e.currentTarget.value; amend({ find: state.find }); show(); } }),
-          h('button', { type: 'button', 'aria-expanded': state.making, click: () => { state.making = !state.making; redraw(); requestAnimationFrame(() => /** @type {HTMLElement | null} */ (page.querySelector('.making input'))?.focus()); } }, 'New pipeline'))),
+          may('apply_pipeline') && h('button', { type: 'button', 'aria-expanded': state.making, click: () => { state.making = !state.making; redraw(); requestAnimationFrame(() => /** @type {HTMLElement | null} */ (page.querySelector('.making input'))?.focus()); } }, 'New pipeline'))),
       state.making && h('form', { class: 'sheet making', submit: (e) => { e.preventDefault(); if (NAME.test(state.name)) go('pipelines', state.name, { do: 'edit' }); } },
         h('label', {}, 'Name ', h('input', { value: state.name, pattern: NAME.source.slice(1, -1), required: true, maxlength: 64, spellcheck: 'false', autocomplete: 'off', autofocus: true, title: 'Use letters, digits, hyphens, underscores and dots.', input: (e) => { state.name = e.currentTarget.value; redraw(); } })),
         h('button', { class: 'go', type: 'submit', disabled: !NAME.test(state.name) }, 'Write the query'),
         h('small', {}, all?.some((p) => p.name === state.name) ? 'A pipeline with this name already exists, so you will edit its query.' : 'Use at most 64 letters, digits, hyphens, underscores and dots. The pipeline is created when you apply the query.')),
       !all ? waiting('Loading pipelines')
-        : h('section', { class: 'sheet' }, all.length ? table.node : empty('There are no pipelines yet. A pipeline runs a SQL query continuously over device messages and writes the results to a topic. Select “New pipeline”, or use this command:', 'pipeline', 'apply', 'NAME', '-f', 'query.sql'),
+        : h('section', { class: 'sheet' }, all.length ? table.node : !may('apply_pipeline') ? empty('There are no pipelines yet.') : empty('There are no pipelines yet. A pipeline runs a SQL query continuously over device messages and writes the results to a topic. Select “New pipeline”, or use this command:', 'pipeline', 'apply', 'NAME', '-f', 'query.sql'),
           all.length > 0 && command('pipeline', 'list')),
     ];
   });

@@ -5,6 +5,7 @@ import { amend, go, href } from '../base/address.js';
 import { bytes, count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, empty, time, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { pause, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
@@ -57,7 +58,7 @@ async function all(page, place, signal) {
 }
 
 /** Who writes a topic, as the node names them: devices, hub, pipeline NAME, route NAME. @param {Topic} t */
-const writers = (t) => t.writers.map((w, i) => [i > 0 && ', ', w.startsWith('pipeline ') ? h('a', { href: href('pipelines', w.slice(9)) }, w) : w.startsWith('route ') ? h('a', { href: href('hub', 'routes') }, w) : w]);
+export const writers = (t) => t.writers.map((w, i) => [i > 0 && ', ', !may('status') ? w : w.startsWith('pipeline ') ? h('a', { href: href('pipelines', w.slice(9)) }, w) : w.startsWith('route ') ? h('a', { href: href('hub', 'routes') }, w) : w]);
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 async function one(page, place, signal) {
@@ -68,7 +69,7 @@ async function one(page, place, signal) {
     title: () => {
       const t = topic ?? known();
       return [h('h1', { class: 'm' }, place.id), t && h('span', {}, counted(t.partitions, 'partition'),
-        topic && topic.writers.length > 0 && [', written by ', writers(topic)])];
+        topic && topic.writers.length > 0 && [', written by ', writers(topic)], '. ', h('a', { href: href('results', place.id) }, 'View as chart and table'))];
     },
   });
   for await (const topics of list(signal)) {

@@ -1,0 +1,36 @@
+// How a sink's state and lag are shown, in the list of sinks and on the results pages.
+
+import { count, counted, duration } from '../base/format.js';
+import { sentence } from '../base/editor.js';
+import { h } from '../base/nodes.js';
+import { badge } from '../base/parts.js';
+
+/** @typedef {import('../api').Sink} Sink */
+
+/** @type {Record<string, string>} */
+export const kinds = {
+  postgres: 'PostgreSQL',
+  files: 'Files',
+  webhook: 'Webhook',
+  action: 'Action',
+};
+
+/** @type {Record<string, 'good' | 'off' | 'fail'>} */
+const tones = { running: 'good', paused: 'off', failed: 'fail' };
+
+/** @param {Sink} s */
+export const sinkState = (s) =>
+  badge(tones[s.state] ?? 'warn', s.state[0].toUpperCase() + s.state.slice(1));
+
+/** The records that the sink has not delivered yet, and the age of the oldest. @param {Sink} s */
+export const sinkLag = (s) =>
+  s.lag && s.lagSeconds ? `${count(s.lag)} (${duration(s.lagSeconds * 1000)})` : count(s.lag);
+
+/** Why the sink does not deliver, and what it has lost or may lose. @param {Sink} s */
+export const sinkTrouble = (s) => [
+  s.cause && h('div', { class: s.state === 'failed' ? 'bad' : 'late' }, sentence(s.cause)),
+  s.warning
+    ? h('div', { class: s.lost ? 'bad' : 'late' }, sentence(s.warning))
+    : Boolean(s.lost) &&
+      h('div', { class: 'bad' }, `Retention deleted ${counted(s.lost, 'record')} before delivery.`),
+];

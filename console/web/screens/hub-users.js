@@ -1,0 +1,248 @@
+// The hub's users. A user's secret is shown once, after it was generated.
+
+import { call, get, path } from '../base/api.js';
+import { h } from '../base/nodes.js';
+import { command, confirm, empty, operand, problem, said, time, waiting } from '../base/parts.js';
+import { user as me } from '../base/rights.js';
+import { view } from '../base/state.js';
+import { formField } from './hub-field.js';
+import { repeat } from './hub-repeat.js';
+import { showSecret } from './hub-secret.js';
+
+/** @typedef {import('../api').User} User */
+
+/** @type {Record<string, string>} */
+const roles = { viewer: 'Viewer', operator: 'Operator', admin: 'Admin' };
+/** @type {Record<string, string>} */
+const hints = {
+  viewer: 'A viewer reads, changes nothing, and never sees a key.',
+  operator: 'An operator also changes devices, jobs and pipelines.',
+  admin: 'An admin also manages users, sinks, routes and keys.',
+};
+
+/**
+ * @param {HTMLElement} page
+ * @param {import('../base/address.js').Place} _place
+ * @param {AbortSignal} signal
+ */
+export function users(page, _place, signal) {
+  const state = {
+    list: /** @type {import('./hub-repeat.js').Reading<{ users: User[] }>} */ ({}),
+    draft: /** @type {{ name: string, role: string, topics: string } | null} */ (null),
+    error: /** @type {unknown} */ (null),
+    busy: false,
+  };
+  const redraw = view(page, signal, () => {
+    const { value, error } = state.list;
+    return h(
+      'section',
+      { class: 'sheet', 'aria-label': 'Users' },
+      h(
+        'h2',
+        {},
+        'Users',
+        h('small', {}, 'One secret works for the console, the admin API and Kafka clients.'),
+        h(
+          'span',
+          { class: 'end' },
+          h(
+            'button',
+            { type: 'button', 'aria-expanded': state.draft !== null, click: toggle },
+            'New user',
+          ),
+        ),
+      ),
+      state.draft && form(state.draft),
+      state.error || error ? problem(state.error || error) : null,
+      !value
+        ? !error && waiting('Loading users')
+        : !value.users.length
+          ? empty(
+              'There are no users yet. Create a user for each person or program that should not have the admin token.',
+            )
+          : h(
+              'div',
+              { class: 'scroll' },
+              h(
+                'table',
+                {},
+                h(
+                  'thead',
+                  {},
+                  h(
+                    'tr',
+                    {},
+                    ['User', 'Role', 'Topics', 'Secret created'].map((title) => h('th', {}, title)),
+                    h('th', { class: 'stay' }, h('span', { class: 'unseen' }, 'Actions')),
+                  ),
+                ),
+                h('tbody', {}, value.users.map(row)),
+              ),
+            ),
+      command('user', 'list'),
+    );
+  });
+
+  /** @param {User} u */
+  function row(u) {
+    const button = (/** @type {string} */ text, /** @type {(u: User) => void} */ action) =>
+      h(
+        'button',
+        {
+          type: 'button',
+          class: 'small',
+          'aria-label': `${text}: ${u.name}`,
+          click: () => action(u),
+        },
+        text,
+      );
+    return h(
+      'tr',
+      { key: u.name },
+      h('td', { class: 'm' }, u.name),
+      h(
+        'td',
+        {},
+        roles[u.role] ?? u.role,
+        u.topics && h('div', { class: 'narrow m' }, u.topics.join(', ')),
+      ),
+      h('td', { class: u.topics ? 'wide m' : '' }, u.topics?.join(', ') ?? 'All'),
+      h('td', {}, time(u.rotated ?? u.created)),
+      h(
+        'td',
+        { class: 'n actions stay' },
+        button('Rotate secret', rotate),
+        button('Delete', remove),
+      ),
+    );
+  }
+
+  /** @param {NonNullable<typeof state.draft>} draft */
+  function form(draft) {
+    const topics = draft.role === 'viewer' ? draft.topics.split(/[\s,]+/).filter(Boolean) : [];
+    /** @param {Event} e */
+    const submit = (e) => {
+      e.preventDefault();
+      act(async () => {
+        const created = await call('POST', 'users', {
+          body: {
+            name: draft.name.trim(),
+            role: draft.role,
+            topics: topics.length ? topics : undefined,
+          },
+        });
+        state.draft = null;
+        reveal(`Created user ${created.name}`, created);
+      });
+    };
+    return h(
+      'form',
+      { class: 'call made', submit },
+      h(
+        'div',
+        { class: 'three' },
+        formField(
+          draft,
+          'name',
+          { label: 'Name', hint: 'The audit log shows this name.', changed: redraw },
+          { required: true },
+        ),
+        formField(draft, 'role', {
+          label: 'Role',
+          hint: hints[draft.role],
+          options: roles,
+          changed: redraw,
+        }),
+        draft.role === 'viewer' &&
+          formField(
+            draft,
+            'topics',
+            {
+              label: 'Topics',
+              hint: 'Optional. The viewer then sees these topics and nothing else.',
+              changed: redraw,
+            },
+            { placeholder: 'temperature, sales-*' },
+          ),
+      ),
+      h(
+        'div',
+        { class: 'end' },
+        h('button', { type: 'button', click: toggle }, 'Cancel'),
+        h('button', { class: 'go', type: 'submit', disabled: state.busy }, 'Create'),
+      ),
+    );
+  }
+
+  function toggle() {
+    state.draft = state.draft ? null : { name: '', role: 'viewer', topics: '' };
+    state.error = null;
+    redraw();
+    requestAnimationFrame(() => page.querySelector('input')?.focus());
+  }
+
+  /** @param {string} title @param {{ name: string, secret: string }} u */
+  const reveal = (title, u) =>
+    showSecret(
+      title,
+      `${u.name} signs in to the console with this secret, and uses it as the token for the admin API and as the password for Kafka clients.`,
+      u.secret,
+    );
+  /** @param {User} u */
+  const sessions = (u) =>
+    `The secret of ${u.name} stops working, and all sessions and connections of this user end${u.name === me.actor ? ', including this session' : ''}.`;
+
+  /** @param {User} u */
+  async function rotate(u) {
+    if (
+      await confirm({
+        title: `Rotate the secret of ${u.name}?`,
+        words: sessions(u),
+        action: 'Rotate secret',
+        command: ['user', 'rotate', operand(u.name)],
+      })
+    ) {
+      act(async () =>
+        reveal(`New secret of ${u.name}`, await call('POST', path`users/${u.name}/rotate`)),
+      );
+    }
+  }
+
+  /** @param {User} u */
+  async function remove(u) {
+    if (
+      !(await confirm({
+        title: `Delete user ${u.name}?`,
+        words: sessions(u),
+        type: u.name,
+        action: 'Delete',
+        command: ['user', 'delete', operand(u.name)],
+      }))
+    )
+      return;
+    act(async () => {
+      await call('DELETE', path`users/${u.name}`);
+      said.set(`Deleted user ${u.name}`);
+    });
+  }
+
+  /** @param {() => Promise<void>} action */
+  async function act(action) {
+    Object.assign(state, { busy: true, error: null });
+    redraw();
+    await action().catch((e) => (state.error = e));
+    state.busy = false;
+    redraw();
+    reload();
+  }
+
+  const reload = repeat(
+    signal,
+    () => get('users', { signal }),
+    (reading) => {
+      state.list = reading;
+      redraw();
+    },
+    5000,
+  );
+}

@@ -1,0 +1,63 @@
+// Chooses round values for the axes of the result chart.
+
+import { wall, when, zoneOffset } from '../base/format.js';
+
+const MINUTE = 60_000,
+  HOUR = 60 * MINUTE,
+  DAY = 24 * HOUR;
+const TIME_STEPS = [
+  ...[1, 10, 100, 500, 1000, 2000, 5000, 10_000, 15_000, 30_000],
+  ...[1, 2, 5, 10, 15, 30].map((n) => n * MINUTE),
+  ...[1, 2, 3, 6, 12].map((n) => n * HOUR),
+  ...[1, 2, 7, 14, 28].map((n) => n * DAY),
+];
+
+/** Returns about six round values, of which the first and the last enclose a range. @param {number} low @param {number} high */
+export function valueTicks(low, high) {
+  const size = Math.max(Math.abs(low), Math.abs(high));
+  if (size > 1e300) return [-Number.MAX_VALUE, 0, Number.MAX_VALUE];
+  // A constant value is drawn in the middle.
+  const margin = high - low > size * 1e-9 + 1e-300 ? 0 : size > 1e-290 ? size * 0.1 : 1;
+  const rough = (high - low + 2 * margin) / 6,
+    power = 10 ** Math.floor(Math.log10(rough));
+  const step = power * ([1, 2, 5].find((n) => n * power >= rough) ?? 10);
+  const first = Math.floor((low - margin) / step),
+    last = Math.ceil((high + margin) / step);
+  return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * step);
+}
+
+/**
+ * Returns round times in the chosen time zone, with their labels.
+ * @param {number} from
+ * @param {number} to
+ * @param {number} most the number of labels that fit
+ */
+export function timeTicks(from, to, most) {
+  const rough = (to - from) / most;
+  const step = TIME_STEPS.find((s) => s >= rough) ?? Math.ceil(rough / DAY) * DAY;
+  const ticks = [];
+  for (
+    let local = Math.ceil((from + zoneOffset(from)) / step) * step;
+    ticks.length <= most;
+    local += step
+  ) {
+    const at = local - zoneOffset(local - zoneOffset(local)); // the offset changes with summer time
+    if (at > to) break;
+    ticks.push({ at, label: label(at, step) });
+  }
+  return ticks;
+}
+
+/** @param {number} at @param {number} step */
+function label(at, step) {
+  const time = wall(at).split('T')[1] ?? '';
+  // Seen from another day, `when` begins with the day and the month.
+  if (step >= DAY || time === '00:00:00.000')
+    return (
+      when(at, at - DAY)
+        .split(' ')
+        .slice(0, 2)
+        .join(' ') + (step > 28 * DAY ? ` ${wall(at).slice(0, 4)}` : '')
+    );
+  return time.slice(0, step >= MINUTE ? 5 : step >= 1000 ? 8 : 12);
+}

@@ -1,0 +1,303 @@
+// The large chart of the results page: lines over a band, with axes, a legend and a tooltip.
+// Dragging across the chart selects a time range, and the arrow keys move the tooltip.
+//
+// base/chart.js paints small charts many times per second. This chart changes every few seconds
+// and needs text that the user can read in detail, so it is SVG.
+
+import { counted, when } from '../base/format.js';
+import { h, keep, s } from '../base/nodes.js';
+import { view } from '../base/state.js';
+import { timeTicks, valueTicks } from './result-axes.js';
+import { formatFor } from './result-numbers.js';
+
+/** @typedef {import('../api').SeriesPoint} Point */
+/** @typedef {{ name: string, colour: string, points: Point[] }} Line */
+/**
+ * @typedef {object} Picture
+ * @property {string} label what the values are
+ * @property {number} from
+ * @property {number} to
+ * @property {number} step the length of the interval that one point stands for
+ * @property {(p: Point) => number} valueOf
+ * @property {boolean} zero the value axis includes zero
+ * @property {Line[]} lines
+ * @property {Point[]} all the points of all rows, which the tooltip moves along
+ * @property {string} band the name of the band from their minimum to their maximum; '' for no band
+ */
+
+const TOP = 10,
+  BOTTOM = 26,
+  RIGHT = 12;
+/** A shorter drag, in pixels, is a click. */
+const DRAG = 8;
+
+const timeOf = (/** @type {Point} */ p) => (p.first + p.last) / 2;
+
+/**
+ * Splits points into runs. A line breaks where a pause is much longer than the usual pause.
+ * @param {Point[]} points
+ * @param {number} step
+ */
+function runs(points, step) {
+  const pauses = points.slice(1).map((p, i) => p.first - points[i].last);
+  const usual = pauses.toSorted((a, b) => a - b)[(pauses.length - 1) >> 1] ?? 0;
+  /** @type {Point[][]} */
+  const all = [];
+  for (const [i, p] of points.entries()) {
+    if (i === 0 || pauses[i - 1] > 2.5 * Math.max(usual, step)) all.push([]);
+    all[all.length - 1].push(p);
+  }
+  return all;
+}
+
+/** @param {{ signal: AbortSignal, zoom: (from: number, to: number) => void }} o */
+export function resultChart({ signal, zoom }) {
+  const [plot, overlay, legend] = keep(() => [
+    h('div', {}),
+    h('div', { class: 'overlay' }),
+    h('ul', { class: 'legend', 'aria-label': 'Legend' }),
+  ]);
+  const area = keep(() =>
+    h(
+      'div',
+      {
+        class: 'area',
+        tabindex: 0,
+        role: 'group',
+        'aria-label': 'Chart. Use the arrow keys to read its values.',
+        pointerdown,
+        pointermove,
+        pointerup,
+        pointerleave: leave,
+        pointercancel: leave,
+        blur: leave,
+        keydown,
+      },
+      plot,
+      overlay,
+    ),
+  );
+  const node = keep(() => h('figure', { class: 'chart' }, area, legend));
+
+  /** @type {Picture | null} */
+  let picture = null;
+  let width = 0,
+    height = 0,
+    left = 0,
+    low = 0,
+    high = 1;
+  /** The time under the pointer, and the time at which a drag began. */
+  let cursor = NaN,
+    anchor = NaN;
+
+  const x = (/** @type {number} */ t) =>
+    picture
+      ? left + ((t - picture.from) / (picture.to - picture.from)) * (width - left - RIGHT)
+      : 0;
+  // Halved, because the difference of two huge values can overflow.
+  const y = (/** @type {number} */ v) =>
+    height - BOTTOM - ((v / 2 - low / 2) / (high / 2 - low / 2)) * (height - BOTTOM - TOP);
+  const xy = (/** @type {Point} */ p, /** @type {number} */ v) =>
+    `${x(timeOf(p)).toFixed(1)} ${y(v).toFixed(1)}`;
+
+  const redraw = view(plot, signal, () => picture && width > 0 && drawing(picture));
+  const redrawOverlay = view(overlay, signal, () => picture && width > 0 && pointed(picture));
+  const redrawLegend = view(legend, signal, () => [
+    picture?.lines.map((l) =>
+      h('li', { key: l.name, title: l.name, style: { '--colour': l.colour } }, l.name),
+    ),
+    picture?.band && h('li', { class: 'band' }, picture.band),
+  ]);
+
+  /** @param {Picture} p */
+  function drawing(p) {
+    const band = p.band ? p.all : [];
+    const values = [
+      ...p.lines.flatMap((l) => l.points.map(p.valueOf)),
+      ...band.flatMap((b) => [b.min, b.max]),
+    ];
+    if (p.zero) values.push(0);
+    const ticks = values.length ? valueTicks(Math.min(...values), Math.max(...values)) : [];
+    const labels = ticks.map(formatFor(ticks, 6));
+    [low, high] = [ticks[0] ?? 0, ticks.at(-1) ?? 1];
+    left = 16 + 7 * Math.max(3, ...labels.map((text) => text.length));
+    const floor = height - BOTTOM;
+    return s(
+      'svg',
+      {
+        width,
+        height,
+        role: 'img',
+        'aria-label': `${p.label}, from ${when(p.from)} to ${when(p.to)}`,
+      },
+      s(
+        'g',
+        { class: 'axis' },
+        ticks.map((v, i) => [
+          s('line', { x1: left, x2: width - RIGHT, y1: y(v), y2: y(v) }),
+          s('text', { x: left - 8, y: y(v) + 4, 'text-anchor': 'end' }, labels[i]),
+        ]),
+        timeTicks(p.from, p.to, Math.max(2, Math.floor((width - left) / 84))).map(
+          ({ at, label }) => [
+            s('line', { class: 'tick', x1: x(at), x2: x(at), y1: floor, y2: floor + 5 }),
+            x(at) + 3.5 * label.length < width &&
+              s('text', { x: x(at), y: floor + 19, 'text-anchor': 'middle' }, label),
+          ],
+        ),
+        s('line', { class: 'tick', x1: left, x2: width - RIGHT, y1: floor, y2: floor }),
+      ),
+      s('path', {
+        class: 'band',
+        d: runs(band, p.step)
+          .map(
+            (run) =>
+              `M${[...run.map((b) => xy(b, b.max)), ...run.toReversed().map((b) => xy(b, b.min))].join('L')}Z`,
+          )
+          .join(''),
+      }),
+      p.lines.map((l) => {
+        const parts = runs(l.points, p.step),
+          at = (/** @type {Point} */ point) => xy(point, p.valueOf(point));
+        // A point without neighbours has no line, so it gets a dot, as do all points of a short line.
+        const dots =
+          l.points.length * 24 < width ? l.points : parts.filter((run) => run.length === 1).flat();
+        return s(
+          'g',
+          { key: l.name, class: 'line', style: { '--colour': l.colour } },
+          s('path', { d: parts.map((run) => `M${run.map(at).join('L')}`).join('') }),
+          s('path', { class: 'dots', d: dots.map((point) => `M${at(point)}h0`).join('') }),
+        );
+      }),
+    );
+  }
+
+  /** Returns the index of the point of all rows that is nearest to the cursor. @param {Point[]} all */
+  const nearest = (all) =>
+    all.reduce(
+      (best, p, i) =>
+        Math.abs(timeOf(p) - cursor) < Math.abs(timeOf(all[best]) - cursor) ? i : best,
+      0,
+    );
+
+  /** Draws the selection during a drag, and otherwise the tooltip. @param {Picture} p */
+  function pointed(p) {
+    if (Math.abs(x(cursor) - x(anchor)) >= DRAG) {
+      return h('div', {
+        class: 'selection',
+        style: {
+          left: `${x(Math.min(cursor, anchor))}px`,
+          width: `${Math.abs(x(cursor) - x(anchor))}px`,
+        },
+      });
+    }
+    const all = p.all[nearest(p.all)];
+    if (!all || isNaN(cursor)) return null;
+    const found = p.lines
+      .flatMap((l) =>
+        l.points
+          .filter((q) => q.first >= all.first && q.last <= all.last)
+          .map((q) => ({ l, q, v: p.valueOf(q) })),
+      )
+      .sort((a, b) => b.v - a.v);
+    const format = formatFor([...found.map((f) => f.v), ...(p.band ? [all.min, all.max] : [])]);
+    const at = x(timeOf(all)),
+      [start, end] = [when(all.first), when(all.last)];
+    return [
+      h('div', { class: 'rule', style: { left: `${at}px` } }),
+      found.map(({ l, q, v }) =>
+        h('div', {
+          class: 'dot',
+          style: { left: `${x(timeOf(q))}px`, top: `${y(v)}px`, '--colour': l.colour },
+        }),
+      ),
+      h(
+        'div',
+        {
+          key: 'tip',
+          class: at > width / 2 ? 'tip before' : 'tip',
+          role: 'status',
+          style: { '--at': `${at}px` },
+        },
+        h(
+          'p',
+          {},
+          h('b', {}, start === end ? start : `${start} – ${end}`),
+          h('span', {}, counted(all.count, 'row')),
+        ),
+        found.map(({ l, v }) =>
+          h(
+            'p',
+            { style: { '--colour': l.colour } },
+            h('span', { class: 'name' }, l.name),
+            h('b', {}, format(v)),
+          ),
+        ),
+        p.band &&
+          all.count > 1 &&
+          h(
+            'p',
+            {},
+            h('span', { class: 'name band' }, 'Range'),
+            h('span', {}, `${format(all.min)} – ${format(all.max)}`),
+          ),
+      ),
+    ];
+  }
+
+  /** @param {PointerEvent} e */
+  function pointermove(e) {
+    if (!picture) return;
+    const share = (e.clientX - area.getBoundingClientRect().left - left) / (width - left - RIGHT);
+    cursor = picture.from + Math.min(Math.max(share, 0), 1) * (picture.to - picture.from);
+    redrawOverlay();
+  }
+  /** @param {PointerEvent} e */
+  function pointerdown(e) {
+    pointermove(e);
+    // A finger reads values by sliding, so only a mouse selects a range.
+    if (e.pointerType !== 'mouse' || e.button !== 0) return;
+    anchor = cursor;
+    area.setPointerCapture(e.pointerId);
+  }
+  function pointerup() {
+    if (Math.abs(x(cursor) - x(anchor)) >= DRAG)
+      zoom(Math.min(cursor, anchor), Math.max(cursor, anchor));
+    anchor = NaN;
+    redrawOverlay();
+  }
+  /** @param {Event} e */
+  function leave(e) {
+    if (e.type === 'pointerleave' && /** @type {PointerEvent} */ (e).pointerType === 'touch')
+      return;
+    cursor = anchor = NaN;
+    redrawOverlay();
+  }
+  /** @param {KeyboardEvent} e */
+  function keydown(e) {
+    const all = picture?.all ?? [],
+      now = isNaN(cursor) ? all.length : nearest(all);
+    const next = { ArrowLeft: now - 1, ArrowRight: now + 1, Home: 0, End: all.length }[e.key];
+    if (next === undefined || !all.length) return;
+    e.preventDefault();
+    cursor = timeOf(all[Math.min(Math.max(next, 0), all.length - 1)]);
+    redrawOverlay();
+  }
+
+  const size = new ResizeObserver(() => {
+    [width, height] = [area.clientWidth, area.clientHeight];
+    redraw();
+  });
+  size.observe(area);
+  signal.addEventListener('abort', () => size.disconnect(), { once: true });
+
+  return {
+    node,
+    /** @param {Picture} next */
+    show(next) {
+      picture = next;
+      redraw();
+      redrawOverlay();
+      redrawLegend();
+    },
+  };
+}

@@ -1,0 +1,85 @@
+// What the user has chosen to see of a topic. The address holds the whole choice:
+//
+//   value      the column to chart, or * to count the rows
+//   statistic  how the rows of one point are combined: avg, min, max or sum
+//   by         the column that divides the rows into groups, or * for no groups
+//   groups     the groups that have a line, as a JSON array
+//   band       0 hides the range of the values behind the lines
+//   time       the column with the time of a row, or * for the time at which it was written
+//   last       a live range that ends now, such as 15m, or all
+//   from, to   a fixed range
+//
+// A missing parameter gets a default that follows from the topic's columns.
+
+import { iso, ms, span } from '../base/format.js';
+
+/** @typedef {{ name: string, type: string }} Column */
+/** @typedef {ReturnType<typeof choiceOf>} Choice */
+
+/** In place of a column's name, means that no column is used. */
+export const NONE = '*';
+/** The number of groups for which the node returns a line. */
+export const MOST_LINES = 8;
+
+/** @type {Record<string, string>} */
+export const statistics = { avg: 'Average', min: 'Minimum', max: 'Maximum', sum: 'Sum' };
+export const presets = {
+  '15m': '15 min',
+  '1h': '1 h',
+  '6h': '6 h',
+  '24h': '24 h',
+  '7d': '7 d',
+  all: 'All',
+};
+
+/** @param {Column} c */
+export const isNumber = (c) => c.type === 'double' || c.type === 'bigint';
+
+/** Reads the choice from the address. @param {URLSearchParams} query @param {Column[]} columns */
+export function choiceOf(query, columns) {
+  const first = (/** @type {string} */ type) => columns.find((c) => c.type === type)?.name;
+  const end = columns.find((c) => c.type === 'timestamptz' && /end|^time/i.test(c.name))?.name;
+  const value = query.get('value') ?? first('double') ?? first('bigint') ?? NONE;
+  const by = query.get('by') ?? first('text') ?? NONE;
+  const statistic = query.get('statistic') ?? '',
+    last = query.get('last') ?? '';
+  const from = ms(query.get('from')),
+    to = ms(query.get('to'));
+  return {
+    value,
+    statistic: value === NONE ? 'sum' : Object.hasOwn(statistics, statistic) ? statistic : 'avg',
+    by,
+    groups: by === NONE ? [] : groupsOf(query.get('groups')),
+    band: query.get('band') !== '0',
+    time: query.get('time') ?? end ?? first('timestamptz') ?? NONE,
+    /** Empty for a fixed range. */
+    last: from < to ? '' : last === 'all' || span(last) > 0 ? last : '1h',
+    from,
+    to,
+  };
+}
+
+/** @param {string | null} text @returns {string[]} */
+function groupsOf(text) {
+  try {
+    return JSON.parse(text ?? '[]')
+      .map(String)
+      .slice(0, MOST_LINES);
+  } catch {
+    return []; // the address was cut off or edited
+  }
+}
+
+/** Returns the limits of the chosen range, which are NaN for all rows. @param {Choice} choice @param {number} now */
+export function rangeOf({ last, from, to }, now) {
+  const end = Math.ceil(now / 1000) * 1000;
+  if (last === 'all') return { from: NaN, to: NaN };
+  return last ? { from: end - span(last), to: end } : { from, to };
+}
+
+/** Returns the parameters of the address for a fixed range. @param {number} from @param {number} to */
+export const fixed = (from, to) => ({
+  last: null,
+  from: iso(Math.floor(from)),
+  to: iso(Math.ceil(to)),
+});

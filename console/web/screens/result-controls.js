@@ -1,0 +1,145 @@
+// The controls above the result chart: what to chart, and for which time range.
+
+import { fromWall, wall, zoneName } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { NONE, fixed, isNumber, presets, statistics } from './result-choice.js';
+
+/** @typedef {import('./result-choice.js').Choice} Choice */
+/** @typedef {import('./result-choice.js').Column} Column */
+/** @typedef {(query: import('../base/address.js').Query) => void} Change */
+
+/**
+ * @param {Choice} choice
+ * @param {Column[]} columns
+ * @param {Record<string, unknown>} example a row, which shows the text columns that hold times
+ * @param {Change} change
+ */
+export function columnControls(choice, columns, example, change) {
+  const isTime = (/** @type {Column} */ c) =>
+    c.type === 'timestamptz' ||
+    (c.type === 'text' && /^\d{4}-\d\d-\d\dT/.test(String(example[c.name])));
+  /** @param {string} label @param {'value' | 'statistic' | 'by' | 'time'} name @param {string[][]} options */
+  const select = (label, name, options) =>
+    h(
+      'label',
+      { key: name },
+      label,
+      h(
+        'select',
+        {
+          name,
+          value: choice[name],
+          change: (e) =>
+            change({
+              [name]: e.currentTarget.value,
+              ...(name === 'by' && { groups: null, find: null }),
+            }),
+        },
+        // The address may name a column that the topic no longer has.
+        [
+          ...new Map([
+            [choice[name], choice[name]],
+            ...options.map(([value, text]) => /** @type {const} */ ([value, text])),
+          ]),
+        ]
+          .sort(
+            ([a], [b]) => options.findIndex(([v]) => v === a) - options.findIndex(([v]) => v === b),
+          )
+          .map(([value, text]) => h('option', { key: value, value }, text)),
+      ),
+    );
+  const named = (/** @type {(c: Column) => boolean} */ fits) =>
+    columns.filter(fits).map((c) => [c.name, c.name]);
+  return h(
+    'div',
+    { class: 'columns' },
+    select('Value', 'value', [
+      ...named((c) => isNumber(c) || c.type === 'boolean'),
+      [NONE, 'Number of rows'],
+    ]),
+    choice.value !== NONE && select('Statistic', 'statistic', Object.entries(statistics)),
+    select('Group by', 'by', [
+      [NONE, 'No groups'],
+      ...named((c) => !isTime(c) && c.type !== 'jsonb'),
+    ]),
+    select('Time', 'time', [...named(isTime), [NONE, 'When written']]),
+  );
+}
+
+/** @param {Choice} choice @param {{ from: number, to: number }} range the range that the chart shows @param {Change} change */
+export function rangeControls(choice, range, change) {
+  return h(
+    'div',
+    { class: 'picks', role: 'group', 'aria-label': 'Time range' },
+    Object.entries(presets).map(([last, text]) =>
+      h(
+        'button',
+        {
+          type: 'button',
+          'aria-pressed': last === choice.last,
+          click: () => change({ last, from: null, to: null }),
+        },
+        text,
+      ),
+    ),
+    h(
+      'button',
+      {
+        type: 'button',
+        'aria-pressed': !choice.last,
+        title: 'Stop the live updates, and enter a start and an end',
+        click: () => change(fixed(range.from, range.to)),
+      },
+      'Fixed',
+    ),
+  );
+}
+
+/** The form for a fixed range. @param {Choice} choice @param {Change} change */
+export function rangeForm({ from, to }, change) {
+  const field = (
+    /** @type {string} */ label,
+    /** @type {string} */ name,
+    /** @type {number} */ t,
+  ) =>
+    h(
+      'label',
+      {},
+      label,
+      h('input', {
+        type: 'datetime-local',
+        name,
+        step: 1,
+        required: true,
+        value: wall(t).slice(0, 19),
+        input: (e) => e.currentTarget.form.elements.to.setCustomValidity(''),
+      }),
+    );
+  /** @param {any} e */
+  function submit(e) {
+    e.preventDefault();
+    const fields = e.currentTarget.elements,
+      start = fromWall(fields.from.value),
+      end = fromWall(fields.to.value);
+    fields.to.setCustomValidity(start < end ? '' : 'The end must be later than the start.');
+    if (e.currentTarget.reportValidity()) change(fixed(start, end));
+  }
+  const size = to - from;
+  /** @param {string} text @param {number} start @param {number} end */
+  const move = (text, start, end) =>
+    h('button', { type: 'button', click: () => change(fixed(start, end)) }, text);
+  return h(
+    'form',
+    { class: 'bar range', key: 'range', submit },
+    field(`From (${zoneName()})`, 'from', from),
+    field('To', 'to', to),
+    h('button', { type: 'submit' }, 'Show'),
+    h(
+      'span',
+      { class: 'end' },
+      move('Earlier', from - size, from),
+      move('Later', to, to + size),
+      move('Zoom out', from - size / 2, to + size / 2),
+    ),
+  );
+}

@@ -1,0 +1,28 @@
+// Formats the numbers of a result, whose magnitude is not known in advance.
+
+/** @type {Intl.NumberFormat[]} */
+const formats = [];
+
+/**
+ * Returns a function that writes all of the numbers with the same decimals, so that they line up in
+ * a column. The smallest number keeps about three significant digits.
+ * @param {number[]} numbers
+ * @param {number} [usual] the most decimals for numbers that are 1 or greater
+ * @returns {(n: number) => string}
+ */
+export function formatFor(numbers, usual = 2) {
+  const smallest = numbers.reduce((least, n) => (n ? Math.min(least, Math.abs(n)) : least), 1);
+  const most = Math.min(Math.max(usual, 2 - Math.floor(Math.log10(smallest))), Math.max(usual, 6));
+  const needsMore = (/** @type {number} */ decimals) =>
+    numbers.some((n) => Number(n.toFixed(decimals)) !== Number(n.toPrecision(14)));
+  let decimals = 0;
+  while (decimals < most && needsMore(decimals)) decimals++;
+  const format = (formats[decimals] ??= new Intl.NumberFormat('en-US', {
+    minimumFractionDigits: decimals,
+    maximumFractionDigits: decimals,
+  }));
+  return (n) => {
+    const extreme = Math.abs(n) >= 1e16 || (n !== 0 && Math.abs(n) < 10 ** -most);
+    return (extreme ? n.toExponential(2) : format.format(n || 0)).replace(/^-/, '−');
+  };
+}

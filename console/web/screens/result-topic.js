@@ -1,0 +1,247 @@
+// What the results page says about the topic itself: its retention and size, its sinks, and its
+// other readers.
+
+import { href } from '../base/address.js';
+import { call, get, path } from '../base/api.js';
+import { bytes, count, counted, span } from '../base/format.js';
+import { h, keep } from '../base/nodes.js';
+import { confirm, operand, problem, said, time } from '../base/parts.js';
+import { may } from '../base/rights.js';
+import { view } from '../base/state.js';
+import { repeat } from './hub-repeat.js';
+import { kinds, sinkLag, sinkState, sinkTrouble } from './hub-sink-state.js';
+
+/** @typedef {import('../api').TopicDetail} Topic */
+/** @typedef {import('./hub-sink-state.js').Sink} Sink */
+
+/** @type {Record<string, string>} */
+const READERS = { group: 'consumer group', pipeline: 'pipeline', sink: 'sink' };
+
+/** @param {Topic} first @param {AbortSignal} signal @param {(topic: Topic) => void} changed */
+export function topicFacts(first, signal, changed) {
+  const name = first.topic,
+    node = keep(() => h('div', { class: 'stack' }));
+  const state = {
+    topic: first,
+    sinks: /** @type {import('./hub-repeat.js').Reading<{ sinks: Sink[] }>} */ ({}),
+    /** The text of the retention field, or null while the field is closed. */
+    retention: /** @type {string | null} */ (null),
+    error: /** @type {unknown} */ (null),
+  };
+  const redraw = view(node, signal, () => [
+    may('list_sinks') && sinks(),
+    facts(state.topic),
+    readers(state.topic),
+  ]);
+
+  /** @param {Topic} t */
+  function facts(t) {
+    const fact = (
+      /** @type {string} */ title,
+      /** @type {import('../base/nodes.js').Child} */ value,
+    ) => [h('dt', {}, title), h('dd', {}, value)];
+    const editable = may('set_topic') && !t.own && state.retention === null;
+    return h(
+      'section',
+      { class: 'sheet', 'aria-label': 'Topic' },
+      h(
+        'h2',
+        {},
+        'Topic',
+        editable &&
+          h(
+            'span',
+            { class: 'end' },
+            h(
+              'button',
+              { type: 'button', click: () => edit(t.retention.time) },
+              'Change retention',
+            ),
+          ),
+      ),
+      h(
+        'dl',
+        { class: 'facts' },
+        fact('Retention', [
+          t.retention.time,
+          t.retention.default && h('small', {}, ' (default)'),
+          Number(t.retention.bytes) > 0 && `, at most ${bytes(t.retention.bytes)}`,
+        ]),
+        fact('Size', `${bytes(t.bytes)} in ${counted(t.partitions, 'partition')}`),
+        fact('Newest row', t.newest ? time(t.newest) : 'None'),
+      ),
+      t.notes.map((note) => h('p', { class: 'note' }, note)),
+      state.retention !== null &&
+        h(
+          'form',
+          { class: 'call', submit },
+          h(
+            'label',
+            {},
+            'Keep rows for',
+            h('input', {
+              value: state.retention,
+              required: true,
+              autocomplete: 'off',
+              'aria-describedby': 'retention-hint',
+              input: (e) => {
+                state.retention = e.currentTarget.value;
+              },
+            }),
+          ),
+          h(
+            'small',
+            { id: 'retention-hint' },
+            'A duration such as 12h or 30d, forever, or default.',
+          ),
+          h(
+            'div',
+            { class: 'end' },
+            h('button', { type: 'button', click: () => edit(null) }, 'Cancel'),
+            h('button', { class: 'go', type: 'submit' }, 'Save'),
+          ),
+        ),
+      state.error ? problem(state.error) : null,
+    );
+  }
+
+  /** @param {string | null} text */
+  function edit(text) {
+    Object.assign(state, { retention: text, error: null });
+    redraw();
+    requestAnimationFrame(() => node.querySelector('input')?.select());
+  }
+
+  /** @param {Event} e */
+  async function submit(e) {
+    e.preventDefault();
+    const retention = (state.retention ?? '').trim(),
+      before = state.topic.retention.milliseconds;
+    const longer = retention === 'forever' || (before >= 0 && span(retention) >= before);
+    const sure =
+      longer ||
+      (await confirm({
+        title: `Change the retention of ${name} to ${retention}?`,
+        words:
+          'Rows that are older than the new retention are deleted permanently, even if a sink or another reader has not read them yet.',
+        action: 'Change the retention',
+        command: ['topic', 'set', operand(name), '--retention', retention],
+      }));
+    if (!sure) return;
+    try {
+      await call('PATCH', path`topics/${name}`, { body: { retention } });
+      said.set(`Changed the retention of ${name}`);
+      edit(null);
+      reload();
+    } catch (failure) {
+      state.error = failure;
+      redraw();
+    }
+  }
+
+  function sinks() {
+    const { value, error } = state.sinks;
+    return h(
+      'section',
+      { class: 'sheet', 'aria-label': 'Sinks' },
+      h(
+        'h2',
+        {},
+        'Sinks',
+        may('put_sink') &&
+          h(
+            'span',
+            { class: 'end' },
+            h(
+              'a',
+              { class: 'button', href: href('hub', 'sinks', { do: 'create', topic: name }) },
+              'New sink',
+            ),
+          ),
+      ),
+      error ? problem(error) : null,
+      value?.sinks.length === 0 &&
+        h(
+          'p',
+          { class: 'empty' },
+          'No sink delivers these rows to a database, to files, to a webhook or to devices.',
+        ),
+      h(
+        'ul',
+        { class: 'readers' },
+        value?.sinks.map((s) =>
+          h(
+            'li',
+            { key: s.name },
+            h('p', {}, h('a', { class: 'm', href: href('hub', 'sinks') }, s.name), sinkState(s)),
+            h('p', {}, h('small', {}, kinds[s.kind]), h('small', {}, 'Lag: ', sinkLag(s))),
+            sinkTrouble(s),
+          ),
+        ),
+      ),
+    );
+  }
+
+  /** @param {Topic} t */
+  function readers(t) {
+    const list = t.readers.filter((r) => r.kind !== 'sink' || !may('list_sinks'));
+    return h(
+      'section',
+      { class: 'sheet', 'aria-label': 'Readers' },
+      h('h2', {}, may('list_sinks') ? 'Other readers' : 'Readers'),
+      !list.length &&
+        h(
+          'p',
+          { class: 'empty' },
+          may('list_pipelines')
+            ? 'No consumer group or pipeline reads this topic.'
+            : 'None of your consumer groups reads this topic.',
+        ),
+      h(
+        'ul',
+        { class: 'readers' },
+        list
+          .slice(0, 50)
+          .map((r) =>
+            h(
+              'li',
+              { key: `${r.kind} ${r.name}` },
+              h(
+                'p',
+                {},
+                h(
+                  'span',
+                  {},
+                  h('span', { class: 'm' }, r.name),
+                  ' ',
+                  h('small', {}, READERS[r.kind]),
+                ),
+                h('small', {}, `Lag: ${count(r.lag)}`),
+              ),
+            ),
+          ),
+      ),
+      list.length > 50 && h('p', { class: 'empty' }, `and ${count(list.length - 50)} more`),
+    );
+  }
+
+  const reload = repeat(
+    signal,
+    () => get(path`topics/${name}`, { signal }),
+    ({ value }) => {
+      if (value) changed((state.topic = value)); // the chart reports a topic that cannot be read
+      redraw();
+    },
+    10_000,
+  );
+  if (may('list_sinks'))
+    repeat(
+      signal,
+      () => get('sinks', { query: { topic: name }, signal }),
+      (reading) => {
+        state.sinks = reading;
+        redraw();
+      },
+    );
+  return node;
+}

@@ -1,0 +1,236 @@
+// The console shows each user only what the user's role allows.
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
+import { readFileSync, readdirSync } from 'node:fs';
+import { call, test, visit } from './console.js';
+import { until } from './mock.js';
+import { lagging, screens, settled, suspended } from './states.js';
+import { createUser, signIn, visitAs } from './users.js';
+
+/** The controls and shortcuts that change only what is shown. All others fail the viewer's test. */
+const HARMLESS = new RegExp(
+  `^(${[
+    'Copy (command|link$|code|value)',
+    'Download (CSV|ca.pem|as JSON Lines)',
+    'Show',
+    'View',
+    'Reset the chosen',
+    'Choose columns',
+    'Refresh',
+    'Load history',
+    'Back to now',
+    'Earlier',
+    'Later',
+    'Zoom out',
+    'Try again',
+    'Find',
+    'Filter',
+    'Condition',
+    'Name starts with',
+    'Check one group key',
+    'Order of',
+    'Devices by',
+    'Pipeline$',
+    'Records to show',
+    'Field to chart',
+    'Value',
+    'Statistic',
+    'Group by',
+    'Time',
+    'From',
+    'To$',
+    'Since',
+    'Chart',
+    'Device$',
+    'User$',
+    'key: (go to|show|view|search|select the (next|previous|window)|open the selected|edit the filter|pause|filter)',
+  ].join('|')})`,
+  'i',
+);
+
+/** Returns the names of the controls on the screen, and the descriptions of its shortcuts. */
+function controls(page) {
+  return page.evaluate(async () => {
+    const { allKeys } = await import('/base/keys.js');
+    const all = document.querySelectorAll(
+      ':is(main, dialog) :is(button, input, select, textarea, a.button, a[href*="do="])',
+    );
+    // Toggle buttons and the lists of groups select among views of the data.
+    const named = [...all].filter((e) => !e.matches('[aria-pressed], .groups .list input'));
+    const nameOf = (e) =>
+      e.ariaLabel ?? (e.title.startsWith('Show') ? e.title : (e.labels?.[0] ?? e).textContent);
+    return [...named.map((e) => nameOf(e).trim()), ...allKeys().map((k) => `key: ${k.what}`)];
+  });
+}
+
+/** Opens a screen, and returns its controls that may change something. */
+async function changing(page, place) {
+  await page.evaluate(
+    (to) =>
+      new Promise((resolve) => {
+        addEventListener('hashchange', () => requestAnimationFrame(resolve), { once: true });
+        location.hash = to;
+      }),
+    `#/${place}`,
+  );
+  await settled(page);
+  return [...new Set((await controls(page)).filter((name) => !HARMLESS.test(name)))];
+}
+
+const links = (page, nav) => page.locator(`${nav} a`).allTextContents();
+
+test('every operation that the console asks about exists', async () => {
+  const { operations } = await call('GET', 'session');
+  const web = new URL('../../console/web/', import.meta.url);
+  const source = readdirSync(web, { recursive: true })
+    .filter((name) => name.endsWith('.js'))
+    .map((name) => readFileSync(new URL(name, web), 'utf8'))
+    .join('\n');
+  const asked = [...source.matchAll(/(?:\bmay\(|needs: )'(\w+)'/g)].map((m) => m[1]);
+  ok(asked.length > 50);
+  deepEqual(
+    asked.filter((name) => !operations.includes(name)),
+    [],
+  );
+});
+
+test('a viewer finds no control that changes anything', async () => {
+  // Each of these gives some screen further controls.
+  await Promise.all([
+    lagging('viewed').then(() => call('POST', 'devices/viewed/commands', { body: 'queued' })),
+    suspended('viewed'),
+    call('PUT', 'sinks/viewed', { topic: 'temperature', files: 'viewed' }),
+    call('PUT', 'configurations/viewed', {
+      targetCondition: "tags.site = 'nowhere'",
+      content: { deviceContent: { 'properties.desired.pace': 2 } },
+    }),
+    call('PUT', 'jobs/viewed', {
+      type: 'scheduleDeviceMethod',
+      cloudToDeviceMethod: { methodName: 'reboot' },
+      queryCondition: "deviceId = 'viewed'",
+      startTime: new Date(Date.now() + 3600_000).toISOString(),
+      maxExecutionTimeInSeconds: 60,
+    }),
+    call('PATCH', 'routing', {
+      routes: [
+        { name: 'viewed', source: 'DeviceMessages', condition: 'false', endpoints: ['events'] },
+      ],
+      enrichments: [{ key: 'viewed', value: 'yes', endpoints: ['events'] }],
+    }),
+  ]);
+  const places = Object.values({
+    ...screens,
+    lagging: 'devices/viewed?do=delete',
+    suspended: 'pipelines/viewed',
+    job: 'jobs/viewed',
+    devices: 'devices?do=create',
+    routes: 'hub/routes?route=viewed',
+    pipelines: 'pipelines?do=create',
+    configuration: 'jobs?configuration=viewed',
+    'no device': 'devices/nobody',
+    'no pipeline': 'pipelines/nothing?do=edit',
+  });
+  const page = await visitAs(await createUser('vera', 'viewer'), '#/nowhere');
+  match(await page.textContent('header .user'), /vera viewer/);
+  const found = [];
+  for (const place of places) {
+    found.push(...(await changing(page, place)).map((name) => `${place}: ${name}`));
+    equal(
+      await page.locator('main .problem:has(code)').count(),
+      0,
+      `${place} shows a failed request`,
+    );
+  }
+  deepEqual(found, []);
+  deepEqual(page.refused, []);
+  for (const text of ['delete viewed', 'call viewed reboot', 'cre']) {
+    await page.fill('.ask input', text);
+    deepEqual(await page.locator('#field-list small').allTextContents(), ['search for devices']);
+  }
+  await call('POST', 'jobs/viewed/cancel');
+});
+
+test('an operator changes devices, jobs and pipelines, but no keys or settings of the hub', async () => {
+  const page = await visitAs(await createUser('otto', 'operator'), '#/nowhere');
+  const device = await changing(page, 'devices/demo-0007');
+  ok(device.includes('Delete') && device.includes('Invoke method'), device.join());
+  ok(!device.includes('Connection string'));
+  ok((await changing(page, 'jobs')).includes('key: Create a job'));
+  ok((await changing(page, 'pipelines')).includes('New pipeline'));
+  for (const place of [
+    'overview',
+    'results/temperature',
+    'hub/routes',
+    'hub/users',
+    'hub/access',
+    'hub/webhooks',
+    'hub/files',
+    'hub/sinks?do=create',
+  ]) {
+    deepEqual(
+      (await changing(page, place)).filter((name) => name !== 'Change retention'),
+      [],
+      place,
+    );
+  }
+  deepEqual(await links(page, '.sections'), [
+    'Routes',
+    'Sinks',
+    'Dead letters',
+    'Files',
+    'Partitions',
+    'Metrics',
+  ]);
+  deepEqual(page.refused, []);
+});
+
+test('a viewer with topics sees only those results, until the user is deleted', async () => {
+  const page = await visitAs(await createUser('tina', 'viewer', ['temperature']), '');
+  await page.waitForSelector('main.results .body a');
+  deepEqual(await links(page, 'header nav'), ['Results']);
+  deepEqual(await links(page, 'main .body'), ['temperature']);
+  equal(await page.locator('.ask').count(), 0);
+  for (const place of ['devices', 'hub/routes', 'topics/temperature', 'results/temperature'])
+    deepEqual(await changing(page, place), [], place);
+  deepEqual(await page.locator('main a').allTextContents(), []);
+  deepEqual(page.refused, []);
+
+  await call('DELETE', 'users/tina');
+  match(await page.textContent('dialog.signin'), /Your session has ended/);
+  // The next user gets the console of their own role, at the same address.
+  await signIn(page, await createUser('adam', 'admin'));
+  await page.getByRole('link', { name: 'New sink' }).waitFor();
+  match(await page.textContent('header .user'), /adam/);
+});
+
+test('an admin creates a user, whose secret is shown once', async () => {
+  const page = await visit('#/hub/users');
+  await page.getByRole('button', { name: 'New user' }).click();
+  await page.getByLabel('Name').fill('admin');
+  await page.getByRole('button', { name: 'Create' }).click();
+  match(await page.textContent('main .problem'), /reserved/);
+  await page.getByLabel('Name').fill('nina');
+  await page.getByLabel('Topics').fill('temperature, sales-*');
+  await page.getByRole('button', { name: 'Create' }).click();
+  /** Reads the secret from its dialog, and closes the dialog. */
+  async function secret() {
+    const token = await page.textContent('dialog.once code');
+    await page.getByRole('button', { name: 'Close' }).click();
+    await until(async () => !(await page.content()).includes(token), 'the secret leaves the page');
+    return { home: new URL(page.url()).origin, token };
+  }
+  const works = (as) => call('GET', 'session', undefined, as).catch(() => null);
+  const first = await secret();
+  deepEqual((await works(first)).topics.toSorted(), ['sales-*', 'temperature']);
+
+  await page.getByRole('button', { name: 'Rotate secret: nina' }).click();
+  await page.locator('dialog').getByRole('button', { name: 'Rotate secret', exact: true }).click();
+  const second = await secret();
+  equal((await works(second)).actor, 'nina');
+  equal(await works(first), null);
+
+  await page.getByRole('button', { name: 'Delete: nina' }).click();
+  await page.fill('dialog input', 'nina');
+  await page.keyboard.press('Enter');
+  await page.getByRole('button', { name: 'Delete: nina' }).waitFor({ state: 'detached' });
+  equal(await works(second), null);
+});

@@ -1,0 +1,61 @@
+import { equal, match, ok } from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { accessible, call, test, visit } from '../console.js';
+import { until } from '../mock.js';
+
+const click = (page, name) => page.getByRole('button', { name, exact: true }).click();
+
+test('a sink is created, edited, paused and deleted, and its secrets are never shown', async (t) => {
+  const posts = [];
+  let status = 200;
+  const server = createServer((request, response) => {
+    posts.push(`${request.method} ${request.url} ${request.headers.authorization}`);
+    request.resume();
+    response.writeHead(status).end();
+  });
+  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.after(() => server.close().closeAllConnections());
+
+  const page = await visit('#/results/temperature');
+  await page.getByRole('link', { name: 'New sink' }).click();
+  await page.getByLabel('Name', { exact: true }).fill('pager');
+  await page.getByLabel('Kind').selectOption('files');
+  await page.getByLabel('Folder').fill('../outside');
+  await click(page, 'Create');
+  match(await page.textContent('main .problem'), /archive\.dir/);
+  await page.getByLabel('Kind').selectOption('webhook');
+  await page.getByLabel('URL').fill(`http://127.0.0.1:${server.address().port}/hidden-path`);
+  await page.getByLabel('Authorization header').fill('Bearer hidden-token');
+  await accessible(page);
+  await click(page, 'Create');
+  match(await page.textContent('dialog.once code'), /^whsec_/);
+  await click(page, 'Close');
+  const delivery = 'POST /hidden-path Bearer hidden-token';
+  await until(() => posts.includes(delivery), 'a post');
+
+  // An edit keeps the secrets that the form does not have.
+  await click(page, 'Edit: pager');
+  await page.getByLabel('Template').fill('{"text":"hot"}');
+  ok(
+    !(await page.$$eval('input', (all) => all.map((i) => i.value + i.placeholder).join())).includes(
+      'hidden-',
+    ),
+  );
+  ok(!(await page.content()).includes('hidden-'));
+  await click(page, 'Save');
+  await page.getByLabel('Sink settings').waitFor({ state: 'detached' });
+  equal((await call('GET', 'sinks/pager')).definition.template, '{"text":"hot"}');
+  [status, posts.length] = [503, 0];
+  const row = page.locator('tr', { hasText: 'pager' });
+  await row.getByText(/503/).waitFor();
+  equal(posts.at(-1), delivery);
+
+  await click(page, 'Pause: pager');
+  await row.getByText('Paused').waitFor();
+  await click(page, 'Resume: pager');
+  await click(page, 'Delete: pager');
+  await page.fill('dialog input', 'pager');
+  await page.keyboard.press('Enter');
+  await row.waitFor({ state: 'detached' });
+  ok(!(await call('GET', 'sinks')).sinks.some((s) => s.name === 'pager'));
+});
