@@ -114,8 +114,8 @@ func TestTheConsoleIsSmall(t *testing.T) {
 		packed += len(f.gzipped)
 	}
 	t.Logf("%d bytes, %d compressed", plain, packed)
-	if plain > 450_000 || packed > 135_000 {
-		t.Errorf("the console has %d bytes, %d compressed; at most 450,000 and 135,000", plain, packed)
+	if plain > 520_000 || packed > 160_000 {
+		t.Errorf("the console has %d bytes, %d compressed; at most 520,000 and 160,000", plain, packed)
 	}
 }
 

@@ -28,7 +28,7 @@ test('the main work is done by keyboard alone', async (t) => {
 
   const page = await stranger(''), { keyboard } = page;
   await page.getByRole('dialog').waitFor();
-  await reach(page, 'Or paste the link');
+  await reach(page, 'Your secret');
   await keyboard.type(token);
   await keyboard.press('Enter');
   await page.locator('main.overview h1').waitFor();

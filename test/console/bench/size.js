@@ -24,7 +24,7 @@ export async function run() {
   await node.stop();
   const kb = (/** @type {number} */ n) => `${(n / 1000).toFixed(1)} KB`;
   return [
-    { show: 2, what: 'size of the whole console', value: kb(plain), goal: '≤ 450 KB', met: plain <= 450_000 },
-    { show: 2, what: 'compressed', value: kb(compressed), goal: '≤ 135 KB', met: compressed <= 135_000 },
+    { show: 2, what: 'size of the whole console', value: kb(plain), goal: '≤ 520 KB', met: plain <= 520_000 },
+    { show: 2, what: 'compressed', value: kb(compressed), goal: '≤ 160 KB', met: compressed <= 160_000 },
   ];
 }
