@@ -13,7 +13,7 @@ test('a window closes and its rows appear', async () => {
   await page.waitForFunction((old) => document.querySelector('.windows .rows-of')?.textContent?.slice(0, 40) !== old?.slice(0, 40), before);
   match(await heading.textContent() ?? '', /^Results of the window ending at \d\d:\d\d:\d\d/);
   ok(await rows.count() > 0, `no rows ${Date.now() - began} ms after the last ones`);
-  for (const [stop, to] of [['Devices', '#/devices'], ['Messages', '#/telemetry'], ['Pipelines', '#/pipelines'], ['Results', '#/topics']]) {
+  for (const [stop, to] of [['Devices', '#/devices'], ['Messages', '#/telemetry'], ['Pipelines', '#/pipelines'], ['Results', '#/results']]) {
     ok((await page.locator(`.way li:has(.name:text-is("${stop}")) a`).getAttribute('href'))?.startsWith(to), stop);
   }
 });
