@@ -24,6 +24,7 @@ type batch struct {
 	// unfaithful is set if the database might change a value. The rows are sent nevertheless and
 	// then rolled back, because the database's own message is the better one if it has any.
 	unfaithful error
+	rejected   []rejection // the records that cannot be encoded
 
 	// These fields are reused from row to row.
 	scanner  rows.Scanner
@@ -54,7 +55,7 @@ const maxKnownNames = 4096
 func (b *batch) encode(s *Sink, t *table, records []*sinks.Record) error {
 	b.sink, b.table, b.growth, b.unfaithful = s, t, newGrowth(t, s.declared()), nil
 	b.text, b.cells, b.ends, b.runs = b.text[:0], b.cells[:0], b.ends[:0], nil
-	b.known, b.filledBy, b.filled, b.key = map[string]*column{}, nil, nil, nil
+	b.known, b.filledBy, b.filled, b.key, b.rejected = map[string]*column{}, nil, nil, nil, nil
 	size := 1 // text is never nil, because copyData tells a missing value from "" by nil
 	for _, r := range records {
 		size += len(r.Value)
@@ -62,8 +63,11 @@ func (b *batch) encode(s *Sink, t *table, records []*sinks.Record) error {
 	b.text, b.ends = slices.Grow(b.text, size), slices.Grow(b.ends, len(records))
 	for _, r := range records {
 		if err := b.addRow(r); err != nil {
-			return err
+			b.rejected = append(b.rejected, rejection{r, err})
 		}
+	}
+	if len(b.rejected) > 0 {
+		return b.rejected[0].cause
 	}
 	b.growth.addDeclared() // last, so that the columns are in the order of the rows' members
 	for i := range b.runs {

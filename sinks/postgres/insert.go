@@ -24,6 +24,14 @@ type insert struct {
 	key   []*column
 }
 
+// insert writes the encoded rows. After an error, the caller must roll them back.
+func (b *batch) insert(ctx context.Context, c *conn) error {
+	if err := (insert{b.table, b.key}).write(ctx, c, b); err != nil {
+		return blameRow(err)
+	}
+	return b.unfaithful
+}
+
 func (i insert) needsStaging() bool { return len(i.key) > 0 || !i.table.copyable }
 
 func (i insert) write(ctx context.Context, c *conn, b *batch) error {
@@ -86,6 +94,7 @@ func (i insert) createStaging(ctx context.Context, c *conn, indexed bool) (strin
 	}
 	name := fmt.Sprintf("pg_temp.gemello_staging_%x", hash(definitions...))
 	sql := fmt.Sprintf("CREATE TEMPORARY TABLE IF NOT EXISTS %s (%s) ON COMMIT DELETE ROWS", name, strings.Join(definitions, ", "))
+	sql += "; DELETE FROM " + name // a sifter uses the table several times in one transaction
 	if c.staging != "" && c.staging != name {
 		sql += "; DROP TABLE IF EXISTS " + c.staging
 	}

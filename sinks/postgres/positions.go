@@ -117,6 +117,11 @@ func (p position) advance(ctx context.Context, c *conn, from, next int64, rows i
 	return err
 }
 
+// countRows adds rows that advance did not count, in the transaction that advance began.
+func (p position) countRows(ctx context.Context, c *conn, rows int) error {
+	return c.run(ctx, fmt.Sprintf("UPDATE %s SET row_count = row_count + %d WHERE %s", p.table, rows, p.ofPartition()))
+}
+
 // checkNotDropped fails if the missing table t once had rows from this sink. A new table would
 // look complete but lack those rows, so the user must decide.
 func (p position) checkNotDropped(ctx context.Context, c *conn, t *table) error {

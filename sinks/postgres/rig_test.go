@@ -39,6 +39,7 @@ type rig struct {
 	def      definition.Sink
 	declared []rows.Column
 	sinkID   string
+	letters  sync.Map // from the offset of a dead letter to its reason
 }
 
 const password = "s3cret/word"
@@ -94,7 +95,13 @@ func (r *rig) sink() *Sink {
 }
 
 func (r *rig) partition(number int) sinks.Partition {
-	return sinks.Partition{HubID: "hub", Sink: "it's", SinkID: r.sinkID, Topic: "t", TopicID: [16]byte{1}, Number: int32(number)}
+	return sinks.Partition{
+		HubID: "hub", Sink: "it's", SinkID: r.sinkID, Topic: "t", TopicID: [16]byte{1}, Number: int32(number),
+		DeadLetter: func(_ context.Context, record *sinks.Record, cause error) error {
+			r.letters.Store(record.Offset, cause)
+			return nil
+		},
+	}
 }
 
 // testWriter writes each batch at the offset where the previous one ended.
@@ -109,6 +116,7 @@ func (r *rig) open(s *Sink, partition int) testWriter {
 	if err != nil {
 		r.Fatal(err)
 	}
+	w.(*writer).maxSifted = 0 // a bad row refuses a small batch as it does a large one
 	return testWriter{w.(*writer), r}
 }
 

@@ -31,11 +31,13 @@ type writer struct {
 	position position
 	opened   int64 // the offset that Open found
 	offset   int64 // the offset that this writer read or stored last
+
+	maxSifted int
 }
 
 // Open implements sinks.Sink. The writer is a sinks.Resumer.
 func (s *Sink) Open(ctx context.Context, p sinks.Partition) (sinks.Writer, error) {
-	w := &writer{sink: s}
+	w := &writer{sink: s, maxSifted: maxSifted}
 	err := s.pool.use(ctx, func(c *conn) error {
 		t, err := readTable(ctx, c, s.name)
 		if err != nil {
@@ -102,24 +104,34 @@ func (w *writer) Write(ctx context.Context, records sinks.Batch) error {
 		}
 		b := w.sink.batches.Get().(*batch)
 		defer w.sink.batches.Put(b)
-		if err := w.prepare(ctx, c, b, records.Records); err != nil {
+		defer func() { b.rejected = nil }() // the pool must not keep records in memory
+		err := w.writeAll(ctx, c, b, records)
+		if n := len(records.Records); !isRefusal(err) || n == 1 || n > w.maxSifted {
 			return err
 		}
-		if err := w.position.advance(ctx, c, w.offset, records.Next, len(records.Records)); err != nil {
+		if err := c.rollback(ctx); err != nil {
 			return err
 		}
-		if err := (insert{b.table, b.key}).write(ctx, c, b); err != nil {
-			return blameRow(err)
-		}
-		if b.unfaithful != nil {
-			return b.unfaithful
-		}
-		return blameRow(c.run(ctx, "COMMIT")) // deferred constraints are checked now
+		return (&sifter{writer: w, conn: c, batch: b}).write(ctx, records)
 	})
 	if err == nil {
 		w.offset = records.Next
 	}
 	return err
+}
+
+// writeAll writes all of the records or none.
+func (w *writer) writeAll(ctx context.Context, c *conn, b *batch, records sinks.Batch) error {
+	if err := w.prepare(ctx, c, b, records.Records); err != nil {
+		return err
+	}
+	if err := w.position.advance(ctx, c, w.offset, records.Next, len(records.Records)); err != nil {
+		return err
+	}
+	if err := b.insert(ctx, c); err != nil {
+		return err
+	}
+	return blameRow(c.run(ctx, "COMMIT")) // deferred constraints are checked now
 }
 
 // prepare encodes the records, and gives the table the columns that they need.
