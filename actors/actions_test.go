@@ -107,6 +107,36 @@ func TestActionsIgnoreTheRowsOfABackfill(t *testing.T) {
 	}
 }
 
+func TestALoopThroughTwoQueriesIsTraced(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	h := newHarness(t)
+	h.start()
+	defer h.stop()
+	h.createDevice("a")
+	def := h.storeAction("loop")
+	h.applyAndAwait("changes", "SELECT 'a' AS deviceId, version INTO changes FROM [hub.events] WHERE tags.n IS NOT NULL")
+	h.applyAndAwait("loop", "SELECT deviceId, version AS [tags.n] INTO loop FROM changes")
+	sink, err := action.New(def, action.Options{Hub: h.node})
+	if err != nil {
+		t.Fatal(err)
+	}
+	appender, err := h.log.NewAppender(eventlog.AppenderOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer appender.Close()
+	h.tag("a", `{"n":0}`)
+	h.rows("loop", 1)
+	env := sinktest.Env{Log: h.log, Appender: appender, Hub: "hub", Topic: "loop"}
+	w := sinktest.Start(t, env.Options(sink))
+	defer w.Stop()
+	h.waitFor("the report of the loop", func() bool {
+		return strings.Contains(strings.Join(sink.Warnings(), " "), "slows each round")
+	})
+}
+
 func TestTopicsThatDependOnTwinChangesAreKnown(t *testing.T) {
 	h := newHarness(t)
 	h.start()

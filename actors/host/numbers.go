@@ -108,7 +108,7 @@ func (n *eventNumbers) appendHeaders(dst []byte, e *partition.Effects, i int, hi
 	number := strconv.AppendInt(digits[:0], n.numbering.Next, 10)
 	n.numbering.Next++
 	n.numbering.Unnumbered = 0
-	return e.AppendHeadersWith(dst, i, eventlog.HeaderSequenceNumber, number)
+	return e.AppendHeadersWith(dst, i, partition.Header{Key: eventlog.HeaderSequenceNumber, Value: number})
 }
 
 // noteGap starts or extends a gap after a commit, if enough records without a number were written.

@@ -267,10 +267,14 @@ func (e *Effects) AppendHeaders(dst []byte, i int) []byte {
 	return packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], 0)
 }
 
-// AppendHeadersWith is AppendHeaders with one more header at the end.
-func (e *Effects) AppendHeadersWith(dst []byte, i int, name string, value []byte) []byte {
+// AppendHeadersWith is AppendHeaders with more headers at the end.
+func (e *Effects) AppendHeadersWith(dst []byte, i int, more ...Header) []byte {
 	o := e.outputs[i]
-	return packHeader(packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], 1), name, value)
+	dst = packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], int64(len(more)))
+	for _, h := range more {
+		dst = packHeader(dst, h.Key, h.Value)
+	}
+	return dst
 }
 
 // Reset empties the effects and keeps their buffers.

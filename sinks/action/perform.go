@@ -18,6 +18,9 @@ const (
 // handle applies a row or writes its dead letter. It returns an error if it could do neither.
 func (w *writer) handle(r *row) error {
 	ref := r.action.Ref
+	if wait := r.notBefore.Sub(w.Now()); wait > 0 {
+		pause.For(w.ctx, min(wait, loopPause))
+	}
 	if !w.awaitToken(r) {
 		if err := w.ctx.Err(); err != nil {
 			return err
@@ -36,7 +39,9 @@ func (w *writer) handle(r *row) error {
 	switch {
 	case err == nil:
 		w.counters.count(applied)
-		w.noteApplied(ref, r.record.Timestamp, started)
+		if r.notBefore.IsZero() { // otherwise the loop is certain and already reported
+			w.noteApplied(ref, r.record.Timestamp, started)
+		}
 		return nil
 	case errors.Is(err, device.ErrRepeated):
 		w.counters.count(repeated)

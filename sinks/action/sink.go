@@ -53,6 +53,7 @@ type Sink struct {
 	// mu guards the following, and the queues of all writers. It is not held during I/O.
 	mu      sync.Mutex
 	limiter limiter
+	lineage lineage
 	waiting load // rows of all writers that wait for their device
 	bounds  bounds
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/duration"
 )
 
 // concern is the subject of a warning. A sink shows the newest warning about each concern.
@@ -98,9 +99,18 @@ func (s *Sink) warnOfLoop(ref device.Ref) {
 		"the rate limit of %s bounds the loop, and a WHERE clause that excludes the sink's own changes ends it", s.topic, ref, s.rate))
 }
 
-// noteApplied reports a loop that is too slow to reach the rate limit. A row does not say which
-// change caused it, so the evidence is that the topic depends on twin changes, and that every action
-// on a device is soon followed by another row for that device.
+// warnOfTracedLoop reports a row that has to wait because it is in a loop.
+func (s *Sink) warnOfTracedLoop(ref device.Ref) {
+	s.Metrics.limited.WithLabelValues(s.name).Inc()
+	s.Metrics.feedback.WithLabelValues(s.name).Inc()
+	s.warn(aboutFeedback, fmt.Sprintf("a query feeds its own action in a loop: the sink's twin updates of device %s keep causing new rows in topic %s; "+
+		"the rate limit for loops slows each round to %s, and a WHERE clause that excludes the sink's own changes ends the loop", ref, s.topic, duration.Format(loopPause)))
+}
+
+// noteApplied reports a loop that is too slow to reach the rate limit, and that lineage cannot trace,
+// for example because it passes a window. The evidence is that the topic depends on twin changes, and
+// that every action on a device is soon followed by another row for that device. A device that
+// reports often looks the same, so these rows are not slowed.
 func (s *Sink) noteApplied(ref device.Ref, written, acted time.Time) {
 	if !s.watchesForLoops() {
 		return

@@ -26,9 +26,9 @@ import (
 //
 //   - A row is active if it needs only the hub, or is the next method call of its device. When too
 //     many rows are active, Write waits, and the backlog stays in the topic.
-//   - A row is waiting if it exceeds its device's rate, or follows another method call. Write must
-//     not wait for such rows, because that would delay the other devices of the partition. A row
-//     for which there is no room becomes a dead letter.
+//   - A row is waiting if it exceeds its device's rate, is in a loop, or follows another method
+//     call. Write must not wait for such rows, because that would delay the other devices of the
+//     partition. A row for which there is no room becomes a dead letter.
 type writer struct {
 	*Sink
 	partition sinks.Partition
@@ -67,10 +67,12 @@ var defaultBounds = bounds{active: load{1024, 4 << 20}, waiting: load{50_000, 64
 // row is a record that is not finished.
 type row struct {
 	request
-	record  *sinks.Record // a copy, because the original keeps its whole batch in memory
-	size    int
-	waiting bool
-	place   *list.Element // in writer.held
+	record *sinks.Record // a copy, because the original keeps its whole batch in memory
+	size   int
+	// notBefore is set for a row in a loop. See lineage.
+	notBefore time.Time
+	waiting   bool
+	place     *list.Element // in writer.held
 }
 
 // rowOverhead is the memory of a row apart from its text.
@@ -158,8 +160,12 @@ func (w *writer) take(record *sinks.Record) {
 	}
 	r := &row{record: copyOf(record), size: rowOverhead + len(record.Key) + 2*len(record.Value)}
 	refused := w.prepare(r, record, deadline)
+	traced := refused == nil && w.watchesForLoops()
 	limited := false
 	w.mu.Lock()
+	if traced {
+		w.lineage.trace(r, record)
+	}
 	if refused == nil {
 		limited, refused = w.enqueue(r)
 	}
@@ -170,7 +176,10 @@ func (w *writer) take(record *sinks.Record) {
 		w.active.add(r, +1)
 	}
 	w.mu.Unlock()
-	if limited {
+	switch {
+	case !r.notBefore.IsZero():
+		w.warnOfTracedLoop(r.action.Ref)
+	case limited:
 		w.warnOfRate(r.action.Ref)
 	}
 	if refused != nil {
@@ -250,7 +259,7 @@ func (w *writer) enqueue(r *row) (limited bool, refused *refusal) {
 		q = &queue{}
 	}
 	limited = w.limiter.wait(ref, w.Now(), len(q.rows)+1) > 0
-	if limited || q.waiting.rows > 0 || running && w.kind == device.KindMethod {
+	if limited || !r.notBefore.IsZero() || q.waiting.rows > 0 || running && w.kind == device.KindMethod {
 		switch {
 		case q.waiting.reaches(w.bounds.device):
 			return limited, &refusal{overflow, fmt.Errorf("%d rows already wait for device %s, whose rate limit is %s", q.waiting.rows, ref, w.rate)}

@@ -14,7 +14,28 @@ import (
 
 // noteRecordInput notes the input time of a row that a query without windows makes of a record.
 func (p *pipeline) noteRecordInput(r *partition.Record) {
-	p.core.effects.NoteInput(min(p.arrival(r), p.env.Timestamp+p.tolerance()) - p.core.inputAge)
+	p.core.effects.NoteInput(min(p.arrival(r), p.env.Timestamp+p.tolerance())-p.core.inputAge, p.core.causeOf(r))
+}
+
+// maxCause is the longest cause that is passed on. It has room for a topic, a partition and an offset.
+const maxCause = 300
+
+// causeOf returns the request ID of the twin change that a record reports or was computed from, or
+// nil. An action sink uses it to recognize a loop.
+func (c *Core) causeOf(r *partition.Record) (cause []byte) {
+	if c.o.FromDevices {
+		return nil
+	}
+	switch string(r.Header(partition.EventSource)) {
+	case "": // not a message, whose sender could set the header
+		cause = r.Header(device.HeaderCause)
+	case "twinChangeEvents":
+		cause = r.Header(partition.EventCorrelation)
+	}
+	if len(cause) > maxCause {
+		return nil
+	}
+	return cause
 }
 
 // noteWindowInput notes the input time of a window's row.
@@ -23,7 +44,7 @@ func (p *pipeline) noteWindowInput(res *windows.Result) {
 	if arrival := p.timeline.Arrival(); !p.core.o.Merges && arrival != windows.Unset {
 		at = min(at, arrival)
 	}
-	p.core.effects.NoteInput(at - p.core.inputAge)
+	p.core.effects.NoteInput(at-p.core.inputAge, nil)
 }
 
 // tolerance is the longest time that live input can take to produce a row, counted from the row's
