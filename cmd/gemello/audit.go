@@ -45,17 +45,32 @@ func newAuditCmd(a *app) *cobra.Command {
 					_, err := fmt.Fprintf(a.stdout, "%s\n", printable.JSON(line))
 					return err
 				}
-				var l struct{ Time, Kind, Object, Actor, Credential, Address string }
+				var l struct {
+					Time, Kind, Object, Actor, Credential, Address string
+					Detail                                         json.RawMessage
+				}
 				if err := json.Unmarshal(line, &l); err != nil {
 					return fmt.Errorf("cannot decode the audit log: %w", err)
 				}
-				_, err := fmt.Fprintf(a.stdout, "%s  %-12s  %s  by %s%s%s\n", visibleArgs([]any{l.Time, l.Kind, l.Object,
-					cmp.Or(l.Actor, "the hub"), unlessEmpty(" (%s)", l.Credential), unlessEmpty(" from %s", l.Address)})...)
+				_, err := fmt.Fprintf(a.stdout, "%s  %-12s  %s  by %s%s%s%s\n", visibleArgs([]any{l.Time, l.Kind, l.Object,
+					cmp.Or(l.Actor, "the hub"), unlessEmpty(" (%s)", l.Credential), unlessEmpty(" from %s", l.Address),
+					unlessEmpty("  %s", settingChangeText(l.Detail))})...)
 				return err
 			})
 		})
 	}
 	return cmd
+}
+
+// settingChangeText says what was done to a setting, such as "delete users/ana". The name of the
+// setting alone does not tell, because all users or all policies share one name. The text is empty
+// for an entry without such a detail.
+func settingChangeText(detail json.RawMessage) string {
+	var change struct{ Action, Object string }
+	if json.Unmarshal(detail, &change) != nil || change.Action == "" {
+		return ""
+	}
+	return change.Action + " " + change.Object
 }
 
 func unlessEmpty(format, value string) string {

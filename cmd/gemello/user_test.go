@@ -76,6 +76,9 @@ func TestUsersOfANode(t *testing.T) {
 			t.Errorf("the audit trail lacks %s:\n%s", want, audit)
 		}
 	}
+	if audit, want := n.must(t, "audit"), "  create users/lim role=viewer topics=*\n"; !strings.Contains(audit, want) {
+		t.Errorf("the text of the audit trail lacks %q:\n%s", want, audit)
+	}
 	for want, args := range map[string][]string{
 		"the log has a user":        {"user", "create", "reader", "--role", "viewer"},
 		"is reserved":               {"user", "create", "node", "--role", "viewer"},
