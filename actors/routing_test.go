@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks"
 )
 
 // receiver is a webhook that refuses some messages and fails now and then.
@@ -36,7 +37,7 @@ func (r *receiver) Post(_ context.Context, w devices.Webhook, batch []routing.Me
 	}
 	for i := range batch {
 		if bytes.Contains(batch[i].Value, []byte(`"n":13}`)) {
-			return fmt.Errorf("%w: unlucky", routing.ErrRefused)
+			return fmt.Errorf("%w: unlucky", sinks.ErrRefused)
 		}
 	}
 	for i := range batch {

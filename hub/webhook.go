@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/webhook"
 )
 
@@ -42,7 +43,7 @@ func (s webhookSender) Post(ctx context.Context, w devices.Webhook, batch []rout
 	}
 	err = s.poster.Post(ctx, address, authorization, webhook.AppendBatch(nil, items))
 	if errors.Is(err, webhook.ErrRefused) {
-		return fmt.Errorf("%w: %w", routing.ErrRefused, err)
+		return sinks.Refused(err)
 	}
 	return err
 }

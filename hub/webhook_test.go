@@ -206,6 +206,9 @@ func TestAWebhookGetsWhatItsRouteTakes(t *testing.T) {
 	if row := record.Value; row.Reason != partition.ReasonWebhook || row.Payload != `"bad"` || !strings.Contains(row.Detail, "422") {
 		t.Errorf("dead letter %s", dead)
 	}
+	if strings.Count(record.Value.Detail, "rejected the request") != 1 {
+		t.Errorf("the dead letter does not state its cause exactly once: %s", record.Value.Detail)
+	}
 	hubtest.Eventually(t, "the end of the wait", func() bool { w := status(); return w.State == "idle" && w.Lag == 0 })
 	if e := endpoint(); e.Waiting != 0 || !e.Oldest.IsZero() {
 		t.Errorf("nothing waits, shown are %+v", e)

@@ -48,9 +48,6 @@ func (s *webhookSink) Write(ctx context.Context, b sinks.Batch) error {
 		s.lastFailure.Store(new(err.Error()))
 		s.router.metrics.failures.WithLabelValues(s.name).Inc()
 	}
-	if errors.Is(err, ErrRefused) {
-		return sinks.Refused(err)
-	}
 	return err
 }
 

@@ -3,7 +3,6 @@ package routing
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -15,13 +14,10 @@ import (
 
 // WebhookSender posts messages to webhooks.
 type WebhookSender interface {
-	// Post sends a batch. An error that wraps ErrRefused says that the
+	// Post sends a batch. An error that wraps sinks.ErrRefused says that the
 	// receiver will never take it; all others are tried again.
 	Post(ctx context.Context, w devices.Webhook, batch []Message) error
 }
-
-// ErrRefused: the receiver of a webhook will not take a batch.
-var ErrRefused = errors.New("the webhook receiver rejected the request")
 
 // Message is a message for a webhook; its headers are those of the
 // built-in endpoint (docs/internals/formats/messages.md) and the message's place in the
