@@ -160,6 +160,8 @@ func TestAWebhookGetsWhatItsRouteTakes(t *testing.T) {
 		t.Errorf("posted %+v, authorization %v", m, p.auth)
 	}
 	p.mu.Unlock()
+	// The lag follows the committed position, which passes a delivered message a little later.
+	hubtest.Eventually(t, "the commit of the first message", func() bool { return status().Lag == 0 })
 
 	p.set(true)
 	before := p.attempts()
@@ -178,8 +180,9 @@ func TestAWebhookGetsWhatItsRouteTakes(t *testing.T) {
 		}
 		return s.Endpoints[i]
 	}
-	waited := endpoint()
-	if age := time.Since(waited.Oldest); waited.Waiting != 4 || age < 0 || age > hubtest.Patience {
+	var waited api.RoutingEndpoint
+	hubtest.Eventually(t, "4 waiting messages", func() bool { waited = endpoint(); return waited.Waiting == 4 })
+	if age := time.Since(waited.Oldest); age < 0 || age > hubtest.Patience {
 		t.Errorf("4 messages wait, shown are %+v", waited)
 	}
 	n.stop()
@@ -210,9 +213,7 @@ func TestAWebhookGetsWhatItsRouteTakes(t *testing.T) {
 		t.Errorf("the dead letter does not state its cause exactly once: %s", record.Value.Detail)
 	}
 	hubtest.Eventually(t, "the end of the wait", func() bool { w := status(); return w.State == "idle" && w.Lag == 0 })
-	if e := endpoint(); e.Waiting != 0 || !e.Oldest.IsZero() {
-		t.Errorf("nothing waits, shown are %+v", e)
-	}
+	hubtest.Eventually(t, "no waiting messages", func() bool { e := endpoint(); return e.Waiting == 0 && e.Oldest.IsZero() })
 	if strings.Contains(n.must("GET", "/backup", ""), key) || strings.Contains(dead, key) {
 		t.Error("the key of the URL is in the backup or the dead letter")
 	}
