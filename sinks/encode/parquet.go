@@ -27,7 +27,7 @@ var parquetCodec = &zstd.Codec{Level: zstd.SpeedFastest}
 // parquetFile writes Parquet with the features that all readers support: optional columns, plain
 // encoding and version 1 data pages, compressed with Zstandard.
 type parquetFile struct {
-	w       *parquet.Writer
+	w       *parquet.GenericWriter[any]
 	columns []rows.Column
 	table   *table
 
@@ -48,7 +48,7 @@ func newParquet(w io.Writer, columns []rows.Column) *parquetFile {
 		}
 	}
 	return &parquetFile{
-		w:       parquet.NewWriter(w, append(options, parquet.NewSchema("row", root))...),
+		w:       parquet.NewGenericWriter[any](w, append(options, parquet.NewSchema("row", root))...),
 		columns: columns, table: newTable(columns), chunk: make([][]parquet.Value, len(columns)),
 	}
 }
