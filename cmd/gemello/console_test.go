@@ -142,23 +142,31 @@ func TestADemoBeginsWithALink(t *testing.T) {
 
 // A link in a file would stay there.
 func TestLinksAreForTerminalsAlone(t *testing.T) {
-	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0) // a device, as terminals are
+	device, err := os.OpenFile("/dev/zero", os.O_WRONLY, 0) // a character device, as terminals are
 	if err != nil {
-		t.Fatal(err)
+		t.Skip(err)
 	}
-	defer null.Close()
+	defer device.Close()
 	file, err := os.Create(t.TempDir() + "/log")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer file.Close()
+	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer null.Close()
+	if isTerminal(null) {
+		t.Errorf("%s is taken for a terminal", os.DevNull)
+	}
 	if w := (&app{stdout: file, stderr: &strings.Builder{}}).terminal(); w != nil {
 		t.Errorf("%T is taken for a terminal", w)
 	}
-	if w := (&app{stdout: file, stderr: null}).terminal(); w != null {
+	if w := (&app{stdout: file, stderr: device}).terminal(); w != device {
 		t.Errorf("standard error is a terminal, got %T", w)
 	}
-	a := &app{stdout: null, stderr: null}
+	a := &app{stdout: device, stderr: device}
 	a.watch()
 	if w := a.terminal(); w != a.stdout {
 		t.Errorf("standard output is a terminal, got %T", w)

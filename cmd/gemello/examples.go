@@ -59,7 +59,15 @@ var examples = map[string]string{
 		"gemello query --live \"SELECT deviceId, connectionState FROM devices\"",
 	"tail": "gemello tail\ngemello tail --from start --telemetry --values\ngemello tail recent --from start --limit 10\n" +
 		"gemello tail --last 20 --where \"temperature > 30\"",
-	"topic list": "gemello topic list",
+	"topic list":   "gemello topic list",
+	"topic create": "gemello topic create readings --partitions 4 --retention 30d",
+	"topic show":   "gemello topic show temperature",
+	"topic set":    "gemello topic set temperature --retention forever",
+	"topic delete": "gemello topic delete readings",
+	"topic connect": "gemello topic connect temperature\n" +
+		"gemello topic connect temperature --user ana --client kcat --save-ca ca.pem",
+	"topic export": "gemello topic export temperature --output temperature.parquet\n" +
+		"gemello topic export temperature --format csv --from 24h > today.csv",
 
 	"index create": "gemello index create tags.site\n" +
 		"gemello index create properties.reported.fw.version --wait",

@@ -28,8 +28,6 @@ func newTopicExportCmd(a *app) *cobra.Command {
 		Long: "Write the committed rows of a topic to a file or to standard output, ordered by the timestamps of their records. " +
 			"Parquet has typed columns, CSV opens in Excel, and JSON lines has one row on each line.\n\n" +
 			"If the export is interrupted, the command fails, and --output leaves no file.",
-		Example: "  gemello topic export temperature --output temperature.parquet\n" +
-			"  gemello topic export temperature --format csv --from 24h > today.csv",
 		Args: cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)

@@ -195,8 +195,9 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 				if resp.StatusCode != 200 {
 					t.Fatalf("%s: status %d", r[1], resp.StatusCode)
 				}
+				body := resp.Body
 				go func() {
-					text, _ := io.ReadAll(resp.Body) // the text shows how the stream has ended
+					text, _ := io.ReadAll(body) // the text shows how the stream has ended
 					ended <- string(text)
 				}()
 			}

@@ -7,6 +7,8 @@ log:
   kafka: ['a:9092', 'b:9092']
   listen: 127.0.0.1:9092
   advertise: ""
+  listen_tls: ""
+  advertise_tls: ""
   auth_file: ""
   partitions: 8
   replication: 0
@@ -85,6 +87,8 @@ files:
   keep_free: 1GiB
   upload_time: 1h
   notice_ttl: 1h
+archive:
+  dir: ""
 throttle:
   preset: ""
   units: 1
@@ -126,6 +130,7 @@ pipelines:
     delimiter: ""
     header: ""
     columns: ""
+sinks: []
 bridges: []
 routing:
   fallback: ""
