@@ -61,6 +61,7 @@ func (w *writer) awaitToken(r *row) bool {
 		now := w.Now()
 		w.mu.Lock()
 		wait := w.limiter.take(r.action.Ref, now)
+		r.hadToken = wait == 0
 		w.mu.Unlock()
 		if wait == 0 {
 			return true

@@ -72,6 +72,7 @@ type row struct {
 	// notBefore is set for a row in a loop. See lineage.
 	notBefore time.Time
 	waiting   bool
+	hadToken  bool          // the rate limit has already counted the row
 	place     *list.Element // in writer.held
 }
 
@@ -258,7 +259,11 @@ func (w *writer) enqueue(r *row) (limited bool, refused *refusal) {
 	if !running {
 		q = &queue{}
 	}
-	limited = w.limiter.wait(ref, w.Now(), len(q.rows)+1) > 0
+	tokens := len(q.rows) + 1
+	if len(q.rows) > 0 && q.rows[0].hadToken {
+		tokens--
+	}
+	limited = w.limiter.wait(ref, w.Now(), tokens) > 0
 	if limited || !r.notBefore.IsZero() || q.waiting.rows > 0 || running && w.kind == device.KindMethod {
 		switch {
 		case q.waiting.reaches(w.bounds.device):

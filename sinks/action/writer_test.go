@@ -154,6 +154,22 @@ func TestTheRateLimitDelaysOnlyItsDevice(t *testing.T) {
 	})
 }
 
+func TestARowInFlightCountsOnceAgainstTheRate(t *testing.T) {
+	withRig(t, definition.Sink{Action: "twin", Rate: "2/m"}, func(r *rig) {
+		answer := make(chan struct{})
+		r.hub.around = func(_ context.Context, _ *device.Action, apply func() error) error {
+			<-answer
+			return apply()
+		}
+		r.write(rows("d0", 1)...)
+		r.write(rows("d0", 1)...)
+		close(answer)
+		if r.warns("rate limit") {
+			t.Errorf("the warnings are %q", r.sink.Warnings())
+		}
+	})
+}
+
 func TestTheDefaultsLetABurstThrough(t *testing.T) {
 	withRig(t, definition.Sink{Action: "twin"}, func(r *rig) {
 		r.write(rows("d0", 100)...)
