@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/parquet-go/parquet-go"
 
@@ -79,10 +81,15 @@ func place(partition int32, offset int64) string {
 	return fmt.Sprintf("partition %d, offset %d", partition, offset)
 }
 
+// staleAfter is how long a node measures the lag before it reports the previous measurement, which
+// is 0 after a start.
+const staleAfter = 1500 * time.Millisecond
+
 // awaitSinks waits until every sink reports that it has delivered its whole topic.
 func (r *run) awaitSinks(ctx context.Context) error {
 	return r.await(ctx, func(ctx context.Context) error {
 		var list struct{ Sinks []sinkapi.Status }
+		asked := time.Now()
 		if err := r.hub.call(ctx, http.MethodGet, "/sinks", nil, &list); err != nil {
 			return err
 		}
@@ -93,6 +100,9 @@ func (r *run) awaitSinks(ctx context.Context) error {
 			if *s.Lag > 0 {
 				return fmt.Errorf("sink %s has not delivered %d records", s.Name, *s.Lag)
 			}
+		}
+		if time.Since(asked) >= staleAfter {
+			return errors.New("the hub is too slow to measure the lag of its sinks")
 		}
 		return nil
 	})
