@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -191,12 +192,28 @@ func testSinkChanges(t *testing.T, n *testNode) {
 	hubtest.Eventually(t, "the changes in the audit trail", func() bool { return strings.Count(n.must(t, "audit"), "sink/all") == 5 })
 }
 
+// refusingAddress returns an address that refuses connections until the test ends. It is the client's
+// end of a connection, because another test could take the port of a listener that was closed.
+func refusingAddress(t *testing.T) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	conn, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	return conn.LocalAddr().String()
+}
+
 func testBadSinks(t *testing.T, n *testNode) {
-	closed := httptest.NewServer(nil)
-	closed.Close()
+	closed := refusingAddress(t)
 	n.must(t, "pipeline", "apply", "revised", "--on_late", "accept", "--query",
 		"SELECT deviceId, System.Timestamp() AS time, COUNT(*) AS n INTO revised FROM devices GROUP BY deviceId, TumblingWindow(second, 10) GRACE Duration(minute, 1)")
-	database := "postgres://nobody@" + closed.Listener.Addr().String() + "/none"
+	database := "postgres://nobody@" + closed + "/none"
 	for _, c := range []struct {
 		code       int
 		args, want string
@@ -211,7 +228,7 @@ func testBadSinks(t *testing.T, n *testNode) {
 		{exitFailed, "--topic gemello.events --action twin", "an action cannot read topic"},
 		{exitFailed, "--topic gemello.events --files ../outside", "archive.dir"},
 		{exitFailed, "--topic gemello.events --files f --from 2999-01-01", "in the future"},
-		{exitFailed, "--topic gemello.events --webhook " + closed.URL, "was not saved"},
+		{exitFailed, "--topic gemello.events --webhook http://" + closed, "was not saved"},
 		{exitFailed, "--topic gemello.events --postgres " + database, "was not saved"},
 		{exitFailed, "--topic revised --postgres " + database, "add --key deviceId,time"},
 	} {
@@ -292,15 +309,14 @@ func TestAConfiguredSinkNeitherBlocksTheStartNorRepeatsRows(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	archive, data := t.TempDir(), filepath.Join(t.TempDir(), "data")
-	closed := httptest.NewServer(nil)
-	closed.Close()
+	closed := refusingAddress(t)
 	file := configtest.File(t, "hub.yaml", fmt.Sprintf(`
 archive: {dir: %q}
 files: {keep_free: 1MiB}
 sinks:
   - {name: archive, topic: later, files: history, format: jsonl, every: 1s}
   - {name: down, topic: later, postgres_file: %q}
-`, archive, configtest.File(t, "url", "postgres://u:SECRET@"+closed.Listener.Addr().String()+"/d")))
+`, archive, configtest.File(t, "url", "postgres://u:SECRET@"+closed+"/d")))
 	n := startTestNode(t, data, "--config", file)
 	n.awaitSink(t, "archive", "no topic", func(s sinkapi.Status) bool { return s.State == sinkapi.Waiting })
 	newNumberedTopic(t, n.info.Kafka, "later", 2).write(t, 4, 0)

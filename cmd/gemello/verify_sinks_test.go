@@ -13,6 +13,7 @@ func TestVerifySinksPassesAHubAndFindsAPlantedFault(t *testing.T) {
 	}
 	t.Setenv(programEnv, "1")
 	// With this seed, a node is frozen, PostgreSQL crashes, and a node is frozen and then killed.
+	// Only the kill is certain to make a writer resume, so the planted fault needs all four rounds.
 	for _, c := range []struct {
 		name  string
 		args  []string
@@ -20,7 +21,7 @@ func TestVerifySinksPassesAHubAndFindsAPlantedFault(t *testing.T) {
 		words []string
 	}{
 		{"as it is", []string{"--rounds", "4"}, exitDone, []string{"PostgreSQL crashes", "is killed", "PASSED: 4 rounds on 1 node, 1000 rows", "0 lost, 0 doubled, 0 wrong"}},
-		{"resumes too early", []string{"--rounds", "2", "--break", "position"}, exitFailed, []string{"FAILED: 2 rounds", "table all_rows: the row", "times instead of 1"}},
+		{"resumes too early", []string{"--rounds", "4", "--break", "position"}, exitFailed, []string{"FAILED: 4 rounds", "table all_rows: the row", "times instead of 1"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			code, stdout, stderr := shell{}.run(t, append([]string{"verify", "--sinks", "--seed", "1", "--data", t.TempDir()}, c.args...)...)

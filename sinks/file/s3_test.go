@@ -14,7 +14,6 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/sinktest"
@@ -38,11 +37,18 @@ func startSeaweed(t *testing.T) (definition.Sink, *minio.Client) {
 		"-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock",
 	}
 	flags := []string{"s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc"}
-	addresses, err := freeport.Pairs("127.0.0.1", len(flags))
-	must(t, err)
-	for i, flag := range flags {
-		_, port, _ := net.SplitHostPort(addresses[i])
-		args = append(args, fmt.Sprintf("-%s=%s", flag, port))
+	// The server binds its ports only after seconds, so they lie where no other test looks for free
+	// ports, and below those of outgoing connections.
+	var addresses []string
+	for port := 13100; len(addresses) < len(flags); port++ {
+		if port == 13200 {
+			t.Fatal("too few ports are free")
+		}
+		if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)); err == nil {
+			args = append(args, fmt.Sprintf("-%s=%d", flags[len(addresses)], port))
+			addresses = append(addresses, l.Addr().String())
+			l.Close()
+		}
 	}
 	log, err := os.Create(filepath.Join(dir, "log"))
 	must(t, err)

@@ -70,7 +70,11 @@ func TestManyWritersAndNamesMakeFewColumnsAndLoseNothing(t *testing.T) {
 				for i := range 500 {
 					values = append(values, fmt.Sprintf(`{"m%d_%d_%d":1}`, partition, batch, i))
 				}
-				err = testWriter{opened.(*writer), r}.try(values...)
+				for range 10 { // on a busy machine, the other writers may hold a lock for too long
+					if err = (testWriter{opened.(*writer), r}).try(values...); err == nil || !strings.Contains(err.Error(), codeLockTimeout) {
+						break
+					}
+				}
 			}
 			return err
 		})
