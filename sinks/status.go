@@ -30,6 +30,9 @@ type Status struct {
 
 	Lag    int64     // records that are not delivered yet; a large number is an estimate
 	Oldest time.Time // the timestamp of the oldest of these records; zero if there is none
+	// Measured is how many partitions Lag covers. It is less than Partitions while the lag is not
+	// known, so that a sink which cannot measure its lag is not taken for one that has caught up.
+	Measured int
 
 	Delivered   int64
 	Skipped     int64 // records that the sink left out on purpose
@@ -54,6 +57,7 @@ func (s *Status) Add(other Status) {
 	}
 	s.Partitions += other.Partitions
 	s.Lag += other.Lag
+	s.Measured += other.Measured
 	s.Delivered += other.Delivered
 	s.Skipped += other.Skipped
 	s.DeadLetters += other.DeadLetters
@@ -77,7 +81,7 @@ const (
 )
 
 // Status measures the lag and returns the status of this node's partitions. If the log does not
-// answer within a few seconds, the lag is that of the last measurement.
+// answer within a few seconds, the lag is that of the last measurement, or else not known.
 func (w *Worker) Status(ctx context.Context) Status {
 	w.measure(ctx)
 	return w.LastStatus()
@@ -164,25 +168,17 @@ func (w *Worker) measureRegularly(ctx context.Context) {
 func (w *Worker) measure(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
-	select {
-	case <-w.synced:
-	case <-ctx.Done():
-		return
+	backlog, measured, err := w.backlog(ctx)
+	w.mu.Lock()
+	if err == nil {
+		w.status.Lag, w.status.Oldest, w.status.Measured = backlog.Records, backlog.Oldest, measured
+	} else if w.status.Lag == 0 { // an old lag is still informative, but an old zero is misleading
+		w.status.Measured = 0
 	}
-	var meter *eventlog.BacklogMeter
-	select {
-	case meter = <-w.meter:
-		defer func() { w.meter <- meter }()
-	case <-ctx.Done():
-		return
-	}
-	backlog, err := w.backlog(ctx, meter)
+	w.mu.Unlock()
 	if err != nil {
 		return // Run reports a log that does not answer
 	}
-	w.mu.Lock()
-	w.status.Lag, w.status.Oldest = backlog.Records, backlog.Oldest
-	w.mu.Unlock()
 	age := 0.0
 	if _, now := w.o.Log.Now(); backlog.Records > 0 {
 		age = max(0, now.Sub(backlog.Oldest).Seconds())
@@ -191,15 +187,28 @@ func (w *Worker) measure(ctx context.Context) {
 	set(w.o.Meters.LagSeconds, age)
 }
 
-func (w *Worker) backlog(ctx context.Context, meter *eventlog.BacklogMeter) (eventlog.Backlog, error) {
+// backlog returns the undelivered records, and the number of partitions in which it has looked.
+func (w *Worker) backlog(ctx context.Context) (backlog eventlog.Backlog, measured int, err error) {
+	select {
+	case <-w.synced:
+	case <-ctx.Done():
+		return backlog, 0, ctx.Err()
+	}
+	var meter *eventlog.BacklogMeter
+	select {
+	case meter = <-w.meter:
+		defer func() { w.meter <- meter }()
+	case <-ctx.Done():
+		return backlog, 0, ctx.Err()
+	}
 	defer meter.Sweep()
 	partitions := w.assigned()
 	if len(partitions) == 0 {
-		return eventlog.Backlog{}, nil
+		return backlog, 0, nil
 	}
 	ranges, err := w.o.Log.Offsets(ctx, w.o.Topic)
 	if err != nil {
-		return eventlog.Backlog{}, err
+		return backlog, 0, err
 	}
 	positions := map[int32]int64{}
 	w.mu.Lock()
@@ -212,5 +221,6 @@ func (w *Worker) backlog(ctx context.Context, meter *eventlog.BacklogMeter) (eve
 		positions[p.number] = min(p.delivered, r.High) // the partition may have passed the range
 	}
 	w.mu.Unlock()
-	return meter.Measure(ctx, w.o.Topic, positions, ranges)
+	backlog, err = meter.Measure(ctx, w.o.Topic, positions, ranges)
+	return backlog, len(partitions), err
 }

@@ -410,3 +410,20 @@ func BenchmarkWorker(b *testing.B) {
 		})
 	}
 }
+
+func TestALagThatWasNotMeasuredIsNotKnown(t *testing.T) {
+	t.Parallel()
+	env := sinktest.NewEnv(t)
+	o := env.Options(&memory{})
+	o.Paused = true
+	w := sinktest.Start(t, o)
+	w.Await(t, "a lag of zero", func(s sinks.Status) bool { return s.Partitions > 0 && s.Measured == s.Partitions && s.Lag == 0 })
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	sinktest.Eventually(t, func() error { // the worker also measures by itself
+		if s := w.Status(ended); s.Measured != 0 {
+			return fmt.Errorf("a failed measurement reports the lag %d for %d partitions", s.Lag, s.Measured)
+		}
+		return nil
+	})
+}

@@ -102,7 +102,7 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing []st
 	if _, now := m.o.Log.Now(); sum.Lag > 0 {
 		age = max(0, now.Sub(sum.Oldest))
 	}
-	if covered {
+	if covered && sum.Measured >= partitions {
 		out.Lag, out.LagSeconds = &sum.Lag, new(age.Round(time.Millisecond).Seconds())
 	}
 	warnings := append([]string{lossWarning(&out), m.retentionWarning(&out, age)}, sum.Warnings...)
