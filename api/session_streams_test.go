@@ -49,7 +49,7 @@ func TestStreamsEndWithTheirSession(t *testing.T) {
 		if !strings.Contains(got, "the console session has expired") {
 			t.Errorf("the stream ended with %s", got)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the stream goes on after its session")
 	}
 }

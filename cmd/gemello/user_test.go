@@ -157,6 +157,10 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 			"--listeners.mqtts=", "--listeners.amqps=", "--listeners.https=", "--listeners.mqtt", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
 		nodes = append(nodes, &testNode{data: p.data, info: awaitNode(t, p.data)})
 	}
+	hubtest.Eventually(t, "three nodes", func() bool {
+		_, status, _ := nodes[0].run(t, "", "status")
+		return strings.Contains(status, "nodes: 3")
+	})
 
 	// A load balancer gives all nodes one address, and so one cookie name.
 	everywhere := func(p *page, want int) {
@@ -171,15 +175,24 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 	}
 	for _, end := range []string{"rotate", "delete"} {
 		secret, file := nodes[0].createUser(t, end, "--role", "viewer", "--topics", "gemello.events")
-		signIn := func() *page {
-			_, code, _ := strings.Cut(strings.TrimSpace(nodes[1].must(t, "console", "--token-file", file)), "#")
-			return openLink(t, nodes[2].info.Admin+"/#"+code)
+		// A node waits only briefly for the changes of other nodes, which a busy machine can exceed.
+		for _, n := range nodes {
+			hubtest.Eventually(t, "the user on every node", func() bool {
+				status, _ := n.get(t, secret, "/api/v1/session")
+				return status == 200
+			})
 		}
-		stays, leaves := signIn(), signIn()
+		link := func(at *testNode) string {
+			_, code, _ := strings.Cut(strings.TrimSpace(nodes[1].must(t, "console", "--token-file", file)), "#")
+			return at.info.Admin + "/#" + code
+		}
+		elsewhere := link(nodes[2])
+		leaves := openLink(t, link(nodes[1]))
+		everywhere(leaves, 200) // sign-ins are stored together, so the earlier code has arrived too
+		stays := openLink(t, elsewhere)
 		if _, who := stays.ask("GET", "/api/v1/session", ""); !strings.Contains(who, `"role":"viewer"`) {
 			t.Errorf("a viewer's link signs in as %s", who)
 		}
-		everywhere(leaves, 200)
 		leaves.ask("DELETE", "/api/v1/session", "")
 		everywhere(leaves, 401)
 		everywhere(stays, 200)

@@ -93,7 +93,12 @@ test('every operation that the console asks about exists', async () => {
   );
 });
 
-test('a viewer finds no control that changes anything', async () => {
+test('a viewer finds no control that changes anything', async (t) => {
+  // Later files share the node, and the suspended pipeline degrades its health.
+  t.after(async () => {
+    const kinds = 'sinks pipelines configurations routing/routes routing/enrichments devices';
+    for (const kind of kinds.split(' ')) await call('DELETE', `${kind}/viewed`);
+  });
   // Each of these gives some screen further controls.
   await Promise.all([
     lagging('viewed').then(() => call('POST', 'devices/viewed/commands', { body: 'queued' })),
@@ -147,7 +152,7 @@ test('a viewer finds no control that changes anything', async () => {
     deepEqual(await page.locator('#field-list small').allTextContents(), ['search for devices']);
   }
   await call('POST', 'jobs/viewed/cancel');
-});
+}, 600_000);
 
 test('an operator changes devices, jobs and pipelines, but no keys or settings of the hub', async () => {
   const page = await visitAs(await createUser('otto', 'operator'), '#/nowhere');

@@ -47,11 +47,13 @@ test('a sink is created, edited, paused and deleted, and its secrets are never s
   equal((await call('GET', 'sinks/pager')).definition.template, '{"text":"hot"}');
   [status, posts.length] = [503, 0];
   const row = page.locator('tr', { hasText: 'pager' });
-  await row.getByText(/503/).waitFor();
+  await until(() => posts.length > 0, 'a post that fails');
+  // The port and the counters in the row can also contain 503.
+  await row.locator('div.late', { hasText: '503' }).waitFor();
   equal(posts.at(-1), delivery);
 
   await click(page, 'Pause: pager');
-  await row.getByText('Paused').waitFor();
+  await row.getByText('Paused', { exact: true }).waitFor();
   await click(page, 'Resume: pager');
   await click(page, 'Delete: pager');
   await page.fill('dialog input', 'pager');

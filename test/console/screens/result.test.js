@@ -1,5 +1,6 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { after } from 'node:test';
 import { accessible, call, stranger, test, visit } from '../console.js';
 import { until } from '../mock.js';
 import { send } from '../states.js';
@@ -37,6 +38,10 @@ const prepare = () =>
     await until(async () => (await call('GET', 'topics/power/series')).count === 30, 'the rows');
     return createUser('rita', 'viewer', ['power']);
   })());
+after(async () => {
+  if (!prepared) return;
+  for (const path of ['users/rita', 'pipelines/power', 'devices/meter']) await call('DELETE', path);
+});
 
 const legend = (page) => page.locator('.legend li').allTextContents();
 const note = (page, text) => page.locator('[aria-busy=false] .notes').getByText(text).waitFor();
@@ -49,6 +54,7 @@ test('a viewer signs in, charts a result and downloads it', async () => {
     page,
     '30 rows in this range. Each point is one row. The lines show the first 8 groups.',
   );
+  await page.waitForSelector('svg .line'); // the chart is drawn one frame after the notes
   equal(await page.locator('svg .line').count(), 8);
   await page.waitForSelector('.rows .body [role=row]');
   deepEqual(await page.locator('.rows [role=columnheader]').allTextContents(), [
