@@ -70,6 +70,9 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 				t.Errorf("node %s still runs as process %d", n.name, info.PID)
 			}
 		}
+		if t.Failed() {
+			t.Logf("the demo printed:\n%s", out.find(`(?s)(.*)`))
+		}
 	}()
 	await := func(pattern string) (found string) {
 		t.Helper()
@@ -86,7 +89,8 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 	}
 	openLink(t, await(`^(http://.*)\n`))
 	await(`(\d+) rows  \{"deviceId":"demo-`)
-	owner := await(`Node (\w) now owns partitions 0, 1\.`)
+	// Timing decides whether one line names both partitions, and whether one node takes both.
+	owner := await(`Node (\w) now owns partitions? \d`)
 	pid, err := strconv.Atoi(await(`node ` + owner + ` +kill -9 (\d+)`))
 	if err != nil {
 		t.Fatal(err)
