@@ -140,8 +140,8 @@ func testFailingCluster(t *testing.T, gemello *program) {
 	p.awaitAlerts(t, "gemello", "GemelloHubDown")
 }
 
-// testSingleNodes runs an idle node, and a node with a bridge, a webhook and a consumer that all
-// have problems. That node also provides the data for the queries that the demo has none for.
+// testSingleNodes runs an idle node, and a node with a bridge, a webhook, a sink and a consumer that
+// all have problems. That node also provides the data for the queries that the demo has none for.
 func testSingleNodes(t *testing.T, gemello *program) {
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	defer refusing.Close()
@@ -149,6 +149,7 @@ func testSingleNodes(t *testing.T, gemello *program) {
 	busy := gemello.serve(t, "--log.listen", "127.0.0.1:0", "--routing.private_webhooks",
 		"--pipelines", `[{name: invalid, query: "SELECT COUNT(*) AS n INTO invalid FROM devices TIMESTAMP BY missing GROUP BY deviceId, TumblingWindow(second, 1)"}]`,
 		"--webhooks", fmt.Sprintf(`[{name: pager, url: %q}]`, refusing.URL),
+		"--sinks", fmt.Sprintf(`[{name: chat, topic: gemello.events, webhook: %q}]`, refusing.URL),
 		"--routes", `[{name: all, source: DeviceMessages, endpoints: [events, "webhook:pager"]}]`,
 		"--bridges", fmt.Sprintf(`[{name: plant, broker: "mqtt://%s", template: "plant/{deviceId}"}]`, refusing.Listener.Addr()))
 	p := startPrometheus(t, map[string][]string{"gemello-idle": metricsAddresses(idle), "gemello": metricsAddresses(busy)})
@@ -168,6 +169,7 @@ func testSingleNodes(t *testing.T, gemello *program) {
 	commit(kafka.ListStartOffsets(t.Context(), topic))
 	p.awaitValue(t, `sum(gemello_webhook_lag_messages{webhook="pager"}) == bool sum(gemello_mqtt_messages_received_total > 0)`, 1, 1)
 	p.awaitValue(t, `gemello_consumer_lag_records{group="archive"} >= bool on (job) gemello_webhook_lag_messages`, 1, 1)
+	p.awaitValue(t, `gemello_sink_lag_records{sink="chat"} >= bool on (job) gemello_webhook_lag_messages`, 1, 1)
 	p.awaitValue(t, `gemello_consumer_lag_seconds{group="archive"} > bool 0`, 1, 1)
 	for _, q := range dashboardQueries(t) {
 		if expr, ok := strings.CutSuffix(q.expr, noData); ok {
@@ -180,6 +182,6 @@ func testSingleNodes(t *testing.T, gemello *program) {
 	if err := os.Rename(busy.data, busy.data+".moved"); err != nil {
 		t.Fatal(err)
 	}
-	p.awaitAlerts(t, "gemello", "GemelloBridgeDisconnected", "GemelloWebhookFailing", "GemelloDiskUnwritable")
+	p.awaitAlerts(t, "gemello", "GemelloBridgeDisconnected", "GemelloWebhookFailing", "GemelloSinkDown", "GemelloDiskUnwritable")
 	p.awaitSilence(t, "gemello-idle")
 }
