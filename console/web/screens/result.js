@@ -5,10 +5,10 @@
 // answer. A live range is requested again every few seconds.
 
 import { amend, href } from '../base/address.js';
-import { get, now, path } from '../base/api.js';
+import { Failure, get, now, path } from '../base/api.js';
 import { count, counted, duration, iso, utc } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { badge, command, copy, operand, problem, waiting } from '../base/parts.js';
+import { badge, command, copy, empty, operand, problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { pause, view } from '../base/state.js';
 import { resultChart } from './result-chart.js';
@@ -44,9 +44,18 @@ const valueOf = {
 export async function open(page, place, signal) {
   const name = place.id,
     query = place.query;
-  page.append(waiting('Loading the topic'));
+  const title = h('div', { class: 'title' }, h('h1', { class: 'm' }, name));
+  page.append(title, waiting('Loading the topic'));
   /** @type {import('../api').TopicDetail} */
-  let topic = await get(path`topics/${name}`, { signal });
+  let topic;
+  try {
+    topic = await get(path`topics/${name}`, { signal });
+  } catch (e) {
+    if (!(e instanceof Failure && e.status === 404)) throw e;
+    const text = `There is no topic named “${name}”. Choose a topic under Results in the menu.`;
+    page.replaceChildren(title, h('section', { class: 'sheet' }, empty(text)));
+    return;
+  }
   page.replaceChildren();
   const state = {
     answer: /** @type {Answer | null} */ (null),
