@@ -6,6 +6,7 @@ import { count, iso, json, ms } from '../base/format.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { command, operand, time } from '../base/parts.js';
+import { pause } from '../base/state.js';
 import { endColumn } from './pipeline-query.js';
 import { isTime } from './telemetry-time.js';
 
@@ -38,14 +39,19 @@ export function outcome({ signal, changed, news }) {
     Object.assign(state, { of: end, ofWindow: null });
     if (!isFinite(end) || !column) return;
     const mine = AbortSignal.any([signal, asked.signal]), instant = new Date(end).toISOString().replace('Z', '0000Z');
-    /** @type {LogRecord[]} */
-    const found = [];
-    try {
-      for await (const r of lines(path`topics/${state.topic}/records`, { query: { last: SHOWN, since: iso(end), where: `${column} = '${instant}'` }, signal: mine })) if (r.topic) found.push(r);
-    } catch { return; } // the newest rows are shown all the same
-    if (mine.aborted) return;
-    state.ofWindow = found;
-    changed();
+    // A window is shown as closed before its rows are committed, so the rows are read a second time.
+    for (const wait of [0, 2000]) {
+      /** @type {LogRecord[]} */
+      const found = [];
+      try {
+        await pause(wait, mine);
+        for await (const r of lines(path`topics/${state.topic}/records`, { query: { last: SHOWN, since: iso(end), where: `${column} = '${instant}'` }, signal: mine })) if (r.topic) found.push(r);
+      } catch { return; } // the newest rows are shown all the same
+      if (mine.aborted) return;
+      state.ofWindow = found;
+      changed();
+      if (found.length >= SHOWN) return;
+    }
   }
 
   /** @param {import('../api').Pipeline} p @param {import('./pipeline-time.js').Shown | null} shown @param {number} end of the chosen window */

@@ -14,6 +14,8 @@ const facts = (page) => page.evaluate(() => Object.fromEntries([...document.quer
 
 test('a window fills, closes and gives its rows; the clocks add up to the watermark', async () => {
   await hops();
+  // The first window may have seen only a few devices.
+  await until(async () => (await call('GET', 'topics')).topics.some((/** @type {any} */ t) => t.topic === 'hops' && t.records > 0), 'the first rows');
   const page = await visit(`#/pipelines/${name}`), picture = page.getByRole('slider', { name: 'Window' });
   await picture.waitFor();
   await until(async () => (await facts(page)).Watermark, 'the clocks');
