@@ -85,7 +85,9 @@ func Run(ctx context.Context, o sim.Options, nodes int) (*Verdict, error) {
 	return v, err
 }
 
-func (r *run) topic(name string) string { return r.hub.name + "_" + name }
+// topic returns the name of one of the test's topics. Kafka treats "_" and "." as the same
+// character, so HUB_twins would collide with the hub's own topic HUB.twins.
+func (r *run) topic(name string) string { return r.hub.name + "_test_" + name }
 
 // createTable creates the table of the sink "table". It has no unique index, which would hide
 // duplicates. The trigger keeps each transaction open for a while, so that incidents hit one.
