@@ -81,7 +81,7 @@ func measureSinks(ctx context.Context, o SinksOptions, rows int, database *pgser
 		func() (err error) { exportTook, err = b.exportJSONLines(ctx, o.Binary); return err },
 		func() error { return b.intoParquet(ctx, exportTook, out) },
 	} {
-		// A new process has a peak memory of its own, and no rows in its caches.
+		// A restart resets the peak memory and empties the caches.
 		b.node.stop()
 		if b.node, err = startNode(ctx, o.Binary, dir, o.Host, o.ServeArgs...); err != nil {
 			return err

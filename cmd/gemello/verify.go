@@ -30,7 +30,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--nodes tests a cluster, and adds network partitions, log outages, clock jumps and full disks. Once a network " +
 			"partition has lasted 20 seconds, every device must be able to connect to a ready node and receive direct " +
 			"methods.\n\n" +
-			"--sinks tests the sinks instead, on one node or on --nodes. It also restarts a PostgreSQL server of its own, so " +
+			"--sinks tests the sinks instead, on one node or on --nodes. It starts and restarts a temporary PostgreSQL server, so " +
 			"PostgreSQL must be installed. Afterwards, tables and files must equal their topic, and each twin patch and " +
 			"cloud-to-device message must have happened once.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
