@@ -72,12 +72,11 @@ var errFound = errors.New("the topic exists")
 const topicEvery = 2 * time.Second
 
 func (a *Admin) followTopic(ctx context.Context, u users.User, q *topicQuery, f *liveFeed, again bool) error {
-	select {
-	case a.tails <- struct{}{}:
-		defer func() { <-a.tails }()
-	default:
-		return errTails
+	release, err := a.takeTail()
+	if err != nil {
+		return err
 	}
+	defer release()
 	r, err := q.request(a.o.Topics)
 	if err != nil {
 		return err

@@ -86,15 +86,24 @@ var errEnough = errors.New("the stream ended because the requested number of rec
 // errTails refuses to read one topic more.
 var errTails = fmt.Errorf("%w: this node has reached its limit of %d topic readers; stop a gemello tail command or close a console page", device.ErrBusy, maxTails)
 
+// takeTail counts a request against the limit of concurrent readers of topics.
+func (a *Admin) takeTail() (release func(), err error) {
+	select {
+	case a.tails <- struct{}{}:
+		return func() { <-a.tails }, nil
+	default:
+		return nil, errTails
+	}
+}
+
 // stream lets write send the lines that records become. ctx bounds the search for the
 // topic alone.
 func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, write func(*lineWriter, *TopicRecord) error) error {
-	select {
-	case a.tails <- struct{}{}:
-		defer func() { <-a.tails }()
-	default:
-		return errTails
+	release, err := a.takeTail()
+	if err != nil {
+		return err
 	}
+	defer release()
 	// The writer begins the answer when records are late, and a status can't be taken back.
 	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
 		return err
@@ -112,7 +121,7 @@ func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, w
 		w.progress(p.Skipped)
 		return ctx.Err()
 	}
-	err := a.o.Topics.Tail(ctx, request, func(r *TopicRecord) error {
+	err = a.o.Topics.Tail(ctx, request, func(r *TopicRecord) error {
 		if err := write(w, r); err != nil {
 			return err
 		}

@@ -30,12 +30,11 @@ func (a *Admin) topicSeries(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	select {
-	case a.tails <- struct{}{}:
-		defer func() { <-a.tails }()
-	default:
-		return errTails
+	release, err := a.takeTail()
+	if err != nil {
+		return err
 	}
+	defer release()
 	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
 		return err
 	}
