@@ -1,0 +1,14 @@
+// Package stage defines what the stream operators of a pipeline have in common.
+//
+// A compiled query is a tree. Its leaves read records, and each inner node reads the rows of the
+// nodes below it. A node that keeps state runs as a [Stage]: a window, a join, or the analytic
+// functions of a SELECT. The pipelines core connects the stages, moves rows to the partition that
+// owns their key, and decides when state is saved. A stage knows nothing about those things.
+//
+// To add an operator:
+//
+//  1. Describe it with a type that implements sql.Operator, and lower its syntax to that type.
+//  2. Implement [Stage] in a package of its own. Package rowstore keeps rows and keyed state
+//     within the memory budget.
+//  3. Add one case to newStage in package pipelines.
+package stage
