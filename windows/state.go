@@ -42,3 +42,7 @@ func (b *Budget) Used() int64  { return b.used.Load() }
 func (b *Budget) Limit() int64 { return b.limit }
 
 func (b *Budget) room() int64 { return b.limit - b.used.Load() }
+
+// Add books bytes on the budget, or gives them back if the number is negative.
+// It returns what is left, which is negative when the budget is exceeded.
+func (b *Budget) Add(bytes int64) (room int64) { return b.limit - b.used.Add(bytes) }
