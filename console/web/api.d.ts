@@ -575,6 +575,10 @@ export interface components {
             header?: boolean;
             /** @description CSV only: the names of the columns, in their order. */
             columns?: string[];
+            /** @description The JavaScript code of each function that the query calls as `udf.NAME` or `uda.NAME`, by name. */
+            functions?: {
+                [key: string]: string;
+            };
             /** @description Maps the input names in the query to topics. */
             inputs?: {
                 [key: string]: string;
@@ -636,6 +640,10 @@ export interface components {
             header?: boolean;
             /** @description CSV only: the names of the columns, in their order. */
             columns?: string[];
+            /** @description The JavaScript code of each function that the query calls as `udf.NAME` or `uda.NAME`, by name. */
+            functions?: {
+                [key: string]: string;
+            };
             /** @description Maps the input names in the query to topics. */
             inputs?: {
                 [key: string]: string;

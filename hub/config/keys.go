@@ -70,6 +70,13 @@ func SetText(v reflect.Value, text string) (allowed string, ok bool) {
 			return err.Error(), false
 		}
 		return "", true
+	case *pipeline.Functions:
+		f, err := parseFunctions(text)
+		if err != nil {
+			return err.Error(), false
+		}
+		*x = f
+		return "", true
 	case *windows.Tick:
 		d, err := duration.Parse(text)
 		if err != nil {
@@ -186,6 +193,12 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 			return &Error{Origin: at, Key: path, Value: nodeText(n), Allowed: "a mapping from names to topics, such as {iot-in: devices}"}
 		}
 		v.Set(reflect.ValueOf(pipeline.NamesOf(names)))
+	case v.Type() == reflect.TypeFor[pipeline.Functions]():
+		f, err := decodeFunctions(file, path, n)
+		if err != nil {
+			return err
+		}
+		v.Set(reflect.ValueOf(f))
 	case v.Type() == reflect.TypeFor[Mapping]():
 		m, err := decodeMapping(file, path, n)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Print writes the effective configuration as a file that loads back to the
@@ -66,6 +67,8 @@ func encodeValue(v reflect.Value) *yaml.Node {
 		return scalarNode(LeafText(v))
 	case v.Type() == reflect.TypeFor[Mapping]():
 		return v.Interface().(Mapping).node()
+	case v.Type() == reflect.TypeFor[pipeline.Functions]():
+		return Mapping(v.Interface().(pipeline.Functions).Map()).node()
 	case v.Kind() == reflect.Slice:
 		n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 		for i := range v.Len() {

@@ -118,8 +118,9 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			every.device, err = r.text(key, v)
 		case "cases":
 			list = v
-		case "columns":
-			err = config.DecodeLeafOrStruct(r.file, key, v, reflect.ValueOf(&c.Definition.Columns).Elem(), map[string]string{})
+		case "columns", "functions":
+			field, _, _ := config.FieldNamed(reflect.ValueOf(&c.Definition).Elem(), key)
+			err = config.DecodeLeafOrStruct(r.file, key, v, field, map[string]string{})
 		default:
 			field, _, _ := config.FieldNamed(reflect.ValueOf(&c.Definition).Elem(), key)
 			var text string

@@ -27,6 +27,8 @@ type Definition struct {
 	// Inputs and Outputs say what names of the query stand for.
 	Inputs  Names `json:"inputs,omitempty" yaml:"inputs" usage:"map the input names in the query's FROM clauses to topics or to devices (the device messages), such as iot-in=devices"`
 	Outputs Names `json:"outputs,omitempty" yaml:"outputs" usage:"map the output names in the query's INTO clauses to topics, such as AlarmQueue=alarms"`
+	// Functions is the code of udf.NAME and uda.NAME. In YAML and flags, each is the name of a file.
+	Functions Functions `json:"functions,omitempty" yaml:"functions" usage:"JavaScript files of the functions that the query calls as udf.NAME or uda.NAME, such as hex2Int=hex2Int.js"`
 	// Format and the settings of CSV say how payloads are read: see Payload.
 	Format    Format  `json:"format,omitempty" yaml:"format" usage:"format of the input payloads: json, csv or cbor; gzip and deflate are detected automatically"`
 	Delimiter string  `json:"delimiter,omitempty" yaml:"delimiter" usage:"character between the cells of a CSV line, or comma, semicolon, tab, space or pipe (default: comma)"`
@@ -35,6 +37,10 @@ type Definition struct {
 	// Grace is how long closed windows still take late records. The configuration says
 	// it in the query.
 	Grace windows.Tick `json:"grace,omitempty"`
+
+	// Assume is for checking a bare script: the functions and reference data that the query uses
+	// are assumed to exist. Such a definition cannot run.
+	Assume bool `json:"-"`
 }
 
 // Defaults of the tolerances (semantics 19).
@@ -68,6 +74,7 @@ func (d Definition) EnsureDefaults() Definition {
 func (d *Definition) Hash(plan string) [32]byte {
 	n := d.EnsureDefaults()
 	n.Query, n.Inputs, n.Outputs = plan, "", "" // the plan has the topics
+	n.Functions = ""                            // and the hashes of the functions that it calls
 	b, err := json.Marshal(&n)
 	if err != nil {
 		panic(err) // a struct of strings and integers

@@ -66,6 +66,9 @@ func (d *Definition) Validate() *Error {
 			return e
 		}
 	}
+	if e := d.Functions.validate(); e != nil {
+		return e
+	}
 	for _, a := range []struct {
 		key, value string
 		allowed    []string

@@ -44,6 +44,7 @@ export function policies(p) {
     p.format && [h('dt', {}, 'Payload format'), h('dd', {}, describeFormat(p))],
     p.grace && [h('dt', {}, 'Grace period'), h('dd', { class: 'm' }, p.grace)],
     p.key && p.key !== 'deviceId' && [h('dt', {}, 'Partition key'), h('dd', { class: 'm' }, p.key)],
+    p.functions && [h('dt', {}, 'Functions'), h('dd', { class: 'm' }, Object.keys(p.functions).join(', '))],
     Object.entries({ ...p.inputs, ...p.outputs }).map(([name, topic]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, topic)])));
 }
 
@@ -54,6 +55,6 @@ export const pipelineState = (p) => h('span', { class: `status ${p.state === 'ru
 const brief = (text) => text?.replace(/(?<=m)0s$/, '').replace(/(?<=h)0m$/, '');
 
 /** What PUT takes of a pipeline. @param {import('../api').Pipeline} p @returns {import('../api').PipelineInput} */
-export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, key, arrival, inputs, outputs, format, delimiter, header, columns }) {
-  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), key, arrival, inputs, outputs, format, delimiter, header, columns };
+export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, key, arrival, inputs, outputs, functions, format, delimiter, header, columns }) {
+  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), key, arrival, inputs, outputs, functions, format, delimiter, header, columns };
 }

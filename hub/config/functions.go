@@ -1,0 +1,78 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/windows/pipeline"
+)
+
+// decodeFunctions reads the functions of a pipeline. Each value of the mapping is the name of a
+// file, relative to the YAML file, or the code itself.
+func decodeFunctions(file, path string, n *yaml.Node) (pipeline.Functions, error) {
+	if n.Kind != yaml.MappingNode {
+		return "", &Error{Origin: fmt.Sprintf("%s:%d", file, n.Line), Key: path, Value: nodeText(n), Allowed: "a mapping from names to JavaScript files, such as {hex2Int: hex2Int.js}"}
+	}
+	code, err := decodeMapping(file, path, n)
+	if err != nil {
+		return "", err
+	}
+	for i := 0; i < len(n.Content); i += 2 {
+		key := resolveAlias(n.Content[i])
+		if isCode(code[key.Value]) {
+			continue
+		}
+		name := filepath.FromSlash(code[key.Value])
+		if !filepath.IsAbs(name) {
+			name = filepath.Join(filepath.Dir(file), name)
+		}
+		if code[key.Value], err = ReadFunction(name); err != nil {
+			return "", Usagef("%s:%d: %s.%s: %v", file, key.Line, path, key.Value, err)
+		}
+	}
+	return pipeline.FunctionsOf(code), nil
+}
+
+// isCode tells JavaScript from the name of a file.
+func isCode(text string) bool {
+	return strings.ContainsAny(text, "{\n") || strings.Contains(text, "=>")
+}
+
+// parseFunctions reads the files that a flag names as name=file.js,name=file.js.
+func parseFunctions(text string) (pipeline.Functions, error) {
+	var files pipeline.Names
+	if files.UnmarshalText([]byte(text)) != nil {
+		return "", errors.New("comma-separated name=file.js pairs, with each name only once")
+	}
+	code := files.Map()
+	for _, name := range SortedPaths(code) {
+		var err error
+		if code[name], err = ReadFunction(code[name]); err != nil {
+			return "", fmt.Errorf("JavaScript files (%w)", err)
+		}
+	}
+	return pipeline.FunctionsOf(code), nil
+}
+
+// ReadFunction returns the code in the file of a user function.
+func ReadFunction(file string) (string, error) {
+	switch strings.ToLower(filepath.Ext(file)) {
+	case ".wasm", ".wat":
+		return "", fmt.Errorf("%s: WebAssembly functions are not supported; write the function in JavaScript", file)
+	case ".cs", ".dll":
+		return "", fmt.Errorf("%s: C# functions are not supported; write the function in JavaScript", file)
+	case ".json":
+		return "", fmt.Errorf("%s is not JavaScript; name the function's .js file (Azure Machine Learning functions are not supported)", file)
+	}
+	code, err := textfile.Text(file, textfile.JavaScriptComments)
+	if err != nil {
+		return "", fmt.Errorf("cannot read the function: %w", err)
+	}
+	// A checkout with other line ends must not count as a changed pipeline.
+	return strings.ReplaceAll(string(code), "\r\n", "\n"), nil
+}
