@@ -86,6 +86,8 @@ const (
 	EntryRules EntryKind = 10
 	// EntryIdleOf is EntryIdle for the pipelines that Payload names, and for no others.
 	EntryIdleOf EntryKind = 11
+	// EntryReference names, in Payload, the version of reference data that holds from Position on.
+	EntryReference EntryKind = 12
 )
 
 // Reply answers one control record of the device log.

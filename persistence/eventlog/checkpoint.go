@@ -34,16 +34,30 @@ type Checkpoint struct {
 	// barrier the core follows version 1 of the rules.
 	Barriers []Barrier
 	// Events is the numbering of a devices core's events; nil: it has not begun.
-	Events    *Numbering
-	WrittenAt int64 // Unix milliseconds
-	Released  bool  // the owner has shut down and released the partition
-	Node      string
+	Events *Numbering
+	// References are the versions of reference data that a replay of a pipelines core may need.
+	References []ReferenceVersions
+	WrittenAt  int64 // Unix milliseconds
+	Released   bool  // the owner has shut down and released the partition
+	Node       string
 }
 
 // Barrier is the input offset from which a core follows a version of the rules.
 type Barrier struct {
 	Rules uint32
 	From  int64
+}
+
+// ReferenceVersions are the versions of one reference of a pipeline, the oldest first.
+type ReferenceVersions struct {
+	Key      string // the pipeline's name, a slash, and the reference's name in lower case
+	Versions []ReferenceVersion
+}
+
+// ReferenceVersion is a version of reference data with the input offset from which it holds.
+type ReferenceVersion struct {
+	ID   uint64
+	From int64
 }
 
 // PipelineClock is the part of a checkpoint that belongs to one pipeline.
@@ -71,6 +85,7 @@ const (
 	checkpointVersion3 = 3 // records may hold several events
 	checkpointVersion4 = 4 // the core has passed barriers
 	checkpointVersion5 = 5 // the core numbers its events
+	checkpointVersion6 = 6 // pipelines have reference data; there are no events
 	checkpointReleased = 1 << 0
 	pipelineSuspended  = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
@@ -80,12 +95,17 @@ const (
 	pipelineUsualBytes = 128
 	// barrierMinBytes is the encoding of a zero Barrier.
 	barrierMinBytes = 2
+	// referenceMinBytes is the encoding of a zero ReferenceVersions or ReferenceVersion.
+	referenceMinBytes = 2
 )
 
 // version is the first one that holds all of the checkpoint.
 func (c *Checkpoint) version() byte {
 	if c.Events != nil {
 		return checkpointVersion5
+	}
+	if len(c.References) > 0 {
+		return checkpointVersion6
 	}
 	if len(c.Barriers) > 0 {
 		return checkpointVersion4
@@ -159,8 +179,17 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 			b = binary.AppendVarint(binary.AppendUvarint(b, uint64(barrier.Rules)), barrier.From)
 		}
 	}
-	if version >= checkpointVersion5 {
+	if version == checkpointVersion5 {
 		b = appendNumbering(b, c.Events)
+	}
+	if version >= checkpointVersion6 {
+		b = binary.AppendUvarint(b, uint64(len(c.References)))
+		for _, r := range c.References {
+			b = binary.AppendUvarint(appendStr(b, r.Key), uint64(len(r.Versions)))
+			for _, v := range r.Versions {
+				b = binary.AppendVarint(binary.AppendUvarint(b, v.ID), v.From)
+			}
+		}
 	}
 	return seal(b, start)
 }
@@ -168,7 +197,7 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
 // ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
-	w := newDecoder("checkpoint", checkpointVersion5, b)
+	w := newDecoder("checkpoint", checkpointVersion6, b)
 	c := new(Checkpoint)
 	c.Released = w.flags(checkpointReleased)&checkpointReleased != 0
 	c.Core = w.str()
@@ -216,8 +245,17 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 			c.Barriers = append(c.Barriers, Barrier{uint32(rules), w.varint()})
 		}
 	}
-	if w.err == nil && b[0] >= checkpointVersion5 {
+	if w.err == nil && b[0] == checkpointVersion5 {
 		c.Events = decodeNumbering(w)
+	}
+	if w.err == nil && b[0] >= checkpointVersion6 {
+		for range w.count(referenceMinBytes) {
+			r := ReferenceVersions{Key: w.str()}
+			for range w.count(referenceMinBytes) {
+				r.Versions = append(r.Versions, ReferenceVersion{w.uvarint(), w.varint()})
+			}
+			c.References = append(c.References, r)
+		}
 	}
 	if err := w.end(); err != nil {
 		return nil, err

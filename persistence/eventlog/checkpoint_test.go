@@ -65,7 +65,7 @@ func TestCheckpointRefusesEveryDamage(t *testing.T) {
 	refused("bytes too many under a right checksum", seal(append(bytes.Clone(body), 0), 0))
 	refused("bytes too few under a right checksum", seal(bytes.Clone(body[:len(body)-1]), 0))
 	other := bytes.Clone(body)
-	other[0] = 6
+	other[0] = 99
 	refused("another version", seal(other, 0))
 	other = bytes.Clone(body)
 	other[1] = 0x80
@@ -127,7 +127,11 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 		Core: "hub.d.3", Offset: 1000, Arrival: 20, RewindOffset: 1000, WrittenAt: 1_700_000_000_000, Node: "n1",
 		Events: &Numbering{From: 40, First: 39, Next: 50, Unnumbered: 2, Gaps: []Gap{{From: 3000, To: 9000, Next: 45}}},
 	}
-	for i, want := range []*Checkpoint{want, &second, &third, &fourth, &fifth} {
+	sixth := Checkpoint{
+		Core: "hub.p.t.3", Offset: 1000, RewindOffset: 900, WrittenAt: 1_700_000_000_000, Node: "n1",
+		References: []ReferenceVersions{{Key: "t/sites", Versions: []ReferenceVersion{{ID: 6, From: 20}, {ID: 7, From: 950}}}},
+	}
+	for i, want := range []*Checkpoint{want, &second, &third, &fourth, &fifth, &sixth} {
 		b := pageExample(t, "checkpoint.md", i)
 		if int(b[0]) != i+1 {
 			t.Errorf("example %d is of version %d", i+1, b[0])

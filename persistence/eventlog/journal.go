@@ -17,6 +17,7 @@ const (
 	JournalGuard        JournalKind = 9  // a look at the node's clocks: Time is the wall clock, Payload the idle clock
 	JournalRules        JournalKind = 10 // Payload is the version of the rules from here on
 	JournalIdleOf       JournalKind = 11 // the idle clock of the pipelines that Payload names moved to Time
+	JournalReference    JournalKind = 12 // Payload names a version of reference data that holds from here on
 )
 
 // The greatest kinds of the versions of a journal record.
@@ -24,6 +25,7 @@ const (
 	journalKindMax1 = JournalRoutes
 	journalKindMax2 = JournalGuard
 	journalKindMax3 = JournalIdleOf
+	journalKindMax4 = JournalReference
 )
 
 // JournalEntry is one input of a core that is not in its input partition.
@@ -40,6 +42,7 @@ const (
 	journalVersion1 = 1
 	journalVersion2 = 2
 	journalVersion3 = 3
+	journalVersion4 = 4
 	// journalMinBytes is the encoding of an entry that repeats its predecessor:
 	// three varints, the kind, an empty payload.
 	journalMinBytes = 5
@@ -73,6 +76,8 @@ func journalVersion(entries []JournalEntry) byte {
 		greatest = max(greatest, entries[i].Kind)
 	}
 	switch {
+	case greatest > journalKindMax3:
+		return journalVersion4
 	case greatest > journalKindMax2:
 		return journalVersion3
 	case greatest > journalKindMax1:
@@ -92,10 +97,10 @@ func DecodeJournal(b []byte, visit func(JournalEntry) error) error {
 }
 
 func scanJournal(b []byte, visit func(JournalEntry) error) error {
-	w := newDecoder("journal record", journalVersion3, b)
+	w := newDecoder("journal record", journalVersion4, b)
 	kindMax := journalKindMax1
 	if w.err == nil {
-		kindMax = [...]JournalKind{journalVersion1: journalKindMax1, journalVersion2: journalKindMax2, journalVersion3: journalKindMax3}[b[0]]
+		kindMax = [...]JournalKind{journalVersion1: journalKindMax1, journalVersion2: journalKindMax2, journalVersion3: journalKindMax3, journalVersion4: journalKindMax4}[b[0]]
 	}
 	var e JournalEntry
 	for n := w.count(journalMinBytes); n > 0; n-- {

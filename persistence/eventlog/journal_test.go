@@ -61,7 +61,7 @@ func TestJournalRefusesEveryDamageBeforeTheFirstEntry(t *testing.T) {
 	body := good[:len(good)-crcSize]
 	refused("bytes too many under a right checksum", seal(append(bytes.Clone(body), 0), 0))
 	refused("bytes too few under a right checksum", seal(bytes.Clone(body[:len(body)-1]), 0))
-	refused("unknown kind", AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGap}, {Seq: 2, Kind: journalKindMax3 + 1}}))
+	refused("unknown kind", AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGap}, {Seq: 2, Kind: journalKindMax4 + 1}}))
 	old := AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGuard}})
 	old[0] = 1
 	refused("kind of a newer version", seal(old[:len(old)-crcSize], 0))
@@ -94,6 +94,7 @@ func TestJournalPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 			{Seq: 11, Position: 1006, Kind: JournalRules, Payload: []byte{2}},
 			{Seq: 12, Position: 1006, Kind: JournalIdleOf, Time: 20_000_000, Payload: []byte{1, 2, 3, 4, 5, 6, 7, 8}},
 		},
+		{{Seq: 13, Position: 1008, Kind: JournalReference, Payload: []byte("\x07t/sites")}},
 	} {
 		b := pageExample(t, "journal.md", i)
 		if int(b[0]) != i+1 {
