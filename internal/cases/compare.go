@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/internal/recordfile"
 )
 
 // Bounds of how hard a comparison looks for rows that are nearly equal.
@@ -57,7 +58,7 @@ func compare(want, got [][]byte, e *Expectation) (*Difference, error) {
 	expected, there := rowsOf(want), rowsOf(got)
 	var c comparison
 	for _, name := range e.Ignore {
-		c.ignore = append(c.ignore, quoted(name))
+		c.ignore = append(c.ignore, recordfile.Quote(name))
 	}
 	// Most rows have the same bytes, often in the same place, and need no closer look.
 	byText := func(r *row) []byte { return r.text }

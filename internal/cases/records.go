@@ -2,15 +2,13 @@ package cases
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
-	"strings"
 
 	"github.com/gemello/gemello/internal/csvrows"
+	"github.com/gemello/gemello/internal/recordfile"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -37,18 +35,6 @@ func (r *records) add(text []byte, line int) {
 	r.texts, r.lines = append(r.texts, text[:len(text):len(text)]), append(r.lines, line)
 }
 
-// lineError says why a line of a text can't be read.
-type lineError struct {
-	line  int
-	cause string
-}
-
-func (e *lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e.cause) }
-
-func errorInLine(line int, format string, args ...any) error {
-	return &lineError{line, fmt.Sprintf(format, args...)}
-}
-
 // read returns the records. With keepBroken, a line that is not JSON is a record for the query to
 // refuse; otherwise it is an error, which names the file and the line.
 func (c *Content) read(keepBroken bool) (records, error) {
@@ -64,68 +50,19 @@ func (c *Content) read(keepBroken bool) (records, error) {
 
 // parse is read for a text in UTF-8.
 func (c *Content) parse(text []byte, keepBroken bool) (records, error) {
-	all, err := c.split(text, keepBroken)
-	if at, ok := errors.AsType[*lineError](err); ok {
-		return records{}, fmt.Errorf("%s: %s", c.place(at.line), at.cause)
-	}
+	all, err := recordfile.Split(text, recordfile.Options{
+		Name: c.File, Format: string(c.Format), Delimiter: c.Delimiter, AllText: c.AllText, KeepBroken: keepBroken,
+	})
 	if at, ok := errors.AsType[*csvrows.Error](err); ok {
 		return records{}, fmt.Errorf("%s: %s", c.place(at.Line), at.Cause)
 	}
-	return all, err
-}
-
-func (c *Content) split(text []byte, keepBroken bool) (records, error) {
-	options := csvOptions{delimiter: c.Delimiter, usual: ',', allText: c.AllText}
-	if c.extension() == ".tsv" {
-		options.usual = '\t'
-	}
-	start := bytes.TrimSpace(text)
-	likeJSON := bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) && bytes.HasPrefix(bytes.TrimSpace(start[1:]), []byte("{"))
-	if c.format() == CSV && (c.Format == CSV || !likeJSON) {
-		return splitCSV(text, options)
-	}
-	all, err := splitJSON(text, false)
-	if err == nil {
-		return all, nil
-	}
-	// CSV is often saved under another name. A table needs two columns and a row to be taken for one.
-	if c.Format == "" && !beginsAsJSON(text) {
-		options.leastColumns = 2
-		table, csvErr := splitCSV(text, options)
-		if csvErr == nil && len(table.texts) > 0 {
-			return table, nil
-		}
-		if csvErr != nil && !keepBroken && !errors.Is(csvErr, errNoTable) {
-			return records{}, csvErr
-		}
-	}
-	if keepBroken {
-		return splitJSON(text, true)
-	}
-	return records{}, err
+	return records{all.Texts, all.Lines}, err
 }
 
 // format is the format that the content is said to have, by the case or by the name of its file.
 func (c *Content) format() Format {
-	switch ext := c.extension(); {
-	case c.Format != "":
-		return c.Format
-	case ext == ".cbor":
-		return CBOR
-	case ext == ".csv", ext == ".tsv", c.Delimiter != 0 && ext != ".json" && ext != ".jsonl":
-		return CSV
-	}
-	return JSON
-}
-
-// extension returns the extension of the file's name in lower case, without that of a compression.
-func (c *Content) extension() string {
-	name := strings.ToLower(c.File)
-	switch ext := filepath.Ext(name); ext {
-	case ".gz", ".gzip", ".zz", ".zlib", ".deflate":
-		name = strings.TrimSuffix(name, ext)
-	}
-	return filepath.Ext(name)
+	o := recordfile.Options{Name: c.File, Format: string(c.Format), Delimiter: c.Delimiter}
+	return Format(o.StatedFormat())
 }
 
 // place names the file and line that a line of the content is in.
@@ -176,26 +113,4 @@ func decodeText(name string, b []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return text, nil
-}
-
-// isNumber reports whether a text is a number of JSON.
-func isNumber(text string) bool {
-	return text != "" && (text[0] == '-' || text[0] >= '0' && text[0] <= '9') && json.Valid([]byte(text)) && strings.TrimSpace(text) == text
-}
-
-// quoted writes a text as a string of JSON.
-func quoted(text string) []byte {
-	plain := true
-	for i := range len(text) {
-		plain = plain && text[i] >= ' ' && text[i] < 0x7f && text[i] != '"' && text[i] != '\\'
-	}
-	if plain {
-		b := make([]byte, 0, len(text)+3)
-		return append(append(append(b, '"'), text...), '"')
-	}
-	b, err := json.Marshal(text)
-	if err != nil {
-		panic(err) // a string
-	}
-	return b
 }

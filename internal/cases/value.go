@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+
+	"github.com/gemello/gemello/internal/recordfile"
 )
 
 // canon writes values so that equal ones are equal texts: members in the order of their
@@ -130,7 +132,7 @@ func appendPlain(dst, text []byte) []byte {
 	if json.Unmarshal(text, &s) != nil {
 		return append(dst, text...)
 	}
-	return append(dst, quoted(s)...)
+	return append(dst, recordfile.Quote(s)...)
 }
 
 // plainTime takes the zeros away from a time such as "2026-01-02T03:04:05.1000000Z" that dst

@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/gemello/gemello/internal/recordfile"
 )
 
 // inputs are records by the name of their source, or those of the only one.
@@ -177,7 +179,7 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 			} else if key.Style == 0 && strings.Contains(key.Value, ":") && n.Content[i+1].Value == "" && n.Content[i+1].Tag == "!!null" {
 				return nil, fmt.Errorf("%s:%d: %q is a name without a value; YAML needs a space after the colon", r.file, key.Line, key.Value)
 			}
-			dst = append(append(dst, quoted(n.Content[i].Value)...), ':')
+			dst = append(append(dst, recordfile.Quote(n.Content[i].Value)...), ':')
 			if dst, err = r.json(dst, n.Content[i+1], depth+1); err != nil {
 				return nil, err
 			}
@@ -205,11 +207,11 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 		}
 		return strconv.AppendBool(dst, v), nil
 	case "!!int", "!!float":
-		if isNumber(n.Value) {
+		if recordfile.IsNumber(n.Value) {
 			return append(dst, n.Value...), nil
 		}
 		if leadingZero.MatchString(n.Value) {
-			return append(dst, quoted(n.Value)...), nil
+			return append(dst, recordfile.Quote(n.Value)...), nil
 		}
 		var v any
 		b := []byte(nil)
@@ -224,5 +226,5 @@ func (r *reader) json(dst []byte, n *yaml.Node, depth int) ([]byte, error) {
 	if depth == 0 && strings.HasPrefix(strings.TrimSpace(n.Value), "{") {
 		return append(dst, strings.ReplaceAll(n.Value, "\n", " ")...), nil // a record as it is, broken or not
 	}
-	return append(dst, quoted(n.Value)...), nil
+	return append(dst, recordfile.Quote(n.Value)...), nil
 }

@@ -1,4 +1,4 @@
-package cases
+package recordfile
 
 import (
 	"bytes"
@@ -78,9 +78,9 @@ func (c *jsonCursor) broken(end int) error {
 // with or without line ends and commas between them. Comments and last commas are ignored.
 //
 // What is not JSON is an error. With keepBroken, each line from there on is a record instead.
-func splitJSON(text []byte, keepBroken bool) (records, error) {
+func splitJSON(text []byte, keepBroken bool) (Records, error) {
 	c := jsonCursor{text: textfile.RelaxJSON(text), line: 1}
-	var all records
+	var all Records
 	for c.next() {
 		end := c.valueEnd()
 		if value := c.text[c.at:end]; json.Valid(value) {
@@ -89,7 +89,7 @@ func splitJSON(text []byte, keepBroken bool) (records, error) {
 			continue
 		}
 		if !keepBroken {
-			return records{}, c.broken(end)
+			return Records{}, c.broken(end)
 		}
 		for line := range bytes.Lines(c.text[c.at:]) {
 			if line = bytes.TrimSpace(line); len(line) > 0 {
@@ -99,11 +99,11 @@ func splitJSON(text []byte, keepBroken bool) (records, error) {
 		}
 		return all, nil
 	}
-	if len(all.texts) != 1 || all.texts[0][0] != '[' {
+	if len(all.Texts) != 1 || all.Texts[0][0] != '[' {
 		return all, nil
 	}
-	array := all.texts[0]
-	c, all = jsonCursor{text: array[1 : len(array)-1], line: all.lines[0]}, records{}
+	array := all.Texts[0]
+	c, all = jsonCursor{text: array[1 : len(array)-1], line: all.Lines[0]}, Records{}
 	for c.next() {
 		end := c.valueEnd()
 		all.add(c.text[c.at:end], c.line)

@@ -1,4 +1,4 @@
-package cases
+package recordfile
 
 import (
 	"regexp"
@@ -57,7 +57,7 @@ type csvColumn struct {
 func (c *csvColumn) observe(v csvrows.Cell, line int) {
 	switch s := v.Text; {
 	case v.Quoted || s == "" || slices.Contains(noValue, s):
-	case isNumber(s):
+	case IsNumber(s):
 		c.numbers = true
 		if point := strings.IndexByte(s, '.'); point < 0 {
 			c.codes = c.codes || tooLong(s) || strings.Contains(s, "E") && likeCode.MatchString(s)
@@ -121,12 +121,12 @@ func (c *csvColumn) appendValue(dst []byte, v csvrows.Cell) []byte {
 	case v.Empty():
 		return append(dst, "null"...)
 	case v.Quoted || c.text:
-	case isNumber(s):
+	case IsNumber(s):
 		return append(dst, s...)
 	case strings.Contains(s, ",") && withComma.MatchString(s):
 		return append(dst, strings.Replace(s, ",", ".", 1)...)
 	case c.numbers && !c.words && slices.Contains(noValue, s):
 		return append(dst, "null"...)
 	}
-	return append(dst, quoted(v.Text)...)
+	return append(dst, Quote(v.Text)...)
 }

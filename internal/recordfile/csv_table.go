@@ -1,4 +1,4 @@
-package cases
+package recordfile
 
 import (
 	"errors"
@@ -34,22 +34,22 @@ type table struct {
 }
 
 // splitCSV makes an object of each row, with the names of the header.
-func splitCSV(b []byte, o csvOptions) (records, error) {
+func splitCSV(b []byte, o csvOptions) (Records, error) {
 	text, line, named := csvrows.CutSepLine(string(b))
 	if o.delimiter == 0 {
 		o.delimiter = named
 	}
 	t, err := findTable(text, line, o)
 	if err != nil {
-		return records{}, err
+		return Records{}, err
 	}
 	if len(t.columns) < o.leastColumns {
-		return records{}, errNoTable
+		return Records{}, errNoTable
 	}
 	if err := t.settleTypes(o.allText); err != nil {
-		return records{}, err
+		return Records{}, err
 	}
-	var all records
+	var all Records
 	err = t.eachRow(func(r *csvrows.Row) error {
 		b := append(make([]byte, 0, 24*len(t.columns)), '{')
 		for i := range t.columns {
@@ -85,7 +85,7 @@ func findTable(text string, line int, o csvOptions) (*table, error) {
 	}
 	switch {
 	case len(found) > 1:
-		return nil, errorInLine(found[0].header.Line, "both %q and %q could be the delimiter; set delimiter in the test case, or add a first line such as sep=;",
+		return nil, errorInLine(found[0].header.Line, "both %q and %q could be the delimiter; set delimiter, or add a first line such as sep=;",
 			found[0].delimiter, found[1].delimiter)
 	case len(found) == 1 && len(found[0].header.Cells) >= widest:
 		return found[0], nil
@@ -134,7 +134,7 @@ func (t *table) checkSingleColumn() error {
 		}
 		if rows > 0 && like == rows {
 			return errorInLine(t.header.Line, "the header %.60q is one column, but the rows seem to have several with %q between them; "+
-				"remove any title above the header, set delimiter in the test case, or put the name in quotation marks if it is one column", name, d)
+				"remove any title above the header, add a first line such as sep=;, or put the name in quotation marks if it is one column", name, d)
 		}
 	}
 	return nil
@@ -156,7 +156,7 @@ func checkTable(text string, line int, delimiter rune) (*table, error) {
 			return t, errorInLine(t.header.Line, "column %d repeats the name %q; each column needs a unique name", i+1, name)
 		}
 		if name != "" {
-			seen[name], t.columns[i].member = true, append(quoted(name), ':')
+			seen[name], t.columns[i].member = true, append(Quote(name), ':')
 		}
 	}
 	if len(seen) == 0 {

@@ -1,4 +1,4 @@
-package cases
+package recordfile
 
 import (
 	"regexp"
