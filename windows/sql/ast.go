@@ -50,6 +50,8 @@ type selectStmt struct {
 	parts int
 	// input is the step whose rows the query reads; nil: it reads a source.
 	input *selectStmt
+	// operation is set for the node of an operator, whose items only name its columns.
+	operation *operation
 	// fits are the casts to the types of CREATE TABLE, which every record must stand.
 	fits   []expr
 	where  expr
@@ -262,6 +264,7 @@ type (
 		star     bool // COUNT(*)
 		distinct bool
 		over     *overClause
+		applies  []int // of a user function: the APPLYs whose elements it sees
 	}
 )
 

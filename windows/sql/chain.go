@@ -1,10 +1,6 @@
 package sql
 
-import (
-	"slices"
-
-	"github.com/gemello/gemello/windows"
-)
+import "github.com/gemello/gemello/windows"
 
 // A query can read the rows of another one: windows over windows, or APPLY on what a window
 // gives. They make a chain, whose first member reads the source:
@@ -50,72 +46,6 @@ func (c *compiler) inputColumn(x *columnRef) (code, error) {
 		}
 		return v
 	}), nil
-}
-
-// together reports whether the rows of a group come from one core: where the input's rows are,
-// follows from columns that all are among the keys.
-func (q *Query) together() bool {
-	at, ok := q.Input.places()
-	if !ok {
-		return false
-	}
-	for _, name := range at {
-		if !slices.ContainsFunc(q.Keys, func(k *Expr) bool { return k.plan == "row."+quoteName(name) }) {
-			return false
-		}
-	}
-	return true
-}
-
-// places returns the columns that say on which core a row is computed; it is not ok where
-// something else says it.
-func (q *Query) places() (columns []string, ok bool) {
-	named := func(k *Expr) bool {
-		i := slices.IndexFunc(q.outputs, func(o output) bool { return !o.star && o.expr.plan == k.plan })
-		if i >= 0 {
-			columns = append(columns, q.outputs[i].name)
-		}
-		return i >= 0
-	}
-	switch {
-	case q.Window == nil: // APPLY: its columns may hide where the row came from
-		return nil, false
-	case q.TwoStages:
-		for _, k := range q.Keys {
-			if !named(k) {
-				return nil, false
-			}
-		}
-		return columns, true
-	case q.Input == nil:
-		return columns, q.partitionKeyAt >= 0 && named(q.Keys[q.partitionKeyAt])
-	}
-	from, ok := q.Input.places()
-	for _, name := range from {
-		i := slices.IndexFunc(q.Keys, func(k *Expr) bool { return k.plan == "row."+quoteName(name) })
-		if i < 0 || !named(q.Keys[i]) {
-			return nil, false
-		}
-	}
-	return columns, ok
-}
-
-// First returns the query of the chain that reads the source.
-func (q *Query) First() *Query {
-	for q.Input != nil {
-		q = q.Input
-	}
-	return q
-}
-
-// Shuffles reports whether any query of the chain has groups over several partitions.
-func (q *Query) Shuffles() bool {
-	for ; q != nil; q = q.Input {
-		if q.TwoStages {
-			return true
-		}
-	}
-	return false
 }
 
 // AppendValues appends the columns of the row for the result in env, typed, for the query that

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"sync"
@@ -36,6 +37,13 @@ type Options struct {
 	StartInclusive bool
 	// Overflow says what SUM gives beyond bigint.
 	Overflow windows.Overflow
+	// Functions has the JavaScript of udf.NAME and uda.NAME by name.
+	Functions map[string]string
+	// References are the names of the reference data that the script may join.
+	References []string
+	// Assume accepts calls of functions, and joins with reference data, that the options lack. Each
+	// gets a warning. The queries can be checked but not run.
+	Assume bool
 }
 
 // Compile turns a script into the plans of its outputs, in their order: one for each SELECT,
@@ -84,6 +92,8 @@ func Compile(text string, o Options) ([]*Query, error) {
 const (
 	// MaxQueries bounds the queries of a script.
 	MaxQueries = 1024
+	// MaxNodes bounds the nodes of one query's tree. The previous release ran releasedNodes.
+	MaxNodes, releasedNodes = 128, 9
 	// maxCompileWork bounds the expression nodes that are copied and compiled.
 	maxCompileWork = 200_000
 )
@@ -98,7 +108,12 @@ type compilation struct {
 	checked    map[use]bool // expressions whose faults are known
 	work       int
 	tooComplex *Error
+	newFeature string // see Query.NewFeature
+	callSites  []Pos  // of user functions, in the order of the text
 }
+
+// usesNew notes that the script uses a construct which the previous release cannot compile.
+func (u *compilation) usesNew(feature string) { u.newFeature = cmp.Or(u.newFeature, feature) }
 
 func newCompilation(o *Options) *compilation {
 	return &compilation{
@@ -155,14 +170,36 @@ func (u *compilation) output(s *selectStmt, before int) []*Query {
 		err = u.manyQueries(s.pos, before+len(parts))
 	}
 	u.faults.add(err)
-	var queries []*Query
+	queries := u.compileParts(parts, false)
+	if u.o.SinglePartition && len(u.faults.list) == 0 && slices.ContainsFunc(queries, func(q *Query) bool { return q.HasOperator() && q.Shuffles() }) {
+		// The cores of all sources and of the shuffle topic must cut the tree at the same places,
+		// and the others may well have several partitions.
+		u.o.SinglePartition = false
+		queries = u.compileParts(parts, false)
+		u.o.SinglePartition = true
+	}
+	for _, q := range queries {
+		switch n := len(q.Nodes()); {
+		case n > MaxNodes:
+			u.faults.add(errorAt(s.pos, "", "the query needs %d stages, and the limit is %d; split the script into pipelines that read each other's output", n, MaxNodes))
+		case n > releasedNodes:
+			u.usesNew("more than " + decimal(releasedNodes) + " steps with windows")
+		}
+	}
+	return queries
+}
+
+// compileParts compiles what one SELECT has been expanded to.
+func (u *compilation) compileParts(parts []*selectStmt, checking bool) (queries []*Query) {
 	for _, part := range parts {
 		if u.tooComplex != nil {
 			return nil
 		}
-		queries = append(queries, u.compile(part, false))
+		queries = append(queries, u.compile(part, checking))
 	}
-	u.faults.unite(parts, queries)
+	if !checking {
+		u.faults.unite(parts, queries)
+	}
 	return queries
 }
 
@@ -175,7 +212,8 @@ func (u *compilation) finish(queries []*Query) {
 		} else if size > shortPlan {
 			planText -= size
 		}
-		for in := q; in != nil; in = in.Input {
+		q.NewFeature = u.newFeature
+		for _, in := range q.Nodes() {
 			in.limits.shares = (len(queries) + fullShares - 1) / fullShares
 			in.hash = sync.OnceValue(func() string { return hashOfPlans(in) })
 			in.shortened = q.shortened

@@ -87,7 +87,7 @@ func refuseWindow(g *groupItem, second bool) error {
 // records of a group lie in several partitions.
 func (c *compiler) stages(s *selectStmt) error {
 	if c.q.Input != nil {
-		c.q.TwoStages = !c.o.SinglePartition && !c.q.together()
+		c.q.TwoStages = c.q.Operator == nil && !c.o.SinglePartition && !c.q.together()
 		return nil
 	}
 	whole := c.o.SinglePartition

@@ -56,6 +56,10 @@ func (c *compiler) query(s *selectStmt) {
 	} else {
 		q.Into, _ = boundTo(o.Outputs, defaultOutput)
 	}
+	if s.operation != nil {
+		c.operation(s)
+		return
+	}
 	q.EmitFinal = s.emit != nil
 	if !c.checking {
 		p := c.showing()
@@ -94,6 +98,7 @@ func (c *compiler) query(s *selectStmt) {
 	c.faults.add(c.group(s))
 	c.partitioned(s)
 	c.selectList(s)
+	c.noteKeyOutput(s)
 	if s.having != nil {
 		c.aliases = map[string]expr{}
 		for _, item := range s.items {

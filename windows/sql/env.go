@@ -30,6 +30,10 @@ type Env struct {
 	// results. Input that such a build has processed must replay to the same rows, so the caller
 	// sets Legacy until the barrier at which the corrections take effect.
 	Legacy bool
+	// RowID, RowOrigin and RowOffset are those of the row that SetRow shows: see stage.Row.
+	RowID     uint64
+	RowOrigin int32
+	RowOffset int64
 	// KeyFloats belongs to the key that Query.AppendKey gave last.
 	KeyFloats windows.KeyFloats
 

@@ -39,8 +39,7 @@ type writtenName struct {
 // order of the text.
 func FieldReferences(script string, queries []*Query) []FieldReference {
 	refs := map[Pos]*FieldReference{}
-	for _, q := range queries {
-		q = q.First()
+	for _, q := range Leaves(queries) {
 		for _, use := range q.uses {
 			if refs[use.at] == nil {
 				refs[use.at] = &FieldReference{Pos: use.at}

@@ -64,7 +64,7 @@ func (q *Query) Overlap() int { return q.limits.windows }
 // pipelines are refused for it. Compile is not, because a stored pipeline must still open; its
 // records become dead letters.
 func (q *Query) CheckLimits() error {
-	for ; q != nil; q = q.Input {
+	for _, q := range q.Nodes() {
 		if q.limits.overlap != nil {
 			return q.limits.overlap
 		}

@@ -30,6 +30,10 @@ type planLines func(parts ...any)
 // describeState describes what the state of a query depends on: input, time, condition, keys,
 // aggregates, window. Its first line is its version.
 func (q *Query) describeState(line planLines) {
+	if q.Inputs != nil {
+		q.describeOperation(line)
+		return
+	}
 	if q.Input != nil {
 		q.Input.describe(line)
 	}
@@ -40,6 +44,9 @@ func (q *Query) describeState(line planLines) {
 		line("topic ", quoteName(q.Source))
 	}
 	line("partition by ", quoteName(q.partitionKey))
+	for _, f := range q.functions {
+		line(f)
+	}
 	if q.Timestamp != nil {
 		line("timestamp ", q.Timestamp)
 	}
@@ -60,6 +67,9 @@ func (q *Query) describeState(line planLines) {
 		return
 	}
 	line(fmt.Sprintf("window size %d hop %d offset %d origin %d start-inclusive %t", w.Size, w.Hop, w.Offset, w.Origin, w.StartInclusive))
+	if q.Operator != nil {
+		q.Operator.describe(line)
+	}
 	for _, x := range q.Keys {
 		line("key ", x)
 	}
@@ -76,9 +86,26 @@ func (q *Query) describeState(line planLines) {
 	line(fmt.Sprintf("grace %d", q.Grace))
 }
 
+// describeOperation describes an operator with its inputs.
+func (q *Query) describeOperation(line planLines) {
+	for _, in := range q.Inputs {
+		for _, part := range in.Query.Parts() {
+			part.describe(line)
+		}
+		line("input of side ", in.Side)
+	}
+	line("operator 1 with ", q.KeyColumns, " keys")
+	for _, f := range q.functions {
+		line(f)
+	}
+	q.Operator.describe(line)
+}
+
 // describe describes the whole query.
 func (q *Query) describe(line planLines) {
-	q.describeState(line)
+	if q.describeState(line); q.Inputs != nil {
+		return
+	}
 	line("into ", quoteName(q.Into))
 	for _, x := range q.rowKeys {
 		line("row key ", x)

@@ -29,10 +29,11 @@ func (x *Expr) Eval(env *Env) windows.Value {
 // String returns the expression's text in its one spelling.
 func (x *Expr) String() string { return x.text }
 
-// A Query is the plan of one SELECT. It is immutable; evaluation state lives
-// in Env.
+// A Query is the plan of one SELECT, or of an operator that a SELECT needs. Queries form a tree:
+// see [Query.Nodes]. A Query is immutable; evaluation state lives in Env.
 type Query struct {
-	// Source names the topic, or the devices when FromDevices is set.
+	// Source names the topic, or the devices when FromDevices is set. A query that reads rows has
+	// the source of its first leaf; [Query.Leaves] has all sources.
 	Source      string
 	FromDevices bool
 	// SourcePos is where the text names the source.
@@ -41,8 +42,16 @@ type Query struct {
 	Into string
 
 	// Input is the query whose rows this one reads instead of records, nil for most. Only the
-	// first of such a chain has Timestamp and Over.
+	// leaves of a tree have Timestamp and Over.
 	Input *Query
+	// Operator is nil for a projection, and for windows that are computed from slices.
+	Operator Operator
+	// Inputs are what an operator without a Window reads. The first KeyColumns columns of their
+	// rows are the operator's keys; a negative number says that rows need not meet.
+	Inputs     []Input
+	KeyColumns int
+	// Exchange is set if the rows of Inputs must be shuffled to the partition that owns their key.
+	Exchange bool
 
 	// Timestamp is the TIMESTAMP BY expression, nil if arrival time counts.
 	Timestamp *Expr
@@ -80,7 +89,12 @@ type Query struct {
 	// there are windows over a UNION. The rows are those of the first.
 	Union []*Query
 
+	// NewFeature names a construct of the script that the previous release cannot compile, such as
+	// "JOIN", and is "" if there is none. A cluster refuses the script until all nodes are upgraded.
+	NewFeature string
+
 	partitionKey   string
+	keyOutput      string  // of a projection over records: the column that has the partition key
 	partitionKeyAt int     // among Keys
 	rowKeys        []*Expr // of PARTITION BY, which keys the rows of a projection
 	fits           []*Expr // casts to the types of CREATE TABLE
@@ -97,6 +111,7 @@ type Query struct {
 	stars          bool // among outputs
 	reorder        []func(entry []windows.Value) bool
 	limits         limits
+	functions      []string // the plan's lines for user functions
 }
 
 // output is one item of the select list.

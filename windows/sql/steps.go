@@ -34,6 +34,9 @@ import (
 // stepColumns knows. Nothing rewrites such a node again, and whatever walks a query must stop
 // there or remember it (see sharing and spellings), or its cost doubles with each step.
 //
+// A step that needs an operator is lowered first (see carrier). Only what comes after its operator
+// is put into the queries that read it.
+//
 // Why not an operator for each step: nearly all steps rename, cast and filter, and a row
 // between two operators costs more than what they do.
 type steps struct {
@@ -61,6 +64,14 @@ func (st *step) columns() string {
 }
 
 func (ss *steps) find(name string) *step { return ss.byName[strings.ToLower(name)] }
+
+// stepOf returns the step that a query reads by name, or nil.
+func (ss *steps) stepOf(q *selectStmt) *step {
+	if q.input != nil {
+		return nil
+	}
+	return ss.find(q.from.name)
+}
 
 // define adds a step of WITH. Its queries may read those before it.
 func (u *compilation) define(c *cte) error {
@@ -151,21 +162,37 @@ func (ss *steps) declare(t *createTable) error {
 	return nil
 }
 
+// named makes a step of a SELECT in brackets, and returns a source that names the step.
+func (u *compilation) named(item *sourceItem) (*sourceItem, error) {
+	if item.sub == nil {
+		return item, nil
+	}
+	c := cte{pos: item.pos, name: fmt.Sprintf("(SELECT at %d:%d)", item.pos.Line, item.pos.Column), queries: item.sub}
+	from := *item
+	from.name, from.sub = c.name, nil
+	return &from, u.define(&c)
+}
+
 // expand returns queries that read sources and together are what q is.
 func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 	if q.from.sub != nil {
-		c := cte{pos: q.from.pos, name: fmt.Sprintf("(SELECT at %d:%d)", q.from.pos.Line, q.from.pos.Column), queries: q.from.sub}
-		if err := u.define(&c); err != nil {
+		from, err := u.named(q.from)
+		if err != nil {
 			return nil, err
 		}
-		named, from := *q, *q.from
-		named.from, from.name, from.sub = &from, c.name, nil
+		named := *q
+		named.from = from
 		q = &named
 	}
-	st := u.find(q.from.name)
+	st := u.stepOf(q)
 	size, err := u.prepare(q, st)
 	if err != nil {
 		return nil, err
+	}
+	if rest, err := u.lower(q, st); err != nil {
+		return nil, err
+	} else if rest != nil {
+		return u.expand(rest)
 	}
 	if st == nil {
 		if len(q.applies) > 0 || slices.ContainsFunc(q.items, q.membersOfColumn) {

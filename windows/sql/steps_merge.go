@@ -55,9 +55,6 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 // over has a query read the rows of a step with windows, since it has windows of its own or
 // multiplies the rows. Its columns are those of the step.
 func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
-	if inner.parts > 0 {
-		return nil, unsupported(outer.pos, "a window or APPLY over a step that itself has a window over a UNION")
-	}
 	check := func(x *columnRef) (expr, error) {
 		if x.apply == 0 && x.own && len(x.path) > 0 {
 			_, err := inner.column(&columnRef{Pos: x.Pos, path: x.path[:1], own: true}, st)
@@ -72,11 +69,6 @@ func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	m, err := rewriteQuery(outer, check, check)
 	if err != nil {
 		return nil, err
-	}
-	for i, item := range m.items {
-		if item.star && item.expr == nil && len(m.group) == 0 {
-			return nil, unsupported(m.items[i].pos, "SELECT * with APPLY over the step "+clip(st.name)+", which has a window")
-		}
 	}
 	m.input = inner
 	return m, nil

@@ -23,6 +23,9 @@ func (s *selectStmt) membersOfColumn(item selectItem) bool {
 // prepare settles what a query means as it was typed, before its step st, if it has one, is put
 // in. It returns the number of the query's expression nodes.
 func (u *compilation) prepare(q *selectStmt, st *step) (size int, err error) {
+	if q.resolved { // a lowering has made it
+		return len(q.items), u.spend(q.pos, len(q.items))
+	}
 	if q.having != nil && len(q.group) == 0 { // a filter that may use aliases
 		filter, _ := rewrite(q.having, func(x *columnRef) (expr, error) {
 			if item := q.aliased(x); item != nil {

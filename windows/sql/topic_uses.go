@@ -9,7 +9,7 @@ type TopicUse struct {
 	Output bool   // the script writes to the topic
 }
 
-// TopicUses lists the names after FROM and INTO, so that a caller can say where a script names a
+// TopicUses lists the names after FROM, JOIN and INTO, so that a caller can say where a script names a
 // topic that the caller refuses. The names of steps are in the list too. A query without INTO
 // names the default output at its SELECT. A script that can't be parsed has no uses.
 func TopicUses(text string, o Options) (uses []TopicUse) {
@@ -24,10 +24,16 @@ func TopicUses(text string, o Options) (uses []TopicUse) {
 	var addSources func(queries []*selectStmt)
 	addSources = func(queries []*selectStmt) {
 		for _, q := range queries {
-			if len(q.from.sub) > 0 {
-				addSources(q.from.sub)
-			} else {
-				add(q.from.pos, q.from.name, o.Inputs, false)
+			sources := []*sourceItem{q.from}
+			for _, j := range q.joins {
+				sources = append(sources, j.item)
+			}
+			for _, from := range sources {
+				if len(from.sub) > 0 {
+					addSources(from.sub)
+				} else {
+					add(from.pos, from.name, o.Inputs, false)
+				}
 			}
 		}
 	}

@@ -39,8 +39,6 @@ func TestWindowsOverAUnionHaveOneQueryForEachPart(t *testing.T) {
 
 func TestUnionsThatWindowsCannotRead(t *testing.T) {
 	for _, c := range []struct{ script, want string }{
-		{"WITH u AS (SELECT v FROM s UNION SELECT v FROM r), w AS (SELECT COUNT(*) AS n FROM u GROUP BY Tumbling(second, 5)) SELECT MAX(n) AS m FROM w GROUP BY Tumbling(minute, 1)",
-			"not supported yet: a window or APPLY over a step that itself has a window over a UNION"},
 		{"WITH u AS (SELECT CAST(v AS nvarchar(max)) AS v FROM s UNION SELECT v FROM r) SELECT MAX(v) AS m FROM u GROUP BY Tumbling(second, 5)",
 			"only some parts of the UNION cast the aggregated column to nvarchar(max); expected the same CAST in all parts"},
 		{"WITH u AS (SELECT v FROM s UNION SELECT v FROM r) SELECT v, COUNT(*) AS n FROM u GROUP BY Tumbling(second, 5)", "column v is neither in GROUP BY nor inside an aggregate"},

@@ -8,8 +8,8 @@ type Row struct {
 	// Time is the value of System.Timestamp().
 	Time windows.Tick
 	// Origin and Offset are the partition and the offset of the record that the row comes from.
-	// Rows with equal times are ordered by Origin, and then in the order of their arrival at
-	// the stage. The row of a window has the partition that computed it, and the Offset 0.
+	// Rows with equal times are ordered by Origin and Offset, and then in the order of their
+	// arrival at the stage. The row of a window has the partition that computed it, and the Offset 0.
 	Origin int32
 	Offset int64
 	// ID tells the row apart from others, and is the same in every replay. It seeds the random

@@ -67,6 +67,9 @@ type Storage struct {
 	Budget *windows.Budget
 	// Scratch takes the state that exceeds the budget; nil keeps that state in memory.
 	Scratch windows.Scratch
+	// Unsaved, unless it is nil, counts the bytes that the next Save of the core will write. A
+	// core is saved early when they are many, because a Save collects them in memory.
+	Unsaved *int64
 }
 
 // Part returns the storage of one of several structures within a stage.
