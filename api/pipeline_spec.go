@@ -27,7 +27,8 @@ type PipelineSpec struct {
 	Inputs  pipeline.Names `json:"inputs,omitempty"`
 	Outputs pipeline.Names `json:"outputs,omitempty"`
 
-	Functions pipeline.Functions `json:"functions,omitempty"`
+	Functions  pipeline.Functions  `json:"functions,omitempty"`
+	References pipeline.References `json:"references,omitempty"`
 
 	Format    pipeline.Format  `json:"format,omitempty"`
 	Delimiter string           `json:"delimiter,omitempty"`
@@ -41,7 +42,7 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 		Name: d.Name, Query: d.Query,
 		Late: d.Late.Duration().String(), OutOfOrder: d.OutOfOrder.Duration().String(), Early: d.Early.Duration().String(),
 		OnLate: d.OnLate, OnOutOfOrder: d.OnOutOfOrder, OnEarly: d.OnEarly, Key: d.Key, Arrival: d.Arrival,
-		Inputs: d.Inputs, Outputs: d.Outputs, Functions: d.Functions,
+		Inputs: d.Inputs, Outputs: d.Outputs, Functions: d.Functions, References: d.References,
 		Format: d.Format, Delimiter: d.Delimiter, Header: d.Header, Columns: d.Columns,
 	}
 	if d.Grace != 0 {
@@ -64,7 +65,7 @@ type pipelineBody struct {
 func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 	d := pipeline.Default()
 	d.Name, d.Query, d.Inputs, d.Outputs = b.Name, b.Query, b.Inputs, b.Outputs
-	d.Functions = b.Functions
+	d.Functions, d.References = b.Functions, b.References
 	d.Format, d.Delimiter, d.Header, d.Columns = b.Format, b.Delimiter, b.Header, b.Columns
 	d.OnLate = cmp.Or(b.OnLate, b.FileOnLate, d.OnLate)
 	d.OnOutOfOrder = cmp.Or(b.OnOutOfOrder, b.FileOnOutOfOrder, d.OnOutOfOrder)

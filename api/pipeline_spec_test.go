@@ -30,21 +30,22 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 		Name: "p", Query: "q", Late: windows.Second, OutOfOrder: 2 * windows.Minute, Early: 3 * windows.Day,
 		OnLate: "accept", OnOutOfOrder: "drop", OnEarly: "clamp", Grace: 4 * windows.Hour, Key: "site", Arrival: "read",
 		Inputs: `{"in":"devices"}`, Outputs: `{"out":"alarms"}`, Functions: `{"f":"function main() {}"}`,
-		Format: pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
+		References: pipeline.ReferencesOf(pipeline.Reference{Name: "r", File: "r.csv", Loaded: true, Rows: "{\"a\":1}\n"}),
+		Format:     pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
 	}
 	for i, v := 0, reflect.ValueOf(d); i < v.NumField(); i++ {
 		if v.Field(i).IsZero() && v.Type().Field(i).Tag.Get("json") != "-" {
 			t.Fatalf("%s is not tried", v.Type().Field(i).Name)
 		}
 	}
-	want := `{"name":"p","query":"q","late":"1s","outOfOrder":"2m0s","early":"72h0m0s","onLate":"accept","onOutOfOrder":"drop","onEarly":"clamp","grace":"4h0m0s","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`
+	want := `{"name":"p","query":"q","late":"1s","outOfOrder":"2m0s","early":"72h0m0s","onLate":"accept","onOutOfOrder":"drop","onEarly":"clamp","grace":"4h0m0s","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"references":{"r":{"file":"r.csv","rows":[{"a":1}]}},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`
 	text := string(rest.Marshal(SpecOf(&d)))
 	if text != want {
 		t.Errorf("%s\nwant %s", text, want)
 	}
 	for _, text := range []string{
 		text,
-		`{"name":"p","query":"q","late":"1s","out_of_order":"2m","early":"3d","on_late":"accept","on_out_of_order":"drop","on_early":"clamp","grace":"4h","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`,
+		`{"name":"p","query":"q","late":"1s","out_of_order":"2m","early":"3d","on_late":"accept","on_out_of_order":"drop","on_early":"clamp","grace":"4h","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"references":{"r":{"file":"r.csv","rows":[{"a":1}]}},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`,
 	} {
 		if got, err := definitionOf(t, text); err != nil || got != d {
 			t.Errorf("%s\nis read as %+v, %v", text, got, err)

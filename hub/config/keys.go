@@ -77,6 +77,13 @@ func SetText(v reflect.Value, text string) (allowed string, ok bool) {
 		}
 		*x = f
 		return "", true
+	case *pipeline.References:
+		r, err := parseReferences(text)
+		if err != nil {
+			return err.Error(), false
+		}
+		*x = r
+		return "", true
 	case *windows.Tick:
 		d, err := duration.Parse(text)
 		if err != nil {
@@ -199,6 +206,12 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 			return err
 		}
 		v.Set(reflect.ValueOf(f))
+	case v.Type() == reflect.TypeFor[pipeline.References]():
+		r, err := decodeReferences(file, path, n)
+		if err != nil {
+			return err
+		}
+		v.Set(reflect.ValueOf(r))
 	case v.Type() == reflect.TypeFor[Mapping]():
 		m, err := decodeMapping(file, path, n)
 		if err != nil {

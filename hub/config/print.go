@@ -69,6 +69,8 @@ func encodeValue(v reflect.Value) *yaml.Node {
 		return v.Interface().(Mapping).node()
 	case v.Type() == reflect.TypeFor[pipeline.Functions]():
 		return Mapping(v.Interface().(pipeline.Functions).Map()).node()
+	case v.Type() == reflect.TypeFor[pipeline.References]():
+		return referencesNode(v.Interface().(pipeline.References))
 	case v.Kind() == reflect.Slice:
 		n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 		for i := range v.Len() {

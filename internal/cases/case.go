@@ -20,6 +20,7 @@ type Case struct {
 	QueryFile  string // that the query is read from; empty: it stands in the case
 	Partitions int32  // of each input; 0: one
 	Inputs     []Input
+	References []Reference
 	Expect     []Expectation
 	// InOrder reads the records of each input in the order of their event times, to which
 	// no policy applies then.
@@ -129,6 +130,9 @@ func (c *Case) prepare() error {
 	}
 	if c.Unsupported != nil {
 		return c.Unsupported
+	}
+	if err := c.loadReferences(); err != nil {
+		return err
 	}
 	if wrong := c.Definition.Validate(); wrong != nil {
 		return wrong

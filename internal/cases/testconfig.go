@@ -78,14 +78,16 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 		for _, in := range t.Inputs {
 			content := Content{File: findFile(dir, in.FilePath), Format: Format(strings.ToLower(in.Format)), AllText: true}
 			switch {
-			case strings.EqualFold(in.Type, "Reference Data"):
-				c.Unsupported = fmt.Errorf("input %s: reference data is not supported yet", in.InputAlias)
 			case in.FilePath == "":
 				c.Unsupported = fmt.Errorf("input %s has no FilePath; set it to the file that holds the input records", in.InputAlias)
 			case content.Format != "" && content.Format != JSON && content.Format != CSV:
 				c.Unsupported = fmt.Errorf("input %s: the format %s is not supported; convert its file to JSON", in.InputAlias, in.Format)
 			}
-			c.Inputs = append(c.Inputs, Input{Name: in.InputAlias, Content: content})
+			if strings.HasPrefix(strings.ToLower(in.Type), "reference") {
+				c.References = append(c.References, Reference{in.InputAlias, content})
+			} else {
+				c.Inputs = append(c.Inputs, Input{Name: in.InputAlias, Content: content})
+			}
 		}
 		c.RunOnly = t.ExpectedOutputs != nil // a missing or misspelt member is a mistake
 		for _, out := range t.ExpectedOutputs {

@@ -47,7 +47,7 @@ func TestATestConfigIsReadAsItIs(t *testing.T) {
 			t.Fatalf("%s: %v, %v", name, found, err)
 		}
 		got := runFile(t, found[0], Options{})
-		if len(got) != 2 || got[0] != "" || !strings.Contains(got[1], "testConfig.json: Case 2") || !strings.Contains(got[1], "reference data is not supported") {
+		if len(got) != 2 || got[0] != "" || !strings.Contains(got[1], "testConfig.json: Case 2") || !strings.Contains(got[1], "cannot read the reference rooms") {
 			t.Errorf("%s: %q", name, got)
 		}
 	}

@@ -90,6 +90,8 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			err = r.query(c, v)
 		case "inputs":
 			c.Inputs, err = r.inputs(v)
+		case "references":
+			c.References, err = r.references(v)
 		case "expect":
 			c.Expect, err = r.expect(v)
 		case "ordered":

@@ -13,10 +13,13 @@ type csvOptions struct {
 	delimiter    rune // 0: it is found out
 	usual        rune // the delimiter of a table with one column
 	allText      bool // no value is a number
+	reference    bool // see Options
 	leastColumns int  // a text with fewer is errNoTable
 }
 
 var errNoTable = errors.New("the text is not a table in CSV format")
+
+var errEnough = errors.New("the records have reached the size that the caller accepts")
 
 // delimiters are those that are found without being named.
 const delimiters = csvrows.Delimiters
@@ -50,6 +53,7 @@ func splitCSV(b []byte, o csvOptions) (Records, error) {
 		return Records{}, err
 	}
 	var all Records
+	limits := Options{reference: o.reference}
 	err = t.eachRow(func(r *csvrows.Row) error {
 		b := append(make([]byte, 0, 24*len(t.columns)), '{')
 		for i := range t.columns {
@@ -59,8 +63,14 @@ func splitCSV(b []byte, o csvOptions) (Records, error) {
 		}
 		b[len(b)-1] = '}'
 		all.add(b, r.Line)
+		if all.size += len(b); limits.enough(&all) {
+			return errEnough
+		}
 		return nil
 	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
 	return all, err
 }
 
@@ -85,7 +95,7 @@ func findTable(text string, line int, o csvOptions) (*table, error) {
 	}
 	switch {
 	case len(found) > 1:
-		return nil, errorInLine(found[0].header.Line, "both %q and %q could be the delimiter; set delimiter, or add a first line such as sep=;",
+		return nil, errorInLine(found[0].header.Line, "both %q and %q could be the delimiter; add a first line such as sep=; to name the delimiter",
 			found[0].delimiter, found[1].delimiter)
 	case len(found) == 1 && len(found[0].header.Cells) >= widest:
 		return found[0], nil

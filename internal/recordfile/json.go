@@ -77,18 +77,18 @@ func (c *jsonCursor) broken(end int) error {
 // splitJSON finds the records of a text: the items of one array, or values one after the other,
 // with or without line ends and commas between them. Comments and last commas are ignored.
 //
-// What is not JSON is an error. With keepBroken, each line from there on is a record instead.
-func splitJSON(text []byte, keepBroken bool) (Records, error) {
+// What is not JSON is an error. With KeepBroken, each line from there on is a record instead.
+func splitJSON(text []byte, o Options) (Records, error) {
 	c := jsonCursor{text: textfile.RelaxJSON(text), line: 1}
 	var all Records
-	for c.next() {
+	for c.next() && !o.enough(&all) {
 		end := c.valueEnd()
 		if value := c.text[c.at:end]; json.Valid(value) {
 			all.add(value, c.line)
 			c.skipTo(end)
 			continue
 		}
-		if !keepBroken {
+		if !o.KeepBroken {
 			return Records{}, c.broken(end)
 		}
 		for line := range bytes.Lines(c.text[c.at:]) {
@@ -104,7 +104,7 @@ func splitJSON(text []byte, keepBroken bool) (Records, error) {
 	}
 	array := all.Texts[0]
 	c, all = jsonCursor{text: array[1 : len(array)-1], line: all.Lines[0]}, Records{}
-	for c.next() {
+	for c.next() && !o.enough(&all) {
 		end := c.valueEnd()
 		all.add(c.text[c.at:end], c.line)
 		c.skipTo(end)

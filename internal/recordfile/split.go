@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/csvrows"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Options say how a text is read. With the zero value, its first characters decide.
@@ -19,12 +20,22 @@ type Options struct {
 	AllText   bool   // values of CSV are text, as in Azure
 	// KeepBroken makes a record of each line that is not JSON, instead of an error.
 	KeepBroken bool
+
+	// reference ends the reading at the first record that reference data has no room for. The size
+	// of a text does not bound its records, because CSV repeats the names of the columns in each.
+	reference bool
+}
+
+// enough reports whether no more records need to be read.
+func (o *Options) enough(all *Records) bool {
+	return o.reference && (all.size > pipeline.MaxReferenceBytes || len(all.Texts) > pipeline.MaxReferenceValues)
 }
 
 // Records are the records of a text, each as JSON, with the lines on which they begin.
 type Records struct {
 	Texts [][]byte
 	Lines []int // from 1
+	size  int   // of the records that were made from CSV
 }
 
 func (r *Records) add(text []byte, line int) {
@@ -37,7 +48,7 @@ func errorInLine(line int, format string, args ...any) error {
 
 // Split returns the records of a text in UTF-8. An error is a [csvrows.Error], also for JSON.
 func Split(text []byte, o Options) (Records, error) {
-	options := csvOptions{delimiter: o.Delimiter, usual: ',', allText: o.AllText}
+	options := csvOptions{delimiter: o.Delimiter, usual: ',', allText: o.AllText, reference: o.reference}
 	if o.extension() == ".tsv" {
 		options.usual = '\t'
 	}
@@ -46,7 +57,7 @@ func Split(text []byte, o Options) (Records, error) {
 	if o.StatedFormat() == "csv" && (o.Format == "csv" || !likeJSON) {
 		return splitCSV(text, options)
 	}
-	all, err := splitJSON(text, false)
+	all, err := splitJSON(text, Options{reference: o.reference})
 	if err == nil {
 		return all, nil
 	}
@@ -62,7 +73,7 @@ func Split(text []byte, o Options) (Records, error) {
 		}
 	}
 	if o.KeepBroken {
-		return splitJSON(text, true)
+		return splitJSON(text, o)
 	}
 	return Records{}, err
 }

@@ -42,11 +42,11 @@ func TestRecordsAreFoundInAllFormsOfJSON(t *testing.T) {
 		"{\"a\":1} {'a':2}":              `line 1: invalid JSON at column 10: JSON names and strings must be in straight double quotation marks (")`,
 		"{\"a\":1}\n{\"a\":2\n{\"a\":3}": "line 3: invalid JSON at column 1, in the record that starts in line 2: invalid character '{' after object key:value pair",
 	} {
-		if got := joined(splitJSON([]byte(text), false)); got != want {
+		if got := joined(splitJSON([]byte(text), Options{})); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}
-	if got := joined(splitJSON([]byte("{\"a\":1}\n{broken\n\n{\"a\":3}"), true)); got != `1:{"a":1} 2:{broken 4:{"a":3}` {
+	if got := joined(splitJSON([]byte("{\"a\":1}\n{broken\n\n{\"a\":3}"), Options{KeepBroken: true})); got != `1:{"a":1} 2:{broken 4:{"a":3}` {
 		t.Errorf("with broken lines: %s", got)
 	}
 }
@@ -139,13 +139,13 @@ func FuzzRecords(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		strict, err := splitJSON(text, false)
+		strict, err := splitJSON(text, Options{})
 		for _, r := range strict.Texts {
 			if !json.Valid(r) {
 				t.Errorf("%q gives %q, %v", text, r, err)
 			}
 		}
-		all, err := splitJSON(text, true)
+		all, err := splitJSON(text, Options{KeepBroken: true})
 		if err != nil {
 			t.Errorf("%q with broken lines: %v", text, err)
 		}

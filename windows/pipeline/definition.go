@@ -29,6 +29,8 @@ type Definition struct {
 	Outputs Names `json:"outputs,omitempty" yaml:"outputs" usage:"map the output names in the query's INTO clauses to topics, such as AlarmQueue=alarms"`
 	// Functions is the code of udf.NAME and uda.NAME. In YAML and flags, each is the name of a file.
 	Functions Functions `json:"functions,omitempty" yaml:"functions" usage:"JavaScript files of the functions that the query calls as udf.NAME or uda.NAME, such as hex2Int=hex2Int.js"`
+	// References are the tables that the query may join.
+	References References `json:"references,omitempty" yaml:"references" usage:"reference data that the query joins: CSV or JSON files, or compacted topics, such as sites=sites.csv,limits=topic:limits"`
 	// Format and the settings of CSV say how payloads are read: see Payload.
 	Format    Format  `json:"format,omitempty" yaml:"format" usage:"format of the input payloads: json, csv or cbor; gzip and deflate are detected automatically"`
 	Delimiter string  `json:"delimiter,omitempty" yaml:"delimiter" usage:"character between the cells of a CSV line, or comma, semicolon, tab, space or pipe (default: comma)"`
@@ -75,6 +77,7 @@ func (d *Definition) Hash(plan string) [32]byte {
 	n := d.EnsureDefaults()
 	n.Query, n.Inputs, n.Outputs = plan, "", "" // the plan has the topics
 	n.Functions = ""                            // and the hashes of the functions that it calls
+	n.References = ""                           // their data changes while the pipeline runs
 	b, err := json.Marshal(&n)
 	if err != nil {
 		panic(err) // a struct of strings and integers

@@ -66,6 +66,9 @@ func (d *Definition) Validate() *Error {
 			return e
 		}
 	}
+	if e := d.References.validate(d.Inputs); e != nil {
+		return e
+	}
 	if e := d.Functions.validate(); e != nil {
 		return e
 	}

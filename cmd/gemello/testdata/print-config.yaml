@@ -126,6 +126,8 @@ pipelines:
     arrival: record
     inputs: ""
     outputs: ""
+    functions: {}
+    references: {}
     format: json
     delimiter: ""
     header: ""

@@ -1,0 +1,89 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/gemello/gemello/internal/recordfile"
+	"github.com/gemello/gemello/windows/pipeline"
+)
+
+// decodeReferences reads the references of a pipeline, with the rows of their files. The names of
+// the files are relative to the YAML file.
+func decodeReferences(file, path string, n *yaml.Node) (pipeline.References, error) {
+	wrong := func(key string, n *yaml.Node, allowed string) error {
+		return &Error{Origin: fmt.Sprintf("%s:%d", file, n.Line), Key: key, Value: nodeText(n), Allowed: allowed}
+	}
+	if n.Kind != yaml.MappingNode {
+		return "", wrong(path, n, "a mapping from names to files or topics, such as {sites: sites.csv} or {sites: {topic: sites}}")
+	}
+	var list []pipeline.Reference
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key, v := resolveAlias(n.Content[i]), resolveAlias(n.Content[i+1])
+		r, kind, value := pipeline.Reference{Name: key.Value}, "file", v
+		if v.Kind == yaml.MappingNode && len(v.Content) == 2 {
+			kind, value = v.Content[0].Value, resolveAlias(v.Content[1])
+		}
+		switch {
+		case value.Kind != yaml.ScalarNode || isNull(value) || value.Value == "" || kind != "file" && kind != "topic":
+			return "", wrong(path+"."+r.Name, v, "the name of a CSV or JSON file, or {topic: NAME}")
+		case kind == "topic":
+			r.Topic = value.Value
+		default:
+			if r.File = filepath.FromSlash(value.Value); !filepath.IsAbs(r.File) {
+				r.File = filepath.Join(filepath.Dir(file), r.File)
+			}
+			if err := loadReference(&r); err != nil {
+				return "", Usagef("%s:%d: %s.%s: cannot read the reference data: %v", file, key.Line, path, r.Name, err)
+			}
+		}
+		list = append(list, r)
+	}
+	return pipeline.ReferencesOf(list...), nil
+}
+
+// parseReferences reads a flag of the form name=file.csv,name=topic:T.
+func parseReferences(text string) (pipeline.References, error) {
+	var pairs pipeline.Names
+	if pairs.UnmarshalText([]byte(text)) != nil {
+		return "", errors.New("comma-separated name=FILE or name=topic:TOPIC pairs, with each name only once")
+	}
+	var list []pipeline.Reference
+	for _, name := range SortedPaths(pairs.Map()) {
+		r := pipeline.Reference{Name: name, File: pairs.Map()[name]}
+		if topic, ok := strings.CutPrefix(r.File, "topic:"); ok {
+			r.File, r.Topic = "", topic
+		} else if err := loadReference(&r); err != nil {
+			return "", fmt.Errorf("readable CSV or JSON files (%w)", err)
+		}
+		list = append(list, r)
+	}
+	return pipeline.ReferencesOf(list...), nil
+}
+
+func loadReference(r *pipeline.Reference) (err error) {
+	r.Loaded = true
+	r.Rows, err = recordfile.ReadReference(r.File, recordfile.Options{})
+	return err
+}
+
+// referencesNode writes what decodeReferences reads.
+func referencesNode(references pipeline.References) *yaml.Node {
+	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+	for _, r := range references.List() {
+		value := Mapping{"topic": r.Topic}.node()
+		if r.Topic == "" {
+			file, err := filepath.Abs(r.File) // the output may be saved in another directory
+			if err != nil {
+				file = r.File
+			}
+			value = scalarNode(file)
+		}
+		n.Content = append(n.Content, scalarNode(r.Name), value)
+	}
+	return n
+}

@@ -1,0 +1,90 @@
+package pipeline
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// Limits of one version of reference data. Every node keeps the data in memory, where a value
+// takes about 64 bytes beside its text.
+const (
+	MaxReferenceBytes  = 32 << 20  // of all rows as JSON
+	MaxReferenceValues = 2_000_000 // cells of all rows, with the elements and members inside them
+	MaxReferenceRow    = 512 << 10 // bytes of one row as JSON
+	maxReferenceDepth  = 64        // as in a payload
+)
+
+// Rows are the rows of reference data: JSON objects without blanks, each followed by a line feed.
+type Rows string
+
+// Len returns the number of rows.
+func (r Rows) Len() int { return strings.Count(string(r), "\n") }
+
+// Array returns the rows as a JSON array.
+func (r Rows) Array() []byte {
+	return []byte("[" + strings.ReplaceAll(strings.TrimSuffix(string(r), "\n"), "\n", ",") + "]")
+}
+
+// RowsBuilder collects rows and enforces their limits. The zero value is ready to use.
+type RowsBuilder struct {
+	text   strings.Builder
+	row    bytes.Buffer
+	values int
+}
+
+// Add appends a row that is written as JSON. After an error, the rows so far are unchanged.
+func (b *RowsBuilder) Add(row []byte) error {
+	b.row.Reset()
+	if err := json.Compact(&b.row, row); err != nil {
+		return fmt.Errorf("the row is not valid JSON: %w", err)
+	}
+	row = b.row.Bytes()
+	values, depth := measure(row)
+	switch {
+	case row[0] != '{':
+		return fmt.Errorf("the row %.40s is not a JSON object", row)
+	case len(row) > MaxReferenceRow:
+		return fmt.Errorf("the row is larger than the limit of %d KiB", MaxReferenceRow>>10)
+	case depth > maxReferenceDepth:
+		return fmt.Errorf("the row is nested more than %d levels deep", maxReferenceDepth)
+	case b.text.Len()+len(row) >= MaxReferenceBytes:
+		return fmt.Errorf("%w of %d MiB as JSON; remove rows or columns", ErrReferenceSize, MaxReferenceBytes>>20)
+	case b.values+values > MaxReferenceValues:
+		return fmt.Errorf("%w of %d values; remove rows or columns", ErrReferenceSize, MaxReferenceValues)
+	}
+	b.values += values
+	b.text.Write(row)
+	b.text.WriteByte('\n')
+	return nil
+}
+
+// ErrReferenceSize is wrapped by the error of a row for which there is no room left.
+var ErrReferenceSize = errors.New("the reference data exceeds the limit")
+
+// Rows returns the rows that were added.
+func (b *RowsBuilder) Rows() Rows { return Rows(b.text.String()) }
+
+// measure returns the number of values inside a valid JSON text, and its deepest nesting.
+func measure(text []byte) (values, deepest int) {
+	depth, quoted := 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+		case c == '{' || c == '[':
+			depth++
+			values, deepest = values+1, max(deepest, depth)
+		case c == '}' || c == ']':
+			depth--
+		case c == ',':
+			values++
+		}
+	}
+	return values, deepest
+}
