@@ -16,7 +16,7 @@ import (
 // actions.
 func (n *Node) ActionsReady() error {
 	if n.owners != nil {
-		if old := n.fleetView().withoutSinks(); len(old) > 0 {
+		if old := n.fleetView().without(hasSinks); len(old) > 0 {
 			return fmt.Errorf("actions cannot be used while nodes run an earlier build; upgrade or stop these nodes: %s", strings.Join(old, ", "))
 		}
 	}

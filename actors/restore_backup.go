@@ -260,8 +260,8 @@ func (r *restore) writeSettings(ctx context.Context) error {
 		return fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
 	}
 	// No node of an earlier build runs on the new log, so its first events are already numbered, and
-	// actions may start.
-	entries := []settings.Entry{settings.EventNumbersEntry(), settings.SinksReadyEntry()}
+	// all features may be used.
+	entries := []settings.Entry{settings.EventNumbersEntry(), settings.SinksReadyEntry(), settings.GraphsReadyEntry()}
 	if r.o.Begin == nil {
 		entries = append(entries, settings.RestoredEntries(r.first)...)
 	}

@@ -33,7 +33,7 @@ func (n *Node) startRules(ctx context.Context) error {
 }
 
 // completeUpgrade turns on what the hub may use only when all of its nodes run this build: sequence
-// numbers for events, actions, and the newest rules if the hub follows older ones.
+// numbers for events, actions, the new features of pipelines, and the newest rules if the hub follows older ones.
 func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error {
 	if !n.settings.NumbersEvents() {
 		if err := n.settings.Put(ctx, settings.EventNumbersEntry()); err != nil {
@@ -46,6 +46,12 @@ func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error
 			return fmt.Errorf("cannot record that all nodes support sinks: %w", err)
 		}
 		n.logger.Info("all nodes are upgraded; sinks can now apply actions to devices")
+	}
+	if !n.settings.GraphsReady() {
+		if err := n.settings.Put(ctx, settings.GraphsReadyEntry()); err != nil {
+			return fmt.Errorf("cannot record that all nodes support the new features of pipelines: %w", err)
+		}
+		n.logger.Info("all nodes are upgraded; pipelines can now use joins, functions, reference data, twins and backfills")
 	}
 	if rules >= partition.NewestRules {
 		return nil
@@ -63,7 +69,8 @@ func (n *Node) raiseRules(ctx context.Context) error {
 
 // upgrade raises the hub's rules when all of its nodes know the newest version. Nodes announce
 // the version that they know as [peers.Member.Formats]; f558cfa9 announces 1. Sequence numbers for
-// events wait in the same way, for [peers.Member.Numbers], and actions for [peers.Member.Sinks].
+// events wait in the same way, for [peers.Member.Numbers], actions for [peers.Member.Sinks], and the new
+// features of pipelines for [peers.Member.Graphs].
 //
 // The members alone would not do: a node that has just started, or that is cut off, sees only
 // itself. So the rules also wait for what the log says of other nodes:
@@ -95,10 +102,13 @@ func (v *fleetView) older(rules partition.Rules) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-// withoutSinks returns the names of the members that do not support sinks, sorted.
-func (v *fleetView) withoutSinks() (nodes []string) {
+func hasSinks(m peers.Member) bool  { return m.Sinks }
+func hasGraphs(m peers.Member) bool { return m.Graphs }
+
+// without returns the names of the members that lack a feature, sorted.
+func (v *fleetView) without(has func(peers.Member) bool) (nodes []string) {
 	for _, m := range v.members {
-		if !m.Sinks {
+		if !has(m) {
 			nodes = append(nodes, m.Node)
 		}
 	}
@@ -106,11 +116,11 @@ func (v *fleetView) withoutSinks() (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-// awaited returns the names of the nodes that may lack the newest rules, sequence numbers or sinks, sorted.
+// awaited returns the names of the nodes that may lack the newest rules or a feature, sorted.
 func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	nodes := v.older(partition.NewestRules)
 	for _, m := range v.members {
-		if !m.Numbers || !m.Sinks {
+		if !m.Numbers || !m.Sinks || !m.Graphs {
 			nodes = append(nodes, m.Node)
 		}
 	}
@@ -150,13 +160,17 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	}
 	v := n.fleetView()
 	var notice string
-	if rules := partition.Rules(version); rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() {
+	if rules := partition.Rules(version); rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() && n.settings.GraphsReady() {
 		if nodes := v.older(rules); len(nodes) > 0 {
 			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
-		} else if nodes := v.withoutSinks(); len(nodes) > 0 {
+		} else if nodes := v.without(hasSinks); len(nodes) > 0 {
 			notice = "some nodes run a build that is too old for sinks and may repeat actions; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
+		} else if nodes := v.without(hasGraphs); len(nodes) > 0 {
+			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
 		}
-	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() {
+	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() {
+		notice = "pipelines cannot use joins, functions, reference data, twins or backfills until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
+	} else if len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() {
 		notice = "action sinks cannot be used until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
 	} else if len(nodes) > 0 && rules >= partition.NewestRules {
 		notice = "the sequence numbers of events have gaps until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")

@@ -9,8 +9,9 @@ import (
 )
 
 func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
-	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true}
-	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true}
+	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true}
+	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true}
+	flat := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true}
 	sinkless := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true}
 	old := peers.Member{Process: "node-b-01", Node: "node-b", Formats: 1}
 	unnumbered := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats}
@@ -22,6 +23,7 @@ func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 		"a member is old":          {fleetView{[]peers.Member{a, old}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a member does not number": {fleetView{[]peers.Member{a, unnumbered}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a member has no sinks":    {fleetView{[]peers.Member{a, sinkless}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member has no graphs":   {fleetView{[]peers.Member{a, flat}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"an owner is cut off":      {fleetView{[]peers.Member{a}, []string{"node-b-01"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a node is down, or moved": {fleetView{[]peers.Member{a}, []string{"a-02"}, []string{"node-b-01"}}, []string{"node-b"}, nil},
 	} {

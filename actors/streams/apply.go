@@ -26,6 +26,9 @@ func (rn *Runner) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pi
 	all := make([]int, len(defs))
 	for i := range defs {
 		defs[i], all[i] = defs[i].EnsureDefaults(), i
+		if err := rn.checkUpgrade(&defs[i]); err != nil {
+			return err
+		}
 	}
 	list := make([]prepared, len(defs))
 	rn.findTopics(ctx, defs, list, all, true) // before a topic is made for any of them

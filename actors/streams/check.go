@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -38,7 +39,7 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 		c.Err = nil // a remark says so
 	}
 	if c.Err == nil {
-		c.Err = rn.checkFormat(&d)
+		c.Err = cmp.Or(rn.checkFormat(&d), rn.checkUpgrade(&d))
 	}
 	for _, q := range list[0].queries {
 		if !slices.Contains(c.Sources, q.source) {

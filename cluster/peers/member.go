@@ -25,6 +25,7 @@ type Member struct {
 	NoLog   bool // the log does not answer it
 	Numbers bool // it gives sequence numbers to events
 	Sinks   bool // it runs sinks, and drops repeated actions
+	Graphs  bool // it runs pipelines as graphs of stages, and backfills them
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -62,6 +63,7 @@ const (
 	metaNoLog
 	metaNumbers
 	metaSinks
+	metaGraphs
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -83,6 +85,9 @@ func (m Member) meta(linksPort int) []byte {
 	}
 	if m.Sinks {
 		flags |= metaSinks
+	}
+	if m.Graphs {
+		flags |= metaGraphs
 	}
 	b := []byte{metaVersion, flags}
 	for _, n := range []int{linksPort, m.Weight, m.Formats} {
@@ -121,6 +126,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		NoLog:   flags&metaNoLog != 0,
 		Numbers: flags&metaNumbers != 0,
 		Sinks:   flags&metaSinks != 0,
+		Graphs:  flags&metaGraphs != 0,
 	}
 	return m, m.check()
 }
