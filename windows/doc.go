@@ -12,6 +12,8 @@
 //   - An [Operator] holds the partial aggregates for each slice and group key. When the
 //     watermark passes the end of a window, the Operator merges that window's slices into a
 //     [Result].
+//   - An [Aggregator] computes the same aggregates for windows that have no common slices, such
+//     as the sliding and session windows of package windows/keyed.
 //
 // Rows depend only on the sequence of calls. They do not depend on the available memory, on
 // saving and loading, on map iteration order, or on other activity in the process. A window's

@@ -81,8 +81,9 @@ func (o *Operator) nextWindow(from Tick) Tick {
 
 // members returns the slices of the window that ends with last.
 func (o *Operator) members(last Tick) []*slice {
-	i := o.search(last - o.edges.size + 1)
-	for i < len(o.slices) && o.slices[i].lo < last-o.edges.size {
+	before := o.edges.before(last)
+	i := o.search(before + 1)
+	for i < len(o.slices) && o.slices[i].lo < before {
 		i++
 	}
 	j := o.search(last + 1)
@@ -132,8 +133,9 @@ func (o *Operator) fireWindow(last Tick, emit func(*Result) error) error {
 // emit gives one row to the caller.
 func (o *Operator) emit(last Tick, key string, l *layout, w []uint64, t *texts, k ResultKind, rev int, emit func(*Result) error) error {
 	r := &o.result
-	r.Last, r.End = last, last+o.edges.after
-	r.Start = r.End - o.edges.size
+	if r.Last != last {
+		r.Last, r.End, r.Start = last, last+o.edges.after, o.edges.before(last)+o.edges.after
+	}
 	r.Key = append(r.Key[:0], key...)
 	r.Kind, r.Revision, r.Records = k, rev, recordsOf(w[0])
 	r.KeyFloats.bits = uint32(w[0] >> countBits)

@@ -35,7 +35,7 @@ func (o *Operator) Open(dst []Open, most int) []Open {
 		if len(ws) == 0 {
 			continue
 		}
-		w := Open{Last: last, Start: last + o.edges.after - o.edges.size, End: last + o.edges.after}
+		w := Open{Last: last, Start: o.edges.before(last) + o.edges.after, End: last + o.edges.after}
 		switch {
 		case o.opt.PerKey:
 			if w.Records, w.Keys = c.perKey(last, ws); w.Keys < 0 {

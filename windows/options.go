@@ -93,6 +93,7 @@ func New(o Options) (*Operator, error) {
 		lines:     map[string]*line{},
 		sweepAt:   leastKeySweep,
 		stacks:    stacks{denied: Unset},
+		result:    Result{Last: Unset},
 	}
 	op.maxFree = int(min(128, 8+2*(o.Window.Size/o.Window.Hop)))
 	for i := range op.sh.cols {

@@ -152,6 +152,14 @@ func DecodeTuple(b []byte, dst []Value) ([]Value, error) {
 	return dst, nil
 }
 
+// CutTuple returns the encoding of the first value of a tuple that is not empty, and the rest.
+func CutTuple(b []byte) (first, rest []byte, err error) {
+	if _, rest, err = decodeKey(b, 0, false); err != nil {
+		return nil, nil, err
+	}
+	return b[:len(b)-len(rest)], rest, nil
+}
+
 func malformed(what string) error {
 	return fmt.Errorf("cannot decode a group key: %s: %w", what, ErrTuple)
 }

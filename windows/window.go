@@ -19,6 +19,9 @@ type Window struct {
 	// StartInclusive turns the windows to [s, s+Size) for every
 	// s = Origin + Offset + k*Hop, as other engines have them.
 	StartInclusive bool
+	// Zone, if it is not nil, puts the edges of a tumbling window of days on the zone's clocks.
+	// A window is then shorter or longer than Size when those clocks change.
+	Zone Zone
 }
 
 // ErrWindow is wrapped by the errors of Window.Validate.
@@ -37,6 +40,8 @@ func (w *Window) Validate() error {
 		return fmt.Errorf("the window size and hop must be at most %d days: %w", MaxSpan/Day, ErrWindow)
 	case w.Origin < MinTick || w.Origin > MaxTick:
 		return fmt.Errorf("the window origin (the time that windows are aligned to) must be between %v and %v: %w", MinTick, MaxTick, ErrWindow)
+	case w.Zone != nil && (w.Hop != w.Size || w.Size%Day != 0):
+		return fmt.Errorf("only a tumbling window of whole days can have a time zone: %w", ErrWindow)
 	}
 	return nil
 }
@@ -50,6 +55,7 @@ type edges struct {
 	ends      Tick // any last instant of a window
 	starts    Tick // any instant just before the first of a window
 	after     Tick // from last to the end: 0 or 1
+	zone      Zone // in whose local time ends is given, or nil
 }
 
 func (w *Window) edges() edges {
@@ -57,7 +63,7 @@ func (w *Window) edges() edges {
 	if shift < 0 {
 		shift += w.Hop
 	}
-	e := edges{size: w.Size, hop: w.Hop, ends: w.Origin + shift}
+	e := edges{size: w.Size, hop: w.Hop, ends: w.Origin + shift, zone: w.Zone}
 	if w.StartInclusive {
 		e.after = 1
 		e.ends += w.Size - 1
@@ -67,7 +73,22 @@ func (w *Window) edges() edges {
 }
 
 // firstLast is the smallest last of a window >= t.
-func (e *edges) firstLast(t Tick) Tick { return e.ends + e.hop*ceilDiv(t-e.ends, e.hop) }
+func (e *edges) firstLast(t Tick) Tick {
+	if e.zone != nil {
+		_, last := e.localWindow(t)
+		return last
+	}
+	return e.ends + e.hop*ceilDiv(t-e.ends, e.hop)
+}
+
+// before is the instant just before the first of the window that ends with last.
+func (e *edges) before(last Tick) Tick {
+	if e.zone != nil {
+		lo, _ := e.localWindow(last)
+		return lo
+	}
+	return last - e.size
+}
 
 // lastUpTo is the greatest last of a window <= t.
 func (e *edges) lastUpTo(t Tick) Tick { return e.ends + e.hop*floorDiv(t-e.ends, e.hop) }
@@ -75,6 +96,9 @@ func (e *edges) lastUpTo(t Tick) Tick { return e.ends + e.hop*floorDiv(t-e.ends,
 // slice returns the bounds (lo, hi] of the slice that holds t: the timeline
 // cut where some window starts or ends (semantics 8.1).
 func (e *edges) slice(t Tick) (lo, hi Tick) {
+	if e.zone != nil {
+		return e.localWindow(t)
+	}
 	hi = e.firstLast(t)
 	lo = hi - e.hop
 	if s := e.starts + e.hop*ceilDiv(t-e.starts, e.hop); s != hi {
@@ -86,6 +110,9 @@ func (e *edges) slice(t Tick) (lo, hi Tick) {
 // windowsOf returns the lasts of the first and the final window that hold the
 // slice (lo, hi]; there is none when first > final.
 func (e *edges) windowsOf(lo, hi Tick) (first, final Tick) {
+	if e.zone != nil {
+		return hi, hi
+	}
 	return e.firstLast(hi), e.lastUpTo(lo + e.size)
 }
 
@@ -101,10 +128,27 @@ func (w *Window) FirstEnd(t Tick) Tick {
 	return e.firstLast(t) + e.after
 }
 
+// Start returns the start of the window with this end.
+func (w *Window) Start(end Tick) Tick {
+	e := w.edges()
+	return e.before(end-e.after) + e.after
+}
+
+// Longest returns a length that no window exceeds. Without a Zone, that is the size.
+func (w *Window) Longest() Tick {
+	if w.Zone != nil {
+		return w.Size + maxClockChange
+	}
+	return w.Size
+}
+
 // Ends appends to dst the ends of all windows that hold t, ascending; with a
 // hop above the size there may be none.
 func (w *Window) Ends(dst []Tick, t Tick) []Tick {
 	e := w.edges()
+	if e.zone != nil {
+		return append(dst, e.firstLast(t)+e.after)
+	}
 	for last := e.firstLast(t); last < t+e.size; last += e.hop {
 		dst = append(dst, last+e.after)
 	}
