@@ -33,6 +33,12 @@ func joinCounts(a, b uint64) uint64 { return (a + b&countMask) | b&^countMask }
 // Any reports whether the key has a float without a fraction.
 func (f KeyFloats) Any() bool { return f.bits != 0 }
 
+// Bits returns the bits, for storing them with a row.
+func (f KeyFloats) Bits() uint32 { return f.bits }
+
+// KeyFloatsOf is the inverse of [KeyFloats.Bits].
+func KeyFloatsOf(bits uint32) KeyFloats { return KeyFloats{bits: bits & (1<<keyFloatBits - 1)} }
+
 // Note takes the next value of a key into account.
 func (f *KeyFloats) Note(v *Value) {
 	if bit := f.next(v); v.kind == Float {

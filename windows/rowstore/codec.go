@@ -1,0 +1,258 @@
+package rowstore
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+	"unsafe"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/stage"
+)
+
+// ErrRow is the error of the decoders: the bytes are not a row or a list of values.
+var ErrRow = errors.New("the encoding of a row is malformed")
+
+// The tags of values. They are stored, so they must never be renumbered.
+const (
+	tagNull = iota
+	tagFalse
+	tagTrue
+	tagBigint
+	tagFloat
+	tagDatetime
+	tagString
+	tagRecord
+	tagArray
+)
+
+const (
+	// maxDepth bounds the recursion of the decoder. It is far above what a query can build.
+	maxDepth = 1000
+	// maxPrealloc bounds the elements that the decoder allocates before it has read them.
+	maxPrealloc = 32
+)
+
+// AppendRow appends the encoding of r to dst. The encoding keeps the exact type of every value.
+func AppendRow(dst []byte, r *stage.Row) []byte {
+	return appendBody(binary.LittleEndian.AppendUint64(dst, uint64(r.Time)), r)
+}
+
+// DecodeRow decodes the row at the start of b into r, and returns the bytes that follow the row.
+// The keys and texts of r alias b, and the array of r.Values is reused.
+func DecodeRow(b []byte, r *stage.Row) (rest []byte, err error) {
+	if len(b) < 8 {
+		return nil, ErrRow
+	}
+	r.Time = windows.Tick(binary.LittleEndian.Uint64(b))
+	return decodeBody(b[8:], r)
+}
+
+// appendBody appends a row without its time. The key comes first, so that it can be compared
+// without decoding the rest.
+func appendBody(dst []byte, r *stage.Row) []byte {
+	dst = append(binary.AppendUvarint(dst, uint64(len(r.Key))), r.Key...)
+	dst = binary.AppendUvarint(dst, uint64(r.KeyFloats.Bits()))
+	dst = binary.AppendUvarint(dst, uint64(uint32(r.Origin)))
+	dst = binary.AppendUvarint(dst, uint64(r.Offset))
+	dst = binary.LittleEndian.AppendUint64(dst, r.ID)
+	if r.RecordKey == nil { // Kafka tells a missing key from an empty key
+		dst = append(dst, 0)
+	} else {
+		dst = append(binary.AppendUvarint(dst, uint64(len(r.RecordKey))+1), r.RecordKey...)
+	}
+	return AppendValues(dst, r.Values)
+}
+
+func decodeBody(b []byte, r *stage.Row) (rest []byte, err error) {
+	d := decoder{b: b}
+	r.Key = d.bytes(d.uvarint())
+	r.KeyFloats = windows.KeyFloatsOf(uint32(d.uvarint()))
+	r.Origin = int32(d.uvarint())
+	r.Offset = int64(d.uvarint())
+	r.ID = d.fixed()
+	if n := d.uvarint(); n > 0 {
+		r.RecordKey = d.bytes(n - 1)
+	} else {
+		r.RecordKey = nil
+	}
+	r.Values = d.values(r.Values[:0], 0)
+	return d.rest()
+}
+
+// keyOfBody returns the key of a row that appendBody has encoded.
+func keyOfBody(b []byte) []byte {
+	d := decoder{b: b}
+	return d.bytes(d.uvarint())
+}
+
+// AppendValues appends the number of values and then the values to dst.
+func AppendValues(dst []byte, values []windows.Value) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(values)))
+	for i := range values {
+		dst = AppendValue(dst, &values[i])
+	}
+	return dst
+}
+
+// DecodeValues decodes what AppendValues has written into dst[:0], and returns the values and the
+// bytes that follow them. Texts alias b. Only records and arrays are allocated.
+func DecodeValues(b []byte, dst []windows.Value) (values []windows.Value, rest []byte, err error) {
+	d := decoder{b: b}
+	values = d.values(dst[:0], 0)
+	rest, err = d.rest()
+	return values, rest, err
+}
+
+// AppendValue appends one value to dst.
+func AppendValue(dst []byte, v *windows.Value) []byte {
+	switch v.Kind() {
+	case windows.Bigint:
+		return binary.AppendVarint(append(dst, tagBigint), v.Bigint())
+	case windows.Float:
+		return binary.LittleEndian.AppendUint64(append(dst, tagFloat), math.Float64bits(v.Float()))
+	case windows.Datetime:
+		return binary.LittleEndian.AppendUint64(append(dst, tagDatetime), uint64(v.Datetime()))
+	case windows.String:
+		return appendText(append(dst, tagString), v.Str())
+	case windows.Bit:
+		if v.Bit() {
+			return append(dst, tagTrue)
+		}
+		return append(dst, tagFalse)
+	case windows.Record:
+		var fields []windows.Field
+		if o := v.Record(); o != nil {
+			fields = o.Fields
+		}
+		dst = binary.AppendUvarint(append(dst, tagRecord), uint64(len(fields)))
+		for i := range fields {
+			dst = AppendValue(appendText(dst, fields[i].Name), &fields[i].Value)
+		}
+		return dst
+	case windows.Array:
+		return AppendValues(append(dst, tagArray), v.Array())
+	}
+	return append(dst, tagNull)
+}
+
+// DecodeValue decodes the value at the start of b, and returns it and the bytes that follow it.
+// Texts alias b.
+func DecodeValue(b []byte) (v windows.Value, rest []byte, err error) {
+	d := decoder{b: b}
+	v = d.value(0)
+	rest, err = d.rest()
+	return v, rest, err
+}
+
+func appendText(dst []byte, s string) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
+}
+
+// decoder reads from b. After the first failure, every read returns zero.
+type decoder struct {
+	b      []byte
+	at     int
+	failed bool
+}
+
+func (d *decoder) fail() { d.at, d.failed = len(d.b), true }
+
+func (d *decoder) rest() ([]byte, error) {
+	if d.failed {
+		return nil, ErrRow
+	}
+	return d.b[d.at:], nil
+}
+
+func (d *decoder) uvarint() uint64 {
+	if d.at < len(d.b) && d.b[d.at] < 0x80 {
+		d.at++
+		return uint64(d.b[d.at-1])
+	}
+	n, size := binary.Uvarint(d.b[d.at:])
+	if size <= 0 {
+		d.fail()
+		return 0
+	}
+	d.at += size
+	return n
+}
+
+func (d *decoder) fixed() uint64 {
+	if len(d.b)-d.at < 8 {
+		d.fail()
+		return 0
+	}
+	d.at += 8
+	return binary.LittleEndian.Uint64(d.b[d.at-8:])
+}
+
+func (d *decoder) bytes(n uint64) []byte {
+	if n > uint64(len(d.b)-d.at) {
+		d.fail()
+		return nil
+	}
+	from := d.at
+	d.at += int(n)
+	return d.b[from:d.at:d.at]
+}
+
+func (d *decoder) text() string {
+	b := d.bytes(d.uvarint())
+	return unsafe.String(unsafe.SliceData(b), len(b))
+}
+
+func (d *decoder) values(dst []windows.Value, depth int) []windows.Value {
+	n := d.uvarint()
+	if want := min(n, maxPrealloc); uint64(cap(dst)) < want {
+		dst = make([]windows.Value, 0, want)
+	}
+	for ; n > 0 && !d.failed; n-- {
+		dst = append(dst, d.value(depth))
+	}
+	return dst
+}
+
+func (d *decoder) value(depth int) windows.Value {
+	if d.at == len(d.b) || depth > maxDepth {
+		d.fail()
+		return windows.Value{}
+	}
+	d.at++
+	switch tag := d.b[d.at-1]; tag {
+	case tagNull:
+	case tagFalse, tagTrue:
+		return windows.BitOf(tag == tagTrue)
+	case tagBigint:
+		n := d.uvarint()
+		return windows.BigintOf(int64(n>>1) ^ -int64(n&1))
+	case tagFloat:
+		return windows.FloatOf(math.Float64frombits(d.fixed()))
+	case tagDatetime:
+		return windows.DatetimeOf(windows.Tick(d.fixed()))
+	case tagString:
+		return windows.StringOf(d.text())
+	case tagRecord:
+		n := d.uvarint()
+		fields := make([]windows.Field, 0, min(n, maxPrealloc))
+		for ; n > 0 && !d.failed; n-- {
+			fields = append(fields, windows.Field{Name: d.text(), Value: d.value(depth + 1)})
+		}
+		return windows.RecordOf(&windows.Object{Fields: fields})
+	case tagArray:
+		return windows.ArrayOf(d.values([]windows.Value{}, depth+1))
+	default:
+		d.fail()
+	}
+	return windows.Value{}
+}
+
+// decode decodes a row from a container's block, and reports whether the container is still sound.
+func (s *space) decode(t windows.Tick, body []byte, r *stage.Row) bool {
+	r.Time = t
+	if rest, err := decodeBody(body, r); err != nil || len(rest) > 0 {
+		s.fail("read the pipeline's state", damaged("a row is malformed"))
+	}
+	return s.err == nil
+}
