@@ -91,7 +91,7 @@ func (c *carrier) key(x expr) int {
 // name returns an unused column name. Names appear in errors and in explain, so they are the
 // user's own text.
 func (c *carrier) name(text string) string {
-	base := c.prefix + clip(text)
+	base := c.prefix + clip(strings.ReplaceAll(text, twinColumn, twinText))
 	name := base
 	for n := 2; name == "" || c.names[strings.ToLower(name)]; n++ {
 		name = base + " " + decimal(n)

@@ -174,8 +174,9 @@ func (c *compiler) columnRef(x *columnRef) (code, error) {
 	if err != nil {
 		return code{}, err
 	}
-	if f.builtin == noBuiltin && len(f.path) > 0 && !x.orRecord {
+	if f.builtin == noBuiltin && len(f.path) > 0 && !x.orRecord && !isTwin(f.path) {
 		c.q.uses = append(c.q.uses, fieldUse{x.Pos, f.path})
+		c.hintAtTwin(x, f)
 	}
 	i := c.field(f)
 	column := code{eval: func(e *Env) windows.Value { return e.values[e.index[i]] }, column: i + 1}

@@ -76,6 +76,9 @@ func (c *compiler) starOutput() output {
 func defaultName(x expr, i int) string {
 	switch x := released(x).(type) {
 	case *columnRef:
+		if x.path[len(x.path)-1] == twinColumn {
+			return "twin"
+		}
 		return x.path[len(x.path)-1]
 	case *call:
 		if x.name == atTimeZone {

@@ -34,6 +34,9 @@ type Envelope struct {
 	// System returns a system property of the message by the name of its header in the hub's
 	// events topic, or "" if the message does not have the property. System may be nil.
 	System func(header string) string
+	// Twin has the values of the sender's twin at the Scanner's TwinPaths, in their order. It is
+	// nil if all of them are NULL.
+	Twin []windows.Value
 	// Share is the part of its record's text that an event has, if the record holds several
 	// events, and 0 otherwise. The event gets that part of the work that a record may take.
 	Share float64

@@ -103,6 +103,10 @@ func (l *lexer) next() token {
 		return t
 	case isDigit(byte(r)) && r < utf8.RuneSelf || r == '.' && len(rest) > 1 && isDigit(rest[1]):
 		return l.number(rest)
+	case r == '$':
+		if name, ok := l.dollarName(rest); ok {
+			return name
+		}
 	case isNameStart(r):
 		n := nameLength(rest)
 		t.kind, t.text = tokName, rest[:n]

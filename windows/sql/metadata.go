@@ -43,6 +43,7 @@ func (c *compiler) metadata(x *call) (code, error) {
 	}
 	name := strings.NewReplacer("[", "", "]", "").Replace(lit.value.Str())
 	first, rest, dotted := strings.Cut(name, ".")
+	c.q.readsProperties = c.q.readsProperties || equalNames(first, "User")
 	switch {
 	case equalNames(name, "EventId"):
 		return varying(func(e *Env) windows.Value {

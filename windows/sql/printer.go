@@ -115,6 +115,9 @@ var special = map[string]bool{
 
 // quoteName writes a name, in brackets unless it is plain.
 func quoteName(s string) string {
+	if s == twinColumn {
+		return twinText
+	}
 	plain := s != ""
 	for i, r := range s {
 		if !isNameStart(r) && (i == 0 || !unicode.IsDigit(r)) {

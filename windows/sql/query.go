@@ -93,25 +93,26 @@ type Query struct {
 	// "JOIN", and is "" if there is none. A cluster refuses the script until all nodes are upgraded.
 	NewFeature string
 
-	partitionKey   string
-	keyOutput      string  // of a projection over records: the column that has the partition key
-	partitionKeyAt int     // among Keys
-	rowKeys        []*Expr // of PARTITION BY, which keys the rows of a projection
-	fits           []*Expr // casts to the types of CREATE TABLE
-	applies        []apply
-	equality       equality
-	bound          bool // the source is bound by the options
-	fields         []field
-	uses           []fieldUse
-	outputs        []output
-	text           string
-	hash           func() string
-	meaning        string
-	shortened      bool // the plan is too long to write out
-	stars          bool // among outputs
-	reorder        []func(entry []windows.Value) bool
-	limits         limits
-	functions      []string // the plan's lines for user functions
+	partitionKey    string
+	keyOutput       string  // of a projection over records: the column that has the partition key
+	partitionKeyAt  int     // among Keys
+	rowKeys         []*Expr // of PARTITION BY, which keys the rows of a projection
+	fits            []*Expr // casts to the types of CREATE TABLE
+	applies         []apply
+	equality        equality
+	bound           bool // the source is bound by the options
+	fields          []field
+	uses            []fieldUse
+	readsProperties bool // of the message, with GetMetadataPropertyValue
+	outputs         []output
+	text            string
+	hash            func() string
+	meaning         string
+	shortened       bool // the plan is too long to write out
+	stars           bool // among outputs
+	reorder         []func(entry []windows.Value) bool
+	limits          limits
+	functions       []string // the plan's lines for user functions
 }
 
 // output is one item of the select list.

@@ -17,6 +17,9 @@ func (c *compiler) resolve(x *columnRef) (field, error) {
 	if len(path) > MaxDepth {
 		return field{}, errorAt(x.Pos, "", "the column is nested more than %d levels deep", MaxDepth)
 	}
+	if isTwin(path) {
+		return c.twinField(x, path)
+	}
 	if c.devices && !c.bound && equalNames(path[0], "payload") {
 		return field{path: path[1:]}, nil
 	}
@@ -58,6 +61,7 @@ func (c *compiler) planName(x *columnRef) string {
 		return pathText(x.path)
 	}
 	switch {
+	case isTwin(f.path):
 	case c.devices && f.builtin >= builtinHubDevice:
 		return "IoTHub." + f.text()
 	case c.devices && f.builtin == noBuiltin:

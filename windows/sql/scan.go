@@ -44,6 +44,7 @@ type Scanner struct {
 	nodes    []*node
 	values   []windows.Value // by slot
 	builtins []builtinSlot
+	twins    []twinSlot
 	envs     []*Env
 	spare    shapeEntry // of members beyond maxShape
 	events   [][]byte   // that Events found
@@ -134,6 +135,10 @@ func NewScanner(queries ...*Query) *Scanner {
 }
 
 func (s *Scanner) add(f *field, slot int32) {
+	if isTwin(f.path) {
+		s.twins = append(s.twins, twinSlot{slot, f.path[1:]})
+		return
+	}
 	if f.builtin != noBuiltin {
 		s.builtins = append(s.builtins, builtinSlot{slot, f.builtin, len(f.path) > 0})
 		if len(f.path) == 0 {
@@ -230,6 +235,9 @@ func (s *Scanner) Read(payload []byte, e *Envelope) error {
 		if !b.fallback || s.values[b.slot].IsNull() {
 			s.values[b.slot] = e.column(b.builtin)
 		}
+	}
+	for i := range e.Twin {
+		s.values[s.twins[i].slot] = e.Twin[i]
 	}
 	return nil
 }

@@ -144,7 +144,7 @@ func (s *selectStmt) column(x *columnRef, st *step) (expr, error) {
 	case len(stars) > 0:
 		return correct(first, firstOfAll(stars...)), nil
 	}
-	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin {
+	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin || name == twinColumn && len(s.group) == 0 && s.input == nil {
 		return x, nil
 	}
 	if x.namesSource {

@@ -1,0 +1,109 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// The twin of a message's sender is the column $twin. The compiler treats its members like those
+// of the payload, so they pass through steps and have slots in the Scanner. Only their values come
+// from elsewhere: the caller looks up the Scanner's TwinPaths and puts them into the Envelope.
+
+// twinColumn is the first name in the path of a twin column. It ends in an invisible character,
+// because [$twin] in brackets is a field of the payload.
+const twinColumn = twinText + "\u2060"
+
+// twinText is how a script writes twinColumn.
+const twinText = "$twin"
+
+const twinSections = "$twin.tags, $twin.properties.desired or $twin.properties.reported"
+
+func isTwin(path []string) bool { return len(path) > 0 && path[0] == twinColumn }
+
+// dollarName reads $twin, or a member such as $version after a dot. It reports false if the text
+// starts with neither.
+func (l *lexer) dollarName(rest string) (token, bool) {
+	n := 1 + nameLength(rest[1:])
+	t := token{kind: tokName, pos: l.pos(), text: rest[:n]}
+	switch {
+	case strings.EqualFold(t.text, twinText):
+		t.text = twinColumn
+	case n == 1 || !strings.HasSuffix(l.text[:l.at], "."):
+		return token{}, false
+	}
+	l.advance(n)
+	return t, true
+}
+
+// twinField checks a twin column, and spells its section in lower case.
+func (c *compiler) twinField(x *columnRef, path []string) (field, error) {
+	if !c.devices {
+		return field{}, errorAt(x.Pos, "", "$twin is only available in a query that reads FROM devices; to read a payload field of that name, write [$twin]")
+	}
+	path = slices.Clone(path)
+	section := func(i int, names ...string) bool {
+		if i >= len(path) {
+			return true
+		}
+		path[i] = strings.ToLower(path[i])
+		return slices.Contains(names, path[i])
+	}
+	written := pathText(path)
+	if !section(1, "tags", "properties") || len(path) > 1 && path[1] == "properties" && !section(2, "desired", "reported") {
+		return field{}, errorAt(x.Pos, "a member of "+twinSections, "the twin has no %s", clip(strings.TrimPrefix(written, twinText+".")))
+	}
+	c.usesNew(twinText)
+	return field{path: path}, nil
+}
+
+// hintAtTwin warns about a payload field that is named like a part of the twin, because device
+// queries write twin paths without $twin.
+func (c *compiler) hintAtTwin(x *columnRef, f field) {
+	if !c.devices || c.bound || len(f.path) < 2 || equalNames(x.path[0], "payload") || len(x.path) > 1 && equalNames(x.path[1], "payload") {
+		return
+	}
+	first, second := strings.ToLower(f.path[0]), strings.ToLower(f.path[1])
+	if first == "tags" || first == "properties" && (second == "desired" || second == "reported") {
+		text := pathText(f.path)
+		if !slices.ContainsFunc(f.path, func(name string) bool { return nameLength(name) < len(name) }) {
+			text = strings.Join(f.path, ".") // after a dot, a keyword needs no brackets
+		}
+		text = clipTo(text, 80)
+		c.warn(x.Pos, text+" reads the message's payload, not the device twin; write $twin."+text+" for the twin, or payload."+text+" if you mean the payload")
+	}
+}
+
+// ReadsTwin reports whether the query itself has a $twin column.
+func (q *Query) ReadsTwin() bool {
+	return slices.ContainsFunc(q.fields, func(f field) bool { return isTwin(f.path) })
+}
+
+// ReadsEnrichments reports whether the query itself reads the application properties of the
+// messages of devices, which include the hub's message enrichments.
+func (q *Query) ReadsEnrichments() bool { return q.FromDevices && q.readsProperties }
+
+// twinSlot is a twin column of a Scanner.
+type twinSlot struct {
+	slot int32
+	path []string // without twinColumn
+}
+
+// TwinPaths returns the paths of the twin columns that the scanner's queries read, such as tags and
+// site. The sections are in lower case. An empty path stands for the whole twin.
+func (s *Scanner) TwinPaths() [][]string {
+	paths := make([][]string, len(s.twins))
+	for i := range s.twins {
+		paths[i] = s.twins[i].path
+	}
+	return paths
+}
+
+// ParseJSON reads a JSON text as a payload is read, and reports whether the text is valid. The
+// value refers to the text, which the caller must not change afterwards.
+func ParseJSON(text []byte) (v windows.Value, ok bool) {
+	t := jsonText{data: text}
+	i := t.value(t.space(0), 0, &v)
+	return v, i >= 0 && t.space(i) == len(text)
+}
