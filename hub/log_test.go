@@ -11,7 +11,7 @@ func TestTheHubKeepsItsNamesInItsLog(t *testing.T) {
 	r := EmbeddedAccess("hub")
 	slices.Sort(r.Private)
 	slices.Sort(r.ReadOnly)
-	if got, want := strings.Join(r.Private, " "), "hub.checkpoints hub.device-log hub.journal hub.settings hub.shuffle hub.sink-alerts hub.sink-files hub.state"; got != want {
+	if got, want := strings.Join(r.Private, " "), "hub.checkpoints hub.device-log hub.journal hub.settings hub.shuffle hub.sink-alerts hub.sink-files hub.state hub.twin-history"; got != want {
 		t.Errorf("private are %s, want %s", got, want)
 	}
 	if got, want := strings.Join(r.ReadOnly, " "), "hub.dead-letter hub.events hub.late hub.twins"; got != want {

@@ -53,6 +53,7 @@ func TestWhichTopicsGetTheConfiguredRetention(t *testing.T) {
 				topics[s.topic] = eventlog.TopicConfigs{s.name: value}
 			}
 			delete(topics, "gemello.shuffle")
+			delete(topics, "gemello.twin-history")
 			names := func(list []retentionSetting) string {
 				var short []string
 				for _, s := range list {

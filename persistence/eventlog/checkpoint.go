@@ -37,9 +37,14 @@ type Checkpoint struct {
 	Events *Numbering
 	// References are the versions of reference data that a replay of a pipelines core may need.
 	References []ReferenceVersions
-	WrittenAt  int64 // Unix milliseconds
-	Released   bool  // the owner has shut down and released the partition
-	Node       string
+	// TwinHistory is the encoded state of a devices core's twin history; "": it has written none.
+	TwinHistory string
+	// EnrichedFrom is the first input offset, plus one, from which the queries of a pipelines core
+	// see message enrichments; 0: they see none.
+	EnrichedFrom uint64
+	WrittenAt    int64 // Unix milliseconds
+	Released     bool  // the owner has shut down and released the partition
+	Node         string
 }
 
 // Barrier is the input offset from which a core follows a version of the rules.
@@ -86,6 +91,7 @@ const (
 	checkpointVersion4 = 4 // the core has passed barriers
 	checkpointVersion5 = 5 // the core numbers its events
 	checkpointVersion6 = 6 // pipelines have reference data; there are no events
+	checkpointVersion7 = 7 // the core writes or reads the twin history
 	checkpointReleased = 1 << 0
 	pipelineSuspended  = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
@@ -101,6 +107,9 @@ const (
 
 // version is the first one that holds all of the checkpoint.
 func (c *Checkpoint) version() byte {
+	if c.TwinHistory != "" || c.EnrichedFrom > 0 {
+		return checkpointVersion7
+	}
 	if c.Events != nil {
 		return checkpointVersion5
 	}
@@ -191,13 +200,21 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 			}
 		}
 	}
+	if version >= checkpointVersion7 {
+		b = binary.AppendUvarint(appendStr(b, c.TwinHistory), c.EnrichedFrom)
+		if c.Events == nil {
+			b = append(b, 0)
+		} else {
+			b = appendNumbering(append(b, 1), c.Events)
+		}
+	}
 	return seal(b, start)
 }
 
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
 // ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
-	w := newDecoder("checkpoint", checkpointVersion6, b)
+	w := newDecoder("checkpoint", checkpointVersion7, b)
 	c := new(Checkpoint)
 	c.Released = w.flags(checkpointReleased)&checkpointReleased != 0
 	c.Core = w.str()
@@ -255,6 +272,12 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 				r.Versions = append(r.Versions, ReferenceVersion{w.uvarint(), w.varint()})
 			}
 			c.References = append(c.References, r)
+		}
+	}
+	if w.err == nil && b[0] >= checkpointVersion7 {
+		c.TwinHistory, c.EnrichedFrom = w.str(), w.uvarint()
+		if w.flags(1) == 1 {
+			c.Events = decodeNumbering(w)
 		}
 	}
 	if err := w.end(); err != nil {

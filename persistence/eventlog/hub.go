@@ -20,6 +20,7 @@ const (
 	TopicDeadLetter  = "dead-letter"
 	TopicLate        = "late"
 	TopicShuffle     = "shuffle"
+	TopicTwinHistory = "twin-history"
 	TopicSinkFiles   = "sink-files"
 	TopicSinkAlerts  = "sink-alerts"
 )
@@ -29,7 +30,7 @@ func HubTopic(hub, topic string) string { return hub + "." + topic }
 
 // TopicNames are the full names of a hub's topics.
 type TopicNames struct {
-	DeviceLog, Checkpoints, Journal, State, Twins, Settings, Events, DeadLetter, Late, Shuffle string
+	DeviceLog, Checkpoints, Journal, State, Twins, Settings, Events, DeadLetter, Late, Shuffle, TwinHistory string
 }
 
 // NamesOf returns the names of the topics of a hub.
@@ -39,7 +40,7 @@ func NamesOf(hub string) TopicNames {
 		DeviceLog: name(TopicDeviceLog), Checkpoints: name(TopicCheckpoints), Journal: name(TopicJournal),
 		State: name(TopicState), Twins: name(TopicTwins), Settings: name(TopicSettings),
 		Events: name(TopicEvents), DeadLetter: name(TopicDeadLetter), Late: name(TopicLate),
-		Shuffle: name(TopicShuffle),
+		Shuffle: name(TopicShuffle), TwinHistory: name(TopicTwinHistory),
 	}
 }
 
@@ -102,6 +103,14 @@ func ShuffleTopic(hub string, partitions int32, o HubTopicOptions) TopicSpec {
 	return TopicSpec{Name: NamesOf(hub).Shuffle, Partitions: partitions, Retention: max(retention, o.ReplayHorizon), MaxMessageBytes: o.MaxMessageBytes, Internal: true}
 }
 
+// TwinHistoryTopic returns the topic that has every version of each twin. The first query that needs
+// twins creates it. It is kept twice as long as the device log, because the twins for the oldest
+// message are in a snapshot that is older than that message.
+func TwinHistoryTopic(hub string, partitions int32, o HubTopicOptions) TopicSpec {
+	retention := max(cmp.Or(o.Retention, defaultRetention), o.ReplayHorizon)
+	return TopicSpec{Name: NamesOf(hub).TwinHistory, Partitions: partitions, Retention: 2 * retention, MaxMessageBytes: o.MaxMessageBytes, Internal: true}
+}
+
 // SinkFilesTopic returns the topic that stores the positions of file sinks. The first file sink
 // creates it.
 func SinkFilesTopic(hub string) TopicSpec {
@@ -116,5 +125,5 @@ func SinkAlertsTopic(hub string) TopicSpec {
 
 // AllHubTopics returns the topics that a hub starts with, and those that it creates on demand.
 func AllHubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
-	return append(HubTopics(hub, partitions, o), ShuffleTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub))
+	return append(HubTopics(hub, partitions, o), ShuffleTopic(hub, partitions, o), TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub))
 }

@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -16,6 +17,7 @@ type DevicesOptions struct {
 	State      windows.State // what the last Save left; read only
 	StateTopic string        // compacted changelog of all durable device state
 	TwinsTopic string        // compacted twins for analysts, without keys
+	History    string        // topic of the twin history
 	DeadLetter string
 	Source     string // name of the input topic, for dead letters
 	CacheItems int    // clean devices kept decoded; 0: 4,096
@@ -46,6 +48,7 @@ type Core struct {
 	touched    []string               // keys of entities changed since the last Take, in order of change
 	isTouched  map[string]bool        // the same as a set
 	changes    changes
+	history    twinHistory
 	effects    *partition.Effects
 	suppressed bool
 	unsaved    int64
@@ -66,6 +69,7 @@ func New(o DevicesOptions, position int64) (*Core, error) {
 		feedback: newNotices[feedbackItem]('f', decodeFeedback), files: newNotices[fileItem]('n', decodeFile),
 		router: newRouter(o.Routing), values: newNamedValues(o.State), jobs: map[string]*device.Job{}, active: activity{},
 	}
+	d.history.Topic = o.History
 	if err := d.loadCounts(); err != nil {
 		return nil, err
 	}
@@ -383,6 +387,9 @@ func (d *Core) at(r *partition.Record) device.Position {
 
 // put keeps the document, nil for deleted, and marks it for the changelog.
 func (d *Core) put(key string, doc *Device) {
+	if d.history.Running() && !d.suppressed {
+		d.router.err = errors.Join(d.router.err, d.noteTwin(key, doc))
+	}
 	d.cache.put(key, doc)
 	delete(d.active, key)
 	d.changes.put(key, doc, d.position)

@@ -7,6 +7,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
 )
@@ -228,7 +229,7 @@ func ofUTF32(b []byte) string {
 // appendHeaders appends the message's headers as azure-iot-wire 9.4 names them:
 // annotations, then properties. Application properties that an enrichment in
 // without replaces are left out.
-func (m *message) appendHeaders(dst []byte, auth *authTexts, without []compiledEnrichment) []byte {
+func (m *message) appendHeaders(dst []byte, auth *authTexts, without []twinhistory.Enrichment) []byte {
 	dst = partition.AppendCoded(dst, partition.HeaderDeviceID, m.deviceID)
 	if m.moduleID != "" {
 		dst = partition.AppendCoded(dst, partition.HeaderModuleID, m.moduleID)
@@ -263,9 +264,9 @@ func (m *message) appendHeaders(dst []byte, auth *authTexts, without []compiledE
 	return dst
 }
 
-func replaced(name string, by []compiledEnrichment) bool {
+func replaced(name string, by []twinhistory.Enrichment) bool {
 	for i := range by {
-		if strings.EqualFold(by[i].key, name) {
+		if strings.EqualFold(by[i].Key, name) {
 			return true
 		}
 	}

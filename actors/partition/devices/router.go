@@ -21,7 +21,7 @@ type router struct {
 	twin    query.Twin
 	auth    authTexts
 	body    []byte // of an event
-	err     error  // of reading state for an event, which ends the term
+	err     error  // of reading state for an event or the twin history, which ends the term
 	head    []byte // headers of message, encoded once for all its copies
 	figures partition.RoutingFigures
 	// former says that the condition in question names events of modules as the
@@ -78,6 +78,9 @@ func (d *Core) SwitchRoutes(p *RoutingPlan) (bool, error) {
 		return false, err
 	}
 	d.effects.Journal = append(d.effects.Journal, partition.Entry{Position: d.position, Kind: partition.EntryRoutes, Payload: payload})
+	if d.history.Running() {
+		d.history.Enrich(d.effects, d.position, plan.enrichments())
+	}
 	return true, nil
 }
 
@@ -242,7 +245,7 @@ func (d *Core) copyTo(e *compiledEndpoint, hidden bool) error {
 			return err
 		}
 		for i := range e.enrich {
-			size += len(e.enrich[i].key) + len(e.enrich[i].resolve(twin))
+			size += len(e.enrich[i].Key) + len(e.enrich[i].Resolve(twin))
 		}
 	}
 	if size > MaxMessage {
@@ -260,7 +263,7 @@ func (d *Core) copyTo(e *compiledEndpoint, hidden bool) error {
 	if len(e.enrich) > 0 {
 		b = m.appendHeaders(b, &rt.auth, e.enrich)
 		for i := range e.enrich {
-			b = appendProperty(b, e.enrich[i].key, e.enrich[i].resolve(twin))
+			b = appendProperty(b, e.enrich[i].Key, e.enrich[i].Resolve(twin))
 		}
 	} else {
 		if len(rt.head) == 0 {
@@ -295,7 +298,7 @@ func (d *Core) appendPosition(dst []byte, offset int64) []byte {
 func (d *Core) enrichingTwin(e *compiledEndpoint) (*device.Twin, error) {
 	looks := false
 	for i := range e.enrich {
-		looks = looks || e.enrich[i].path != nil
+		looks = looks || e.enrich[i].ReadsTwin()
 	}
 	if !looks {
 		return nil, nil

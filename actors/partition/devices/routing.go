@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/internal/topicname"
 )
@@ -328,14 +328,8 @@ type compiledEndpoint struct {
 	name      string
 	topic     string
 	suspended bool
-	enrich    []compiledEnrichment
+	enrich    []twinhistory.Enrichment
 	copies    int64
-}
-
-type compiledEnrichment struct {
-	key   string
-	value string
-	path  []string // into the twin: "tags", … or "properties", "desired", …
 }
 
 func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
@@ -396,53 +390,22 @@ func (t *RoutingTopics) topicOf(endpoint string) string {
 	return t.Events
 }
 
-func compileEnrichment(x *Enrichment, hubName string) compiledEnrichment {
-	c := compiledEnrichment{key: x.Key, value: x.Value}
-	switch lower := strings.ToLower(x.Value); {
-	case lower == "$iothubname":
-		c.value = hubName
-	case strings.HasPrefix(lower, "$twin.tags."):
-		c.path = strings.Split(x.Value, ".")[1:]
-		c.path[0] = "tags"
-	case strings.HasPrefix(lower, "$twin.properties.desired."), strings.HasPrefix(lower, "$twin.properties.reported."):
-		c.path = strings.Split(x.Value, ".")[2:]
-		c.path[0] = strings.ToLower(c.path[0])
+func compileEnrichment(x *Enrichment, hubName string) twinhistory.Enrichment {
+	if strings.EqualFold(x.Value, "$iothubname") {
+		return twinhistory.Enrichment{Key: x.Key, Value: hubName}
 	}
-	return c
+	return twinhistory.NewEnrichment(x.Key, x.Value)
 }
 
-// resolve returns the enrichment's value. Where the twin has none, or an object,
-// it is the text itself (azure-iot-wire 9.3).
-func (c *compiledEnrichment) resolve(twin *device.Twin) string {
-	if c.path == nil || twin == nil {
-		return c.value
-	}
-	var v device.View
-	switch c.path[0] {
-	case "tags":
-		v = twin.Tags.Members()
-	case "desired":
-		v = twin.Desired.View()
-	default:
-		v = twin.Reported.View()
-	}
-	for i, name := range c.path[1:] {
-		var raw string
-		if v, raw = v.Member(name, true); raw != "" && i == len(c.path)-2 {
-			return c.scalar(raw)
+// enrichments returns those of the built-in endpoint, which queries over the devices see too.
+func (c *compiledRoutes) enrichments() []twinhistory.Enrichment { return c.endpoints[0].enrich }
+
+// BuiltinEnrichments returns the enrichments of the built-in endpoint.
+func (r *Routing) BuiltinEnrichments(hubName string) (list []twinhistory.Enrichment) {
+	for i := range r.Enrichments {
+		if x := &r.Enrichments[i]; slices.Contains(x.Endpoints, EndpointEvents) {
+			list = append(list, compileEnrichment(x, hubName))
 		}
 	}
-	return c.scalar(v.Text())
-}
-
-// scalar is a JSON text as a property: strings bare, all else as it is written.
-func (c *compiledEnrichment) scalar(raw string) string {
-	if raw == "" {
-		return c.value
-	}
-	v := query.OfJSON(raw)
-	if s, ok := v.Text(); ok {
-		return s
-	}
-	return raw
+	return list
 }

@@ -1,0 +1,112 @@
+package twinhistory
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/gemello/gemello/actors/partition"
+)
+
+// Kind says what a record of the history holds. The numbers are stored.
+type Kind byte
+
+// Kinds of records.
+const (
+	KindStart       Kind = 1 // a run starts, and its first snapshot begins
+	KindSnapshot    Kind = 2 // a later snapshot begins
+	KindCopy        Kind = 3 // a twin of the open snapshot; only the first copy of a key counts
+	KindComplete    Kind = 4 // the open snapshot is complete
+	KindVersion     Kind = 5 // a twin has changed
+	KindEnrichments Kind = 6 // the enrichments have changed
+)
+
+// Record is the value of a record of the history topic. The key of a copy or a version is the
+// device.Ref.Key of the twin's owner.
+type Record struct {
+	Kind Kind
+	// Seq numbers the records of a partition without gaps, from 1.
+	Seq uint64
+	// Base is the Seq of the record that begins the newest complete snapshot of the run, or the
+	// run's first snapshot. A reader that needs the twins at Position starts there.
+	Base uint64
+	// Position is the first offset of the device log for which the record holds.
+	Position int64
+
+	// Twin is the binary device.Twin of a copy or a version. It is empty if the device or module
+	// does not exist.
+	Twin []byte
+	// Enrichments are those of the built-in endpoint. Records that begin a snapshot have them too.
+	Enrichments []Enrichment
+	// Ended, in the start of a run, is the first offset that the previous run does not cover.
+	Ended int64
+}
+
+const formatVersion = 1
+
+// BeginsSnapshot reports whether the copies of a snapshot follow the record.
+func (r *Record) BeginsSnapshot() bool { return r.Kind == KindStart || r.Kind == KindSnapshot }
+
+// Append appends the encoding of the record.
+func (r *Record) Append(dst []byte) []byte {
+	dst = append(dst, formatVersion, byte(r.Kind))
+	dst = binary.AppendUvarint(dst, r.Seq)
+	dst = binary.AppendUvarint(dst, r.Base)
+	dst = binary.AppendUvarint(dst, uint64(r.Position))
+	if r.Kind == KindStart {
+		dst = binary.AppendUvarint(dst, uint64(r.Ended))
+	}
+	for _, e := range r.Enrichments {
+		dst = append(binary.AppendUvarint(dst, uint64(len(e.Key))), e.Key...)
+		dst = append(binary.AppendUvarint(dst, uint64(len(e.Value))), e.Value...)
+	}
+	return append(dst, r.Twin...)
+}
+
+// Decode reads a record. Its Twin refers to b. The error wraps partition.ErrCorrupt.
+func Decode(b []byte) (Record, error) {
+	if len(b) < 2 || b[0] != formatVersion || Kind(b[1]) < KindStart || Kind(b[1]) > KindEnrichments {
+		return Record{}, fmt.Errorf("%w: a record of the twin history has an unknown version or kind; upgrade this node", partition.ErrCorrupt)
+	}
+	d := decoder{rest: b[2:]}
+	r := Record{Kind: Kind(b[1]), Seq: d.number(), Base: d.number(), Position: int64(d.number())}
+	if r.Kind == KindStart {
+		r.Ended = int64(d.number())
+	}
+	if r.Kind == KindCopy || r.Kind == KindVersion {
+		r.Twin, d.rest = d.rest, nil
+	}
+	for len(d.rest) > 0 {
+		r.Enrichments = append(r.Enrichments, NewEnrichment(d.text(), d.text()))
+	}
+	if d.failed {
+		return Record{}, fmt.Errorf("%w: a record of the twin history is truncated", partition.ErrCorrupt)
+	}
+	return r, nil
+}
+
+// decoder reads numbers and texts. After a failure it has nothing left, and returns zeros.
+type decoder struct {
+	rest   []byte
+	failed bool
+}
+
+func (d *decoder) number() uint64 {
+	v, n := binary.Uvarint(d.rest)
+	if n <= 0 || int64(v) < 0 {
+		d.rest, d.failed = nil, true
+		return 0
+	}
+	d.rest = d.rest[n:]
+	return v
+}
+
+func (d *decoder) text() string {
+	n := d.number()
+	if n > uint64(len(d.rest)) {
+		d.rest, d.failed = nil, true
+		return ""
+	}
+	s := string(d.rest[:n])
+	d.rest = d.rest[n:]
+	return s
+}
