@@ -114,6 +114,8 @@ type applyClause struct {
 type join struct {
 	pos  Pos
 	left bool
+	// kind is RIGHT, FULL or CROSS for those joins, and empty for inner and left joins.
+	kind string
 	item *sourceItem
 	on   expr
 }

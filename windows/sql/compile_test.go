@@ -19,8 +19,8 @@ func TestExampleQueries(t *testing.T) {
 		"Q14": "line 3, column 21: not supported yet: LAG with OVER (analytic functions)",
 		"Q15": "line 2, column 18: not supported yet: LAST with OVER (analytic functions)",
 		"Q16": "line 2, column 66: not supported yet: ISFIRST with OVER (analytic functions)",
-		"Q17": "line 2, column 75: not supported yet: JOIN",
-		"Q18": "line 2, column 94: not supported yet: JOIN",
+		"Q17": runs,
+		"Q18": runs,
 		"Q19": "line 2, column 77: not supported yet: JOIN",
 		"Q23": "line 2, column 52: not supported yet: ISFIRST with OVER (analytic functions)",
 		"Q24": "line 2, column 63: not supported yet: JOIN\nline 2, column 110: not supported yet: function ST_WITHIN\nline 2, column 120: not supported yet: function CreatePoint",
@@ -33,7 +33,7 @@ func TestExampleQueries(t *testing.T) {
 	}
 	for name, text := range all {
 		// The examples group by site as if the source were partitioned by it.
-		_, err := Compile(text, Options{SinglePartition: true})
+		_, err := Compile(text, Options{SinglePartition: true, References: []string{"twin", "fences"}})
 		got := ""
 		if err != nil {
 			got = err.Error()

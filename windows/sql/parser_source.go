@@ -17,15 +17,15 @@ func (p *parser) sources(q *selectStmt) error {
 		switch {
 		case p.isSymbol(","):
 			return errorAt(t.pos, "", "FROM takes only one source; to read several sources, combine one SELECT per source with UNION")
-		case p.is("RIGHT"), p.is("FULL"), p.is("OUTER") && p.ahead(1).upper() == "JOIN":
-			return errorAt(t.pos, "", "%s JOIN is not supported", t.upper())
+		case p.is("OUTER") && p.ahead(1).upper() == "JOIN":
+			return errorAt(t.pos, "", "OUTER JOIN is not supported without LEFT; write LEFT OUTER JOIN")
 		case p.is("OUTER"), p.is("CROSS") && p.ahead(1).upper() != "JOIN":
 			a, err := p.apply()
 			if err != nil {
 				return err
 			}
 			q.applies = append(q.applies, a)
-		case p.is("JOIN"), p.is("INNER"), p.is("LEFT"), p.is("CROSS"):
+		case p.is("JOIN"), p.is("INNER"), p.is("LEFT"), p.is("CROSS"), p.is("RIGHT"), p.is("FULL"):
 			j, err := p.join()
 			if err != nil {
 				return err
@@ -38,14 +38,22 @@ func (p *parser) sources(q *selectStmt) error {
 }
 
 // join reads [INNER | LEFT [OUTER]] JOIN source ON condition. CROSS JOIN has
-// no condition, which is one that always holds.
+// no condition, which is one that always holds. RIGHT and FULL joins are read too, and refused
+// later, together with the other faults of the script.
 func (p *parser) join() (*join, error) {
 	t := p.peek()
 	j := &join{pos: t.pos}
-	cross := p.word("CROSS")
-	if !cross && !p.word("INNER") && p.word("LEFT") {
+	switch {
+	case p.word("CROSS"):
+		j.kind = "CROSS"
+	case p.word("RIGHT"), p.word("FULL"):
+		j.kind = t.upper()
 		p.word("OUTER")
+	case p.word("LEFT"):
 		j.left = true
+		p.word("OUTER")
+	default:
+		p.word("INNER")
 	}
 	if err := p.need("JOIN"); err != nil {
 		return nil, err
@@ -54,7 +62,7 @@ func (p *parser) join() (*join, error) {
 	if j.item, err = p.sourceItem(); err != nil {
 		return nil, err
 	}
-	if cross {
+	if j.kind == "CROSS" {
 		one := &literal{t.pos, windows.BigintOf(1)}
 		j.on = &binaryExpr{t.pos, "=", one, one}
 		return j, nil

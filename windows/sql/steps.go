@@ -175,6 +175,9 @@ func (u *compilation) named(item *sourceItem) (*sourceItem, error) {
 
 // expand returns queries that read sources and together are what q is.
 func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
+	if u.joinsStreams(q) {
+		return u.lowerJoins(q)
+	}
 	if q.from.sub != nil {
 		from, err := u.named(q.from)
 		if err != nil {
