@@ -27,6 +27,10 @@ var directions = []direction{
 		why: "it compares a script with payloads, and its caller reads those from the log"},
 	{from: []string{"windows/payload"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/csvrows"},
 		why: "decoding is a pure function of a payload and its format"},
+	{from: []string{"windows/udf"}, not: []string{"..."}, but: []string{"windows", "windows/sql"},
+		why: "it runs one call, and knows neither pipelines nor where their records come from"},
+	{from: []string{"actors/partition/..."}, not: []string{"windows/udf"},
+		why: "the engine has a clock, so a core gets it as an option"},
 	{from: []string{"windows/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration"},
 		why: "the configuration, the API and the core share it"},
 	{from: []string{"device/query"}, not: []string{"..."}, but: []string{"device"},
@@ -57,7 +61,7 @@ var directions = []direction{
 		why: "it carries messages of any package"},
 	{from: []string{"actors/host"}, not: []string{"..."}, but: []string{"actors/partition", "persistence/...", "windows", "device", "internal/pause", "internal/nodetime"},
 		why: "it keeps any core alive and knows none"},
-	{from: []string{"actors/registry"}, not: []string{"actors/...", "cluster/...", "ingest/...", "api/..."}, but: []string{"actors/host", "actors/partition", "actors/partition/devices", "actors/wire"},
+	{from: []string{"actors/registry"}, not: []string{"actors/...", "cluster/...", "ingest/...", "api/..."}, but: []string{"actors/host", "actors/partition", "actors/partition/devices", "actors/partition/twinhistory", "actors/wire"},
 		why: "who asks it is not its business"},
 	{from: []string{"actors/settings"}, not: []string{"actors/...", "cluster/...", "ingest/...", "api/..."},
 		why: "it keeps values and does nothing about them"},
@@ -134,6 +138,8 @@ var libraries = []library{
 		why: "its default credentials ask the machine's metadata service, so one package configures it"},
 	{prefix: "github.com/jackc/pgx", by: []string{"sinks/postgres", "internal/pgserver"}, tests: []string{"sinks/postgres"},
 		why: "only the PostgreSQL sink and its test server talk to a database"},
+	{prefix: "modernc.org/", by: []string{"windows/udf"},
+		why: "the JavaScript interpreter needs unsafe memory and is slow to compile, so it stays behind sql.Functions"},
 	{prefix: "github.com/spf13", by: []string{"cmd/..."}, tests: []string{"cmd/..."}, why: "flags are read in cmd and handed on as Options"},
 	{prefix: "github.com/oklog/run", by: []string{"hub", "cmd/..."}, tests: []string{"cmd/..."}, why: "only a node and its command compose goroutines by it"},
 	{prefix: "go.yaml.in/yaml/v3", by: []string{"hub/config", "internal/cases", "cmd/..."}, tests: []string{"cmd/...", "test/deploy"}, why: "configuration and test cases are each read in one place and handed on as Options"},
@@ -141,7 +147,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
+var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {

@@ -1,0 +1,144 @@
+package udf
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"time"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Limits of one call. Reaching the limit of memory or depth depends on nothing but the call.
+const (
+	maxMemory = 32 << 20
+	maxDepth  = 2000 // frames; a call through a built-in function, such as forEach, takes several
+
+	// Any number of calls can use smallMemory at once. A call that needs more is started again
+	// with maxMemory, as one of at most largeCalls. That bounds the memory of a node, however many
+	// of its partitions run away together.
+	smallMemory = 2 << 20
+	largeCalls  = 2
+)
+
+var (
+	errTime      = &sql.Runaway{Reason: "exceeded the time limit"}
+	errMemory    = &sql.Runaway{Reason: fmt.Sprintf("exceeded the memory limit of %d MiB", maxMemory>>20)}
+	errRecursion = &sql.Runaway{Reason: fmt.Sprintf("exceeded the recursion limit of %d nested calls", maxDepth)}
+)
+
+// Engine runs user functions. It is safe for concurrent use, and takes no memory before the first
+// call.
+type Engine struct {
+	idle  chan *machine
+	large chan struct{} // has an element for each running call with maxMemory
+}
+
+// NewEngine returns an engine. The caller must close it.
+func NewEngine() *Engine {
+	return &Engine{idle: make(chan *machine, runtime.GOMAXPROCS(0)+1), large: make(chan struct{}, largeCalls)}
+}
+
+// Close frees the memory of the engine. No call may be running.
+func (e *Engine) Close() {
+	for {
+		select {
+		case m := <-e.idle:
+			m.close()
+		default:
+			return
+		}
+	}
+}
+
+// Run runs a call for at most the given time, or without a time limit if that is 0. It returns the
+// result and the time that counted against the limit. The error is a *sql.Runaway if the call
+// exceeded a limit, and otherwise describes an exception or an unusable result.
+func (e *Engine) Run(c *sql.UserCall, limit time.Duration) (result windows.Value, took time.Duration, err error) {
+	took, err = e.run(limit, func(m *machine, memory int) { result = m.call(c, memory) })
+	if err != nil {
+		return windows.Value{}, took, err
+	}
+	return result, took, nil
+}
+
+// Check returns an error if no call of the function could succeed: its file has a syntax error,
+// throws, or does not define a function or aggregate.
+func (e *Engine) Check(f *sql.UserFunction, limit time.Duration) error {
+	_, err := e.run(limit, func(m *machine, memory int) {
+		if entry := m.enter(&sql.UserCall{Function: f}, memory); f.Aggregate {
+			m.newAggregate(entry)
+		}
+	})
+	return err
+}
+
+// A job uses a machine with so many bytes of memory. Running it again has the same effect.
+type job func(m *machine, memory int)
+
+func (e *Engine) run(limit time.Duration, j job) (time.Duration, error) {
+	took, err := e.attempt(limit, smallMemory, j)
+	if !errors.Is(err, errMemory) {
+		return took, err
+	}
+	e.large <- struct{}{}
+	defer func() { <-e.large }()
+	if limit > 0 {
+		limit = max(limit-took, 1)
+	}
+	more, err := e.attempt(limit, maxMemory, j)
+	return took + more, err
+}
+
+// attempt runs a job on a machine that no other call uses.
+func (e *Engine) attempt(limit time.Duration, memory int, j job) (took time.Duration, err error) {
+	var m *machine
+	select {
+	case m = <-e.idle:
+	default:
+		if m, err = newMachine(); err != nil {
+			return 0, &sql.Runaway{Reason: "could not run: " + err.Error()}
+		}
+	}
+	if limit > 0 {
+		m.watchdog.watch(limit)
+	}
+	err = protect(m, memory, j)
+	if limit > 0 {
+		var revoked bool
+		if took, revoked = m.watchdog.stop(); revoked {
+			err = errTime
+		}
+	}
+	// Closing a machine is what returns its pages, and a deep stack, to the system.
+	if _, runaway := errors.AsType[*sql.Runaway](err); runaway || memory > smallMemory {
+		m.close()
+		return took, err
+	}
+	select {
+	case e.idle <- m:
+	default:
+		m.close()
+	}
+	return took, err
+}
+
+// protect runs a job and turns the panic that ends it into an error.
+func protect(m *machine, memory int, j job) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case failure:
+			err = p.err
+		case outOfMemory:
+			err = errMemory
+		default: // the watchdog's fault, or a bug in the interpreter that must not end the node
+			err = &sql.Runaway{Reason: "crashed the JavaScript engine"}
+		}
+	}()
+	j(m, memory)
+	return nil
+}
