@@ -66,6 +66,7 @@ type Aggregate struct {
 	// counts from the greatest.
 	Share float64
 	Desc  bool
-	// Limit is how many values Lowest gives, from 1 to MaxListed.
+	// Limit is how many values Lowest gives, from 1 to MaxListed. For Collect it is 0, or
+	// MaxWholeList for a longer list that is NULL rather than incomplete.
 	Limit int
 }

@@ -138,7 +138,7 @@ func (c *column) keep(a Aggregate) {
 	case Lowest:
 		limit = uint64(a.Limit)
 	case Collect:
-		limit = MaxListed + 1 // which says that there were too many
+		limit = uint64(max(a.Limit, MaxListed)) + 1 // which says that there were too many
 	default:
 		c.sets = true
 	}

@@ -60,6 +60,14 @@ const (
 	maxList      = 1 << 20  // text of the values of a list; one more may lie beyond it
 )
 
+// maxText returns how much text a list keeps.
+func (m *multiset) maxText() int {
+	if m.limit > MaxWholeList {
+		return 8 * maxList
+	}
+	return maxList
+}
+
 // addValue counts a value so many times.
 func addValue[T string | []byte](m *multiset, value T, times uint64) {
 	if m.over || m.last != "" && string(value) > m.last {
@@ -87,7 +95,7 @@ func addValue[T string | []byte](m *multiset, value T, times uint64) {
 	m.push(counted{v, times})
 	if m.limit == 0 {
 		m.bound()
-	} else if uint64(n) > 2*m.limit+32 || m.bytes-n*countedBytes > 2*maxList {
+	} else if uint64(n) > 2*m.limit+32 || m.bytes-n*countedBytes > 2*m.maxText() {
 		m.order()
 		m.bound()
 	}
@@ -123,7 +131,7 @@ func (m *multiset) bound() {
 	}
 	times, text := uint64(0), 0
 	for i := range m.values {
-		if times += m.values[i].times; times < m.limit && text <= maxList {
+		if times += m.values[i].times; times < m.limit && text <= m.maxText() {
 			text += len(m.values[i].value)
 			continue
 		}

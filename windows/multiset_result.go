@@ -6,15 +6,19 @@ import (
 	"slices"
 )
 
-// Errors of aggregates over multisets. ErrManyValues leaves no value, ErrLongList that of the
+// Errors of aggregates over multisets. ErrManyValues and ErrWholeList leave no value, ErrLongList that of the
 // first ones.
 var (
 	ErrManyValues = errors.New("the group has too many distinct values to keep in memory; use a shorter window, smaller groups or an APPROX_ aggregate")
 	ErrLongList   = errors.New("the list exceeds 10,000 values or 1 MiB, so the row contains only the first values")
+	ErrWholeList  = errors.New("the group has more than 100,000 values or 8 MiB, so the aggregate is NULL; use a shorter window or smaller groups")
 )
 
-// MaxListed bounds the values of a list.
-const MaxListed = 10_000
+// MaxListed bounds the values of a list, and MaxWholeList those of a user aggregate.
+const (
+	MaxListed    = 10_000
+	MaxWholeList = 100_000
+)
 
 // result evaluates an aggregate. With quoted, percentiles count numbers in quotes, too.
 func (m *multiset) result(f *finisher, quoted bool) (Value, error) {
@@ -123,7 +127,10 @@ func (m *multiset) list(f *finisher) (Value, error) {
 	text := 0
 	for _, v := range m.order() {
 		for range v.times {
-			if len(list) == f.limit || f.kind == Collect && text > maxList {
+			if len(list) == f.limit || f.kind == Collect && text > m.maxText() {
+				if f.limit == MaxWholeList {
+					return Value{}, ErrWholeList
+				}
 				if f.kind == Collect {
 					return ArrayOf(list), ErrLongList
 				}

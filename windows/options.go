@@ -66,7 +66,7 @@ func New(o Options) (*Operator, error) {
 	}
 	for _, a := range o.Aggregates {
 		if a.Kind > Collect || a.Overflow > OverflowSaturate || a.Kind != CountAll && a.Arg < 0 ||
-			!(a.Share >= 0 && a.Share <= 1) || a.Limit < 0 || a.Limit > MaxListed || a.Kind == Lowest && a.Limit == 0 {
+			!(a.Share >= 0 && a.Share <= 1) || a.Limit < 0 || a.Limit > MaxListed && (a.Kind != Collect || a.Limit != MaxWholeList) || a.Kind == Lowest && a.Limit == 0 {
 			return nil, fmt.Errorf("the aggregate function %+v is unknown: %w", a, ErrOptions)
 		}
 	}

@@ -73,7 +73,7 @@ func finishersOf(aggs []Aggregate, cols []column) []finisher {
 	for i, a := range aggs {
 		fs[i] = finisher{kind: a.Kind, overflow: a.Overflow, share: a.Share, desc: a.Desc, limit: a.Limit}
 		if a.Kind == Collect {
-			fs[i].limit = MaxListed
+			fs[i].limit = max(a.Limit, MaxListed)
 		}
 		for j := range cols {
 			if a.Kind != CountAll && cols[j].serves(a) {

@@ -63,7 +63,7 @@ func (a *Aggregator) Enter(v *ValueSets, p *Partials, i int) {
 				m.values = slices.Insert(m.values, at, x)
 			}
 		}
-		long := a.sh.cols[column].limit > MaxListed && (len(m.values) > MaxListed || m.bytes-len(m.values)*countedBytes > maxList)
+		long := a.sh.cols[column].limit == MaxListed+1 && (len(m.values) > MaxListed || m.bytes-len(m.values)*countedBytes > maxList)
 		if from.over || long || v.Bytes() > maxValueSets {
 			v.SetFull()
 		}

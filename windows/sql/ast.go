@@ -266,7 +266,6 @@ type (
 		star     bool // COUNT(*)
 		distinct bool
 		over     *overClause
-		applies  []int // of a user function: the APPLYs whose elements it sees
 	}
 )
 

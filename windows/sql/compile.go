@@ -109,7 +109,11 @@ type compilation struct {
 	work       int
 	tooComplex *Error
 	newFeature string // see Query.NewFeature
-	callSites  []Pos  // of user functions, in the order of the text
+
+	callSites      map[Pos]callSite  // of user functions
+	lastApply      Pos               // the last APPLY of the queries that have been prepared
+	functionHashes map[string]string // by name
+
 }
 
 // usesNew notes that the script uses a construct which the previous release cannot compile.
@@ -121,6 +125,8 @@ func newCompilation(o *Options) *compilation {
 		steps:     steps{byName: map[string]*step{}, stepColumns: map[expr]string{}},
 		spellings: spellings{map[expr]string{}, map[expr]string{}, map[expr]string{}, map[expr]*longText{}, map[*corrected]bool{}},
 		checked:   map[use]bool{},
+
+		callSites: map[Pos]callSite{}, functionHashes: map[string]string{},
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 // An APPLY gives a query several rows for one record: one for each element of an array, or
 // each member of a record. With several APPLYs there is one for each combination.
 type apply struct {
+	pos   Pos
 	arg   *Expr
 	outer bool // without elements there is one row, whose element is NULL
 	array bool // GetArrayElements, else GetRecordProperties
@@ -25,7 +26,7 @@ const (
 // applied compiles the APPLYs of a query, each of which sees those before it.
 func (c *compiler) applied(s *selectStmt) {
 	for _, a := range s.applies {
-		c.q.applies = append(c.q.applies, apply{c.compileExpr(a.arg), a.outer, strings.EqualFold(a.function, "GetArrayElements")})
+		c.q.applies = append(c.q.applies, apply{a.pos, c.compileExpr(a.arg), a.outer, strings.EqualFold(a.function, "GetArrayElements")})
 		c.applies = append(c.applies, a.number)
 	}
 }
@@ -75,6 +76,7 @@ var ErrTooMuch = errors.New("the record produces too much output when CROSS APPL
 // EachApplied calls f for each row that the APPLYs of the query make of the record in env. It
 // stops at the first error of f, and with ErrTooMuch after MaxApplied rows or too much work.
 func (q *Query) EachApplied(env *Env, f func() error) error {
+	defer clear(env.applied) // TIMESTAMP BY of the next record must not see an element
 	rows := 0
 	return q.apply(env, 0, func() error {
 		if rows++; rows > MaxApplied {

@@ -21,7 +21,7 @@ func aggregateOf(name string) (windows.AggregateKind, bool) {
 // stand for all that begin so.
 var later = []string{
 	"LAG", "LAST", "ISFIRST", "AnomalyDetection_", "CreatePoint", "CreateLineString", "CreatePolygon",
-	"ST_", "GetArrayElements", "GetRecordProperties", "UDF.", "UDA.",
+	"ST_", "GetArrayElements", "GetRecordProperties",
 }
 
 func isLater(name string) bool {
@@ -29,7 +29,7 @@ func isLater(name string) bool {
 		if equalNames(l, name) {
 			return true
 		}
-		if n := len(l); (l[n-1] == '_' || l[n-1] == '.') && len(name) > n && equalNames(l, name[:n]) {
+		if n := len(l); l[n-1] == '_' && len(name) > n && equalNames(l, name[:n]) {
 			return true
 		}
 	}
@@ -51,6 +51,9 @@ func functionName(name string) string {
 }
 
 func (c *compiler) call(x *call) (code, error) {
+	if isUserCall(x.name) {
+		return c.userCall(x)
+	}
 	name := functionName(x.name)
 	if _, ok := valueAggregates[name]; ok && !x.over.analytic() {
 		return c.valueAggregate(x, name)

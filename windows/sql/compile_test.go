@@ -82,7 +82,7 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT getarraylenght(v) FROM s", "line 1, column 8: unknown function getarraylenght; did you mean GetArrayLength?"},
 		{"SELECT COUNT(*) FROM s GROUP BY TumblingWindw(second, 1)", "line 1, column 33: unknown function TumblingWindw; did you mean TumblingWindow?"},
 		{"SELECT TumblingWindow(second, 1) FROM s", "line 1, column 8: the window TumblingWindow is allowed only as an item of GROUP BY"},
-		{"SELECT udf.foo(1) FROM s", "line 1, column 8: not supported yet: function udf.foo"},
+		{"SELECT udf.foo(1) FROM s", "line 1, column 8: the function udf.foo is not defined; add its JavaScript file to the pipeline with functions: {foo: foo.js} (Azure Machine Learning and WebAssembly functions are not supported)"},
 		{"SELECT ST_DISTANCE(a, b) FROM s", "line 1, column 8: not supported yet: function ST_DISTANCE"},
 		{"SELECT ABS() FROM s", "line 1, column 8: ABS is called with 0 arguments; expected 1 argument"},
 		{"SELECT ROUND(1, 2, 3) FROM s", "line 1, column 8: ROUND is called with 3 arguments; expected 1 to 2 arguments"},

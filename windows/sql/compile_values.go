@@ -25,7 +25,7 @@ var valueAggregates = map[string][2]int{
 
 // aggregates reports whether a function has all records of a group for its argument.
 func aggregates(x *call) bool {
-	if _, ok := aggregateOf(x.name); ok {
+	if _, ok := aggregateOf(x.name); ok || isUserAggregate(x.name) {
 		return true
 	}
 	_, ok := valueAggregates[strings.ToUpper(x.name)]

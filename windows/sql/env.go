@@ -34,6 +34,8 @@ type Env struct {
 	RowID     uint64
 	RowOrigin int32
 	RowOffset int64
+	// Functions runs the calls of user functions. Without it, such a call is an error of the row.
+	Functions Functions
 	// KeyFloats belongs to the key that Query.AppendKey gave last.
 	KeyFloats windows.KeyFloats
 
@@ -53,6 +55,7 @@ type Env struct {
 	memo     []memo          // values of the columns of steps
 	turn     uint64          // memo holds values of this turn only
 	regex    *recordRegex    // the last pattern that came from a record
+	call     UserCall        // scratch
 }
 
 // Reset starts the record that Read has read.

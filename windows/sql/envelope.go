@@ -27,6 +27,8 @@ type Envelope struct {
 	Key []byte
 	// Offset is the record's place in the partition.
 	Offset int64
+	// Event is the number of the event, from 1, if the record holds several, and 0 otherwise.
+	Event int
 	// Property finds an application property of the message; nil: there are none.
 	Property func(name string) (value string, ok bool)
 	// Properties yields all of them; nil: there are none.

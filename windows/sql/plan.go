@@ -45,7 +45,7 @@ func (q *Query) describeState(line planLines) {
 	}
 	line("partition by ", quoteName(q.partitionKey))
 	for _, f := range q.functions {
-		line(f)
+		line(f.planLine())
 	}
 	if q.Timestamp != nil {
 		line("timestamp ", q.Timestamp)
@@ -96,7 +96,7 @@ func (q *Query) describeOperation(line planLines) {
 	}
 	line("operator 1 with ", q.KeyColumns, " keys")
 	for _, f := range q.functions {
-		line(f)
+		line(f.planLine())
 	}
 	q.Operator.describe(line)
 }

@@ -112,7 +112,7 @@ type Query struct {
 	stars           bool // among outputs
 	reorder         []func(entry []windows.Value) bool
 	limits          limits
-	functions       []string // the plan's lines for user functions
+	functions       []usedFunction
 }
 
 // output is one item of the select list.

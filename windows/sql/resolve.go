@@ -91,7 +91,7 @@ func (c *compiler) compileExpr(x expr) *Expr {
 }
 
 func (c *compiler) compileCondition(x expr) *Expr {
-	cond, err := c.condition(x)
+	cond, err := c.filter(x)
 	if err != nil {
 		c.explore(x, err)
 		return c.expression(x, code{})

@@ -42,6 +42,9 @@ func (u *compilation) prepare(q *selectStmt, st *step) (size int, err error) {
 	}
 	u.markHidden(q)
 	for _, a := range q.applies {
+		if a.pos.after(u.lastApply) {
+			u.lastApply = a.pos
+		}
 		if a.function == "GetRecordProperties" {
 			q.markRecord(a.arg)
 		}
@@ -57,6 +60,9 @@ func (u *compilation) prepare(q *selectStmt, st *step) (size int, err error) {
 	}
 	visitQuery(q, func(x expr) bool {
 		size++
+		if f, ok := x.(*call); ok && isUserCall(f.name) {
+			u.noteUserCall(q, f)
+		}
 		if f, ok := x.(*call); ok && len(f.args) > 0 {
 			switch name := strings.ToUpper(f.name); {
 			case name == "GETRECORDPROPERTYVALUE":

@@ -63,7 +63,7 @@ func TestErrorsOfSteps(t *testing.T) {
 		{"WITH a AS (SELECT TOP 5 v, LAG(w) OVER (LIMIT DURATION(hour, 1)) AS l FROM s) SELECT v INTO o FROM a",
 			"line 1, column 23: not supported yet: TOP\nline 1, column 28: not supported yet: LAG with OVER (analytic functions)"},
 		{"SELECT LAG(v) OVER (LIMIT DURATION(hour, 1)) + udf.f(v), TOPONE() OVER (ORDER BY v LIMIT DURATION(hour, 1)) INTO a FROM s; SELECT TOP 1 x INTO b FROM s",
-			"line 1, column 8: not supported yet: LAG with OVER (analytic functions)\nline 1, column 48: not supported yet: function udf.f\n" +
+			"line 1, column 8: not supported yet: LAG with OVER (analytic functions)\nline 1, column 48: the function udf.f is not defined; add its JavaScript file to the pipeline with functions: {f: f.js} (Azure Machine Learning and WebAssembly functions are not supported)\n" +
 				"line 1, column 58: not supported yet: TOPONE with OVER (analytic functions)\nline 1, column 135: not supported yet: TOP"},
 	} {
 		_, err := Compile(c.script, Options{})

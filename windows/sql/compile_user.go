@@ -1,0 +1,280 @@
+package sql
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/windows"
+)
+
+// Calls of user functions are inlined with their steps like any expression, so one call in the text
+// can be evaluated several times for one record: in WHERE, in SELECT, for each row of a later APPLY.
+// That is harmless because a call is a pure function of its arguments, clock and seed. The seed
+// consists of the record or row, the call's place in the script, and the elements of the APPLYs
+// that the call could see where the user wrote it.
+
+// callSite is a call of a user function in the script.
+type callSite struct {
+	number    int // counts the calls, so that reformatting a script changes no seed
+	lastApply Pos // the APPLYs after this position belong to later steps
+}
+
+// callWork is what a call counts for towards the work of a record, beside its values.
+const callWork = 2000
+
+// isUserCall reports whether a name begins with udf. or uda.
+func isUserCall(name string) bool {
+	return len(name) > 4 && (strings.EqualFold(name[:4], "udf.") || isUserAggregate(name))
+}
+
+func isUserAggregate(name string) bool { return len(name) > 4 && strings.EqualFold(name[:4], "uda.") }
+
+func (p Pos) after(o Pos) bool { return p.Line > o.Line || p.Line == o.Line && p.Column > o.Column }
+
+// noteUserCall prepares a call of a user function in a query as it was typed.
+func (u *compilation) noteUserCall(q *selectStmt, x *call) {
+	for _, arg := range x.args {
+		q.markRecord(arg)
+	}
+	if _, known := u.callSites[x.Pos]; !known {
+		u.callSites[x.Pos] = callSite{len(u.callSites) + 1, u.lastApply}
+	}
+}
+
+// userFunction finds the function of a call, and makes its code part of the plan.
+func (c *compiler) userFunction(x *call) (*UserFunction, error) {
+	name := x.name[4:]
+	names := slices.Sorted(maps.Keys(c.o.Functions))
+	f := &UserFunction{Name: name, Aggregate: isUserAggregate(x.name)}
+	switch i := slices.IndexFunc(names, func(n string) bool { return equalNames(n, name) }); {
+	case i >= 0:
+		f.Name, f.Code = names[i], c.o.Functions[names[i]]
+	case !c.o.Assume:
+		return nil, errorAt(x.Pos, "", "the function %s is not defined%s; add its JavaScript file to the pipeline with functions: {%s: %[3]s.js} "+
+			"(Azure Machine Learning and WebAssembly functions are not supported)", clip(x.name), spelling.DidYouMean(name, names), clip(name))
+	case !slices.ContainsFunc(c.warnings, func(w Warning) bool { return w.Msg == assumedFunction(f) }):
+		c.warnings = append(c.warnings, Warning{x.Pos, assumedFunction(f)})
+	}
+	c.usesNew("user functions")
+	if c.functionHashes[f.Name] == "" {
+		c.functionHashes[f.Name] = hashOf(f.Name + "\n" + f.Code)
+	}
+	f.Hash = c.functionHashes[f.Name]
+	if used := (usedFunction{*f, c.callSites[x.Pos].number}); !slices.Contains(c.q.functions, used) {
+		c.q.functions = append(c.q.functions, used)
+	}
+	return f, nil
+}
+
+func assumedFunction(f *UserFunction) string {
+	return "assuming that the JavaScript function " + clip(f.String()) + " exists; to run the query, add functions: {" + clip(f.Name) + ": FILE.js} to the pipeline"
+}
+
+// usedFunction is a function that a query calls at one site.
+type usedFunction struct {
+	UserFunction
+	site int
+}
+
+// planLine describes the use in a plan. The site belongs to the plan because seeds depend on it.
+func (f *usedFunction) planLine() string {
+	return "function " + f.String() + " code " + f.Hash + " call " + decimal(f.site)
+}
+
+// UserFunctions returns the functions that the query and its inputs call, each once.
+func (q *Query) UserFunctions() (list []UserFunction) {
+	for _, node := range q.Nodes() {
+		for _, f := range node.functions {
+			if !slices.Contains(list, f.UserFunction) {
+				list = append(list, f.UserFunction)
+			}
+		}
+	}
+	return list
+}
+
+// userCall compiles udf.NAME(…) or uda.NAME(…).
+func (c *compiler) userCall(x *call) (code, error) {
+	f, err := c.userFunction(x)
+	switch {
+	case err != nil:
+		return code{}, err
+	case x.star || x.distinct:
+		return code{}, errorAt(x.Pos, "a column, or the name of the source for the whole record", "%s cannot take * or DISTINCT", f)
+	case x.over != nil:
+		return code{}, errorAt(x.over.pos, "", "%s does not take an OVER clause; group by a window instead", f)
+	case f.Aggregate:
+		return c.userAggregate(x, f)
+	}
+	args := make([]code, len(x.args))
+	for i := range args {
+		if args[i], err = c.recordOr(x.args[i]); err != nil {
+			return code{}, err
+		}
+	}
+	run := c.caller(x, f)
+	return varying(func(e *Env) (result windows.Value) {
+		base := len(e.stack)
+		for i := range args {
+			v := args[i].eval(e)
+			e.copies(&v)
+			e.stack = append(e.stack, v)
+		}
+		result = run(e, e.stack[base:], nil)
+		e.stack = e.stack[:base]
+		return result
+	}), nil
+}
+
+// userAggregate compiles uda.NAME(…) as a list of the group's values in time order, which the
+// function gets when the window closes. Azure's aggregates have no method that merges two states,
+// so a JavaScript state for each slice or partition would be of no use.
+func (c *compiler) userAggregate(x *call, f *UserFunction) (code, error) {
+	if err := c.place(x, f.String()); err != nil {
+		return code{}, err
+	}
+	if len(x.args) != 1 {
+		return code{}, errorAt(x.Pos, "1 argument; to pass several values, select them in a step and pass the name of the step", "%s is called with %s", f, plural(len(x.args), "argument"))
+	}
+	arg, err := c.timedArgument(x)
+	if err != nil {
+		return code{}, err
+	}
+	at, err := c.add(x, windows.Aggregate{Kind: windows.Collect, Arg: arg, Limit: windows.MaxWholeList})
+	run := c.caller(x, f)
+	return varying(func(e *Env) windows.Value {
+		if e.results[at].IsNull() { // the list was too long, which the result's errors report
+			return windows.Value{}
+		}
+		entries := e.results[at].Array()
+		values, times := make([]windows.Value, len(entries)), make([]windows.Tick, len(entries))
+		for i := range entries {
+			values[i], times[i] = valueOf(&entries[i]), entries[i].Array()[0].Datetime()
+		}
+		return run(e, values, times)
+	}), err
+}
+
+// timedArgument returns the index of the argument that gives the entries of a user aggregate's
+// list: time, partition, offset, event, the index of each APPLY's element, and the value.
+func (c *compiler) timedArgument(x *call) (int, error) {
+	spelling := c.folded(x)
+	if at := slices.IndexFunc(c.q.Args, func(a *Expr) bool { return a.folded == spelling }); at >= 0 && !c.united {
+		return at, nil
+	}
+	defer func(windowed, inside bool) { c.windowed, c.inside = windowed, inside }(c.windowed, c.inside)
+	c.windowed, c.inside = false, true
+	value, err := c.recordOr(x.args[0])
+	if err != nil {
+		return 0, err
+	}
+	applies, ofRows := len(c.q.applies), c.q.Input != nil
+	c.q.Args = append(c.q.Args, c.expression(x, varying(func(e *Env) windows.Value {
+		v := value.eval(e)
+		if !e.copies(&v) {
+			return windows.Value{}
+		}
+		partition, offset, event := e.RowOrigin, e.RowOffset, 0
+		if !ofRows {
+			partition, offset, event = e.envelope.Partition, e.envelope.Offset, e.envelope.Event
+		}
+		entry := append(make([]windows.Value, 0, 5+applies), windows.DatetimeOf(e.Timestamp),
+			windows.BigintOf(int64(partition)), windows.BigintOf(offset), windows.BigintOf(int64(event)))
+		for i := range applies {
+			entry = append(entry, e.elementKey(i))
+		}
+		return windows.ArrayOf(append(entry, v))
+	})))
+	return len(c.q.Args) - 1, nil
+}
+
+// elementKey returns the index or name of the element that an APPLY currently gives, or NULL.
+func (e *Env) elementKey(apply int) windows.Value {
+	if element := e.applied[apply].Record(); element != nil {
+		return element.Fields[0].Value
+	}
+	return windows.Value{}
+}
+
+// caller returns the code that calls a function with evaluated arguments.
+func (c *compiler) caller(x *call, f *UserFunction) func(e *Env, args []windows.Value, times []windows.Tick) windows.Value {
+	site, windowed, ofRows := c.callSites[x.Pos], c.windowed, c.q.Input != nil
+	var applies []int
+	for i, a := range c.q.applies {
+		if !windowed && !a.pos.after(site.lastApply) {
+			applies = append(applies, i)
+		}
+	}
+	return func(e *Env, args []windows.Value, times []windows.Tick) windows.Value {
+		if len(e.Errors) > 0 || !e.spend(callWork) { // the row is lost, and an argument may be missing
+			return windows.Value{}
+		}
+		if e.Functions == nil {
+			return e.fail(x, windows.Value{}, "user functions cannot be used here")
+		}
+		call := &e.call
+		*call = UserCall{Function: f, Args: args, Times: times, Clock: e.Timestamp}
+		id, event := make([]byte, 0, 128), 0
+		switch {
+		case windowed:
+			id = windows.AppendTuple(appendNumbers(append(id, 'w'), int64(e.Start), int64(e.Timestamp)), e.keys...)
+		case ofRows:
+			id = appendNumbers(append(id, 'r'), int64(e.Timestamp), int64(e.RowID))
+		default:
+			id = appendNumbers(append(id, 'o'), int64(e.envelope.Partition), e.envelope.Offset)
+			call.Clock, event = e.envelope.Enqueued, e.envelope.Event
+		}
+		call.Row = hash64(id)
+		id = appendNumbers(id, int64(event), int64(site.number))
+		for _, i := range applies {
+			id = windows.AppendTuple(id, e.elementKey(i))
+		}
+		call.Seed = hash64(id)
+		v, err := e.Functions.Call(call)
+		*call = UserCall{} // the arguments refer to the record
+		if err != nil {
+			return e.fail(x, windows.Value{}, err.Error())
+		}
+		if !e.copies(&v) {
+			return windows.Value{}
+		}
+		return v
+	}
+}
+
+func appendNumbers(dst []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(n))
+	}
+	return dst
+}
+
+// hash64 must never change: replays depend on it.
+func hash64(b []byte) uint64 {
+	sum := sha256.Sum256(b)
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// filter compiles the condition of WHERE or HAVING. In a script with user functions, a part of an
+// AND is evaluated only if the parts before it are true. The conditions of steps are joined by AND,
+// and a function must not see, and throw on, a record that an earlier step has filtered out.
+func (c *compiler) filter(x expr) (condition, error) {
+	and, ok := x.(*binaryExpr)
+	if !ok || and.op != "AND" || len(c.o.Functions) == 0 || c.checking || c.stepColumns[x] != "" {
+		return c.condition(x)
+	}
+	if _, grouped := c.grouped(x); grouped {
+		return c.condition(x)
+	}
+	a, err := c.filter(and.x)
+	if err != nil {
+		return a, err
+	}
+	b, err := c.filter(and.y)
+	f, g := a.eval, b.eval
+	return condition{func(e *Env) tri { return triOf(f(e) == isTrue && g(e) == isTrue) }, min(a.on, b.on)}, err
+}
