@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // Bounds of the sample that Runner.Remarks reads of a source: the newest sampleRecords
@@ -78,7 +79,7 @@ func (rn *Runner) missingSource(ctx context.Context, d *pipelines.Definition) st
 	if err != nil {
 		return ""
 	}
-	for _, q := range queries {
+	for _, q := range sql.Leaves(queries) {
 		if q.FromDevices {
 			continue
 		}

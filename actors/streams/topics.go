@@ -26,11 +26,11 @@ type pipelineTopics struct {
 	plans [2][]*sql.Query // for a source with one partition, and with several
 }
 
-// queryTopics are the topics that a query reads and writes.
+// queryTopics are a topic that a query reads, and the topic that it writes.
 type queryTopics struct {
 	source, into string
 	twoStages    bool // where the source has several partitions
-	united       bool // two stages in any case: a union has several sources
+	united       bool // two stages in any case: a union or a join has several sources
 }
 
 // writes reports whether rows or partials of the pipeline go to a topic.
@@ -62,11 +62,13 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 	t = pipelineTopics{several: err, plans: [2][]*sql.Query{queries, several}}
 	t.refused, t.warnings = rn.refuseTopics(d, queries), pipelines.Warnings(d, queries)
 	for i, q := range queries {
-		of := queryTopics{source: q.Source, into: q.Into, twoStages: err == nil && several[i].Shuffles(), united: q.Shuffles()}
-		if q.FromDevices {
-			of.source = rn.topics.DeviceLog
+		for _, leaf := range q.Leaves() {
+			of := queryTopics{source: leaf.Source, into: q.Into, twoStages: err == nil && several[i].Shuffles(), united: q.Shuffles()}
+			if leaf.FromDevices {
+				of.source = rn.topics.DeviceLog
+			}
+			t.queries = append(t.queries, of)
 		}
-		t.queries = append(t.queries, of)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

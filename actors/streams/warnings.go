@@ -50,7 +50,7 @@ func (rn *Runner) unknownFields(ctx context.Context, d *pipelines.Definition, qu
 		all[format] = map[string]*fields.Sample{}
 	}
 	samples := all[format]
-	for _, q := range queries {
+	for _, q := range sql.Leaves(queries) {
 		if _, sampled := samples[q.Source]; !sampled {
 			samples[q.Source], _ = rn.Fields(ctx, q.Source, format) // a warning is not worth failing the request
 		}

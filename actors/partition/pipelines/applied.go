@@ -12,7 +12,7 @@ import (
 //
 // An event that goes beyond a limit (see yield) is a dead letter and gives no rows at all, which
 // is only known after the last of them. Rows of a projection are written at once and taken back.
-// Windows can't take anything back, so their keys and arguments wait here until all are known.
+// Stages can't take anything back, so their keys and values wait here until all are known.
 // However many of its rows fail, an event gives one dead letter and one late record, because
 // each of those repeats the payload.
 type applied struct {
@@ -56,13 +56,13 @@ func (a *applied) lateAlready() bool {
 // takeEach takes each row that the APPLYs of the query make of a record.
 func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
 	c, a := p.core, &p.core.applied
-	if p.op == nil && c.suppressed {
+	if p.writes && c.suppressed {
 		return nil
 	}
 	a.active, a.reason, a.late = true, "", false
 	outputs, out, given := c.effects.Len(), p.figures.Out, p.yield.of(r).given
 	each := func() error { return p.take(r, over, event, ts, before) }
-	if p.op != nil && p.env.Bounded() {
+	if !p.writes && p.env.Bounded() {
 		each = func() error { return p.gather(r) }
 	}
 	err := p.query.EachApplied(p.env, each)
@@ -72,15 +72,22 @@ func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.
 			a.reason = "" // the limit matters more than an earlier row's error
 		}
 		a.rows, p.yield.given = a.rows[:0], given
-		for p.op == nil && c.effects.Len() > outputs {
+		for p.writes && c.effects.Len() > outputs {
 			c.effects.Drop()
 		}
 		p.figures.Out = out
 	}
 	p.valid(r) // the array itself may be what failed
 	from, n := 0, len(p.query.Args)
+	if p.op == nil {
+		n = len(p.query.Columns)
+	}
 	for i, row := range a.rows {
-		p.put(r, over, event, ts, before, a.keys[from:row.keyEnd], row.floats, a.args[i*n:(i+1)*n])
+		if key, args := a.keys[from:row.keyEnd], a.args[i*n:(i+1)*n]; p.op != nil {
+			p.put(r, over, event, ts, before, key, row.floats, args)
+		} else if err == nil {
+			err = p.feed(r, i, ts, key, args)
+		}
 		from = row.keyEnd
 	}
 	if a.end(); a.reason != "" {
@@ -91,7 +98,10 @@ func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.
 
 // gather is take for a row that must wait for the other rows of its event.
 func (p *pipeline) gather(r *partition.Record) error {
-	if accepted := p.query.Fits(p.env) && p.query.Accept(p.env); !p.valid(r) || !accepted || !p.evaluate(r) {
+	if accepted := p.query.Fits(p.env) && p.query.Accept(p.env); !p.valid(r) || !accepted {
+		return nil
+	}
+	if p.op != nil && !p.evaluate(r) || p.op == nil && !p.carry(r) {
 		return nil
 	}
 	c, a := p.core, &p.core.applied

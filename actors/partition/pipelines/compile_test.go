@@ -1,11 +1,12 @@
 package pipelines
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // A core has room for the windows of so many steps, one over the other; who applies a pipeline
@@ -21,15 +22,15 @@ func TestCompileRefusesMoreStepsThanACoreRuns(t *testing.T) {
 		return &Definition{Name: "p", Query: b.String(), Late: DefaultLate, Early: DefaultEarly}
 	}
 	for _, single := range []bool{true, false} {
-		if _, err := Compile(script(len(linkKinds)+1), single); err != nil {
-			t.Errorf("%d steps: %v", len(linkKinds)+1, err)
+		if _, err := Compile(script(sql.MaxNodes), single); err != nil {
+			t.Errorf("%d steps: %v", sql.MaxNodes, err)
 		}
-		if _, err := Compile(script(len(linkKinds)+2), single); !errors.Is(err, ErrDefinition) || !strings.Contains(err.Error(), "after its first step with a window") {
-			t.Errorf("%d steps: %v", len(linkKinds)+2, err)
+		if _, err := Compile(script(sql.MaxNodes+1), single); err == nil || !strings.Contains(err.Error(), "split the script") {
+			t.Errorf("%d steps: %v", sql.MaxNodes+1, err)
 		}
 	}
 	c := New(Options{Source: "devices", FromDevices: true}, 0)
-	if _, err := c.Switch([]Definition{*script(len(linkKinds) + 1)}, 1, nil); err != nil {
+	if _, err := c.Switch([]Definition{*script(sql.MaxNodes)}, 1, nil); err != nil {
 		t.Errorf("the core: %v", err)
 	}
 }

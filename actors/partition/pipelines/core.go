@@ -48,33 +48,34 @@ type Options struct {
 // Core keeps the windows of all queries over one partition of one source.
 // A record is scanned once for all queries that read the same format.
 type Core struct {
-	o          Options
-	pipes      []*pipeline // by name
-	scanner    *sql.Scanner
-	position   int64
-	version    uint64          // of the settings that the pipelines are of
-	rules      partition.Rules // in force at position
-	barriers   []Barrier       // passed so far
-	dropped    [][]byte
-	effects    *partition.Effects
-	suppressed bool
-	rested     bool // nothing has come since the core was restored: see tell
-	unsaved    int64
-	envelope   sql.Envelope
-	headers    *partition.Record // at hand, for property
-	property   func(name string) (string, bool)
-	properties iter.Seq2[string, string]
-	system     func(header string) string
-	tuples     []byte       // scratch of Touch
-	stamp      windows.Tick // arrival of what is read now, for pipelines with arrival read
-	stamps     bool         // there are such pipelines
-	guard      guard
-	event      partition.Record // of several in a record
-	shuffled   shuffled         // scratch of merge
-	sharing    sharing
-	watches    []*watch     // nil: nobody looks at a pipeline
-	other      bool         // the payload at hand names another device than its sender
-	inputAge   windows.Tick // of the newest record: see inputAgeOf
+	o            Options
+	pipes        []*pipeline // by name
+	scanner      *sql.Scanner
+	position     int64
+	version      uint64          // of the settings that the pipelines are of
+	rules        partition.Rules // in force at position
+	barriers     []Barrier       // passed so far
+	dropped      [][]byte
+	effects      *partition.Effects
+	suppressed   bool
+	rested       bool // nothing has come since the core was restored: see tell
+	unsaved      int64
+	unsavedBytes int64 // that operators will write in the next Save
+	envelope     sql.Envelope
+	headers      *partition.Record // at hand, for property
+	property     func(name string) (string, bool)
+	properties   iter.Seq2[string, string]
+	system       func(header string) string
+	tuples       []byte       // scratch of Touch
+	stamp        windows.Tick // arrival of what is read now, for pipelines with arrival read
+	stamps       bool         // there are such pipelines
+	guard        guard
+	event        partition.Record // of several in a record
+	shuffled     shuffled         // scratch of merge
+	sharing      sharing
+	watches      []*watch     // nil: nobody looks at a pipeline
+	other        bool         // the payload at hand names another device than its sender
+	inputAge     windows.Tick // of the newest record: see inputAgeOf
 
 	// Of payloads that are more than one plain JSON object: see format.
 	decoder        payload.Decoder
@@ -131,9 +132,18 @@ func (c *Core) rescan() {
 	for i, p := range c.pipes {
 		queries[i] = p.query
 	}
+	var others []*reader
+	for _, p := range c.pipes {
+		for i := range p.others {
+			others, queries = append(others, &p.others[i]), append(queries, p.others[i].query)
+		}
+	}
 	c.scanner = sql.NewScanner(queries...)
 	for i, p := range c.pipes {
 		p.env = c.scanner.Env(i)
+	}
+	for i, r := range others {
+		r.env = c.scanner.Env(len(c.pipes) + i)
 	}
 	c.applyRules()
 	c.guard.limit = c.limit()
@@ -152,9 +162,8 @@ func (c *Core) Suppress(on bool) {
 		return
 	}
 	for _, p := range c.pipes { // the rows of a replay are no rows
-		p.closed.forget(p.passedBy(p.op))
-		for _, l := range p.links {
-			l.closed.forget(p.passedBy(l.op))
+		for _, n := range p.nodes {
+			n.closed.forget(p.passedBy(n.op))
 		}
 	}
 }
@@ -174,8 +183,12 @@ func (c *Core) Take(next *partition.Effects) *partition.Effects {
 	return e
 }
 
-// Unsaved counts the records since the last Save.
-func (c *Core) Unsaved() int64 { return c.unsaved }
+// Unsaved counts the records since the last Save. It counts more if operators have stored large
+// rows, because a Save collects those in memory.
+func (c *Core) Unsaved() int64 { return max(c.unsaved, c.unsavedBytes/bytesPerRecord) }
+
+// bytesPerRecord is the amount of stored rows that counts as one unsaved record.
+const bytesPerRecord = 80
 
 // Apply handles the record at the core's position. An error means that state
 // could not be read or spilled; the core must be thrown away, but for partition.ErrPlans.

@@ -14,16 +14,16 @@ func (c *Core) Report(f *partition.Figures) {
 	for _, p := range c.pipes {
 		r := p.report()
 		if n := len(f.Pipelines); n > 0 && f.Pipelines[n-1].Name == r.Name {
-			join(&f.Pipelines[n-1], &r)
+			addFigures(&f.Pipelines[n-1], &r)
 			continue
 		}
 		f.Pipelines = append(f.Pipelines, r)
 	}
 }
 
-// join adds the figures of another query of the same definition. The watermark is that of the
+// addFigures adds the figures of another query of the same definition. The watermark is that of the
 // one that is behind.
-func join(a, b *partition.PipelineFigures) {
+func addFigures(a, b *partition.PipelineFigures) {
 	for _, sum := range [...]struct {
 		to   *int64
 		more int64
@@ -87,12 +87,19 @@ func count(f *partition.PipelineFigures, v windows.Verdict) {
 func (p *pipeline) report() partition.PipelineFigures {
 	f := p.figures
 	if p.shared != nil {
-		join(&f, &p.shared.figures)
+		addFigures(&f, &p.shared.figures)
 	}
 	f.Name, f.Suspended = p.def.Name, p.suspended
 	f.Watermark, f.Arrival = p.shown()
-	for _, op := range p.operators {
-		f.OpenWindows, f.OpenKeys, f.StateBytes = f.OpenWindows+op.OpenWindows(), f.OpenKeys+op.OpenKeys(), f.StateBytes+op.StateBytes()
+	for _, n := range p.nodes {
+		if n.stage == nil {
+			continue
+		}
+		size := n.stage.Size()
+		f.OpenKeys, f.StateBytes = f.OpenKeys+int(size.Keys), f.StateBytes+size.Memory
+		if n.op != nil {
+			f.OpenWindows += int(size.Entries)
+		}
 	}
 	return f
 }

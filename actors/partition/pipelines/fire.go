@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/stage"
 )
 
 // dirtyEvery is the grid of the arrival clock on which revised rows are emitted
@@ -14,23 +15,46 @@ const dirtyEvery = 500 * windows.Millisecond
 // fire closes what the watermark has passed. With a timeline a key that is first the
 // windows of the record's key, for that key alone, and then those that the floor has
 // passed, for all others.
-func (p *pipeline) fire(over []byte) error {
-	if p.op == nil {
-		return nil
-	}
-	if len(p.links) > 0 {
-		p.depends, _ = p.op.Oldest()
-	}
+func (p *pipeline) fire(over []byte) (err error) {
 	if over != nil {
-		if err := p.op.FireKey(over, p.timeline.Watermark(over), p.emitRow); err != nil {
-			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
-		}
+		err = p.fireKey(over)
 	}
-	w := p.timeline.Watermark(nil)
-	if err := p.op.Fire(w, p.emitRow); err != nil {
+	switch {
+	case err != nil || len(p.stages) == 0:
+	case len(p.nodes) == 1 && p.op != nil: // the usual query, which is worth a direct call
+		err = p.op.Fire(p.timeline.Watermark(nil), p.node.emit)
+	default:
+		err = p.advanceStages(p.timeline.Watermark(nil))
+	}
+	if err != nil {
 		return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 	}
-	return p.fireLinks(w)
+	return nil
+}
+
+// fireKey closes the windows of the leaves that the watermark of one key has passed.
+func (p *pipeline) fireKey(over []byte) error {
+	for _, n := range p.nodes {
+		if n.op == nil || !n.query.IsLeaf() {
+			continue
+		}
+		if n.next != nil {
+			p.depends, _ = n.op.Oldest()
+		}
+		if err := n.op.FireKey(over, p.timeline.Watermark(over), n.emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *pipeline) advanceStages(w windows.Tick) error {
+	for _, s := range p.stages {
+		if err := s.Advance(w); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // revise emits what late records changed when the arrival clock, about to move
@@ -42,7 +66,7 @@ func (p *pipeline) revise(a windows.Tick) error {
 	if !p.crosses(a) {
 		return nil
 	}
-	if err := p.op.FireDirty(p.emitRow); err != nil {
+	if err := p.op.FireDirty(p.node.emit); err != nil {
 		return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 	}
 	return nil
@@ -69,17 +93,17 @@ func (p *pipeline) due(a windows.Tick) bool {
 	return p.closes(a) || p.sender != nil && !p.suspended && a > p.timeline.Arrival() && p.passed(a-p.lateness()) > p.told
 }
 
-// closes reports whether the arrival clock at a would close a window or emit a
-// revision.
+// closes reports whether the arrival clock at a would close a window, make another stage emit or
+// forget something, or emit a revision.
 func (p *pipeline) closes(a windows.Tick) bool {
-	if p.suspended || p.op == nil || a <= p.timeline.Arrival() {
+	if p.suspended || len(p.stages) == 0 || a <= p.timeline.Arrival() {
 		return false
 	}
 	if p.crosses(a) && p.op.Dirty() {
 		return true
 	}
 	w := a - p.lateness()
-	return slices.ContainsFunc(p.operators, func(op *windows.Operator) bool { return op.Due(w) })
+	return slices.ContainsFunc(p.stages, func(s stage.Stage) bool { return s.Due(w) })
 }
 
 // rest gives back memory that idle windows don't need.

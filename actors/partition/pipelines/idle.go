@@ -109,7 +109,7 @@ func (c *Core) TickApart(idle, wall windows.Tick, peers Peers) error {
 		if c.rose {
 			p.idling.ahead = 0
 		}
-		if p.op == nil || p.stamped() || !p.reads(c.position) {
+		if len(p.stages) == 0 && p.sender == nil || p.stamped() || !p.reads(c.position) {
 			continue
 		}
 		to := p.idleClock(idle, wall)
@@ -283,6 +283,10 @@ func (p *pipeline) resumeIdling(at windows.Clocks) {
 	}
 	p.idling.sent = p.passed(at.Watermark)
 	switch mode := p.timeMode(); {
+	case !p.segment.partials && mode == windows.ByEvent && (p.sender == p.query && p.op == nil || at.Newest == windows.Unset):
+		p.idling.sent = at.Newest // rows are sent at once
+	case !p.segment.partials:
+		p.idling.sent = max(at.Watermark, p.timeline.Newest())
 	case mode == windows.ByEventPerKey: // keys that are ahead of the watermark have sent later slices
 		p.idling.sent = max(p.idling.sent, p.timeline.Newest())
 	case mode == windows.ByEvent && (p.sender == p.query || at.Newest == windows.Unset):

@@ -12,7 +12,7 @@ import (
 
 // upstream is what a pipeline that merges knows of one partition of its source.
 //
-// Windows over a union have several sources, whose partitions take turns: with two sources of
+// A join, or windows over a union, have several sources, whose partitions take turns: with two sources of
 // 2 and 1 partitions, 0 and 2 are those of the first, and 1 is that of the second. 3 is absent,
 // and holds nobody up.
 type upstream struct {
@@ -44,18 +44,28 @@ func (c *Core) merge(r *partition.Record) error {
 		if !p.reads(r.Offset) {
 			return nil
 		}
-		if s.kind == shuffleWatermark {
+		switch {
+		case s.kind == shuffleWatermark:
 			return p.hear(s, r.Offset)
+		case s.kind == shuffleRows:
+			return p.receive(s, r)
+		case p.op == nil:
+			p.refuse(r, partition.ReasonMalformed, "the record has a partial result, but the pipeline expects rows")
+			return nil
 		}
 		p.figures.Work++
+		p.node.rowsIn++
 		before := p.timeline.Clocks()
+		if p.horizon != nil {
+			p.horizon.note(p, r.Offset, s.time, before)
+		}
 		out, err := p.op.Merge(r.Offset, s.time, r.Key, s.partial)
 		if errors.Is(err, windows.ErrState) {
 			p.refuse(r, partition.ReasonMalformed, err.Error())
 			return nil
 		}
 		if out.PastGrace {
-			p.latePartial(s, r)
+			p.lateShuffled(s, r, fmt.Sprintf("the partial result of a group from source partition %d arrived after its windows had closed", int(s.from)/p.parts()))
 		}
 		if out.NewSlice {
 			p.rewind.mark(r.Offset, before)
@@ -68,10 +78,10 @@ func (c *Core) merge(r *partition.Record) error {
 	return nil // its pipeline is gone
 }
 
-// latePartial reports a partial whose windows have closed. That happens to the old records of a
+// lateShuffled reports a partial or rows that the watermark has passed. That happens to the old records of a
 // partition that was added to the source, and to records that were accepted beyond the grace of
 // the merged windows.
-func (p *pipeline) latePartial(s *shuffled, r *partition.Record) {
+func (p *pipeline) lateShuffled(s *shuffled, r *partition.Record, detail string) {
 	p.figures.PastGrace++
 	c := p.core
 	if c.suppressed {
@@ -79,10 +89,13 @@ func (p *pipeline) latePartial(s *shuffled, r *partition.Record) {
 	}
 	partition.DeadLetter(c.effects, c.o.Late, partition.Refusal{
 		Reason: partition.ReasonPastGrace, Pipeline: p.def.Name, Source: c.o.Source, Partition: c.o.Partition, Offset: r.Offset,
-		Detail:  fmt.Sprintf("the partial result of a group from source partition %d arrived after its windows had closed", int(s.from)/max(len(p.query.Union), 1)),
+		Detail:  detail,
 		Arrival: r.Arrival, EventTime: s.time, Timestamp: s.time, Watermark: p.timeline.Watermark(nil), Timed: true,
 	})
 }
+
+// parts is the number of segments that send to the pipeline.
+func (p *pipeline) parts() int { return max(len(p.query.Union), len(p.query.Inputs), 1) }
 
 // hear takes a watermark of an upstream. The least of all is that of the pipeline.
 func (p *pipeline) hear(s *shuffled, offset int64) error {
@@ -112,7 +125,7 @@ const absent = windows.Tick(math.MaxInt64)
 // topic can be made again with fewer. It is so once all that are left say it. While a topic gets
 // more of them, some senders know it and others don't.
 func (p *pipeline) sized(s *shuffled) {
-	parts := max(len(p.query.Union), 1)
+	parts := p.parts()
 	part := int(s.from) % parts
 	agreed := true
 	for i := part; i < int(s.of); i += parts {

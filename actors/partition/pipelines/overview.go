@@ -54,12 +54,9 @@ func Overview(queries []*sql.Query, cores []PartitionTime) []StepWindows {
 		if q.Part() > 0 {
 			continue // the first part of a union has the windows of all
 		}
-		chain := []*sql.Query{}
-		for ; q != nil; q = q.Input {
-			chain = append([]*sql.Query{q}, chain...)
-		}
+		chain := q.Nodes()
 		for place, q := range chain {
-			if q.Window == nil {
+			if q.Window == nil || q.Operator != nil || q.Part() > 0 {
 				continue
 			}
 			s := stepSum{window: q.Window, mark: windows.Unset, since: windows.Unset, all: map[windows.Tick]*Window{}}

@@ -110,6 +110,9 @@ func (c *Core) scan(text []byte) error {
 	}
 	for _, p := range c.sharing.alone {
 		p.env.Reset(&c.envelope)
+		for i := range p.others {
+			p.others[i].env.Reset(&c.envelope)
+		}
 	}
 	return c.scanner.Read(text, &c.envelope)
 }

@@ -2,21 +2,24 @@ package pipelines
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/windows/stage"
 )
 
-// pipeline is one query over one partition: policies, expressions, windows.
+// pipeline is one segment of a query on one partition: a timeline, and the nodes that it drives.
 //
 // # A record's way through
 //
 //  1. revise emits the rows that late records have changed, if the arrival clock crosses
 //     a multiple of 500 ms with this record.
 //  2. The timeline gives the record its time, and moves the watermark.
-//  3. WHERE decides whether it counts, and add puts it into its group's row.
-//  4. fire closes the windows that the watermark has passed.
+//  3. WHERE decides whether it counts, and add puts it into its group's row. A leaf without a
+//     window writes a row instead, or feeds it to an operator (see reader).
+//  4. fire advances the stages to the watermark, which closes windows (see node).
 //
 // A record that gets no further than 1 or 2 still ends with 4: its arrival has moved
 // the clock.
@@ -31,40 +34,40 @@ type pipeline struct {
 	shared *shared // with whom it has the timeline, nil: nobody
 	place  int     // among them
 	core   *Core
-	env    *sql.Env          // of the record at hand
-	op     *windows.Operator // nil for a projection
-	input  *sql.Query        // gives group keys and arguments: query, or one that gives the same
-	keyAt  int               // index among the group keys of the partition key, -1: none
+	reader
 
 	timeline  *windows.Timeline
-	links     []*link                     // of windows over windows
-	operators []*windows.Operator         // op and those of the links
-	emitRow   func(*windows.Result) error // emit, bound once
+	nodes     []*node             // each after the nodes that it reads
+	stages    []stage.Stage       // of the nodes, in their order
+	operators []*windows.Operator // those stages that are windows of slices
+	horizon   *horizon            // nil: the segment has no operator
+	others    []reader            // of the leaves after the first
+	interrupt func() error        // see Core.Interrupt; usually nil
 
-	query     *sql.Query
 	format    *format // nil: all pipelines of the core read JSON
 	accepts   bool    // late records may revise rows
 	suspended bool
 	cause     string
 
-	def  Definition
-	id   string   // name@hash: another query under the same name is another pipeline
-	step Step     // of query: which one it is of the definition's
-	rows *sql.Env // of the result at hand
+	def Definition
+	id  string // name@hash: another query under the same name is another pipeline
+
+	segment  *segment
+	selectAt int  // which of the definition's queries the segment is of
+	graph    bool // that query has operators
 
 	meaning string // tells apart the few queries that have one id: see sql.Query.Meaning
 
-	// Of groups over several partitions: see shuffle.go.
-	tag, to   [8]byte      // in which its id ends, and that of who gets its partials
-	sender    *sql.Query   // whose groups are sent as partials, nil: none
+	// Of a query with several segments: see shuffle.go.
+	tag, to   [8]byte    // in which its id ends, and that of who gets its partials
+	sender    *sql.Query // whose partials or rows go to the shuffle topic, nil: none
+	exchange  exchange
 	told      windows.Tick // end of the newest slice that the others know to be passed
 	upstreams []upstream   // by partition of the source, where it merges
 
 	idling idling // over timestamps of producers
 
-	// Of windows over windows: see chain.go.
-	row     []windows.Value // for the first link
-	depends int64           // oldest record that the rows at hand come from
+	depends int64 // oldest record that the rows at hand come from: see sliced
 
 	from   int64          // first offset that belongs to it; with id it tells runs of a query apart
 	begin  int64          // first offset that a rebuild feeds it
@@ -77,8 +80,7 @@ type pipeline struct {
 	into   uint32             // number of the result topic
 	intoOf *partition.Effects // where into holds
 
-	closed closed // windows of op
-	handed int64  // rows that went into windows of links
+	handed int64 // rows that went from one node to a stage or to another partition
 
 	burst burst // of the current step of the watermark
 	yield yield // of the current record, where it has several events or rows
@@ -126,12 +128,12 @@ func (p *pipeline) apply(r *partition.Record) error {
 		}
 		return p.fire(over)
 	}
-	p.env.Timestamp = ts
-	var err error
-	if p.query.Applies() {
-		err = p.takeEach(r, over, event, ts, before)
-	} else {
-		err = p.take(r, over, event, ts, before)
+	if p.horizon != nil {
+		p.horizon.note(p, r.Offset, ts, before)
+	}
+	err := p.takeRecord(r, over, event, ts, before)
+	if err == nil && p.others != nil {
+		err = p.takeOthers(r, over, event, ts, before)
 	}
 	if err != nil {
 		return err
@@ -147,16 +149,21 @@ func (p *pipeline) untimed(r *partition.Record) {
 	p.env.Errors = p.env.Errors[:0]
 }
 
-// take gives a record, or a row of it, to the windows or to the output. One that has not the
+// take gives a record, or a row of it, to the windows, an operator or the output. One that has not the
 // types of CREATE TABLE is refused.
 func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
 	if accepted := p.query.Fits(p.env) && p.query.Accept(p.env); !p.valid(r) || !accepted {
 		return nil
 	}
-	if p.op == nil {
+	switch {
+	case p.op != nil:
+		return p.add(r, over, event, ts, before)
+	case p.writes:
 		return p.project(r)
+	case p.carry(r):
+		return p.feed(r, 0, ts, p.core.groupKey, p.core.args)
 	}
-	return p.add(r, over, event, ts, before)
+	return nil
 }
 
 func (p *pipeline) add(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
@@ -273,14 +280,22 @@ func (p *pipeline) clocks() windows.Clocks {
 	return c
 }
 
-// oldest is the smallest offset that open windows depend on.
+// oldest is the smallest offset that the state of the stages depends on.
 func (p *pipeline) oldest() (offset int64, open bool) {
+	if p.horizon != nil {
+		return p.horizon.oldest(p.timeline.Watermark(nil), !p.holds())
+	}
 	for _, op := range p.operators {
 		if at, any := op.Oldest(); any && (!open || at < offset) {
 			offset, open = at, true
 		}
 	}
 	return offset, open
+}
+
+// holds reports whether any stage has state.
+func (p *pipeline) holds() bool {
+	return slices.ContainsFunc(p.stages, func(s stage.Stage) bool { return s.Size().Entries > 0 })
 }
 
 func (p *pipeline) openWindows() (n uint64) {

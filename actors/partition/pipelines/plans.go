@@ -122,22 +122,25 @@ func (p *pipeline) suspend(cause string) error {
 	return p.open()
 }
 
-// release gives back what the windows of a pipeline hold outside of it. Another
+// release gives back what the stages of a pipeline hold outside of it. Another
 // run of the same query spills under the same keys.
 func (p *pipeline) release() error {
-	if p.op == nil {
-		return nil
+	if p.horizon != nil {
+		p.horizon.stretches = nil
 	}
-	for _, op := range p.operators {
-		op.Release()
-	}
-	if p.core.o.Scratch == nil {
-		return nil
-	}
-	for _, kind := range append([]byte{'w'}, linkKinds[:len(p.links)]...) {
-		k := pipelineKeyOf(kind, p.id)
-		if err := p.core.o.Scratch.DeleteRange(k, partition.PrefixEnd(k)); err != nil {
-			return err
+	for i, n := range p.nodes {
+		if n.stage == nil {
+			continue
+		}
+		n.stage.Release()
+		k := p.stagePrefix(i)
+		if n.op != nil {
+			k = p.windowPrefix(i)
+		}
+		if scratch := p.core.o.Scratch; scratch != nil {
+			if err := scratch.DeleteRange(k, partition.PrefixEnd(k)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -146,8 +149,8 @@ func (p *pipeline) release() error {
 // Close gives back the memory budget of a core that is thrown away.
 func (c *Core) Close() {
 	for _, p := range c.pipes {
-		for _, op := range p.operators {
-			op.Release()
+		for _, s := range p.stages {
+			s.Release()
 		}
 	}
 }

@@ -44,6 +44,9 @@ func (c *Core) AppendClocks(clocks []Clock) (_ []Clock, version uint64) {
 	return clocks, c.version
 }
 
+// Holds reports whether any stage of the core has state.
+func (c *Core) Holds() bool { return slices.ContainsFunc(c.pipes, (*pipeline).holds) }
+
 // Watermark returns a pipeline's watermark, or Unset.
 func (c *Core) Watermark(name string) windows.Tick {
 	for _, p := range c.pipes {
@@ -81,8 +84,16 @@ func (c *Core) Resume(defs []Definition, version uint64, checkpoint, saved []Clo
 				}
 			}
 			p.fresh = false
-			for _, op := range p.operators {
-				if err := op.Load(c.o.State); err != nil {
+			if p.horizon != nil {
+				if v, err = c.o.State.Get(p.stagePrefix(horizonPlace)); err != nil {
+					return err
+				}
+				if err := p.horizon.decode(v); err != nil {
+					return err
+				}
+			}
+			for _, st := range p.stages {
+				if err := st.Load(c.o.State); err != nil {
 					return err
 				}
 			}
@@ -107,14 +118,8 @@ func (c *Core) Rebuild(defs []Definition, version uint64, checkpoint []Clock, po
 		if !p.suspended {
 			from = min(from, p.begin)
 		}
-		if p.op == nil {
-			return nil
-		}
 		// Windows that had closed there are closed for late records, too.
-		if err := p.op.Fire(at.RewindAt.Watermark, p.emitRow); err != nil {
-			return err
-		}
-		return p.fireLinks(at.RewindAt.Watermark)
+		return p.advanceStages(at.RewindAt.Watermark)
 	})
 	c.position = from
 	return from, err

@@ -53,14 +53,6 @@ func (c *Core) tooLarge(size int) string {
 	return fmt.Sprintf("the result row has %d bytes, and the limit is %d; select fewer or shorter columns", size, c.o.MaxRow)
 }
 
-// emit writes the row of one closed window and group.
-func (p *pipeline) emit(res *windows.Result) error {
-	before := p.figures.Out
-	err := p.emitOf(p.query, p.rows, res)
-	p.closed.note(res, p.figures.Out-before)
-	return err
-}
-
 // emitOf writes a row of the windows of one of the pipeline's queries.
 func (p *pipeline) emitOf(q *sql.Query, env *sql.Env, res *windows.Result) error {
 	if p.core.suppressed {
@@ -112,23 +104,41 @@ func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error 
 			partition.Header{Key: "kind", Value: []byte(res.Kind.String())},
 			partition.Header{Key: "rev", Value: fmt.Append(nil, res.Revision)})
 	}
-	for _, a := range res.Errors {
-		p.windowError(q, env, res, fmt.Sprintf("%s: %v", q.AggregateText(a.Aggregate), a.Err))
+	if len(res.Errors) > 0 {
+		p.aggregateErrors(q, env, res)
 	}
 	return nil
 }
 
-// windowError sends the failure of a result row to the dead letters.
+// aggregateErrors reports the aggregates of a row that have no value, or not all of it.
+func (p *pipeline) aggregateErrors(q *sql.Query, env *sql.Env, res *windows.Result) {
+	for _, a := range res.Errors {
+		p.windowError(q, env, res, fmt.Sprintf("%s: %v", q.AggregateText(a.Aggregate), a.Err))
+	}
+}
+
+// windowError sends the failure of a result row to the dead letters. A result without a start
+// stands for the row of an operator.
 func (p *pipeline) windowError(q *sql.Query, env *sql.Env, res *windows.Result, text string) {
+	key := q.AppendRowKey(nil, env)
 	env.Errors = env.Errors[:0]
+	p.rowError(res.End, res.Start == windows.Unset, key, text)
+}
+
+// rowError sends the failure of a row with the time t to the dead letters.
+func (p *pipeline) rowError(t windows.Tick, ofOperator bool, key []byte, text string) {
 	p.figures.RowErrors++
 	p.figures.DeadLetters++
 	if p.core.suppressed {
 		return
 	}
+	where := "in the window that ends at"
+	if ofOperator {
+		where = "in the row with the time"
+	}
 	partition.DeadLetter(p.core.effects, p.core.o.DeadLetter, partition.Refusal{
-		Reason: partition.ReasonRowError, Detail: fmt.Sprintf("in the window that ends at %s: %s", res.End, text), Pipeline: p.def.Name,
-		Source: p.core.o.Source, Partition: p.core.o.Partition, Offset: p.core.position - 1, Key: q.AppendRowKey(nil, env),
+		Reason: partition.ReasonRowError, Detail: fmt.Sprintf("%s %s: %s", where, t, text), Pipeline: p.def.Name,
+		Source: p.core.o.Source, Partition: p.core.o.Partition, Offset: p.core.position - 1, Key: key,
 		Arrival: p.timeline.Arrival(),
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // Barrier is the position from which a core follows a version of the rules.
@@ -108,10 +109,8 @@ func (c *Core) applyRules() {
 	legacy := c.legacy()
 	c.decoder.Uncompressed = c.rules < partition.Rules3
 	for i, p := range c.pipes {
-		c.scanner.Env(i).Legacy, p.rows.Legacy = legacy, legacy
-		for _, l := range p.links {
-			l.env.Legacy, l.results.Legacy = legacy, legacy
-		}
+		c.scanner.Env(i).Legacy = legacy // p.env is another's while the pipeline shares its input
+		p.eachEnv(func(e *sql.Env) { e.Legacy = legacy })
 		for _, op := range p.operators {
 			op.SetLegacy(legacy)
 		}

@@ -73,10 +73,8 @@ func (r *rig) checkRules(offset int64) {
 	}
 	r.ruled[offset] = c.Rules()
 	for _, p := range c.pipes {
-		envs := []*sql.Env{p.env, p.rows}
-		for _, l := range p.links {
-			envs = append(envs, l.env, l.results)
-		}
+		var envs []*sql.Env
+		p.eachEnv(func(e *sql.Env) { envs = append(envs, e) })
 		if slices.ContainsFunc(envs, func(e *sql.Env) bool { return e.Legacy != (c.Rules() == partition.Rules1) }) {
 			r.t.Fatalf("an environment of %s does not follow rules %d at offset %d", p.id, c.Rules(), offset)
 		}

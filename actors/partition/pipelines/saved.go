@@ -30,13 +30,16 @@ func (c *Core) Save(b windows.Batch) error {
 		if err := p.catchUp(); err != nil {
 			return err
 		}
-		for _, op := range p.operators {
-			if err := op.Save(b); err != nil {
+		if p.horizon != nil {
+			b.Set(p.stagePrefix(horizonPlace), p.horizon.append(nil))
+		}
+		for _, s := range p.stages {
+			if err := s.Save(b); err != nil {
 				return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 			}
 		}
 	}
-	c.unsaved = 0
+	c.unsaved, c.unsavedBytes = 0, 0
 	return nil
 }
 
@@ -110,9 +113,29 @@ func (p *pipeline) decode(b []byte) error {
 	return p.timeline.Restore(b)
 }
 
-// pipelineKinds are what the store holds of a pipeline: timeline, windows, upstreams, windows of
-// links.
-var pipelineKinds = append([]byte{'t', 'w', 'u'}, linkKinds[:]...)
+// windowKinds are the kinds of keys that the windows of a pipeline's first nodes are stored under.
+// The state of all other stages has stageKind, followed by the place of the node.
+const (
+	windowKinds  = "w12345678"
+	stageKind    = 's'
+	horizonPlace = 255 // beyond sql.MaxNodes
+)
+
+// pipelineKinds are what the store holds of a pipeline: its timeline, its upstreams and its stages.
+var pipelineKinds = append([]byte{'t', 'u', stageKind}, windowKinds...)
+
+// stagePrefix starts the keys of the stage at a place among the pipeline's nodes.
+func (p *pipeline) stagePrefix(place int) []byte {
+	return append(pipelineKeyOf(stageKind, p.id), byte(place))
+}
+
+// windowPrefix is stagePrefix for windows of slices.
+func (p *pipeline) windowPrefix(place int) []byte {
+	if place < len(windowKinds) {
+		return pipelineKeyOf(windowKinds[place], p.id)
+	}
+	return p.stagePrefix(place)
+}
 
 // pipelineKeyOf is the prefix of a pipeline's keys in the store
 // (docs/internals/formats/store.md): stage 2, kind, the first eight bytes of its hash, in

@@ -203,10 +203,8 @@ func (p *pipeline) follow(r *partition.Record, accepted bool) error {
 func (s *shared) note(p *pipeline) {
 	if p.op != nil {
 		next := p.op.Next()
-		for _, l := range p.links {
-			if l.op != nil {
-				next = min(next, l.op.Next())
-			}
+		for _, op := range p.operators[1:] {
+			next = min(next, op.Next())
 		}
 		s.next[p.place], s.due = next, min(s.due, next)
 	}

@@ -44,7 +44,7 @@ type likeness struct {
 
 // likeness reports false for a pipeline that can't share.
 func (p *pipeline) likeness(offset int64) (likeness, bool) {
-	if !p.reads(offset) || p.accepts || len(p.query.Over) > 0 {
+	if !p.reads(offset) || p.accepts || len(p.query.Over) > 0 || p.graph {
 		return likeness{}, false
 	}
 	return likeness{p.format, p.policy(), p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.timeline.Clocks()}, true
@@ -146,7 +146,7 @@ func (p *pipeline) part() error {
 		return err
 	}
 	s := p.shared
-	join(&p.figures, &s.figures)
+	addFigures(&p.figures, &s.figures)
 	p.shared, p.timeline = nil, windows.NewTimeline(p.policy(), p.timeMode())
 	p.timeline.Reset(s.timeline.Clocks())
 	return nil

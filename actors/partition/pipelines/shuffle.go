@@ -48,6 +48,7 @@ const (
 
 	shufflePartial   = 1
 	shuffleWatermark = 2
+	shuffleRows      = 3 // a batch: see exchange
 )
 
 // shuffled is a record of the shuffle topic.
@@ -56,10 +57,10 @@ type shuffled struct {
 	pipeline [8]byte         // in which the ids of the pipelines at both ends end
 	rules    partition.Rules // that the sender follows; 0 in a record of the first version
 	settings uint64          // version of those that the sender runs by
-	from     int32           // partition of the source; see upstreams for a union
+	from     int32           // partition of the source; see upstream for several sources
 	of       int32           // how many there are
 	time     windows.Tick
-	partial  []byte
+	partial  []byte // or the rows of a batch, whose time is that of the newest row
 }
 
 func (s *shuffled) append(dst []byte) []byte {
@@ -81,7 +82,7 @@ const maxUpstreams = 1 << 16
 
 func (s *shuffled) decode(b []byte) error {
 	bad := fmt.Errorf("%w: cannot decode a record of the shuffle topic, which carries partial results between partitions", partition.ErrCorrupt)
-	if len(b) < 10 || b[0] != shuffleVersion1 && b[0] != shuffleVersion2 || b[1] != shufflePartial && b[1] != shuffleWatermark {
+	if len(b) < 10 || b[0] != shuffleVersion1 && b[0] != shuffleVersion2 || b[1] < shufflePartial || b[1] > shuffleRows {
 		return bad
 	}
 	version := b[0]
@@ -112,9 +113,6 @@ func (s *shuffled) decode(b []byte) error {
 
 // send writes the partials of one group in one slice.
 func (p *pipeline) send(res *windows.Result) error {
-	if len(p.links) == 0 {
-		p.closed.note(res, 0)
-	}
 	p.idling.sent = max(p.idling.sent, res.Last)
 	c := p.core
 	if c.suppressed {
@@ -133,22 +131,26 @@ func (p *pipeline) send(res *windows.Result) error {
 }
 
 func (p *pipeline) shuffled(kind byte, t windows.Tick) shuffled {
-	parts := int32(max(len(p.sender.Union), 1))
+	parts := int32(p.segment.parts)
 	return shuffled{
 		kind: kind, pipeline: p.to, rules: p.core.rules, settings: p.core.version, time: t,
-		from: p.core.o.Partition*parts + int32(p.sender.Part()), of: p.core.o.Partitions * parts,
+		from: p.core.o.Partition*parts + int32(p.segment.part), of: p.core.o.Partitions * parts,
 	}
 }
 
-// Sends reports whether groups have records in other partitions, too.
+// Sends reports whether the core sends partials or rows to the shuffle topic.
 func (c *Core) Sends() bool {
 	return slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.sender != nil })
 }
 
-// passed is the end of the newest slice that the watermark w has passed.
+// passed is the end of the newest slice that the watermark w has passed. Rows have no slices, so
+// for them every instant counts.
 func (p *pipeline) passed(w windows.Tick) windows.Tick {
 	if w == windows.Unset {
 		return windows.Unset
+	}
+	if !p.segment.partials {
+		return w - 1
 	}
 	lo, _ := p.sender.Window.Slice(w)
 	return lo
@@ -158,7 +160,7 @@ func (p *pipeline) passed(w windows.Tick) windows.Tick {
 // since it was sent last. A core that was restored repeats it, but not before something has
 // come: its first commit is made before it learns that the topic is gone.
 func (p *pipeline) tell() {
-	if p.sender == nil || p.suspended {
+	if p.sendBatches(); p.sender == nil || p.suspended {
 		return
 	}
 	w := p.timeline.Watermark(nil)

@@ -5,8 +5,8 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Step names one of the queries of a definition: the SELECT of its script, and its place in the
-// chain of queries that this one reads, from 0.
+// Step names one of the queries of a definition: the SELECT of its script, and its place among
+// the nodes of that SELECT's tree, from 0.
 type Step struct{ Select, Place int }
 
 // Time is how far a pipeline has come on one partition, and what its windows hold.
@@ -49,7 +49,7 @@ func (c *Core) Time(name string, now windows.Tick) (t Time, ok bool) {
 				t.Samples = c.watched(p, now)
 			}
 		} else {
-			join(&t.Figures, &f)
+			addFigures(&t.Figures, &f)
 			t.Newest = max(t.Newest, newest)
 		}
 		t.Steps = p.appendSteps(t.Steps)
@@ -58,35 +58,29 @@ func (c *Core) Time(name string, now windows.Tick) (t Time, ok bool) {
 }
 
 func (p *pipeline) appendSteps(dst []StepTime) []StepTime {
-	if p.op == nil {
-		return dst
-	}
 	mark, _ := p.shown()
-	add := func(place int, op *windows.Operator, c *closed, sends bool) {
-		s := StepTime{
-			Step: Step{p.step.Select, p.step.Place + place}, Watermark: mark, Open: op.Open(nil, MaxOpen),
-			Closed: append([]ClosedWindow(nil), c.list...), Since: c.since, Sends: sends,
+	for i, n := range p.nodes {
+		if n.op == nil {
+			continue
 		}
-		if sends {
+		s := StepTime{
+			Step: Step{p.selectAt, n.place}, Watermark: mark, Open: n.op.Open(nil, MaxOpen),
+			Closed: append([]ClosedWindow(nil), n.closed.list...), Since: n.closed.since, Sends: n.next == nil && p.segment.partials,
+		}
+		if s.Sends {
 			s.From = p.shuffled(shuffleWatermark, 0).from
 		}
-		if place == 0 && p.core.o.Merges {
+		if i == 0 && p.core.o.Merges {
 			for i := range p.upstreams {
 				s.Heard = append(s.Heard, p.upstreams[i].watermark)
 			}
 		}
 		dst = append(dst, s)
 	}
-	add(0, p.op, &p.closed, p.sender == p.query)
-	for i, l := range p.links {
-		if l.op != nil {
-			add(i+1, l.op, &l.closed, p.sender == l.query)
-		}
-	}
 	return dst
 }
 
-// given counts the rows that went to an output or into the windows of a link.
+// given counts the rows that went to an output or to a later stage.
 func (p *pipeline) given() int64 { return p.figures.Out + p.handed }
 
 // passedBy is the watermark up to which windows of an operator have closed.

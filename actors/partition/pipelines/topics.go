@@ -44,7 +44,11 @@ func RefuseTopics(d *Definition, queries []*sql.Query, rule TopicRule) error {
 	}
 	refused := map[end]bool{}
 	for _, q := range queries {
-		for _, e := range [...]end{{q.Source, false}, {q.Into, true}} {
+		ends := []end{{q.Into, true}}
+		for _, leaf := range q.Leaves() {
+			ends = append(ends, end{leaf.Source, false})
+		}
+		for _, e := range ends {
 			if cause, _ := rule(e.topic, e.output); cause != "" {
 				refused[e] = true
 			}

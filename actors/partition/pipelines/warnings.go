@@ -13,7 +13,7 @@ import (
 func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
 	seen := map[sql.Warning]bool{}
 	for _, q := range queries {
-		for ; q != nil; q = q.Input {
+		for _, q := range q.Nodes() {
 			for _, w := range q.Warnings {
 				if !seen[w] {
 					seen[w] = true
@@ -39,8 +39,8 @@ func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
 // uses event time.
 func unusedTimePolicies(d Definition, queries []*sql.Query) (names []string) {
 	onlyDevices := true
-	for _, q := range queries {
-		if q.First().Timestamp != nil {
+	for _, q := range sql.Leaves(queries) {
+		if q.Timestamp != nil {
 			return nil
 		}
 		onlyDevices = onlyDevices && q.FromDevices

@@ -17,8 +17,8 @@ import (
 func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool) {
 	var timed *timeReader
 	for _, q := range s.queries {
-		if first := q.First(); timed == nil && first.Timestamp != nil {
-			timed = &timeReader{query: first, scanner: sql.NewScanner(first), format: format}
+		if timed == nil && q.Timestamp != nil {
+			timed = &timeReader{query: q, scanner: sql.NewScanner(q), format: format}
 		}
 	}
 	if inOrder && timed != nil {

@@ -17,7 +17,7 @@ const (
 // source is a topic that the pipeline reads, with a core for each of its partitions.
 type source struct {
 	name    string
-	queries []*sql.Query // that read it
+	queries []*sql.Query // the leaves that read it
 	cores   []*pipelines.Core
 	records []Record
 	order   []int   // their indexes as they were given; nil: the same
@@ -44,7 +44,7 @@ func Ends(d *pipelines.Definition, partitions int32) (sources []Source, outputs 
 
 // SourcesOf returns what queries read, each source once.
 func SourcesOf(queries []*sql.Query) (sources []Source) {
-	for _, q := range queries {
+	for _, q := range sql.Leaves(queries) {
 		if s := (Source{q.Source, q.FromDevices}); !slices.Contains(sources, s) {
 			sources = append(sources, s)
 		}
@@ -73,12 +73,12 @@ func assemble(d *pipelines.Definition, partitions int32) (sources []*source, mer
 		_, err := c.Switch([]pipelines.Definition{*d}, 1, nil)
 		return c, err
 	}
-	for _, q := range queries {
-		if q.Shuffles() && merging == nil {
-			if merging, err = core(pipelines.Options{Source: shuffleTopic, Merges: true}); err != nil {
-				return nil, nil, nil, err
-			}
+	if slices.ContainsFunc(queries, (*sql.Query).Shuffles) {
+		if merging, err = core(pipelines.Options{Source: shuffleTopic, Merges: true}); err != nil {
+			return nil, nil, nil, err
 		}
+	}
+	for _, q := range sql.Leaves(queries) {
 		if i := slices.IndexFunc(sources, func(s *source) bool { return s.name == q.Source }); i >= 0 {
 			sources[i].queries = append(sources[i].queries, q)
 			continue

@@ -228,43 +228,32 @@ func (r *run) finish() error {
 	}
 	for step := windows.Second; step <= longest; step *= 2 {
 		clock += step
-		if open, err := r.tick(clock); err != nil || open == 0 {
+		if open, err := r.tick(clock); err != nil || !open {
 			return err
 		}
 	}
 	return fmt.Errorf("the dry run cannot finish because windows are still open at the simulated time %s: %w", clock, ErrOptions)
 }
 
-// tick moves the clock of all cores, and returns how many windows are open then.
-func (r *run) tick(clock windows.Tick) (open uint64, err error) {
+// tick moves the clock of all cores, and reports whether any of them still has state.
+func (r *run) tick(clock windows.Tick) (open bool, err error) {
 	for _, s := range r.sources {
 		for _, core := range s.cores {
 			if err := core.Tick(clock, clock); err != nil {
-				return 0, err
+				return false, err
 			}
 			if err := r.collect(core); err != nil {
-				return 0, err
+				return false, err
 			}
 			if r.held > r.o.MaxBytes/4 { // make room for the rows of the next core
 				if err := r.told(false); err != nil {
-					return 0, err
+					return false, err
 				}
 			}
-			open += openWindows(core)
+			open = open || core.Holds()
 		}
 	}
-	if r.merging != nil {
-		open += openWindows(r.merging)
-	}
-	return open, nil
-}
-
-func openWindows(core *pipelines.Core) (open uint64) {
-	clocks, _ := core.Clock()
-	for i := range clocks {
-		open += clocks[i].OpenWindows
-	}
-	return open
+	return open || r.merging != nil && r.merging.Holds(), nil
 }
 
 // collect takes over what a core has written.
