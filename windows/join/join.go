@@ -53,6 +53,7 @@ type Stage struct {
 	// can match only earlier rows.
 	keep      [2]windows.Tick
 	watermark windows.Tick
+	limit     cost // of a key in a period; tests lower it
 
 	joined  stage.Row // the pair that is being compared or emitted
 	arrival stage.Row // a changed copy of an arriving row
@@ -79,6 +80,7 @@ func New(plan *sql.Join, env *sql.Env, storage stage.Storage, out stage.Output) 
 		usage:     rowstore.NewMap(storage.Part('u'), rowstore.Codec[usage]{Append: appendUsage, Decode: decodeUsage}),
 		keep:      [2]windows.Tick{plan.Hi, -plan.Lo},
 		watermark: windows.Unset,
+		limit:     cost{MaxRows, MaxComparisons},
 	}
 	if plan.Left {
 		wait := max(plan.Hi, 0)

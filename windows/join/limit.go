@@ -119,13 +119,13 @@ func (m *meter) compare(other *stage.Row) bool {
 	m.visited++
 	m.weight = int64(1 + (m.size+sizeOf(other))/bytesPerRow)
 	m.spent.comparisons += m.weight
-	m.cut = m.spent.comparisons > 0 && m.before.comparisons+m.spent.comparisons > MaxComparisons+max(m.before.longest, m.visited)
+	m.cut = m.spent.comparisons > 0 && m.before.comparisons+m.spent.comparisons > m.stage.limit.comparisons+max(m.before.longest, m.visited)
 	return !m.cut
 }
 
 // mayEmit reports whether the key may emit another pair.
 func (m *meter) mayEmit() bool {
-	m.cut = m.before.hot || m.spent.rows > 0 && m.before.rows+m.spent.rows > MaxRows+max(m.before.longest, m.visited)
+	m.cut = m.before.hot || m.spent.rows > 0 && m.before.rows+m.spent.rows > m.stage.limit.rows+max(m.before.longest, m.visited)
 	return !m.cut
 }
 

@@ -163,10 +163,7 @@ func (l *joinLowering) splitOn(on expr) {
 	for _, x := range conditions(on) {
 		switch a, b, isKey := l.keyPair(x); {
 		case isKey:
-			left.key(l.within(a))
-			right.key(l.within(b))
-			l.plan.Keys++
-			l.keyPos = append(l.keyPos, x.position())
+			l.addKey(x.position(), a, b)
 		case l.sides(x) == rightSide:
 			right.query.where = and(right.query.where, x)
 		case l.sides(x) == leftSide && !l.plan.Left:
@@ -358,34 +355,4 @@ func (l *joinLowering) liftRest(q *selectStmt) *selectStmt {
 		}
 	}
 	return rest
-}
-
-// checkTimelines requires the keys of TIMESTAMP BY … OVER to be keys of the join (semantics 2.5).
-func (l *joinLowering) checkTimelines(c *carrier) {
-	from := c.query.from
-	spell := func(x expr) string {
-		y, _ := rewrite(x, func(x *columnRef) (expr, error) {
-			if len(x.path) > 1 && from.isCalled(x.path[0]) {
-				return &columnRef{Pos: x.Pos, path: x.path[1:]}, nil
-			}
-			return x, nil
-		})
-		return printExpr(y)
-	}
-	for _, over := range from.over {
-		if !slices.ContainsFunc(c.query.items[:l.plan.Keys], func(key selectItem) bool { return equalNames(spell(key.expr), spell(over)) }) {
-			l.faults.add(errorAt(over.position(), "", "the OVER key %s is not a key of the JOIN; add an equality of that key and a column of the other source to ON", printExpr(over)))
-		}
-	}
-}
-
-// checkKeyTypes warns about keys whose types are known and can never be equal (semantics 6.3).
-func (l *joinLowering) checkKeyTypes(c *compiler) {
-	for i, at := range l.keyPos {
-		a := c.kindOf(rowColumn(at, l.carriers[0].query.items[i].alias))
-		b := c.kindOf(rowColumn(at, l.carriers[1].query.items[i].alias))
-		if a != b && a != anyKind && b != anyKind && (numberKind(a) == anyKind || numberKind(b) == anyKind) {
-			l.warnings = append(l.warnings, Warning{at, "the join keys have the types " + a.String() + " and " + b.String() + ", so they are never equal; CAST one key to the type of the other"})
-		}
-	}
 }
