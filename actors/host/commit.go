@@ -82,7 +82,7 @@ func (t *term) checkpoint(c *commit, released bool) {
 	if t.arrival.known {
 		cp.Arrival = int64(t.arrival.estimate(t.moment(c.started)))
 	}
-	cp.JournalOffset = t.journalFor(cp.RewindOffset)
+	cp.JournalOffset = t.journalFor(cp.OldestNeeded(true))
 }
 
 // journalFor returns where a replay from the given input position must begin

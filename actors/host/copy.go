@@ -232,7 +232,7 @@ func (w *warm) reach(c *eventlog.Checkpoint, entries []partition.Entry) (bool, e
 // samePlans reports whether a core runs the same pipelines and routes at two checkpoints.
 func samePlans(a, b *eventlog.Checkpoint) bool {
 	return a.PlanHash == b.PlanHash && slices.EqualFunc(a.Pipelines, b.Pipelines, func(x, y eventlog.PipelineClock) bool {
-		return x.ID == y.ID && x.From == y.From && x.Suspended == y.Suspended
+		return x.ID == y.ID && x.From == y.From && x.Suspended == y.Suspended && x.Lane.Behind == y.Lane.Behind
 	})
 }
 

@@ -12,6 +12,7 @@
 //     steps and their invariants.
 //   - A [Feed] is the log consumer that all cores of one kind share. It puts record batches
 //     into bounded queues, and pauses the partitions of slow cores.
+//   - A [Lane] is a part of a core that is behind the core's position. It has a reader of its own.
 //   - A [Group] runs all hosts of a node and holds their shared resources.
 //
 // Guarantees:

@@ -31,7 +31,12 @@ func (t *term) loop(ctx context.Context) error {
 	defer idle.Stop()
 	t.soon = time.NewTimer(time.Hour)
 	defer t.soon.Stop()
+	reading, stopReading := context.WithCancel(ctx)
+	t.lanes.ready = make(chan laneStepDue, 1)
+	defer t.closeLanes()
+	defer stopReading()
 	for resting := false; ; {
+		t.feedLanes(reading)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -39,6 +44,12 @@ func (t *term) loop(ctx context.Context) error {
 			if err := t.drain(ctx); err != nil {
 				return err
 			}
+		case due := <-t.lanes.ready:
+			if err := t.stepLane(ctx, due); err != nil {
+				return err
+			}
+		case <-t.lanes.hold:
+			t.lanes.release()
 		case <-t.wake:
 			if err := t.change(ctx); err != nil {
 				return err

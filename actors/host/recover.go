@@ -130,6 +130,9 @@ func (t *term) readJournal(ctx context.Context, c *eventlog.Checkpoint) error {
 // effects suppressed, each journal entry before the record that it belongs to.
 func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 	c := r.Checkpoint
+	if core, ok := t.core.(LaneCore); ok && core.RebuiltSome() {
+		r.Usable = false
+	}
 	entries, err := t.journalEntries(ctx, r, from)
 	if err != nil {
 		return err

@@ -43,6 +43,9 @@ func (g *Group) checkRetention(ctx context.Context) {
 // process knows may be long outdated.
 func (h *Host) checkRetention(start int64) {
 	need := h.rewind.Load()
+	if c := h.Committed(); c != nil && need >= 0 {
+		need = min(need, c.OldestNeeded(true))
+	}
 	lost := need >= 0 && need < start
 	switch h.Status().State {
 	case "starting":
@@ -67,6 +70,10 @@ func (g *Group) Floor(topic string, partition int32) (offset int64, ok bool) {
 		need := h.flushed.Load()
 		if r := h.rewind.Load(); r >= 0 {
 			need = min(need, r)
+			// A suspended pipeline does not hold retention back: it could fill the disk.
+			if c := h.Committed(); c != nil {
+				need = min(need, c.OldestNeeded(false))
+			}
 		}
 		if !ok || need < offset {
 			offset, ok = need, true

@@ -69,6 +69,7 @@ type term struct {
 	store    *store.Store
 	core     Core
 	queue    *queue // of input
+	lanes    lanes
 
 	// Commits.
 	inflight    *commit     // nil: none is under way
@@ -260,14 +261,17 @@ func (t *term) stampedByLog(rec *eventlog.Record) bool {
 }
 
 // apply converts one log record and hands it to the core.
-func (t *term) apply(rec *eventlog.Record) error {
+func (t *term) apply(rec *eventlog.Record) error { return t.core.Apply(t.convert(rec)) }
+
+// convert returns a log record as cores take it. The result is valid until the next call.
+func (t *term) convert(rec *eventlog.Record) *partition.Record {
 	r := &t.record
 	r.Offset, r.Arrival, r.ByLog, r.Key, r.Value = rec.Offset, tickOf(rec), t.stampedByLog(rec), rec.Key, rec.Value
 	r.Headers = r.Headers[:0]
 	for _, h := range rec.Headers {
 		r.Headers = append(r.Headers, partition.Header{Key: h.Key, Value: h.Value})
 	}
-	return t.core.Apply(r)
+	return r
 }
 
 func tickOf(r *eventlog.Record) windows.Tick { return windows.TickOf(r.Timestamp) }

@@ -27,6 +27,7 @@ type turns struct {
 	heavy  map[string]*semaphore.Weighted // recovering and saving, by kind of core
 	copies *semaphore.Weighted            // recovering copies, for which nobody waits
 	rows   *semaphore.Weighted            // applying input of pipelines
+	lanes  *semaphore.Weighted            // applying input of lanes, which leave processors to live input
 }
 
 // newTurns lets so many cores of each kind have a turn; 0 is the number of
@@ -41,6 +42,7 @@ func newTurns(n int) *turns {
 			KindDevices: semaphore.NewWeighted(int64(n)), KindPipelines: semaphore.NewWeighted(int64(n)),
 		},
 		copies: semaphore.NewWeighted(int64(max(1, n/2))),
+		lanes:  semaphore.NewWeighted(int64(max(1, n/2))),
 		rows:   semaphore.NewWeighted(int64(n)),
 	}
 }

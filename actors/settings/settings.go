@@ -55,6 +55,7 @@ type Settings struct {
 	position int64         // next to read; control records and gaps count
 	moved    chan struct{} // closed and renewed when position grows
 	parsed   parsedPipelines
+	courses  parsedCourses
 	own      string // id of the transaction of this node that is under way
 	ownCame  bool   // it was read
 }

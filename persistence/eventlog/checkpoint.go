@@ -78,6 +78,8 @@ type PipelineClock struct {
 	OpenWindows        uint64
 	Suspended          bool
 	Reason             string // why suspended
+	Lane               Lane
+	Skips              string // the function calls that fail without running, in the core's own format
 }
 
 // Guard is a look at the node's clocks: the wall clock, and the arrival clock of
@@ -93,7 +95,6 @@ const (
 	checkpointVersion6 = 6 // pipelines have reference data; there are no events
 	checkpointVersion7 = 7 // the core writes or reads the twin history
 	checkpointReleased = 1 << 0
-	pipelineSuspended  = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
 	// two empty strings, the flags.
 	pipelineMinBytes = 12
@@ -157,17 +158,13 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 	var before PipelineClock
 	for i := range c.Pipelines {
 		p := &c.Pipelines[i]
-		flags = 0
-		if p.Suspended {
-			flags |= pipelineSuspended
-		}
-		b = append(b, flags)
+		b = append(b, p.flags())
 		b = appendStr(b, p.ID)
 		for _, v := range [...]int64{p.From, p.MaxTs, p.Watermark, p.Arrival, p.Rewind, p.RewindM, p.RewindW, p.RewindA} {
 			b = binary.AppendVarint(b, v)
 		}
 		b = binary.AppendUvarint(b, p.OpenWindows)
-		b = appendStr(b, p.Reason)
+		b = p.appendFlagged(appendStr(b, p.Reason))
 		if version >= checkpointVersion2 {
 			// Most are the same for all pipelines.
 			for _, v := range [...]int64{
@@ -237,13 +234,14 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 	var before PipelineClock
 	for i := range c.Pipelines {
 		p := &c.Pipelines[i]
-		p.Suspended = w.flags(pipelineSuspended)&pipelineSuspended != 0
+		flags := w.flags(pipelineFlags)
 		p.ID = w.str()
 		for _, v := range [...]*int64{&p.From, &p.MaxTs, &p.Watermark, &p.Arrival, &p.Rewind, &p.RewindM, &p.RewindW, &p.RewindA} {
 			*v = w.varint()
 		}
 		p.OpenWindows = w.uvarint()
 		p.Reason = w.str()
+		p.decodeFlagged(w, flags)
 		if b[0] >= checkpointVersion2 {
 			p.Guard = Guard{before.Guard.Wall + w.varint(), before.Guard.Idle + w.varint()}
 			p.RewindGuard = Guard{before.RewindGuard.Wall + w.varint(), before.RewindGuard.Idle + w.varint()}

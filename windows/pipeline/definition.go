@@ -3,6 +3,7 @@ package pipeline
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 
 	"github.com/gemello/gemello/windows"
@@ -39,6 +40,10 @@ type Definition struct {
 	// Grace is how long closed windows still take late records. The configuration says
 	// it in the query.
 	Grace windows.Tick `json:"grace,omitempty"`
+
+	// Run tells apart the runs of a pipeline that was edited or started in the past. Two runs never
+	// share state. The hub sets it for its cores only.
+	Run uint64 `json:"-"`
 
 	// Assume is for checking a bare script: the functions and reference data that the query uses
 	// are assumed to exist. Such a definition cannot run.
@@ -81,6 +86,9 @@ func (d *Definition) Hash(plan string) [32]byte {
 	b, err := json.Marshal(&n)
 	if err != nil {
 		panic(err) // a struct of strings and integers
+	}
+	if d.Run != 0 {
+		b = binary.AppendUvarint(b, d.Run)
 	}
 	return sha256.Sum256(b)
 }

@@ -1,0 +1,170 @@
+package settings
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
+)
+
+// PipelineCourse is followed by the name of a pipeline that was started in the past, edited or
+// resumed. Its value is a [Course]. It has offsets, so it is not part of a backup.
+const PipelineCourse = "pipeline-course/"
+
+const courseVersion = 1
+
+// Course says which runs of a pipeline there are, and which rows each of them writes. A run is one
+// definition with its state. The zero Course is that of a pipeline with one run that writes all rows.
+type Course struct {
+	Version  int   `json:"version"`
+	Current  Run   `json:"current"`
+	Previous []Run `json:"previous,omitempty"` // runs with rows left to write, the oldest first
+	// Deciding is set while the last of Previous is held and Current has not begun. It is a version
+	// of the settings that is newer than any in which another run was held.
+	Deciding uint64    `json:"deciding,omitempty"`
+	Switched time.Time `json:"switched,omitzero"` // when Current got its starts
+
+	// Origin has the first offsets that any run may read, by topic and partition. Began is the time
+	// from which they hold all input, or nil if that is not known.
+	Origin map[string][]int64 `json:"origin,omitempty"`
+	Began  *windows.Tick      `json:"began,omitempty"`
+	// Backfilled is when the pipeline was started in the past, and From the first time of its rows.
+	Backfilled time.Time     `json:"backfilled,omitzero"`
+	From       *windows.Tick `json:"from,omitempty"`
+
+	Resumes uint64 `json:"resumes,omitempty"` // how often the pipeline was told to resume
+}
+
+// Run is one run of a pipeline. It writes the rows whose times are in (After, Until].
+type Run struct {
+	Number     uint64               `json:"number,omitempty"`     // see pipeline.Definition.Run
+	Definition *pipeline.Definition `json:"definition,omitempty"` // nil for the current run
+	After      *windows.Tick        `json:"after,omitempty"`
+	Until      *windows.Tick        `json:"until,omitempty"`
+
+	Starts map[string][]RunStart `json:"starts,omitempty"` // by topic and partition
+	Begun  bool                  `json:"begun,omitempty"`  // the run has caught up on all partitions
+	// Heeds has the IDs of the queries of earlier runs, whose idle clocks also move this run's.
+	Heeds []string `json:"heeds,omitempty"`
+}
+
+// RunStart is where a run begins in one partition.
+type RunStart struct {
+	Offset int64 `json:"offset"`
+	// End is how far the partition had been read or written when the run was created.
+	End int64 `json:"end"`
+	// Arrival is the run's least arrival clock from the offset ArrivalFrom on; nil: there is none.
+	Arrival     *windows.Tick `json:"arrival,omitempty"`
+	ArrivalFrom int64         `json:"arrivalFrom,omitempty"`
+}
+
+func isPipelineCourse(key string) bool { return strings.HasPrefix(key, PipelineCourse) }
+
+// ParseCourse parses the value of a pipeline's course, which may be nil.
+func ParseCourse(name string, value []byte) (c Course, err error) {
+	if value == nil {
+		return c, nil
+	}
+	if err := json.Unmarshal(value, &c); err != nil {
+		return c, fmt.Errorf("cannot parse the stored setting %s: %w", PipelineCourse+name, err)
+	}
+	if c.Version != courseVersion {
+		return c, fmt.Errorf("the stored setting %s has the unknown version %d; upgrade this node", PipelineCourse+name, c.Version)
+	}
+	return c, nil
+}
+
+// Entry returns the setting that stores the course of a pipeline.
+func (c Course) Entry(name string) (Entry, error) {
+	c.Version = courseVersion
+	v, err := json.Marshal(&c)
+	return Entry{Key: PipelineCourse + name, Value: v}, err
+}
+
+// Runs returns the definitions of the runs that have begun, the oldest first, given the pipeline's
+// stored definition.
+func (c *Course) Runs(current pipeline.Definition) []pipeline.Definition {
+	list := make([]pipeline.Definition, 0, len(c.Previous)+1)
+	for i := range c.Previous {
+		d := *c.Previous[i].Definition
+		d.Run = c.Previous[i].Number
+		list = append(list, d)
+	}
+	if current.Run = c.Current.Number; c.Deciding == 0 {
+		list = append(list, current)
+	}
+	return list
+}
+
+// Course returns the course of a pipeline. A course that cannot be parsed is reported by
+// [Settings.PipelineRuns].
+func (s *Settings) Course(name string) Course {
+	c, _ := ParseCourse(name, s.Get(PipelineCourse+name))
+	return c
+}
+
+// Runs are the runs of all pipelines as of one version of the settings. The caller must not change
+// the courses.
+type Runs struct {
+	Definitions []pipeline.Definition // by name; of one pipeline, the oldest run first
+	Courses     map[string]*Course    // of the pipelines that have one
+	Version     uint64
+}
+
+// PipelineRuns is [Settings.Pipelines] with the earlier definitions that still write rows, and
+// without those that have not begun.
+func (s *Settings) PipelineRuns() (Runs, error) {
+	for {
+		defs, version, err := s.Pipelines()
+		if err != nil {
+			return Runs{}, err
+		}
+		courses, at, err := s.Courses()
+		if err != nil {
+			return Runs{}, err
+		}
+		if at != version {
+			continue
+		}
+		runs := Runs{Courses: courses, Version: version}
+		for _, d := range defs {
+			if c := courses[d.Name]; c != nil {
+				runs.Definitions = append(runs.Definitions, c.Runs(d)...)
+			} else {
+				runs.Definitions = append(runs.Definitions, d)
+			}
+		}
+		return runs, nil
+	}
+}
+
+// parsedCourses are the courses of a version.
+type parsedCourses struct {
+	byName  map[string]*Course
+	version uint64 // plus one; 0: there is none
+}
+
+// Courses returns the courses by the name of the pipeline, and the version of the settings that has
+// them. The caller must not change a course.
+func (s *Settings) Courses() (map[string]*Course, uint64, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.courses.version != s.version+1 {
+		byName := map[string]*Course{}
+		for key, v := range s.values {
+			if name, ok := strings.CutPrefix(key, PipelineCourse); ok {
+				c, err := ParseCourse(name, v)
+				if err != nil {
+					return nil, 0, err
+				}
+				byName[name] = &c
+			}
+		}
+		s.courses = parsedCourses{byName, s.version + 1}
+	}
+	return maps.Clone(s.courses.byName), s.version, nil
+}
