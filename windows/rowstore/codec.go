@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"slices"
 	"unsafe"
 
 	"github.com/gemello/gemello/windows"
@@ -140,7 +141,7 @@ func AppendValue(dst []byte, v *windows.Value) []byte {
 // Texts alias b.
 func DecodeValue(b []byte) (v windows.Value, rest []byte, err error) {
 	d := decoder{b: b}
-	v = d.value(0)
+	d.value(&v, 0)
 	rest, err = d.rest()
 	return v, rest, err
 }
@@ -204,48 +205,50 @@ func (d *decoder) text() string {
 }
 
 func (d *decoder) values(dst []windows.Value, depth int) []windows.Value {
-	n := d.uvarint()
-	if want := min(n, maxPrealloc); uint64(cap(dst)) < want {
-		dst = make([]windows.Value, 0, want)
-	}
-	for ; n > 0 && !d.failed; n-- {
-		dst = append(dst, d.value(depth))
+	for n := d.uvarint(); n > 0 && !d.failed; n-- {
+		if len(dst) == cap(dst) {
+			dst = slices.Grow(dst, int(min(n, maxPrealloc)))
+		}
+		dst = dst[:len(dst)+1]
+		d.value(&dst[len(dst)-1], depth)
 	}
 	return dst
 }
 
-func (d *decoder) value(depth int) windows.Value {
+// value decodes into v, because copying a returned Value would take as long as decoding it.
+func (d *decoder) value(v *windows.Value, depth int) {
 	if d.at == len(d.b) || depth > maxDepth {
 		d.fail()
-		return windows.Value{}
+		return
 	}
 	d.at++
 	switch tag := d.b[d.at-1]; tag {
 	case tagNull:
+		*v = windows.Value{}
 	case tagFalse, tagTrue:
-		return windows.BitOf(tag == tagTrue)
+		*v = windows.BitOf(tag == tagTrue)
 	case tagBigint:
 		n := d.uvarint()
-		return windows.BigintOf(int64(n>>1) ^ -int64(n&1))
+		*v = windows.BigintOf(int64(n>>1) ^ -int64(n&1))
 	case tagFloat:
-		return windows.FloatOf(math.Float64frombits(d.fixed()))
+		*v = windows.FloatOf(math.Float64frombits(d.fixed()))
 	case tagDatetime:
-		return windows.DatetimeOf(windows.Tick(d.fixed()))
+		*v = windows.DatetimeOf(windows.Tick(d.fixed()))
 	case tagString:
-		return windows.StringOf(d.text())
+		*v = windows.StringOf(d.text())
 	case tagRecord:
 		n := d.uvarint()
 		fields := make([]windows.Field, 0, min(n, maxPrealloc))
 		for ; n > 0 && !d.failed; n-- {
-			fields = append(fields, windows.Field{Name: d.text(), Value: d.value(depth + 1)})
+			fields = append(fields, windows.Field{Name: d.text()})
+			d.value(&fields[len(fields)-1].Value, depth+1)
 		}
-		return windows.RecordOf(&windows.Object{Fields: fields})
+		*v = windows.RecordOf(&windows.Object{Fields: fields})
 	case tagArray:
-		return windows.ArrayOf(d.values([]windows.Value{}, depth+1))
+		*v = windows.ArrayOf(d.values([]windows.Value{}, depth+1))
 	default:
 		d.fail()
 	}
-	return windows.Value{}
 }
 
 // decode decodes a row from a container's block, and reports whether the container is still sound.

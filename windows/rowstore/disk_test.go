@@ -119,6 +119,9 @@ func (g *rig) storage() stage.Storage {
 	if g.IntN(8) == 0 {
 		s.Scratch = nil
 	}
+	if g.IntN(2) == 0 {
+		s.Store = g.store
+	}
 	return s
 }
 

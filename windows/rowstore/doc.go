@@ -15,7 +15,7 @@
 //   - Save writes the changes since the last Save. Its batch must take effect before the next call
 //     to the container.
 //   - Load must be the first call, if it is called at all. The container keeps reading from the
-//     state that Load was given, so Save must write to that state.
+//     state that Load was given, or else from Storage.Store, so Save must write to that state.
 //   - Reading from disk can fail in almost any call. Like bufio.Scanner, a container then stops
 //     returning data, and Err reports the first error. An operator returns Err at the end of its
 //     own Add and Advance, and is then thrown away.

@@ -256,7 +256,7 @@ func (m *Map[V]) readCold(key []byte) (record []byte) {
 	if m.changed {
 		record, err = m.sp.Scratch.Get(m.diskKey(key))
 	}
-	if record == nil && err == nil && m.sp.store != nil {
+	if record == nil && err == nil && m.inStore && m.sp.store != nil {
 		record, err = m.sp.store.Get(m.diskKey(key))
 	}
 	if m.sp.fail("read the pipeline's state from disk", err); len(record) < timerBytes {

@@ -44,9 +44,6 @@ func TestReorderAgreesWithASortedList(t *testing.T) {
 	forSeeds(t, func(g *rig) {
 		var model, saved []sided
 		r := NewReorder(g.storage())
-		if g.IntN(2) == 0 {
-			g.must(r.Load(g.store))
-		}
 		clocks := make([]windows.Tick, 1+g.IntN(5))
 		for i := range clocks {
 			clocks[i] = windows.Tick(g.IntN(2000) - 1000)
@@ -118,9 +115,6 @@ func TestRowsAgreeWithAList(t *testing.T) {
 			return r
 		}
 		r := open()
-		if g.IntN(2) == 0 {
-			g.must(r.Load(g.store))
-		}
 		keys, span, saveEvery := []int{1, 10, 3000}[g.IntN(3)], []int{3, 300, 3000}[g.IntN(3)], []int{10, 200, 1500}[g.IntN(3)]
 		now := windows.Tick(-500)
 		expire := func(before windows.Tick) {
@@ -221,9 +215,6 @@ func TestMapAgreesWithAGoMap(t *testing.T) {
 	forSeeds(t, func(g *rig) {
 		model, saved := map[string]state{}, map[string]state{}
 		m := NewMap(g.storage(), bytesCodec())
-		if g.IntN(2) == 0 {
-			g.must(m.Load(g.store))
-		}
 		keys, span, saveEvery := []int{3, 50, 400}[g.IntN(3)], []int{3, 30, 300}[g.IntN(3)], []int{10, 200, 1500}[g.IntN(3)]
 		var now windows.Tick
 		check := func(key []byte, e *Entry[[]byte]) {

@@ -39,7 +39,7 @@ const (
 // with the budget, and the first error.
 type space struct {
 	stage.Storage
-	store windows.State // nil before Load
+	store windows.State // Storage.Store, or what Load was given
 
 	step, floor int64 // bookingStep and spillFloor, scaled down for a small budget
 	held        int64 // bytes in memory
@@ -52,7 +52,7 @@ type space struct {
 
 func newSpace(s stage.Storage) *space {
 	s.Prefix = slices.Clone(s.Prefix)
-	sp := &space{Storage: s, step: math.MaxInt64}
+	sp := &space{Storage: s, store: s.Store, step: math.MaxInt64}
 	if s.Budget != nil {
 		sp.step = min(bookingStep, s.Budget.Limit()/1024)
 		sp.floor = min(spillFloor, s.Budget.Limit()/128)

@@ -67,6 +67,9 @@ type Storage struct {
 	Budget *windows.Budget
 	// Scratch takes the state that exceeds the budget; nil keeps that state in memory.
 	Scratch windows.Scratch
+	// Store is what Save writes to. A stage that was never loaded reads saved state back from it,
+	// and then need not keep a copy in scratch space. It may be nil.
+	Store windows.State
 	// Unsaved, unless it is nil, counts the bytes that the next Save of the core will write. A
 	// core is saved early when they are many, because a Save collects them in memory.
 	Unsaved *int64
