@@ -14,11 +14,13 @@ import (
 
 	"github.com/gemello/gemello/actors/fleet"
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -42,6 +44,7 @@ type Node struct {
 	logger      *slog.Logger
 	metrics     *methodMetrics
 	group       *host.Group
+	twins       *twinfeed.Keeper
 	appender    *eventlog.Appender
 	settings    *settings.Settings
 	life        string // this process among those of the same node name
@@ -167,8 +170,9 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		}
 		n.work.Go(func() error { return feeding[i].Run(feeds) })
 	}
+	n.twins = twinfeed.NewKeeper(n.group, eventlog.TwinHistoryTopic(n.options.Hub, n.options.Partitions, n.options.Topics), n.options.Registerer)
 	o := registry.Options{
-		Group: n.group, Feed: feeding[0], Appender: n.appender, Hub: n.options.Hub, Node: n.options.Node,
+		Twins: n.twins, Group: n.group, Feed: feeding[0], Appender: n.appender, Hub: n.options.Hub, Node: n.options.Node,
 		Commands: n.options.Commands, Codec: n.codec, Requests: requests(), Registerer: n.options.Registerer,
 	}
 	if n.owners != nil {
@@ -177,7 +181,8 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.Registry = registry.New(o)
 	n.Runner = streams.New(n.ctx, streams.Options{
 		Group: n.group, Feed: feeding[1], Settings: n.settings, Hub: n.options.Hub, StateBudget: n.options.StateBudget,
-		Shuffle:      eventlog.ShuffleTopic(n.options.Hub, n.options.Partitions, n.options.Topics),
+		Shuffle: eventlog.ShuffleTopic(n.options.Hub, n.options.Partitions, n.options.Topics),
+		Twins:   n.twins, Enrichments: func() []twinhistory.Enrichment { return n.Router.Plan().Routing.BuiltinEnrichments(n.options.Hub) },
 		CorrectClock: n.CorrectClock, Delay: n.options.PipelineDelay, Registerer: n.options.Registerer,
 	})
 	if n.cluster, err = n.options.Cluster(ClusterNeeds{
@@ -197,7 +202,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	// Devices cores have no idle clock.
 	n.work.Go(func() error { return feeding[1].Watch(feeds) })
 	if n.Router, err = routing.New(routing.Options{
-		Registry: n.Registry, Settings: n.settings, Log: n.log, Appender: n.appender, Hub: n.options.Hub,
+		Registry: n.Registry, Settings: n.settings, Log: n.log, Appender: n.appender, Hub: n.options.Hub, Changed: n.AwaitEnrichments,
 		Limits: n.options.Routing, Webhooks: n.options.Webhooks, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
 	}); err != nil {
 		return err
@@ -269,6 +274,9 @@ func (n *Node) Statuses() []host.Status { return n.group.Statuses() }
 
 // Floor implements the retention floor of the embedded log, see [host.Group.Floor].
 func (n *Node) Floor(topic string, partition int32) (int64, bool) {
+	if offset, ok := n.twins.Floor(topic, partition); ok {
+		return offset, true
+	}
 	return n.group.Floor(topic, partition)
 }
 

@@ -14,6 +14,21 @@ func (h *Host) Committed() *eventlog.Checkpoint { return h.news.newest.Load() }
 func (h *Host) noteCommitted(c *eventlog.Checkpoint) {
 	h.news.newest.Store(c)
 	h.arrival.Store(c.Arrival)
+	if next := h.news.awaited.Swap(nil); next != nil {
+		close(*next)
+	}
+}
+
+// NextCommit returns a channel that is closed when this process learns of another checkpoint of the
+// core. To miss none, the caller gets the channel before it calls Committed.
+func (h *Host) NextCommit() <-chan struct{} {
+	for {
+		if next := h.news.awaited.Load(); next != nil {
+			return *next
+		}
+		next := make(chan struct{})
+		h.news.awaited.CompareAndSwap(nil, &next)
+	}
 }
 
 // ReadCommitted reads the newest checkpoint from the log, unless this process knows of one. A core

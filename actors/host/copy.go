@@ -154,7 +154,7 @@ func (w *warm) follow(ctx context.Context) error {
 				return errPlans
 			}
 			w.lagging.Store(true)
-			if done, err := w.reach(c, entries); err != nil || !done {
+			if done, err := w.reach(ctx, c, entries); err != nil || !done {
 				if err != nil {
 					return err
 				}
@@ -189,7 +189,7 @@ func (w *warm) fetch() error {
 
 // reach applies the input below a checkpoint, each journal entry before the record that it
 // belongs to. It is false while the rest of the input has not come.
-func (w *warm) reach(c *eventlog.Checkpoint, entries []partition.Entry) (bool, error) {
+func (w *warm) reach(ctx context.Context, c *eventlog.Checkpoint, entries []partition.Entry) (bool, error) {
 	upTo := func(position int64) error {
 		for len(entries) > 0 && entries[0].Position <= position {
 			if err := w.core.Replay(entries[0]); err != nil {
@@ -205,7 +205,7 @@ func (w *warm) reach(c *eventlog.Checkpoint, entries []partition.Entry) (bool, e
 		if err := upTo(w.held[0].Offset); err != nil {
 			return false, err
 		}
-		if err := w.apply(w.held[0]); err != nil {
+		if err := w.reapply(ctx, w.held[0]); err != nil {
 			return false, err
 		}
 		w.held = w.held[1:]
@@ -231,7 +231,7 @@ func (w *warm) reach(c *eventlog.Checkpoint, entries []partition.Entry) (bool, e
 
 // samePlans reports whether a core runs the same pipelines and routes at two checkpoints.
 func samePlans(a, b *eventlog.Checkpoint) bool {
-	return a.PlanHash == b.PlanHash && slices.EqualFunc(a.Pipelines, b.Pipelines, func(x, y eventlog.PipelineClock) bool {
+	return a.PlanHash == b.PlanHash && a.EnrichedFrom == b.EnrichedFrom && slices.EqualFunc(a.Pipelines, b.Pipelines, func(x, y eventlog.PipelineClock) bool {
 		return x.ID == y.ID && x.From == y.From && x.Suspended == y.Suspended && x.Lane.Behind == y.Lane.Behind
 	})
 }
@@ -262,7 +262,7 @@ func (w *warm) promote(ctx context.Context) (err error) {
 	}
 	for {
 		applied = w.journalSeq
-		done, err := w.reach(r.Checkpoint, entries)
+		done, err := w.reach(ctx, r.Checkpoint, entries)
 		if err != nil {
 			return err
 		}

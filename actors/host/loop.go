@@ -189,7 +189,9 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 			err = t.startPlans(ctx, rec)
 		}
 		if err != nil {
-			return err
+			if err := t.applyAfterWait(ctx, rec, err, t.serveWhileWaiting); err != nil {
+				return err
+			}
 		}
 		bytes += len(rec.Key) + len(rec.Value)
 		// One record can close a window of many groups.

@@ -14,6 +14,8 @@ type news struct {
 	changed chan struct{} // holds one token after a change
 	// newest is the newest checkpoint that this process knows of, also where it keeps no copy.
 	newest atomic.Pointer[eventlog.Checkpoint]
+	// awaited is closed when newest changes; nil: nobody waits for that.
+	awaited atomic.Pointer[chan struct{}]
 
 	mu         sync.Mutex // guards the following
 	wanted     bool

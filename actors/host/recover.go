@@ -156,7 +156,7 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 			if replayed++; r.Copying && replayed%32 == 0 {
 				pace.rest(ctx)
 			}
-			return t.apply(rec)
+			return t.reapply(ctx, rec)
 		})
 		if err != nil {
 			return fmt.Errorf("cannot replay %s/%d from offset %d to %d: %w", t.Source, t.Partition, from, c.Offset, err)

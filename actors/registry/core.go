@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )
@@ -14,6 +15,7 @@ import (
 // devicesCore makes a [devices.Core] a [host.Core].
 type devicesCore struct {
 	*devices.Core
+	counted uint64 // the newest record of the twin history that the metrics have
 }
 
 // Checkpoint implements host.Core.
@@ -22,10 +24,17 @@ func (c *devicesCore) Checkpoint(cp *eventlog.Checkpoint) {
 	cp.Watermark = int64(windows.Unset)
 	cp.RewindOffset = cp.Offset
 	cp.SettingsVersion, cp.PlanHash = c.RoutesVersion(), c.RoutesHash()
+	cp.TwinHistory = string(c.TwinHistory().Encode())
 }
 
-// Check has nothing to compare: a devices core has no windows.
-func (c *devicesCore) Check(*eventlog.Checkpoint) error { return nil }
+// Check has nothing to compare, because a devices core has no windows. It takes over the state of the
+// twin history, which a replay does not write.
+func (c *devicesCore) Check(cp *eventlog.Checkpoint) (err error) {
+	w := c.TwinHistory()
+	w.State, err = twinhistory.DecodeState([]byte(cp.TwinHistory))
+	c.counted = w.Seq
+	return err
+}
 
 // devicesHooks are the hooks of the host of one partition of the device log. The host
 // calls them from its goroutine.
@@ -55,14 +64,20 @@ func (h *devicesHooks) Restore(ctx context.Context, r host.Restoring) (host.Core
 	return h.registry.restoreDevices(ctx, h.partition, r)
 }
 
-// Differs reports whether the core routes by another plan than the node.
+// Differs reports whether the core routes by another plan than the node, or has to start or
+// end its twin history.
 func (h *devicesHooks) Differs(c host.Core) bool {
-	return c.(*devicesCore).RoutesHash() != h.registry.router.Plan().Hash()
+	return c.(*devicesCore).RoutesHash() != h.registry.router.Plan().Hash() || h.switchesHistory(c.(*devicesCore))
 }
 
-// Change switches the core to the node's routing plan.
+// Change switches the core to the node's routing plan, and starts or ends its twin history.
 func (h *devicesHooks) Change(c host.Core) (bool, error) {
-	return c.(*devicesCore).SwitchRoutes(h.registry.router.Plan())
+	routes, err := c.(*devicesCore).SwitchRoutes(h.registry.router.Plan())
+	if err != nil {
+		return false, err
+	}
+	history, err := h.switchHistory(c.(*devicesCore))
+	return routes || history, err
 }
 
 // Reapplied implements host.Hooks. Devices are no pipelines: their state is never given up.
@@ -90,7 +105,8 @@ func (h *devicesHooks) awaited(c *devices.Core) {
 	}
 }
 
-// Look updates the metrics, and appends records for what is due once the core has caught up.
+// Look updates the metrics and continues a snapshot of the twins. Once the core has caught up, it also
+// appends records for what is due.
 func (h *devicesHooks) Look(c host.Core, caughtUp bool) {
 	var f partition.Figures
 	d := c.(*devicesCore).Core
@@ -99,6 +115,7 @@ func (h *devicesHooks) Look(c host.Core, caughtUp bool) {
 	m.routing.observe(h.partition, &f.Routing)
 	m.commands.observe(h.partition, &f.Commands)
 	m.sessions.observe(h.partition, f.Sessions)
+	h.continueHistory(c.(*devicesCore))
 	if caughtUp {
 		h.awaited(d)
 		h.timers.fire(d)
@@ -106,9 +123,9 @@ func (h *devicesHooks) Look(c host.Core, caughtUp bool) {
 	}
 }
 
-// Refused suspends the endpoint that writes to the topic.
+// Refused suspends the endpoint that writes to the topic, or the twin history.
 func (h *devicesHooks) Refused(ctx context.Context, err *eventlog.SinkError) bool {
-	return !h.registry.CorrectClock(ctx, err) && h.registry.router.Refused(err)
+	return !h.registry.CorrectClock(ctx, err) && (h.historyRefused(err) || h.registry.router.Refused(err))
 }
 
 // restoreDevices opens the store's state, or rebuilds a lost store from the
@@ -121,13 +138,13 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 	}
 	d, err := devices.New(devices.DevicesOptions{
 		Partition: p, State: r.Store,
-		StateTopic: reg.topics.State, TwinsTopic: reg.topics.Twins,
+		StateTopic: reg.topics.State, TwinsTopic: reg.topics.Twins, History: reg.topics.TwinHistory,
 		DeadLetter: reg.topics.DeadLetter, Source: reg.topics.DeviceLog, Routing: reg.router.Topics(),
 	}, from)
 	if err != nil {
 		return nil, 0, err
 	}
-	c := &devicesCore{d}
+	c := &devicesCore{Core: d}
 	plan := reg.router.Plan()
 	routes := plan.Hash() // a new core has no earlier plan to switch from
 	if r.Checkpoint != nil {

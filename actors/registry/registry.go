@@ -37,6 +37,7 @@ type Options struct {
 	// tells whether a process is there; nil: there is this one alone.
 	Forward    func(process string, p int32, m any)
 	Alive      func(process string) bool
+	Twins      TwinHistory           // nil: the cores write no twin history
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 }
 

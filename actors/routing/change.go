@@ -64,6 +64,9 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 	if err := rt.Reconcile(ctx); err != nil {
 		return err
 	}
+	if rt.Changed != nil {
+		defer rt.Changed(ctx)
+	}
 	return rt.awaitRouting(ctx)
 }
 

@@ -42,6 +42,8 @@ type Options struct {
 	Limits   devices.RoutingLimits
 	Webhooks WebhookOptions
 	Now      func() time.Time
+	// Changed is called before ChangeRouting returns, to wait for others who use the routing. It may be nil.
+	Changed func(context.Context)
 
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed

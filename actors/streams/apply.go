@@ -118,9 +118,13 @@ func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pip
 		}
 		entries[i], overDevices[i] = settings.Entry{Key: settings.Pipeline + d.Name, Value: v}, rn.reads(&d, rn.topics.DeviceLog)
 	}
+	done, err := rn.startTwinHistory(ctx, defs)
+	if err != nil {
+		return err
+	}
+	defer done()
 	var ends []int64
 	if slices.Contains(overDevices, true) {
-		var err error
 		if ends, err = rn.deviceLogEnds(ctx); err != nil {
 			return err
 		}

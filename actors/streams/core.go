@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
@@ -23,6 +24,7 @@ type pipelinesCore struct {
 	delay  func()            // called before each record; nil: none
 	clocks []pipelines.Clock // scratch of Checkpoint
 
+	twins    *twinfeed.Feed // nil unless the source is the device log
 	switched switched
 	skipped  skipTally
 
@@ -48,6 +50,9 @@ func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
 
 // Apply implements host.Core.
 func (c *pipelinesCore) Apply(r *partition.Record) error {
+	if c.AwaitsTwins(r.Offset) {
+		return partition.ErrWait
+	}
 	if c.began.IsZero() {
 		c.began = c.now()
 	}
@@ -67,6 +72,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 	cp.SettingsVersion = version
 	cp.Barriers = checkpointBarriers(c.Barriers())
 	cp.SplitFrom = uint64(c.SplitFrom()) + 1
+	cp.EnrichedFrom = uint64(c.EnrichedFrom() + 1)
 	cp.Arrival, cp.Watermark = int64(windows.Unset), int64(windows.Unset)
 	cp.RewindOffset, cp.RewindArrival, cp.RewindWatermark = cp.Offset, int64(windows.Unset), int64(windows.Unset)
 	cp.Pipelines = slices.Grow(cp.Pipelines, len(clocks))
@@ -183,7 +189,7 @@ func (h *pipelinesHooks) Reapplied(c *eventlog.Checkpoint) bool {
 // Differs reports whether there may be something to change. A change begins with saving the
 // core, for which a partition that was just taken must not wait without need.
 func (h *pipelinesHooks) Differs(c host.Core) bool {
-	if c.(*pipelinesCore).Rules() < h.runner.hubRules() {
+	if c.(*pipelinesCore).Rules() < h.runner.hubRules() || c.(*pipelinesCore).switchesEnrichments() {
 		return true
 	}
 	return !c.(*pipelinesCore).Runs(h.source.plan.Load().pipelines) || len(h.runner.refusedBy(h.source, h.partition)) > 0
@@ -206,7 +212,7 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 		core.Postpone(func(name string) int64 { return h.runner.startOffset(h.source, h.partition, name) })
 		core.settleSkipped()
 	}
-	return changed || adopted, nil
+	return core.switchTwins() || changed || adopted, nil
 }
 
 // Began implements host.Hooks.
@@ -258,6 +264,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
 	}, 0)}
+	c.restoreTwins(p, r.Checkpoint)
 	if d := rn.Delay; d > 0 {
 		c.delay = func() { pause.For(ctx, d) }
 	}

@@ -11,7 +11,9 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )
@@ -23,6 +25,9 @@ type Options struct {
 	Settings *settings.Settings
 	Hub      string
 	Shuffle  eventlog.TopicSpec // made when the first pipeline needs it
+	Twins    *twinfeed.Keeper
+	// Enrichments returns those of the built-in endpoint in the node's routing.
+	Enrichments func() []twinhistory.Enrichment
 	// StateBudget is how many bytes of window state are held in memory.
 	StateBudget int64
 	// CorrectClock reports whether the log refused a row because the node's clock for
@@ -99,6 +104,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	there := map[string]bool{}   // topics of results
 	widths := map[string]int32{} // of sources
 	list := rn.prepare(ctx, defs, false)
+	rn.reconcileTwins(ctx, defs, list, version)
 	rn.logWarnings(defs, list)
 	for i, p := range list {
 		d, topics := defs[i], p.sources
@@ -140,7 +146,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	}
 	rn.widen(widths)
 	for topic, list := range wanted {
-		if err := rn.ensureSource(ctx, topic, &sourcePlan{version: version, pipelines: list}, there); err != nil {
+		if err := rn.ensureSource(ctx, topic, &sourcePlan{version: version, pipelines: list, enriched: rn.enriches()}, there); err != nil {
 			for _, d := range list {
 				rn.mu.Lock()
 				rn.setupErrors[d.Name] = err.Error()

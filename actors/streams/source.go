@@ -43,6 +43,7 @@ type refusal struct {
 type sourcePlan struct {
 	version   uint64
 	pipelines []pipelines.Definition
+	enriched  bool // queries see message enrichments
 }
 
 // runningPipeline is a pipeline that hosts have, with the topics that they read.
@@ -90,7 +91,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	if s != nil {
 		rn.retrySinks(s, p.pipelines, there)
 		old := s.plan.Swap(p)
-		if !slices.Equal(old.pipelines, p.pipelines) {
+		if !slices.Equal(old.pipelines, p.pipelines) || old.enriched != p.enriched {
 			for _, h := range s.hosts {
 				h.Tell()
 			}

@@ -95,6 +95,9 @@ type switched struct {
 // due. It is called on the core's goroutine, where a switch is either committed or not begun.
 func (rn *Runner) follows(c *pipelinesCore, p int32) uint64 {
 	plan := c.source.plan.Load()
+	if c.switchesEnrichments() {
+		return 0
+	}
 	refused := rn.refusedBy(c.source, p)
 	if len(refused) == 0 && c.Runs(plan.pipelines) || slices.Equal(c.switched.pipelines, plan.pipelines) && maps.Equal(c.switched.refused, refused) {
 		return plan.version

@@ -33,7 +33,7 @@ func (d *Core) SwitchTwinHistory(demand twinhistory.Demand, now time.Time) (bool
 	if !h.Switches(demand) {
 		return false, nil
 	}
-	if h.Settings = demand.Settings; !demand.Wanted {
+	if h.Settings = max(h.Settings, demand.Settings); !demand.Wanted {
 		h.End(d.position)
 		return true, nil
 	}

@@ -73,6 +73,7 @@ type Core struct {
 	event        partition.Record // of several in a record
 	shuffled     shuffled         // scratch of merge
 	sharing      sharing
+	twins        twinState
 	watches      []*watch     // nil: nobody looks at a pipeline
 	other        bool         // the payload at hand names another device than its sender
 	inputAge     windows.Tick // of the newest record: see inputAgeOf
@@ -145,6 +146,7 @@ func (c *Core) rescan() {
 	for i, r := range others {
 		r.env = c.scanner.Env(len(c.pipes) + i)
 	}
+	c.planTwins()
 	c.applyRules()
 	c.guard.limit = c.limit()
 }
@@ -191,8 +193,12 @@ func (c *Core) Unsaved() int64 { return max(c.unsaved, c.unsavedBytes/bytesPerRe
 const bytesPerRecord = 80
 
 // Apply handles the record at the core's position. An error means that state
-// could not be read or spilled; the core must be thrown away, but for partition.ErrPlans.
+// could not be read or spilled; the core must be thrown away, but for partition.ErrPlans and
+// partition.ErrWait.
 func (c *Core) Apply(r *partition.Record) error {
+	if c.twins.table != nil && c.AwaitsTwins(r.Offset) {
+		return partition.ErrWait
+	}
 	c.rested = c.suppressed
 	if c.o.Merges {
 		err := c.merge(r)
@@ -221,6 +227,11 @@ func (c *Core) Apply(r *partition.Record) error {
 	}
 	if !c.describe(r) {
 		return c.pass(r)
+	}
+	if c.twins.table != nil {
+		if err := c.findSender(r); err != nil {
+			return err
+		}
 	}
 	if c.formats != nil {
 		return c.readFormats(r)

@@ -148,6 +148,7 @@ func (p *pipeline) release() error {
 
 // Close gives back the memory budget of a core that is thrown away.
 func (c *Core) Close() {
+	c.releaseTwins()
 	for _, p := range c.pipes {
 		for _, s := range p.stages {
 			s.Release()

@@ -11,6 +11,7 @@ type Demand struct {
 	Wanted   bool
 	Settings uint64        // the version of the settings that say so
 	Every    time.Duration // the longest time between two snapshots
+	Refused  bool          // the topic refuses records, so the run must end whatever the settings say
 	Lost     uint64        // a reader could not find the snapshot that begins with this Seq
 }
 
@@ -43,7 +44,9 @@ type Writer struct {
 }
 
 // Switches reports whether the demand starts or ends a run.
-func (w *Writer) Switches(d Demand) bool { return d.Wanted != w.Running() && d.Settings >= w.Settings }
+func (w *Writer) Switches(d Demand) bool {
+	return d.Wanted != w.Running() && (d.Settings >= w.Settings || d.Refused)
+}
 
 // SnapshotDue reports whether a run needs a new snapshot.
 func (w *Writer) SnapshotDue(d Demand, now time.Time) bool {

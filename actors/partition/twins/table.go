@@ -139,8 +139,7 @@ func (t *Table) put(key, encoded []byte) error {
 	}
 	t.remove(key)
 	if b := t.o.Budget; b != nil && t.o.Scratch != nil && t.bytes > leastBytes && b.Used() > b.Limit()/2 {
-		t.spilled++
-		return t.o.Scratch.Set(t.scratchKey(partition.Text(key)), t.text)
+		return t.spill(key)
 	}
 	r := t.rows[string(t.text)]
 	if r == nil {
@@ -155,6 +154,17 @@ func (t *Table) put(key, encoded []byte) error {
 	t.owners[string(key)] = r
 	t.book(ownerBytes + int64(len(key)))
 	return nil
+}
+
+// spill writes the row in t.text to the scratch space.
+func (t *Table) spill(key []byte) error {
+	if t.spilled == 0 { // a table that was released may have left twins there
+		if err := t.o.Scratch.DeleteRange(t.o.Prefix, partition.PrefixEnd(t.o.Prefix)); err != nil {
+			return err
+		}
+	}
+	t.spilled++
+	return t.o.Scratch.Set(t.scratchKey(partition.Text(key)), t.text)
 }
 
 // remove takes a key out of memory.

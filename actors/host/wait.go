@@ -1,0 +1,100 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// Waiter is a Core whose Apply may return partition.ErrWait, because a record depends on what another
+// core commits.
+type Waiter interface {
+	// Await prepares the core for the record at an offset. If that is not possible yet, it returns a
+	// channel that is closed when it is worth another try.
+	Await(ctx context.Context, offset int64) (wait <-chan struct{}, err error)
+}
+
+// applyAfterWait applies a record for which Apply has returned err, if err only asks for a wait.
+func (t *term) applyAfterWait(ctx context.Context, rec *eventlog.Record, err error, pause func(context.Context, <-chan struct{}) error) error {
+	for ; errors.Is(err, partition.ErrWait); err = t.apply(rec) {
+		wait, err := t.core.(Waiter).Await(ctx, rec.Offset)
+		if err == nil && wait != nil {
+			err = pause(ctx, wait)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// reapply applies a record whose effects are committed already.
+func (t *term) reapply(ctx context.Context, rec *eventlog.Record) error {
+	if err := t.apply(rec); err != nil {
+		return t.applyAfterWait(ctx, rec, err, t.waitInReplay)
+	}
+	return nil
+}
+
+// waitInReplay waits for a channel. A replay cannot switch pipelines, so it starts over if they
+// change: nobody may need what it waits for any more.
+func (t *term) waitInReplay(ctx context.Context, wait <-chan struct{}) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-t.wake:
+		if t.Hooks.Differs(t.core) {
+			return fmt.Errorf("the pipelines have changed while %s was waiting for twins during its recovery", t.Name)
+		}
+	case <-wait:
+	}
+	return nil
+}
+
+// serveWhileWaiting is the loop of a core that has input which it cannot apply yet. It returns when
+// the channel is closed or the pipelines have changed.
+//
+// The idle clock does not tick meanwhile. The partition is not idle, and a tick would close windows
+// that the waiting records belong to.
+func (t *term) serveWhileWaiting(ctx context.Context, wait <-chan struct{}) error {
+	if c := t.Committed(); c == nil || c.Offset < t.core.Position() && (t.inflight == nil || t.inflight.checkpoint.Offset < t.core.Position()) {
+		t.dirty = true
+	}
+	if err := t.afterApply(ctx); err != nil {
+		return err
+	}
+	t.giveRows()
+	commit := time.NewTimer(t.group.CommitEvery - t.group.Now().Sub(t.lastCommit))
+	defer commit.Stop()
+	for waiting := true; waiting; {
+		var err error
+		select {
+		case <-ctx.Done():
+			err = ctx.Err()
+		case <-wait:
+			waiting = false
+		case <-t.wake:
+			waiting, err = false, t.change(ctx)
+		case <-t.saveNow:
+			err = t.saveForRetention(ctx)
+		case r := <-t.answerable():
+			t.answer(r)
+		case c := <-t.committed:
+			err = t.endCommit(c)
+		case <-commit.C:
+			commit.Reset(t.group.CommitEvery)
+			err = t.maybeCommit(ctx)
+			t.report()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	err := t.takeRows(ctx)
+	t.stamp()
+	return err
+}
