@@ -21,7 +21,7 @@ type direction struct {
 var directions = []direction{
 	{from: []string{"device", "windows", "console", "internal/duration", "internal/invariants", "persistence", "persistence/pace"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/timezone", "internal/spelling"},
+	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/geo", "windows/timezone", "internal/spelling"},
 		why: "text to plan is a pure function"},
 	{from: []string{"windows/fields"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/spelling"},
 		why: "it compares a script with payloads, and its caller reads those from the log"},
@@ -136,6 +136,8 @@ var libraries = []library{
 		why: "it is a client, and the hub is a server: simulated devices and tests check ours from outside"},
 	{prefix: "github.com/minio/minio-go", by: []string{"sinks/file"}, tests: []string{"sinks/file"},
 		why: "its default credentials ask the machine's metadata service, so one package configures it"},
+	{prefix: "github.com/paulmach/orb", by: []string{"windows/geo"}, tests: []string{"windows/geo"},
+		why: "queries see shapes and their relations, not the library's types"},
 	{prefix: "github.com/jackc/pgx", by: []string{"sinks/postgres", "internal/pgserver"}, tests: []string{"sinks/postgres"},
 		why: "only the PostgreSQL sink and its test server talk to a database"},
 	{prefix: "modernc.org/", by: []string{"windows/udf"},

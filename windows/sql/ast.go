@@ -100,6 +100,8 @@ type sourceItem struct {
 	partition []expr
 	partPos   Pos
 	partCount *intLit
+	// reference is set, and name is not, in a step that reads reference data: see referenceJoin.
+	reference string
 }
 
 type applyClause struct {
@@ -109,6 +111,8 @@ type applyClause struct {
 	function string
 	arg      expr
 	alias    string
+	// reference is set for a JOIN with reference data, whose ON is arg.
+	reference *referenceJoin
 }
 
 type join struct {

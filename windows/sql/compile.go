@@ -62,6 +62,7 @@ func Compile(text string, o Options) ([]*Query, error) {
 	for _, t := range s.tables {
 		u.faults.add(u.declare(t))
 	}
+	u.findReferences(s)
 	var queries []*Query
 	for _, st := range s.statements {
 		for i := range st.with {
@@ -110,6 +111,9 @@ type compilation struct {
 	tooComplex *Error
 	newFeature string // see Query.NewFeature
 
+	references   map[string]bool // names of reference data, in lower case
+	tableColumns map[expr]bool   // expressions of steps over reference data that have been checked
+
 	callSites      map[Pos]callSite  // of user functions
 	lastApply      Pos               // the last APPLY of the queries that have been prepared
 	functionHashes map[string]string // by name
@@ -125,6 +129,8 @@ func newCompilation(o *Options) *compilation {
 		steps:     steps{byName: map[string]*step{}, stepColumns: map[expr]string{}},
 		spellings: spellings{map[expr]string{}, map[expr]string{}, map[expr]string{}, map[expr]*longText{}, map[*corrected]bool{}},
 		checked:   map[use]bool{},
+
+		tableColumns: map[expr]bool{},
 
 		callSites: map[Pos]callSite{}, functionHashes: map[string]string{},
 	}

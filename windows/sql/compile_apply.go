@@ -2,6 +2,7 @@ package sql
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -15,6 +16,8 @@ type apply struct {
 	arg   *Expr
 	outer bool // without elements there is one row, whose element is NULL
 	array bool // GetArrayElements, else GetRecordProperties
+	// table is set for a JOIN with reference data, which gives the rows that match. arg only has the text of ON.
+	table *tableJoin
 }
 
 // Names of the columns that an element has.
@@ -26,9 +29,23 @@ const (
 // applied compiles the APPLYs of a query, each of which sees those before it.
 func (c *compiler) applied(s *selectStmt) {
 	for _, a := range s.applies {
-		c.q.applies = append(c.q.applies, apply{a.pos, c.compileExpr(a.arg), a.outer, strings.EqualFold(a.function, "GetArrayElements")})
+		if a.reference != nil {
+			c.applies = append(c.applies, a.number) // ON sees the rows
+			c.q.applies = append(c.q.applies, c.joinTable(s, a))
+			continue
+		}
+		c.q.applies = append(c.q.applies, apply{pos: a.pos, arg: c.compileExpr(a.arg), outer: a.outer, array: strings.EqualFold(a.function, "GetArrayElements")})
 		c.applies = append(c.applies, a.number)
 	}
+}
+
+// describe describes the APPLY at a place in a plan.
+func (a *apply) describe(at int, line planLines) {
+	if j := a.table; j != nil {
+		line(appliedName(at, nil), " reference ", quoteName(strings.Join(j.references(), ",")), " ", j.plan, " on ", a.arg, fmt.Sprintf(" outer %t", a.outer))
+		return
+	}
+	line(appliedName(at, nil), " ", a.arg, fmt.Sprintf(" outer %t array %t", a.outer, a.array))
 }
 
 // appliedName is a column of an APPLY in a plan.
@@ -43,6 +60,9 @@ func appliedName(at int, path []string) string {
 // appliedColumn compiles a column of what an APPLY gives.
 func (c *compiler) appliedColumn(x *columnRef) code {
 	at, path := slices.Index(c.applies, x.apply), x.path
+	if len(path) > 0 && slices.ContainsFunc(c.tableJoins, func(j *tableJoin) bool { return j.number == x.apply }) {
+		return tableColumn(at, path)
+	}
 	return varying(func(e *Env) windows.Value { return e.member(e.applied[at], path) })
 }
 
@@ -71,7 +91,7 @@ func (e *Env) member(v windows.Value, path []string) windows.Value {
 func (q *Query) Applies() bool { return len(q.applies) > 0 }
 
 // ErrTooMuch ends [Query.EachApplied] when a record goes beyond a limit. Env.Errors names the limit.
-var ErrTooMuch = errors.New("the record produces too much output when CROSS APPLY or OUTER APPLY expands it into rows")
+var ErrTooMuch = errors.New("the record produces too much output when APPLY or a JOIN with reference data expands it into rows")
 
 // EachApplied calls f for each row that the APPLYs of the query make of the record in env. It
 // stops at the first error of f, and with ErrTooMuch after MaxApplied rows or too much work.
@@ -96,6 +116,9 @@ func (q *Query) apply(env *Env, at int, f func() error) error {
 		return f()
 	}
 	a := &q.applies[at]
+	if a.table != nil {
+		return q.join(env, at, f)
+	}
 	env.applied[at] = windows.Value{}
 	v := a.arg.Eval(env)
 	next := func(key, value windows.Field) error {

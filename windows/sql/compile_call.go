@@ -20,8 +20,7 @@ func aggregateOf(name string) (windows.AggregateKind, bool) {
 // later are functions of the dialect that can't run yet; those ending in _
 // stand for all that begin so.
 var later = []string{
-	"LAG", "LAST", "ISFIRST", "AnomalyDetection_", "CreatePoint", "CreateLineString", "CreatePolygon",
-	"ST_", "GetArrayElements", "GetRecordProperties",
+	"LAG", "LAST", "ISFIRST", "AnomalyDetection_", "GetArrayElements", "GetRecordProperties",
 }
 
 func isLater(name string) bool {
@@ -101,6 +100,11 @@ func (c *compiler) call(x *call) (code, error) {
 	}
 	if err := checkArgs(x, f.name, f.min, f.max); err != nil {
 		return code{}, err
+	}
+	if isGeoFunction(name) {
+		if c.usesNew(name); f.eval == nil {
+			return c.relation(x, name)
+		}
 	}
 	args, err := c.exprs(x.args)
 	if err != nil {
@@ -255,6 +259,9 @@ func (c *compiler) special(x *call, name string) (result code, known bool, err e
 	}
 	switch name {
 	case "COALESCE":
+		result, err = c.coalesce(x)
+	case "ISNULL":
+		c.usesNew(name)
 		result, err = c.coalesce(x)
 	case "IIF":
 		result, err = c.caseExpr(&caseExpr{Pos: x.Pos, whens: []when{{x.args[0], x.args[1]}}, other: x.args[2]})

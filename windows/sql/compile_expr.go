@@ -44,6 +44,8 @@ type compiler struct {
 	checking bool
 	// applies are the numbers of the APPLYs, by place.
 	applies []int
+	// tableJoins are the joins with reference data among them.
+	tableJoins []*tableJoin
 	// fields are the places of the query's inputs, by their ids.
 	fields map[string]int
 	// groups are the places of the GROUP BY expressions, by their folded spelling.

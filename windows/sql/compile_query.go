@@ -128,9 +128,7 @@ func (c *compiler) refuse(s *selectStmt) {
 	if s.top != nil {
 		c.faults.add(unsupported(s.top.pos, "TOP"))
 	}
-	for _, j := range s.joins {
-		c.faults.add(unsupported(j.pos, "JOIN"))
-	}
+	c.refuseTableAsStream(s)
 	if s.emit != nil && s.emit.early {
 		c.faults.add(unsupported(s.emit.pos, "EMIT EARLY"))
 	}

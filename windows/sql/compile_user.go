@@ -193,7 +193,11 @@ func (c *compiler) timedArgument(x *call) (int, error) {
 }
 
 // elementKey returns the index or name of the element that an APPLY currently gives, or NULL.
+// The key of a row of reference data is its number.
 func (e *Env) elementKey(apply int) windows.Value {
+	if apply < len(e.joins) && e.joins[apply].rows != nil && !e.applied[apply].IsNull() {
+		return windows.BigintOf(int64(e.joins[apply].row))
+	}
 	if element := e.applied[apply].Record(); element != nil {
 		return element.Fields[0].Value
 	}

@@ -36,6 +36,8 @@ type Env struct {
 	RowOffset int64
 	// Functions runs the calls of user functions. Without it, such a call is an error of the row.
 	Functions Functions
+	// Tables has the reference data. Without it, joins with reference data give no rows.
+	Tables *Tables
 	// KeyFloats belongs to the key that Query.AppendKey gave last.
 	KeyFloats windows.KeyFloats
 
@@ -49,6 +51,8 @@ type Env struct {
 	row      []windows.Value // of the query's input, if that is another query
 	rowKey   []byte
 	applied  []windows.Value // elements that the APPLYs give at the moment
+	joins    []joined        // by APPLY, if one of them joins reference data
+	tuple    []byte          // scratch of joinKey
 	fixed    []fixed         // by output
 	stars    []starValue     // that the row being written has so far
 	work     int             // done for the current record or result: see limits.go

@@ -32,6 +32,7 @@ func (q *Query) Explain() string {
 	default:
 		line("time         event time from %s, one watermark per (%s)", q.Timestamp, joinExprs(q.Over))
 	}
+	q.explainJoins(line)
 	if q.Where != nil {
 		line("filter       %s", q.Where)
 	}

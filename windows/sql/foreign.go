@@ -11,7 +11,7 @@ import (
 var foreignFunctions = map[string]string{
 	"CEIL": "CEILING", "CHOOSE": "CASE", "CONVERT": "CAST(value AS type)", "CURRENT_TIMESTAMP": "System.Timestamp()",
 	"DATE_DIFF": "DATEDIFF", "DATE_TRUNC": "a window, or DATEPART", "FORMAT": "DATENAME, DATEPART or CAST, and CONCAT", "GETDATE": "System.Timestamp()",
-	"GETUTCDATE": "System.Timestamp()", "GREATEST": "CASE", "HOUR": "DATEPART(hour, …)", "IF": "IIF", "IFNULL": "COALESCE", "ISNULL": "COALESCE",
+	"GETUTCDATE": "System.Timestamp()", "GREATEST": "CASE", "HOUR": "DATEPART(hour, …)", "IF": "IIF", "IFNULL": "COALESCE",
 	"JSON_QUERY": "the path of the field, such as a.b", "JSON_VALUE": "the path of the field, such as a.b", "LEAST": "CASE", "LENGTH": "LEN",
 	"MEDIAN": "PERCENTILE_CONT(0.5) OVER (ORDER BY …)", "MINUTE": "DATEPART(minute, …)", "MOD": "%", "NOW": "System.Timestamp()", "NVL": "COALESCE", "POW": "POWER",
 	"RANK": "CollectTop(n) OVER (ORDER BY …)", "REGEXP_LIKE": "REGEXMATCH", "ROW_NUMBER": "CollectTop(n) OVER (ORDER BY …)", "SECOND": "DATEPART(second, …)",

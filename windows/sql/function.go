@@ -17,8 +17,8 @@ type function struct {
 	eval     func(e *Env, expr expr, args []windows.Value) windows.Value
 }
 
-func scalarFunctions() [4][]function {
-	return [...][]function{mathFunctions, textFunctions, timeFunctions, valueFunctions}
+func scalarFunctions() [5][]function {
+	return [...][]function{mathFunctions, textFunctions, timeFunctions, valueFunctions, geoFunctions}
 }
 
 // functionOf finds a function by its name in any case. Functions that need

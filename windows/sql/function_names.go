@@ -9,7 +9,7 @@ import (
 )
 
 // specialFunctions need more than the values of their arguments: see compiler.special.
-var specialFunctions = []string{"COALESCE", "IIF", "NULLIF", "REGEXMATCH", "PATINDEX", "DATEADD", "DATEDIFF", "DATEPART", "DATENAME"}
+var specialFunctions = []string{"COALESCE", "ISNULL", "IIF", "NULLIF", "REGEXMATCH", "PATINDEX", "DATEADD", "DATEDIFF", "DATEPART", "DATENAME"}
 
 // isUnknown reports whether x calls a function that the language does not have.
 func isUnknown(x expr) bool {

@@ -183,10 +183,10 @@ func (c *compiler) kindOfCall(x *call) windows.Kind {
 	}
 	switch strings.ToUpper(x.name) {
 	case "COUNT", "APPROX_COUNT_DISTINCT", "LEN", "UNICODE", "CHARINDEX", "PATINDEX", "REGEXMATCH",
-		"DATEDIFF", "DATEPART", "YEAR", "MONTH", "DAY", "GETARRAYLENGTH":
+		"DATEDIFF", "DATEPART", "YEAR", "MONTH", "DAY", "GETARRAYLENGTH", "ST_WITHIN", "ST_INTERSECTS", "ST_OVERLAPS":
 		return windows.Bigint
 	case "AVG", "STDEV", "STDEVP", "VAR", "VARP", "PERCENTILE_CONT", "PERCENTILE_DISC", "APPROX_PERCENTILE",
-		"EXP", "POWER", "SQRT", "SQUARE":
+		"EXP", "POWER", "SQRT", "SQUARE", "ST_DISTANCE":
 		return windows.Float
 	case "STRING_AGG", "UPPER", "LOWER", "TRIM", "LTRIM", "RTRIM", "CONCAT", "CONCAT_WS", "LEFT", "RIGHT",
 		"SUBSTRING", "REPLACE", "TRANSLATE", "STUFF", "REPLICATE", "SPACE", "REVERSE", "NCHAR", "DATENAME", "GETTYPE":
@@ -199,7 +199,9 @@ func (c *compiler) kindOfCall(x *call) windows.Kind {
 		return numberKind(argument(0))
 	case "MIN", "MAX", "FIRST", "LASTVALUE", "TOPONE", "NULLIF":
 		return argument(0)
-	case "COALESCE":
+	case "CREATEPOINT", "CREATELINESTRING", "CREATEPOLYGON":
+		return windows.Record
+	case "COALESCE", "ISNULL":
 		return c.commonKind(x.args...)
 	case "IIF":
 		return c.commonKind(x.args[min(1, len(x.args)):]...)

@@ -54,7 +54,7 @@ func (q *Query) describeState(line planLines) {
 		line("over ", x)
 	}
 	for i, a := range q.applies {
-		line(appliedName(i, nil), " ", a.arg, fmt.Sprintf(" outer %t array %t", a.outer, a.array))
+		a.describe(i, line)
 	}
 	for _, x := range q.fits {
 		line("fits ", x)

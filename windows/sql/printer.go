@@ -175,6 +175,10 @@ func (p *printer) query(q *selectStmt) {
 		p.expr(j.on, levelOr)
 	}
 	for _, a := range q.applies {
+		if a.reference != nil {
+			p.referenceJoin(a)
+			continue
+		}
 		if a.outer {
 			p.put(" OUTER APPLY ")
 		} else {

@@ -187,6 +187,10 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 		named.from = from
 		q = &named
 	}
+	q, err := u.joinReferences(q)
+	if err != nil {
+		return nil, err
+	}
 	st := u.stepOf(q)
 	size, err := u.prepare(q, st)
 	if err != nil {
@@ -203,9 +207,6 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 			return []*selectStmt{r}, err
 		}
 		return []*selectStmt{q}, nil
-	}
-	if len(q.joins) > 0 {
-		return []*selectStmt{q}, nil // which compile refuses
 	}
 	if t := q.from.timestamp; t != nil && !st.table && slices.ContainsFunc(st.queries, (*selectStmt).needsTime) {
 		return nil, errorAt(t.position(), "", "TIMESTAMP BY cannot be applied to the step %s; move TIMESTAMP BY into the step, after its source", clip(st.name))

@@ -151,8 +151,11 @@ func (ss *steps) resolve(q *selectStmt) (*selectStmt, error) {
 			item.expr, item.qualifier = &columnRef{Pos: item.pos, path: item.qualifier}, nil
 		}
 		c.items = append(c.items, item)
-		if item.star && len(q.items[i].qualifier) == 0 && len(q.group) == 0 {
+		if item.star && q.items[i].expr == nil && len(q.items[i].qualifier) == 0 && len(q.group) == 0 {
 			for _, a := range c.applies {
+				if a.reference != nil {
+					continue // its columns have a star of their own
+				}
 				c.items = append(c.items, selectItem{pos: item.pos, alias: a.alias, added: true, expr: &columnRef{Pos: item.pos, own: true, apply: a.number}})
 			}
 		}
