@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -27,7 +28,7 @@ func startMosquitto(t *testing.T) string {
 	if _, err := os.Stat("/proc/net/tcp"); err != nil {
 		t.Skip("test/mosquitto.sh needs Linux")
 	}
-	address, err := freePair()
+	address, err := freeport.Loopback()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func TestThreeNodesBridgeEachMessageOnceAndSurviveAKill(t *testing.T) {
 	topics := []string{"tele/plug/SENSOR", "zigbee2mqtt/Living room/lamp", "shellies/relay/status"}
 	var nodes []*program
 	for _, name := range []string{"a", "b", "c"} {
-		address, err := freePair()
+		address, err := freeport.Loopback()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -30,7 +31,11 @@ func startProgram(t *testing.T, data string, args ...string) *program {
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.kill)
+	t.Cleanup(func() {
+		if p.kill(); t.Failed() {
+			t.Logf("the output of the program in %s ends with:\n%s", data, p.output.find(`(?s)(.{0,1000})$`))
+		}
+	})
 	return p
 }
 
@@ -78,7 +83,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 	}
 	member := func(name string) *program {
 		t.Helper()
-		address, err := freePair()
+		address, err := freeport.Loopback()
 		if err != nil {
 			t.Fatal(err)
 		}

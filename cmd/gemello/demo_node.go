@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/internal/child"
+	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -96,7 +97,7 @@ func (d *demoHub) runOnce(ctx context.Context, n *demoNode) (*hub.RunInfo, error
 
 // nodeArgs is the command line of a node. It keeps its ports as long as they are free.
 func (d *demoHub) nodeArgs(n *demoNode) ([]string, error) {
-	gossip, err := freePair()
+	gossip, err := freeport.Loopback()
 	if err != nil {
 		return nil, err
 	}
@@ -145,26 +146,6 @@ func (d *demoHub) infos() (all []*hub.RunInfo) {
 		}
 	}
 	return all
-}
-
-// freePair returns an address on loopback whose port is free, and so is the next one.
-func freePair() (string, error) {
-	const attempts = 100
-	var err error
-	for range attempts {
-		var one, next net.Listener
-		if one, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
-			return "", err
-		}
-		addr := one.Addr().(*net.TCPAddr)
-		next, err = net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(addr.Port+1)))
-		one.Close()
-		if err == nil {
-			next.Close()
-			return addr.String(), nil
-		}
-	}
-	return "", fmt.Errorf("cannot find two consecutive free ports: %w", err)
 }
 
 // killCommand ends a process without giving it a chance to prepare.

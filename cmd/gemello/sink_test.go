@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -345,7 +346,7 @@ func TestASinksWorkerMovesWhenItsNodeDies(t *testing.T) {
 	})
 	var nodes []*program
 	for _, name := range []string{"a", "b", "c"} {
-		address, err := freePair()
+		address, err := freeport.Loopback()
 		if err != nil {
 			t.Fatal(err)
 		}

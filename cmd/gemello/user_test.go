@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -149,7 +150,7 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 	}
 	var nodes []*testNode
 	for range 3 {
-		address, err := freePair()
+		address, err := freeport.Loopback()
 		if err != nil {
 			t.Fatal(err)
 		}

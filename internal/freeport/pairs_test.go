@@ -35,3 +35,19 @@ func TestMorePairsThanPorts(t *testing.T) {
 		t.Errorf("%d pairs of %d", len(got), most)
 	}
 }
+
+// A port that the system hands out could go to a connection or listener before the node binds it.
+func TestLoopbackAvoidsEphemeralPortsAndRepeats(t *testing.T) {
+	seen := map[string]bool{}
+	for range 50 {
+		address, err := Loopback()
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, port, _ := net.SplitHostPort(address)
+		if n, _ := strconv.Atoi(port); n+1 >= 32768 || seen[address] {
+			t.Fatalf("%s is an ephemeral port or was returned before", address)
+		}
+		seen[address] = true
+	}
+}
