@@ -98,8 +98,8 @@ export function records(page, place, signal, o) {
   function pause() {
     if (!live()) { go(NaN); return; }
     state.paused = !state.paused;
-    const { shown } = state, first = shown[Math.min(shown.length, PAGE) - 1];
-    amend(state.paused && first ? { at: iso(first.at), until: iso(shown[0].at) } : { at: null, until: null }); // who opens the link sees these records
+    const times = state.shown.slice(0, PAGE).map((r) => r.at); // not sorted: a slow partition puts older records on top
+    amend(state.paused && times.length ? { at: iso(Math.min(...times)), until: iso(Math.max(...times)) } : { at: null, until: null }); // who opens the link sees these records
     if (!state.paused) state.waiting = 0;
     show();
     redraw();

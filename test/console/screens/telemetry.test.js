@@ -28,23 +28,22 @@ test('records come, the node evaluates the condition, and an error is marked at 
 });
 
 test('space pauses, a link shows a colleague the same records, and . goes to now', async () => {
-  const page = await visit('#/telemetry');
-  await page.locator(rows).nth(10).waitFor();
+  // One device has its records in one partition, so both pages show them in the same order.
+  const page = await visit('#/telemetry?key=demo-0007');
+  await page.locator(rows).nth(3).waitFor();
   await page.locator('h1').click();
   await page.keyboard.press('Space');
   await until(() => query(page).get('at'), 'the moment in the address');
   const texts = (/** @type {Page} */ p) => p.locator(`${rows} time`).evaluateAll((all) => all.map((t) => t.getAttribute('title')));
+  const waiting = async () => Number(/Paused, (\d+) new record/.exec(await page.locator('.found').textContent() ?? '')?.[1] ?? 0);
+  const before = await until(waiting, 'a record that waits');
   const shown = await texts(page);
-  await page.waitForFunction(() => /Paused, [1-9]\d* new record/.test(document.querySelector('.found')?.textContent ?? ''));
+  await until(async () => await waiting() > before, 'another record that waits');
   deepEqual(await texts(page), shown, 'nothing moves while it is paused');
 
   const other = await visit(new URL(page.url()).hash);
-  await other.locator(rows).nth(10).waitFor();
-  // Partitions answer one by one, and a record of a slower one may have missed the pause.
-  await until(async () => {
-    const seen = await texts(other);
-    return seen[0] === shown[0] && shown.slice(0, 10).every((time) => seen.includes(time));
-  }, 'the same records on the colleague’s page');
+  await other.locator(rows).nth(3).waitFor();
+  deepEqual((await texts(other)).slice(0, 4), shown.slice(0, 4), 'the colleague sees the same records');
 
   await other.locator('h1').click();
   await other.keyboard.press('.');
