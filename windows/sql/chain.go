@@ -2,8 +2,8 @@ package sql
 
 import "github.com/gemello/gemello/windows"
 
-// A query can read the rows of another one: windows over windows, or APPLY on what a window
-// gives. They make a chain, whose first member reads the source:
+// A query can read the rows of another one: windows over windows, APPLY on what a window gives,
+// or the rest of a SELECT after an operator (see carrier):
 //
 //	WITH m AS (SELECT deviceId, AVG(temp) AS t FROM devices GROUP BY deviceId, TumblingWindow(minute, 1))
 //	SELECT deviceId, MAX(t) - MIN(t) AS swing INTO swings FROM m GROUP BY deviceId, TumblingWindow(hour, 1)

@@ -4,7 +4,8 @@
 // Main types:
 //
 //   - A [Query] is one compiled SELECT statement, and is immutable. A script is parsed as a
-//     whole, and produces one Query per SELECT.
+//     whole, and produces one Query per SELECT. A Query that reads rows instead of records is
+//     the root of a tree ([Query.Nodes]), in which joins and analytic functions are an [Operator].
 //   - A [Scanner] reads the JSON payloads of one source for all queries on that source. In a
 //     single pass, it validates the whole payload and keeps the fields that any query needs.
 //     The values point into the record, and are valid only until the next Scan.

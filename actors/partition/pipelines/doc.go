@@ -6,8 +6,10 @@
 //
 //   - A [Definition] is a query and its settings, as applied by a user. A plan is a set of
 //     definitions that takes effect at a position that the journal records.
-//   - A pipeline is a running definition. Its timeline assigns an event time to each record and
-//     tracks the watermark. Its windows hold the aggregates that are still open.
+//   - A segment is the part of a query's tree between two shuffles, and a pipeline runs one
+//     segment. Its timeline assigns an event time to each record and tracks the watermark.
+//   - A node runs one query of the tree. Its stage holds the open windows, or the rows that a join
+//     or an analytic function still needs.
 //   - A format says how some of the pipelines decode payloads: as JSON, CSV or CBOR.
 //   - The arrival clock tracks when records arrived. If producers set the timestamps, a guard
 //     prevents timestamps in the future from advancing this clock.
