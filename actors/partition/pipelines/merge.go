@@ -99,6 +99,7 @@ func (p *pipeline) parts() int { return max(len(p.query.Union), len(p.query.Inpu
 
 // hear takes a watermark of an upstream. The least of all is that of the pipeline.
 func (p *pipeline) hear(s *shuffled, offset int64) error {
+	known := len(p.upstreams)
 	for len(p.upstreams) < int(s.of) {
 		p.upstreams = append(p.upstreams, upstream{watermark: windows.Unset, offset: offset, before: p.timeline.Clocks()})
 	}
@@ -107,7 +108,15 @@ func (p *pipeline) hear(s *shuffled, offset int64) error {
 		u.watermark = windows.Unset // the topic has got more partitions
 	}
 	*u = upstream{max(u.watermark, s.time), offset, p.timeline.Clocks(), s.of}
-	p.sized(s)
+	parts := p.parts()
+	p.sized(int(s.from)%parts, s.of)
+	// The places that a larger source has added include some of the smaller sources, which may
+	// have been silent since they said how many partitions they have.
+	for part := 0; known < len(p.upstreams) && part < min(parts, known); part++ {
+		if of := p.upstreams[part].of; of != 0 && part != int(s.from)%parts {
+			p.sized(part, of)
+		}
+	}
 	least := u.watermark
 	for i := range p.upstreams {
 		least = min(least, p.upstreams[i].watermark)
@@ -124,21 +133,20 @@ const absent = windows.Tick(math.MaxInt64)
 // sized looks for partitions that there are no more: a union has sources of different sizes, and a
 // topic can be made again with fewer. It is so once all that are left say it. While a topic gets
 // more of them, some senders know it and others don't.
-func (p *pipeline) sized(s *shuffled) {
+func (p *pipeline) sized(part int, of int32) {
 	parts := p.parts()
-	part := int(s.from) % parts
 	agreed := true
-	for i := part; i < int(s.of); i += parts {
+	for i := part; i < int(of); i += parts {
 		u := &p.upstreams[i]
 		if u.watermark == absent {
 			u.watermark = windows.Unset // the topic has got more
 		}
-		if u.of != 0 && u.of != s.of || u.of == 0 && u.watermark == windows.Unset {
+		if u.of != 0 && u.of != of || u.of == 0 && u.watermark == windows.Unset {
 			agreed = false
 		}
 	}
 	for i := part; agreed && i < len(p.upstreams); i += parts {
-		if i >= int(s.of) {
+		if i >= int(of) {
 			p.upstreams[i].watermark = absent
 		}
 	}
