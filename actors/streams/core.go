@@ -263,6 +263,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		State: r.Store, Scratch: scratch, Budget: rn.budget,
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
+		Functions: rn.functions,
 	}, 0)}
 	c.restoreTwins(p, r.Checkpoint)
 	if d := rn.Delay; d > 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/udf"
 )
 
 // Options configure a Runner. All but Delay and Registerer are required.
@@ -45,17 +46,18 @@ type Options struct {
 type Runner struct {
 	// Set by New.
 	Options
-	log      *eventlog.Log
-	topics   eventlog.TopicNames
-	budget   *windows.Budget
-	metrics  *metrics
-	compiled compiledTopics
-	times    times
-	seen     settings.SeenTopics
-	ctx      context.Context // ends when hosts must stop
-	trying   chan struct{}   // holds a token while a trial runs: one at a time
-	watched  chan struct{}   // the same of trials that somebody watches
-	sampling chan struct{}   // holds a token for each sample of fields that is being taken
+	log       *eventlog.Log
+	topics    eventlog.TopicNames
+	budget    *windows.Budget
+	metrics   *metrics
+	functions *udf.Engine
+	compiled  compiledTopics
+	times     times
+	seen      settings.SeenTopics
+	ctx       context.Context // ends when hosts must stop
+	trying    chan struct{}   // holds a token while a trial runs: one at a time
+	watched   chan struct{}   // the same of trials that somebody watches
+	sampling  chan struct{}   // holds a token for each sample of fields that is being taken
 
 	reconciled atomic.Uint64                 // version of the settings that the sources have been given
 	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
@@ -75,6 +77,7 @@ func New(ctx context.Context, o Options) *Runner {
 		Options: o, log: o.Group.Log, topics: o.Group.Topics, budget: windows.NewBudget(o.StateBudget),
 		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx, trying: make(chan struct{}, 1), watched: make(chan struct{}, maxWatched),
 		sampling: make(chan struct{}, maxSampling), sources: map[string]*source{}, setupErrors: map[string]string{},
+		functions: udf.NewEngine(),
 	}
 }
 
@@ -83,6 +86,7 @@ func (rn *Runner) Close() {
 	rn.mu.Lock()
 	rn.stopped = true
 	rn.mu.Unlock()
+	rn.functions.Close()
 }
 
 var errNoSource = errors.New("no source topic")

@@ -151,7 +151,10 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 		if p.pipelineTopics, p.err = rn.topicsOf(&defs[i]); p.err != nil {
 			continue
 		}
-		if p.err = p.refused; p.err != nil {
+		if p.err = p.refused; p.err == nil && apply {
+			p.err = pipelines.CheckFunctions(&defs[i], p.plans[0], rn.functions)
+		}
+		if p.err != nil {
 			continue
 		}
 		for _, q := range p.queries {

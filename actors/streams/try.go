@@ -121,7 +121,7 @@ func (rn *Runner) trialOf(d pipelines.Definition) (trial.Options, []trial.Source
 	}
 	return trial.Options{
 		Definition: d, Inputs: map[string][]trial.Record{}, Partitions: 1, Until: windows.TickOf(rn.Group.Now()),
-		MaxRows: math.MaxInt, MaxBytes: maxTriedStep, MaxState: maxTriedState,
+		MaxRows: math.MaxInt, MaxBytes: maxTriedStep, MaxState: maxTriedState, Functions: rn.functions,
 	}, trial.SourcesOf(queries), err
 }
 

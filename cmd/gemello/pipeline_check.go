@@ -28,6 +28,8 @@ func newPipelineCheckCmd(a *app) *cobra.Command {
 		Short: "Check query files for errors, without a node",
 		Long: "Check the query in each FILE, and print every error and warning with its line and column.\n" +
 			"The command needs no running node. The file name - reads standard input.\n\n" +
+			"The command assumes that the user functions and reference data of a query exist, and prints a\n" +
+			"warning for each.\n\n" +
 			"The exit code is 0 if all queries are valid, 1 if a query has an error, and 2 if a file\n" +
 			"cannot be read.",
 		Args: cobra.MinimumNArgs(1),
@@ -70,7 +72,7 @@ func newPipelineCheckCmd(a *app) *cobra.Command {
 // devices.
 func checkScript(name, text string) checkedScript {
 	d := pipeline.Default()
-	d.Name, d.Query = "check", text
+	d.Name, d.Query, d.Assume = "check", text, true
 	queries, err := pipelines.Compile(&d, false)
 	if err == nil {
 		err = pipelines.CheckLimits(&d, queries)

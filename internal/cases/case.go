@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -33,7 +34,8 @@ type Case struct {
 	// RunOnly says that the case compares no output on purpose.
 	RunOnly bool
 
-	every every
+	every     every
+	ofProject bool // of a testConfig.json, whose functions lie beside the query file
 }
 
 // every holds for all inputs or outputs that don't say otherwise.
@@ -112,6 +114,12 @@ func (c *Case) prepare() error {
 			return fmt.Errorf("cannot read the query file: %w", err)
 		}
 		c.Definition.Query = strings.TrimRight(string(text), " \t\n")
+	}
+	if c.ofProject {
+		var err error
+		if c.Definition.Functions, err = projectFunctions(filepath.Dir(c.QueryFile), c.Definition.Query); err != nil {
+			return err
+		}
 	}
 	bound := map[string]string{}
 	for i := range c.Inputs {

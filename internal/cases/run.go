@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows/udf"
 )
 
 // Outcome is what came of a case.
@@ -102,8 +103,10 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 		}
 		inputs[sources[at].Name], o.origins[sources[at].Name] = records, origin{&in.Content, lines}
 	}
+	engine := udf.NewEngine()
+	defer engine.Close()
 	return trial.RunContext(ctx, trial.Options{
-		Definition: c.Definition, Inputs: inputs, Partitions: c.Partitions, InOrder: c.InOrder,
+		Definition: c.Definition, Inputs: inputs, Partitions: c.Partitions, InOrder: c.InOrder, Functions: engine,
 	})
 }
 

@@ -69,7 +69,7 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 	}
 	var all []*Case
 	for i, t := range config.TestCases {
-		c := &Case{File: file, Name: t.Name, Definition: pipeline.Default(), QueryFile: script, InOrder: true}
+		c := &Case{File: file, Name: t.Name, Definition: pipeline.Default(), QueryFile: script, InOrder: true, ofProject: true}
 		if c.Name == "" {
 			c.Name = fmt.Sprintf("case %d", i+1)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/windows"
@@ -32,8 +33,9 @@ var (
 // Engine runs user functions. It is safe for concurrent use, and takes no memory before the first
 // call.
 type Engine struct {
-	idle  chan *machine
-	large chan struct{} // has an element for each running call with maxMemory
+	idle   chan *machine
+	large  chan struct{} // has an element for each running call with maxMemory
+	closed atomic.Bool
 }
 
 // NewEngine returns an engine. The caller must close it.
@@ -41,8 +43,9 @@ func NewEngine() *Engine {
 	return &Engine{idle: make(chan *machine, runtime.GOMAXPROCS(0)+1), large: make(chan struct{}, largeCalls)}
 }
 
-// Close frees the memory of the engine. No call may be running.
+// Close frees the memory of the engine. A call that is still running frees its own when it ends.
 func (e *Engine) Close() {
+	e.closed.Store(true)
 	for {
 		select {
 		case m := <-e.idle:
@@ -119,6 +122,9 @@ func (e *Engine) attempt(limit time.Duration, memory int, j job) (took time.Dura
 	}
 	select {
 	case e.idle <- m:
+		if e.closed.Load() {
+			e.Close()
+		}
 	default:
 		m.close()
 	}

@@ -40,6 +40,9 @@ type Options struct {
 	// Compile is [Compile], or what has its queries already: cores can share them. nil: Compile.
 	Compile func(d *Definition, singlePartition bool) ([]*sql.Query, error)
 
+	// Functions runs user functions. nil: each call of one is an error of its row.
+	Functions FunctionEngine
+
 	// SplitFrom is the first offset whose payload may hold several events: see
 	// payload.go.
 	SplitFrom int64
@@ -94,6 +97,8 @@ type Core struct {
 	groupKey []byte
 	args     []windows.Value
 
+	stepping []*pipeline // with user functions, that have taken part in the current step: see calls
+
 	applied applied    // of the event that a pipeline is making rows of
 	unread  yield      // counts the events of the current record that no pipeline can read
 	omitted []*letters // where events of the current record have no dead letter yet
@@ -147,6 +152,9 @@ func (c *Core) rescan() {
 		r.env = c.scanner.Env(len(c.pipes) + i)
 	}
 	c.planTwins()
+	for _, p := range c.pipes {
+		p.bindFunctions()
+	}
 	c.applyRules()
 	c.guard.limit = c.limit()
 }
@@ -196,6 +204,13 @@ const bytesPerRecord = 80
 // could not be read or spilled; the core must be thrown away, but for partition.ErrPlans and
 // partition.ErrWait.
 func (c *Core) Apply(r *partition.Record) error {
+	if err := c.applyRecord(r); err != nil || len(c.stepping) == 0 {
+		return err
+	}
+	return c.endStep(r.Offset, true)
+}
+
+func (c *Core) applyRecord(r *partition.Record) error {
 	if c.twins.table != nil && c.AwaitsTwins(r.Offset) {
 		return partition.ErrWait
 	}
@@ -346,7 +361,7 @@ func (c *Core) Replay(e partition.Entry) error {
 				return err
 			}
 		}
-		return nil
+		return c.endStep(e.Position, false)
 	case partition.EntryArrival:
 		c.stamp = max(c.stamp, e.Time)
 		return nil

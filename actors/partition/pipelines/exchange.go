@@ -92,13 +92,17 @@ func (p *pipeline) sendBatch(to int32) {
 	topic, room := e.Topic(p.core.o.Shuffle), e.Room()
 	e.Done(topic, s.append(room), len(room), len(room))
 	e.Place(to)
-	if b.rows = b.rows[:0]; cap(b.rows) > 4*batchBytes {
+	// If a function runs away, its step goes back to the rows that waited before: see stepLog.batches.
+	if b.rows = b.rows[:0]; cap(b.rows) > 4*batchBytes || p.calls != nil && p.calls.step.running {
 		b.rows = nil
 	}
 }
 
 // receive gives a batch of rows to the pipeline's operator.
 func (p *pipeline) receive(s *shuffled, r *partition.Record) error {
+	if p.untracked() {
+		return p.tracked(func() error { return p.receive(s, r) })
+	}
 	n, row := p.node, &p.exchange.received
 	inputs := n.query.Inputs
 	if len(inputs) == 0 {

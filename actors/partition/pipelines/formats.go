@@ -50,7 +50,7 @@ func (c *Core) readFormats(r *partition.Record) (err error) {
 		if !slices.ContainsFunc(f.pipes, func(p *pipeline) bool { return p.reads(r.Offset) }) {
 			continue
 		}
-		c.only, c.envelope.Share, c.unread = f, 0, yield{}
+		c.only, c.envelope.Share, c.envelope.Event, c.unread = f, 0, 0, yield{}
 		if f.json {
 			err = c.readJSON(r)
 		} else {

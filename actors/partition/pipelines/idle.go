@@ -161,7 +161,7 @@ func (c *Core) idleOf(e partition.Entry) error {
 			}
 		}
 	}
-	return nil
+	return c.endStep(e.Position, false)
 }
 
 // idleClock returns the pipeline's idle clock, Unset before its first record. It is the

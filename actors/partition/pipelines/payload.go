@@ -58,6 +58,7 @@ func (c *Core) decode(r *partition.Record, f *payload.Format) error {
 		event := &batch.Events[i]
 		if *one = *r; batch.Several {
 			one.Value, one.Event = event.Raw, i+1
+			c.envelope.Event = one.Event
 			c.envelope.Share = float64(len(event.JSON)) / float64(max(batch.Size, 1))
 		}
 		var err error

@@ -34,6 +34,7 @@ type pipeline struct {
 	shared *shared // with whom it has the timeline, nil: nobody
 	place  int     // among them
 	core   *Core
+	calls  *calls // nil: the definition has no user functions
 	reader
 
 	timeline  *windows.Timeline
@@ -48,6 +49,7 @@ type pipeline struct {
 	accepts   bool    // late records may revise rows
 	suspended bool
 	cause     string
+	skips     string // rows for which user functions are not called: see calls
 
 	def Definition
 	id  string // name@hash: another query under the same name is another pipeline
@@ -90,6 +92,9 @@ type pipeline struct {
 
 // apply runs one record through policies, WHERE and the windows.
 func (p *pipeline) apply(r *partition.Record) error {
+	if p.untracked() {
+		return p.tracked(func() error { return p.apply(r) })
+	}
 	p.figures.In++
 	p.figures.Work++
 	if p.core.other && p.query.HidesDevice() {
@@ -246,6 +251,9 @@ func (p *pipeline) pass(r *partition.Record) error {
 
 // advance moves the arrival clock.
 func (p *pipeline) advance(a windows.Tick) error {
+	if p.untracked() {
+		return p.tracked(func() error { return p.advance(a) })
+	}
 	if err := p.revise(a); err != nil {
 		return err
 	}

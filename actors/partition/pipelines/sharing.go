@@ -44,7 +44,7 @@ type likeness struct {
 
 // likeness reports false for a pipeline that can't share.
 func (p *pipeline) likeness(offset int64) (likeness, bool) {
-	if !p.reads(offset) || p.accepts || len(p.query.Over) > 0 || p.graph {
+	if !p.reads(offset) || p.accepts || len(p.query.Over) > 0 || p.graph || p.calls != nil {
 		return likeness{}, false
 	}
 	return likeness{p.format, p.policy(), p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.timeline.Clocks()}, true

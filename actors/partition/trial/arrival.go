@@ -19,6 +19,7 @@ func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool
 	for _, q := range s.queries {
 		if timed == nil && q.Timestamp != nil {
 			timed = &timeReader{query: q, scanner: sql.NewScanner(q), format: format}
+			timed.scanner.Env(0).Functions = s.calls
 		}
 	}
 	if inOrder && timed != nil {

@@ -19,6 +19,7 @@ type source struct {
 	name    string
 	queries []*sql.Query // the leaves that read it
 	cores   []*pipelines.Core
+	calls   *sideCalls
 	records []Record
 	order   []int   // their indexes as they were given; nil: the same
 	next    int     // of them, to be applied
@@ -55,9 +56,12 @@ func SourcesOf(queries []*sql.Query) (sources []Source) {
 // assemble makes the cores of a definition as a node does: one for each partition of each
 // source, and one that merges groups over several partitions, nil where there are none. It
 // also returns the queries, by which rows are explained.
-func assemble(d *pipelines.Definition, partitions int32) (sources []*source, merging *pipelines.Core, queries []*sql.Query, err error) {
+func assemble(d *pipelines.Definition, partitions int32, engine pipelines.FunctionEngine) (sources []*source, merging *pipelines.Core, queries []*sql.Query, err error) {
 	if queries, err = pipelines.Compile(d, partitions == 1); err == nil {
 		err = pipelines.CheckLimits(d, queries)
+	}
+	if err == nil {
+		err = pipelines.CheckFunctions(d, queries, engine)
 	}
 	if err != nil {
 		return nil, nil, nil, err
@@ -67,7 +71,7 @@ func assemble(d *pipelines.Definition, partitions int32) (sources []*source, mer
 		if o.Merges {
 			o.Partitions = 1 // of the shuffle topic
 		}
-		o.DeadLetter, o.Late = deadLetterTopic, lateTopic
+		o.DeadLetter, o.Late, o.Functions = deadLetterTopic, lateTopic, engine
 		o.Compile = func(*pipelines.Definition, bool) ([]*sql.Query, error) { return queries, nil }
 		c := pipelines.New(o, 0)
 		_, err := c.Switch([]pipelines.Definition{*d}, 1, nil)
@@ -83,7 +87,7 @@ func assemble(d *pipelines.Definition, partitions int32) (sources []*source, mer
 			sources[i].queries = append(sources[i].queries, q)
 			continue
 		}
-		s := &source{name: q.Source, queries: []*sql.Query{q}, places: make([][]int, partitions)}
+		s := &source{name: q.Source, calls: &sideCalls{engine: engine}, queries: []*sql.Query{q}, places: make([][]int, partitions)}
 		for p := range partitions {
 			c, err := core(pipelines.Options{Source: q.Source, Partition: p, SinglePartition: partitions == 1, FromDevices: q.FromDevices})
 			if err != nil {

@@ -55,6 +55,8 @@ type Options struct {
 	MaxBytes int
 	// MaxState bounds the bytes of open windows; 0: DefaultMaxBytes.
 	MaxState int64
+	// Functions runs the user functions of the definition. One that exceeds a limit ends the trial.
+	Functions pipelines.FunctionEngine
 	// Watch is told of what is written as it comes, which the result then lacks. An error of
 	// it ends the trial.
 	Watch func(*Progress) error
@@ -82,7 +84,7 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 	if o.MaxRows == 0 {
 		o.MaxRows = DefaultMaxRows
 	}
-	sources, merging, queries, err := assemble(&o.Definition, o.Partitions)
+	sources, merging, queries, err := assemble(&o.Definition, o.Partitions, o.Functions)
 	if err != nil {
 		return nil, err
 	}

@@ -130,6 +130,7 @@ func (s *source) explain(q *sql.Query, d *pipelines.Definition, key string, end 
 	var tuple, over, text []byte
 	var decoder payload.Decoder
 	format, env := payload.NewFormat(d.Payload()), scanner.Env(0)
+	env.Functions = s.calls
 	// look follows the event that the scanner shows, which is of the record with the index i.
 	look := func(i int) {
 		rec := &s.records[i]

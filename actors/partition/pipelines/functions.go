@@ -1,0 +1,232 @@
+package pipelines
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// FunctionEngine runs user functions: see package udf. A limit of 0 means no time limit.
+type FunctionEngine interface {
+	Run(c *sql.UserCall, limit time.Duration) (result windows.Value, took time.Duration, err error)
+	Check(f *sql.UserFunction, limit time.Duration) error
+}
+
+// Time limits of user functions. A record with many events or array elements makes many calls, whose
+// number the record's allowance of work bounds.
+const (
+	MaxCallTime = time.Second
+	maxRowTime  = 10 * time.Second // of all calls for one record or row
+)
+
+// CheckFunctions refuses a definition whose queries call a function that cannot be loaded.
+func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) error {
+	if d.Functions == "" || engine == nil {
+		return nil
+	}
+	var checked []sql.UserFunction
+	var errs []error
+	for _, q := range queries {
+		for _, f := range q.UserFunctions() {
+			if slices.Contains(checked, f) {
+				continue
+			}
+			checked = append(checked, f)
+			if err := engine.Check(&f, MaxCallTime); err != nil {
+				errs = append(errs, fmt.Errorf("pipeline %q: cannot load the function %s: %w: %w", d.Name, &f, err, ErrDefinition))
+				if _, runaway := errors.AsType[*sql.Runaway](err); runaway {
+					return errors.Join(errs...) // each further one could take as long
+				}
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// calls connects the environments of a pipeline with the engine, and deals with runaway functions.
+//
+// A step of the core is one record, or one advance of the idle clock. If a function exceeds a limit
+// in the middle of a step:
+//
+//  1. The rest of the step does not call functions of that definition any more.
+//  2. At the end of the step, the core takes back what the definition's pipelines wrote in it, and
+//     suspends them before the step. Their state is discarded; resuming rebuilds it.
+//  3. The record or row is added to the pipelines' skips, which checkpoints keep. When the step is
+//     repeated after resuming, and in every replay, its calls fail at once and it is a dead letter.
+//
+// Whether a call exceeds the time limit depends on the machine, so only the first run of a step
+// decides that. A replay has no time limit: each of its calls has finished before, or is skipped.
+type calls struct {
+	p    *pipeline
+	seed uint64 // of the pipeline and its source
+
+	row  uint64        // for which functions were called last
+	took time.Duration // by the calls for that row
+
+	step stepLog
+}
+
+// stepLog is what a pipeline with functions has done in the core's current step.
+type stepLog struct {
+	entered, running bool
+	clocks           windows.Clocks // before the step
+	figures          partition.PipelineFigures
+	outputs          [][2]int   // ranges of the core's effects
+	batches          []rowBatch // that waited in the exchange before the step
+	halted           bool       // a function of the definition has run away
+	cause            string     // set in the pipeline whose function that was
+}
+
+// maxSkips bounds the skips of a pipeline. Each one takes a manual resume, and matters only while a
+// rebuild would read its record.
+const maxSkips = 256
+
+var (
+	errSkipped = errors.New("the function was not called, because a function exceeded a limit on this input and suspended the pipeline")
+	errHalted  = errors.New("the pipeline is being suspended")
+)
+
+// bindFunctions gives the environments of a pipeline access to its functions.
+func (p *pipeline) bindFunctions() {
+	if p.def.Functions == "" || p.core.o.Functions == nil {
+		return
+	}
+	if p.calls == nil {
+		sum := sha256.Sum256([]byte(p.def.Name + "\n" + p.query.Source))
+		p.calls = &calls{p: p, seed: binary.BigEndian.Uint64(sum[:])}
+	}
+	p.eachEnv(func(env *sql.Env) { env.Functions = p.calls })
+}
+
+// Call implements sql.Functions.
+func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
+	c := f.p.core
+	switch {
+	case f.step.halted:
+		return windows.Value{}, errHalted
+	case f.p.skips != "" && strings.Contains(f.p.skips, skipOf(call.Row)):
+		return windows.Value{}, errSkipped
+	case call.Row != f.row:
+		f.row, f.took = call.Row, 0
+	}
+	var limit time.Duration
+	if !c.suppressed {
+		limit = min(MaxCallTime, max(maxRowTime-f.took, 1))
+	}
+	call.Seed ^= f.seed
+	v, took, err := c.o.Functions.Run(call, limit)
+	f.took += took
+	if runaway, ok := errors.AsType[*sql.Runaway](err); ok && limit > 0 && f.step.running {
+		f.ranAway(call, runaway)
+	}
+	return v, err
+}
+
+// skipOf returns the entry of a row in a pipeline's skips.
+func skipOf(row uint64) string { return fmt.Sprintf("%016x,", row) }
+
+func (f *calls) ranAway(call *sql.UserCall, runaway *sql.Runaway) {
+	f.step.cause = fmt.Sprintf("the function %s %s", call.Function, runaway.Reason)
+	skip := skipOf(call.Row)
+	for _, p := range f.p.core.pipes {
+		if p.def == f.p.def {
+			p.calls.step.halted = true
+			p.skips = p.skips[max(0, len(p.skips)-(maxSkips-1)*len(skip)):] + skip
+		}
+	}
+}
+
+// untracked reports whether the pipeline has functions, and is about to work outside tracked.
+func (p *pipeline) untracked() bool { return p.calls != nil && !p.calls.step.running }
+
+// tracked runs a part of the current step of a pipeline with functions, and notes its outputs.
+func (p *pipeline) tracked(work func() error) error {
+	c, s := p.core, &p.calls.step
+	if s.halted {
+		return nil
+	}
+	if !s.entered {
+		s.entered, s.clocks, s.figures = true, p.timeline.Clocks(), p.figures
+		s.batches, c.stepping = append(s.batches, p.exchange.batches...), append(c.stepping, p)
+	}
+	from := c.effects.Len()
+	s.running = true
+	err := work()
+	s.running = false
+	if to := c.effects.Len(); to > from {
+		s.outputs = append(s.outputs, [2]int{from, to})
+	}
+	return err
+}
+
+// endStep ends a step that began at a position, and suspends the definitions whose functions ran
+// away in it.
+func (c *Core) endStep(position int64, isRecord bool) error {
+	if len(c.stepping) == 0 {
+		return nil
+	}
+	var culprits []*pipeline
+	var outputs [][2]int
+	for _, p := range c.stepping {
+		s := &p.calls.step
+		if s.cause != "" {
+			culprits = append(culprits, p)
+		}
+		if s.halted {
+			outputs, p.figures = append(outputs, s.outputs...), s.figures
+		}
+	}
+	stepped := c.stepping
+	if culprits != nil {
+		c.effects.Retract(outputs)
+		for _, p := range c.stepping {
+			if s := &p.calls.step; s.halted { // the rows of earlier steps count as sent
+				p.exchange.batches = slices.Clone(s.batches)
+				p.sendBatches()
+			}
+		}
+		stepped = slices.Clone(c.pipes)
+	}
+	for _, p := range culprits {
+		if err := c.suspendRunaway(p, position, isRecord); err != nil {
+			return err
+		}
+	}
+	for _, p := range stepped {
+		if p.calls != nil {
+			s := &p.calls.step
+			clear(s.batches)
+			*s = stepLog{outputs: s.outputs[:0], batches: s.batches[:0]}
+		}
+	}
+	c.stepping = c.stepping[:0]
+	return nil
+}
+
+func (c *Core) suspendRunaway(p *pipeline, position int64, isRecord bool) error {
+	cause := p.calls.step.cause + " while closing a window"
+	if isRecord && !c.o.Merges {
+		cause = fmt.Sprintf("%s at offset %d of partition %d", p.calls.step.cause, position, c.o.Partition)
+	}
+	if p.interrupt != nil { // a dry run cannot be resumed
+		return fmt.Errorf("%s: %w", cause, ErrDefinition)
+	}
+	cause += "; fix the function, or send that input to the dead-letter topic with: gemello pipeline resume " + p.def.Name
+	for _, q := range c.pipes {
+		if q.def == p.def {
+			if err := q.suspend(cause); err != nil {
+				return err
+			}
+			c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: position, Kind: partition.EntrySuspend, Payload: []byte(q.id)})
+		}
+	}
+	return nil
+}

@@ -1,0 +1,32 @@
+package trial
+
+import (
+	"errors"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// sideCalls runs user functions outside the cores, where a trial finds out the event time of a
+// record or explains a row. After one runaway it makes no more calls; a core will meet the same
+// function and end the trial.
+type sideCalls struct {
+	engine  pipelines.FunctionEngine
+	runaway error
+}
+
+// Call implements sql.Functions.
+func (s *sideCalls) Call(c *sql.UserCall) (windows.Value, error) {
+	if s.engine == nil {
+		return windows.Value{}, errors.New("the dry run has no JavaScript engine")
+	}
+	if s.runaway != nil {
+		return windows.Value{}, s.runaway
+	}
+	v, _, err := s.engine.Run(c, pipelines.MaxCallTime)
+	if _, ok := errors.AsType[*sql.Runaway](err); ok {
+		s.runaway = err
+	}
+	return v, err
+}
