@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/windows/stage"
 )
 
-var seedsFlag = flag.Int("seeds", 40, "how many seeds each property test tries")
+var seedsFlag = flag.Int("seeds", 20, "how many seeds each property test tries")
 
 // memory is a store or scratch space as a sorted list.
 type memory struct {

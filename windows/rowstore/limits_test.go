@@ -164,6 +164,26 @@ func TestAScanReadsLittleOfASpilledHotKey(t *testing.T) {
 	}
 }
 
+func TestNewKeysRarelyReadFromDisk(t *testing.T) {
+	const keys = 20_000
+	g, in := newRig(t, 0), newTelemetry()
+	m := NewMap(g.storageWith(64<<10), bytesCodec())
+	g.must(m.Load(g.store))
+	reads := 0
+	for i := range keys {
+		g.scratch.reads = 0
+		e, _ := m.Open(in.row(i, i).Key)
+		reads += g.scratch.reads
+		m.SetTimer(e, windows.Tick(i+2000))
+		if e, _ := m.Next(windows.Tick(i)); e != nil {
+			m.Delete(e)
+		}
+	}
+	if size := m.Size(); size.Spilled == 0 || size.Keys != 2001 || reads > keys/5 || len(m.coldKeys.generations) > 4 {
+		t.Fatalf("%d reads and %d filters, with the size %+v", reads, len(m.coldKeys.generations), size)
+	}
+}
+
 func TestRowsInMemoryAreNotAllocatedOneByOne(t *testing.T) {
 	in, reorder, rows, m := newTelemetry(), NewReorder(stage.Storage{}), NewRows(stage.Storage{}), NewMap(stage.Storage{}, bytesCodec())
 	now := 0

@@ -2,6 +2,7 @@ package rowstore
 
 import (
 	"encoding/binary"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"unsafe"
@@ -54,10 +55,10 @@ const entryOverhead = 56
 // An entry is valid until the next call of Open, Get, Peek, Next or Save. Those calls may evict
 // any entry that was returned earlier.
 //
-// An evicted (cold) entry takes no memory. Its value is in scratch space if it has changed since
-// the last Save, and in the store otherwise. Its timer goes into a queue that can spill. Nothing
-// is ever removed from the middle of that queue: when a timer reaches the front, it counts only
-// if the key is still cold and the value on disk still has that timer.
+// An evicted (cold) entry leaves only a few bits in a filter. Its value is in scratch space if it
+// has changed since the last Save, and in the store otherwise. Its timer goes into a queue that can
+// spill. Nothing is ever removed from the middle of that queue: when a timer reaches the front, it
+// counts only if the key is still cold and the value on disk still has that timer.
 type Map[V any] struct {
 	sp    *space
 	codec Codec[V]
@@ -73,6 +74,7 @@ type Map[V any] struct {
 	cold       int   // how many keys are only on disk
 	coldBytes  int64 // their size
 	coldTimers queue
+	coldKeys   coldKeys
 	changed    bool // scratch space has values
 	inStore    bool // the store has a header
 	buf        []byte
@@ -81,7 +83,10 @@ type Map[V any] struct {
 // NewMap returns an empty map.
 func NewMap[V any](s stage.Storage, codec Codec[V]) *Map[V] {
 	sp := newSpace(s)
-	return &Map[V]{sp: sp, codec: codec, byKey: map[string]*Entry[V]{}, coldTimers: queue{sp: sp}}
+	return &Map[V]{
+		sp: sp, codec: codec, byKey: map[string]*Entry[V]{},
+		coldTimers: queue{sp: sp}, coldKeys: coldKeys{sp: sp, seed: maphash.MakeSeed()},
+	}
 }
 
 // Open returns the entry of a key for changing it, and reports whether the entry is new. A new
@@ -118,7 +123,7 @@ func (m *Map[V]) Peek(key []byte) *Entry[V] {
 func (m *Map[V]) find(key []byte) *Entry[V] {
 	m.settle()
 	e := m.byKey[string(key)]
-	if e == nil && m.cold > 0 {
+	if e == nil {
 		if record := m.readCold(key); record != nil {
 			e = m.warm(key, record)
 		}
@@ -252,6 +257,9 @@ func (m *Map[V]) diskKey(key []byte) []byte {
 
 // readCold returns the record of a key that is not in memory, or nil.
 func (m *Map[V]) readCold(key []byte) (record []byte) {
+	if m.cold == 0 || !m.coldKeys.mayHave(key) {
+		return nil
+	}
 	var err error
 	if m.changed {
 		record, err = m.sp.Scratch.Get(m.diskKey(key))
@@ -294,6 +302,7 @@ func (m *Map[V]) spill() {
 	if m.sp.Scratch == nil {
 		return
 	}
+	m.expireColdKeys()
 	m.coldTimers.spill()
 	// Evict in batches, because the budget's counter is shared and because sorted timers fill
 	// one lane of the queue.
@@ -329,6 +338,7 @@ func (m *Map[V]) evict(e *Entry[V]) {
 	}
 	m.cold++
 	m.coldBytes += int64(e.size)
+	m.coldKeys.add(e.Key(), e.timer, m.cold)
 	if e.timer != Never && !e.coldSet {
 		m.coldTimers.push(entry{e.timer, e.Key()})
 	}

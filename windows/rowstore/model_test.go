@@ -120,6 +120,9 @@ func TestRowsAgreeWithAList(t *testing.T) {
 		expire := func(before windows.Tick) {
 			drop := g.IntN(2) == 0
 			if drop {
+				if r.Oldest() < before {
+					r.DropFirst()
+				}
 				r.Drop(before)
 			}
 			for ; len(model) > 0 && model[0].Time < before; model = model[1:] {
@@ -188,6 +191,10 @@ func TestRowsAgreeWithAList(t *testing.T) {
 				g.release(r)
 				r, model = open(), slices.Clone(saved)
 				g.must(r.Load(g.store))
+			case g.IntN(50) == 0:
+				if m := model[g.IntN(len(model))]; !sameRow(r.At(m.ref), m.Row) || r.At(r.End()) != nil {
+					g.Fatalf("row %d is wrong; error %v", m.ref, r.Err())
+				}
 			case g.IntN(4000) == 0:
 				expire(Never)
 			case g.IntN(3) == 0:
@@ -216,6 +223,7 @@ func TestMapAgreesWithAGoMap(t *testing.T) {
 		model, saved := map[string]state{}, map[string]state{}
 		m := NewMap(g.storage(), bytesCodec())
 		keys, span, saveEvery := []int{3, 50, 400}[g.IntN(3)], []int{3, 30, 300}[g.IntN(3)], []int{10, 200, 1500}[g.IntN(3)]
+		allTimed := g.IntN(2) == 0 // only then do the filters of evicted keys expire
 		var now windows.Tick
 		check := func(key []byte, e *Entry[[]byte]) {
 			want, ok := model[string(key)]
@@ -224,14 +232,14 @@ func TestMapAgreesWithAGoMap(t *testing.T) {
 			}
 		}
 		change := func(e *Entry[[]byte]) {
-			switch g.IntN(8) {
-			case 0, 1:
+			switch n := g.IntN(8); {
+			case n < 2:
 				m.Delete(e)
 				delete(model, string(e.Key()))
 				return
-			case 2:
+			case n == 2 && !allTimed:
 				m.SetTimer(e, Never)
-			case 3, 4, 5:
+			case n < 6 || allTimed && e.Timer() == Never:
 				m.SetTimer(e, now+windows.Tick(g.IntN(span)))
 			}
 			e.Value = append(e.Value[:len(e.Value)%50], make([]byte, g.IntN(3))...)

@@ -13,8 +13,6 @@ const (
 	postingBytes    = 4 + 8 + 4
 	postingsPerPage = 250 // a page fits into a block of the storage engine
 	fenceBytes      = 16
-	// filterBits is the size of a filter for each key. About 2 % of absent keys pass it.
-	filterBits = 10
 	// mergeWidth runs of about the same size are merged into one, unless that run would span more
 	// than maxMerged rows. The limit bounds how long a merge holds up the partition.
 	mergeWidth = 4
@@ -39,7 +37,7 @@ type run struct {
 	keys      int
 	level     int // how often its postings were merged
 	fences    []posting
-	filter    []uint64
+	filter    filter
 }
 
 type posting struct {
@@ -62,14 +60,7 @@ func (p page) at(i int) posting {
 	return posting{windows.Tick(binary.LittleEndian.Uint64(b)), binary.LittleEndian.Uint32(b[8:]), binary.LittleEndian.Uint32(b[12:])}
 }
 
-// probe returns the word of the filter that a hash belongs to, and the hash's bits in that word.
-// All bits are in one word, so a lookup costs one cache miss for each run.
-func (r *run) probe(hash uint32) (word *uint64, bits uint64) {
-	x := uint64(hash) * 0x9e3779b97f4a7c15
-	return &r.filter[uint64(hash)*uint64(len(r.filter))>>32], 1<<(x>>58) | 1<<(x>>52&63) | 1<<(x>>46&63) | 1<<(x>>40&63)
-}
-
-func (r *run) memory() int64 { return int64(fenceBytes*cap(r.fences) + 8*len(r.filter) + 128) }
+func (r *run) memory() int64 { return int64(fenceBytes*cap(r.fences)+128) + r.filter.memory() }
 
 // runWriter writes the postings of a run in order.
 type runWriter struct {
@@ -83,15 +74,14 @@ type runWriter struct {
 func (rs *runs) writer(r run, keys int) *runWriter {
 	r.id = rs.nextID
 	rs.nextID++
-	r.filter = make([]uint64, keys*filterBits/64+1)
+	r.filter = newFilter(keys)
 	r.fences = make([]posting, 0, (r.end-r.head)/postingsPerPage+1)
 	return &runWriter{run: &r, sp: rs.sp}
 }
 
 func (w *runWriter) add(p posting) {
 	if w.keys == 0 || p.hash != w.hash {
-		word, bits := w.probe(p.hash)
-		*word |= bits
+		w.filter.add(p.hash)
 		w.keys, w.hash = w.keys+1, p.hash
 	}
 	if len(w.page) == 0 {
@@ -197,10 +187,7 @@ func (rs *runs) scan(hash uint32, from, to windows.Tick, back bool, visit func(r
 			i = len(rs.all) - 1 - i
 		}
 		r := rs.all[i]
-		if r.to < from || r.from > to {
-			continue
-		}
-		if word, bits := r.probe(hash); *word&bits != bits {
+		if r.to < from || r.from > to || !r.filter.mayHave(hash) {
 			continue
 		}
 		c := cursor{sp: rs.sp, run: r}

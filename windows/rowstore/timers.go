@@ -89,9 +89,19 @@ func (m *Map[V]) tidyTimers() {
 			e.coldSet = false
 		}
 	}
+	m.expireColdKeys()
 	q.tidy()
 	for _, l := range q.heap {
 		l.unspill(l.names[0])
+	}
+}
+
+// expireColdKeys relies on this: the timer of every cold key is in the queue, unless it is Never.
+func (m *Map[V]) expireColdKeys() {
+	if m.cold == 0 {
+		m.coldKeys.expire(Never)
+	} else {
+		m.coldKeys.expire(max(m.coldTimers.oldest(), windows.Unset+1) - 1)
 	}
 }
 
