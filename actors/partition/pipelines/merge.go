@@ -99,6 +99,9 @@ func (p *pipeline) parts() int { return max(len(p.query.Union), len(p.query.Inpu
 
 // hear takes a watermark of an upstream. The least of all is that of the pipeline.
 func (p *pipeline) hear(s *shuffled, offset int64) error {
+	if p.untracked() {
+		return p.tracked(func() error { return p.hear(s, offset) })
+	}
 	known := len(p.upstreams)
 	for len(p.upstreams) < int(s.of) {
 		p.upstreams = append(p.upstreams, upstream{watermark: windows.Unset, offset: offset, before: p.timeline.Clocks()})
