@@ -24,6 +24,15 @@ type Reference struct {
 	Rows   Rows `json:"-"`
 }
 
+// ReferenceKey identifies a reference among those of all pipelines.
+func ReferenceKey(pipeline, name string) string { return pipeline + "/" + strings.ToLower(name) }
+
+// SplitReferenceKey returns the parts of a key. The name is in lower case.
+func SplitReferenceKey(key string) (pipeline, name string) {
+	pipeline, name, _ = strings.Cut(key, "/")
+	return pipeline, name
+}
+
 // References are the references of a pipeline. Like [Names], they are kept as text so that
 // definitions can be compared: one line of JSON that lists them, followed by their rows.
 //

@@ -86,6 +86,7 @@ func derive[T any](t *Table, plan string, build func() T) T {
 // They belong to one goroutine. The zero value has no table.
 type Tables struct {
 	byName  map[string]*Table
+	used    map[string]bool
 	changes int
 }
 
@@ -93,10 +94,21 @@ type Tables struct {
 // at all, not even those of a LEFT JOIN: a replay then skips the records whose version is gone.
 func (t *Tables) Set(name string, table *Table) {
 	if t.byName == nil {
-		t.byName = map[string]*Table{}
+		t.byName, t.used = map[string]*Table{}, map[string]bool{}
 	}
-	t.byName[strings.ToLower(name)] = table
+	name = strings.ToLower(name)
+	t.byName[name], t.used[name] = table, false
 	t.changes++
 }
 
-func (t *Tables) get(name string) *Table { return t.byName[strings.ToLower(name)] }
+// Used reports whether a query has looked at the table of a reference since it was set.
+func (t *Tables) Used(name string) bool { return t.used[strings.ToLower(name)] }
+
+// get returns the table of a name in lower case, or nil.
+func (t *Tables) get(name string) *Table {
+	table := t.byName[name]
+	if table != nil {
+		t.used[name] = true
+	}
+	return table
+}

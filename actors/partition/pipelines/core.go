@@ -43,6 +43,10 @@ type Options struct {
 	// Functions runs user functions. nil: each call of one is an error of its row.
 	Functions FunctionEngine
 
+	// Reference returns a version of the reference data of a key, or nil if the hub has deleted that
+	// version. It is needed only for pipelines that have references.
+	Reference func(key string, id uint64) (*sql.Table, error)
+
 	// SplitFrom is the first offset whose payload may hold several events: see
 	// payload.go.
 	SplitFrom int64
@@ -77,6 +81,7 @@ type Core struct {
 	shuffled     shuffled         // scratch of merge
 	sharing      sharing
 	twins        twinState
+	references   references
 	watches      []*watch     // nil: nobody looks at a pipeline
 	other        bool         // the payload at hand names another device than its sender
 	inputAge     windows.Tick // of the newest record: see inputAgeOf
@@ -152,6 +157,7 @@ func (c *Core) rescan() {
 		r.env = c.scanner.Env(len(c.pipes) + i)
 	}
 	c.planTwins()
+	c.bindReferences()
 	for _, p := range c.pipes {
 		p.bindFunctions()
 	}
@@ -369,6 +375,8 @@ func (c *Core) Replay(e partition.Entry) error {
 		return c.judgeBy(e)
 	case partition.EntryIdleOf:
 		return c.idleOf(e)
+	case partition.EntryReference:
+		return c.replayReference(e)
 	case partition.EntryRules:
 		return c.passBarrier(e)
 	case partition.EntryResume:

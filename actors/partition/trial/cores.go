@@ -66,6 +66,10 @@ func assemble(d *pipelines.Definition, partitions int32, engine pipelines.Functi
 	if err != nil {
 		return nil, nil, nil, err
 	}
+	references, err := tablesOf(d)
+	if err != nil {
+		return nil, nil, nil, err
+	}
 	core := func(o pipelines.Options) (*pipelines.Core, error) {
 		o.Partitions, o.Shuffle, o.ShufflePartitions = partitions, shuffleTopic, 1
 		if o.Merges {
@@ -73,9 +77,12 @@ func assemble(d *pipelines.Definition, partitions int32, engine pipelines.Functi
 		}
 		o.DeadLetter, o.Late, o.Functions = deadLetterTopic, lateTopic, engine
 		o.Compile = func(*pipelines.Definition, bool) ([]*sql.Query, error) { return queries, nil }
+		o.Reference = references.load
 		c := pipelines.New(o, 0)
-		_, err := c.Switch([]pipelines.Definition{*d}, 1, nil)
-		return c, err
+		if _, err := c.Switch([]pipelines.Definition{*d}, 1, nil); err != nil {
+			return nil, err
+		}
+		return c, references.use(c)
 	}
 	if slices.ContainsFunc(queries, (*sql.Query).Shuffles) {
 		if merging, err = core(pipelines.Options{Source: shuffleTopic, Merges: true}); err != nil {
