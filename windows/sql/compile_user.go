@@ -20,6 +20,7 @@ import (
 // callSite is a call of a user function in the script.
 type callSite struct {
 	number    int // counts the calls, so that reformatting a script changes no seed
+	scope     Pos // calls of the same text and scope may stand for each other: see callMark
 	lastApply Pos // the APPLYs after this position belong to later steps
 }
 
@@ -41,8 +42,53 @@ func (u *compilation) noteUserCall(q *selectStmt, x *call) {
 		q.markRecord(arg)
 	}
 	if _, known := u.callSites[x.Pos]; !known {
-		u.callSites[x.Pos] = callSite{len(u.callSites) + 1, u.lastApply}
+		scope := x.Pos
+		if len(q.group) > 0 {
+			scope = q.pos
+		}
+		u.callSites[x.Pos] = callSite{len(u.callSites) + 1, scope, u.lastApply}
 	}
+}
+
+// callMark returns what tells a call of a user function from others with the same text, and "" for
+// other expressions. Two columns udf.guid() are different group keys. Only within one SELECT with
+// GROUP BY does the text decide, because that is how an item names a key.
+func (u *compilation) callMark(x expr) string {
+	f, ok := x.(*call)
+	if !ok || !isUserCall(f.name) {
+		return ""
+	}
+	scope := u.callSites[f.Pos].scope
+	return "@" + decimal(scope.Line) + ":" + decimal(scope.Column)
+}
+
+// guarded returns the APPLYs of a query that reads a step with a condition. Conditions are checked
+// after all APPLYs, so an APPLY that calls a user function checks the step's condition itself.
+func guarded(applies []*applyClause, where expr) []*applyClause {
+	if where == nil {
+		return applies
+	}
+	applies = slices.Clone(applies)
+	for i, a := range applies {
+		if callsUserFunction(a.arg) {
+			b := *a
+			b.arg = &caseExpr{Pos: a.arg.position(), whens: []when{{where, a.arg}}}
+			applies[i] = &b
+		}
+	}
+	return applies
+}
+
+func callsUserFunction(x expr) (found bool) {
+	seen := map[expr]bool{} // the columns of steps are shared
+	_, _ = rewriteWhole(x, func(x expr) (expr, bool) {
+		f, isCall := x.(*call)
+		found = found || isCall && isUserCall(f.name)
+		known := seen[x]
+		seen[x] = true
+		return x, found || known
+	}, keepColumn)
+	return found
 }
 
 // userFunction finds the function of a call, and makes its code part of the plan.

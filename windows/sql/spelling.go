@@ -91,6 +91,9 @@ func (c *compiler) hashed(known map[expr]string, p *printer, x expr) string {
 	p.function = functionName
 	p.operand = func(p *printer, x expr) {
 		p.put(c.once(known, p, x, func(text string) string { return "#" + hashOf(text) }))
+		if p.side == bothSides {
+			p.put(c.callMark(x))
+		}
 	}
 	p.expr(x, levelOr)
 	return p.b.String()

@@ -38,7 +38,7 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 		m.top = inner.top
 	}
 	if len(inner.group) == 0 && inner.input == nil {
-		m.applies = append(slices.Clone(inner.applies), m.applies...)
+		m.applies = append(slices.Clone(inner.applies), guarded(m.applies, inner.where)...)
 		m.where = and(inner.where, m.where)
 		return m, nil
 	}

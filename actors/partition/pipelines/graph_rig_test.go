@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/windows"
+	spec "github.com/gemello/gemello/windows/pipeline"
 )
 
 // reading is a record for the models of operators. Its payload has the members t, deviceId, site, v
@@ -30,7 +31,8 @@ type scene struct {
 	r          *rand.Rand
 	partitions int
 	sources    []string
-	readings   []reading // by time, partition and offset
+	readings   []reading      // by time, partition and offset
+	functions  spec.Functions // of the queries
 }
 
 // sceneDisorder is how far the time of a reading can be behind its arrival.
@@ -115,7 +117,7 @@ func (s *scene) expect(t *testing.T, query string, want []string) {
 func (s *scene) run(t *testing.T, query string, f faults) (rows []string) {
 	t.Helper()
 	const shuffles = 3
-	d := Definition{Name: "p", Query: query, Late: 2 * sceneDisorder, OutOfOrder: sceneDisorder, Early: windows.Hour}
+	d := Definition{Name: "p", Query: query, Late: 2 * sceneDisorder, OutOfOrder: sceneDisorder, Early: windows.Hour, Functions: s.functions}
 	apply := step{defs: []Definition{d}}
 	var pending [shuffles][][]partition.Record // by partition of the shuffle topic, and by sender
 	drive := func(g *rig, steps []step) {

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/udf"
 )
 
 // rig runs a Pipelines core as its host does: commits, flushes at barriers,
@@ -49,6 +50,11 @@ type point struct {
 func newRig(t testing.TB, o Options, budget int64) *rig {
 	r := &rig{t: t, options: o, budget: budget, store: partitiontest.Memory{}, rules: partition.NewestRules, ruled: map[int64]partition.Rules{}}
 	r.options.DeadLetter, r.options.Late = "dead", "late"
+	if o.Functions == nil {
+		engine := udf.NewEngine()
+		t.Cleanup(engine.Close)
+		r.options.Functions = engine
+	}
 	r.fresh(0)
 	return r
 }
