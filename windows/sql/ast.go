@@ -150,11 +150,15 @@ type windowDef struct {
 	pos    Pos
 	kind   windowKind
 	size   span
-	hop    span  // hopping; for a session the longest duration
-	offset *span // tumbling and hopping
-	by     expr  // of a session
-	named  bool  // inside Window('id', …)
+	hop    span     // hopping; for a session the longest duration
+	offset *span    // tumbling and hopping
+	by     []expr   // of a session
+	zone   *literal // of a tumbling window of days
+	named  bool     // inside Window('id', …)
 	id     string
+
+	listed   bool // it is one of several in Windows(…), which has been expanded
+	gathered bool // it is a sliding or session window that has been lowered
 }
 
 // span is a length of time as written.

@@ -19,7 +19,9 @@ func (c *compiler) group(s *selectStmt) error {
 	c.windowed = false
 	for _, g := range s.group {
 		if g.expr == nil {
-			c.faults.add(refuseWindow(&g, window != nil))
+			if window != nil {
+				c.faults.add(errorAt(g.pos, "", "GROUP BY can have only one window; list several windows in Windows(…)"))
+			}
 			window = g.windows[0]
 			continue
 		}
@@ -49,15 +51,19 @@ func (c *compiler) group(s *selectStmt) error {
 	default:
 		return nil
 	}
-	if window.kind == tumbling || window.kind == hopping {
-		if err := c.window(s, window); err != nil {
-			return err
-		}
+	c.nameWindow(window)
+	var err error
+	if window.isKeyed() {
+		err = c.keyedWindow(s, window)
+	} else if window.kind != snapshot {
+		err = c.window(s, window)
+	}
+	if err != nil {
+		return err
 	}
 	for i, o := range c.q.Over {
 		if _, ok := c.groups[o.folded]; !ok {
-			text := printExpr(s.from.over[i])
-			return errorAt(s.from.over[i].position(), "", "the OVER key %s is missing from GROUP BY; add it there", text)
+			return missingOverKey(s.from.over[i])
 		}
 	}
 	return c.stages(s)
@@ -70,17 +76,8 @@ func (s *selectStmt) isSnapshot(x expr) bool {
 	return ok && t.name == "System.Timestamp" && !slices.ContainsFunc(s.group, func(g groupItem) bool { return g.expr == nil })
 }
 
-// refuseWindow reports a window that can't run yet, or can't stand beside another.
-func refuseWindow(g *groupItem, second bool) error {
-	switch w := g.windows[0]; {
-	case g.multi:
-		return unsupported(g.pos, "Windows(…)")
-	case second:
-		return errorAt(g.pos, "", "GROUP BY can have only one window; write one query per window")
-	case w.kind == sliding || w.kind == session:
-		return unsupported(g.pos, w.kind.String())
-	}
-	return nil
+func missingOverKey(x expr) error {
+	return errorAt(x.position(), "", "the OVER key %s is missing from GROUP BY; add it there", printExpr(x))
 }
 
 // stages finds the partition key among the groups. Without it, and without PartitionId, the
@@ -142,16 +139,14 @@ func (c *compiler) window(s *selectStmt, w *windowDef) error {
 			return err
 		}
 	}
-	if size > recommendedSpan {
-		c.warn(w.pos, "the window is longer than 7 days, and the hub has to keep its state for all of that time")
-	}
+	c.warnIfLong(w, size)
 	def := &windows.Window{
 		Size: size, Hop: hop,
-		Origin:         windows.Origin,
+		Origin:         c.origin(),
 		StartInclusive: c.o.StartInclusive || s.bounds != nil,
 	}
-	if c.o.UnixOrigin {
-		def.Origin = 0
+	if def.Zone, err = c.windowZone(w, size); err != nil {
+		return err
 	}
 	if w.offset != nil {
 		offset, err := spanTicks(*w.offset, -maxSpan)
@@ -173,6 +168,20 @@ func (c *compiler) window(s *selectStmt, w *windowDef) error {
 		}
 	}
 	return nil
+}
+
+// origin returns the time that windows are aligned to.
+func (c *compiler) origin() windows.Tick {
+	if c.o.UnixOrigin {
+		return 0
+	}
+	return windows.Origin
+}
+
+func (c *compiler) warnIfLong(w *windowDef, length windows.Tick) {
+	if length > recommendedSpan {
+		c.warn(w.pos, "the window is longer than 7 days, and the hub has to keep its state for all of that time")
+	}
 }
 
 // spanTicks checks a span against its least value and maxSpan.

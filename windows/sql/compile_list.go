@@ -77,6 +77,7 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 		}
 	}
 	newest, nulls := name == "LASTVALUE", len(by) > 0
+	ofOperator := c.q.HasOperator() // its rows know their records; stored lists of other rows have no such part
 	orders := make([]listOrder, len(by))
 	for i := range by {
 		orders[i] = listOrder{desc: by[i].desc, asText: castsToText(by[i].x)}
@@ -101,6 +102,8 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 		entry = append(entry, windows.DatetimeOf(e.Timestamp))
 		if e.envelope != nil {
 			entry = append(entry, windows.BigintOf(int64(e.envelope.Partition)), windows.BigintOf(e.envelope.Offset))
+		} else if ofOperator {
+			entry = append(entry, windows.BigintOf(int64(e.RowOrigin)), windows.BigintOf(e.RowOffset))
 		}
 		if newest {
 			entry = append(entry[:0], reversed(entry...))

@@ -81,6 +81,9 @@ func defaultName(x expr, i int) string {
 		}
 		return x.path[len(x.path)-1]
 	case *call:
+		if x.name == "System.Window" {
+			return "Id"
+		}
 		if x.name == atTimeZone {
 			return defaultName(x.args[0], i)
 		}

@@ -45,18 +45,30 @@ func (q *Query) Explain() string {
 		if len(q.Keys) > 0 {
 			line("keys         %s", joinExprs(q.Keys))
 		}
-		line("window       %s", describeWindow(w))
-		line("slices       %s", describeSlices(w))
+		window, emit := describeWindow(w), "one row per group when the window closes"
+		if q.Operator != nil {
+			window, emit = q.explainOperator()
+		}
+		if zone := q.windowNames.zone; zone != "" {
+			window += ", in the time zone " + zone
+		}
+		if id, named := q.WindowID(); named {
+			window += ", id " + quoteString(id)
+		}
+		line("window       %s", window)
+		if q.Operator == nil {
+			line("slices       %s", describeSlices(w))
+		}
 		aggregates := make([]string, len(q.Aggregates))
 		for i := range q.Aggregates {
 			aggregates[i] = q.AggregateText(i)
 		}
 		line("aggregates   %s", strings.Join(aggregates, ", "))
-		line("retention    state is kept for %s of event time", spanText(w.Size+q.Grace))
+		line("retention    state is kept for %s of event time", spanText(q.retention()))
 		if q.Grace > 0 {
 			line("emit         one row per group when the window closes, then updated rows for %s", spanText(q.Grace))
 		} else {
-			line("emit         one row per group when the window closes")
+			line("emit         %s", emit)
 		}
 		if q.Having != nil {
 			line("having       %s", q.Having)
@@ -69,6 +81,14 @@ func (q *Query) Explain() string {
 		line("warning      %s", w)
 	}
 	return b.String()
+}
+
+// retention returns for how long a record stays in the state of the query's window.
+func (q *Query) retention() windows.Tick {
+	if q.Operator != nil {
+		return q.Operator.Delay()
+	}
+	return q.Window.Size + q.Grace
 }
 
 func (q *Query) outputNames() string {

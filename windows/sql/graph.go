@@ -85,7 +85,7 @@ func (q *Query) Reach() windows.Tick {
 	case q.Operator != nil:
 		return q.Operator.Reach()
 	case q.Window != nil:
-		return q.Window.Size + q.Grace
+		return q.Window.Longest() + q.Grace
 	}
 	return 0
 }

@@ -193,6 +193,8 @@ func (c *compiler) kindOfCall(x *call) windows.Kind {
 		return windows.String
 	case "SYSTEM.TIMESTAMP", "SYSTEM.WINDOWSTART", "SYSTEM.WINDOWEND", "DATEADD", "DATETIMEFROMPARTS":
 		return windows.Datetime
+	case "SYSTEM.WINDOW":
+		return windows.String
 	case "COLLECT", "COLLECTTOP":
 		return windows.Array
 	case "SUM", "ABS", "CEILING", "FLOOR", "ROUND", "SIGN":

@@ -1,5 +1,7 @@
 package sql
 
+import "github.com/gemello/gemello/windows"
+
 // windowWord returns the kind of window that a function name stands for.
 func windowWord(word string) (windowKind, bool) {
 	switch word {
@@ -97,8 +99,18 @@ func (p *parser) window() (*windowDef, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.isSymbol(",") && p.zoneAhead() {
+		p.at++
+		if err := p.windowZone(w); err != nil {
+			return nil, err
+		}
+	}
 	if err := p.needSymbol(")"); err != nil {
 		return nil, err
+	}
+	if w.zone == nil && p.is("AT") && p.ahead(1).upper() == "TIME" && p.ahead(2).upper() == "ZONE" {
+		p.at += 3
+		return w, p.windowZone(w)
 	}
 	if kind == session && p.word("OVER") {
 		if err := p.needSymbol("("); err != nil {
@@ -110,12 +122,34 @@ func (p *parser) window() (*windowDef, error) {
 		if err := p.need("BY"); err != nil {
 			return nil, err
 		}
-		if w.by, err = p.expr(); err != nil {
-			return nil, err
+		for more := true; more; more = p.symbol(",") {
+			x, err := p.expr()
+			if err != nil {
+				return nil, err
+			}
+			w.by = append(w.by, x)
 		}
 		return w, p.needSymbol(")")
 	}
 	return w, nil
+}
+
+// zoneAhead reports whether the token after the next one is quoted, as the name of a time zone is.
+func (p *parser) zoneAhead() bool {
+	return p.ahead(1).kind == tokString || p.ahead(1).kind == tokQuoted
+}
+
+// windowZone reads the name of a window's time zone.
+func (p *parser) windowZone(w *windowDef) error {
+	if p.peek().kind != tokString {
+		return p.unexpected("the name of a time zone in single quotes, such as 'Europe/Rome'")
+	}
+	t := p.take()
+	if w.kind != tumbling {
+		return errorAt(t.pos, "TumblingWindow(day, …)", "%v cannot have a time zone", w.kind)
+	}
+	w.zone = &literal{t.pos, windows.StringOf(t.text)}
+	return nil
 }
 
 // windowSpans reads dur [',' hop] [',' off]; bare numbers share the size's
@@ -133,7 +167,7 @@ func (p *parser) windowSpans(w *windowDef) error {
 			return err
 		}
 	}
-	if w.kind != sliding && p.symbol(",") {
+	if w.kind != sliding && !p.zoneAhead() && p.symbol(",") {
 		off, err := p.part("OFFSET", w.size.unit, true)
 		w.offset = &off
 		return err

@@ -67,6 +67,7 @@ func (q *Query) describeState(line planLines) {
 		return
 	}
 	line(fmt.Sprintf("window size %d hop %d offset %d origin %d start-inclusive %t", w.Size, w.Hop, w.Offset, w.Origin, w.StartInclusive))
+	q.windowNames.describe(line)
 	if q.Operator != nil {
 		q.Operator.describe(line)
 	}

@@ -306,10 +306,18 @@ func (p *printer) window(w *windowDef) {
 	if w.offset != nil {
 		p.put(", ", w.offset.text("Offset"))
 	}
+	if w.zone != nil {
+		p.put(", ", quoteString(w.zone.value.Str()))
+	}
 	p.put(")")
 	if w.by != nil {
 		p.put(" OVER (PARTITION BY ")
-		p.expr(w.by, levelOr)
+		for i, x := range w.by {
+			if i > 0 {
+				p.put(", ")
+			}
+			p.expr(x, levelOr)
+		}
 		p.put(")")
 	}
 }

@@ -112,6 +112,7 @@ type Query struct {
 	stars           bool // among outputs
 	reorder         []func(entry []windows.Value) bool
 	limits          limits
+	windowNames     windowNames
 	functions       []usedFunction
 }
 

@@ -166,7 +166,7 @@ func rewriteClauses(s *selectStmt, whole func(expr) (expr, bool), column, having
 			ws := make([]*windowDef, len(g.windows))
 			for i, w := range g.windows {
 				d := *w
-				d.by = sub(w.by, column)
+				d.by = list(w.by)
 				ws[i] = &d
 			}
 			g.windows = ws

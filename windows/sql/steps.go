@@ -191,6 +191,9 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 	if err != nil {
 		return nil, err
 	}
+	if parts, err := u.expandWindows(q); parts != nil || err != nil {
+		return parts, err
+	}
 	st := u.stepOf(q)
 	size, err := u.prepare(q, st)
 	if err != nil {

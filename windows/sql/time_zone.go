@@ -97,18 +97,23 @@ func (c *compiler) atTimeZone(x *call) (code, error) {
 // zoneCode returns the time zone for the current row. False means that the zone is NULL or unknown.
 type zoneCode func(*Env) (timezone.Zone, bool)
 
+const zoneExamples = "a name such as 'Europe/Rome' or 'W. Europe Standard Time', or an offset such as '+01:00'"
+
+func unknownZone(x expr, name string) error {
+	expected := zoneExamples
+	if near := spelling.Nearest(name, timezone.Names()); near != "" {
+		expected = quoteString(near)
+	}
+	return errorAt(x.position(), expected, "%s is not a time zone", clip(printExpr(x)))
+}
+
 // compileZone looks up a constant name now, so that a misspelled name rejects the query.
 func compileZone(x *call, arg expr, name code) (zoneCode, error) {
-	const examples = "a name such as 'Europe/Rome' or 'W. Europe Standard Time', or an offset such as '+01:00'"
 	if name.constant() {
 		if v := name.value(); !v.IsNull() {
 			zone, ok := timezone.Find(v.Str())
 			if !ok {
-				expected := examples
-				if near := spelling.Nearest(v.Str(), timezone.Names()); near != "" {
-					expected = quoteString(near)
-				}
-				return nil, errorAt(arg.position(), expected, "%s is not a time zone", clip(printExpr(arg)))
+				return nil, unknownZone(arg, v.Str())
 			}
 			return func(*Env) (timezone.Zone, bool) { return zone, true }, nil
 		}
@@ -117,7 +122,7 @@ func compileZone(x *call, arg expr, name code) (zoneCode, error) {
 		v := name.eval(e)
 		zone, ok := timezone.Find(v.Str())
 		if !ok && !v.IsNull() {
-			e.fail(x, v, "the value is not a time zone; expected "+examples)
+			e.fail(x, v, "the value is not a time zone; expected "+zoneExamples)
 		}
 		return zone, ok
 	}, nil

@@ -1,0 +1,110 @@
+package sql
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/timezone"
+)
+
+// windowIDText is how System.Window().Id is printed.
+const windowIDText = "System.Window().Id"
+
+// maxListedWindows bounds the windows in Windows(…).
+const maxListedWindows = 64
+
+// windowNames is what a query says about its window beside its edges.
+type windowNames struct {
+	zone   string        // "" for UTC
+	id     windows.Value // of Window('id', …), or NULL
+	listed bool          // the window is one of several in Windows(…)
+}
+
+func (n *windowNames) describe(line planLines) {
+	if n.zone != "" {
+		line("time zone ", quoteString(n.zone))
+	}
+	if !n.id.IsNull() {
+		line("window id ", quoteString(n.id.Str()))
+	}
+}
+
+// expandWindows expands a query with Windows(…) to a UNION of one query for each window. It returns
+// nil for any other query.
+//
+// Each part is then an ordinary query: tumbling and hopping windows keep their slices, partial
+// results and GRACE, and each session window is partitioned by its own keys. The parts still share
+// the parsing of a record. One operator with the edges of all windows would save a lookup for each
+// window and record, but could hold neither sliding nor session windows.
+func (u *compilation) expandWindows(q *selectStmt) (all []*selectStmt, err error) {
+	at := q.windowAt()
+	if at < 0 || !q.group[at].multi {
+		return nil, nil
+	}
+	u.usesNew("Windows(…)")
+	list := q.group[at].windows
+	if len(list) > maxListedWindows {
+		return nil, errorAt(list[maxListedWindows].pos, "", "Windows(…) has more than %d windows; split the query", maxListedWindows)
+	}
+	for i, w := range list {
+		switch {
+		case w.named != list[0].named:
+			u.faults.add(errorAt(w.pos, "Window('id', …) around all of them or none", "only some windows in Windows(…) have an id"))
+		case w.named && slices.ContainsFunc(list[:i], func(o *windowDef) bool { return o.named && equalNames(o.id, w.id) }):
+			u.faults.add(errorAt(w.pos, "a different id", "two windows have the id %s", quoteString(clip(w.id))))
+		}
+		one := *w
+		one.listed = len(list) > 1
+		part := q.withWindow(one)
+		part.union = part.union || i > 0
+		parts, err := u.expand(part)
+		if err == nil {
+			err = u.manyQueries(q.pos, len(all)+len(parts))
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, parts...)
+	}
+	return all, nil
+}
+
+// nameWindow notes the id of the query's window.
+func (c *compiler) nameWindow(w *windowDef) {
+	if c.q.windowNames.listed = w.listed; w.named {
+		c.q.windowNames.id = windows.StringOf(w.id)
+	}
+}
+
+// windowID compiles System.Window().Id.
+func (c *compiler) windowID(x *call) (code, error) {
+	if !c.windowed {
+		return code{}, errorAt(x.Pos, "", "%s is allowed only in SELECT and HAVING of a query that groups by a window", windowIDText)
+	}
+	c.usesNew(windowIDText)
+	id := c.q.windowNames.id
+	return code{eval: func(*Env) windows.Value { return id }, on: onWindow}, nil
+}
+
+// windowZone returns the time zone of a window of this size, or nil if it has none.
+func (c *compiler) windowZone(w *windowDef, size windows.Tick) (windows.Zone, error) {
+	if w.zone == nil {
+		return nil, nil
+	}
+	if size%windows.Day != 0 {
+		return nil, errorAt(w.zone.Pos, "whole days, as in TumblingWindow(day, 1, 'Europe/Rome')", "a window of %s cannot have a time zone", spanText(size))
+	}
+	zone, ok := timezone.Find(w.zone.value.Str())
+	if !ok {
+		return nil, unknownZone(w.zone, w.zone.value.Str())
+	}
+	c.usesNew("a window in a time zone")
+	c.q.windowNames.zone = w.zone.value.Str()
+	return zone, nil
+}
+
+// WindowID returns the id that Window('id', …) gives to the query's window, and whether it has one.
+func (q *Query) WindowID() (string, bool) { return q.windowNames.id.Str(), !q.windowNames.id.IsNull() }
+
+// WindowIDColumn returns the name of the output's column that has System.Window().Id, or "".
+func (q *Query) WindowIDColumn() string { return q.Column(windowIDText) }
