@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/twinfeed"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/udf"
@@ -29,6 +30,8 @@ type Options struct {
 	Twins    *twinfeed.Keeper
 	// Enrichments returns those of the built-in endpoint in the node's routing.
 	Enrichments func() []twinhistory.Enrichment
+	// CurrentTwin reads the twin of a device or module, for dry runs.
+	CurrentTwin func(context.Context, device.Ref) (device.Document, error)
 	// StateBudget is how many bytes of window state are held in memory.
 	StateBudget int64
 	// CorrectClock reports whether the log refused a row because the node's clock for

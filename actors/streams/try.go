@@ -102,12 +102,16 @@ func (rn *Runner) try(ctx context.Context, d pipelines.Definition, since time.Ti
 		}
 		o.Inputs[s.Name], o.Partitions = records, max(o.Partitions, partitions)
 	}
+	warnings, err := rn.addTwins(ctx, &o)
+	if err != nil {
+		return nil, err
+	}
 	t := &Tried{Outputs: map[string][]trial.Row{}, More: map[string]int{}}
 	o.Watch = t.keep
 	if _, err := trial.RunContext(ctx, o); err != nil {
 		return nil, err
 	}
-	t.Warnings = rn.dryRunWarnings(ctx, d)
+	t.Warnings = append(rn.dryRunWarnings(ctx, d), warnings...)
 	return t, nil
 }
 
@@ -178,7 +182,7 @@ func (rn *Runner) recordsSince(ctx context.Context, s trial.Source, since time.T
 			if err := left.take(windows.TickOf(r.Timestamp), size); err != nil {
 				return err
 			}
-			one := trial.Record{Arrival: windows.TickOf(r.Timestamp), Partition: p, Key: slices.Clone(r.Key), Payload: slices.Clone(r.Value)}
+			one := trial.Record{Arrival: windows.TickOf(r.Timestamp), Partition: p, Offset: r.Offset, Key: slices.Clone(r.Key), Payload: slices.Clone(r.Value)}
 			for _, h := range r.Headers {
 				one.Headers = append(one.Headers, partition.Header{Key: h.Key, Value: slices.Clone(h.Value)})
 			}

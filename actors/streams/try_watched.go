@@ -69,6 +69,11 @@ func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since 
 		}
 		o.Inputs[s.Name], o.Partitions = upTo(records, o.Until), max(o.Partitions, partitions)
 	}
+	warnings, err := rn.addTwins(running, &o)
+	if err != nil {
+		return end.after(running, err)
+	}
+	end.Warnings = append(end.Warnings, warnings...)
 	var written int
 	o.Watch = func(p *trial.Progress) error {
 		end.Records = p.Records

@@ -22,6 +22,7 @@ type Case struct {
 	Partitions int32  // of each input; 0: one
 	Inputs     []Input
 	References []Reference
+	Twins      *Content // of the devices; nil: the case has none
 	Expect     []Expectation
 	// InOrder reads the records of each input in the order of their event times, to which
 	// no policy applies then.

@@ -105,8 +105,12 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 	}
 	engine := udf.NewEngine()
 	defer engine.Close()
+	twins, err := c.loadTwins()
+	if err != nil {
+		return nil, err
+	}
 	return trial.RunContext(ctx, trial.Options{
-		Definition: c.Definition, Inputs: inputs, Partitions: c.Partitions, InOrder: c.InOrder, Functions: engine,
+		Definition: c.Definition, Inputs: inputs, Partitions: c.Partitions, InOrder: c.InOrder, Twin: twins.of, Functions: engine,
 	})
 }
 

@@ -74,7 +74,7 @@ func settings() []string {
 	return names
 }
 
-var caseKeys = []string{"name", "query", "inputs", "expect", "ordered", "ignore", "partitions", "arrival_by", "device", "refused", "cases"}
+var caseKeys = []string{"name", "query", "inputs", "twins", "expect", "ordered", "ignore", "partitions", "arrival_by", "device", "refused", "cases"}
 
 // read adds the cases of a mapping to the list. They begin as a copy of base.
 func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
@@ -92,6 +92,9 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			c.Inputs, err = r.inputs(v)
 		case "references":
 			c.References, err = r.references(v)
+		case "twins":
+			c.Twins = new(Content)
+			*c.Twins, err = r.content(key, v, nil, nil)
 		case "expect":
 			c.Expect, err = r.expect(v)
 		case "ordered":

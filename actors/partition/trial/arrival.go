@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
@@ -14,11 +15,11 @@ import (
 // arrive gives an arrival to the records that have none: their event time, but never
 // before the record above. A log takes records in one order, so one that is out of order
 // has come late. In order, the records are sorted by their event times before.
-func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool) {
+func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool, twin func(*Record) []byte) {
 	var timed *timeReader
 	for _, q := range s.queries {
 		if timed == nil && q.Timestamp != nil {
-			timed = &timeReader{query: q, scanner: sql.NewScanner(q), format: format}
+			timed = &timeReader{query: q, scanner: sql.NewScanner(q), format: format, twin: twin, last: windows.MinTick}
 			timed.scanner.Env(0).Functions = s.calls
 		}
 	}
@@ -84,11 +85,16 @@ type timeReader struct {
 	format   payload.Format
 	decoder  payload.Decoder
 	envelope sql.Envelope
+	twin     func(*Record) []byte // see Options.Twin
+	twins    *twins.Table
+	last     windows.Tick // the latest time so far
 }
 
 // eventTime returns the time of the first event of a record that has a time.
 func (t *timeReader) eventTime(r *Record) (at windows.Tick, ok bool) {
 	r.describe(&t.envelope, t.query, Start)
+	t.findTwin(r)
+	defer func() { t.last = max(t.last, at) }()
 	t.decoder.Scan(&t.format, r.Payload, t.scanner, &t.envelope, func() bool {
 		at, ok = t.query.EventTime(t.scanner.Env(0))
 		return !ok

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
 )
@@ -57,6 +58,11 @@ type Options struct {
 	MaxState int64
 	// Functions runs the user functions of the definition. One that exceeds a limit ends the trial.
 	Functions pipelines.FunctionEngine
+	// Twin returns the binary device.Twin of the sender of a message, as of the message's arrival, or
+	// nothing if the sender has no twin. nil: no sender has a twin.
+	Twin func(*Record) []byte
+	// Enrichments are added to the application properties of the devices' messages.
+	Enrichments []twinhistory.Enrichment
 	// Watch is told of what is written as it comes, which the result then lacks. An error of
 	// it ends the trial.
 	Watch func(*Progress) error
@@ -68,6 +74,7 @@ type Record struct {
 	// record before it if that came later; without TIMESTAMP BY, Step after it.
 	Arrival   windows.Tick
 	Partition int32
+	Offset    int64  // in the log, if the record comes from there; only Options.Twin may use it
 	Key       []byte // the id of the device that sent it, in records of devices
 	Payload   []byte
 	Headers   []partition.Header
@@ -96,6 +103,9 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 		r.result.Outputs[q.Into] = nil
 	}
 	r.eachCore(func(c *pipelines.Core) { c.Interrupt(func() error { return r.within(c.Effects()) }) })
+	if err := r.prepareTwins(); err != nil {
+		return nil, err
+	}
 	if err := r.take(o.Inputs); err != nil {
 		return nil, err
 	}
@@ -131,6 +141,7 @@ type run struct {
 	spare   *partition.Effects // for the core that is asked next
 	last    windows.Tick       // the newest arrival
 	record  partition.Record   // that is applied
+	twins   map[sender][]byte  // that the cores have
 }
 
 // take gives the sources their records, each with its arrival.
@@ -150,7 +161,7 @@ func (r *run) take(inputs map[string][]Record) error {
 				return fmt.Errorf("record %d of %s is in partition %d, but the source has only %d partitions: %w", i+1, s.name, p, r.o.Partitions, ErrOptions)
 			}
 		}
-		s.arrive(r.ctx, payload.NewFormat(r.o.Definition.Payload()), r.o.InOrder)
+		s.arrive(r.ctx, payload.NewFormat(r.o.Definition.Payload()), r.o.InOrder, r.o.Twin)
 	}
 	for name := range inputs {
 		if !used[name] {
@@ -196,6 +207,9 @@ func (r *run) apply(s *source) error {
 	core.Stamp(rec.Arrival, r.last)
 	r.record = partition.Record{
 		Offset: core.Position(), Arrival: rec.Arrival, ByLog: true, Key: rec.Key, Value: rec.Payload, Headers: rec.Headers,
+	}
+	if err := r.setTwin(core, rec); err != nil {
+		return err
 	}
 	if err := core.Apply(&r.record); err != nil {
 		return fmt.Errorf("cannot process record %d of the input %s: %w", s.next, s.name, err)
