@@ -17,22 +17,9 @@ func aggregateOf(name string) (windows.AggregateKind, bool) {
 	return 0, false
 }
 
-// later are functions of the dialect that can't run yet; those ending in _
-// stand for all that begin so.
-var later = []string{
-	"LAG", "LAST", "ISFIRST", "AnomalyDetection_", "GetArrayElements", "GetRecordProperties",
-}
-
+// isLater reports whether a function of the dialect cannot be called in an expression yet.
 func isLater(name string) bool {
-	for _, l := range later {
-		if equalNames(l, name) {
-			return true
-		}
-		if n := len(l); l[n-1] == '_' && len(name) > n && equalNames(l, name[:n]) {
-			return true
-		}
-	}
-	return false
+	return equalNames(name, "GetArrayElements") || equalNames(name, "GetRecordProperties")
 }
 
 // functionName gives the one spelling of a function's name.
@@ -57,8 +44,8 @@ func (c *compiler) call(x *call) (code, error) {
 	if _, ok := valueAggregates[name]; ok && !x.over.analytic() {
 		return c.valueAggregate(x, name)
 	}
-	if x.over != nil {
-		return code{}, unsupported(x.Pos, name+" with OVER (analytic functions)")
+	if x.over != nil || isAnalytic(x) {
+		return code{}, misplacedAnalytic(x)
 	}
 	if isLater(x.name) {
 		return code{}, unsupported(x.Pos, "function "+x.name)

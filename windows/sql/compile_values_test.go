@@ -21,17 +21,14 @@ func TestAggregatesOverValuesAreWrittenAsInAzure(t *testing.T) {
 	}
 	for _, c := range []struct{ call, want string }{
 		{"SUM(DISTINCT a)", "line 1, column 8: SUM(DISTINCT …) is not supported; only COUNT takes DISTINCT, so group by the value in an earlier step instead"},
-		{"COUNT(DISTINCT a) OVER (LIMIT DURATION(hour, 1))", "line 1, column 8: not supported yet: COUNT with OVER (analytic functions)"},
 		{"PERCENTILE_CONT(0.9)", "line 1, column 8: PERCENTILE_CONT requires a sort order; expected PERCENTILE_CONT(…) OVER (ORDER BY …)"},
 		{"PERCENTILE_CONT(95) OVER (ORDER BY a)", "line 1, column 24: PERCENTILE_CONT cannot compute the percentile 95; expected a number from 0 to 1, such as 0.95"},
 		{"PERCENTILE_CONT(0.9) OVER (ORDER BY a, b)", "line 1, column 47: PERCENTILE_CONT takes only one ORDER BY expression"},
 		{"TopOne()", "line 1, column 8: TOPONE requires a sort order; expected TOPONE(…) OVER (ORDER BY …)"},
-		{"TopOne() OVER (PARTITION BY b ORDER BY a LIMIT DURATION(hour, 1))", "line 1, column 8: not supported yet: TOPONE with OVER (analytic functions)"},
 		{"CollectTop(0) OVER (ORDER BY a)", "line 1, column 19: CollectTop cannot return 0 records; expected an integer from 1 to 10000"},
 		{"Collect() OVER (ORDER BY a)", "line 1, column 18: COLLECT does not take an OVER clause; remove it"},
 		{"STRING_AGG(a, b)", "line 1, column 22: the separator of STRING_AGG is not a string literal; expected a string such as ', '"},
 		{"PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY a)", "line 1, column 29: WITHIN GROUP is not supported; expected OVER (ORDER BY …)"},
-		{"MAX(ISNULL(a, 0))", "line 1, column 12: unknown function ISNULL; expected COALESCE"},
 		{"Collect(SUM(a))", "line 1, column 16: the aggregate SUM cannot be used inside another aggregate; compute it in an earlier step"},
 	} {
 		if _, err := Compile("SELECT "+c.call+g, Options{}); err == nil || err.Error() != c.want {

@@ -9,6 +9,9 @@ import (
 // foreignFunctions are functions of other dialects that people write from habit, with what
 // stands for them here.
 var foreignFunctions = map[string]string{
+	"ANOMALYDETECTION": "AnomalyDetection_SpikeAndDip or AnomalyDetection_ChangePoint", "FIRST_VALUE": "FIRST", "LAST_VALUE": "LAST",
+	"LEAD": "LAG, which gives the later row the values of the earlier one",
+
 	"CEIL": "CEILING", "CHOOSE": "CASE", "CONVERT": "CAST(value AS type)", "CURRENT_TIMESTAMP": "System.Timestamp()",
 	"DATE_DIFF": "DATEDIFF", "DATE_TRUNC": "a window, or DATEPART", "FORMAT": "DATENAME, DATEPART or CAST, and CONCAT", "GETDATE": "System.Timestamp()",
 	"GETUTCDATE": "System.Timestamp()", "GREATEST": "CASE", "HOUR": "DATEPART(hour, …)", "IF": "IIF", "IFNULL": "COALESCE",

@@ -21,7 +21,7 @@ func isUnknown(x expr) bool {
 func FunctionNames() []string { return slices.Clone(functionNames()) }
 
 var functionNames = sync.OnceValue(func() []string {
-	names := slices.Concat(specialFunctions, slices.Collect(maps.Keys(valueAggregates)), []string{
+	names := slices.Concat(specialFunctions, analyticFunctions, slices.Collect(maps.Keys(valueAggregates)), []string{
 		"CAST", "TRY_CAST", "GetMetadataPropertyValue", "GetArrayElements", "GetRecordProperties",
 		"System.Timestamp", "System.WindowStart", "System.WindowEnd",
 	})

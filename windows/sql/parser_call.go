@@ -20,6 +20,12 @@ func (p *parser) call(pos Pos, name string) (expr, error) {
 	case p.isSymbol("*") && p.ahead(1).text == ")":
 		p.at += 2
 		c.star = true
+	case p.isSymbol("*") && p.ahead(1).is(",") && (equalNames(name, "LAG") || equalNames(name, "LAST")):
+		p.at += 2
+		c.star = true
+		if err := p.arguments(c); err != nil {
+			return nil, err
+		}
 	default:
 		if next := p.ahead(1); p.is("DISTINCT") && (next.kind != tokSymbol || !strings.Contains("),.", next.text)) {
 			p.at++

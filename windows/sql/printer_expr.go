@@ -318,6 +318,7 @@ func (p *printer) call(x *call) {
 	p.put(name, "(")
 	if x.star {
 		p.put("*")
+		p.comma(len(x.args)) // as in LAG(*, 2)
 	}
 	if x.distinct {
 		p.put("DISTINCT ")

@@ -65,7 +65,7 @@ func (u *compilation) prepare(q *selectStmt, st *step) (size int, err error) {
 		}
 		if f, ok := x.(*call); ok && len(f.args) > 0 {
 			switch name := strings.ToUpper(f.name); {
-			case name == "GETRECORDPROPERTYVALUE":
+			case name == "GETRECORDPROPERTYVALUE", aliased && (name == "LAG" || name == "LAST") && !f.star:
 				q.markRecord(f.args[0])
 			case aliased && slices.Contains(takeRecords, name):
 				q.markRecord(f.args[len(f.args)-1])

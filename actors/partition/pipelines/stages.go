@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/analytic"
 	"github.com/gemello/gemello/windows/join"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
@@ -15,6 +16,8 @@ func (n *node) newStage(storage stage.Storage) (stage.Stage, error) {
 	switch op := n.query.Operator.(type) {
 	case sql.Gather:
 		return nil, nil
+	case *sql.Analytic:
+		return analytic.New(op, storage, n), nil
 	case *sql.Join:
 		return join.New(op, n.env, storage, n), nil
 	default:

@@ -1,0 +1,233 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+const (
+	// maxHistory bounds the history size of anomaly detection, since each row reads its history.
+	maxHistory = 10_000
+	// maxRanks bounds the list of CollectTop with LIMIT DURATION, which needs a queue for each rank.
+	maxRanks = 100
+)
+
+// analyticName returns the usual spelling of an analytic function.
+func analyticName(x *call) string {
+	names := slices.Concat(analyticFunctions, []string{"TopOne", "CollectTop", "Collect"})
+	if i := slices.IndexFunc(names, func(name string) bool { return equalNames(name, x.name) }); i >= 0 {
+		return names[i]
+	}
+	return strings.ToUpper(x.name)
+}
+
+// analyticCall checks a resolved analytic call and returns its plan. column returns the place of an
+// expression in the operator's rows.
+func (u *compilation) analyticCall(x *call, column func(expr) int) (AnalyticCall, error) {
+	short := *x
+	short.over = nil
+	a := AnalyticCall{Text: clip(printExpr(&short)), Value: NoColumn, When: NoColumn, Default: NoColumn}
+	name, over := analyticName(x), x.over
+	if over == nil {
+		over = &overClause{pos: x.Pos}
+	}
+	if err := checkOperands(x, name); err != nil {
+		return a, err
+	}
+	value, otherwise, err := u.analyticArguments(x, name, &a)
+	if err != nil {
+		return a, err
+	}
+	if err := u.analyticOver(x, name, over, &a); err != nil {
+		return a, err
+	}
+
+	// WHEN often selects the rows on which an argument makes sense, so the others must not fail on it.
+	guarded := func(y expr) int {
+		if over.when != nil && !isLeaf(y) {
+			y = &caseExpr{Pos: y.position(), whens: []when{{over.when, y}}}
+		}
+		return column(y)
+	}
+	if over.when != nil {
+		at := over.when.position()
+		a.When = column(&caseExpr{Pos: at, whens: []when{{over.when, &literal{at, windows.BitOf(true)}}}})
+	}
+	if value != nil {
+		a.Value = guarded(value)
+	}
+	if otherwise != nil {
+		a.Default = column(otherwise)
+	}
+	for _, by := range over.order {
+		a.Order = append(a.Order, AnalyticOrder{Column: guarded(by.x), Desc: by.desc, Text: castsToText(by.x)})
+	}
+	return a, nil
+}
+
+// checkOperands refuses analytic functions and aggregates anywhere inside an analytic call.
+func checkOperands(x *call, name string) error {
+	inner, _ := findExpr(x, func(y expr) bool {
+		f, ok := y.(*call)
+		return ok && f != x && (isAnalytic(f) || aggregates(f))
+	}).(*call)
+	if inner == nil {
+		return nil
+	}
+	return errorAt(inner.Pos, "", "%s cannot be used inside the analytic function %s; compute it in an earlier step", analyticName(inner), name)
+}
+
+// analyticArguments sets what follows from the name and the constant arguments of a call. It returns
+// the expressions of the value and of the default, which may be nil.
+func (u *compilation) analyticArguments(x *call, name string, a *AnalyticCall) (value, otherwise expr, err error) {
+	args := x.args
+	switch {
+	case x.distinct:
+		return nil, nil, errorAt(x.Pos, "", "DISTINCT cannot be used with OVER (LIMIT DURATION …); write COUNT(DISTINCT …) with GROUP BY and a window instead")
+	case x.star && name != "COUNT":
+		return nil, nil, errorAt(x.Pos, "a column or another expression", "%s cannot take * as its argument", name)
+	}
+	count := func(least, most int) bool {
+		err = checkArgs(x, name, least, most)
+		return err == nil
+	}
+	argument := func(i int) expr {
+		if i < len(args) {
+			return args[i]
+		}
+		return nil
+	}
+	value = argument(0)
+	kind, isAggregate := aggregateOf(name)
+	switch {
+	case name == "LAG":
+		if a.Kind, a.Count, otherwise = AnalyticLag, 1, argument(2); count(1, 3) && len(args) > 1 {
+			a.Count, err = wholeArgument(args[1], "offset", name, 1<<31-1)
+		}
+	case name == "LAST":
+		a.Kind, otherwise = AnalyticLast, argument(1)
+		count(1, 2)
+	case name == "ISFIRST":
+		if a.Kind, value = AnalyticIsFirst, nil; count(2, 2) {
+			err = u.interval(x, a)
+		}
+	case name == "FIRST" || name == "LASTVALUE":
+		if a.Kind, a.SkipNulls = AnalyticFirst, true; count(1, 1) && name == "LASTVALUE" {
+			a.Kind = AnalyticLast
+		}
+	case name == "Collect":
+		a.Kind, a.SkipNulls = AnalyticCollect, true
+		count(0, 1)
+	case name == "TopOne":
+		a.Kind = AnalyticTopOne
+		count(0, 1)
+	case name == "CollectTop":
+		if a.Kind, value = AnalyticCollectTop, argument(1); count(1, 2) {
+			a.Count, err = wholeArgument(args[0], "number of rows", "CollectTop with LIMIT DURATION", maxRanks)
+		}
+	case name == "AnomalyDetection_SpikeAndDip":
+		if a.Kind, a.SkipNulls = AnalyticSpikeAndDip, true; count(4, 4) {
+			err = detector(args, name, a)
+		}
+	case name == "AnomalyDetection_ChangePoint":
+		if a.Kind, a.SkipNulls = AnalyticChangePoint, true; count(3, 3) {
+			err = detector(args, name, a)
+		}
+	case x.star:
+		a.Kind, a.Aggregate.Kind, value = AnalyticTotal, windows.CountAll, nil
+	case isAggregate:
+		a.Kind, a.Aggregate.Kind, a.SkipNulls = AnalyticTotal, kind, true
+		if count(1, 1) && (kind == windows.Min || kind == windows.Max) {
+			a.Kind, a.Aggregate.Text = AnalyticExtreme, castsToText(value)
+		} else if kind == windows.Sum {
+			a.Aggregate.Overflow = u.o.Overflow
+		}
+	default:
+		err = errorAt(x.Pos, "", "%s cannot be used with PARTITION BY, LIMIT DURATION or WHEN; use it with GROUP BY and a window instead", name)
+	}
+	return value, otherwise, err
+}
+
+// wholeArgument reads an argument that must be an integer from 1 to most.
+func wholeArgument(x expr, what, function string, most int64) (int64, error) {
+	if l, ok := x.(*literal); ok && l.value.Kind() == windows.Bigint && l.value.Bigint() >= 1 && l.value.Bigint() <= most {
+		return l.value.Bigint(), nil
+	}
+	return 0, errorAt(x.position(), "an integer from 1 to "+decimal(int(most)), "the %s of %s cannot be %s", what, function, clip(printExpr(x)))
+}
+
+// interval reads the arguments of ISFIRST, whose intervals are aligned like tumbling windows.
+func (u *compilation) interval(x *call, a *AnalyticCall) (err error) {
+	length := span{pos: x.args[0].position()}
+	if length.unit, _ = datePart(x); !length.unit.ofWindow() {
+		return errorAt(length.pos, "day, hour, minute, second, millisecond or microsecond", "the unit of ISFIRST cannot be %s", clip(printExpr(x.args[0])))
+	}
+	if length.n, err = wholeArgument(x.args[1], "length", "ISFIRST", 1<<31-1); err != nil {
+		return err
+	}
+	if !u.o.UnixOrigin {
+		a.Edge = windows.Origin
+	}
+	if u.o.StartInclusive {
+		a.Edge--
+	}
+	a.Duration, err = spanTicks(length, 1)
+	return err
+}
+
+// detector reads the confidence, the history size and the mode of anomaly detection.
+func detector(args []expr, name string, a *AnalyticCall) (err error) {
+	if l, ok := args[1].(*literal); ok && isNumber(&l.value) {
+		a.Confidence = asFloat(&l.value)
+	}
+	if a.Confidence < 1 || a.Confidence > 100 {
+		return errorAt(args[1].position(), "a number from 1 to 100, such as 95", "the confidence of %s cannot be %s", name, clip(printExpr(args[1])))
+	}
+	if a.Count, err = wholeArgument(args[2], "history size", name, maxHistory); err != nil || len(args) == 3 {
+		return err
+	}
+	if l, ok := args[3].(*literal); ok && l.value.Kind() == windows.String {
+		both := equalNames(l.value.Str(), "spikesanddips")
+		a.Spikes, a.Dips = both || equalNames(l.value.Str(), "spikes"), both || equalNames(l.value.Str(), "dips")
+	}
+	if !a.Spikes && !a.Dips {
+		return errorAt(args[3].position(), "'spikes', 'dips' or 'spikesanddips'", "the mode of %s cannot be %s", name, clip(printExpr(args[3])))
+	}
+	return nil
+}
+
+// analyticOver checks the OVER clause of a call, and sets the call's duration.
+func (u *compilation) analyticOver(x *call, name string, over *overClause, a *AnalyticCall) (err error) {
+	switch ordered := a.Kind == AnalyticTopOne || a.Kind == AnalyticCollectTop; {
+	case ordered && len(over.order) == 0:
+		return errorAt(x.Pos, name+"(…) OVER (ORDER BY … LIMIT DURATION(…))", "%s requires a sort order", name)
+	case !ordered && len(over.order) > 0:
+		return errorAt(over.order[0].x.position(), "", "%s takes rows in the order of their times; remove ORDER BY, and bound the history with LIMIT DURATION", name)
+	case a.Kind == AnalyticIsFirst && over.limit != nil:
+		return errorAt(over.limit.pos, "", "the arguments of ISFIRST already give its interval; remove LIMIT DURATION")
+	case a.Kind == AnalyticIsFirst:
+		return nil
+	case over.limit == nil:
+		return errorAt(x.Pos, "OVER (PARTITION BY … LIMIT DURATION(minute, 5))", "%s needs LIMIT DURATION, which says how far back it looks", name)
+	}
+	if a.Duration, err = spanTicks(*over.limit, 1); err == nil && a.Duration > recommendedSpan {
+		w := Warning{over.limit.pos, "the duration is longer than 7 days, and the hub has to keep its state and the input for all of that time"}
+		if !slices.Contains(u.warnings, w) {
+			u.warnings = append(u.warnings, w)
+		}
+	}
+	return err
+}
+
+// misplacedAnalytic is the error for a call with OVER that lowerAnalytic has left in the query.
+func misplacedAnalytic(x *call) error {
+	if isUnknown(x) {
+		return unknownFunction(x)
+	}
+	if !isAnalytic(x) {
+		return errorAt(x.over.pos, "", "%s does not take an OVER clause; remove it", clip(x.name))
+	}
+	return errorAt(x.Pos, "", "the analytic function %s cannot be used here; use it in SELECT, WHERE or GROUP BY", analyticName(x))
+}
