@@ -14,7 +14,16 @@
     }
   };
 
-  for (const part of ['FullYear', 'Month', 'Date', 'Day', 'Hours', 'Minutes', 'Seconds', 'Milliseconds']) {
+  for (const part of [
+    'FullYear',
+    'Month',
+    'Date',
+    'Day',
+    'Hours',
+    'Minutes',
+    'Seconds',
+    'Milliseconds',
+  ]) {
     proto[`get${part}`] = proto[`getUTC${part}`];
     if (part !== 'Day') proto[`set${part}`] = proto[`setUTC${part}`];
   }
@@ -22,7 +31,9 @@
   /** @param {(parts: string[], date: Date) => string} format receives the weekday, day, month, year and time */
   const formatter = (format) =>
     function () {
-      return Number.isNaN(this.getTime()) ? 'Invalid Date' : format(this.toUTCString().split(/,? /), this);
+      return Number.isNaN(this.getTime())
+        ? 'Invalid Date'
+        : format(this.toUTCString().split(/,? /), this);
     };
   /** @param {string[]} parts */
   const date = ([weekday, day, month, year]) => `${weekday} ${month} ${day} ${year}`;
@@ -31,7 +42,8 @@
   /** @param {string[]} parts @param {Date} d */
   const localeDate = (parts, d) => `${d.getUTCMonth() + 1}/${d.getUTCDate()}/${d.getUTCFullYear()}`;
   /** @param {string[]} parts @param {Date} d */
-  const localeTime = (parts, d) => `${d.getUTCHours() % 12 || 12}${parts[4].slice(2)} ${d.getUTCHours() < 12 ? 'AM' : 'PM'}`;
+  const localeTime = (parts, d) =>
+    `${d.getUTCHours() % 12 || 12}${parts[4].slice(2)} ${d.getUTCHours() < 12 ? 'AM' : 'PM'}`;
 
   define(proto, {
     getTimezoneOffset() {
@@ -69,7 +81,9 @@
   };
 
   const UTCDate = function Date(/** @type {any[]} */ ...args) {
-    return new.target ? Reflect.construct(Native, [instant(args)], new.target) : new Native(now()).toString();
+    return new.target
+      ? Reflect.construct(Native, [instant(args)], new.target)
+      : new Native(now()).toString();
   };
   UTCDate.prototype = proto;
   define(UTCDate, { now, parse, UTC: Native.UTC });
@@ -77,7 +91,10 @@
 
   // Functions are debugged in a browser, and often keep their logging.
   const ignore = () => {};
-  define(globalThis, { Date: UTCDate, console: { log: ignore, info: ignore, warn: ignore, error: ignore, debug: ignore } });
+  define(globalThis, {
+    Date: UTCDate,
+    console: { log: ignore, info: ignore, warn: ignore, error: ignore, debug: ignore },
+  });
 
   /** Returns a global function. A const is no property of globalThis, so this needs eval. @param {string} name */
   const declared = (name) => (0, eval)(`typeof ${name} === 'function' ? ${name} : undefined`);
