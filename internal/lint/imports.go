@@ -23,6 +23,8 @@ var directions = []direction{
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/geo", "windows/timezone", "internal/spelling"},
 		why: "text to plan is a pure function"},
+	{from: []string{"windows/rowstore"}, not: []string{"..."}, but: []string{"windows", "windows/stage"},
+		why: "every stream operator builds on it"},
 	{from: []string{"windows/fields"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/spelling"},
 		why: "it compares a script with payloads, and its caller reads those from the log"},
 	{from: []string{"windows/payload"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/csvrows"},
@@ -149,7 +151,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
+var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {
