@@ -22,7 +22,12 @@ func (c *compiler) recordOr(x expr) (code, error) {
 	}
 	if in := c.q.Input; in != nil {
 		if slices.ContainsFunc(in.outputs, func(o output) bool { return o.star }) {
-			return code{}, unsupported(x.position(), "using the whole record of a step that has a window and selects *")
+			items, parts := make([]selectItem, len(in.outputs)), make([]code, len(in.outputs))
+			for i, out := range in.outputs {
+				items[i] = selectItem{alias: out.name, star: out.star, added: out.added}
+				parts[i] = varying(func(e *Env) windows.Value { return e.row[i] })
+			}
+			return joinedRecord(items, parts), nil
 		}
 		return varying(func(e *Env) windows.Value {
 			o := &windows.Object{Fields: make([]windows.Field, len(in.outputs))}
@@ -81,22 +86,29 @@ func (c *compiler) columnOrRecord(x *columnRef, column code) (code, error) {
 // record compiles the record of a step.
 func (c *compiler) record(x *recordExpr) (code, error) {
 	parts := make([]code, len(x.items))
-	named := map[string]bool{}
 	for i, item := range x.items {
 		of := item.expr
 		if item.star && of == nil {
 			of = &columnRef{Pos: item.pos, own: true}
 		}
-		named[item.alias] = named[item.alias] || !item.added
 		var err error
 		if parts[i], err = c.recordOr(of); err != nil {
 			return code{}, err
 		}
 	}
-	stars := slices.ContainsFunc(x.items, func(i selectItem) bool { return i.star })
+	return joinedRecord(x.items, parts), nil
+}
+
+// joinedRecord makes a record of the values of some items. The value of a star gives its members.
+func joinedRecord(items []selectItem, parts []code) code {
+	named := map[string]bool{}
+	for _, item := range items {
+		named[item.alias] = named[item.alias] || !item.added
+	}
+	stars := slices.ContainsFunc(items, func(i selectItem) bool { return i.star })
 	return varying(func(e *Env) windows.Value {
 		o := &windows.Object{Fields: make([]windows.Field, 0, len(parts))}
-		for i, item := range x.items {
+		for i, item := range items {
 			if item.added && e.Legacy {
 				continue
 			}
@@ -119,7 +131,7 @@ func (c *compiler) record(x *recordExpr) (code, error) {
 			}
 		}
 		return e.record(o)
-	}), nil
+	})
 }
 
 // whole is the record that a query selects, for the one that reads it.

@@ -30,6 +30,7 @@ func TestAggregatesOverValuesAreWrittenAsInAzure(t *testing.T) {
 		{"STRING_AGG(a, b)", "line 1, column 22: the separator of STRING_AGG is not a string literal; expected a string such as ', '"},
 		{"PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY a)", "line 1, column 29: WITHIN GROUP is not supported; expected OVER (ORDER BY …)"},
 		{"Collect(SUM(a))", "line 1, column 16: the aggregate SUM cannot be used inside another aggregate; compute it in an earlier step"},
+		{"MAX(IFNULL(a, 0))", "line 1, column 12: unknown function IFNULL; expected COALESCE"},
 	} {
 		if _, err := Compile("SELECT "+c.call+g, Options{}); err == nil || err.Error() != c.want {
 			t.Errorf("%s:\n got %v\nwant %s", c.call, err, c.want)
