@@ -20,6 +20,7 @@ func BenchmarkApply(b *testing.B) {
 	for _, c := range []struct{ name, query string }{
 		{"tumbling", columns + "FROM s TIMESTAMP BY DATEADD(millisecond, ts, '1970-01-01T00:00:00Z') GROUP BY deviceId, TumblingWindow(second, 10)"},
 		{"hopping", columns + "FROM s TIMESTAMP BY DATEADD(millisecond, ts, '1970-01-01T00:00:00Z') GROUP BY deviceId, HoppingWindow(second, 60, 5)"},
+		{"lag", "SELECT deviceId, temperature - LAG(temperature) OVER (PARTITION BY deviceId LIMIT DURATION(minute, 5)) AS rise INTO o FROM s TIMESTAMP BY DATEADD(millisecond, ts, '1970-01-01T00:00:00Z')"},
 		{"arrival", columns + "FROM devices GROUP BY deviceId, TumblingWindow(second, 10)"},
 		{"projection", "SELECT deviceId, temperature, System.Timestamp() AS at INTO o FROM devices WHERE temperature > 21"},
 	} {
