@@ -16,6 +16,7 @@ const maxClockChange = Day
 // localWindow returns the bounds (lo, hi] of the window in a time zone that holds t. Local time
 // only gives a first guess, because it runs backwards and skips when the clocks change.
 func (e *edges) localWindow(t Tick) (lo, hi Tick) {
+	t = min(max(t, MinTick-2*MaxSpan), MaxTick+3*MaxSpan) // such as Unset, which would overflow
 	last := func(k Tick) Tick { return e.zone.UTC(e.ends+e.after+k*e.hop) - e.after }
 	k := ceilDiv(e.zone.Local(t)-e.ends, e.hop)
 	for lo, hi = last(k-1), last(k); t <= lo; k-- {

@@ -58,7 +58,8 @@ type (
 		Source        string
 		Partition     int32
 		Pipeline, Key string
-		WindowEnd     windows.Tick // 0: the next one
+		WindowEnd     windows.Tick       // 0: the next one
+		Subject       *pipelines.Subject // nil: the pipeline's first node on that core
 	}
 	explanation struct {
 		coreState
@@ -107,7 +108,11 @@ func (rn *Runner) Answer(ctx context.Context, m Message) (any, error) {
 	case *explain:
 		r := &explanation{}
 		rn.ask(ctx, m.Source, m.Partition, &r.coreState, func(c *pipelinesCore) {
-			r.Why, r.Known = c.Why(m.Pipeline, m.Key, m.WindowEnd, r.Lag)
+			if m.Subject != nil {
+				r.Why, r.Known = c.WhyOf(m.Pipeline, *m.Subject, m.Key, m.WindowEnd, r.Lag)
+			} else {
+				r.Why, r.Known = c.Why(m.Pipeline, m.Key, m.WindowEnd, r.Lag)
+			}
 			r.End, r.Mark, r.Least = r.Why.End, r.Why.Mark, c.Watermark(m.Pipeline)
 		})
 		return r, nil

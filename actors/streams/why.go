@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -13,17 +12,52 @@ import (
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// Why explains a window of a pipeline: on the partition of a key, else on the
-// partition whose watermark is the smallest.
+// maxExplained bounds the queries of a pipeline that Why explains.
+const maxExplained = 8
+
+// Why explains the windows and left joins of a pipeline. The text covers one query after the other,
+// and the other members are those of the first query. Of several plain windows, only the first is
+// explained.
 func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pipelines.Why, error) {
 	s, queries, err := rn.Pipeline(ctx, name)
 	if err != nil {
 		return pipelines.Why{}, err
 	}
-	q := queries[0]
-	if i := slices.IndexFunc(queries, func(q *sql.Query) bool { return q.Window != nil }); i >= 0 {
-		q = queries[i]
+	var at windows.Tick
+	if !end.IsZero() {
+		at = windows.TickOf(end)
 	}
+	var all []pipelines.Why
+	for i, root := range queries {
+		subject, q, ok := pipelines.SubjectOf(queries, i)
+		if !ok || root.Part() > 0 || len(all) == maxExplained || len(all) > 0 && q.Operator == nil && !q.InWindowList() && q.Window.Zone == nil {
+			continue
+		}
+		w := rn.whyOf(ctx, &s, q, &explain{Pipeline: name, Key: key, WindowEnd: at, Subject: &subject})
+		// Only the last node of a query writes its rows to the output.
+		if rowKey := key; w.Closed && q == root {
+			if len(q.Keys) == 0 {
+				rowKey = windowKey
+			}
+			if rowKey != "" {
+				rn.findRow(ctx, &w, q, &s, rowKey)
+			}
+		}
+		all = append(all, w)
+	}
+	if len(all) == 0 {
+		return rn.whyOf(ctx, &s, queries[0], &explain{Pipeline: name, Key: key, WindowEnd: at}), nil
+	}
+	for _, w := range all[1:] {
+		all[0].Text += "\n" + w.Text
+	}
+	return all[0], nil
+}
+
+// whyOf asks the partitions that run the node q. It returns the answer of the partition that has a
+// pending row for the key, or else of the partition whose watermark is the smallest.
+func (rn *Runner) whyOf(ctx context.Context, s *Status, q *sql.Query, question *explain) pipelines.Why {
+	name, key := question.Pipeline, question.Key
 	topic := q.Source
 	if q.FromDevices {
 		topic = rn.topics.DeviceLog
@@ -35,42 +69,45 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 	src := rn.sources[topic]
 	rn.mu.Unlock()
 	if src == nil {
-		return pipelines.Why{Pipeline: name, Text: fmt.Sprintf("The pipeline %q is not running: %s\n", name, s.Cause)}, nil
+		return pipelines.Why{Pipeline: name, Text: fmt.Sprintf("The pipeline %q is not running: %s\n", name, s.Cause)}
 	}
 	first, last := 0, len(src.hosts)
 	if p, ok := homeOf(q, key, len(src.hosts)); ok {
 		first, last = p, p+1
 	}
-	var at windows.Tick
-	if !end.IsZero() {
-		at = windows.TickOf(end)
-	}
 	var found *pipelines.Why
 	var least windows.Tick
 	for p := first; p < last; p++ {
-		r, err := askOwner[*explanation](ctx, rn, int32(p), &explain{Source: src.topic, Partition: int32(p), Pipeline: name, Key: key, WindowEnd: at})
+		m := *question
+		m.Source, m.Partition = src.topic, int32(p)
+		r, err := askOwner[*explanation](ctx, rn, int32(p), &m)
 		if err != nil {
-			return pipelines.Why{Pipeline: name, Partition: int32(p), Text: fmt.Sprintf("Partition %d of %s does not respond: %v\n", p, topic, err)}, nil
+			return pipelines.Why{Pipeline: name, Partition: int32(p), Text: fmt.Sprintf("Partition %d of %s does not respond: %v\n", p, topic, err)}
 		}
 		if r.State != "running" || r.Failed != "" {
 			return pipelines.Why{Pipeline: name, Partition: int32(p), Lag: r.Lag,
-				Text: fmt.Sprintf("Partition %d of %s is %s: %s\n", p, topic, r.State, cmp.Or(r.Cause, r.Failed, "retry in a few seconds"))}, nil
+				Text: fmt.Sprintf("Partition %d of %s is %s: %s\n", p, topic, r.State, cmp.Or(r.Cause, r.Failed, "retry in a few seconds"))}
 		}
-		if r.Known && (found == nil || r.Least < least) {
+		if r.Known && (found == nil || r.before(found, least)) {
 			found, least = &r.Why, r.Least
 			found.End, found.Mark = r.End, r.Mark
 		}
 	}
 	if found == nil {
-		return pipelines.Why{Pipeline: name, Text: "The pipeline is starting. Retry in a few seconds.\n"}, nil
+		return pipelines.Why{Pipeline: name, Text: "The pipeline is starting. Retry in a few seconds.\n"}
 	}
-	if q.Window != nil && len(q.Keys) == 0 {
-		key = windowKey
+	return *found
+}
+
+// before reports whether an answer says more than the best one so far, whose watermark is least.
+func (r *explanation) before(best *pipelines.Why, least windows.Tick) bool {
+	switch {
+	case r.Why.Pending != best.Pending:
+		return r.Why.Pending
+	case r.Why.Pending && r.End != best.End:
+		return r.End < best.End
 	}
-	if found.Closed && key != "" {
-		rn.findRow(ctx, found, q, &s, key)
-	}
-	return *found, nil
+	return r.Least < least
 }
 
 // windowKey is the key of rows whose group is the window alone.

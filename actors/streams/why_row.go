@@ -33,6 +33,10 @@ func (rn *Runner) findRow(ctx context.Context, w *pipelines.Why, q *sql.Query, s
 		w.Text += fmt.Sprintf("The row cannot be looked up, because the rows in %s do not contain the end of their window. Add System.Timestamp() to the SELECT list.\n", topic)
 		return
 	}
+	if _, named := q.WindowID(); q.InWindowList() && (!named || q.WindowIDColumn() == "") {
+		w.Text += fmt.Sprintf("The row cannot be looked up, because the rows in %s do not name their window. Use Window('id', …), and add System.Window().Id to the SELECT list.\n", topic)
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, findRowTimeout)
 	defer cancel()
 	part, err := rn.searchRow(ctx, w, q, s, key, end)
@@ -50,6 +54,12 @@ func (rn *Runner) findRow(ctx context.Context, w *pipelines.Why, q *sql.Query, s
 		w.Text += fmt.Sprintf("The search for the row did not finish: %v. To look for the row yourself, run: gemello tail --from start -- %s\n", err, topic)
 	default:
 		why := "the window had no matching record"
+		switch q.Operator.(type) {
+		case sql.Session:
+			why = "no session ended at that time"
+		case sql.Sliding:
+			why = "no record entered or left the window at that time, or the window was empty"
+		}
 		if q.Having != nil {
 			why += ", or HAVING filtered the row out"
 		}
@@ -81,7 +91,7 @@ func (rn *Runner) searchRow(ctx context.Context, w *pipelines.Why, q *sql.Query,
 			return nil
 		}
 		var row map[string]json.RawMessage
-		if json.Unmarshal(rec.Value, &row) != nil || string(row[end]) != `"`+w.EndTime+`"` {
+		if json.Unmarshal(rec.Value, &row) != nil || string(row[end]) != `"`+w.EndTime+`"` || !pipelines.HasWindowID(q, row) {
 			return nil
 		}
 		w.Row = &pipelines.RowPlace{Topic: topic, Partition: part, Offset: rec.Offset}

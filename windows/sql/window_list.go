@@ -106,5 +106,8 @@ func (c *compiler) windowZone(w *windowDef, size windows.Tick) (windows.Zone, er
 // WindowID returns the id that Window('id', …) gives to the query's window, and whether it has one.
 func (q *Query) WindowID() (string, bool) { return q.windowNames.id.Str(), !q.windowNames.id.IsNull() }
 
+// InWindowList reports whether the query computes one of several windows in Windows(…).
+func (q *Query) InWindowList() bool { return q.windowNames.listed }
+
 // WindowIDColumn returns the name of the output's column that has System.Window().Id, or "".
 func (q *Query) WindowIDColumn() string { return q.Column(windowIDText) }

@@ -143,7 +143,7 @@ func (s *stepSum) put(last windows.Tick, records, keys, rows int64) {
 		if s.window.StartInclusive {
 			end++
 		}
-		w = &Window{Start: end - s.window.Size, End: end}
+		w = &Window{Start: s.window.Start(end), End: end}
 		s.all[last] = w
 	}
 	w.Records, w.Rows = w.Records+records, w.Rows+rows
@@ -165,9 +165,9 @@ func (s *stepSum) hold(slice windows.Tick, records int64) {
 		after = 1
 	}
 	last := s.window.FirstEnd(from) - after
-	for n := 0; n < MaxOpen && last < slice+s.window.Size; n++ {
+	for n := 0; n < MaxOpen && s.window.Start(last+after)-after < slice; n++ {
 		s.put(last, records, -1, 0)
-		last += s.window.Hop
+		last = s.window.FirstEnd(last+1) - after
 	}
 }
 

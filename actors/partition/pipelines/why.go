@@ -2,9 +2,12 @@ package pipelines
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/windows/stage"
 )
 
 // Why explains where a window stands on one partition (semantics 17).
@@ -24,6 +27,9 @@ type Why struct {
 	// FiresAfter is how far the arrival clock has to go until the window closes if
 	// nothing more arrives; without records it goes on when the partition is caught up.
 	FiresAfter string `json:"firesAfter,omitempty"`
+	// Pending says that the key has an open session or sliding window, or a row that waits in a
+	// left join. End is then the time of that row, unless the question named a time that has passed.
+	Pending bool `json:"pending,omitempty"`
 	// Row is where the row of the key lies, of a window that has closed.
 	Row  *RowPlace `json:"row,omitempty"`
 	Lag  int64     `json:"lag"`
@@ -38,24 +44,57 @@ type RowPlace struct {
 	Records   int64  `json:"records,omitempty"` // in the window, where the row says so
 }
 
+// Subject names the node of a pipeline that an explanation is about.
+type Subject struct {
+	Query int // among the queries of the definition
+	Place int // in Query.Nodes
+}
+
+// SubjectOf returns the node of the i-th query whose rows come last: a window or a left join. It
+// reports false if the query has neither.
+func SubjectOf(queries []*sql.Query, i int) (Subject, *sql.Query, bool) {
+	for place, q := range slices.Backward(queries[i].Nodes()) {
+		if j, isJoin := q.Operator.(*sql.Join); q.Part() == 0 && q.Window != nil || isJoin && j.Left {
+			return Subject{i, place}, q, true
+		}
+	}
+	return Subject{}, nil, false
+}
+
 // Why explains the window that ends at end, for the timeline of a key where the
-// query has one a key; end zero means the next window to close.
+// query has one a key; end zero means the next window to close. It is about the first node of the
+// pipeline on this core.
 func (c *Core) Why(name, key string, end windows.Tick, lag int64) (Why, bool) {
 	for _, p := range c.pipes {
 		if p.def.Name == name {
-			return p.why(key, end, lag), true
+			return p.why(p.nodes[0], key, end, lag), true
 		}
 	}
 	return Why{}, false
 }
 
-func (p *pipeline) why(key string, end windows.Tick, lag int64) Why {
+// WhyOf is Why for the given node. It reports false if this core does not emit that node's rows.
+func (c *Core) WhyOf(name string, of Subject, key string, end windows.Tick, lag int64) (Why, bool) {
+	for _, p := range c.pipes {
+		if p.def.Name != name || p.selectAt != of.Query {
+			continue
+		}
+		for _, n := range p.nodes {
+			if n.place == of.Place && (n.next != nil || !p.segment.partials) {
+				return p.why(n, key, end, lag), true
+			}
+		}
+	}
+	return Why{}, false
+}
+
+func (p *pipeline) why(n *node, key string, end windows.Tick, lag int64) Why {
 	w := Why{
 		Pipeline: p.def.Name, Partition: p.core.o.Partition, Lag: lag, Suspended: p.cause,
 		Late: span(p.def.Late), Disorder: span(p.def.OutOfOrder),
 	}
 	var over []byte
-	if len(p.query.Over) > 0 {
+	if len(p.query.Over) > 0 && n.query.IsLeaf() { // later nodes go by the partition's watermark
 		over = windows.AppendTuple(nil, windows.StringOf(key))
 	}
 	mark := p.timeline.Watermark(over)
@@ -67,32 +106,16 @@ func (p *pipeline) why(key string, end windows.Tick, lag int64) Why {
 	w.Watermark, w.Newest, w.Arrival = instant(mark), instant(clocks.Newest), instant(clocks.Arrival)
 	var b strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	if p.op == nil {
+	switch explainer, ok := n.stage.(stage.Explainer); {
+	case ok:
+		p.whyPending(say, &w, n, explainer, clocks, key, end)
+	case n.op != nil:
+		p.whyWindow(say, &w, n.query, clocks, over != nil, key, end)
+	case p.graph:
+		say("The query has no window and no left join. Its rows come when the watermark passes the time of their records. The watermark of partition %d is now %s.", w.Partition, instant(mark))
+	default:
 		w.Text = "The query has no window, so each record produces its row immediately.\n"
 		return w
-	}
-	if end == 0 {
-		if clocks.Arrival == windows.Unset {
-			w.Text = fmt.Sprintf("Partition %d has not read any record yet, so no window is open.\n", w.Partition)
-			return w
-		}
-		end = p.query.Window.FirstEnd(max(mark, windows.MinTick))
-	}
-	last := end
-	if p.query.Window.StartInclusive {
-		last = end - 1
-	}
-	w.End, w.EndTime = end, instant(end)
-	w.Closed = mark > last && mark != windows.Unset
-	say("Window (%s, %s] of pipeline %q on partition %d of %s:", instant(end-p.query.Window.Size), instant(end), p.def.Name, w.Partition, p.core.o.Source)
-	switch {
-	case p.suspended:
-		say("The pipeline is suspended: %s", p.cause)
-	case w.Closed:
-		say("The window has closed, because the watermark %s has passed its end.", instant(mark))
-	default:
-		say("The window is open. It closes when the watermark passes %s. The watermark is now %s.", instant(last), instant(mark))
-		p.hold(say, &w, clocks, last, over != nil, key)
 	}
 	if lag > 0 {
 		say("The pipeline has %d unread records in this partition. Until they are read, only records advance the watermark.", lag)
@@ -101,22 +124,77 @@ func (p *pipeline) why(key string, end windows.Tick, lag int64) Why {
 	return w
 }
 
+// whyWindow explains a tumbling or hopping window.
+func (p *pipeline) whyWindow(say func(string, ...any), w *Why, q *sql.Query, clocks windows.Clocks, perKey bool, key string, end windows.Tick) {
+	window, after := q.Window, windows.Tick(0)
+	if window.StartInclusive {
+		after = 1
+	}
+	switch {
+	case end == 0 && clocks.Arrival == windows.Unset:
+		say("Partition %d has not read any record yet, so no window is open.", w.Partition)
+		return
+	case end == 0:
+		end = window.FirstEnd(max(w.Mark, windows.MinTick))
+	case (window.Zone != nil || q.InWindowList()) && window.FirstEnd(end-after) != end:
+		say("No window%s ends at %s. The next one ends at %s.", idText(q), instant(end), instant(window.FirstEnd(end-after)))
+		end = window.FirstEnd(end - after)
+	}
+	last := end - after
+	w.End, w.EndTime = end, instant(end)
+	w.Closed = w.Mark > last && w.Mark != windows.Unset
+	say("Window (%s, %s]%s of pipeline %q on partition %d of %s:", instant(window.Start(end)), instant(end), idText(q), p.def.Name, w.Partition, p.core.o.Source)
+	switch {
+	case p.suspended:
+		say("The pipeline is suspended: %s", p.cause)
+	case w.Closed:
+		say("The window has closed, because the watermark %s has passed its end.", instant(w.Mark))
+	default:
+		say("The window is open. It closes when the watermark passes %s. The watermark is now %s.", instant(last), instant(w.Mark))
+		p.hold(say, w, clocks, last, perKey, key)
+	}
+}
+
+// idText names the id that a window has in Windows(…), if it has one.
+func idText(q *sql.Query) string {
+	if id, named := q.WindowID(); named {
+		return fmt.Sprintf(" with the id %q", id)
+	}
+	return ""
+}
+
 // hold says what keeps the watermark back.
 func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks, last windows.Tick, perKey bool, key string) {
+	// A left join has no window to speak of, so the texts for operators speak of the row.
+	what, closes, closesIt := "window", "closes", "closes the window"
+	if w.Pending {
+		what, closes, closesIt = "row", "is due", "makes the row due"
+	}
 	if p.core.o.Merges {
-		say("The groups of this query span several source partitions, so the watermarks of all those partitions must pass that time.")
+		if w.Pending {
+			say("The rows of a key come from several source partitions, so the watermarks of all those partitions must pass that time.")
+		} else {
+			say("The groups of this query span several source partitions, so the watermarks of all those partitions must pass that time.")
+		}
 		from, least := p.silent()
 		last := fmt.Sprintf("partition %d", from)
-		if parts := len(p.query.Union); parts > 0 && from >= 0 {
+		switch parts := p.parts(); {
+		case from < 0:
+		case len(p.query.Union) > 0:
 			last = fmt.Sprintf("partition %d of %s", from/parts, p.query.Union[from%parts].Source)
+		case len(p.query.Inputs) > 0:
+			sender := p.query.Inputs[from%parts].Query
+			if last = fmt.Sprintf("partition %d of %s", from/parts, sender.Source); sender.Shuffles() {
+				last = fmt.Sprintf("partition %d of %s", from/parts, p.core.o.Source)
+			}
 		}
 		switch {
 		case from < 0:
 			say("No partition has reported its watermark yet.")
 		case least == windows.Unset:
-			say("The window is waiting for %s, which has not reported its watermark yet.", last)
+			say("The %s is waiting for %s, which has not reported its watermark yet.", what, last)
 		default:
-			say("The window is waiting for %s, whose last reported watermark is %s. That watermark advances with new records, or with the clock while the partition is idle.", last, instant(least))
+			say("The %s is waiting for %s, whose last reported watermark is %s. That watermark advances with new records, or with the clock while the partition is idle.", what, last, instant(least))
 		}
 		return
 	}
@@ -127,7 +205,7 @@ func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks,
 	if p.query.Timestamp == nil {
 		wait := last - clocks.Arrival
 		w.FiresAfter = span(wait)
-		say("The query has no TIMESTAMP BY, so the watermark is the arrival time, now %s. It also advances while no records arrive, so the window closes in %s.", instant(clocks.Arrival), span(max(0, wait)))
+		say("The query has no TIMESTAMP BY, so the watermark is the arrival time, now %s. It also advances while no records arrive, so the %s %s in %s.", instant(clocks.Arrival), what, closes, span(max(0, wait)))
 		return
 	}
 	holder := "this partition"
@@ -138,8 +216,8 @@ func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks,
 		holder, instant(clocks.Newest), span(p.def.OutOfOrder), instant(clocks.Arrival), span(p.def.Late))
 	wait := last + p.def.Late - clocks.Arrival
 	w.FiresAfter = span(max(0, wait))
-	say("A record with an event time after %s closes the window. If no record arrives, the window closes %s after the pipeline has read all records of the partition.",
-		instant(last+p.def.OutOfOrder), span(max(0, wait)))
+	say("A record with an event time after %s %s. If no record arrives, the %s %s %s after the pipeline has read all records of the partition.",
+		instant(last+p.def.OutOfOrder), closesIt, what, closes, span(max(0, wait)))
 }
 
 func instant(t windows.Tick) string {

@@ -21,29 +21,70 @@ const maxNamed = 10
 // time lies there. The row may be one of the output or one that was expected. It is empty
 // where rows don't tell their window and key.
 func (r *Result) Why(output string, row []byte) string {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(row, &members) != nil {
+		return ""
+	}
 	for _, q := range r.queries {
-		if q.Into != output || q.Window == nil {
+		if q.Into != output || q.Window == nil || !pipelines.HasWindowID(q, members) {
 			continue
 		}
-		if q.Input != nil {
+		if q.Input != nil && !gathersRecords(q) {
 			return "this window aggregates the rows of an earlier step; to see those rows, select them INTO a separate output"
 		}
-		if key, end, ok := windowOf(q, row); ok {
+		key, hasKey := keyOf(q, members)
+		end, hasEnd := timeOf(q, members)
+		switch session, isSession := q.Operator.(sql.Session); {
+		case hasKey && isSession:
+			return r.explainSessions(q, session, key, end, hasEnd)
+		case hasKey && hasEnd:
 			return r.explain(q, key, end)
 		}
 	}
 	return ""
 }
 
-func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
-	parts := q.Union
-	if len(parts) == 0 {
-		parts = []*sql.Query{q}
+// gathersRecords reports whether a sliding or session window gets one row for each record.
+func gathersRecords(q *sql.Query) bool {
+	return q.Operator != nil && !slices.ContainsFunc(q.Input.Inputs, func(in sql.Input) bool {
+		return !in.Query.IsLeaf() || in.Query.Window != nil || in.Query.Applies()
+	})
+}
+
+// leavesOf returns the queries that read the records of a window.
+func leavesOf(q *sql.Query) []*sql.Query {
+	if q.Operator != nil {
+		return q.Leaves()
 	}
+	return q.Parts()
+}
+
+func (r *Result) sourceOf(leaf *sql.Query) *source {
+	return r.sources[slices.IndexFunc(r.sources, func(s *source) bool { return slices.Contains(s.queries, leaf) })]
+}
+
+func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
 	var in, other, sources []string
-	for _, part := range parts {
-		s := r.sources[slices.IndexFunc(r.sources, func(s *source) bool { return slices.Contains(s.queries, part) })]
-		counted, others := s.explain(part, &r.definition, key, end)
+	changes := q.Operator == nil // a sliding window has a row only when it changes
+	for _, leaf := range leavesOf(q) {
+		s := r.sourceOf(leaf)
+		var counted, others []string
+		s.follow(leaf, q, &r.definition, func(e *event) {
+			own, counts := inWindow(q.Window, e.own, end), inWindow(q.Window, e.time, end)
+			changes = changes || e.key == key && e.leftOut == "" && (e.time == end || e.time == end-q.Window.Size)
+			switch {
+			case e.key != key || !own && !counts:
+			case e.leftOut != "":
+				others = append(others, e.leftOut)
+			case !counts:
+				others = append(others, fmt.Sprintf("record %d (event time %s) was moved to %s as %s", e.number, e.own, e.time, e.reason))
+			case !own:
+				counted = append(counted, fmt.Sprintf("%d (event time %s, moved here as %s)", e.number, e.own, e.reason))
+			default:
+				counted = append(counted, fmt.Sprint(e.number))
+			}
+		})
+		counted, others = slices.Compact(counted), slices.Compact(others)
 		if len(counted) > 0 {
 			in = append(in, fmt.Sprintf("record %s of %s", named(counted, ", "), s.name))
 		}
@@ -60,36 +101,41 @@ func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
 	if len(in) > 0 {
 		first = fmt.Sprintf("%s contains %s", window, strings.Join(in, ", "))
 	}
+	switch {
+	case !changes:
+		first = fmt.Sprintf("no record enters or leaves %s at that time, so it has no row", window)
+	case (q.Window.Zone != nil || q.InWindowList()) && q.Operator == nil && !isEnd(q.Window, end):
+		return fmt.Sprintf("no window ends at %s; the next one ends at %s", end, q.Window.FirstEnd(end))
+	}
 	if len(other) == 0 {
 		return first
 	}
 	return first + "; " + named(other, "; ")
 }
 
-// windowOf reads from a row the key of its group, as the row's record has it, and the end
-// of its window.
-func windowOf(q *sql.Query, row []byte) (key string, end windows.Tick, ok bool) {
-	var members map[string]json.RawMessage
-	if json.Unmarshal(row, &members) != nil {
-		return "", 0, false
+func isEnd(w *windows.Window, t windows.Tick) bool {
+	if w.StartInclusive {
+		return w.FirstEnd(t-1) == t
 	}
-	if end, ok = timeOf(q, members); !ok {
-		return "", 0, false
-	}
+	return w.FirstEnd(t) == t
+}
+
+// keyOf reads from a row the key of its group, as the row's record has it.
+func keyOf(q *sql.Query, members map[string]json.RawMessage) (key string, ok bool) {
 	texts := make([][]byte, len(q.Keys))
 	for i := range q.Keys {
 		column := q.KeyColumn(i)
 		if texts[i], ok = members[column]; !ok || column == "" {
-			return "", 0, false
+			return "", false
 		}
 	}
 	if len(texts) != 1 {
-		return "[" + string(bytes.Join(texts, []byte(","))) + "]", end, true
+		return "[" + string(bytes.Join(texts, []byte(","))) + "]", true
 	}
 	if json.Unmarshal(texts[0], &key) != nil {
 		key = string(texts[0])
 	}
-	return key, end, true
+	return key, true
 }
 
 // timeOf reads the column that has the time of a row.
@@ -118,19 +164,33 @@ func (r *Result) Time(output string, row []byte) (windows.Tick, bool) {
 	return 0, false
 }
 
-// explain goes through the records again with timelines like those of the cores. It returns
-// those in the window, and what became of others whose own time lies there.
-func (s *source) explain(q *sql.Query, d *pipelines.Definition, key string, end windows.Tick) (in, other []string) {
+// event is what became of one event of a record on its way into a window.
+type event struct {
+	number    int // of its record in the source, from 1
+	own, time windows.Tick
+	reason    windows.Reason // why time is not its own
+	tuple     []byte         // of its group; valid during the visit
+	key       string         // of its group, as the key of an output record
+	leftOut   string         // says why it is in no window, or is empty
+}
+
+// follow goes through the records again with timelines like those of the cores, and visits each
+// event that has a time. The query q is the window itself, or it carries rows to the window.
+func (s *source) follow(q, window *sql.Query, d *pipelines.Definition, visit func(*event)) {
 	timelines := make([]*windows.Timeline, len(s.cores))
 	for p := range timelines {
 		timelines[p] = timelineOf(q, d)
 	}
-	scanner, group := sql.NewScanner(q), q.NewEnv()
+	if window.Operator == nil {
+		window = q // a part of a union has its own keys
+	}
+	scanner, group, carried := sql.NewScanner(q), window.NewEnv(), window.NewEnv()
+	var row []windows.Value
 	var envelope sql.Envelope
 	var tuple, over, text []byte
 	var decoder payload.Decoder
 	format, env := payload.NewFormat(d.Payload()), scanner.Env(0)
-	env.Functions = s.calls
+	env.Functions, carried.Functions = s.calls, s.calls
 	// look follows the event that the scanner shows, which is of the record with the index i.
 	look := func(i int) {
 		rec := &s.records[i]
@@ -145,26 +205,26 @@ func (s *source) explain(q *sql.Query, d *pipelines.Definition, key string, end 
 		over = q.AppendOver(over[:0], env)
 		ts, verdict := line.Admit(over, e, rec.Arrival)
 		env.Timestamp = ts
-		tuple = q.AppendKey(tuple[:0], env)
+		if window == q {
+			tuple = q.AppendKey(tuple[:0], env)
+		} else {
+			row = q.AppendValues(row[:0], env)
+			carried.SetRow(row, ts, nil)
+			carried.ResetWork()
+			tuple = window.AppendKey(tuple[:0], carried)
+		}
 		if group.SetResult(tuple, nil, 0, 0) != nil {
 			return
 		}
-		text = q.AppendRowKey(text[:0], group)
-		own, counts := inWindow(q.Window, e, end), inWindow(q.Window, ts, end)
-		name := fmt.Sprintf("record %d", s.index(i)+1)
+		text = window.AppendRowKey(text[:0], group)
+		seen := event{number: s.index(i) + 1, own: e, time: ts, reason: verdict.Reason, tuple: tuple, key: string(text)}
 		switch {
-		case string(text) != key || !own && !counts:
 		case !verdict.Processed():
-			other = append(other, fmt.Sprintf("%s (event time %s) was dropped or sent to the late topic as %s", name, e, verdict.Reason))
+			seen.leftOut = fmt.Sprintf("record %d (event time %s) was dropped or sent to the late topic as %s", seen.number, e, verdict.Reason)
 		case !q.Accept(env):
-			other = append(other, name+" does not match the WHERE condition")
-		case !counts:
-			other = append(other, fmt.Sprintf("%s (event time %s) was moved to %s as %s", name, e, ts, verdict.Reason))
-		case !own:
-			in = append(in, fmt.Sprintf("%d (event time %s, moved here as %s)", s.index(i)+1, e, verdict.Reason))
-		default:
-			in = append(in, fmt.Sprint(s.index(i)+1))
+			seen.leftOut = fmt.Sprintf("record %d does not match the WHERE condition", seen.number)
 		}
+		visit(&seen)
 	}
 	for i := range s.records {
 		rec := &s.records[i]
@@ -175,7 +235,6 @@ func (s *source) explain(q *sql.Query, d *pipelines.Definition, key string, end 
 		})
 		timelines[rec.Partition].Advance(rec.Arrival) // also if the record has no event with a time
 	}
-	return slices.Compact(in), slices.Compact(other)
 }
 
 func named(list []string, between string) string {
@@ -187,9 +246,9 @@ func named(list []string, between string) string {
 
 func inWindow(w *windows.Window, t, end windows.Tick) bool {
 	if w.StartInclusive {
-		return end-w.Size <= t && t < end
+		return w.Start(end) <= t && t < end
 	}
-	return end-w.Size < t && t <= end
+	return w.Start(end) < t && t <= end
 }
 
 // timelineOf makes the timeline of a query's core.
