@@ -70,7 +70,7 @@ func (c *compiler) call(x *call) (code, error) {
 		}
 		return code{eval: func(e *Env) windows.Value { return windows.DatetimeOf(e.Timestamp) }, on: onWindow}, nil
 	case "System.Window":
-		return code{}, unsupported(x.Pos, "System.Window().Id")
+		return c.windowID(x)
 	}
 	if strings.EqualFold(x.name, "GetMetadataPropertyValue") {
 		return c.metadata(x)

@@ -12,9 +12,9 @@ func TestExampleQueries(t *testing.T) {
 	const runs = ""
 	want := map[string]string{
 		"Q1": runs, "Q2": runs, "Q3": runs, "Q4": runs, "Q5": runs, "Q6": runs, "Q9": runs, "Q11": runs, "Q12": runs, "Q20": runs, "Q21": runs, "Q22": runs, "Q25": runs, "Q27": runs,
-		"Q7":  "line 2, column 87: not supported yet: SlidingWindow",
-		"Q8":  "line 3, column 20: not supported yet: SessionWindow",
-		"Q10": "line 2, column 8: not supported yet: System.Window().Id\nline 3, column 20: not supported yet: Windows(…)",
+		"Q7":  runs,
+		"Q8":  runs,
+		"Q10": runs,
 		"Q13": runs,
 		"Q14": runs,
 		"Q15": runs,
@@ -50,7 +50,7 @@ func TestCompileErrors(t *testing.T) {
 		// windows and groups
 		{"SELECT deviceId FROM s GROUP BY deviceId", "line 1, column 33: GROUP BY has no window; expected TumblingWindow(…) or HoppingWindow(…) among its items"},
 		{"SELECT COUNT(*) FROM s GROUP BY DATEPART(hour, System.Timestamp())", "line 1, column 33: GROUP BY has no window; expected TumblingWindow(…) or HoppingWindow(…) among its items"},
-		{"SELECT deviceId" + g + ", Hopping(second, 10, 5)", "line 1, column 65: GROUP BY can have only one window; write one query per window"},
+		{"SELECT deviceId" + g + ", Hopping(second, 10, 5)", "line 1, column 65: GROUP BY can have only one window; list several windows in Windows(…)"},
 		{"SELECT 1 FROM s GROUP BY deviceId, Tumbling(second, 0)", "line 1, column 45: the duration Duration(second, 0) is zero or negative; expected a positive number"},
 		{"SELECT 1 FROM s GROUP BY deviceId, Hopping(second, 10, 0)", "line 1, column 56: the duration Duration(second, 0) is zero or negative; expected a positive number"},
 		{"SELECT 1 FROM s GROUP BY deviceId, Tumbling(day, 400)", "line 1, column 45: the duration Duration(day, 400) is too long; expected at most 366 days"},
@@ -71,7 +71,7 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT SUM(*)" + g, "line 1, column 8: SUM cannot take * as its argument; expected a column or another expression"},
 		{"SELECT SUM(a, b)" + g, "line 1, column 8: SUM is called with 2 arguments; expected 1 argument"},
 		{"SELECT System.WindowStart() FROM s", "line 1, column 8: System.WindowStart() is allowed only in SELECT and HAVING of a query that groups by a window"},
-		{"SELECT System.Window().Id" + g, "line 1, column 8: not supported yet: System.Window().Id"},
+		{"SELECT System.Window().Id FROM s", "line 1, column 8: System.Window().Id is allowed only in SELECT and HAVING of a query that groups by a window"},
 		{"SELECT deviceId" + g + " HAVING temp > 1", "line 1, column 71: the column temp is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX"},
 		{"SELECT a FROM s GRACE Duration(second, 1)", "line 1, column 23: GRACE requires GROUP BY with a window"},
 		{"SELECT a FROM s WINDOW BOUNDS START", "line 1, column 17: WINDOW BOUNDS requires GROUP BY with a window"},

@@ -13,6 +13,7 @@ func (u *compilation) lower(q *selectStmt, st *step) (*selectStmt, error) {
 	// In the order in which a SELECT is evaluated.
 	for _, lower := range [...]func(*selectStmt, *step) (*selectStmt, error){
 		u.lowerAnalytic,
+		u.lowerKeyedWindow,
 		u.lowerRowsOfStep,
 	} {
 		if rest, err := lower(q, st); rest != nil || err != nil {

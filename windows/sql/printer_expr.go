@@ -312,7 +312,7 @@ func (p *printer) call(x *call) {
 		name = p.function(name)
 	}
 	if name == "System.Window" {
-		p.put("System.Window().Id")
+		p.put(windowIDText)
 		return
 	}
 	p.put(name, "(")
