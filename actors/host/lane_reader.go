@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -26,6 +27,7 @@ type laneReader struct {
 	entries  []partition.Entry // read, and not applied yet
 	seq      uint64            // of the newest entry that was read
 	complete bool              // no entry of the target is missing in entries
+	wait     <-chan struct{}   // closed when the next record is worth another try; nil: it is
 }
 
 // laneTarget is how far a core had come at one moment.
@@ -81,7 +83,14 @@ func (t *term) newestSeq() uint64 {
 
 // read fills the reader's buffers, up to a target.
 func (r *laneReader) read(ctx context.Context, target laneTarget) error {
-	r.target = target
+	if r.target = target; r.wait != nil {
+		select {
+		case <-r.wait:
+		case <-ctx.Done():
+		case <-time.After(laneHold): // other lanes want their turns
+		}
+		r.wait = nil
+	}
 	if err := r.readRecords(ctx); err != nil {
 		return err
 	}
@@ -168,8 +177,8 @@ func (r *laneReader) logStart(ctx context.Context, topic string, p int32) (int64
 }
 
 // applyNext gives the lane its next journal entry or record. It returns false if that has not been
-// read yet.
-func (r *laneReader) applyNext(t *term) (more bool, err error) {
+// read yet, or has to wait.
+func (r *laneReader) applyNext(ctx context.Context, t *term) (more bool, err error) {
 	next := r.end
 	if len(r.records) > 0 {
 		next = r.records[0].Offset
@@ -185,8 +194,12 @@ func (r *laneReader) applyNext(t *term) (more bool, err error) {
 		return false, r.lane.Skip(r.end)
 	}
 	rec := r.records[0]
+	if err = r.lane.Apply(t.convert(rec)); errors.Is(err, partition.ErrWait) {
+		r.wait, err = r.lane.Await(ctx, rec.Offset)
+		return r.wait == nil, err
+	}
 	r.records = r.records[1:]
-	return true, r.lane.Apply(t.convert(rec))
+	return true, err
 }
 
 // atTarget reports whether the lane has had all records and entries of the newest read's target.

@@ -26,6 +26,7 @@ type Lane interface {
 	// Position returns the next offset that the lane needs, or -1 if it has stopped.
 	Position() int64
 	Apply(*partition.Record) error
+	Waiter
 	Replay(partition.Entry) error
 	// Skip moves the lane over offsets that hold no data records.
 	Skip(next int64) error
@@ -139,7 +140,7 @@ func (t *term) stepLane(ctx context.Context, due laneStepDue) error {
 	if l.reading = nil; due.err != nil {
 		return cmp.Or(ctx.Err(), due.err)
 	}
-	caughtUp, err := t.applyToLane(r)
+	caughtUp, err := t.applyToLane(ctx, r)
 	if err != nil || !caughtUp {
 		return err
 	}
@@ -161,7 +162,7 @@ func (t *term) stepLane(ctx context.Context, due laneStepDue) error {
 }
 
 // applyToLane ends the turn of a lane. It reports whether the lane has reached the target of its read.
-func (t *term) applyToLane(r *laneReader) (caughtUp bool, err error) {
+func (t *term) applyToLane(ctx context.Context, r *laneReader) (caughtUp bool, err error) {
 	defer t.group.turns.lanes.Release(1)
 	if r.lane.Position() < 0 {
 		return false, nil
@@ -178,7 +179,7 @@ func (t *term) applyToLane(r *laneReader) (caughtUp bool, err error) {
 	defer t.Hooks.Noted(t.core)
 	began := time.Now()
 	for n := 1; r.lane.Position() >= 0; n++ {
-		if more, err := r.applyNext(t); err != nil || !more {
+		if more, err := r.applyNext(ctx, t); err != nil || !more {
 			return err == nil && r.atTarget(), err
 		}
 		if t.lanesAreFull() || n%8 == 0 && time.Since(began) > laneStep {

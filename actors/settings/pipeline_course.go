@@ -46,6 +46,12 @@ type Run struct {
 	After      *windows.Tick        `json:"after,omitempty"`
 	Until      *windows.Tick        `json:"until,omitempty"`
 
+	// Edited says that the run follows another. Inherits says that the other run was suspended, and that
+	// this run takes over where the other has stopped on each partition.
+	Edited   bool `json:"edited,omitempty"`
+	Inherits bool `json:"inherits,omitempty"`
+
+	IDs    []string              `json:"ids,omitempty"`    // of the queries of a previous run
 	Starts map[string][]RunStart `json:"starts,omitempty"` // by topic and partition
 	Begun  bool                  `json:"begun,omitempty"`  // the run has caught up on all partitions
 	// Heeds has the IDs of the queries of earlier runs, whose idle clocks also move this run's.
@@ -57,9 +63,19 @@ type RunStart struct {
 	Offset int64 `json:"offset"`
 	// End is how far the partition had been read or written when the run was created.
 	End int64 `json:"end"`
+	// After replaces the run's After in this partition.
+	After *windows.Tick `json:"after,omitempty"`
 	// Arrival is the run's least arrival clock from the offset ArrivalFrom on; nil: there is none.
 	Arrival     *windows.Tick `json:"arrival,omitempty"`
 	ArrivalFrom int64         `json:"arrivalFrom,omitempty"`
+}
+
+// Start returns where the run begins in a partition, if it has a start there.
+func (r *Run) Start(topic string, partition int32) (RunStart, bool) {
+	if starts := r.Starts[topic]; int(partition) < len(starts) {
+		return starts[partition], true
+	}
+	return RunStart{}, false
 }
 
 func isPipelineCourse(key string) bool { return strings.HasPrefix(key, PipelineCourse) }

@@ -86,6 +86,14 @@ type Core struct {
 	other        bool         // the payload at hand names another device than its sender
 	inputAge     windows.Tick // of the newest record: see inputAgeOf
 
+	// Of runs that are behind the core's position, or write only some of their rows: see lane.
+	lanes   []*lane
+	lane    *lane // that this core belongs to; nil: it is a main core
+	duties  map[Run]*Duty
+	parks   bool
+	due     []due
+	rebuilt bool // see RebuiltSome
+
 	// Of payloads that are more than one plain JSON object: see format.
 	decoder        payload.Decoder
 	formats        []*format // nil: all pipelines read JSON
@@ -137,7 +145,10 @@ func (c *Core) rescan() {
 	c.stamps, c.sharing = false, sharing{alone: c.pipes}
 	c.formats = formatsOf(c.pipes)
 	for _, p := range c.pipes {
-		c.stamps = c.stamps || p.stamped()
+		c.stamps, p.duty = c.stamps || p.stamped(), c.duties[RunOf(&p.def)]
+	}
+	for _, l := range c.lanes {
+		c.stamps = c.stamps || l.def.Arrival == "read"
 	}
 	queries := make([]*sql.Query, len(c.pipes))
 	for i, p := range c.pipes {
@@ -178,6 +189,9 @@ func (c *Core) Suppress(on bool) {
 		return
 	}
 	for _, p := range c.pipes { // the rows of a replay are no rows
+		if p.stamped() {
+			c.stamp = max(c.stamp, p.timeline.Arrival())
+		}
 		for _, n := range p.nodes {
 			n.closed.forget(p.passedBy(n.op))
 		}
@@ -193,6 +207,9 @@ func (c *Core) Take(next *partition.Effects) *partition.Effects {
 		for _, p := range c.pipes {
 			p.tell()
 		}
+	}
+	for _, l := range c.lanes {
+		l.tell()
 	}
 	e := c.effects
 	c.effects = next
@@ -220,7 +237,11 @@ func (c *Core) applyRecord(r *partition.Record) error {
 	if c.twins.table != nil && c.AwaitsTwins(r.Offset) {
 		return partition.ErrWait
 	}
-	c.rested = c.suppressed
+	if c.rested = c.suppressed; len(c.due) > 0 {
+		if err := c.passDue(r.Offset); err != nil {
+			return err
+		}
+	}
 	if c.o.Merges {
 		err := c.merge(r)
 		if !errors.Is(err, partition.ErrPlans) {
@@ -294,7 +315,9 @@ func (c *Core) describe(r *partition.Record) bool {
 
 // refuse sends a record that no pipeline can read to the dead letters, once.
 func (c *Core) refuse(r *partition.Record, reason, detail string) {
-	c.countRefused(r, reason, detail)
+	if c.countRefused(r, reason, detail); c.lane != nil && c.lane.reportedElsewhere(r.Offset) {
+		return
+	}
 	c.deadLetter(&c.unread.of(r).letters, r, partition.Refusal{Reason: reason, Detail: detail})
 }
 
@@ -353,6 +376,9 @@ func (c *Core) Tick(a, wall windows.Tick) error {
 // those that it closes no window of: which ones it did close would depend on
 // windows that a rebuild leaves out.
 func (c *Core) Replay(e partition.Entry) error {
+	if err := c.passDue(e.Position - 1); err != nil {
+		return err
+	}
 	switch e.Kind {
 	case partition.EntryIdle, partition.EntryIdleRead:
 		if e.Kind == partition.EntryIdleRead {

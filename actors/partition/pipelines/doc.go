@@ -15,6 +15,8 @@
 //     prevents timestamps in the future from advancing this clock.
 //   - A rewind point is the position from which a pipeline can be rebuilt if its saved state is
 //     lost.
+//   - A lane holds a pipeline that is behind the others, because it was started in the past, was
+//     suspended or was edited. A [Duty] says which rows each run of an edited pipeline writes.
 //   - A [Barrier] is the position from which the core uses a newer version of the rules that
 //     turn records into rows.
 //

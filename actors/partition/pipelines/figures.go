@@ -11,7 +11,7 @@ import (
 // Report fills in figures, those of the queries of one definition together.
 func (c *Core) Report(f *partition.Figures) {
 	f.Pipelines = slices.Grow(f.Pipelines, len(c.pipes))
-	for _, p := range c.pipes {
+	for _, p := range c.current() {
 		r := p.report()
 		if n := len(f.Pipelines); n > 0 && f.Pipelines[n-1].Name == r.Name {
 			addFigures(&f.Pipelines[n-1], &r)
@@ -89,7 +89,8 @@ func (p *pipeline) report() partition.PipelineFigures {
 	if p.shared != nil {
 		addFigures(&f, &p.shared.figures)
 	}
-	f.Name, f.Suspended = p.def.Name, p.suspended
+	f.Name = p.def.Name
+	_, f.Suspended = p.suspension()
 	f.Watermark, f.Arrival = p.shown()
 	for _, n := range p.nodes {
 		if n.stage == nil {

@@ -220,13 +220,10 @@ func (c *Core) suspendRunaway(p *pipeline, position int64, isRecord bool) error 
 		return fmt.Errorf("%s: %w", cause, ErrDefinition)
 	}
 	cause += "; fix the function, or send that input to the dead-letter topic with: gemello pipeline resume " + p.def.Name
-	for _, q := range c.pipes {
-		if q.def == p.def {
-			if err := q.suspend(cause); err != nil {
-				return err
-			}
-			c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: position, Kind: partition.EntrySuspend, Payload: []byte(q.id)})
+	return c.halt(p, position, cause, func(p *pipeline) windows.Clocks {
+		if p.calls != nil && p.calls.step.entered {
+			return p.calls.step.clocks
 		}
-	}
-	return nil
+		return p.timeline.Clocks()
+	})
 }

@@ -40,6 +40,11 @@ func (c *Core) limit() windows.Tick {
 			limit = min(limit, p.timeline.Limit())
 		}
 	}
+	for _, l := range c.lanes { // it will meet the looks in the journal
+		if c.o.ProducerTime && l.def.Arrival != "read" {
+			limit = min(limit, c.guard.now.Wall+max(l.def.Early, windows.GuardEvery))
+		}
+	}
 	return limit
 }
 
@@ -76,7 +81,8 @@ func (c *Core) judgeBy(e partition.Entry) error {
 func (c *Core) inForce(g windows.Guard, position int64) {
 	c.guard.now = g
 	for _, p := range c.pipes {
-		if p.reads(position) {
+		// Earlier looks were taken as often as other pipelines needed them.
+		if p.reads(position) && position >= p.born {
 			p.timeline.SetGuard(g)
 		}
 	}

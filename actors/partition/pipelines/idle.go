@@ -147,6 +147,9 @@ func (c *Core) idleOf(e partition.Entry) error {
 	for tag := range slices.Chunk(e.Payload, tagBytes) {
 		named[[tagBytes]byte(tag)] = true
 	}
+	for _, p := range slices.DeleteFunc(slices.Clone(c.pipes), func(p *pipeline) bool { return !p.heeds(named) }) {
+		named[p.tag] = true
+	}
 	// A timeline can stay shared only if all of its pipelines move, or none.
 	if slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.shared != nil && named[p.tag] != named[p.shared.lead.tag] }) {
 		if err := c.part(); err != nil {

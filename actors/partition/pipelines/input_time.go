@@ -14,7 +14,7 @@ import (
 
 // noteRecordInput notes the input time of a row that a query without windows makes of a record.
 func (p *pipeline) noteRecordInput(r *partition.Record) {
-	p.core.effects.NoteInput(min(p.arrival(r), p.env.Timestamp+p.tolerance())-p.core.inputAge, p.core.causeOf(r))
+	p.core.effects.NoteInput(p.inputTime(min(p.arrival(r), p.env.Timestamp+p.tolerance())), p.core.causeOf(r))
 }
 
 // maxCause is the longest cause that is passed on. It has room for a topic, a partition and an offset.
@@ -43,8 +43,10 @@ func (p *pipeline) noteWindowInput(res *windows.Result) {
 	at := res.End + p.tolerance()
 	if arrival := p.timeline.Arrival(); !p.core.o.Merges && arrival != windows.Unset {
 		at = min(at, arrival)
+	} else if p.duty != nil && res.End < p.duty.History { // the shuffle topic does not say when the input arrived
+		at = res.End
 	}
-	p.core.effects.NoteInput(at-p.core.inputAge, nil)
+	p.core.effects.NoteInput(p.inputTime(at), nil)
 }
 
 // tolerance is the longest time that live input can take to produce a row, counted from the row's

@@ -77,6 +77,12 @@ type pipeline struct {
 	rewind rewinder       // where a rebuild would begin
 	before windows.Clocks // before the record at hand
 
+	// See lane.
+	duty    *Duty      // nil: it writes all rows
+	laned   bool       // it is or was in a lane
+	born    int64      // the core's position when it was created, if it began before that
+	rewound rewindMark // of the newest checkpoint
+
 	figures partition.PipelineFigures
 
 	into   uint32             // number of the result topic
@@ -272,7 +278,8 @@ func (p *pipeline) stamped() bool { return p.def.Arrival == "read" }
 // arrival is the arrival of a record for this pipeline.
 func (p *pipeline) arrival(r *partition.Record) windows.Tick {
 	if p.stamped() {
-		return max(p.core.stamp, windows.MinTick)
+		// A replay that begins after the entry of the stamp has the stamp in the pipeline's clocks.
+		return max(p.core.stamp, p.timeline.Arrival(), windows.MinTick)
 	}
 	return max(p.timeline.ArrivalOf(r.Arrival, r.ByLog), windows.MinTick)
 }

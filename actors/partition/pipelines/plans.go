@@ -12,23 +12,28 @@ import (
 // plan are the same goes on, a changed or new one starts at the present
 // position, others are dropped with their state. The names in refused are
 // suspended for the reason given; a suspended one that is no longer refused
-// starts anew. It reports whether anything changed, which the first look at the
+// starts anew, unless the core parks it (see [Core.Direct]). It reports whether anything changed, which the first look at the
 // node's clocks does as well. The host makes it a barrier.
 func (c *Core) Switch(defs []Definition, version uint64, refused map[string]string) (bool, error) {
 	if err := c.part(); err != nil {
 		return false, err
+	}
+	defs, changed, err := c.steer(defs, version, refused)
+	if err != nil {
+		return false, err
+	}
+	if c.parks {
+		refused = nil
 	}
 	old, same := map[string]*pipeline{}, map[Definition][]*pipeline{}
 	for _, p := range c.pipes {
 		old[p.id], same[p.def] = p, append(same[p.def], p)
 	}
 	var next []*pipeline
-	changed := false
 	for _, d := range defs {
 		cause := refused[d.Name]
 		mine := same[d] // needs no compiling
 		if len(mine) == 0 || mine[0].suspended && cause == "" {
-			var err error
 			if mine, err = c.newPipelines(d, c.position); err != nil {
 				return false, err
 			}
@@ -54,7 +59,7 @@ func (c *Core) Switch(defs []Definition, version uint64, refused map[string]stri
 	changed = changed || len(old) > 0
 	if !changed {
 		c.version = version
-		first := len(next) > 0 && c.guard.now == (windows.Guard{}) && c.looks()
+		first := len(next)+len(c.lanes) > 0 && c.guard.now == (windows.Guard{}) && c.looks()
 		if first {
 			c.look(c.position)
 			c.unsaved++
@@ -69,15 +74,9 @@ func (c *Core) Switch(defs []Definition, version uint64, refused map[string]stri
 	}
 	c.pipes, c.version = next, version
 	c.rescan()
-	ids := make([]string, len(next))
-	for i, p := range c.pipes {
-		ids[i] = p.id
-	}
-	names, err := json.Marshal(ids)
-	if err != nil {
+	if err := c.notePlans(); err != nil {
 		return false, err
 	}
-	c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: c.position, Kind: partition.EntryPlans, Payload: names})
 	if c.stamps && c.stamp != windows.Unset {
 		c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: c.position, Kind: partition.EntryArrival, Time: c.stamp})
 	}
@@ -88,6 +87,13 @@ func (c *Core) Switch(defs []Definition, version uint64, refused map[string]stri
 	return true, nil
 }
 
+// notePlans journals which pipelines the core has from its position on.
+func (c *Core) notePlans() error {
+	names, err := json.Marshal(idsOf(c.pipes))
+	c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: c.position, Kind: partition.EntryPlans, Payload: names})
+	return err
+}
+
 // Runs reports whether a Switch to these definitions would change nothing, as long as none of
 // them is refused.
 func (c *Core) Runs(defs []Definition) bool {
@@ -96,10 +102,16 @@ func (c *Core) Runs(defs []Definition) bool {
 	}
 	run := map[Definition]bool{}
 	for _, p := range c.pipes {
-		if p.suspended {
+		if p.suspended || p.duty != nil && p.duty.Held {
 			return false
 		}
 		run[p.def] = true
+	}
+	for _, l := range c.lanes {
+		if !l.settled("") {
+			return false
+		}
+		run[l.def] = true
 	}
 	return len(run) == len(defs) && !slices.ContainsFunc(defs, func(d Definition) bool { return !run[d] })
 }
@@ -148,6 +160,9 @@ func (p *pipeline) release() error {
 
 // Close gives back the memory budget of a core that is thrown away.
 func (c *Core) Close() {
+	for _, l := range c.lanes {
+		l.core.Close()
+	}
 	c.releaseTwins()
 	for _, p := range c.pipes {
 		for _, s := range p.stages {

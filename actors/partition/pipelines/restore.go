@@ -3,6 +3,7 @@ package pipelines
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -17,6 +18,8 @@ type Clock struct {
 	OpenWindows uint64
 	Suspended   bool
 	Reason      string
+	Lane        Lane
+	Skips       string // see calls
 }
 
 // Clock returns the pipelines' clocks and the settings version that they are of,
@@ -30,18 +33,30 @@ func (c *Core) AppendClocks(clocks []Clock) (_ []Clock, version uint64) {
 		now := p.timeline.Clocks()
 		pc := Clock{
 			ID: p.id, From: p.from, Clocks: now, Rewind: c.position, RewindAt: now,
-			Suspended: p.suspended, Reason: p.cause,
+			Suspended: p.suspended, Reason: p.cause, Lane: Lane{Used: p.laned, Born: p.born}, Skips: p.skips,
 		}
 		if !p.suspended {
 			oldest, open := p.oldest()
 			m := p.rewind.point(oldest, open, c.position, now)
 			m = p.heard(m)
-			pc.Rewind, pc.RewindAt = m.offset, m.clocks
+			pc.Rewind, pc.RewindAt, p.rewound = m.offset, m.clocks, m
 			pc.OpenWindows = p.openWindows()
 		}
 		clocks = append(clocks, pc)
 	}
+	for _, l := range c.lanes {
+		clocks = l.appendClocks(clocks)
+	}
+	if len(c.lanes) > 0 { // the entries of a pipeline belong together
+		slices.SortStableFunc(clocks, func(a, b Clock) int { return strings.Compare(NameOf(a.ID), NameOf(b.ID)) })
+	}
 	return clocks, c.version
+}
+
+// NameOf returns the name of the pipeline in the ID of one of its queries.
+func NameOf(id string) string {
+	name, _, _ := strings.Cut(id, "@")
+	return name
 }
 
 // Holds reports whether any stage of the core has state.
@@ -49,7 +64,7 @@ func (c *Core) Holds() bool { return slices.ContainsFunc(c.pipes, (*pipeline).ho
 
 // Watermark returns a pipeline's watermark, or Unset.
 func (c *Core) Watermark(name string) windows.Tick {
-	for _, p := range c.pipes {
+	for _, p := range c.current() {
 		if p.def.Name == name {
 			return p.timeline.Watermark(nil)
 		}
@@ -61,42 +76,30 @@ func (c *Core) Watermark(name string) windows.Tick {
 // hold, with the state of a store that was flushed when the saved clocks held. A
 // pipeline without saved clocks, or with those of an earlier run of the same
 // query, began after that flush. What else the store holds is dropped.
+//
+// A pipeline that has joined from a lane since the flush is rebuilt, and the core's position may then
+// go back: see [Core.RebuiltSome].
 func (c *Core) Resume(defs []Definition, version uint64, checkpoint, saved []Clock) error {
+	stored := map[string]int64{} // first offsets by ID
+	for i := range saved {
+		if s := &saved[i]; !s.Suspended && !s.Lane.Behind {
+			stored[s.ID] = s.From
+		}
+	}
+	has := func(at *Clock) bool {
+		from, ok := stored[at.ID]
+		return ok && from == at.From && !at.Suspended
+	}
+	c.rebuilt = slices.ContainsFunc(checkpoint, func(at Clock) bool { return at.Lane.Used && !at.Lane.Behind && !has(&at) })
+	flushed := c.position
 	err := c.restore(defs, version, checkpoint, func(p *pipeline, at *Clock) error {
-		for i := range saved {
-			s := &saved[i]
-			if s.ID != p.id || s.From != p.from || s.Suspended || p.suspended {
-				continue
-			}
-			v, err := c.o.State.Get(pipelineKeyOf('t', p.id))
-			if err != nil {
-				return err
-			}
-			if err := p.decode(v); err != nil {
-				return err
-			}
-			if c.o.Merges {
-				if v, err = c.o.State.Get(pipelineKeyOf('u', p.id)); err != nil {
-					return err
-				}
-				if err := p.decodeUpstreams(v); err != nil {
-					return err
-				}
-			}
-			p.fresh = false
-			if p.horizon != nil {
-				if v, err = c.o.State.Get(p.stagePrefix(horizonPlace)); err != nil {
-					return err
-				}
-				if err := p.horizon.decode(v); err != nil {
-					return err
-				}
-			}
-			for _, st := range p.stages {
-				if err := st.Load(c.o.State); err != nil {
-					return err
-				}
-			}
+		switch {
+		// The journal is read as for a rebuild, so it may lack what an old store needs.
+		case c.rebuilt && (!has(at) || at.Rewind >= flushed):
+			return p.rebuild(at)
+		case has(at):
+			p.begin = flushed
+			return p.load()
 		}
 		return nil
 	})
@@ -108,26 +111,68 @@ func (c *Core) Resume(defs []Definition, version uint64, checkpoint, saved []Clo
 	return err
 }
 
+// RebuiltSome reports whether Resume lacked the state of a pipeline that began before the flush. The
+// replay then starts at the core's position, and needs the journal as for a rebuild.
+func (c *Core) RebuiltSome() bool { return c.rebuilt }
+
+// load gives a pipeline the state that the store has.
+func (p *pipeline) load() error {
+	c := p.core
+	v, err := c.o.State.Get(pipelineKeyOf('t', p.id))
+	if err != nil {
+		return err
+	}
+	if err := p.decode(v); err != nil {
+		return err
+	}
+	if c.o.Merges {
+		if v, err = c.o.State.Get(pipelineKeyOf('u', p.id)); err != nil {
+			return err
+		}
+		if err := p.decodeUpstreams(v); err != nil {
+			return err
+		}
+	}
+	p.fresh = false
+	if p.horizon != nil {
+		if v, err = c.o.State.Get(p.stagePrefix(horizonPlace)); err != nil {
+			return err
+		}
+		if err := p.horizon.decode(v); err != nil {
+			return err
+		}
+	}
+	for _, st := range p.stages {
+		if err := st.Load(c.o.State); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Rebuild adds them without saved state and returns the offset that the replay
 // must start from: each pipeline reads from its own rewind point on.
 func (c *Core) Rebuild(defs []Definition, version uint64, checkpoint []Clock, position int64) (int64, error) {
-	from := position
-	err := c.restore(defs, version, checkpoint, func(p *pipeline, at *Clock) error {
-		p.begin = at.Rewind
-		p.timeline.Reset(at.RewindAt)
-		if !p.suspended {
-			from = min(from, p.begin)
-		}
-		// Windows that had closed there are closed for late records, too.
-		return p.advanceStages(at.RewindAt.Watermark)
-	})
-	c.position = from
-	return from, err
+	c.position = position
+	err := c.restore(defs, version, checkpoint, (*pipeline).rebuild)
+	return c.position, err
+}
+
+// rebuild takes a pipeline without state, and its core, back to a rewind point.
+func (p *pipeline) rebuild(at *Clock) error {
+	p.begin = at.Rewind
+	p.timeline.Reset(at.RewindAt)
+	if !p.suspended {
+		p.core.position = min(p.core.position, p.begin)
+	}
+	// Windows that had closed there are closed for late records, too.
+	return p.advanceStages(at.RewindAt.Watermark)
 }
 
 func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fill func(*pipeline, *Clock) error) error {
 	c.version = version
 	byID := map[string]*pipeline{}
+	behind := slices.DeleteFunc(slices.Clone(checkpoint), func(at Clock) bool { return !at.Lane.Behind })
 	for _, d := range defs {
 		list, err := c.newPipelines(d, 0)
 		if err != nil {
@@ -136,21 +181,22 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 		for _, p := range list {
 			byID[p.id] = p
 		}
+		if err := c.restoreLane(d, list, behind); err != nil {
+			return err
+		}
 	}
 	for i := range checkpoint {
 		at := &checkpoint[i]
 		p := byID[at.ID]
-		if p == nil {
+		if p == nil || at.Lane.Behind {
 			continue
 		}
 		p.from, p.suspended, p.cause = at.From, at.Suspended, at.Reason
+		p.laned, p.born, p.skips, p.rewound = at.Lane.Used, at.Lane.Born, at.Skips, rewindMark{at.Rewind, at.RewindAt}
 		if err := fill(p, at); err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}
 		p.resumeIdling(at.Clocks)
-		if p.stamped() {
-			c.stamp = max(c.stamp, p.timeline.Arrival()) // the stamp in force there
-		}
 		if g := p.timeline.Clocks().Guard; g != (windows.Guard{}) {
 			c.guard.now = g
 		}
@@ -162,14 +208,25 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 }
 
 // Check compares the pipelines with the clocks of a checkpoint at the present
-// position; a difference means that the saved state is not that of the log.
+// position; a difference means that the saved state is not that of the log. Lanes
+// are not replayed, so they take their positions from the checkpoint.
 func (c *Core) Check(checkpoint []Clock) error {
+	suppressed := c.suppressed
+	c.suppressed = true
+	err := c.passDue(c.position)
+	if c.suppressed = suppressed; err != nil {
+		return err
+	}
+	for _, l := range c.lanes {
+		l.load(checkpoint, idsOf(l.core.pipes))
+	}
 	for i := range checkpoint {
 		want := &checkpoint[i]
 		for _, p := range c.pipes {
 			if p.id != want.ID || p.suspended {
 				continue
 			}
+			p.rewound = rewindMark{want.Rewind, want.RewindAt}
 			got, open := p.timeline.Clocks(), p.openWindows()
 			if got != want.Clocks || open != want.OpenWindows {
 				return fmt.Errorf("pipeline %q: recovery does not match the checkpoint: the recovered state has the clocks %+v and %d open windows, but the checkpoint has %+v and %d", p.def.Name, got, open, want.Clocks, want.OpenWindows)

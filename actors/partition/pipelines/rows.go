@@ -12,7 +12,7 @@ import (
 // project emits the row of a query without windows. Within APPLY it returns sql.ErrTooMuch for a
 // row that is one too many.
 func (p *pipeline) project(r *partition.Record) error {
-	if p.core.suppressed {
+	if p.core.suppressed || p.duty != nil && p.mutesRecord(r) {
 		return nil
 	}
 	e := p.core.effects
@@ -55,7 +55,7 @@ func (c *Core) tooLarge(size int) string {
 
 // emitOf writes a row of the windows of one of the pipeline's queries.
 func (p *pipeline) emitOf(q *sql.Query, env *sql.Env, res *windows.Result) error {
-	if p.core.suppressed {
+	if p.core.suppressed || p.mutes(res.End) {
 		return nil
 	}
 	if err := env.Show(res); err != nil {
@@ -72,7 +72,7 @@ func (p *pipeline) emitOf(q *sql.Query, env *sql.Env, res *windows.Result) error
 
 // write writes the row that an environment shows.
 func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error {
-	if p.core.suppressed {
+	if p.core.suppressed || p.mutes(res.End) {
 		return nil
 	}
 	e := p.core.effects
@@ -129,7 +129,7 @@ func (p *pipeline) windowError(q *sql.Query, env *sql.Env, res *windows.Result, 
 func (p *pipeline) rowError(t windows.Tick, ofOperator bool, key []byte, text string) {
 	p.figures.RowErrors++
 	p.figures.DeadLetters++
-	if p.core.suppressed {
+	if p.core.suppressed || p.mutes(t) {
 		return
 	}
 	where := "in the window that ends at"
@@ -159,7 +159,7 @@ func refusedText(q *sql.Query, set uint64) string {
 
 // refuse sends a record or event that this pipeline can't take to the dead letters.
 func (p *pipeline) refuse(r *partition.Record, reason, text string) {
-	if p.core.applied.holds(reason, text) {
+	if p.core.applied.holds(reason, text) || p.mutesLetter(r, reason) {
 		return
 	}
 	p.figures.DeadLetters++
@@ -168,7 +168,7 @@ func (p *pipeline) refuse(r *partition.Record, reason, text string) {
 
 // aside writes a row of the late topic.
 func (p *pipeline) aside(r *partition.Record, reason string, event, ts windows.Tick) {
-	if p.core.suppressed {
+	if p.core.suppressed || p.mutesLetter(r, reason) {
 		return
 	}
 	partition.DeadLetter(p.core.effects, p.core.o.Late, partition.Refusal{

@@ -58,6 +58,7 @@ func (c *Core) StartUnder(barriers []Barrier, from int64) error {
 		}
 	}
 	c.applyRules()
+	c.schedule(barriers, from)
 	return nil
 }
 
@@ -67,12 +68,16 @@ func (c *Core) Adopt(rules partition.Rules) (bool, error) {
 	if rules <= c.rules {
 		return false, nil
 	}
-	e := partition.Entry{Position: c.position, Kind: partition.EntryRules, Payload: binary.AppendUvarint(nil, uint64(rules))}
+	e := barrierEntry(rules, c.position)
 	if err := c.passBarrier(e); err != nil {
 		return false, err
 	}
 	c.effects.Journal = append(c.effects.Journal, e)
 	return true, nil
+}
+
+func barrierEntry(rules partition.Rules, position int64) partition.Entry {
+	return partition.Entry{Position: position, Kind: partition.EntryRules, Payload: binary.AppendUvarint(nil, uint64(rules))}
 }
 
 // passBarrier applies the journal entry of a barrier. A rebuild that starts at the barrier's

@@ -32,7 +32,7 @@ func (p *pipeline) open() (err error) {
 	for i, n := range p.nodes {
 		switch q := n.query; {
 		case q.Operator != nil:
-			n.stage, err = n.newStage(stage.Storage{Prefix: p.stagePrefix(i), Budget: c.o.Budget, Scratch: c.o.Scratch, Store: c.o.State, Unsaved: &c.unsavedBytes})
+			n.stage, err = n.newStage(stage.Storage{Prefix: p.stagePrefix(i), Budget: c.o.Budget, Scratch: c.o.Scratch, Store: c.o.State, Unsaved: &c.main().unsavedBytes})
 		case q.Window != nil:
 			n.op, err = windows.New(p.windowOptions(q, p.windowPrefix(i)))
 			n.stage, p.operators = sliced{n.op, n}, append(p.operators, n.op)

@@ -8,7 +8,7 @@ package pipelines
 // a replay needs no journal entry for it.
 func (c *Core) Postpone(start func(name string) int64) {
 	for _, p := range c.pipes {
-		if p.from == c.position {
+		if p.from == c.position && !p.laned {
 			p.from = max(p.from, start(p.def.Name))
 		}
 	}
@@ -20,6 +20,11 @@ func (c *Core) Starts() map[string]int64 {
 	starts := make(map[string]int64, len(c.pipes))
 	for _, p := range c.pipes {
 		starts[p.def.Name] = max(starts[p.def.Name], p.from)
+	}
+	for _, l := range c.lanes {
+		for _, p := range l.core.pipes {
+			starts[p.def.Name] = max(starts[p.def.Name], p.from)
+		}
 	}
 	return starts
 }

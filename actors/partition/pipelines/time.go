@@ -38,7 +38,7 @@ const MaxOpen = 64
 
 // Time returns where a pipeline stands. Its records are sampled from now on, for watchFor.
 func (c *Core) Time(name string, now windows.Tick) (t Time, ok bool) {
-	for _, p := range c.pipes {
+	for _, p := range c.current() {
 		if p.def.Name != name {
 			continue
 		}
@@ -46,7 +46,7 @@ func (c *Core) Time(name string, now windows.Tick) (t Time, ok bool) {
 		if !ok {
 			t.Figures, t.Newest, ok = f, newest, true
 			if !c.o.Merges && !p.suspended {
-				t.Samples = c.watched(p, now)
+				t.Samples = p.core.watched(p, now)
 			}
 		} else {
 			addFigures(&t.Figures, &f)

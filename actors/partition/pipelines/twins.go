@@ -40,7 +40,8 @@ func (c *Core) TwinsHoldUntil(offset int64) { c.twins.until = offset }
 
 // ReadsEnrichments reports whether a query reads the application properties of the devices' messages.
 func (c *Core) ReadsEnrichments() bool {
-	return slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.anyLeaf((*sql.Query).ReadsEnrichments) })
+	return slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.anyLeaf((*sql.Query).ReadsEnrichments) }) ||
+		slices.ContainsFunc(c.lanes, func(l *lane) bool { return l.core.ReadsEnrichments() })
 }
 
 // EnrichedFrom returns the first offset for which queries see message enrichments, or -1.
@@ -50,6 +51,9 @@ func (c *Core) EnrichedFrom() int64 { return c.twins.enrichedFrom - 1 }
 func (c *Core) EnrichFrom(offset int64) {
 	c.twins.enrichedFrom = offset + 1
 	c.planTwins()
+	for _, l := range c.lanes {
+		l.core.EnrichFrom(offset)
+	}
 }
 
 // anyLeaf reports whether a condition holds for one of the pipeline's queries that read records.
@@ -81,9 +85,13 @@ func (c *Core) planTwins() {
 	}
 	if len(t.readers) > 0 {
 		t.property, t.properties = c.enrichedProperty, c.enrichedProperties
-		// Cores may share their scratch space, but not their pipelines.
+		// Cores may share their scratch space. The main core keeps its table when a reader moves to a lane.
+		kind := byte('T')
+		if c.lane != nil {
+			kind = 'L'
+		}
 		t.table = twins.New(twins.Options{
-			Paths: paths, Enriched: enriched, Budget: c.o.Budget, Scratch: c.o.Scratch, Prefix: pipelineKeyOf('T', t.readers[0].id),
+			Paths: paths, Enriched: enriched, Budget: c.o.Budget, Scratch: c.o.Scratch, Prefix: pipelineKeyOf(kind, t.readers[0].id),
 		})
 	}
 }

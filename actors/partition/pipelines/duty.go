@@ -1,0 +1,263 @@
+package pipelines
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/windows"
+)
+
+// Run names one run of a pipeline: a definition with its state. During an edit, a pipeline has
+// several runs.
+type Run struct {
+	Name   string
+	Number uint64
+}
+
+// RunOf returns the run of a definition.
+func RunOf(d *Definition) Run { return Run{d.Name, d.Run} }
+
+// Duty says what one run does on one partition. Its bounds affect only what is written, never the
+// state, so a replay need not know when they changed.
+type Duty struct {
+	// The run writes the rows whose times are in (After, Until], and none before First.
+	After, Until, First windows.Tick
+	// It writes the late records and the dead letters without a time for the offsets in [Takes, Gives).
+	Takes, Gives int64
+	// Inherits says that the previous run was given up at the offset Takes. The rows of a query
+	// without state then go by that offset, and not by After.
+	Inherits bool
+	// Input from before the time History or the offset HistoryEnd is replayed by a backfill. Its rows
+	// must not lead to actions.
+	History    windows.Tick
+	HistoryEnd int64
+
+	// Start is the run's first offset, or -1 for the core's position. A core creates the run there
+	// unless it has Begun before: the run would then repeat its rows.
+	Start int64
+	Begun bool
+	// From the offset ArrivalFrom on, the run's arrival clock is at least Arrival, unless that is Unset.
+	// The idle ticks of the queries whose IDs are in Heeds also move the clock. Both make a record
+	// late for a new run if it was late for the old one, so that exactly one of them counts it.
+	Arrival     windows.Tick
+	ArrivalFrom int64
+	Heeds       []string
+
+	Held     bool   // the run must stand still
+	Outgoing bool   // the run is not the pipeline's newest
+	Resumes  uint64 // changes when a user resumes the pipeline
+}
+
+// FullDuty is the duty of a pipeline's only run.
+func FullDuty() Duty {
+	return Duty{
+		After: windows.Unset, Until: math.MaxInt64, First: windows.Unset, Gives: math.MaxInt64,
+		History: windows.Unset, Start: -1, Arrival: windows.Unset,
+	}
+}
+
+func (d *Duty) writes(t windows.Tick) bool { return t > d.After && t <= d.Until && t >= d.First }
+func (d *Duty) reports(offset int64) bool  { return offset >= d.Takes && offset < d.Gives }
+
+// mutes reports whether a row with the time t is left to another run.
+func (p *pipeline) mutes(t windows.Tick) bool { return p.duty != nil && !p.duty.writes(t) }
+
+// mutesRecord reports whether the rows of the record at hand are left to another run.
+func (p *pipeline) mutesRecord(r *partition.Record) bool {
+	d, t := p.duty, p.env.Timestamp
+	if d != nil && d.Inherits {
+		return r.Offset < d.Takes || t > d.Until || t < d.First
+	}
+	return p.mutes(t)
+}
+
+// mutesLetter reports whether the dead letter or late record of a record is left to another run. The
+// error of a row goes with the row, unless the old run has seen the record before the edit.
+func (p *pipeline) mutesLetter(r *partition.Record, reason string) bool {
+	switch d := p.duty; {
+	case d == nil:
+		return false
+	case reason == partition.ReasonRowError || reason == partition.ReasonRowLarge:
+		return r.Offset < d.Takes || p.mutesRecord(r)
+	default:
+		return !d.reports(r.Offset)
+	}
+}
+
+// inputTime returns the input time of a row (see input_time.go), which is 0 for a row of a backfill.
+func (p *pipeline) inputTime(at windows.Tick) windows.Tick {
+	if d := p.duty; d != nil && (at < d.History || d.HistoryEnd > 0 && p.core.lane != nil && p.core.position <= d.HistoryEnd) {
+		return 0
+	}
+	return at - p.core.inputAge
+}
+
+// heeds reports whether an idle tick for the pipelines with these tags also moves this one.
+func (p *pipeline) heeds(named map[[8]byte]bool) bool {
+	return p.duty != nil && slices.ContainsFunc(p.duty.Heeds, func(id string) bool {
+		return len(id) >= 16 && named[[8]byte(pipelineKeyOf(0, id)[3:])]
+	})
+}
+
+// Direct gives the core the duties of its runs; a run that is missing has the [FullDuty]. The core
+// keeps the map. parks says that a suspended pipeline stops in a lane instead of skipping its input.
+//
+// It must be called before the core is restored. Bounds apply at once. Runs are started and stopped
+// by the next Switch.
+func (c *Core) Direct(duties map[Run]*Duty, parks bool) {
+	c.duties, c.parks = duties, parks
+	for _, p := range c.pipes {
+		p.duty = duties[RunOf(&p.def)]
+	}
+	for _, l := range c.lanes {
+		l.core.Direct(duties, parks)
+	}
+}
+
+func (c *Core) dutyOf(d *Definition) Duty {
+	if duty := c.duties[RunOf(d)]; duty != nil {
+		return *duty
+	}
+	return FullDuty()
+}
+
+// steer is the first half of a Switch. It creates, stops, starts and drops lanes, and returns the
+// definitions that are left for the core itself.
+func (c *Core) steer(defs []Definition, version uint64, refused map[string]string) (rest []Definition, changed bool, err error) {
+	if len(c.lanes) == 0 && len(c.duties) == 0 && (len(refused) == 0 || !c.parks) {
+		return defs, false, nil
+	}
+	running, old := map[Run][]*pipeline{}, map[Run]*lane{}
+	for _, p := range c.pipes {
+		if !p.suspended {
+			running[RunOf(&p.def)] = append(running[RunOf(&p.def)], p)
+		}
+	}
+	for _, l := range c.lanes {
+		old[RunOf(&l.def)] = l
+	}
+	var lanes []*lane
+	for _, d := range defs {
+		run, duty := RunOf(&d), c.dutyOf(&d)
+		stops := duty.Held || c.parks && refused[d.Name] != ""
+		l, mine := old[run], running[run]
+		switch {
+		case l != nil && c.sameQueries(l.core.pipes, d):
+			l.def = d
+			delete(old, run)
+		case stops && c.sameQueries(mine, d):
+			l, err = c.park(d, mine)
+			changed = true
+		case l == nil && mine == nil && duty.Start >= 0 && !duty.Begun:
+			l, err = c.newLane(d, duty.Start)
+			changed = true
+		case stops:
+			l, err = c.newLane(d, c.position)
+			changed = true
+		default:
+			rest = append(rest, d)
+			continue
+		}
+		if err != nil {
+			return nil, false, err
+		}
+		lanes = append(lanes, l)
+		moved, err := l.direct(refused[d.Name])
+		if err != nil {
+			return nil, false, err
+		}
+		l.core.version, changed = version, changed || moved
+	}
+	for _, l := range old {
+		for _, p := range l.core.pipes {
+			c.drop(p.id)
+		}
+		if l.feed, changed = nil, true; err == nil {
+			err = l.release()
+		}
+	}
+	c.lanes = lanes
+	return rest, changed, err
+}
+
+// sameQueries reports whether pipelines are those that a definition has on this core.
+func (c *Core) sameQueries(pipes []*pipeline, d Definition) bool {
+	if len(pipes) > 0 && !slices.ContainsFunc(pipes, func(p *pipeline) bool { return p.def != d }) {
+		return true
+	}
+	wanted, err := c.newPipelines(d, 0)
+	return err == nil && len(wanted) == len(pipes) && !slices.ContainsFunc(wanted, func(w *pipeline) bool {
+		return !slices.ContainsFunc(pipes, func(p *pipeline) bool { return p.id == w.id && p.meaning == w.meaning })
+	})
+}
+
+// wanted returns why the lane is to stand still, given why its result topic refuses rows.
+func (l *lane) wanted(refusal string) stopped {
+	duty := l.duty()
+	if l.halted && l.resumes == duty.Resumes {
+		return stopped{duty.Held, l.cause, true, l.resumes}
+	}
+	return stopped{held: duty.Held, cause: refusal}
+}
+
+// direct stops or starts the lane, and reports whether anything has changed.
+func (l *lane) direct(refusal string) (changed bool, err error) {
+	changed = !l.settled(refusal)
+	switch l.stopped = l.wanted(refusal); {
+	case l.stopped != stopped{}:
+		l.feed = nil
+	case l.feed == nil:
+		if l.feed = (&Feed{l}); l.stale {
+			err = l.open()
+		}
+	}
+	return changed, err
+}
+
+// settled reports whether direct would change nothing.
+func (l *lane) settled(refusal string) bool {
+	return l.stopped == l.wanted(refusal) && (l.feed != nil) == (l.stopped == stopped{})
+}
+
+// current returns the pipelines of the newest runs, also those in lanes, by name.
+func (c *Core) current() []*pipeline {
+	if len(c.lanes) == 0 && len(c.duties) == 0 {
+		return c.pipes
+	}
+	all := slices.Clone(c.pipes)
+	for _, l := range c.lanes {
+		all = append(all, l.core.pipes...)
+	}
+	all = slices.DeleteFunc(all, func(p *pipeline) bool { return p.duty != nil && p.duty.Outgoing })
+	slices.SortStableFunc(all, func(a, b *pipeline) int { return strings.Compare(a.def.Name, b.def.Name) })
+	return all
+}
+
+// suspension returns why the pipeline is suspended, and whether it is.
+func (p *pipeline) suspension() (cause string, suspended bool) {
+	if l := p.core.lane; l != nil {
+		return l.cause, l.cause != ""
+	}
+	return p.cause, p.suspended
+}
+
+// SameQueries reports whether two definitions have the same plans and settings, so that one can
+// replace the other without any effect on state or rows.
+func SameQueries(a, b *Definition) bool {
+	plans := func(d *Definition) (hashes [][32]byte, err error) {
+		queries, err := Compile(d, true)
+		for _, q := range queries {
+			hashes = append(hashes, d.Hash(q.Hash()+q.UnionHash()+meaningOf(q)))
+		}
+		slices.SortFunc(hashes, func(x, y [32]byte) int { return slices.Compare(x[:], y[:]) })
+		return hashes, err
+	}
+	before, err := plans(a)
+	if err != nil {
+		return false
+	}
+	after, err := plans(b)
+	return err == nil && slices.Equal(before, after)
+}
