@@ -1,0 +1,131 @@
+package references
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows/pipeline"
+)
+
+// snapshot has the newest row of each key of a topic, as far as the topic has been read.
+type snapshot struct {
+	topic string
+	id    [16]byte
+	next  map[int32]int64 // by partition
+	rows  map[string]pipeline.Rows
+	bytes int
+
+	skipped     int    // records that are no row
+	lastSkipped string // the place of the last one, and why
+}
+
+const (
+	// maxSnapshotBytes bounds a snapshot while it is read. It is above the limit of a version, because
+	// later records may delete rows.
+	maxSnapshotBytes = 3 * pipeline.MaxReferenceBytes
+	rowOverhead      = 48 // bytes of memory beside key and row
+)
+
+// ReadTopic returns the newest row of each key of a topic, in the order of the keys. The error wraps
+// [eventlog.ErrNoTopic] if there is no such topic, and [pipeline.ErrReferenceSize] if it is too large.
+func (s *Store) ReadTopic(ctx context.Context, topic string) (pipeline.Rows, error) {
+	t := &snapshot{topic: topic}
+	if _, err := t.read(ctx, s.o.Log); err != nil {
+		return "", err
+	}
+	return t.sorted()
+}
+
+// read reads the committed records that have come since the last call, and reports whether there
+// were any. A topic that was made again is read from its start.
+func (t *snapshot) read(ctx context.Context, log *eventlog.Log) (changed bool, err error) {
+	info, err := log.Topic(ctx, t.topic)
+	if err != nil {
+		return false, err
+	}
+	ends, err := log.Stable(ctx, t.topic)
+	if err != nil {
+		return false, err
+	}
+	again := t.rows == nil || info.ID != t.id
+	for p, next := range t.next {
+		again = again || next > ends[p]
+	}
+	if changed = again; again {
+		*t = snapshot{topic: t.topic, id: info.ID, next: map[int32]int64{}, rows: map[string]pipeline.Rows{}}
+	}
+	var ranges map[int32]eventlog.Range
+	for p := range info.Partitions {
+		if t.next[p] >= ends[p] {
+			continue
+		}
+		if ranges == nil {
+			if ranges, err = log.Offsets(ctx, t.topic); err != nil {
+				return changed, err
+			}
+		}
+		err := log.ScanRange(ctx, t.topic, p, max(t.next[p], ranges[p].Start), ends[p], func(r *eventlog.Record) error {
+			changed, t.next[p] = true, r.Offset+1
+			return t.apply(p, r)
+		})
+		if err != nil {
+			return changed, fmt.Errorf("cannot read the topic %s: %w", t.topic, err)
+		}
+		t.next[p] = ends[p]
+	}
+	return changed, nil
+}
+
+// apply takes one record. A record that is no row leaves its key as it was.
+func (t *snapshot) apply(p int32, r *eventlog.Record) error {
+	var b pipeline.RowsBuilder
+	var err error
+	if len(r.Key) == 0 {
+		err = errors.New("the record has no key")
+	} else if len(r.Value) > 0 {
+		err = b.Add(r.Value)
+	}
+	if err != nil {
+		t.skipped++
+		t.lastSkipped = fmt.Sprintf("partition %d, offset %d: %v", p, r.Offset, err)
+		return nil
+	}
+	key := string(r.Key)
+	if old, found := t.rows[key]; found {
+		t.bytes -= len(key) + len(old) + rowOverhead
+		delete(t.rows, key)
+	}
+	if len(r.Value) == 0 {
+		return nil
+	}
+	t.rows[key] = pipeline.Rows(strings.Clone(string(b.Rows()))) // without the builder's spare room
+	if t.bytes += len(key) + len(b.Rows()) + rowOverhead; t.bytes > maxSnapshotBytes {
+		t.rows = nil
+		return fmt.Errorf("%w of %d MiB as JSON; delete keys from the topic", pipeline.ErrReferenceSize, pipeline.MaxReferenceBytes>>20)
+	}
+	return nil
+}
+
+// sorted returns the rows in the order of their keys, which does not depend on compaction.
+func (t *snapshot) sorted() (pipeline.Rows, error) {
+	var b pipeline.RowsBuilder
+	for _, key := range slices.Sorted(maps.Keys(t.rows)) {
+		if err := b.Add([]byte(t.rows[key])); err != nil {
+			return "", fmt.Errorf("the topic %s: %w", t.topic, err)
+		}
+	}
+	return b.Rows(), nil
+}
+
+// problem describes the records that were skipped, or returns "".
+func (t *snapshot) problem() string {
+	if t.skipped == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the topic %s has records that are ignored (%d so far); the last one is in %s", t.topic, t.skipped, t.lastSkipped)
+}
