@@ -71,7 +71,7 @@ func applyRouting(ctx context.Context, a routingAdapter, change api.RoutingChang
 // applyPipelines makes the pipelines of the configuration those of the hub;
 // pipelines that were applied by hand stay.
 func applyPipelines(ctx context.Context, node *actors.Node, defs []pipeline.Definition) error {
-	by := device.Audit{Actor: "configuration"}
+	by := device.Audit{Actor: streams.ConfigurationActor}
 	err := node.ApplyPipelines(ctx, by, defs...)
 	if !errors.Is(err, streams.ErrOwnTopic) {
 		return refusedPipeline(err)

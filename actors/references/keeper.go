@@ -22,6 +22,8 @@ const (
 	// unusedFor is how long data stays after its last use is gone: chunks may belong to an upload in
 	// progress, and a partition may not have seen yet that a pipeline was deleted.
 	unusedFor = time.Minute
+	// applyTime is more than an apply takes from storing data to storing the definition.
+	applyTime = 30 * time.Second
 	// retryOversized is the pause before a topic that was too large is read again from its start.
 	retryOversized = time.Minute
 )
@@ -145,6 +147,9 @@ func (k *keeper) store(ctx context.Context, key string, f *followed, versions []
 	var newest Version
 	if len(versions) > 0 {
 		newest = *versions[len(versions)-1]
+	}
+	if newest.Topic != f.topic && k.o.Now().Sub(newest.Created) < applyTime {
+		return outcome{} // an apply stores the data of a file or another topic before the definition
 	}
 	last := f.stored[key]
 	if f.err == nil && (last.changes != f.changes || last.id != newest.ID || errors.Is(last.err, ErrFull)) && !k.o.Now().Before(last.next) {

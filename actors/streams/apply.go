@@ -70,7 +70,7 @@ func (rn *Runner) ApplyAndAwait(ctx context.Context, a device.Audit, defs ...pip
 	defs = slices.Clone(defs)
 	var version uint64
 	for i := range defs {
-		defs[i] = defs[i].EnsureDefaults()
+		defs[i] = withoutRows(defs[i].EnsureDefaults())
 		version = max(version, rn.Settings.Written(settings.Pipeline+defs[i].Name))
 	}
 	unconfirmed := rn.awaitSwitch(ctx, defs, version)
@@ -108,6 +108,10 @@ func firstRefusal(list []prepared) error {
 // KeepPipelines stores pipelines in the settings without a check. A pipeline that can't run
 // is listed with the cause.
 func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pipelines.Definition) error {
+	defs, err := rn.storeReferences(ctx, a, defs)
+	if err != nil {
+		return err
+	}
 	entries := make([]settings.Entry, len(defs))
 	overDevices := make([]bool, len(defs))
 	for i, d := range defs {

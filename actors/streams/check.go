@@ -25,7 +25,8 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if err != nil {
 		return Checked{}, err
 	}
-	d = d.EnsureDefaults()
+	noData := rn.checkReferences(&d)
+	d = withoutRows(d.EnsureDefaults())
 	if !slices.Contains(defs, d) {
 		defer rn.compiled.forget(d) // there can be one for each key that somebody types
 	}
@@ -39,7 +40,7 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 		c.Err = nil // a remark says so
 	}
 	if c.Err == nil {
-		c.Err = cmp.Or(rn.checkFormat(&d), rn.checkUpgrade(&d))
+		c.Err = cmp.Or(rn.checkFormat(&d), rn.checkUpgrade(&d), noData)
 	}
 	for _, q := range list[0].queries {
 		if !slices.Contains(c.Sources, q.source) {

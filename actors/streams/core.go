@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // pipelinesCore makes a [pipelines.Core] a [host.Core].
@@ -98,11 +99,15 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 		cp.Arrival = int64(c.Arrival())
 	}
 	c.skipped.store(cp)
+	c.checkpointReferences(cp)
 }
 
 // Check implements host.Core. The host calls it whenever a replay has reached a checkpoint.
 func (c *pipelinesCore) Check(cp *eventlog.Checkpoint) error {
 	c.skipped.load(cp)
+	if err := c.ReachReferences(referencesOf(cp)); err != nil {
+		return err
+	}
 	if got, want := c.Barriers(), barriersOf(cp); !slices.Equal(got, want) {
 		return fmt.Errorf("recovery does not match the checkpoint: the processing rules changed at %v, but the checkpoint lists %v", got, want)
 	}
@@ -192,6 +197,9 @@ func (h *pipelinesHooks) Differs(c host.Core) bool {
 	if c.(*pipelinesCore).Rules() < h.runner.hubRules() || c.(*pipelinesCore).switchesEnrichments() {
 		return true
 	}
+	if !c.(*pipelinesCore).HasReferences(h.source.plan.Load().references) {
+		return true
+	}
 	return !c.(*pipelinesCore).Runs(h.source.plan.Load().pipelines) || len(h.runner.refusedBy(h.source, h.partition)) > 0
 }
 
@@ -212,7 +220,8 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 		core.Postpone(func(name string) int64 { return h.runner.startOffset(h.source, h.partition, name) })
 		core.settleSkipped()
 	}
-	return core.switchTwins() || changed || adopted, nil
+	updated, err := core.UseReferences(plans.references)
+	return core.switchTwins() || changed || adopted || updated, err
 }
 
 // Began implements host.Hooks.
@@ -260,7 +269,8 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 	c := &pipelinesCore{runner: rn, source: s, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
 		FromDevices: s.topic == rn.topics.DeviceLog, ProducerTime: producerTime, LogTime: s.logTime,
-		State: r.Store, Scratch: scratch, Budget: rn.budget,
+		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
+		State:     r.Store, Scratch: scratch, Budget: rn.budget,
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
 		Functions: rn.functions,
@@ -287,11 +297,17 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		if err := c.StartUnder(barriersOf(saved), r.Applied.Offset); err != nil {
 			return nil, 0, err
 		}
+		if err := c.StartReferences(referencesOf(r.Checkpoint), referencesOf(saved), r.Applied.Offset); err != nil {
+			return nil, 0, err
+		}
 		err = c.Resume(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), pipelineClocks(saved))
 		return c, r.Applied.Offset, err
 	}
 	from, err := c.Rebuild(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), r.Checkpoint.Offset)
 	if err != nil {
+		return nil, 0, err
+	}
+	if err := c.StartReferences(referencesOf(r.Checkpoint), nil, from); err != nil {
 		return nil, 0, err
 	}
 	return c, from, c.StartUnder(barriersOf(r.Checkpoint), from)

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/device"
@@ -49,18 +50,19 @@ type Options struct {
 type Runner struct {
 	// Set by New.
 	Options
-	log       *eventlog.Log
-	topics    eventlog.TopicNames
-	budget    *windows.Budget
-	metrics   *metrics
-	functions *udf.Engine
-	compiled  compiledTopics
-	times     times
-	seen      settings.SeenTopics
-	ctx       context.Context // ends when hosts must stop
-	trying    chan struct{}   // holds a token while a trial runs: one at a time
-	watched   chan struct{}   // the same of trials that somebody watches
-	sampling  chan struct{}   // holds a token for each sample of fields that is being taken
+	log        *eventlog.Log
+	topics     eventlog.TopicNames
+	budget     *windows.Budget
+	metrics    *metrics
+	functions  *udf.Engine
+	references *references.Store
+	compiled   compiledTopics
+	times      times
+	seen       settings.SeenTopics
+	ctx        context.Context // ends when hosts must stop
+	trying     chan struct{}   // holds a token while a trial runs: one at a time
+	watched    chan struct{}   // the same of trials that somebody watches
+	sampling   chan struct{}   // holds a token for each sample of fields that is being taken
 
 	reconciled atomic.Uint64                 // version of the settings that the sources have been given
 	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
@@ -79,7 +81,8 @@ func New(ctx context.Context, o Options) *Runner {
 	return &Runner{
 		Options: o, log: o.Group.Log, topics: o.Group.Topics, budget: windows.NewBudget(o.StateBudget),
 		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx, trying: make(chan struct{}, 1), watched: make(chan struct{}, maxWatched),
-		sampling: make(chan struct{}, maxSampling), sources: map[string]*source{}, setupErrors: map[string]string{},
+		references: references.New(references.Options{Settings: o.Settings, Log: o.Group.Log, Now: o.Group.Now, Logger: o.Group.Logger, Registerer: o.Registerer}),
+		sampling:   make(chan struct{}, maxSampling), sources: map[string]*source{}, setupErrors: map[string]string{},
 		functions: udf.NewEngine(),
 	}
 }
@@ -111,6 +114,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	there := map[string]bool{}   // topics of results
 	widths := map[string]int32{} // of sources
 	list := rn.prepare(ctx, defs, false)
+	rn.awaitReferences(defs, list)
 	rn.reconcileTwins(ctx, defs, list, version)
 	rn.logWarnings(defs, list)
 	for i, p := range list {
@@ -153,7 +157,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	}
 	rn.widen(widths)
 	for topic, list := range wanted {
-		if err := rn.ensureSource(ctx, topic, &sourcePlan{version: version, pipelines: list, enriched: rn.enriches()}, there); err != nil {
+		if err := rn.ensureSource(ctx, topic, &sourcePlan{version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.enriches()}, there); err != nil {
 			for _, d := range list {
 				rn.mu.Lock()
 				rn.setupErrors[d.Name] = err.Error()

@@ -41,9 +41,10 @@ type refusal struct {
 
 // sourcePlan are the pipelines of one source as of a version of the settings.
 type sourcePlan struct {
-	version   uint64
-	pipelines []pipelines.Definition
-	enriched  bool // queries see message enrichments
+	version    uint64
+	pipelines  []pipelines.Definition
+	references map[string]uint64 // IDs of the newest versions of their reference data, by key
+	enriched   bool              // queries see message enrichments
 }
 
 // runningPipeline is a pipeline that hosts have, with the topics that they read.
@@ -91,7 +92,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	if s != nil {
 		rn.retrySinks(s, p.pipelines, there)
 		old := s.plan.Swap(p)
-		if !slices.Equal(old.pipelines, p.pipelines) || old.enriched != p.enriched {
+		if !slices.Equal(old.pipelines, p.pipelines) || !maps.Equal(old.references, p.references) || old.enriched != p.enriched {
 			for _, h := range s.hosts {
 				h.Tell()
 			}

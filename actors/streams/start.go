@@ -98,6 +98,9 @@ func (rn *Runner) follows(c *pipelinesCore, p int32) uint64 {
 	if c.switchesEnrichments() {
 		return 0
 	}
+	if !c.HasReferences(plan.references) {
+		return 0
+	}
 	refused := rn.refusedBy(c.source, p)
 	if len(refused) == 0 && c.Runs(plan.pipelines) || slices.Equal(c.switched.pipelines, plan.pipelines) && maps.Equal(c.switched.refused, refused) {
 		return plan.version

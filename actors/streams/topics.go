@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,6 +48,10 @@ type compiledTopics struct {
 
 // topicsOf returns the topics of a pipeline, or why its definition is wrong.
 func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
+	if d.References != "" { // the cache must not hold on to rows
+		stored := withoutRows(*d)
+		d = &stored
+	}
 	c := &rn.compiled
 	c.mu.Lock()
 	t, ok := c.byDefinition[*d]
@@ -60,7 +65,7 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 	}
 	several, err := pipelines.Compile(d, false)
 	t = pipelineTopics{several: err, plans: [2][]*sql.Query{queries, several}}
-	t.refused, t.warnings = rn.refuseTopics(d, queries), pipelines.Warnings(d, queries)
+	t.refused, t.warnings = cmp.Or(rn.refuseTopics(d, queries), rn.refuseReferenceTopics(d)), pipelines.Warnings(d, queries)
 	for i, q := range queries {
 		for _, leaf := range q.Leaves() {
 			of := queryTopics{source: leaf.Source, into: q.Into, twoStages: err == nil && several[i].Shuffles(), united: q.Shuffles()}
@@ -92,7 +97,7 @@ func (rn *Runner) compile(d *pipelines.Definition, singlePartition bool) ([]*sql
 func (c *compiledTopics) forget(d pipelines.Definition) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.byDefinition, d)
+	delete(c.byDefinition, withoutRows(d))
 }
 
 // retain removes all but the given definitions.

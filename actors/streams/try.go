@@ -90,7 +90,7 @@ func (rn *Runner) Try(ctx context.Context, d pipelines.Definition, since time.Ti
 }
 
 func (rn *Runner) try(ctx context.Context, d pipelines.Definition, since time.Time) (*Tried, error) {
-	o, sources, err := rn.trialOf(d)
+	o, sources, err := rn.trialOf(ctx, d)
 	if err != nil {
 		return nil, err
 	}
@@ -117,11 +117,14 @@ func (rn *Runner) try(ctx context.Context, d pipelines.Definition, since time.Ti
 
 // trialOf returns the options of a trial up to the present, without records yet, and the sources
 // that it reads. It refuses sources that must not be read.
-func (rn *Runner) trialOf(d pipelines.Definition) (trial.Options, []trial.Source, error) {
+func (rn *Runner) trialOf(ctx context.Context, d pipelines.Definition) (trial.Options, []trial.Source, error) {
 	d = d.EnsureDefaults()
 	queries, err := pipelines.Compile(&d, false)
 	if err == nil {
 		err = pipelines.RefuseTopics(&d, queries, rn.unreadable)
+	}
+	if err == nil {
+		d, err = rn.withRows(ctx, d)
 	}
 	return trial.Options{
 		Definition: d, Inputs: map[string][]trial.Record{}, Partitions: 1, Until: windows.TickOf(rn.Group.Now()),

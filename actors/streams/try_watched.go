@@ -48,7 +48,7 @@ func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since 
 	}
 	running, stop := context.WithTimeoutCause(ctx, tryTimeout, errTrialTimeout)
 	defer stop()
-	o, sources, err := rn.trialOf(d)
+	o, sources, err := rn.trialOf(running, d)
 	if err != nil {
 		return end, err
 	}

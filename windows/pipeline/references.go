@@ -209,8 +209,8 @@ func (r References) validate(inputs Names) *Error {
 			return wrong(one.Name, "a name of 1 to %d letters, digits, '-', '_' and '.'", maxName)
 		case taken[strings.ToLower(one.Name)]:
 			return wrong(one.Name, "a name that no input and no other reference has; names ignore case")
-		case one.Topic != "" && one.File != "":
-			return wrong(one.Name, "either a file or a topic, not both")
+		case one.Topic != "" && (one.File != "" || one.Loaded):
+			return wrong(one.Name, "either the rows of a file or a topic, not both")
 		case len(one.Topic) > 249 || len(BaseName(one.File)) > 255:
 			return wrong(one.Name, "a topic name of at most 249 characters, or a file name of at most 255")
 		}

@@ -13,6 +13,7 @@ import (
 // A Table is one version of reference data. Its rows never change, so all partitions of a node
 // share the table, and the indexes that their queries make of it.
 type Table struct {
+	text string
 	rows []windows.Object
 	// derived holds what queries compute from the rows alone, by the plan of the computation. Each
 	// value is a function that computes it once.
@@ -22,7 +23,7 @@ type Table struct {
 // NewTable reads rows that are JSON objects, each followed by a line feed. The table refers to the
 // text instead of copying its strings.
 func NewTable(rows string) (*Table, error) {
-	t := &Table{rows: make([]windows.Object, 0, strings.Count(rows, "\n"))}
+	t := &Table{text: rows, rows: make([]windows.Object, 0, strings.Count(rows, "\n"))}
 	var fields []windows.Field // of many rows, which then lie together without spare capacity
 	for line := range strings.Lines(rows) {
 		text := jsonText{data: unsafe.Slice(unsafe.StringData(line), len(line))}
@@ -43,6 +44,9 @@ func NewTable(rows string) (*Table, error) {
 
 // Len returns the number of rows.
 func (t *Table) Len() int { return len(t.rows) }
+
+// Text returns the rows as NewTable got them.
+func (t *Table) Text() string { return t.text }
 
 // TableColumn is a column of reference data with the types of its values other than NULL.
 type TableColumn struct {

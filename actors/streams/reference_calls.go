@@ -1,0 +1,107 @@
+package streams
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/references"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// ReferenceStatus is a reference of a pipeline with its stored data.
+type ReferenceStatus struct {
+	pipeline.Reference
+	Versions []*references.Version // the oldest first; empty while there is no data
+	Problem  string                // with its topic
+}
+
+// definitionOf returns the stored definition of a pipeline.
+func (rn *Runner) definitionOf(name string) (pipelines.Definition, error) {
+	defs, _, err := rn.Settings.Pipelines()
+	if err != nil {
+		return pipelines.Definition{}, err
+	}
+	for _, d := range defs {
+		if d.Name == name {
+			return d, nil
+		}
+	}
+	return pipelines.Definition{}, fmt.Errorf("%w: %q", ErrNoPipeline, name)
+}
+
+func (rn *Runner) referenceStatus(name string, r pipeline.Reference) ReferenceStatus {
+	key := pipeline.ReferenceKey(name, r.Name)
+	s := ReferenceStatus{Reference: r, Problem: rn.references.Problem(key)}
+	if rn.storedVersion(name, r) != nil {
+		s.Versions = rn.references.Versions(key)
+	}
+	return s
+}
+
+// References returns the references of a pipeline.
+func (rn *Runner) References(name string) (list []ReferenceStatus, err error) {
+	d, err := rn.definitionOf(name)
+	for _, r := range d.References.List() {
+		list = append(list, rn.referenceStatus(name, r))
+	}
+	return list, err
+}
+
+// Reference returns one reference of a pipeline. The error wraps device.ErrNoObject if there is none.
+func (rn *Runner) Reference(name, reference string) (ReferenceStatus, error) {
+	d, err := rn.definitionOf(name)
+	if err != nil {
+		return ReferenceStatus{}, err
+	}
+	r, found := d.References.Find(reference)
+	if !found {
+		hint := "list it under references and apply the pipeline again"
+		if d.References != "" {
+			hint = "its references are " + strings.Join(d.References.Names(), ", ")
+		}
+		return ReferenceStatus{}, fmt.Errorf("%w: the pipeline %q has no reference %.70q; %s", device.ErrNoObject, name, reference, hint)
+	}
+	return rn.referenceStatus(name, r), nil
+}
+
+// ReferenceData returns the rows of a version, and its columns.
+func (rn *Runner) ReferenceData(v *references.Version) (pipeline.Rows, []sql.TableColumn, error) {
+	table, err := rn.references.Table(v)
+	if err != nil {
+		return "", nil, err
+	}
+	return pipeline.Rows(table.Text()), table.Columns(), nil
+}
+
+// SetReference replaces the data of a reference. It returns when all partitions have switched to the
+// data, or reports that some have not confirmed that in time; those switch when they can.
+func (rn *Runner) SetReference(ctx context.Context, a device.Audit, name, reference, file string, rows pipeline.Rows) (confirmed bool, err error) {
+	if err := rn.Settings.CatchUp(ctx); err != nil { // the pipeline may just have been applied on another node
+		return false, err
+	}
+	s, err := rn.Reference(name, reference)
+	if err != nil {
+		return false, err
+	}
+	if s.Topic != "" {
+		return false, fmt.Errorf("%w: the reference %s follows the topic %s; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
+	}
+	if err := rn.references.Put(ctx, &a, references.Upload{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}); err != nil {
+		return false, err
+	}
+	d, err := rn.definitionOf(name)
+	if err != nil {
+		return false, err
+	}
+	_, version := rn.Settings.Versioned("")
+	for _, late := range rn.awaitSwitch(ctx, []pipelines.Definition{d}, version) {
+		if late {
+			return false, nil
+		}
+	}
+	return true, nil
+}
