@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/analytic"
 	"github.com/gemello/gemello/windows/join"
+	"github.com/gemello/gemello/windows/keyed"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -20,8 +21,21 @@ func (n *node) newStage(storage stage.Storage) (stage.Stage, error) {
 		return analytic.New(op, storage, n), nil
 	case *sql.Join:
 		return join.New(op, n.env, storage, n), nil
+	case sql.Sliding:
+		return keyed.NewSliding(op.Size, n.keyedOptions(storage)), nil
+	case sql.Session:
+		return keyed.NewSession(keyed.SessionOptions{
+			Options: n.keyedOptions(storage), Timeout: op.Timeout, MaxDuration: op.MaxDuration, Origin: op.Origin, By: op.By,
+		}), nil
 	default:
 		return nil, fmt.Errorf("this node cannot run the operator %q; upgrade the node", op.Name())
+	}
+}
+
+func (n *node) keyedOptions(storage stage.Storage) keyed.Options {
+	return keyed.Options{
+		Aggregates: n.query.Aggregates, Storage: storage, Output: n,
+		Refused: func(aggregates uint64) string { return refusedText(n.query, aggregates) },
 	}
 }
 
