@@ -115,6 +115,7 @@ type compilation struct {
 	tableColumns map[expr]bool   // expressions of steps over reference data that have been checked
 
 	callSites      map[Pos]callSite  // of user functions
+	lastSite       callSite          // that was noted
 	lastApply      Pos               // the last APPLY of the queries that have been prepared
 	functionHashes map[string]string // by name
 

@@ -20,7 +20,8 @@ import (
 // callSite is a call of a user function in the script.
 type callSite struct {
 	number    int // counts the calls, so that reformatting a script changes no seed
-	scope     Pos // calls of the same text and scope may stand for each other: see callMark
+	query     Pos // of the SELECT
+	scope     int // calls of the same text and scope may stand for each other: see callMark
 	lastApply Pos // the APPLYs after this position belong to later steps
 }
 
@@ -41,13 +42,15 @@ func (u *compilation) noteUserCall(q *selectStmt, x *call) {
 	for _, arg := range x.args {
 		q.markRecord(arg)
 	}
-	if _, known := u.callSites[x.Pos]; !known {
-		scope := x.Pos
-		if len(q.group) > 0 {
-			scope = q.pos
-		}
-		u.callSites[x.Pos] = callSite{len(u.callSites) + 1, scope, u.lastApply}
+	if _, known := u.callSites[x.Pos]; known {
+		return
 	}
+	number := len(u.callSites) + 1
+	site := callSite{number: number, query: q.pos, scope: number, lastApply: u.lastApply}
+	if len(q.group) > 0 && u.lastSite.query == q.pos {
+		site.scope = u.lastSite.scope
+	}
+	u.callSites[x.Pos], u.lastSite = site, site
 }
 
 // callMark returns what tells a call of a user function from others with the same text, and "" for
@@ -58,8 +61,7 @@ func (u *compilation) callMark(x expr) string {
 	if !ok || !isUserCall(f.name) {
 		return ""
 	}
-	scope := u.callSites[f.Pos].scope
-	return "@" + decimal(scope.Line) + ":" + decimal(scope.Column)
+	return "@" + decimal(u.callSites[f.Pos].scope)
 }
 
 // guarded returns the APPLYs of a query that reads a step with a condition. Conditions are checked

@@ -24,6 +24,9 @@ func (q *Query) Explain() string {
 		names = append(names, q.fields[i].text())
 	}
 	line("fields       %s", strings.Join(names, ", "))
+	for _, f := range q.UserFunctions() {
+		line("function     %s, JavaScript code %.8s", &f, f.Hash)
+	}
 	switch {
 	case q.Timestamp == nil:
 		line("time         arrival time, because the query has no TIMESTAMP BY")

@@ -103,3 +103,21 @@ cases:
       SELECT udf.hex2Int(x.code) + udf.hex2Int(y.code) AS n FROM pumps x TIMESTAMP BY t JOIN pumps y TIMESTAMP BY t
       ON DATEDIFF(second, x, y) BETWEEN 1 AND 6 AND udf.hex2Int(x.code + y.code) > 8000
     expect: [{n: 286}, {n: 271}]
+  - name: an aggregate in sliding windows
+    partitions: 2
+    query: SELECT uda.trail(bar) AS seen FROM pumps TIMESTAMP BY t WHERE bar > 0 GROUP BY SlidingWindow(second, 6)
+    expect: [{seen: 2@1}, {seen: 2@1 8@2}, {seen: 8@2 6@7}, {seen: 6@7}]
+  - name: an aggregate in session windows
+    partitions: 2
+    query: SELECT uda.trail(udf.hex2Int(code)) AS seen FROM pumps TIMESTAMP BY t GROUP BY SessionWindow(second, 3, 60)
+    expect: [{seen: 31@1 255@2}, {seen: 16@7}, {seen: 0@12}]
+  - name: an aggregate in several windows at once
+    query: |
+      SELECT uda.trail(code) AS seen FROM pumps TIMESTAMP BY t
+      GROUP BY Windows(Window('short', TumblingWindow(second, 10)), Window('long', TumblingWindow(minute, 1)))
+    expect: [{seen: 1f@1 ff@2 10@7}, {seen: 0@12}, {seen: 1f@1 ff@2 10@7 0@12}]
+  - name: inside and around an analytic function
+    query: |
+      SELECT udf.hex2Int(code) - LAG(udf.hex2Int(code)) OVER (PARTITION BY deviceId LIMIT DURATION(minute, 1)) AS step
+      FROM pumps TIMESTAMP BY t WHERE deviceId = 'a'
+    expect: [{step: null}, {step: -15}, {step: -16}]
