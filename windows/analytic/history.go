@@ -33,6 +33,15 @@ func queuesOf(c *sql.AnalyticCall) int {
 }
 
 func (s *Stage) newHistory() history {
+	if s.queues == 1 { // The usual case takes one allocation, which saves two cache misses for each row.
+		one := &struct {
+			tracks [1]track
+			queues [1]queue
+			tail   [32]byte
+		}{}
+		one.tracks[0].queues, one.queues[0].tail = one.queues[:], one.tail[:0]
+		return one.tracks[:]
+	}
 	h, queues := make(history, len(s.calls)), make([]queue, s.queues)
 	for i := range queues {
 		queues[i].id = uint32(i)

@@ -3,6 +3,7 @@ package analytic
 import (
 	"cmp"
 	"fmt"
+	"math/bits"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -98,14 +99,12 @@ func (s *Stage) take(row *stage.Row) error {
 	if e.Value == nil {
 		e.Value = s.newHistory()
 	}
-	expires := row.Time
 	for i := range s.calls {
 		s.results = append(s.results, s.evaluate(&s.calls[i], &e.Value[i]))
-		expires = max(expires, expiry(&s.calls[i], row.Time))
 	}
 	if e.Value.empty() {
 		s.histories.Delete(e)
-	} else if expires != e.Timer() {
+	} else if expires := s.expiry(row.Time); expires != e.Timer() {
 		s.histories.SetTimer(e, expires)
 	}
 	if err := s.failure(); err != nil {
@@ -118,13 +117,19 @@ func (s *Stage) take(row *stage.Row) error {
 	return s.out.Row(row)
 }
 
-// expiry returns a time after which a call no longer needs the row at the time t.
-func expiry(c *sql.AnalyticCall, t windows.Tick) windows.Tick {
-	if c.Kind == sql.AnalyticIsFirst {
-		return intervalEnd(t, c.Edge, c.Duration)
+// expiry returns a time after which no call needs the row at the time t.
+func (s *Stage) expiry(t windows.Tick) windows.Tick {
+	latest := t
+	for i := range s.calls {
+		if c := &s.calls[i]; c.Kind == sql.AnalyticIsFirst {
+			latest = max(latest, intervalEnd(t, c.Edge, c.Duration))
+		} else {
+			// Keys expire in batches, because each expiry costs a commit while the input is silent.
+			batch := windows.Tick(1) << bits.Len64(uint64(c.Duration/16))
+			latest = max(latest, (t+c.Duration)|(batch-1))
+		}
 	}
-	// Keys expire in batches, because each expiry costs a commit while the input is silent.
-	return intervalEnd(t+c.Duration, 0, c.Duration/8+1)
+	return latest
 }
 
 // forget deletes the history of a key, and its chunks.
