@@ -24,14 +24,15 @@ func (u *compilation) lowerAnalytic(q *selectStmt, _ *step) (*selectStmt, error)
 	if err != nil {
 		return nil, err
 	}
-	if q = u.withoutInvalidCalls(q); len(analyticCalls(q)) == 0 {
-		return q, nil
-	}
-	calls := analyticCalls(q)
-	u.usesNew(analyticName(calls[0]))
-	if calls = distinctCalls(q, calls); len(calls) > maxAnalyticCalls {
+	if calls := distinctCalls(q); len(calls) > maxAnalyticCalls {
 		return nil, errorAt(calls[maxAnalyticCalls].Pos, "", "the query has more than %d analytic functions; split it into several queries", maxAnalyticCalls)
 	}
+	q = u.withoutInvalidCalls(q)
+	calls := distinctCalls(q)
+	if len(calls) == 0 {
+		return q, nil
+	}
+	u.usesNew(analyticName(calls[0]))
 	calls, before := u.firstAnalytic(q, calls)
 	c := u.carrier(q, "")
 	c.query.applies = q.applies[:before]
@@ -100,10 +101,10 @@ func (s *selectStmt) identity(x expr) string {
 	return p.b.String()
 }
 
-// distinctCalls returns the calls without repetitions.
-func distinctCalls(q *selectStmt, calls []*call) (distinct []*call) {
+// distinctCalls returns the analytic calls of a resolved query without repetitions.
+func distinctCalls(q *selectStmt) (distinct []*call) {
 	seen := map[string]bool{}
-	for _, x := range calls {
+	for _, x := range analyticCalls(q) {
 		if text := q.identity(x); !seen[text] {
 			seen[text], distinct = true, append(distinct, x)
 		}

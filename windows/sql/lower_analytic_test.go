@@ -113,3 +113,16 @@ func TestEveryPartOfAnAnalyticCallIsInThePlan(t *testing.T) {
 		seen[queries[0].Hash()] = item
 	}
 }
+
+func TestTheNumberOfAnalyticCallsIsLimited(t *testing.T) {
+	var calls []string
+	for i := range maxAnalyticCalls + 1 {
+		calls = append(calls, fmt.Sprintf("LAG(v) OVER (PARTITION BY k%d @) AS c%[1]d", i))
+	}
+	if _, err := Compile(withOver("SELECT "+strings.Join(calls[:8], ", ")+" FROM s"), Options{}); err != nil {
+		t.Error(err)
+	}
+	if _, err := Compile(withOver("SELECT "+strings.Join(calls, ", ")+" FROM s"), Options{}); !strings.Contains(fmt.Sprint(err), "more than 64 analytic functions") {
+		t.Errorf("got %v", err)
+	}
+}

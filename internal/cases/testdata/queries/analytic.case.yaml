@@ -134,3 +134,9 @@ cases:
         - {deviceId: d2, t: 2000-01-01T00:00:02Z, temp: 3}
     query: SELECT System.Timestamp() AS at, LAG(temp) OVER (PARTITION BY deviceId LIMIT DURATION(hour, 1)) AS p FROM tele TIMESTAMP BY t OVER deviceId
     expect: [{at: 2000-01-01T00:00:01Z, p: null}, {at: 2000-01-01T00:00:02Z, p: 2}, {at: 2000-01-01T00:00:20Z, p: null}]
+  - name: before a join with reference data, unless the call uses its columns
+    references: {limits: site-limits.csv}
+    query: |
+      SELECT temp, LAG(temp) OVER (LIMIT DURATION(hour, 1)) AS previous, LAG(temp - l.most) OVER (LIMIT DURATION(hour, 1)) AS excess
+      FROM tele e TIMESTAMP BY t JOIN limits l ON e.site = l.site
+    expect: [{temp: 20, previous: null, excess: null}, {temp: 90, previous: 20, excess: -30}, {temp: 10, previous: 81, excess: 40}]
