@@ -27,6 +27,10 @@ const (
 	maxRowTime  = 10 * time.Second // of all calls for one record or row
 )
 
+// recordTime is about what a record takes without user functions. It converts their time into the
+// work by which the metrics divide a core's processing time among its pipelines.
+const recordTime = 250 * time.Nanosecond
+
 // CheckFunctions refuses a definition whose queries call a function that cannot be loaded.
 func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) error {
 	if d.Functions == "" || engine == nil {
@@ -124,6 +128,7 @@ func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
 	call.Seed ^= f.seed
 	v, took, err := c.o.Functions.Run(call, limit)
 	f.took += took
+	f.p.figures.Work += int64(took / recordTime)
 	if runaway, ok := errors.AsType[*sql.Runaway](err); ok && limit > 0 && f.step.running {
 		f.ranAway(call, runaway)
 	}
@@ -137,15 +142,18 @@ func (f *calls) ranAway(call *sql.UserCall, runaway *sql.Runaway) {
 	f.step.cause = fmt.Sprintf("the function %s %s", call.Function, runaway.Reason)
 	skip := skipOf(call.Row)
 	for _, p := range f.p.core.pipes {
-		if p.def == f.p.def {
+		if p.calls != nil && RunOf(&p.def) == RunOf(&f.p.def) {
 			p.calls.step.halted = true
 			p.skips = p.skips[max(0, len(p.skips)-(maxSkips-1)*len(skip)):] + skip
 		}
 	}
 }
 
-// untracked reports whether the pipeline has functions, and is about to work outside tracked.
-func (p *pipeline) untracked() bool { return p.calls != nil && !p.calls.step.running }
+// untracked reports whether the pipeline has functions, and is about to work outside tracked. A
+// replay has nothing to take back.
+func (p *pipeline) untracked() bool {
+	return p.calls != nil && !p.calls.step.running && !p.core.suppressed
+}
 
 // tracked runs a part of the current step of a pipeline with functions, and notes its outputs.
 func (p *pipeline) tracked(work func() error) error {
