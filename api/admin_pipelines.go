@@ -132,7 +132,11 @@ func (a *Admin) whyPipeline(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	q := c.R.URL.Query()
-	end, err := requiredTimeOf(q, "end")
+	parse := requiredTimeOf
+	if q.Has("key") { // nobody knows in advance when a session ends
+		parse = timeOf
+	}
+	end, err := parse(q, "end")
 	if err != nil {
 		return err
 	}

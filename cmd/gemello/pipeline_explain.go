@@ -25,16 +25,19 @@ func newPipelineExplainCmd(a *app) *cobra.Command {
 
 func newPipelineWhyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "why NAME --key KEY --end TIME",
-		Short: "Explain why a window has or has not produced a row",
+		Use:   "why NAME --key KEY [--end TIME]",
+		Short: "Explain why a window or a left join has or has not produced a row",
 		Args:  cobra.ExactArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	key := cmd.Flags().String("key", "", "the row's GROUP BY value, such as a device ID")
-	end := cmd.Flags().String("end", "", "end of the window, such as 2026-01-02T03:04:05Z")
+	key := cmd.Flags().String("key", "", "the row's GROUP BY value or join key, such as a device ID; a JSON array if there are several")
+	end := cmd.Flags().String("end", "", "end of the window, such as 2026-01-02T03:04:05Z; without it, the key's next row is explained")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *end == "" && cmd.Flags().Changed("key") {
+			return f.printExplanation(cmd, pipelinePath(args[0])+"/why", url.Values{"key": {*key}})
+		}
 		if *end == "" {
-			return config.Usagef("pipeline why: --end is required; also set --key, unless the query groups only by the window")
+			return config.Usagef("pipeline why: --end is required without --key; set --key to ask about the next row of a key, and --end to ask about one window")
 		}
 		t, err := time.Parse(time.RFC3339Nano, *end)
 		if err != nil {
