@@ -1,11 +1,17 @@
 package windows
 
-import "strings"
+import (
+	"math"
+	"strings"
+)
 
 // keepExtreme replaces the value at a place of a wide row if v lies further
 // in the direction of sign.
 func (c *column) keepExtreme(w []uint64, place int, shift uint, sign int, v *Value, t *texts) {
 	had := Kind(w[2] >> shift)
+	if had == Float && v.kind == Float && (v.Float()-f64(w[place]))*float64(sign) <= 0 {
+		return // the usual case
+	}
 	if had != Null {
 		old := t.value(had, w[place])
 		if !c.further(v, &old, sign) {
@@ -96,6 +102,14 @@ func numberOf(v *Value) Value {
 // mergeExtreme sets the value at place and returns its kind in the meta word.
 func (c *column) mergeExtreme(d []uint64, dt *texts, a []uint64, at *texts, b []uint64, bt *texts, place int, shift uint, sign int) uint64 {
 	ka, kb := Kind(a[2]>>shift), Kind(b[2]>>shift)
+	if ka == Float && kb == Float { // the usual case; NaN and equal infinities take the long way
+		if ahead := (f64(b[place]) - f64(a[place])) * float64(sign); !math.IsNaN(ahead) {
+			if d[place] = a[place]; ahead > 0 {
+				d[place] = b[place]
+			}
+			return uint64(Float) << shift
+		}
+	}
 	v := Value{}
 	switch {
 	case kb == Null:

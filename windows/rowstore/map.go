@@ -28,10 +28,9 @@ type Entry[V any] struct {
 
 	key    string
 	timer  windows.Tick
-	queued windows.Tick // the timer under which the entry is in the heap; never after timer
-	size   int32        // as counted in the space
-	index  int32        // in Map.entries
-	heapAt int32        // in Map.heap, or -1
+	size   int32 // as counted in the space
+	index  int32 // in Map.entries
+	heapAt int32 // in Map.heap, or -1
 
 	dirty   bool // the disk does not have its present state
 	onDisk  bool // the disk may have a value for its key
@@ -64,11 +63,11 @@ type Map[V any] struct {
 	codec Codec[V]
 
 	byKey   map[string]*Entry[V]
-	peak    int         // of len(byKey), because a Go map does not shrink
-	entries []*Entry[V] // those of byKey
-	hand    int         // where eviction goes on
-	heap    []*Entry[V] // by queued and key
-	lent    *Entry[V]   // the caller may have changed its size
+	peak    int            // of len(byKey), because a Go map does not shrink
+	entries []*Entry[V]    // those of byKey
+	hand    int            // where eviction goes on
+	heap    []timerSlot[V] // by queued and key
+	lent    *Entry[V]      // the caller may have changed its size
 	len     int
 
 	cold       int   // how many keys are only on disk

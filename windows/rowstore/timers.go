@@ -47,9 +47,9 @@ func (m *Map[V]) Next(watermark windows.Tick) (e *Entry[V], at windows.Tick) {
 // first returns the entry with the first timer if that timer is before the limit. It evicts
 // nothing, and brings at most one entry into memory.
 func (m *Map[V]) first(limit windows.Tick) *Entry[V] {
-	for len(m.heap) > 0 && m.heap[0].queued < limit && m.heap[0].queued != m.heap[0].timer {
-		e := m.heap[0]
-		if e.queued = e.timer; e.timer == Never {
+	for len(m.heap) > 0 && m.heap[0].queued < limit && m.heap[0].queued != m.heap[0].entry.timer {
+		e := m.heap[0].entry
+		if m.heap[0].queued = e.timer; e.timer == Never {
 			m.dequeue(e)
 		} else {
 			m.sink(0)
@@ -57,7 +57,7 @@ func (m *Map[V]) first(limit windows.Tick) *Entry[V] {
 	}
 	var first *Entry[V]
 	if len(m.heap) > 0 && m.heap[0].queued < limit {
-		first = m.heap[0]
+		first = m.heap[0].entry
 	}
 	for m.coldTimers.oldest() < limit && m.sp.err == nil {
 		cold, _ := m.coldTimers.peek()
@@ -112,23 +112,33 @@ func compareTimers[V any](a, b *Entry[V]) int {
 	return strings.Compare(a.key, b.key)
 }
 
-func (e *Entry[V]) before(o *Entry[V]) bool {
-	return e.queued < o.queued || e.queued == o.queued && e.key < o.key
+// timerSlot is a place in the heap of timers. The slot holds the time itself, and has four children that
+// lie side by side, because to look at an entry costs a cache miss.
+type timerSlot[V any] struct {
+	queued windows.Tick // never after the entry's timer
+	entry  *Entry[V]
+}
+
+const heapArity = 4
+
+func (s timerSlot[V]) before(o timerSlot[V]) bool {
+	return s.queued < o.queued || s.queued == o.queued && s.entry.key < o.entry.key
 }
 
 // schedule sets a timer. An entry whose timer moves to a later time keeps its place in the heap
 // until it reaches the top.
 func (m *Map[V]) schedule(e *Entry[V], t windows.Tick) {
+	earlier := t < e.timer
 	e.timer = t
 	if e.heapAt < 0 {
 		if t == Never {
 			return
 		}
-		e.heapAt, m.heap = int32(len(m.heap)), append(m.heap, e)
-	} else if t >= e.queued {
+		e.heapAt, m.heap = int32(len(m.heap)), append(m.heap, timerSlot[V]{entry: e})
+	} else if !earlier || t >= m.heap[e.heapAt].queued {
 		return
 	}
-	e.queued = t
+	m.heap[e.heapAt].queued = t
 	m.lift(int(e.heapAt))
 }
 
@@ -138,35 +148,37 @@ func (m *Map[V]) dequeue(e *Entry[V]) {
 		return
 	}
 	m.place(m.heap[n], i)
-	m.heap[n], m.heap, e.heapAt = nil, m.heap[:n], -1
+	m.heap[n], m.heap, e.heapAt = timerSlot[V]{}, m.heap[:n], -1
 	if i < n {
 		m.sink(i)
 		m.lift(i)
 	}
 }
 
-func (m *Map[V]) place(e *Entry[V], i int) { m.heap[i], e.heapAt = e, int32(i) }
+func (m *Map[V]) place(s timerSlot[V], i int) { m.heap[i], s.entry.heapAt = s, int32(i) }
 
 func (m *Map[V]) lift(i int) {
-	e := m.heap[i]
-	for ; i > 0 && e.before(m.heap[(i-1)/2]); i = (i - 1) / 2 {
-		m.place(m.heap[(i-1)/2], i)
+	s := m.heap[i]
+	for ; i > 0 && s.before(m.heap[(i-1)/heapArity]); i = (i - 1) / heapArity {
+		m.place(m.heap[(i-1)/heapArity], i)
 	}
-	m.place(e, i)
+	m.place(s, i)
 }
 
 func (m *Map[V]) sink(i int) {
-	h, e := m.heap, m.heap[i]
-	for {
-		child := 2*i + 1
-		if child+1 < len(h) && h[child+1].before(h[child]) {
-			child++
+	h, s := m.heap, m.heap[i]
+	for first := heapArity*i + 1; first < len(h); first = heapArity*i + 1 {
+		child := first
+		for other := first + 1; other < min(first+heapArity, len(h)); other++ {
+			if h[other].before(h[child]) {
+				child = other
+			}
 		}
-		if child >= len(h) || !h[child].before(e) {
+		if !h[child].before(s) {
 			break
 		}
 		m.place(h[child], i)
 		i = child
 	}
-	m.place(e, i)
+	m.place(s, i)
 }
