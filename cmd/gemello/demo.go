@@ -36,22 +36,22 @@ const (
 	demoWindow = "HoppingWindow(second, 60, 5)"
 )
 
-// demoPipelines returns the demo's pipelines: one per device and one per site. Both use the time
-// that a device put into its message. A device that the user connects may send no time, so the
-// arrival time is the fallback.
+// demoPipelines returns the demo's pipelines: one per device, and one per site, which is a tag in the
+// device's twin. Both use the time that a device put into its message. A device that the user
+// connects may send no time, so the arrival time is the fallback.
 func demoPipelines(window string) []pipeline.Definition {
-	define := func(name, key, filter string) pipeline.Definition {
+	define := func(name, column, key, filter string) pipeline.Definition {
 		p := pipeline.Default()
 		p.Name, p.OutOfOrder, p.OnLate = name, 2*windows.Second, "side_output"
 		p.Query = fmt.Sprintf(`SELECT %[2]s, COUNT(*) AS n, AVG(temperature) AS avgTemperature, System.Timestamp() AS windowEnd
 INTO [%[1]s]
 FROM devices TIMESTAMP BY COALESCE(time, EventEnqueuedUtcTime)
-%[3]sGROUP BY %[2]s, %[4]s`, name, key, filter, window)
+%[3]sGROUP BY %[4]s, %[5]s`, name, column, filter, key, window)
 		return p
 	}
 	return []pipeline.Definition{
-		define(demoPipeline, "deviceId", ""),
-		define(demoSitePipeline, "site", "WHERE site IS NOT NULL\n"),
+		define(demoPipeline, "deviceId", "deviceId", ""),
+		define(demoSitePipeline, "$twin.tags.site AS site", "$twin.tags.site", "WHERE $twin.tags.site IS NOT NULL\n"),
 	}
 }
 
