@@ -83,7 +83,7 @@ func (c *compiler) call(x *call) (code, error) {
 	}
 	f := functionOf(name)
 	if f == nil {
-		return code{}, unknownFunction(x)
+		return code{}, c.unknownCall(x)
 	}
 	if err := checkArgs(x, f.name, f.min, f.max); err != nil {
 		return code{}, err

@@ -77,7 +77,7 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT a FROM s WINDOW BOUNDS START", "line 1, column 17: WINDOW BOUNDS requires GROUP BY with a window"},
 		{"SELECT SUM(a)" + manyAggregates(64) + g, "line 1, column 700: the query has more than 64 aggregates; split it into several queries"},
 		// functions
-		{"SELECT foo(1) FROM s", "line 1, column 8: unknown function foo; docs/reference/sql-functions.md lists all functions"},
+		{"SELECT foo(1) FROM s", "line 1, column 8: unknown function foo; docs/reference/sql-functions.md lists all functions (Azure Machine Learning functions are not supported)"},
 		{"SELECT MAXX(v) FROM s GROUP BY TumblingWindow(second, 1)", "line 1, column 8: unknown function MAXX; did you mean MAX?"},
 		{"SELECT getarraylenght(v) FROM s", "line 1, column 8: unknown function getarraylenght; did you mean GetArrayLength?"},
 		{"SELECT COUNT(*) FROM s GROUP BY TumblingWindw(second, 1)", "line 1, column 33: unknown function TumblingWindw; did you mean TumblingWindow?"},

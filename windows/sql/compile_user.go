@@ -118,6 +118,16 @@ func (c *compiler) userFunction(x *call) (*UserFunction, error) {
 	return f, nil
 }
 
+// unknownCall returns the error for a function that the language does not have.
+func (c *compiler) unknownCall(x *call) *Error {
+	for name := range c.o.Functions {
+		if equalNames(name, x.name) {
+			return errorAt(x.Pos, "udf."+x.name+", or uda."+x.name+" for an aggregate", "unknown function %s", x.name)
+		}
+	}
+	return unknownFunction(x)
+}
+
 func assumedFunction(f *UserFunction) string {
 	return "assuming that the JavaScript function " + clip(f.String()) + " exists; to run the query, add functions: {" + clip(f.Name) + ": FILE.js} to the pipeline"
 }

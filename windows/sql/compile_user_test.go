@@ -29,6 +29,7 @@ func TestMistakesInCallsOfUserFunctions(t *testing.T) {
 	for text, want := range map[string]string{
 		"SELECT udf.scal(v),\n udf.other(v) FROM s":                      "line 1, column 8: the function udf.scal is not defined; did you mean",
 		"SELECT udf.scale(v),\n udf.scale(udf.other(v)) FROM s":          "line 2, column 12: the function udf.other is not defined",
+		"SELECT scale(v) FROM s":                                         "expected udf.scale, or uda.scale",
 		"SELECT uda.scale(v) FROM s":                                     "the aggregate uda.scale is allowed only in SELECT and HAVING",
 		"SELECT uda.scale(v, w)" + window:                                "uda.scale is called with 2 arguments",
 		"SELECT uda.scale(SUM(v))" + window:                              "cannot be used inside another aggregate",

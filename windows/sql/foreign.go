@@ -34,5 +34,5 @@ func unknownFunction(x *call) *Error {
 	if meant := spelling.DidYouMean(name, append(FunctionNames(), tumbling.String(), hopping.String())); meant != "" {
 		return errorAt(x.Pos, "", "unknown function %s%s", name, meant)
 	}
-	return errorAt(x.Pos, "", "unknown function %s; docs/reference/sql-functions.md lists all functions", name)
+	return errorAt(x.Pos, "", "unknown function %s; docs/reference/sql-functions.md lists all functions (Azure Machine Learning functions are not supported)", name)
 }
