@@ -228,6 +228,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.work.Go(func() error { return n.Configurator.Run(n.ctx) })
 	n.work.Go(func() error { return n.Indexer.Run(n.ctx) })
 	n.work.Go(func() error { return n.KeepReferences(n.ctx) })
+	n.work.Go(func() error { return n.Steer(n.ctx) })
 	return nil
 }
 

@@ -38,6 +38,7 @@ type (
 		Refused   map[string]string           // why result topics refuse its rows
 		Starts    map[string]int64            // first offsets by pipeline
 		Skipped   map[string]Skipped          // by pipeline
+		Behind    map[string]pipelines.Behind // the pipelines with positions of their own
 		// Follows is the version of the settings that the core is known to run by, 0 if none is
 		// known. It is nil in the answer of a release that does not report it.
 		Follows *uint64
@@ -93,6 +94,7 @@ func (rn *Runner) Answer(ctx context.Context, m Message) (any, error) {
 			var f partition.Figures
 			c.Report(&f)
 			r.Pipelines, r.Starts, r.Skipped = f.Pipelines, c.Starts(), maps.Clone(c.skipped.byName)
+			r.Behind = c.Behind()
 		})
 		if s != nil {
 			r.Refused = s.refusals(m.Partition)

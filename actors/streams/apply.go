@@ -22,6 +22,12 @@ var ErrNoPipeline = fmt.Errorf("%w: the pipeline does not exist", device.ErrNoOb
 // wraps pipelines.ErrDefinition when a definition is wrong. The audit records of the
 // changes are durable before they are made.
 func (rn *Runner) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pipelines.Definition) error {
+	return rn.StorePipelines(ctx, a, How{lenient: true}, defs...)
+}
+
+// StorePipelines is ApplyPipelines with a say in where the pipelines start. It refuses an edit that
+// cannot be made without a gap, where ApplyPipelines restarts the query.
+func (rn *Runner) StorePipelines(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) error {
 	defs = slices.Clone(defs)
 	all := make([]int, len(defs))
 	for i := range defs {
@@ -38,7 +44,7 @@ func (rn *Runner) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pi
 	if err := firstRefusal(rn.prepare(ctx, defs, true)); err != nil {
 		return err
 	}
-	return rn.KeepPipelines(ctx, a, defs...)
+	return rn.keepPipelines(ctx, a, how, defs)
 }
 
 // Applied is a pipeline that was just applied.
@@ -51,6 +57,11 @@ type Applied struct {
 // cores have switched to the pipelines, or says in Starts that they have not. The result leaves
 // out pipelines that were deleted meanwhile.
 func (rn *Runner) ApplyAndAwait(ctx context.Context, a device.Audit, defs ...pipelines.Definition) ([]Applied, error) {
+	return rn.ApplyAs(ctx, a, How{}, defs...)
+}
+
+// ApplyAs is ApplyAndAwait with a say in where the pipelines start.
+func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) ([]Applied, error) {
 	for i := range defs {
 		if err := rn.checkFormat(&defs[i]); err != nil {
 			return nil, err
@@ -60,11 +71,18 @@ func (rn *Runner) ApplyAndAwait(ctx context.Context, a device.Audit, defs ...pip
 	if err != nil {
 		return nil, err
 	}
+	courses, _, err := rn.Settings.Courses()
+	if err != nil {
+		return nil, err
+	}
 	before := make(map[string]*pipelines.Definition, len(stored))
 	for i := range stored {
 		before[stored[i].Name] = &stored[i]
+		if course := courses[stored[i].Name]; course != nil {
+			stored[i].Run = course.Current.Number
+		}
 	}
-	if err := rn.ApplyPipelines(ctx, a, defs...); err != nil {
+	if err := rn.StorePipelines(ctx, a, how, defs...); err != nil {
 		return nil, err
 	}
 	defs = slices.Clone(defs)
@@ -73,7 +91,8 @@ func (rn *Runner) ApplyAndAwait(ctx context.Context, a device.Audit, defs ...pip
 		defs[i] = withoutRows(defs[i].EnsureDefaults())
 		version = max(version, rn.Settings.Written(settings.Pipeline+defs[i].Name))
 	}
-	unconfirmed := rn.awaitSwitch(ctx, defs, version)
+	unconfirmed := rn.awaitSwitch(ctx, defs, max(version, rn.awaitDecisions(ctx, defs)))
+	rn.awaitCatchUp(ctx, defs)
 	var list []Applied
 	seen := reports{}
 	for _, d := range defs {
@@ -108,8 +127,15 @@ func firstRefusal(list []prepared) error {
 // KeepPipelines stores pipelines in the settings without a check. A pipeline that can't run
 // is listed with the cause.
 func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pipelines.Definition) error {
-	defs, err := rn.storeReferences(ctx, a, defs)
+	return rn.keepPipelines(ctx, a, How{lenient: true}, defs)
+}
+
+func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, defs []pipelines.Definition) error {
+	changes, err := rn.studyChanges(ctx, how, defs) // before anything is stored, because it may refuse
 	if err != nil {
+		return err
+	}
+	if defs, err = rn.storeReferences(ctx, a, defs); err != nil {
 		return err
 	}
 	entries := make([]settings.Entry, len(defs))
@@ -138,10 +164,15 @@ func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pip
 		for i := range entries {
 			e := &entries[i]
 			old, found := values[e.Key]
+			course, err := rn.courseEntries(&changes[i], values)
+			if err != nil {
+				return nil, err
+			}
+			starts = append(starts, course...)
 			e.Audit = nil
 			if !found {
 				e.Audit = pipelineAudit("create", defs[i].Name, a)
-			} else if !bytes.Equal(old, e.Value) {
+			} else if !bytes.Equal(old, e.Value) || course != nil {
 				e.Audit = pipelineAudit("change", defs[i].Name, a)
 			}
 			if overDevices[i] && e.Audit != nil && !rn.storedOverDevices(old) {
@@ -176,8 +207,10 @@ func (rn *Runner) DeletePipeline(ctx context.Context, name string, a device.Audi
 			return nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
 		}
 		entries := []settings.Entry{{Key: settings.Pipeline + name, Audit: pipelineAudit("delete", name, a)}}
-		if values[settings.PipelineStart+name] != nil {
-			entries = append(entries, settings.Entry{Key: settings.PipelineStart + name})
+		for _, key := range []string{settings.PipelineStart + name, settings.PipelineCourse + name} {
+			if values[key] != nil {
+				entries = append(entries, settings.Entry{Key: key})
+			}
 		}
 		return entries, nil
 	})

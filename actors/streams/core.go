@@ -20,14 +20,17 @@ import (
 // pipelinesCore makes a [pipelines.Core] a [host.Core].
 type pipelinesCore struct {
 	*pipelines.Core
-	runner *Runner
-	source *source
-	delay  func()            // called before each record; nil: none
-	clocks []pipelines.Clock // scratch of Checkpoint
+	runner    *Runner
+	source    *source
+	partition int32
+	delay     func()            // called before each record; nil: none
+	clocks    []pipelines.Clock // scratch of Checkpoint
 
 	twins    *twinfeed.Feed // nil unless the source is the device log
 	switched switched
 	skipped  skipTally
+	directed *sourcePlan // whose duties the core has
+	lanes    map[*pipelines.Feed]*lane
 
 	now   func() time.Time
 	began time.Time     // when the records at hand were begun; zero: there are none
@@ -83,7 +86,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 		if i == 0 || int64(p.Clocks.Watermark) < cp.Watermark {
 			cp.Watermark = int64(p.Clocks.Watermark)
 		}
-		if p.Rewind < cp.RewindOffset {
+		if p.Rewind < cp.RewindOffset && !p.Lane.Behind {
 			cp.RewindOffset = p.Rewind
 			cp.RewindArrival, cp.RewindWatermark = int64(p.RewindAt.Arrival), int64(p.RewindAt.Watermark)
 		}
@@ -92,7 +95,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 			MaxTs: int64(p.Clocks.Newest), Watermark: int64(p.Clocks.Watermark), Arrival: int64(p.Clocks.Arrival),
 			Rewind: p.Rewind, RewindM: int64(p.RewindAt.Newest), RewindW: int64(p.RewindAt.Watermark), RewindA: int64(p.RewindAt.Arrival),
 			Guard: eventlogGuard(p.Clocks.Guard), RewindGuard: eventlogGuard(p.RewindAt.Guard),
-			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason,
+			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason, Lane: eventlogLane(p.Lane), Skips: p.Skips,
 		})
 	}
 	if c.IdlesApart() { // the partition's idle clock must not resume from a pipeline's
@@ -108,10 +111,11 @@ func (c *pipelinesCore) Check(cp *eventlog.Checkpoint) error {
 	if err := c.ReachReferences(referencesOf(cp)); err != nil {
 		return err
 	}
+	err := c.Core.Check(pipelineClocks(cp)) // it may pass a barrier
 	if got, want := c.Barriers(), barriersOf(cp); !slices.Equal(got, want) {
 		return fmt.Errorf("recovery does not match the checkpoint: the processing rules changed at %v, but the checkpoint lists %v", got, want)
 	}
-	return c.Core.Check(pipelineClocks(cp))
+	return err
 }
 
 func pipelineClocks(cp *eventlog.Checkpoint) []pipelines.Clock {
@@ -124,7 +128,7 @@ func pipelineClocks(cp *eventlog.Checkpoint) []pipelines.Clock {
 			Clocks:      clocksOf(p.Arrival, p.MaxTs, p.Watermark, p.Guard),
 			Rewind:      p.Rewind,
 			RewindAt:    clocksOf(p.RewindA, p.RewindM, p.RewindW, p.RewindGuard),
-			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: reason,
+			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: reason, Lane: laneOf(p.Lane), Skips: p.Skips,
 		}
 	}
 	return list
@@ -194,6 +198,7 @@ func (h *pipelinesHooks) Reapplied(c *eventlog.Checkpoint) bool {
 // Differs reports whether there may be something to change. A change begins with saving the
 // core, for which a partition that was just taken must not wait without need.
 func (h *pipelinesHooks) Differs(c host.Core) bool {
+	c.(*pipelinesCore).direct(h.source.plan.Load()) // duties alone need no barrier
 	if c.(*pipelinesCore).Rules() < h.runner.hubRules() || c.(*pipelinesCore).switchesEnrichments() {
 		return true
 	}
@@ -207,6 +212,7 @@ func (h *pipelinesHooks) Differs(c host.Core) bool {
 func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	core, plans := c.(*pipelinesCore), h.source.plan.Load()
 	refused := h.runner.refusedBy(h.source, h.partition)
+	core.direct(plans)
 	adopted, err := core.Adopt(h.runner.hubRules())
 	if err != nil {
 		return false, err
@@ -215,7 +221,7 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	core.switched = switched{plans.pipelines, refused}
+	core.switched = switched{plans, refused}
 	if changed {
 		core.Postpone(func(name string) int64 { return h.runner.startOffset(h.source, h.partition, name) })
 		core.settleSkipped()
@@ -266,7 +272,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		return nil, 0, err
 	}
 	producerTime := s.topic != rn.topics.DeviceLog && s.topic != rn.topics.Shuffle
-	c := &pipelinesCore{runner: rn, source: s, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
+	c := &pipelinesCore{runner: rn, source: s, partition: p, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
 		FromDevices: s.topic == rn.topics.DeviceLog, ProducerTime: producerTime, LogTime: s.logTime,
 		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
@@ -280,6 +286,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		c.delay = func() { pause.For(ctx, d) }
 	}
 	plans := s.plan.Load()
+	c.direct(plans)
 	switch {
 	case r.Checkpoint == nil:
 		offsets, err := rn.log.Offsets(ctx, s.topic)
@@ -297,16 +304,18 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		if err := c.StartUnder(barriersOf(saved), r.Applied.Offset); err != nil {
 			return nil, 0, err
 		}
-		if err := c.StartReferences(referencesOf(r.Checkpoint), referencesOf(saved), r.Applied.Offset); err != nil {
+		if err := c.Resume(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), pipelineClocks(saved)); err != nil {
 			return nil, 0, err
 		}
-		err = c.Resume(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), pipelineClocks(saved))
-		return c, r.Applied.Offset, err
+		if !c.RebuiltSome() {
+			return c, r.Applied.Offset, c.StartReferences(referencesOf(r.Checkpoint), referencesOf(saved), r.Applied.Offset)
+		}
+	default:
+		if _, err := c.Rebuild(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), r.Checkpoint.Offset); err != nil {
+			return nil, 0, err
+		}
 	}
-	from, err := c.Rebuild(plans.pipelines, r.Checkpoint.SettingsVersion, pipelineClocks(r.Checkpoint), r.Checkpoint.Offset)
-	if err != nil {
-		return nil, 0, err
-	}
+	from := c.Position()
 	if err := c.StartReferences(referencesOf(r.Checkpoint), nil, from); err != nil {
 		return nil, 0, err
 	}

@@ -5,6 +5,10 @@
 // and the other pipelines continue. The journal records that position, so a replay switches at
 // the same record.
 //
+// A pipeline that starts in the past, resumes or is edited is behind its cores for a while. Its
+// course in the settings says which runs it has and which rows each run writes: see backfill.go and
+// handover.go here, and lanes.go in package pipelines.
+//
 // A pipeline that cannot run is listed with the reason, and does not affect other pipelines.
 // Running pipelines keep their open windows while the log is unreachable or a topic is missing.
 package streams

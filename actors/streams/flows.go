@@ -10,13 +10,20 @@ import (
 type Flow struct {
 	From, Into string
 	// Since is when the pipeline was last changed. Older input is history that the pipeline replays.
-	// Since is the zero time for the devices, whose earlier messages a pipeline never reads.
+	// Since is the zero time for the devices, whose earlier messages only a backfill reads. A backfill
+	// marks its rows itself.
 	Since time.Time
 }
 
 // Flows returns the flows of all pipelines in the settings, including those that do not run yet.
 func (rn *Runner) Flows() (flows []Flow) {
 	defs, _, _ := rn.Settings.Pipelines() // Reconcile reports the error
+	courses, _, _ := rn.Settings.Courses()
+	for _, course := range courses {
+		for i := range course.Previous {
+			defs = append(defs, *course.Previous[i].Definition)
+		}
+	}
 	for i := range defs {
 		t, _ := rn.topicsOf(&defs[i]) // an invalid definition has no queries
 		for _, q := range t.queries {

@@ -132,6 +132,9 @@ func (rn *Runner) awaitReferences(defs []pipelines.Definition, list []prepared) 
 			if list[i].err != nil || rn.storedVersion(defs[i].Name, r) != nil {
 				continue
 			}
+			if rn.Settings.Course(defs[i].Name).Current.Number != defs[i].Run {
+				continue // an edit has replaced the data of the old query
+			}
 			cause := `upload it with "gemello pipeline reference set"`
 			if r.Topic != "" {
 				cause = "the pipeline starts automatically when the topic " + r.Topic + " has been read"
@@ -215,6 +218,11 @@ func (u *referenceUsers) Declared() (map[string]pipeline.Reference, error) {
 	if err != nil {
 		return nil, err
 	}
+	runs, err := u.Settings.PipelineRuns()
+	if err != nil {
+		return nil, err
+	}
+	defs = append(runs.Definitions, defs...) // of two runs, the newer one says where the data comes from
 	u.declared, u.version = map[string]pipeline.Reference{}, version
 	for i := range defs {
 		for _, r := range defs[i].References.List() {

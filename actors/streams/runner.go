@@ -58,6 +58,7 @@ type Runner struct {
 	references *references.Store
 	compiled   compiledTopics
 	times      times
+	beginnings beginnings
 	seen       settings.SeenTopics
 	ctx        context.Context // ends when hosts must stop
 	trying     chan struct{}   // holds a token while a trial runs: one at a time
@@ -100,10 +101,11 @@ var errNoSource = errors.New("no source topic")
 // Reconcile starts, changes and stops sources. A pipeline that can't run has its cause in
 // setupErrors and does not affect the others.
 func (rn *Runner) Reconcile(ctx context.Context) error {
-	defs, version, err := rn.Settings.Pipelines()
+	runs, err := rn.Settings.PipelineRuns()
 	if err != nil {
 		return err
 	}
+	defs, version := runs.Definitions, runs.Version
 	if err := rn.followRules(); err != nil {
 		return err
 	}
@@ -126,7 +128,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 			// Its open windows must not be dropped because the log does not
 			// answer, or because a topic is gone for now.
 			setupErrors[d.Name] = p.err.Error()
-			old, ok := running[d.Name]
+			old, ok := running[pipelines.RunOf(&d)]
 			if !ok || p.several != nil && errors.Is(p.err, p.several) { // the source has got more partitions
 				continue
 			}
@@ -157,7 +159,11 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	}
 	rn.widen(widths)
 	for topic, list := range wanted {
-		if err := rn.ensureSource(ctx, topic, &sourcePlan{version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.enriches()}, there); err != nil {
+		plan := &sourcePlan{
+			version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.enriches(),
+			courses: runs.Courses, parks: rn.Settings.GraphsReady(),
+		}
+		if err := rn.ensureSource(ctx, topic, plan, there); err != nil {
 			for _, d := range list {
 				rn.mu.Lock()
 				rn.setupErrors[d.Name] = err.Error()

@@ -5,10 +5,12 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// Skipped counts the records of one partition that a pipeline did not read because it was suspended.
+// Skipped counts the records of one partition that a pipeline did not read: retention deleted them
+// while it was behind, or it was suspended before all nodes were upgraded.
 type Skipped struct {
 	Total   int64 // since the pipeline was created
 	Current int64 // of those, in the suspension that still lasts
@@ -42,9 +44,13 @@ func splitReason(reason string) (Skipped, string) {
 	return s, rest
 }
 
-func pipelineName(id string) string {
-	name, _, _ := strings.Cut(id, "@")
-	return name
+// lose counts offsets that retention has deleted before a pipeline could read them.
+func (t *skipTally) lose(name string, offsets int64) {
+	if t.byName == nil {
+		t.byName = map[string]Skipped{}
+	}
+	s := t.byName[name]
+	t.byName[name] = Skipped{s.Total + offsets, s.Current}
 }
 
 // load takes the counts and the suspended pipelines from a checkpoint.
@@ -52,11 +58,11 @@ func (t *skipTally) load(cp *eventlog.Checkpoint) {
 	*t = skipTally{suspended: map[string]bool{}, byName: map[string]Skipped{}}
 	for i := range cp.Pipelines {
 		p := &cp.Pipelines[i]
-		if p.Suspended {
-			t.suspended[pipelineName(p.ID)] = true
+		if p.Suspended && !p.Lane.Behind {
+			t.suspended[pipelines.NameOf(p.ID)] = true
 		}
 		if s, _ := splitReason(p.Reason); s.Total > 0 {
-			t.byName[pipelineName(p.ID)] = s
+			t.byName[pipelines.NameOf(p.ID)] = s
 		}
 	}
 }
@@ -69,7 +75,7 @@ func (t *skipTally) store(cp *eventlog.Checkpoint) {
 	last := ""
 	for i := range cp.Pipelines {
 		p := &cp.Pipelines[i]
-		name := pipelineName(p.ID)
+		name := pipelines.NameOf(p.ID)
 		if s, ok := t.byName[name]; ok && name != last {
 			p.Reason = fmt.Sprintf(skippedPrefix, s.Total, s.Current) + p.Reason
 		}
@@ -127,5 +133,5 @@ func (s *Status) skippedText() string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "skipped " + strings.Join(parts, " and ") + " while the pipeline was suspended; skipped input produces no rows and is not read again"
+	return "skipped " + strings.Join(parts, " and ") + " while the pipeline was suspended or behind; skipped input produces no rows, so resume a pipeline before the topic's retention deletes its input"
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -43,8 +44,18 @@ type refusal struct {
 type sourcePlan struct {
 	version    uint64
 	pipelines  []pipelines.Definition
-	references map[string]uint64 // IDs of the newest versions of their reference data, by key
-	enriched   bool              // queries see message enrichments
+	references map[string]uint64           // IDs of the newest versions of their reference data, by key
+	courses    map[string]*settings.Course // by name, also of other sources' pipelines
+	parks      bool                        // suspended pipelines keep their place
+	enriched   bool                        // queries see message enrichments
+}
+
+// sameRuns reports whether two plans have the same runs, and start and stop them alike.
+func (p *sourcePlan) sameRuns(o *sourcePlan) bool {
+	return slices.Equal(p.pipelines, o.pipelines) && p.parks == o.parks && !slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool {
+		a, b := p.courses[d.Name], o.courses[d.Name]
+		return a != b && !reflect.DeepEqual(a, b)
+	})
 }
 
 // runningPipeline is a pipeline that hosts have, with the topics that they read.
@@ -53,14 +64,15 @@ type runningPipeline struct {
 	definition pipelines.Definition
 }
 
-// running returns the pipelines that hosts have, by name.
-func (rn *Runner) running() map[string]runningPipeline {
-	all := map[string]runningPipeline{}
+// running returns the pipelines that hosts have.
+func (rn *Runner) running() map[pipelines.Run]runningPipeline {
+	all := map[pipelines.Run]runningPipeline{}
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
 	for topic, s := range rn.sources {
 		for _, d := range s.plan.Load().pipelines {
-			all[d.Name] = runningPipeline{append(all[d.Name].topics, topic), d}
+			run := pipelines.RunOf(&d)
+			all[run] = runningPipeline{append(all[run].topics, topic), d}
 		}
 	}
 	return all
@@ -92,7 +104,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	if s != nil {
 		rn.retrySinks(s, p.pipelines, there)
 		old := s.plan.Swap(p)
-		if !slices.Equal(old.pipelines, p.pipelines) || !maps.Equal(old.references, p.references) || old.enriched != p.enriched {
+		if !old.sameRuns(p) || !maps.Equal(old.references, p.references) || old.enriched != p.enriched {
 			for _, h := range s.hosts {
 				h.Tell()
 			}
@@ -146,9 +158,9 @@ func (rn *Runner) sinkFailed(s *source, p int32, err *eventlog.SinkError) bool {
 	if !found {
 		return false
 	}
-	next := "apply the pipeline again when the topic accepts records"
+	next := `run "gemello pipeline resume" or apply the pipeline again when the topic accepts records`
 	if err.Gone() {
-		next = "apply the pipeline again to create the topic"
+		next = `run "gemello pipeline resume" or apply the pipeline again to create the topic`
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

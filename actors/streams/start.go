@@ -31,6 +31,9 @@ import (
 //
 // Over a topic, a new core begins with the oldest record, and a pipeline that joins a running core
 // begins at the position of that core.
+//
+// A pipeline that starts in the past (backfill.go) or takes over from an old query (handover.go) has its
+// starts in its course.
 
 // Kinds of Start.
 const (
@@ -38,6 +41,8 @@ const (
 	StartOldest   = "oldest"   // with the oldest record of the topic
 	StartPosition = "position" // where other pipelines have read the topic to
 	StartGoesOn   = "continue" // the pipeline was reading the source already
+	StartPast     = "past"     // where the user has asked
+	StartSwitch   = "switch"   // the changed query takes over from the old one
 	StartUnknown  = "unknown"  // not all cores have confirmed the pipeline yet
 )
 
@@ -87,8 +92,8 @@ func (rn *Runner) firstWanted(s *source, p int32, defs []pipelines.Definition) (
 
 // switched is what a core was last switched to.
 type switched struct {
-	pipelines []pipelines.Definition
-	refused   map[string]string
+	plan    *sourcePlan
+	refused map[string]string
 }
 
 // follows returns the version of the settings that a core is known to run by, or 0 if a switch is
@@ -102,7 +107,7 @@ func (rn *Runner) follows(c *pipelinesCore, p int32) uint64 {
 		return 0
 	}
 	refused := rn.refusedBy(c.source, p)
-	if len(refused) == 0 && c.Runs(plan.pipelines) || slices.Equal(c.switched.pipelines, plan.pipelines) && maps.Equal(c.switched.refused, refused) {
+	if c.direct(plan); len(refused) == 0 && c.Runs(plan.pipelines) || c.switched.plan != nil && c.switched.plan.sameRuns(plan) && maps.Equal(c.switched.refused, refused) {
 		return plan.version
 	}
 	return 0
@@ -171,8 +176,10 @@ func (rn *Runner) awaitCores(ctx context.Context, s *source, version uint64) boo
 }
 
 // starts says where a pipeline that was just applied begins to read each of its sources. before
-// is the definition that it replaced, or nil.
+// is the definition that it replaced, with the number of its run, or nil.
 func (rn *Runner) starts(ctx context.Context, s *Status, before *pipelines.Definition, unconfirmed map[string]bool) (list []Start) {
+	course := rn.Settings.Course(s.Definition.Name)
+	t, _ := rn.topicsOf(&s.Definition) // without queries there are no sources
 	for _, topic := range s.Sources {
 		if topic == rn.topics.Shuffle {
 			continue
@@ -182,9 +189,13 @@ func (rn *Runner) starts(ctx context.Context, s *Status, before *pipelines.Defin
 			name = sql.DevicesSource
 		}
 		start := Start{Source: topic}
+		if before == nil || before.Run != course.Current.Number || course.Deciding != 0 {
+			start.Kind, start.Text = courseStart(&course, t.plans[0], name)
+		}
 		switch {
 		case s.State == "waiting":
 			start.Kind, start.Text = StartUnknown, fmt.Sprintf(`does not read %s yet, because the pipeline is waiting; "gemello pipeline list" shows the cause`, name)
+		case start.Kind != "":
 		case before != nil && rn.reads(before, topic):
 			start.Kind, start.Text = StartGoesOn, "continues at its current position in "+name
 		case topic == rn.topics.DeviceLog:

@@ -21,11 +21,15 @@ type Status struct {
 	Definition pipelines.Definition
 	Sources    []string // topics that it reads
 	Into       []string // and writes
-	State      string   // "running", "starting", "suspended", "waiting"
+	State      string   // "running", "starting", "suspended", "waiting", StateCatchingUp or StateSwitching
 	Cause      string
 	Warnings   []pipeline.Warning // about the definition
 	Upgrade    string             // names the nodes that run an earlier build; "": there are none
 	Partitions []Partition
+
+	CatchUp    CatchUp   // while the state is StateCatchingUp
+	Handover   *Handover // of the newest edit; nil: there is none
+	Backfilled bool      // the pipeline was started in the past
 }
 
 // Partition is where a pipeline stands on one partition of a source. Groups over several
@@ -128,11 +132,13 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 	if merged {
 		s.Sources = append(s.Sources, rn.topics.Shuffle)
 	}
+	course := rn.Settings.Course(d.Name)
+	s.Handover, s.Backfilled = handoverOf(&course), !course.Backfilled.IsZero()
 	if s.Cause != "" {
 		s.State = "waiting"
 		return s
 	}
-	running, cores, suspended := 0, 0, ""
+	running, cores, suspended, behind := 0, 0, "", false
 	for _, src := range sources {
 		cores += len(src.hosts)
 		for i, r := range seen.of(ctx, rn, src) {
@@ -158,15 +164,22 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 					suspended = cmp.Or(suspended, cause)
 				}
 			}
+			suspended = cmp.Or(suspended, r.Behind[d.Name].Suspended)
+			behind = s.noteProgress(&p, r, &course.Current) || behind
 			s.Partitions = append(s.Partitions, p)
 		}
 	}
 	// Whoever waits for a new pipeline waits for all of its partitions.
-	if cores > 0 && running == cores {
-		s.State = "running"
-	}
-	if suspended != "" {
+	switch {
+	case suspended != "":
 		s.State, s.Cause = "suspended", suspended
+	case course.Deciding != 0:
+		s.State = StateSwitching
+	case cores == 0 || running < cores:
+	case behind:
+		s.State = StateCatchingUp
+	default:
+		s.State = "running"
 	}
 	return s
 }

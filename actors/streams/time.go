@@ -22,6 +22,7 @@ type Time struct {
 	Partitions []pipelines.PartitionTime
 	Steps      []pipelines.StepWindows
 	Samples    []pipelines.Sample
+	Began      windows.Tick // see [Runner.Began]
 }
 
 // timesEvery is for how long the answers of cores are repeated: any number of readers cost
@@ -98,7 +99,7 @@ func (rn *Runner) renew(ctx context.Context, l *lastTime, d pipelines.Definition
 		}
 		l.queries, l.time = queries, Time{Definition: d}
 	}
-	t := Time{Definition: d, Now: now, Steps: l.time.Steps}
+	t := Time{Definition: d, Now: now, Steps: l.time.Steps, Began: rn.Began(ctx, &d)}
 	complete := len(sources) > 0
 	for _, s := range sources {
 		t.Sources = append(t.Sources, s.topic)
@@ -152,11 +153,16 @@ func (rn *Runner) sourcesOf(d *pipelines.Definition) (sources []*source, merged 
 			topics = append(topics, q.source)
 		}
 	}
+	course := rn.Settings.Course(d.Name)
+	// After an edit, a source may be left to the old query alone.
+	runs := func(o pipelines.Definition) bool {
+		return o.Name == d.Name && (o.Run == course.Current.Number || course.Deciding != 0 || len(course.Previous) == 0)
+	}
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
 	for _, topic := range append(topics, rn.topics.Shuffle) {
 		s := rn.sources[topic]
-		if s == nil || !slices.ContainsFunc(s.plan.Load().pipelines, func(o pipelines.Definition) bool { return o.Name == d.Name }) {
+		if s == nil || !slices.ContainsFunc(s.plan.Load().pipelines, runs) {
 			continue
 		}
 		sources, merged = append(sources, s), merged || topic == rn.topics.Shuffle

@@ -48,8 +48,8 @@ type compiledTopics struct {
 
 // topicsOf returns the topics of a pipeline, or why its definition is wrong.
 func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
-	if d.References != "" { // the cache must not hold on to rows
-		stored := withoutRows(*d)
+	if d.References != "" || d.Run != 0 {
+		stored := compiledAs(*d)
 		d = &stored
 	}
 	c := &rn.compiled
@@ -84,6 +84,13 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 	return t, nil
 }
 
+// compiledAs returns the key of a definition in the cache, which must not hold on to rows. The runs of
+// a pipeline share their queries.
+func compiledAs(d pipelines.Definition) pipelines.Definition {
+	d.Run = 0
+	return withoutRows(d)
+}
+
 // compile returns the queries of a pipeline, which all of its cores share: a thousand pipelines
 // take most of their memory for these.
 func (rn *Runner) compile(d *pipelines.Definition, singlePartition bool) ([]*sql.Query, error) {
@@ -109,6 +116,7 @@ func (c *compiledTopics) retain(defs []pipelines.Definition) {
 	}
 	kept := make(map[pipelines.Definition]pipelineTopics, len(defs))
 	for _, d := range defs {
+		d = compiledAs(d)
 		if t, ok := c.byDefinition[d]; ok {
 			kept[d] = t
 		}

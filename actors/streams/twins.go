@@ -72,8 +72,8 @@ func (rn *Runner) reconcileTwins(ctx context.Context, defs []pipelines.Definitio
 // calls done after storing them. A partition that does not confirm in time is not waited for: its
 // first messages then see the twins of a slightly later time.
 func (rn *Runner) startTwinHistory(ctx context.Context, defs []pipelines.Definition) (done func(), err error) {
-	stored, _, err := rn.Settings.Pipelines()
-	if err != nil || !rn.needsTwins(defs) || rn.needsTwins(stored) {
+	stored, err := rn.Settings.PipelineRuns()
+	if err != nil || !rn.needsTwins(defs) || rn.needsTwins(stored.Definitions) {
 		return func() {}, err
 	}
 	request, err := json.Marshal(rn.Group.Now().Add(twinRequestLasts))
@@ -165,6 +165,9 @@ func (c *pipelinesCore) restoreTwins(p int32, checkpoint *eventlog.Checkpoint) {
 func (c *pipelinesCore) Close() {
 	if c.twins != nil {
 		c.twins.Close()
+	}
+	for _, l := range c.lanes {
+		l.close()
 	}
 	c.Core.Close()
 }

@@ -43,6 +43,9 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 				rn.findRow(ctx, &w, q, &s, rowKey)
 			}
 		}
+		if len(all) == 0 {
+			rn.explainCourse(ctx, &w, &s, q)
+		}
 		all = append(all, w)
 	}
 	if len(all) == 0 {

@@ -150,7 +150,7 @@ func (c *Core) steer(defs []Definition, version uint64, refused map[string]strin
 		case stops && c.sameQueries(mine, d):
 			l, err = c.park(d, mine)
 			changed = true
-		case l == nil && mine == nil && duty.Start >= 0 && !duty.Begun:
+		case duty.Start >= 0 && !duty.Begun && !c.sameQueries(mine, d):
 			l, err = c.newLane(d, duty.Start)
 			changed = true
 		case stops:

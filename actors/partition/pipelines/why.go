@@ -17,6 +17,7 @@ type Why struct {
 	End       windows.Tick `json:"-"`
 	EndTime   string       `json:"end"`
 	Closed    bool         `json:"closed"`
+	Partial   bool         `json:"partial,omitempty"` // the window began before the pipeline did
 	Suspended string       `json:"suspended,omitempty"`
 	Watermark string       `json:"watermark,omitempty"`
 	Mark      windows.Tick `json:"-"`                     // the watermark
@@ -65,7 +66,7 @@ func SubjectOf(queries []*sql.Query, i int) (Subject, *sql.Query, bool) {
 // query has one a key; end zero means the next window to close. It is about the first node of the
 // pipeline on this core.
 func (c *Core) Why(name, key string, end windows.Tick, lag int64) (Why, bool) {
-	for _, p := range c.pipes {
+	for _, p := range c.current() {
 		if p.def.Name == name {
 			return p.why(p.nodes[0], key, end, lag), true
 		}
@@ -75,7 +76,7 @@ func (c *Core) Why(name, key string, end windows.Tick, lag int64) (Why, bool) {
 
 // WhyOf is Why for the given node. It reports false if this core does not emit that node's rows.
 func (c *Core) WhyOf(name string, of Subject, key string, end windows.Tick, lag int64) (Why, bool) {
-	for _, p := range c.pipes {
+	for _, p := range c.current() {
 		if p.def.Name != name || p.selectAt != of.Query {
 			continue
 		}
@@ -89,8 +90,9 @@ func (c *Core) WhyOf(name string, of Subject, key string, end windows.Tick, lag 
 }
 
 func (p *pipeline) why(n *node, key string, end windows.Tick, lag int64) Why {
+	cause, _ := p.suspension()
 	w := Why{
-		Pipeline: p.def.Name, Partition: p.core.o.Partition, Lag: lag, Suspended: p.cause,
+		Pipeline: p.def.Name, Partition: p.core.o.Partition, Lag: lag, Suspended: cause,
 		Late: span(p.def.Late), Disorder: span(p.def.OutOfOrder),
 	}
 	var over []byte
@@ -145,8 +147,8 @@ func (p *pipeline) whyWindow(say func(string, ...any), w *Why, q *sql.Query, clo
 	w.Closed = w.Mark > last && w.Mark != windows.Unset
 	say("Window (%s, %s]%s of pipeline %q on partition %d of %s:", instant(window.Start(end)), instant(end), idText(q), p.def.Name, w.Partition, p.core.o.Source)
 	switch {
-	case p.suspended:
-		say("The pipeline is suspended: %s", p.cause)
+	case w.Suspended != "":
+		say("The pipeline is suspended: %s", w.Suspended)
 	case w.Closed:
 		say("The window has closed, because the watermark %s has passed its end.", instant(w.Mark))
 	default:

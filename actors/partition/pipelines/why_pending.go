@@ -14,8 +14,8 @@ import (
 func (p *pipeline) whyPending(say func(string, ...any), w *Why, n *node, explainer stage.Explainer, clocks windows.Clocks, key string, end windows.Tick) {
 	q := n.query
 	say("The %s%s of pipeline %q on partition %d of %s:", q.Operator.Name(), idText(q), p.def.Name, w.Partition, p.core.o.Source)
-	if p.suspended {
-		say("The pipeline is suspended: %s", p.cause)
+	if w.Suspended != "" {
+		say("The pipeline is suspended: %s", w.Suspended)
 		return
 	}
 	if end != 0 && q.Window != nil {

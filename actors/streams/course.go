@@ -1,0 +1,222 @@
+package streams
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+)
+
+// How says where new pipelines start, and what becomes of changed ones. The zero value starts a new
+// pipeline at the present, and switches a changed one without a gap.
+type How struct {
+	// FromStart starts a pipeline with the oldest records in the log. From starts it so that its first
+	// rows have that time.
+	FromStart bool
+	From      time.Time
+	// Restart drops the open windows of changed queries. With a start in the past, it starts a
+	// pipeline again that exists.
+	Restart bool
+
+	// lenient makes an edit a restart if it is not possible otherwise.
+	lenient bool
+}
+
+func (h *How) backfills() bool { return h.FromStart || !h.From.IsZero() }
+
+// maxPrevious bounds the earlier runs of a pipeline that still write rows.
+const maxPrevious = 8
+
+// change is what an apply knows about one pipeline before its transaction, which must not wait for
+// the log.
+type change struct {
+	def      pipelines.Definition
+	how      How
+	backfill settings.Course // if how backfills
+
+	// Of the stored pipeline.
+	suspended bool
+	behind    bool
+	waiting   bool  // it cannot run, so it has no state to keep
+	deleted   error // retention has deleted records of its open windows
+}
+
+// studyChanges looks at the log and the checkpoints for pipelines that are about to be stored.
+func (rn *Runner) studyChanges(ctx context.Context, how How, defs []pipelines.Definition) ([]change, error) {
+	changes := make([]change, len(defs))
+	for i, d := range defs {
+		c := &changes[i]
+		c.def, c.how = withoutRows(d.EnsureDefaults()), how
+		if how.backfills() {
+			if err := rn.RequireUpgrade(d.Name, "a start in the past"); err != nil {
+				return nil, err
+			}
+			var err error
+			if c.backfill, err = rn.planBackfill(ctx, &c.def, how); err != nil {
+				return nil, err
+			}
+		}
+		var stored pipelines.Definition
+		values := map[string][]byte{}
+		for _, key := range []string{settings.Pipeline + d.Name, settings.PipelineCourse + d.Name} {
+			values[key] = rn.Settings.Get(key)
+		}
+		if json.Unmarshal(values[settings.Pipeline+d.Name], &stored) != nil || !rn.Settings.GraphsReady() {
+			continue
+		}
+		if !how.backfills() && (stored != c.def || how.Restart) {
+			if err := rn.studyStored(ctx, c); err != nil {
+				return nil, err
+			}
+		}
+		if _, err := rn.courseEntries(c, values); err != nil {
+			return nil, err
+		}
+	}
+	return changes, nil
+}
+
+func (rn *Runner) studyStored(ctx context.Context, c *change) error {
+	name := c.def.Name
+	rn.mu.Lock()
+	c.waiting = rn.setupErrors[name] != ""
+	rn.mu.Unlock()
+	if c.waiting {
+		return nil
+	}
+	cores, err := rn.committedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == name })
+	if err != nil {
+		return err
+	}
+	logs := logRanges{}
+	for _, core := range cores {
+		for _, at := range core.entries(name) {
+			c.suspended, c.behind = c.suspended || at.Suspended, c.behind || at.Lane.Behind
+			if core.topic == rn.topics.Shuffle || at.Rewind >= core.Offset {
+				continue
+			}
+			there, err := logs.of(ctx, rn, core.topic)
+			if err != nil {
+				return err
+			}
+			if at.Rewind < there[core.partition].Start {
+				c.deleted = fmt.Errorf("pipeline %q: cannot recompute the open windows, because retention has deleted their records from partition %d of topic %s; "+
+					"apply the pipeline with --restart to drop these windows: %w", name, core.partition, core.topic, pipelines.ErrDefinition)
+			}
+		}
+	}
+	return nil
+}
+
+// courseEntries returns the settings that go before a changed definition. values are the settings
+// of a transaction.
+func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings.Entry, error) {
+	name := c.def.Name
+	course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
+	if err != nil || !rn.Settings.GraphsReady() {
+		return nil, err
+	}
+	var stored pipelines.Definition
+	exists := json.Unmarshal(values[settings.Pipeline+name], &stored) == nil
+	same := exists && (stored == c.def || pipelines.SameQueries(&stored, &c.def))
+	_, version := rn.Settings.Versioned("")
+	switch {
+	case c.how.backfills() && exists && !c.how.Restart:
+		if same && !course.Backfilled.IsZero() {
+			return nil, nil // the command was repeated
+		}
+		return nil, fmt.Errorf("pipeline %q exists already, and --from applies to new pipelines only; "+
+			"add --restart to start it again from there, which writes its rows again: %w", name, pipelines.ErrDefinition)
+	case c.how.backfills():
+		course = c.backfill
+		course.Current.Number = version + 1
+	case !exists, same && !c.how.Restart:
+		return nil, nil
+	case c.how.Restart, !rn.canSwitch(c, &stored), c.how.lenient && (c.deleted != nil || len(course.Previous) >= maxPrevious):
+		if !rn.restart(&course, c, same, version+1) {
+			return nil, nil
+		}
+	default:
+		if err := edit(&course, c, stored, version+1); err != nil {
+			return nil, err
+		}
+	}
+	e, err := course.Entry(name)
+	return []settings.Entry{e}, err
+}
+
+// canSwitch reports whether a stored definition has anything to hand over to its successor.
+func (rn *Runner) canSwitch(c *change, stored *pipelines.Definition) bool {
+	t, err := rn.topicsOf(&c.def)
+	return err == nil && t.refused == nil && !c.waiting && slices.ContainsFunc(t.queries, func(q queryTopics) bool { return rn.reads(stored, q.source) })
+}
+
+// restart changes a course so that changed queries start anew at the positions of their cores. It
+// reports false if nothing changes.
+func (rn *Runner) restart(course *settings.Course, c *change, same bool, number uint64) bool {
+	switch {
+	case c.suspended, c.behind, len(course.Previous) > 0, course.Current.Starts != nil && !course.Current.Begun:
+		*course = settings.Course{Current: settings.Run{Number: number}}
+	case same:
+		return false
+	}
+	course.Origin, course.Began, course.Switched = nil, nil, time.Time{}
+	if rn.reads(&c.def, rn.topics.DeviceLog) {
+		course.Began = new(windows.TickOf(rn.Group.Clocks().Stamp))
+	}
+	return true
+}
+
+// edit changes a course so that its current run is held until a new run can take over.
+func edit(course *settings.Course, c *change, stored pipelines.Definition, number uint64) error {
+	switch {
+	case course.Deciding != 0:
+		return nil // the stored definition has never run
+	case c.deleted != nil:
+		return c.deleted
+	case len(course.Previous) >= maxPrevious:
+		return fmt.Errorf("pipeline %q: %d earlier versions of the pipeline still have rows to write; wait for them, or apply the pipeline with --restart: %w",
+			c.def.Name, len(course.Previous), pipelines.ErrDefinition)
+	}
+	old := course.Current
+	old.Definition = &stored
+	// What has suspended the old query would suspend it again, so it must not have to go on.
+	course.Current = settings.Run{Number: number, Edited: true, Inherits: c.suspended && len(course.Previous) == 0}
+	course.Previous, course.Deciding = append(course.Previous, old), number
+	course.Resumes++
+	return nil
+}
+
+// ResumePipeline lets a suspended pipeline go on where it has stopped, and waits until its cores have
+// tried. It does nothing to a pipeline that is not suspended.
+func (rn *Runner) ResumePipeline(ctx context.Context, name string, a device.Audit) (Status, error) {
+	var d pipelines.Definition
+	err := rn.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		stored := values[settings.Pipeline+name]
+		if json.Unmarshal(stored, &d) != nil {
+			return nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
+		}
+		// Writing the definition again creates deleted result topics, and retries those that refused rows.
+		again := settings.Entry{Key: settings.Pipeline + name, Value: stored, Audit: pipelineAudit("resume", name, a)}
+		course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
+		if err != nil || !rn.Settings.GraphsReady() {
+			return []settings.Entry{again}, err
+		}
+		course.Resumes++
+		e, err := course.Entry(name)
+		return []settings.Entry{e, again}, err
+	})
+	if err != nil {
+		return Status{}, err
+	}
+	defs := []pipelines.Definition{d}
+	rn.awaitSwitch(ctx, defs, rn.Settings.Written(settings.Pipeline+name))
+	rn.awaitCatchUp(ctx, defs)
+	return rn.pipelineStatus(ctx, d, reports{}), nil
+}

@@ -1,0 +1,416 @@
+package streams
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// How a changed query takes over from the old one.
+//
+// # Steps
+//
+//  1. Hold. The apply stores the new definition, and keeps the old one in the pipeline's course. Each
+//     core stops the old run in a lane, and commits a time that none of its rows is later than.
+//  2. Decide. A node that has seen all of these checkpoints stores the switch time in the course,
+//     with the offsets from which the later rows can be computed.
+//  3. Switch. The old run goes on, and writes the rows up to the switch time. The new run catches up in
+//     a lane, and writes the later rows. The runs have different IDs, so they are apart on the shuffle
+//     topic too. Only the cores that write rows look at the switch time.
+//  4. Retire. When the old run has passed the switch time everywhere, a node removes it from the course.
+//
+// # Example
+//
+// Windows of 10 s. The old run is held with the watermarks 12:00:31 on partition 0 and 12:00:28 on
+// partition 1. Partition 0 has written the window that ends at 12:00:30, so that is the switch time.
+// The old run still writes that window on partition 1. The new run reads both partitions from 12:00:30
+// on, and its first rows are those of 12:00:40.
+//
+// # Invariants
+//
+//   - No core has written a row of the old run beyond the switch time, because all stood still.
+//   - Every step is one transaction on the settings, and follows from the settings and committed
+//     checkpoints alone. So any node can make it, also after a crash, and the first one wins.
+//
+// Why not pick a time a little ahead and let the old run go on: a core that learns of the edit late,
+// or one record from a clock that is ahead, would already have closed later windows.
+
+const (
+	// decideEvery and settleEvery are how often a node looks at the checkpoints for steps 2 and 4.
+	decideEvery = 20 * time.Millisecond
+	settleEvery = 500 * time.Millisecond
+	// maxSwitchDelay bounds how far the switch time is moved ahead to get clean first rows.
+	maxSwitchDelay = windows.Hour
+	// maxHeeds bounds the IDs of earlier runs that a run remembers.
+	maxHeeds = 64
+)
+
+// Steer moves the courses of pipelines on until ctx ends.
+func (rn *Runner) Steer(ctx context.Context) error {
+	for {
+		changed := rn.Settings.NextChange()
+		var again <-chan time.Time
+		if wait := rn.steer(ctx); wait > 0 {
+			again = time.After(wait)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changed:
+		case <-again:
+		}
+	}
+}
+
+// steer makes the steps that are possible, in one transaction. It returns when to look again, or 0
+// if nothing is under way.
+func (rn *Runner) steer(ctx context.Context) (wait time.Duration) {
+	courses, version, _ := rn.Settings.Courses() // Reconcile reports the error
+	var steps []courseStep
+	for _, name := range slices.Sorted(maps.Keys(courses)) {
+		c := courses[name]
+		switch {
+		case c.Deciding != 0:
+			wait = decideEvery
+		case len(c.Previous) == 0 && (c.Current.Starts == nil || c.Current.Begun):
+			continue
+		case wait == 0:
+			wait = settleEvery
+		}
+		if rn.reconciled.Load() < version {
+			continue
+		}
+		step, err := rn.nextStep(ctx, name)
+		if err != nil && ctx.Err() == nil {
+			rn.Group.Logger.Warn("cannot switch a pipeline to its changed query yet", "pipeline", name, "err", err)
+			return 3 * time.Second
+		}
+		if step != nil {
+			steps = append(steps, *step)
+		}
+	}
+	if len(steps) == 0 {
+		return wait
+	}
+	err := rn.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, _ error) {
+		for _, s := range steps {
+			if bytes.Equal(values[s.next.Key], s.course) && bytes.Equal(values[settings.Pipeline+s.name], s.definition) {
+				entries = append(entries, s.next)
+			}
+		}
+		return entries, nil
+	})
+	if err != nil && ctx.Err() == nil {
+		rn.Group.Logger.Warn("cannot store the progress of changed pipelines", "err", err)
+	}
+	return wait
+}
+
+// courseStep is the next course of a pipeline, with the settings that it follows from.
+type courseStep struct {
+	name               string
+	definition, course []byte
+	next               settings.Entry
+}
+
+// nextStep returns nil if the course of a pipeline cannot move on yet.
+func (rn *Runner) nextStep(ctx context.Context, name string) (*courseStep, error) {
+	s := &courseStep{name: name, definition: rn.Settings.Get(settings.Pipeline + name), course: rn.Settings.Get(settings.PipelineCourse + name)}
+	var d pipelines.Definition
+	course, err := settings.ParseCourse(name, s.course)
+	rn.mu.Lock()
+	waiting := rn.setupErrors[name] != ""
+	rn.mu.Unlock()
+	if err != nil || waiting || json.Unmarshal(s.definition, &d) != nil {
+		return nil, err
+	}
+	var moved bool
+	if course.Deciding != 0 {
+		moved, err = rn.decide(ctx, &course, &d)
+	} else {
+		moved, err = rn.settle(ctx, &course, &d)
+	}
+	if err != nil || !moved {
+		return nil, err
+	}
+	s.next, err = course.Entry(name)
+	return s, err
+}
+
+// committedCore is the newest checkpoint of a core; the checkpoint is empty if there is none.
+type committedCore struct {
+	*eventlog.Checkpoint
+	topic     string
+	partition int32
+	logTime   bool
+}
+
+// entries returns the core's entries of all runs of a pipeline.
+func (c *committedCore) entries(name string) (list []*eventlog.PipelineClock) {
+	for i := range c.Pipelines {
+		if p := &c.Pipelines[i]; pipelines.NameOf(p.ID) == name {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// committedCores returns the cores of all sources that have a matching run, by topic and partition.
+func (rn *Runner) committedCores(ctx context.Context, matches func(*pipelines.Definition) bool) (cores []committedCore, err error) {
+	rn.mu.Lock()
+	sources := maps.Clone(rn.sources)
+	rn.mu.Unlock()
+	for _, topic := range slices.Sorted(maps.Keys(sources)) {
+		s := sources[topic]
+		if !slices.ContainsFunc(s.plan.Load().pipelines, func(d pipelines.Definition) bool { return matches(&d) }) {
+			continue
+		}
+		for _, h := range s.hosts {
+			if err := h.ReadCommitted(ctx); err != nil {
+				return nil, err
+			}
+			core := committedCore{h.Committed(), topic, h.Partition, s.logTime || topic == rn.topics.DeviceLog}
+			if core.Checkpoint == nil {
+				core.Checkpoint = &eventlog.Checkpoint{}
+			}
+			cores = append(cores, core)
+		}
+	}
+	return cores, nil
+}
+
+func (rn *Runner) coresOfRun(ctx context.Context, name string, run *settings.Run) ([]committedCore, error) {
+	return rn.committedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == name && d.Run == run.Number })
+}
+
+// heldRun is where the old run stands still on one core.
+type heldRun struct {
+	from, position   int64
+	reached, written windows.Tick // no row is later than reached, and all rows up to written are out
+	rewind           int64        // the oldest of its queries' rewind points
+	arrival          windows.Tick // there
+}
+
+// heldRuns returns where the last previous run of a course stands, by topic and partition, and the IDs
+// of its queries. It returns nil if a core has not held the run yet.
+func heldRuns(cores []committedCore, name string, since uint64) (held map[string][]heldRun, ids []string) {
+	held = map[string][]heldRun{}
+	for _, core := range cores {
+		entries := slices.DeleteFunc(core.entries(name), func(at *eventlog.PipelineClock) bool { return !at.Lane.Held })
+		if len(entries) == 0 || core.SettingsVersion < since {
+			return nil, nil
+		}
+		first := entries[0]
+		h := heldRun{first.From, first.Lane.Position, windows.Tick(first.Lane.Reached), windows.MaxTick, first.Rewind, windows.Tick(first.RewindA)}
+		for _, at := range entries {
+			h.from, h.written = min(h.from, at.From), min(h.written, max(windows.Tick(at.Watermark), windows.MinTick)-1)
+			if at.Rewind < h.rewind {
+				h.rewind, h.arrival = at.Rewind, windows.Tick(at.RewindA)
+			}
+			if !slices.Contains(ids, at.ID) {
+				ids = append(ids, at.ID)
+			}
+		}
+		held[core.topic] = append(held[core.topic], h)
+	}
+	return held, ids
+}
+
+// decide makes step 2, and reports whether that was possible.
+func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipelines.Definition) (bool, error) {
+	old, run := &course.Previous[len(course.Previous)-1], &course.Current
+	cores, err := rn.coresOfRun(ctx, d.Name, old)
+	held, ids := heldRuns(cores, d.Name, course.Deciding)
+	if err != nil || len(held) == 0 {
+		return false, err
+	}
+	before, err := rn.topicsOf(old.Definition)
+	if err != nil {
+		return false, err
+	}
+	after, err := rn.topicsOf(d)
+	if err != nil {
+		return false, err
+	}
+	reached, written := windows.Unset, windows.MaxTick
+	for _, list := range held {
+		for _, h := range list {
+			reached, written = max(reached, h.reached), min(written, h.written)
+		}
+	}
+	at := lastRowTime(before.plans[0], reached)
+	history, since, err := rn.TwinHistoryFrom(ctx, d)
+	if err != nil {
+		return false, err
+	}
+	// A query that begins to read twins has no history for its open windows. It waits for the first
+	// windows that have, if those are near. Otherwise it sees the oldest twins that there are.
+	needed := oldestNeeded(after.plans[0], at)
+	if complete := windows.TickOf(since) + longestLookback(after.plans[0]); history == nil || needed >= windows.TickOf(since) {
+		history = nil
+	} else if reached != windows.Unset && complete <= reached+maxSwitchDelay && !twinUseOf(before.plans[0]).columns && !run.Inherits {
+		at = complete
+	} else {
+		history = nil
+	}
+	if at = commonEdge(before.plans[0], after.plans[0], at, reached); run.Inherits {
+		at = written
+	}
+	if old.After != nil {
+		at = max(at, *old.After)
+	}
+	if course.Began == nil {
+		began, err := rn.began(ctx, old.Definition, course)
+		if err != nil {
+			return false, err
+		}
+		course.Began = &began
+	}
+	if err := rn.placeRun(ctx, course, d, held, at, history); err != nil {
+		return false, err
+	}
+	old.Until, old.IDs, run.After = &at, ids, &at
+	if heeds := slices.Concat(old.Heeds, ids); slices.ContainsFunc(cores, func(c committedCore) bool { return !c.logTime && c.topic != rn.topics.Shuffle }) {
+		run.Heeds = heeds[max(0, len(heeds)-maxHeeds):]
+	}
+	if run.Inherits {
+		course.Previous = nil
+	}
+	course.Deciding, course.Switched = 0, rn.Group.Now()
+	return true, nil
+}
+
+// placeRun gives the current run of a course its starts, for the rows after a time. history has the
+// least offsets in the device log, or is nil.
+func (rn *Runner) placeRun(ctx context.Context, course *settings.Course, d *pipelines.Definition, held map[string][]heldRun, after windows.Tick, history []int64) error {
+	old, run := course.Previous[len(course.Previous)-1].Definition, &course.Current
+	t, _ := rn.topicsOf(d) // decide has compiled both
+	before, _ := rn.topicsOf(old)
+	if run.Starts = map[string][]settings.RunStart{}; course.Origin == nil {
+		course.Origin = map[string][]int64{}
+	}
+	for _, topic := range t.sourceTopics() {
+		there, err := rn.log.Offsets(ctx, topic)
+		if errors.Is(err, eventlog.ErrNoTopic) {
+			continue // its cores will begin with its oldest record
+		}
+		if err != nil {
+			return err
+		}
+		offsets, err := rn.offsetsFor(ctx, d, t.plans[0], topic, oldestNeeded(t.plans[0], after), there)
+		if err != nil {
+			return err
+		}
+		origin := course.Origin[topic]
+		for p, offset := range offsets {
+			start := settings.RunStart{Offset: offset, End: offset}
+			if p < len(held[topic]) {
+				start = held[topic][p].successor(old, d, offset, windows.TickOf(rn.Group.Clocks().Stamp), run.Inherits)
+				offset = held[topic][p].from
+			}
+			if p == len(origin) {
+				origin = append(origin, offset)
+			}
+			if start.Offset = max(start.Offset, origin[p]); topic == rn.topics.DeviceLog && history != nil {
+				start.Offset = max(start.Offset, history[p])
+			}
+			offsets[p], run.Starts[topic] = start.Offset, append(run.Starts[topic], start)
+		}
+		if course.Origin[topic] = origin; longestLookback(t.plans[0]) > longestLookback(before.plans[0]) {
+			retained, err := rn.retainedSince(ctx, topic, offsets, there)
+			if err != nil {
+				return err
+			}
+			course.Began = new(max(*course.Began, retained))
+		}
+	}
+	for _, h := range held[rn.topics.Shuffle] {
+		if run.Inherits {
+			run.Starts[rn.topics.Shuffle] = append(run.Starts[rn.topics.Shuffle], settings.RunStart{Offset: -1, After: &h.written})
+		}
+	}
+	return nil
+}
+
+// successor returns the start of the run that follows a held run. offset is where the log's index
+// says that the new run's input begins.
+func (h *heldRun) successor(old, next *pipelines.Definition, offset int64, now windows.Tick, inherits bool) settings.RunStart {
+	// An idle tick can have moved an older record into an open window.
+	start := settings.RunStart{Offset: min(offset, h.rewind), End: h.position}
+	if inherits {
+		start.After = &h.written
+	}
+	switch {
+	case next.Arrival == "read" && old.Arrival != "read": // nobody knows when earlier records were read
+		start.Offset, start.Arrival, start.ArrivalFrom = h.position, &now, h.position
+		return start
+	case next.Arrival == "read":
+		start.Offset = h.rewind
+	}
+	if next.Arrival == old.Arrival && h.arrival != windows.Unset {
+		start.Arrival, start.ArrivalFrom = &h.arrival, h.rewind
+	}
+	return start
+}
+
+func longestLookback(queries []*sql.Query) (longest windows.Tick) {
+	for _, q := range queries {
+		longest = max(longest, q.Lookback())
+	}
+	return longest
+}
+
+// lastRowTime returns the latest time up to reached that a row of the queries can have.
+func lastRowTime(queries []*sql.Query, reached windows.Tick) windows.Tick {
+	last := windows.Unset
+	for _, q := range queries {
+		w := fixedWindow(q)
+		if w == nil || reached == windows.Unset {
+			return reached
+		}
+		next := w.FirstEnd(reached + 1)
+		if w.Zone != nil { // its days differ in length
+			last = max(last, w.Start(next))
+		} else {
+			last = max(last, next-w.Hop)
+		}
+	}
+	return last
+}
+
+// commonEdge returns the first time from at on where all windows of the old and the new queries end, if
+// the windows have changed. Each record then counts in the rows of exactly one of two tumbling
+// queries. It returns at if there is no such time within maxSwitchDelay of reached.
+func commonEdge(old, next []*sql.Query, at, reached windows.Tick) windows.Tick {
+	sameWindow := func(a, b *sql.Query) bool {
+		return reflect.DeepEqual(fixedWindow(a), fixedWindow(b))
+	}
+	if at == windows.Unset || slices.EqualFunc(old, next, sameWindow) {
+		return at
+	}
+	const maxRounds = 1000
+	for edge, round := at, 0; edge <= reached+maxSwitchDelay && round < maxRounds; round++ {
+		latest := edge
+		for _, q := range slices.Concat(old, next) {
+			if w := fixedWindow(q); w != nil {
+				latest = max(latest, w.FirstEnd(edge))
+			}
+		}
+		if latest == edge {
+			return edge
+		}
+		edge = latest
+	}
+	return at
+}

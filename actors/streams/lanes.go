@@ -1,0 +1,150 @@
+package streams
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/twinfeed"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
+)
+
+// lane makes a [pipelines.Feed] a [host.Lane].
+type lane struct {
+	*pipelines.Feed
+	core  *pipelinesCore
+	twins *twinfeed.Feed // nil: the lane has not needed twins yet
+}
+
+// Lanes implements host.LaneCore.
+func (c *pipelinesCore) Lanes() []host.Lane {
+	feeds := c.Feeds()
+	if len(feeds) == 0 && len(c.lanes) == 0 {
+		return nil
+	}
+	for feed, l := range c.lanes {
+		if feed.Position() < 0 {
+			l.close()
+			delete(c.lanes, feed)
+		}
+	}
+	if c.lanes == nil {
+		c.lanes = map[*pipelines.Feed]*lane{}
+	}
+	list := make([]host.Lane, len(feeds))
+	for i, feed := range feeds {
+		if c.lanes[feed] == nil {
+			c.lanes[feed] = &lane{Feed: feed, core: c}
+		}
+		list[i] = c.lanes[feed]
+	}
+	return list
+}
+
+// Apply implements host.Lane.
+func (l *lane) Apply(r *partition.Record) error {
+	if c := l.core; c.began.IsZero() {
+		c.began = c.now()
+	}
+	if delay := l.core.delay; delay != nil {
+		delay()
+	}
+	return l.Feed.Apply(r)
+}
+
+// Await implements host.Lane.
+func (l *lane) Await(ctx context.Context, offset int64) (<-chan struct{}, error) {
+	if l.twins == nil {
+		l.twins = l.core.runner.Twins.NewFeed(l.core.partition)
+	}
+	return l.twins.Await(ctx, l.Core(), offset)
+}
+
+// Lose implements host.Lane.
+func (l *lane) Lose(next int64) error {
+	l.core.skipped.lose(l.Name(), next-l.Position())
+	return l.Skip(next)
+}
+
+func (l *lane) close() {
+	if l.twins != nil {
+		l.twins.Close()
+	}
+}
+
+// direct gives a core the duties of a plan.
+func (c *pipelinesCore) direct(plan *sourcePlan) {
+	if c.directed == plan {
+		return
+	}
+	duties := map[pipelines.Run]*pipelines.Duty{}
+	for i := range plan.pipelines {
+		d := &plan.pipelines[i]
+		if course := plan.courses[d.Name]; course != nil {
+			duty := dutyOf(course, d.Run, c.source.topic, c.partition)
+			duties[pipelines.RunOf(d)] = &duty
+		}
+	}
+	c.Direct(duties, plan.parks)
+	c.directed = plan
+}
+
+// dutyOf returns what a course asks of one of its runs on one partition.
+func dutyOf(course *settings.Course, number uint64, topic string, p int32) pipelines.Duty {
+	duty := pipelines.FullDuty()
+	duty.Resumes = course.Resumes
+	run := &course.Current
+	for i := len(course.Previous) - 1; i >= 0 && run.Number != number; i-- {
+		duty.Outgoing, duty.Held = true, course.Deciding != 0 && run == &course.Current
+		duty.Gives = pipelines.FullDuty().Gives
+		if start, ok := run.Start(topic, p); ok {
+			duty.Gives = start.End
+		}
+		run = &course.Previous[i]
+	}
+	if run.After != nil {
+		duty.After = *run.After
+	}
+	if run.Until != nil {
+		duty.Until = *run.Until
+	}
+	duty.Begun, duty.Heeds, duty.Inherits = run.Begun, run.Heeds, run.Inherits
+	if start, ok := run.Start(topic, p); ok {
+		duty.Start = start.Offset
+		if start.After != nil {
+			duty.After = *start.After
+		}
+		if start.Arrival != nil {
+			duty.Arrival, duty.ArrivalFrom = *start.Arrival, start.ArrivalFrom
+		}
+		switch {
+		case run.Begun && len(course.Previous) == 0: // offsets mean nothing if the topic is created again
+		case run.Edited:
+			duty.Takes = start.End
+		default:
+			duty.HistoryEnd = start.End
+		}
+	}
+	if course.From != nil {
+		duty.First = *course.From
+	}
+	if !course.Backfilled.IsZero() {
+		duty.History = windows.TickOf(course.Backfilled)
+	}
+	return duty
+}
+
+func eventlogLane(l pipelines.Lane) eventlog.Lane {
+	return eventlog.Lane{
+		Used: l.Used, Born: l.Born, Behind: l.Behind, Position: l.Position, Reached: int64(l.Reached), Held: l.Held, Halted: l.Halted, Resumes: l.Resumes,
+	}
+}
+
+func laneOf(l eventlog.Lane) pipelines.Lane {
+	return pipelines.Lane{
+		Used: l.Used, Born: l.Born, Behind: l.Behind, Position: l.Position, Reached: windows.Tick(l.Reached), Held: l.Held, Halted: l.Halted, Resumes: l.Resumes,
+	}
+}

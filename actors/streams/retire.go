@@ -1,0 +1,123 @@
+package streams
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+const (
+	// silentFor is how long an old run waits for a silent partition that could still get records from
+	// before the switch time. The next run then writes the rows of such records.
+	silentFor = 10 * time.Minute
+	// clockSlack is by how much the clocks of the log and the node may differ.
+	clockSlack = 10 * windows.Second
+)
+
+// settle notes that the current run of a course has caught up, and retires the oldest run if it has
+// written all of its rows (step 4 in handover.go). It reports whether the course has changed.
+func (rn *Runner) settle(ctx context.Context, course *settings.Course, d *pipelines.Definition) (changed bool, err error) {
+	run := &course.Current
+	cores, err := rn.committedCores(ctx, func(o *pipelines.Definition) bool { return o.Name == d.Name })
+	if err != nil || len(cores) == 0 {
+		return false, err
+	}
+	for _, core := range cores {
+		if core.SettingsVersion < run.Number || slices.ContainsFunc(core.entries(d.Name), func(at *eventlog.PipelineClock) bool { return at.Lane.Behind }) {
+			return false, nil
+		}
+		// A core whose old run is not held any more has created the new run.
+		if start, ok := run.Start(core.topic, core.partition); ok && core.Offset < start.End && !run.Begun {
+			if unread, err := rn.hasUnread(ctx, &core, start.End); unread || err != nil {
+				return false, err
+			}
+		}
+	}
+	changed, run.Begun = !run.Begun, true
+	if len(course.Previous) == 0 {
+		return changed, nil
+	}
+	finished, everywhere, err := rn.hasFinished(ctx, course, d.Name)
+	if err != nil || !finished {
+		return changed, err
+	}
+	if course.Previous = course.Previous[1:]; len(course.Previous) > 0 {
+		run = &course.Previous[0]
+	}
+	if !everywhere {
+		run.After = nil
+	}
+	return true, nil
+}
+
+// hasFinished reports whether the oldest run of a course can be retired. everywhere is false if a
+// silent partition may still get records from before the switch time.
+func (rn *Runner) hasFinished(ctx context.Context, course *settings.Course, name string) (finished, everywhere bool, err error) {
+	old := &course.Previous[0]
+	if *old.Until == windows.Unset {
+		return true, true, nil
+	}
+	cores, err := rn.coresOfRun(ctx, name, old)
+	if err != nil {
+		return false, false, err
+	}
+	t, err := rn.topicsOf(old.Definition)
+	if err != nil {
+		return false, false, err
+	}
+	last, operators := *old.Until+longestGrace(t.plans[0]), slices.ContainsFunc(t.plans[0], (*sql.Query).HasOperator)
+	floor := windows.TickOf(rn.Group.Clocks().Stamp) - old.Definition.Late - clockSlack
+	everywhere, anywhere := true, false
+	var silent []committedCore
+	for _, core := range cores {
+		waits := false
+		for _, at := range core.entries(name) {
+			mine, w := slices.Contains(old.IDs, at.ID), windows.Tick(at.Watermark)
+			switch anywhere = anywhere || mine && w >= *old.Until; {
+			case w > last:
+			case at.OpenWindows > 0 && (mine || floor <= last || !core.logTime), mine && operators && at.Rewind < core.Offset:
+				return false, false, nil
+			case mine:
+				waits = true
+			}
+		}
+		if waits {
+			silent = append(silent, core)
+			// A core of the shuffle topic gets nothing more once its senders have finished.
+			everywhere = everywhere && (core.logTime && floor > last || core.topic == rn.topics.Shuffle && len(silent) > 1)
+		}
+	}
+	if !everywhere && (!anywhere || rn.Group.Now().Sub(course.Switched) < silentFor) {
+		return false, false, nil
+	}
+	for _, core := range silent {
+		stable, err := rn.log.Stable(ctx, core.topic)
+		if err != nil {
+			return false, false, err
+		}
+		if unread, err := rn.hasUnread(ctx, &core, stable[core.partition]); unread || err != nil {
+			return false, false, err
+		}
+	}
+	return true, everywhere, nil
+}
+
+// hasUnread reports whether there are records between a checkpoint and an offset. A core does not
+// commit that it has passed offsets without records.
+func (rn *Runner) hasUnread(ctx context.Context, core *committedCore, end int64) (bool, error) {
+	r, err := rn.log.FirstMatch(ctx, core.topic, core.partition, core.Offset, end, func(*eventlog.Record) bool { return true })
+	return r != nil, err
+}
+
+func longestGrace(queries []*sql.Query) (longest windows.Tick) {
+	for _, q := range queries {
+		longest = max(longest, q.Grace)
+	}
+	return longest
+}
