@@ -39,7 +39,7 @@ func (f *Feed) Position() int64 {
 
 // Apply handles a record.
 func (f *Feed) Apply(r *partition.Record) error {
-	if err := f.lane.reach(r.Offset); err != nil {
+	if err := f.lane.reach(r.Offset); err != nil || f.lane.feed != f {
 		return err
 	}
 	err := f.lane.core.Apply(r)
@@ -52,7 +52,7 @@ func (f *Feed) Apply(r *partition.Record) error {
 
 // Replay applies a journal entry of the main core.
 func (f *Feed) Replay(e partition.Entry) error {
-	if err := f.Skip(e.Position); err != nil {
+	if err := f.Skip(e.Position); err != nil || f.lane.feed != f {
 		return err
 	}
 	return f.lane.core.Replay(e)
@@ -60,7 +60,7 @@ func (f *Feed) Replay(e partition.Entry) error {
 
 // Skip moves past offsets that hold no records.
 func (f *Feed) Skip(next int64) error {
-	if err := f.lane.reach(next); err != nil {
+	if err := f.lane.reach(next); err != nil || f.lane.feed != f {
 		return err
 	}
 	f.lane.core.Skip(next)
@@ -68,7 +68,7 @@ func (f *Feed) Skip(next int64) error {
 }
 
 // reach prepares the lane's core for what comes at an offset. It ends the suppression at the lane's
-// position.
+// position. A function may halt the lane meanwhile.
 func (l *lane) reach(offset int64) error {
 	c := l.core
 	c.effects = l.main.effects
@@ -93,6 +93,9 @@ func (l *lane) reach(offset int64) error {
 					return err
 				}
 			}
+		}
+		if err := c.endStep(l.position, false); err != nil {
+			return err
 		}
 		c.Skip(l.position)
 		c.Suppress(false)
@@ -160,7 +163,10 @@ func (c *Core) passDue(offset int64) (err error) {
 		if c.due = c.due[1:]; d.pipe == nil {
 			err = c.passBarrier(barrierEntry(d.rules, d.offset))
 		} else if err = c.part(); err == nil {
-			err = d.pipe.advance(d.arrival)
+			c.Skip(d.offset)
+			if err = d.pipe.advance(d.arrival); err == nil {
+				err = c.endStep(d.offset, false)
+			}
 		}
 	}
 	return err
