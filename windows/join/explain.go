@@ -3,7 +3,6 @@ package join
 import (
 	"bytes"
 	"fmt"
-	"time"
 
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowstore"
@@ -12,8 +11,6 @@ import (
 
 // maxExplained bounds the rows that Explain visits, because the partition waits for the answer.
 const maxExplained = 1_000_000
-
-func timeText(t windows.Tick) string { return t.Time().UTC().Format(time.RFC3339Nano) }
 
 // inquiry is one call of Explain.
 type inquiry struct {
@@ -115,13 +112,13 @@ func (q *inquiry) matched(row *stage.Row) (found bool) {
 }
 
 func (q *inquiry) text() string {
-	text := fmt.Sprintf("The LEFT JOIN has a left row from %s that has no match so far. ", timeText(q.since))
+	text := fmt.Sprintf("A left row from %s has no match so far. ", q.since)
 	if q.from <= q.to {
-		text += fmt.Sprintf("A right row with a time from %s to %s can still match it. Otherwise, the", timeText(q.from), timeText(q.to))
+		text += fmt.Sprintf("Unless a matching right row with a time from %s to %s arrives, the", q.from, q.to)
 	} else {
 		text += "The"
 	}
-	text += fmt.Sprintf(" left row is written with NULL for the right side when the watermark passes %s.", timeText(q.first.Time))
+	text += " left row is written with NULL for the right side."
 	switch {
 	case q.visits > maxExplained:
 		text += " The join holds too many rows to examine all of them."

@@ -153,8 +153,8 @@ func TestExplainsTheLeftRowsThatWait(t *testing.T) {
 		at   windows.Tick
 		text string
 	}{
-		{1, 70 * second, "The LEFT JOIN has a left row from 1970-01-01T00:00:10Z that has no match so far. A right row with a time from 1970-01-01T00:00:11Z to " +
-			"1970-01-01T00:01:10Z can still match it. Otherwise, the left row is written with NULL for the right side when the watermark passes 1970-01-01T00:01:10Z."},
+		{1, 70 * second, "A left row from 1970-01-01T00:00:10.0000000Z has no match so far. Unless a matching right row with a time from " +
+			"1970-01-01T00:00:11.0000000Z to 1970-01-01T00:01:10.0000000Z arrives, the left row is written with NULL for the right side."},
 		{2, 65 * second, "One more left row is waiting."},
 		{0, 65 * second, "2 more left rows are waiting."},
 		{3, 0, ""},

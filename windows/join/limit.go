@@ -17,7 +17,7 @@ import (
 // of the join, and a key may spend only so much in each period. Beyond that, the key is hot: its rows
 // are not paired until the period ends, and one dead letter says so.
 //
-// A join of one row with many is never cut, however many there are. If the one row comes first, each
+// A join of one small row with many is never cut, however many there are. If the one row comes first, each
 // later row stays within its free allowance, which costs no state either. If the one row comes last,
 // it makes the longest scan of the period, which is added to the limit.
 //
@@ -34,8 +34,10 @@ const (
 	freeComparisons = 100
 
 	// A pair counts once more for each bytesPerRow of its size, and a comparison counts once more
-	// for each workPerComparison that the condition takes.
-	bytesPerRow       = 256
+	// for each workPerComparison that the condition takes. The size has bytesPerColumn for
+	// each name and number, because all rows of a hot key may be in memory at once, as JSON.
+	bytesPerRow       = 128
+	bytesPerColumn    = 12
 	workPerComparison = 256
 )
 
@@ -88,7 +90,7 @@ type meter struct {
 
 func sizeOf(row *stage.Row) (size int) {
 	for i := range row.Values {
-		size += sql.SizeOf(&row.Values[i])
+		size += bytesPerColumn + sql.SizeOf(&row.Values[i])
 	}
 	return size
 }
@@ -157,5 +159,5 @@ func (m *meter) report() string {
 		subject = "a hot key of the JOIN (" + strings.Join(plan.KeyNames, ", ") + ")"
 	}
 	return fmt.Sprintf("%s matches too many rows on both sides: it exceeds the limit of %d joined rows or %d comparisons, so its further matches are dropped until %s; "+
-		"add an equality to ON, shorten the DATEDIFF range, or aggregate one side before the JOIN", subject, MaxRows, MaxComparisons, timeText(m.periodEnd()+1))
+		"add an equality to ON, shorten the DATEDIFF range, or aggregate one side before the JOIN", subject, MaxRows, MaxComparisons, m.periodEnd()+1)
 }

@@ -207,7 +207,11 @@ func (c *compiler) resultColumn(x *columnRef) (code, error) {
 			return c.member(&memberExpr{x.Pos, key, rest})
 		}
 	}
-	return code{}, errorAt(x.Pos, "", "the column %s is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX", printExpr(x))
+	name := printExpr(x)
+	if in := c.q.Input; in != nil && in.Inputs != nil && len(x.path) == 1 {
+		name = x.path[0] // the column of an operator is named by the user's own text
+	}
+	return code{}, errorAt(x.Pos, "", "the column %s is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX", name)
 }
 
 // prefixes yields the columns that a column is a member of, the longest first, each with the path

@@ -66,18 +66,7 @@ func (c *compiler) query(s *selectStmt) {
 		p.query(s)
 		q.text = c.written(p)
 	}
-	if c.refuse(s); len(c.faults.list) > 0 {
-		// Columns mean something else with a JOIN: of the rest, only what can't run counts.
-		defer func(refused int) {
-			all := c.faults.list
-			c.faults.list = all[:refused:refused]
-			for _, e := range all[refused:] {
-				if strings.HasPrefix(e.Msg, notYet) || strings.HasPrefix(e.Msg, "unknown function") {
-					c.faults.list = append(c.faults.list, e)
-				}
-			}
-		}(len(c.faults.list))
-	}
+	c.refuse(s)
 	if s.input != nil {
 		c.chain(s)
 	}

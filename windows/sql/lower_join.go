@@ -62,8 +62,33 @@ func (u *compilation) lowerJoins(typed *selectStmt) ([]*selectStmt, error) {
 		if q, err = l.lower(q); err != nil {
 			return nil, err
 		}
+		if joinsLeft(q, maxJoins) < 0 {
+			return nil, u.giveUp(errorAt(source.pos, "",
+				"the query has more than %d joins once its steps are expanded; split it into pipelines that read each other's output", maxJoins))
+		}
 	}
 	return u.expand(q)
+}
+
+// maxJoins bounds the joins that the rows of a query depend on. A step that is joined with itself is
+// computed twice, so their number can double with each step.
+const maxJoins = 32
+
+// joinsLeft subtracts the joins below a query from an allowance, and stops once that is negative.
+func joinsLeft(q *selectStmt, allowance int) int {
+	for q.input != nil {
+		q = q.input
+	}
+	if q.operation == nil {
+		return allowance
+	}
+	allowance -= len(q.operation.sides) - 1
+	for _, part := range slices.Concat(q.operation.sides...) {
+		if allowance >= 0 {
+			allowance = joinsLeft(part, allowance)
+		}
+	}
+	return allowance
 }
 
 // namedSources returns a copy of a query in which each subquery has become a step.
@@ -312,7 +337,21 @@ func (l *joinLowering) within(x expr) expr {
 }
 
 // place adds an expression about one side to the carrier of that side, and returns its column.
-func (l *joinLowering) place(side int, x expr) int { return l.carriers[side].add(l.within(x)) }
+func (l *joinLowering) place(side int, x expr) int { return l.naming(side, x).add(l.within(x)) }
+
+// naming returns the carrier of a side, ready to name the column of an expression. The time and the
+// record of a source lose the source's name within the carrier, so that name goes in front.
+func (l *joinLowering) naming(side int, x expr) *carrier {
+	c := l.carriers[side]
+	if f, ok := x.(*call); ok && f.name == "System.Timestamp" {
+		x = f.args[0]
+	}
+	c.prefix = ""
+	if r, ok := x.(*columnRef); ok && !r.own && l.stream(r) != nil {
+		c.prefix = clip(r.path[0]) + "."
+	}
+	return c
+}
 
 // replace is the replacer that turns the atoms of both sides into columns of the joined row.
 func (l *joinLowering) replace(x expr) (expr, bool) {
@@ -321,9 +360,9 @@ func (l *joinLowering) replace(x expr) (expr, bool) {
 	case !isAtom:
 		return nil, false
 	case side == leftSide:
-		return l.carriers[0].carried(l.within(x)), true
+		return l.naming(0, x).carried(l.within(x)), true
 	case side == rightSide:
-		return l.carriers[1].carried(l.within(x)), true
+		return l.naming(1, x).carried(l.within(x)), true
 	case side == laterSide:
 		return x, true
 	}

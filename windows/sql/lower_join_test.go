@@ -116,6 +116,7 @@ func TestFaultsOfJoins(t *testing.T) {
 		{"WITH a AS (SELECT v FROM x), b AS (SELECT w FROM y) SELECT u FROM a JOIN b ON " + example, "line 1, column 60: none of the joined steps has a column named u"},
 		{"WITH b AS (SELECT w FROM y) SELECT b.u FROM x a JOIN b ON " + example, "line 1, column 36: the step b has no column u"},
 		{"SELECT a.v FROM x a TIMESTAMP BY t OVER site JOIN y b ON a.k = b.k AND " + example, "line 1, column 41: the OVER key site is not a key of the JOIN"},
+		{"SELECT a.v FROM x a JOIN y b ON " + example + " GROUP BY b.v, Tumbling(second, 1)", "line 1, column 8: the column a.v is neither in GROUP BY"},
 		{"SELECT LAG(a.v + b.v) OVER (LIMIT DURATION(hour, 1)) AS l FROM x a JOIN y b ON " + example, "line 1, column 8: LAG is evaluated before the JOIN"},
 	} {
 		_, err := Compile(c.script, Options{})
@@ -143,6 +144,21 @@ func TestWarningsAboutJoins(t *testing.T) {
 		}
 		if got := fmt.Sprint(queries[0].Warnings); !strings.Contains(got, want) {
 			t.Errorf("%s\n got %s\nwant %s", script, got, want)
+		}
+	}
+}
+
+func TestHugeJoinsAreRefused(t *testing.T) {
+	doubling, chain := "WITH s0 AS (SELECT k FROM x)", "SELECT s0.k FROM x s0"
+	for i := 1; i < 40; i++ {
+		doubling += fmt.Sprintf(", s%d AS (SELECT a.k FROM s%d a JOIN s%[2]d b ON a.k = b.k AND DATEDIFF(s, a, b) = 0)", i, i-1)
+	}
+	for i := 1; i < 900; i++ {
+		chain += fmt.Sprintf(" JOIN x s%d ON s0.k = s%[1]d.k AND DATEDIFF(s, s0, s%[1]d) = 0", i)
+	}
+	for _, script := range []string{doubling + " SELECT k FROM s39", chain} {
+		if _, err := Compile(script, Options{}); err == nil || !strings.Contains(err.Error(), "more than 32 joins") {
+			t.Errorf("%.80s: %v", script, err)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func (p *parser) sources(q *selectStmt) error {
 		t := p.peek()
 		switch {
 		case p.isSymbol(","):
-			return errorAt(t.pos, "", "FROM takes only one source; to read several sources, combine one SELECT per source with UNION")
+			return errorAt(t.pos, "", "FROM takes only one source; to read several sources, write JOIN, or combine one SELECT per source with UNION")
 		case p.is("OUTER") && p.ahead(1).upper() == "JOIN":
 			return errorAt(t.pos, "", "OUTER JOIN is not supported without LEFT; write LEFT OUTER JOIN")
 		case p.is("OUTER"), p.is("CROSS") && p.ahead(1).upper() != "JOIN":

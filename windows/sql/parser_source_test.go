@@ -26,7 +26,7 @@ func TestJoinsAndAppliesInAnyOrder(t *testing.T) {
 
 func TestErrorsOfSources(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"SELECT a FROM s, u", "line 1, column 16: FROM takes only one source; to read several sources, combine one SELECT per source with UNION"},
+		{"SELECT a FROM s, u", "line 1, column 16: FROM takes only one source; to read several sources, write JOIN, or combine one SELECT per source with UNION"},
 		{"SELECT a FROM s OUTER JOIN b ON 1=1", "line 1, column 17: OUTER JOIN is not supported without LEFT; write LEFT OUTER JOIN"},
 		{"SELECT a FROM s JOIN b WHERE a = 1", "line 1, column 24: unexpected 'WHERE'; expected ON"},
 		{"SELECT a FROM s CROSS APPLY f(x) AS y", "line 1, column 29: unexpected 'f'; expected GetArrayElements or GetRecordProperties"},
