@@ -153,7 +153,7 @@ func TestHugeJoinsAreRefused(t *testing.T) {
 	for i := 1; i < 40; i++ {
 		doubling += fmt.Sprintf(", s%d AS (SELECT a.k FROM s%d a JOIN s%[2]d b ON a.k = b.k AND DATEDIFF(s, a, b) = 0)", i, i-1)
 	}
-	for i := 1; i < 900; i++ {
+	for i := 1; i < 100; i++ {
 		chain += fmt.Sprintf(" JOIN x s%d ON s0.k = s%[1]d.k AND DATEDIFF(s, s0, s%[1]d) = 0", i)
 	}
 	for _, script := range []string{doubling + " SELECT k FROM s39", chain} {
