@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
+	"unsafe"
 )
 
 // An Aggregator computes aggregates for windows whose edges differ from group to group. The
@@ -26,18 +27,31 @@ type Aggregator struct {
 // Partials is a list of partial aggregates that belong to one Aggregator. The zero value is empty.
 type Partials struct {
 	words []uint64
-	texts texts
+	texts *texts // nil while there are only numbers, which keeps the state of a key in few cache lines
+}
+
+// own returns the texts for changing them.
+func (p *Partials) own() *texts {
+	if p.texts == nil {
+		p.texts = &texts{}
+	}
+	return p.texts
 }
 
 // Reset empties the list and keeps its memory.
 func (p *Partials) Reset() {
 	p.words = p.words[:0]
-	p.texts.reset()
+	if p.texts != nil {
+		p.texts.reset()
+	}
 }
 
 // Bytes returns about how much memory the list refers to.
 func (p *Partials) Bytes() int {
-	return cap(p.words)*8 + cap(p.texts.s)*16 + cap(p.texts.sets)*8 + cap(p.texts.tuple) + p.texts.bytes
+	if p.texts == nil {
+		return cap(p.words) * 8
+	}
+	return int(unsafe.Sizeof(*p.texts)) + cap(p.words)*8 + cap(p.texts.s)*16 + cap(p.texts.sets)*8 + cap(p.texts.tuple) + p.texts.bytes
 }
 
 // NewAggregator returns an Aggregator for valid aggregates.
@@ -46,6 +60,7 @@ func NewAggregator(aggregates []Aggregate) *Aggregator {
 	a.merging, a.lay, a.fin = a.sh, a.sh.widest(), finishersOf(aggregates, a.sh.cols)
 	a.Push(&a.none)
 	a.Push(&a.scratch)
+	a.scratch.own()
 	return a
 }
 
@@ -73,8 +88,10 @@ func (a *Aggregator) Add(p *Partials, i int, floats KeyFloats, args []Value) (re
 		case args[c.arg].kind == Null:
 		case c.parts == 0:
 			w[a.lay.at[j]]++
+		case c.parts&partValues != 0 || args[c.arg].kind == String:
+			refused |= c.addWide(w[a.lay.at[j]:], &args[c.arg], p.own())
 		default:
-			refused |= c.addWide(w[a.lay.at[j]:], &args[c.arg], &p.texts)
+			refused |= c.addWide(w[a.lay.at[j]:], &args[c.arg], p.texts)
 		}
 	}
 	return refused
@@ -87,7 +104,7 @@ func (a *Aggregator) Finish(r *Result, p *Partials, i int) {
 		r.Values = make([]Value, len(a.fin))
 	}
 	r.Records, r.KeyFloats.bits = recordsOf(w[0]), uint32(w[0]>>countBits)
-	a.sh.finish(a.fin, a.lay, w, &p.texts, r)
+	a.sh.finish(a.fin, a.lay, w, p.texts, r)
 }
 
 // Append appends the encoding of the i-th partial of p: its words as uvarints, and then its strings
@@ -99,7 +116,7 @@ func (a *Aggregator) Append(dst []byte, p *Partials, i int) []byte {
 	}
 	for j := range a.sh.cols {
 		if a.lay.modes[j] == modeWide {
-			dst = a.sh.cols[j].appendTexts(dst, w[a.lay.at[j]:], &p.texts)
+			dst = a.sh.cols[j].appendTexts(dst, w[a.lay.at[j]:], p.texts)
 		}
 	}
 	return dst
@@ -119,9 +136,12 @@ func (a *Aggregator) Read(p *Partials, b []byte) (rest []byte, ok bool) {
 		if a.lay.modes[j] != modeWide {
 			continue
 		}
-		if b, ok = a.sh.cols[j].readTexts(w[a.lay.at[j]:], &p.texts, b); !ok {
+		if b, ok = a.sh.cols[j].readTexts(w[a.lay.at[j]:], p.own(), b); !ok {
 			return nil, false
 		}
+	}
+	if p.texts != nil && len(p.texts.s)+len(p.texts.sets) == 0 {
+		p.texts = nil
 	}
 	return b, recordsOf(w[0]) > 0
 }
@@ -158,7 +178,7 @@ func NewSlidingAggregator(aggregates []Aggregate) *Aggregator {
 
 // Seal ends the records of the i-th partial of p. A partial must be sealed before it is merged.
 func (a *Aggregator) Seal(p *Partials, i int) {
-	for j := 0; j < len(a.sh.cols) && len(p.texts.sets) > 0; j++ {
+	for j := 0; j < len(a.sh.cols) && p.texts != nil; j++ {
 		if m := a.values(p, i, j); m != nil {
 			m.order()
 			m.bound()
@@ -173,17 +193,20 @@ func (a *Aggregator) values(p *Partials, i, column int) *multiset {
 	if c.parts&partValues == 0 {
 		return nil
 	}
-	return c.multisetOf(a.row(p, i)[a.lay.at[column]:], &p.texts)
+	return c.multisetOf(a.row(p, i)[a.lay.at[column]:], p.texts)
 }
 
 // Merge merges the j-th partial of later into the i-th partial of p.
 func (a *Aggregator) Merge(p *Partials, i int, later *Partials, j int) {
 	w := a.row(p, i)
-	a.merging.mergeRow(a.lay, w, &p.texts, w, &p.texts, a.row(later, j), &later.texts)
-	if len(p.words) == len(w) && len(p.texts.s)+len(p.texts.sets) > 8*len(a.sh.cols) {
+	if later.texts != nil {
+		p.own()
+	}
+	a.merging.mergeRow(a.lay, w, p.texts, w, p.texts, a.row(later, j), later.texts)
+	if p.texts != nil && len(p.words) == len(w) && len(p.texts.s)+len(p.texts.sets) > 8*len(a.sh.cols) {
 		// A running total would otherwise keep every string that it has ever had.
-		var used texts
-		a.sh.copyRow(a.lay, w, &used, w, &p.texts)
+		used := &texts{}
+		a.sh.copyRow(a.lay, w, used, w, p.texts)
 		p.texts = used
 	}
 }
@@ -201,7 +224,7 @@ func (a *Aggregator) FinishMerged(r *Result, front *Partials, i int, back *Parti
 	if len(to.texts.s)+len(to.texts.sets) > 0 {
 		to.texts.reset()
 	}
-	a.merging.mergeRow(a.lay, to.words, &to.texts, a.row(front, i), &front.texts, back.words, &back.texts)
+	a.merging.mergeRow(a.lay, to.words, to.texts, a.row(front, i), front.texts, back.words, back.texts)
 	for n, j := range a.held {
 		to.words[a.lay.at[j]+a.sh.cols[j].wide.values] = to.texts.hold(&sets.sets[n])
 	}
