@@ -54,6 +54,7 @@ type AdminOptions struct {
 	Indexes        Indexes
 	Sealer         *credential.Sealer
 	Pipelines      Pipelines
+	References     References
 	Topics         Topics
 	Exports        export.Exporter
 	Health         Health

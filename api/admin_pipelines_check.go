@@ -91,7 +91,7 @@ func decodePipeline(c *rest.Call, body *pipelineBody) error {
 
 // pipelineInto reads a body that has a pipeline's name among its members.
 func decodePipelineInto(c *rest.Call, name string, body any, own *string) error {
-	if err := c.Decode(maxPipelineBody, body); err != nil {
+	if err := decodeWithRows(c, maxPipelineBody, body); err != nil {
 		return err
 	}
 	if *own != "" && *own != name {

@@ -71,6 +71,11 @@ func (a *Admin) permitInputs(c *rest.Call, defs ...pipeline.Definition) error {
 	}
 	var topics []string
 	for i := range defs {
+		for _, r := range defs[i].References.List() {
+			if r.Topic != "" {
+				topics = append(topics, r.Topic)
+			}
+		}
 		for _, use := range sql.TopicUses(defs[i].Query, sql.Options{Inputs: defs[i].Inputs.Map(), Outputs: defs[i].Outputs.Map()}) {
 			if !use.Output {
 				topics = append(topics, use.Topic)

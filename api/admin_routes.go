@@ -86,7 +86,7 @@ func (a *Admin) allRoutes() []adminRoute {
 		"DELETE": {"purge_commands", users.Operate, a.purgeCommands},
 	}
 	deleteRouting := methods{"DELETE": {"delete_routing", users.Administer, a.deleteRouting}}
-	return joinRoutes(slices.Concat(mount(a.gate.Routes()), a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.figureRoutes(), a.fileRoutes(), a.mountedRoutes(), []adminRoute{
+	return joinRoutes(slices.Concat(mount(a.gate.Routes()), a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.referenceRoutes(), a.figureRoutes(), a.fileRoutes(), a.mountedRoutes(), []adminRoute{
 		{"openapi.json", false, methods{"GET": {"openapi", users.SignedIn, a.openAPI}}},
 		{"status", a.o.Status == nil, methods{"GET": {"status", users.ReadHub, a.status}}},
 		{"ca", a.o.Authority == nil, methods{"GET": {"get_ca", users.SignedIn, a.getCA}}},

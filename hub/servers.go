@@ -217,7 +217,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
-		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, Sinks: n.sinks, TopicManager: n.topicManager(),
+		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: newReferencesAdapter(n.node), Sinks: n.sinks, TopicManager: n.topicManager(),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		Exports:    n.exportAdapter(),

@@ -24,6 +24,7 @@ var readOnlyCommands = []string{
 	"audit", "backup", "cluster", "command list", "configuration list", "configuration show", "configuration test",
 	"connection-string", "console", "device export", "device list", "device show", "file get", "file list", "file url",
 	"index list", "ipfilter list", "job list", "job rows", "job show", "metrics", "pipeline explain", "pipeline list",
+	"pipeline reference list", "pipeline reference show",
 	"pipeline show", "pipeline time", "pipeline try", "pipeline why", "policy list", "policy show-connection-string",
 	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic connect", "topic export", "topic list", "topic show",
 	"trust", "twin diff", "twin get", "twin log", "user list",

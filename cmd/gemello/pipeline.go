@@ -24,7 +24,8 @@ import (
 func newPipelineCmd(a *app) *cobra.Command {
 	return commandGroup("pipeline", "Create, inspect and test SQL pipelines",
 		newPipelineApplyCmd(a), newPipelineListCmd(a), newPipelineShowCmd(a), newPipelineTimeCmd(a), newPipelineDeleteCmd(a),
-		newPipelineExplainCmd(a), newPipelineWhyCmd(a), newPipelineTryCmd(a), newPipelineTestCmd(a), newPipelineCheckCmd(a))
+		newPipelineExplainCmd(a), newPipelineWhyCmd(a), newPipelineTryCmd(a), newPipelineTestCmd(a), newPipelineCheckCmd(a),
+		newPipelineReferenceCmd(a))
 }
 
 func newPipelineApplyCmd(a *app) *cobra.Command {

@@ -105,6 +105,9 @@ func (t *Tables) Set(name string, table *Table) {
 	t.changes++
 }
 
+// Has reports whether a reference has a table.
+func (t *Tables) Has(name string) bool { return t.byName[strings.ToLower(name)] != nil }
+
 // Used reports whether a query has looked at the table of a reference since it was set.
 func (t *Tables) Used(name string) bool { return t.used[strings.ToLower(name)] }
 

@@ -140,6 +140,9 @@ func (c *Core) UseReferences(newest map[string]uint64) (bool, error) {
 		if err := c.activate(key, id); err != nil {
 			return false, err
 		}
+		if !c.tablesOf(pipeline).Has(name) { // only a replay can do without
+			return false, fmt.Errorf("cannot switch to a version of the reference data %s that has been deleted", key)
+		}
 		r.versions, r.switched = append(r.versions, ReferenceVersion{id, c.position}), true
 		c.effects.Journal = append(c.effects.Journal, partition.Entry{
 			Position: c.position, Kind: partition.EntryReference, Payload: append(binary.AppendUvarint(nil, id), key...),

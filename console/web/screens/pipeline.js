@@ -16,6 +16,7 @@ import { editing } from './pipeline-edit.js';
 import { outcome } from './pipeline-outcome.js';
 import { picture } from './pipeline-picture.js';
 import { definition, pipelineState, policies, query, timed } from './pipeline-query.js';
+import { references } from './pipeline-references.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
 import { pipelineRates } from './pipelines-reading.js';
@@ -38,6 +39,8 @@ export async function open(page, place, signal) {
   let editor = null;
   const news = () => { if (time.moves) waits = true; else redraw(); };
   const rates = pipelineRates(signal, news), came = outcome({ signal, changed: () => redraw(), news }), fell = fallen({ name, signal, changed: news });
+
+  const joined = references({ name, signal, changed: news });
 
   const moment = () => time.shown?.moment ?? line.newest; // what the picture shows
   /** The windows that are looked at, if they are told apart. @param {import('./pipeline-time.js').Moment | undefined} m */
@@ -129,7 +132,7 @@ export async function open(page, place, signal) {
             : h('p', {}, p.state === 'suspended' ? 'New windows open after you apply the pipeline again.' : 'The first window opens when a record arrives.'),
           h('label', { class: 'ask-key' }, 'Check one group key', h('input', { value: state.key, placeholder: [...line.dots.values()].at(-1)?.key ?? 'key', spellcheck: 'false', autocomplete: 'off', change: (e) => { state.key = e.currentTarget.value.trim(); choose(isFinite(state.chosen) ? state.chosen : end); } }))),
       ],
-      !state.edited && [h('section', { class: 'query' }, h('h2', {}, 'Query')), query(p.query), policies(p)]);
+      !state.edited && [h('section', { class: 'query' }, h('h2', {}, 'Query')), query(p.query), policies(p), joined(p)]);
   }
 
   /** Asks why, of the window that ends then; NaN: of the one that closes next. @param {number} end @param {number} [step] */

@@ -1,0 +1,89 @@
+package hub
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/recordfile"
+)
+
+// maxShownReference bounds the bytes of the rows in one answer.
+const maxShownReference = 4 << 20
+
+// referencesAdapter is the reference data of pipelines as the admin API sees it.
+type referencesAdapter struct {
+	node    *actors.Node
+	reading chan struct{} // holds a token while a file is read, which takes several times its size
+}
+
+func newReferencesAdapter(node *actors.Node) referencesAdapter {
+	return referencesAdapter{node, make(chan struct{}, 1)}
+}
+
+func apiReference(s *streams.ReferenceStatus) api.Reference {
+	r := api.Reference{Name: s.Name, File: s.File, Topic: s.Topic, KeptVersions: len(s.Versions), Problem: s.Problem}
+	if n := len(s.Versions); n > 0 {
+		v := s.Versions[n-1]
+		r.File, r.Version, r.Updated, r.RowCount, r.Bytes = v.File, v.Number, v.Created, v.Rows, v.Bytes
+	}
+	return r
+}
+
+func (r referencesAdapter) List(name string) (list []api.Reference, err error) {
+	all, err := r.node.References(name)
+	for i := range all {
+		list = append(list, apiReference(&all[i]))
+	}
+	return list, err
+}
+
+func (r referencesAdapter) Get(name, reference string, limit int) (api.Reference, error) {
+	s, err := r.node.Reference(name, reference)
+	out := apiReference(&s)
+	if err != nil || len(s.Versions) == 0 {
+		return out, err
+	}
+	rows, columns, err := r.node.ReferenceData(s.Versions[len(s.Versions)-1])
+	for _, c := range columns {
+		column := api.ReferenceColumn{Name: c.Name, Types: []string{}}
+		for _, kind := range c.Kinds {
+			column.Types = append(column.Types, kind.String())
+		}
+		out.Columns = append(out.Columns, column)
+	}
+	size := 0
+	for row := range strings.Lines(string(rows)) {
+		if size += len(row); len(out.Rows) == limit || size > maxShownReference {
+			break
+		}
+		out.Rows = append(out.Rows, json.RawMessage(row))
+	}
+	return out, err
+}
+
+func (r referencesAdapter) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (api.Reference, error) {
+	select {
+	case r.reading <- struct{}{}:
+	case <-ctx.Done():
+		return api.Reference{}, fmt.Errorf("another upload of reference data is still in progress: %w", device.ErrBusy)
+	}
+	rows, err := recordfile.Reference(content, recordfile.Options{Name: file})
+	if <-r.reading; err != nil {
+		return api.Reference{}, fmt.Errorf("%w: %w", device.ErrArgument, err)
+	}
+	confirmed, err := r.node.SetReference(ctx, a, name, reference, file, rows)
+	if err != nil {
+		return api.Reference{}, err
+	}
+	s, err := r.node.Reference(name, reference)
+	out := apiReference(&s)
+	out.Pending = !confirmed
+	return out, err
+}
