@@ -17,7 +17,7 @@ type metrics struct {
 
 func newMetrics(r prometheus.Registerer) *metrics {
 	gauge := func(name, help string) *prometheus.GaugeVec {
-		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipeline_reference_" + name, Help: help}, []string{"pipeline", "reference"})
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_reference_" + name, Help: help}, []string{"pipeline", "reference"})
 	}
 	m := &metrics{
 		version: gauge("version", "Number of the newest version of a pipeline's reference data, or 0 if there is none yet."),
@@ -25,7 +25,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		bytes:   gauge("bytes", "Size of the newest version of a pipeline's reference data as JSON."),
 		kept:    gauge("kept_versions", "Versions of a pipeline's reference data that the hub stores, including the old ones that a recovery may need."),
 		problem: gauge("problem", "1 if the topic of a pipeline's reference data is missing, is too large or has records that are ignored."),
-		stored:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "pipeline_reference_stored_bytes", Help: "Compressed size of all versions of all reference data."}),
+		stored:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "pipe_reference_stored_bytes", Help: "Compressed size of all versions of all reference data."}),
 	}
 	if r != nil {
 		r.MustRegister(m.version, m.rows, m.bytes, m.kept, m.problem, m.stored)
