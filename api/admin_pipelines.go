@@ -77,7 +77,7 @@ func (a *Admin) applyPipelines(ctx context.Context, c *rest.Call) error {
 	var body struct {
 		Pipelines []pipelineBody `json:"pipelines"`
 	}
-	if err := c.Decode(maxPipelinesBody, &body); err != nil {
+	if err := decodeWithRows(c, maxPipelinesBody, &body); err != nil {
 		return err
 	}
 	if n := len(body.Pipelines); n == 0 || n > maxPipelines {

@@ -84,6 +84,9 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 				c.Unsupported = fmt.Errorf("input %s: the format %s is not supported; convert its file to JSON", in.InputAlias, in.Format)
 			}
 			if strings.HasPrefix(strings.ToLower(in.Type), "reference") {
+				if content.Format == JSON || content.Format == CSV {
+					content.Format = "" // the file's name and content decide, since Format is often a leftover
+				}
 				c.References = append(c.References, Reference{in.InputAlias, content})
 			} else {
 				c.Inputs = append(c.Inputs, Input{Name: in.InputAlias, Content: content})

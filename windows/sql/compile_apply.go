@@ -60,8 +60,8 @@ func appliedName(at int, path []string) string {
 // appliedColumn compiles a column of what an APPLY gives.
 func (c *compiler) appliedColumn(x *columnRef) code {
 	at, path := slices.Index(c.applies, x.apply), x.path
-	if len(path) > 0 && slices.ContainsFunc(c.tableJoins, func(j *tableJoin) bool { return j.number == x.apply }) {
-		return tableColumn(at, path)
+	if i := slices.IndexFunc(c.tableJoins, func(j *tableJoin) bool { return j.number == x.apply }); i >= 0 && len(path) > 0 {
+		return c.tableJoins[i].column(at, path)
 	}
 	return varying(func(e *Env) windows.Value { return e.member(e.applied[at], path) })
 }

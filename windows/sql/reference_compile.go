@@ -25,8 +25,9 @@ type tableJoin struct {
 	rowWork     int   // of trying a row
 	// filter has the conditions of WHERE that need no APPLY. The WHERE of a step ends up there,
 	// although it comes before the join, so ON must not fail for the records that it drops.
-	filter *Expr
-	shapes []*Expr // arguments of geospatial functions that depend on the row alone
+	filter  *Expr
+	columns int     // uses of the table's columns
+	shapes  []*Expr // arguments of geospatial functions that depend on the row alone
 }
 
 // tableStep is one query of a step over reference data. Its first APPLY reads a table.

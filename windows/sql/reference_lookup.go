@@ -22,12 +22,13 @@ type joined struct {
 	of      *Tables
 	changes int // of the tables, plus one
 
-	rows   *tableRows // nil: a table is missing
-	index  *tableIndex
-	tree   *geo.Index
-	shapes [][]*geo.Shape // by the place in tableJoin.shapes, and by row
-	row    int            // that the APPLY gives at the moment; -1: none
-	found  []int32        // scratch of the spatial index
+	rows    *tableRows // nil: a table is missing
+	index   *tableIndex
+	tree    *geo.Index
+	shapes  [][]*geo.Shape    // by the place in tableJoin.shapes, and by row
+	columns [][]windows.Value // by their use in the query, and by row; filled when first needed
+	row     int               // that the APPLY gives at the moment; -1: none
+	found   []int32           // scratch of the spatial index
 }
 
 // tableRows are the rows that a join looks at, or the reason why a step could not make them.
@@ -41,6 +42,7 @@ type tableIndex struct {
 	texts  map[string]int32 // first row of a key that is one string, which needs no encoding
 	tuples map[string]int32
 	next   []int32 // -1 ends a chain
+	unique bool    // each chain has one row
 }
 
 // join goes through the rows of reference data that match the record, and for each through the
@@ -91,6 +93,8 @@ func (q *Query) join(env *Env, at int, f func() error) error {
 			matched, errs = true, len(env.Errors)
 		}
 		switch {
+		case s.index != nil && s.index.unique:
+			row = -1
 		case s.index != nil:
 			row = s.index.next[row]
 		case s.tree != nil:
@@ -104,6 +108,20 @@ func (q *Query) join(env *Env, at int, f func() error) error {
 	}
 	env.applied[at], s.row = windows.Value{}, -1
 	return q.apply(env, at+1, f)
+}
+
+// JoinsOnce reports whether the query's APPLYs give at most one row for any record, because each of
+// them looks up a key that is unique in the current reference data.
+func (q *Query) JoinsOnce(env *Env) bool {
+	for at := range q.applies {
+		if q.applies[at].table == nil {
+			return false
+		}
+		if index := q.joined(env, at).index; index == nil || !index.unique {
+			return false
+		}
+	}
+	return true
 }
 
 // shift returns the first row of a list, or -1, and the rest of the list.
@@ -146,6 +164,7 @@ func (j *tableJoin) prepare(tables *Tables, at int) joined {
 		return s
 	}
 	t := s.rows.Table
+	s.columns = make([][]windows.Value, j.columns)
 	plan := func(kind string, xs ...*Expr) string {
 		var b strings.Builder
 		for _, x := range xs {
@@ -229,7 +248,8 @@ func (t *Table) eachRow(at int, f func(env *Env, row int)) {
 }
 
 func (t *Table) index(at int, keys []*Expr) *tableIndex {
-	x := &tableIndex{texts: map[string]int32{}, tuples: map[string]int32{}, next: make([]int32, len(t.rows))}
+	x := &tableIndex{texts: map[string]int32{}, tuples: map[string]int32{}, next: make([]int32, len(t.rows)), unique: true}
+	var arena strings.Builder // keys that lie together take fewer lines of the processor's cache
 	t.eachRow(at, func(env *Env, row int) {
 		key, plain, ok := env.joinKey(keys)
 		if !ok {
@@ -237,13 +257,18 @@ func (t *Table) index(at int, keys []*Expr) *tableIndex {
 		}
 		first := x.texts
 		if !plain {
-			first, key = x.tuples, strings.Clone(key)
+			first = x.tuples
 		}
 		next, found := first[key]
-		if !found {
+		if x.unique = x.unique && !found; !found {
 			next = -1
 		}
-		x.next[row], first[key] = next, int32(row)
+		if arena.Cap()-arena.Len() < len(key) {
+			arena.Reset()
+			arena.Grow(max(len(key), min(16*len(t.rows), 64<<10)))
+		}
+		arena.WriteString(key)
+		x.next[row], first[arena.String()[arena.Len()-len(key):]] = next, int32(row)
 	})
 	return x
 }
@@ -280,21 +305,42 @@ func (e *Env) joinKey(keys []*Expr) (key string, plain, ok bool) {
 	return aliasString(e.tuple), false, true
 }
 
-// tableColumn compiles a column of reference data. Most rows have their columns in one order and
-// as the query spells them, so the search by exact name comes first.
-func tableColumn(at int, path []string) code {
-	name, rest := path[0], path[1:]
+// column compiles a column of the join's rows. A join mostly waits for memory, so the column is read
+// from an array of its own instead of being searched in the row.
+func (j *tableJoin) column(at int, path []string) code {
+	use, name, rest := j.columns, path[0], path[1:]
+	j.columns++
 	return varying(func(e *Env) windows.Value {
-		row := e.applied[at].Record()
-		if row == nil {
-			return windows.Value{}
+		if at >= len(e.joins) || e.joins[at].row < 0 { // the table is being indexed, or no row matches
+			return e.member(e.applied[at], path)
 		}
-		e.work += len(row.Fields) * fieldWork
-		for i := range row.Fields {
-			if row.Fields[i].Name == name {
-				return e.member(row.Fields[i].Value, rest)
+		s := &e.joins[at]
+		if s.columns[use] == nil {
+			s.columns[use] = s.rows.column(name)
+		}
+		if len(rest) == 0 {
+			return s.columns[use][s.row]
+		}
+		return e.member(s.columns[use][s.row], rest)
+	})
+}
+
+// maxShared bounds the distinct strings of a column that rows share.
+const maxShared = 4096
+
+// column returns the value of a column for each row. Rows with equal strings get the same string.
+func (t *Table) column(name string) []windows.Value {
+	return derive(t, "column "+name, func() []windows.Value {
+		values, shared := make([]windows.Value, len(t.rows)), map[string]string{}
+		for i := range t.rows {
+			v := property(&t.rows[i], name)
+			if text, found := shared[v.Str()]; found && v.Kind() == windows.String {
+				v = windows.StringOf(text)
+			} else if len(shared) < maxShared {
+				shared[v.Str()] = v.Str()
 			}
+			values[i] = v
 		}
-		return e.member(property(row, name), rest)
+		return values
 	})
 }

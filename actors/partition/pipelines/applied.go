@@ -59,6 +59,13 @@ func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.
 	if p.writes && c.suppressed {
 		return nil
 	}
+	if !p.writes && p.query.JoinsOnce(p.env) { // one row has no others to wait for
+		err := p.query.EachApplied(p.env, func() error { return p.take(r, over, event, ts, before) })
+		if p.valid(r); errors.Is(err, sql.ErrTooMuch) {
+			return nil
+		}
+		return err
+	}
 	a.active, a.reason, a.late = true, "", false
 	outputs, out, given := c.effects.Len(), p.figures.Out, p.yield.of(r).given
 	each := func() error { return p.take(r, over, event, ts, before) }
