@@ -10,7 +10,8 @@ import (
 )
 
 // whyPending explains a stage whose rows come at times that depend on the key: a session window, a
-// sliding window or a left join. end is the time of the row that the user expects, or zero.
+// sliding window, a left join or analytic functions. end is the time of the row that the user expects,
+// or zero.
 func (p *pipeline) whyPending(say func(string, ...any), w *Why, n *node, explainer stage.Explainer, clocks windows.Clocks, key string, end windows.Tick) {
 	q := n.query
 	say("The %s%s of pipeline %q on partition %d of %s:", q.Operator.Name(), idText(q), p.def.Name, w.Partition, p.core.o.Source)
@@ -52,6 +53,8 @@ func (p *pipeline) whyPending(say func(string, ...any), w *Why, n *node, explain
 		nothing = "No session is open"
 	case sql.Sliding:
 		nothing = "No record is in the window"
+	case *sql.Analytic:
+		nothing = "No row is being held back"
 	}
 	if key != "" && keyCount(q) > 0 {
 		say("%s for the key %q. The watermark is now %s.", nothing, key, instant(w.Mark))
