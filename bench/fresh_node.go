@@ -1,6 +1,9 @@
 package bench
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Node is a "gemello serve" process with a new data directory, for the workloads in the packages
 // below this one.
@@ -26,6 +29,9 @@ func StartNode(ctx context.Context, binary, parent, host string, args ...string)
 func (n *Node) Call(ctx context.Context, method, path string, body []byte, out any) error {
 	return n.process.call(ctx, method, path, body, out)
 }
+
+// CPU returns the user and system time that the node has used, or 0 where the system does not tell.
+func (n *Node) CPU() time.Duration { return n.process.cpu() }
 
 // Login holds what a device needs to connect over MQTT.
 type Login struct{ DeviceID, User, Password string }
