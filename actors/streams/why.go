@@ -15,9 +15,9 @@ import (
 // maxExplained bounds the queries of a pipeline that Why explains.
 const maxExplained = 8
 
-// Why explains the windows and left joins of a pipeline. The text covers one query after the other,
-// and the other members are those of the first query. Of several plain windows, only the first is
-// explained.
+// Why explains the windows, left joins and analytic functions of a pipeline. The text covers one query
+// after the other, and the other members are those of the first query. Of several plain windows, only
+// the first is explained.
 func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pipelines.Why, error) {
 	s, queries, err := rn.Pipeline(ctx, name)
 	if err != nil {
@@ -27,13 +27,17 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 	if !end.IsZero() {
 		at = windows.TickOf(end)
 	}
-	var all []pipelines.Why
+	var all, analytic []pipelines.Why
 	for i, root := range queries {
 		subject, q, ok := pipelines.SubjectOf(queries, i)
-		if !ok || root.Part() > 0 || len(all) == maxExplained || len(all) > 0 && q.Operator == nil && !q.InWindowList() && q.Window.Zone == nil {
+		if !ok || root.Part() > 0 || len(all)+len(analytic) == maxExplained || len(all) > 0 && q.Operator == nil && !q.InWindowList() && q.Window.Zone == nil {
 			continue
 		}
 		w := rn.whyOf(ctx, &s, q, &explain{Pipeline: name, Key: key, WindowEnd: at, Subject: &subject})
+		if _, ok := q.Operator.(*sql.Analytic); ok { // These come last, so that they do not displace a window.
+			analytic = append(analytic, w)
+			continue
+		}
 		// Only the last node of a query writes its rows to the output.
 		if rowKey := key; w.Closed && q == root {
 			if len(q.Keys) == 0 {
@@ -48,7 +52,7 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 		}
 		all = append(all, w)
 	}
-	if len(all) == 0 {
+	if all = append(all, analytic...); len(all) == 0 {
 		return rn.whyOf(ctx, &s, queries[0], &explain{Pipeline: name, Key: key, WindowEnd: at}), nil
 	}
 	for _, w := range all[1:] {

@@ -161,7 +161,7 @@ func TestWhyExplainsWhatAKeyWaitsFor(t *testing.T) {
 		{from + "v, deviceId, SessionWindow(second, 30, 3600) OVER (PARTITION BY deviceId)", "d", 0, "has 2 records"},
 		{from + "deviceId, SlidingWindow(second, 30)", "d", 0, "changes next at " + at(5).String()},
 		{from + "deviceId, TumblingWindow(day, 1, 'Asia/Kolkata')", "d", at(7), "No window ends at " + at(7).String()},
-		{join, "d", 0, "has a left row from"},
+		{join, "d", 0, "A left row from"},
 		{join, "other", 0, "No left row is waiting"},
 		{lag, "d", 0, "1 row is waiting for the watermark, because LAG(v) needs"},
 		{lag, "other", 0, "No row is being held back"},

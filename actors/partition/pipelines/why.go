@@ -51,11 +51,16 @@ type Subject struct {
 	Place int // in Query.Nodes
 }
 
-// SubjectOf returns the node of the i-th query whose rows come last: a window or a left join. It
-// reports false if the query has neither.
+// SubjectOf returns the node of the i-th query whose rows come last: a window or a left join, or
+// else analytic functions. It reports false if the query has none of these.
 func SubjectOf(queries []*sql.Query, i int) (Subject, *sql.Query, bool) {
 	for place, q := range slices.Backward(queries[i].Nodes()) {
 		if j, isJoin := q.Operator.(*sql.Join); q.Part() == 0 && q.Window != nil || isJoin && j.Left {
+			return Subject{i, place}, q, true
+		}
+	}
+	for place, q := range slices.Backward(queries[i].Nodes()) {
+		if _, ok := q.Operator.(*sql.Analytic); ok {
 			return Subject{i, place}, q, true
 		}
 	}
