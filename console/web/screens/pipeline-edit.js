@@ -152,6 +152,7 @@ export function editing(o) {
     const { late, outOfOrder, early, onLate, onOutOfOrder, onEarly, key: by, arrival } = state.body;
     /** @type {[string, string | undefined, string][]} */
     const all = [['late', late, '5s'], ['out_of_order', outOfOrder, '0s'], ['early', early, '5m'], ['on_late', onLate, 'adjust'], ['on_out_of_order', onOutOfOrder, 'adjust'], ['on_early', onEarly, 'side_output'], ['key', by, 'deviceId'], ['arrival', arrival, 'record']];
+    all.push(['functions', Object.keys(state.body.functions ?? {}).map((f) => `${f}=${f}.js`).join(','), '']);
     return all.flatMap(([flag, value, usual]) => (value && value !== usual ? [`--${flag}`, value] : []));
   }
 

@@ -3,9 +3,10 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { accessible, call, stranger, test, visit } from '../console.js';
 import { mock } from '../mock.js';
 
-test('the payload format is chosen in the editor and survives the next edit', async () => {
+test('the payload format is chosen in the editor, and it and the functions survive the next edit', async () => {
   const name = `meters-${Date.now()}`;
-  await call('PUT', `pipelines/${name}`, { query: 'SELECT v INTO meters FROM [no-such-meters]' });
+  const functions = { twice: 'function main(x) { return 2 * x; }' };
+  await call('PUT', `pipelines/${name}`, { query: 'SELECT udf.twice(v) AS v INTO meters FROM [no-such-meters]', functions });
   try {
     const page = await visit(`#/pipelines/${name}`), settings = async () => {
       const { format, delimiter, header, columns } = await call('GET', `pipelines/${name}`);
@@ -30,6 +31,7 @@ test('the payload format is chosen in the editor and survives the next edit', as
     await page.getByLabel('Payload format').selectOption('cbor');
     await apply();
     deepEqual(await settings(), { format: 'cbor', delimiter: undefined, header: undefined, columns: undefined });
+    deepEqual((await call('GET', `pipelines/${name}`)).functions, functions);
   } finally {
     await call('DELETE', `pipelines/${name}`);
   }
