@@ -25,7 +25,7 @@ import (
 // same rows. A budget that is carried along would depend on all earlier rows.
 const (
 	// MaxRows limits the pairs that a key emits in a period.
-	MaxRows = 1_000_000
+	MaxRows = 500_000
 	// MaxComparisons limits the pairs that a key examines in a period.
 	MaxComparisons = 10_000_000
 
