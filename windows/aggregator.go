@@ -78,9 +78,28 @@ func (a *Aggregator) Records(p *Partials, i int) int64 { return recordsOf(p.word
 // Push appends a partial without records to p.
 func (a *Aggregator) Push(p *Partials) { p.words = append(p.words, make([]uint64, a.lay.stride)...) }
 
-// Add adds a record to the i-th partial of p, which must not have been merged or sealed. It returns
-// the aggregates, as a bit set, that could not take their argument.
-func (a *Aggregator) Add(p *Partials, i int, floats KeyFloats, args []Value) (refused uint64) {
+// Refuses returns the aggregates, as a bit set, that cannot take their argument. Add leaves the
+// record out of those aggregates only.
+func (a *Aggregator) Refuses(args []Value) (refused uint64) {
+	for j := range a.sh.cols {
+		c := &a.sh.cols[j]
+		switch v := &args[c.arg]; v.kind {
+		case Null, Bigint, Float:
+		case Record, Array:
+			refused |= c.numeric | c.ordered
+		default:
+			if c.numeric != 0 {
+				if n := numberOf(v); n.kind != Bigint && n.kind != Float {
+					refused |= c.numeric
+				}
+			}
+		}
+	}
+	return refused
+}
+
+// Add adds a record to the i-th partial of p, which must not have been merged or sealed.
+func (a *Aggregator) Add(p *Partials, i int, floats KeyFloats, args []Value) {
 	w := a.row(p, i)
 	w[0] = (w[0] + 1) | uint64(floats.bits)<<countBits
 	for j := range a.sh.cols {
@@ -89,12 +108,11 @@ func (a *Aggregator) Add(p *Partials, i int, floats KeyFloats, args []Value) (re
 		case c.parts == 0:
 			w[a.lay.at[j]]++
 		case c.parts&partValues != 0 || args[c.arg].kind == String:
-			refused |= c.addWide(w[a.lay.at[j]:], &args[c.arg], p.own())
+			c.addWide(w[a.lay.at[j]:], &args[c.arg], p.own())
 		default:
-			refused |= c.addWide(w[a.lay.at[j]:], &args[c.arg], p.texts)
+			c.addWide(w[a.lay.at[j]:], &args[c.arg], p.texts)
 		}
 	}
-	return refused
 }
 
 // Finish sets the values, errors, record count and key types of r from the i-th partial of p.

@@ -55,7 +55,13 @@ func newDriver[V any](o Options, agg *windows.Aggregator, codec rowstore.Codec[V
 
 // Add implements stage.Stage.
 func (d *driver[V]) Add(_ int, row *stage.Row) error {
-	d.waiting.Add(0, row)
+	// Now rather than when the row is applied, so that the dead letter names the row's own record.
+	if refused := d.agg.Refuses(row.Values); refused != 0 {
+		d.opt.Output.Fail(row, d.opt.Refused(refused))
+	}
+	needed := *row
+	needed.RecordKey = nil
+	d.waiting.Add(0, &needed)
 	return d.waiting.Err()
 }
 
@@ -107,13 +113,6 @@ func (d *driver[V]) Size() stage.Size { return plus(d.keys.Size(), d.waiting.Siz
 // plus adds the size of a container whose keys are not those of groups.
 func plus(a, b stage.Size) stage.Size {
 	return stage.Size{Entries: a.Entries + b.Entries, Keys: a.Keys, Memory: a.Memory + b.Memory, Spilled: a.Spilled + b.Spilled}
-}
-
-// aggregate adds a row to the i-th partial of p.
-func (d *driver[V]) aggregate(p *windows.Partials, i int, row *stage.Row) {
-	if refused := d.agg.Add(p, i, row.KeyFloats, row.Values); refused != 0 {
-		d.opt.Output.Fail(row, d.opt.Refused(refused))
-	}
 }
 
 // emit emits the result whose values the aggregator has set.

@@ -48,11 +48,16 @@ func TestSessionIsCutAtCheckPoints(t *testing.T) {
 	}
 }
 
-func TestRefusedArgumentIsReportedAndCounted(t *testing.T) {
-	r := newRig(t, []windows.Aggregate{{Kind: windows.CountAll}, {Kind: windows.Sum}}, nil, slidingOf(5))
-	r.add(1, "d", windows.StringOf("warm"))
-	if got := brief(r.finish()); got != "-4 1 1" || !slices.Equal(r.failures, []string{"refused 10"}) {
-		t.Errorf("got %s and the failures %q", got, r.failures)
+func TestRefusedArgumentIsReportedAtOnceAndCounted(t *testing.T) {
+	r := newRig(t, []windows.Aggregate{{Kind: windows.CountAll}, {Kind: windows.Sum}, {Kind: windows.Max}}, nil, slidingOf(5))
+	for _, v := range []windows.Value{windows.StringOf("warm"), windows.StringOf("7"), windows.ArrayOf(nil), windows.BitOf(true), {}} {
+		r.add(1, "d", v)
+	}
+	if want := []string{"refused 10", "refused 110", "refused 10"}; !slices.Equal(r.failures, want) {
+		t.Errorf("got the failures %q, want %q", r.failures, want)
+	}
+	if got := r.finish(); brief(got) != "-4 1 5" || got[0].values[1].Bigint() != 7 || len(r.failures) != 3 {
+		t.Errorf("got %v and the failures %q", got, r.failures)
 	}
 }
 

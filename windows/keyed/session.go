@@ -148,7 +148,7 @@ func (s *Session) add(row *stage.Row) error {
 			v.addGroup(row.Key, at)
 		}
 	}
-	s.aggregate(&v.partials, at, row)
+	s.agg.Add(&v.partials, at, row.KeyFloats, row.Values)
 	return nil
 }
 

@@ -121,7 +121,7 @@ func (s *Sliding) add(row *stage.Row) error {
 		s.agg.Push(&v.tail.partials)
 		s.keys.SetTimer(e, row.Time)
 	}
-	s.aggregate(&v.tail.partials, len(v.tail.times)-1, row)
+	s.agg.Add(&v.tail.partials, len(v.tail.times)-1, row.KeyFloats, row.Values)
 	return s.runs.Err()
 }
 

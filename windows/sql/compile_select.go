@@ -49,10 +49,14 @@ func (c *compiler) star(item *selectItem) {
 	case item.expr != nil:
 		q.outputs = append(q.outputs, output{star: true, expr: c.compileExpr(item.expr)})
 	case c.windowed:
-		c.faults.add(errorAt(item.pos, "grouping columns and aggregates", "SELECT * is not allowed in a query with GROUP BY"))
+		c.faults.add(starWithGroups(item.pos))
 	default:
 		q.outputs = append(q.outputs, c.starOutput())
 	}
+}
+
+func starWithGroups(at Pos) error {
+	return errorAt(at, "grouping columns and aggregates", "SELECT * is not allowed in a query with GROUP BY")
 }
 
 // starOutput is what * means.

@@ -82,6 +82,9 @@ func (u *compilation) lowerKeyedWindow(q *selectStmt, _ *step) (*selectStmt, err
 	if err != nil {
 		return nil, err
 	}
+	if i := slices.IndexFunc(q.items, func(i selectItem) bool { return i.star && i.expr == nil }); i >= 0 {
+		return nil, starWithGroups(q.items[i].pos)
+	}
 	w := *q.group[at].windows[0]
 	u.usesNew(w.kind.String())
 	keys := w.by

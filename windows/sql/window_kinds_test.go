@@ -29,6 +29,9 @@ func TestMistakesInWindowsAreExplained(t *testing.T) {
 			t.Errorf("%s:\ngot  %v\nwant %s", window, err, want)
 		}
 	}
+	if _, err := Compile("SELECT * FROM s GROUP BY Sliding(second, 1)", Options{}); err == nil || !strings.Contains(err.Error(), "SELECT * is not allowed") {
+		t.Errorf("a star: %v", err)
+	}
 	_, err := Compile("SELECT COUNT(*) FROM s TIMESTAMP BY t OVER d GROUP BY site, Sliding(second, 1)", Options{})
 	if err == nil || !strings.Contains(err.Error(), "the OVER key d is missing") {
 		t.Errorf("an OVER key that is not grouped by: %v", err)
