@@ -9,6 +9,9 @@ import (
 // windows.TouchKeys of them, so that it can bring their state nearer. It changes
 // nothing.
 func (c *Core) Touch(keys [][]byte) {
+	if c.twins.table != nil {
+		c.twins.table.Touch(keys)
+	}
 	var tuples [windows.TouchKeys][]byte
 	n := min(len(keys), len(tuples))
 	for _, p := range c.sharing.alone {

@@ -61,13 +61,14 @@ type row struct {
 	values []windows.Value
 	bytes  int64 // of memory
 	owners int
+	number uint32 // in the table
 }
 
 // Estimated sizes in memory.
 const (
-	valueBytes = 64
-	rowBytes   = 128
-	ownerBytes = 64 // without the key
+	valueBytes      = 64
+	rowBytes        = 160
+	cacheEntryBytes = 64 // without the key
 )
 
 // parseRow reads the text of a row, and keeps it.

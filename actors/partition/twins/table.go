@@ -23,9 +23,9 @@ type Options struct {
 
 // Table maps each device and module of a partition to the columns of its twin.
 //
-// Twins with the same values share one row, so a million devices at a thousand sites take little
-// more memory than their IDs, and a lookup is one map access without any decoding. The table has one
-// version of each twin, so frequent patches take no memory.
+// Twins with the same values share one row, so a million devices at a thousand sites take
+// 32 MiB, and a lookup decodes nothing. The table has one version of each twin, so frequent patches
+// take no memory.
 //
 // While more than half of the budget is in use, further twins go to the scratch space. The other
 // half is left to windows. Where a twin is kept has no effect on the result.
@@ -34,10 +34,12 @@ type Table struct {
 	enrichments []twinhistory.Enrichment
 	enrichFrom  int64 // the first offset that the enrichments apply to
 
-	owners  map[string]*row // by device.Ref.Key; they take precedence over the scratch space
-	rows    map[string]*row // by their text
-	missing *row            // of a sender without a twin
-	bytes   int64           // booked on the budget
+	owners   index           // by device.Ref.Key; they take precedence over the scratch space
+	numbered []*row          // by their number; the first is nil
+	free     []uint32        // numbers without a row
+	rows     map[string]*row // by their text
+	missing  *row            // of a sender without a twin
+	bytes    int64           // booked on the budget
 
 	spilled     int64           // writes to the scratch space
 	cache       map[string]*row // twins that were read from the scratch space lately
@@ -82,7 +84,8 @@ func (t *Table) Release() { t.empty() }
 
 func (t *Table) empty() {
 	t.book(-t.bytes)
-	t.owners, t.rows, t.cache = map[string]*row{}, map[string]*row{}, map[string]*row{}
+	t.owners, t.numbered, t.free = newIndex(), []*row{nil}, nil
+	t.rows, t.cache = map[string]*row{}, map[string]*row{}
 	t.spilled, t.cachedBytes = 0, 0
 	t.missing, _ = parseRow(t.appendRow(nil, nil)) // it has only nulls and encoded strings
 }
@@ -98,7 +101,7 @@ func (t *Table) Size() (bytes int64, spilled bool) { return t.bytes + t.cachedBy
 
 // Add is Set, unless the table already knows the key's twin, or knows that the key has none.
 func (t *Table) Add(key, twin []byte) error {
-	if t.owners[string(key)] != nil {
+	if t.owners.get(partition.Text(key)) != 0 {
 		return nil
 	}
 	if t.spilled > 0 {
@@ -134,7 +137,7 @@ func (t *Table) put(key, encoded []byte) error {
 		}
 	}
 	t.text = t.appendRow(t.text[:0], twin)
-	if old := t.owners[string(key)]; old != nil && old.text == string(t.text) {
+	if old := t.numbered[t.owners.get(partition.Text(key))]; old != nil && old.text == string(t.text) {
 		return nil
 	}
 	t.remove(key)
@@ -147,13 +150,23 @@ func (t *Table) put(key, encoded []byte) error {
 		if r, err = parseRow(slices.Clone(t.text)); err != nil {
 			return err
 		}
-		t.rows[r.text] = r
-		t.book(r.bytes)
+		t.keep(r)
 	}
 	r.owners++
-	t.owners[string(key)] = r
-	t.book(ownerBytes + int64(len(key)))
+	t.book(t.owners.add(partition.Text(key), r.number))
 	return nil
+}
+
+// keep gives a new row its number.
+func (t *Table) keep(r *row) {
+	if n := len(t.free); n > 0 {
+		r.number, t.free = t.free[n-1], t.free[:n-1]
+		t.numbered[r.number] = r
+	} else {
+		r.number, t.numbered = uint32(len(t.numbered)), append(t.numbered, r)
+	}
+	t.rows[r.text] = r
+	t.book(r.bytes)
 }
 
 // spill writes the row in t.text to the scratch space.
@@ -170,20 +183,27 @@ func (t *Table) spill(key []byte) error {
 // remove takes a key out of memory.
 func (t *Table) remove(key []byte) {
 	delete(t.cache, string(key))
-	r := t.owners[string(key)]
+	r := t.numbered[t.owners.remove(partition.Text(key))]
 	if r == nil {
 		return
 	}
-	delete(t.owners, string(key))
-	t.book(-ownerBytes - int64(len(key)))
 	if r.owners--; r.owners == 0 {
 		delete(t.rows, r.text)
+		t.numbered[r.number], t.free = nil, append(t.free, r.number)
 		t.book(-r.bytes)
 	}
 }
 
 func (t *Table) scratchKey(key string) []byte {
 	return append(slices.Clip(t.o.Prefix), key...)
+}
+
+// Touch brings the twins of the devices whose messages come next into the processor's cache.
+func (t *Table) Touch(deviceIDs [][]byte) {
+	const cached = 1024 // fewer twins stay in the cache anyway
+	if t.owners.count > cached {
+		t.owners.touch(deviceIDs)
+	}
 }
 
 // Sender is what the table knows about the sender of a message.
@@ -201,7 +221,7 @@ func (t *Table) Find(s *Sender, deviceID, moduleID string, offset int64) (err er
 		t.key = append(append(append(t.key[:0], deviceID...), 0), moduleID...)
 		key = partition.Text(t.key)
 	}
-	r := t.owners[key]
+	r := t.numbered[t.owners.get(key)]
 	if r == nil {
 		if r, err = t.findSpilled(key); err != nil {
 			return err
@@ -226,7 +246,7 @@ func (t *Table) findSpilled(key string) (*row, error) {
 	if err != nil || text == nil {
 		return t.missing, err
 	}
-	r, size := t.rows[string(text)], ownerBytes+int64(len(key))
+	r, size := t.rows[string(text)], cacheEntryBytes+int64(len(key))
 	if r == nil {
 		if r, err = parseRow(slices.Clone(text)); err != nil {
 			return nil, err

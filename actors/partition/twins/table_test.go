@@ -39,7 +39,7 @@ func TestColumnsAreTheTwinsValues(t *testing.T) {
 		"properties.desired.$metadata.on.$lastUpdatedVersion": `2`,
 	} {
 		table := New(Options{Paths: [][]string{strings.Split(path, ".")}})
-		if err := table.Set([]byte("d"), twin); err != nil || table.owners["d"].text != "["+want+"]" {
+		if err := table.Set([]byte("d"), twin); err != nil || string(table.text) != "["+want+"]" {
 			t.Errorf("%s is %s, want %s: %v", path, table.text, want, err)
 		}
 	}
