@@ -14,6 +14,7 @@ import (
 type account struct {
 	facts    []fact // telemetry of the device log
 	input    []fact // records of the run's own topic
+	byTwin   []fact // the same as facts, but their site is twinSite as of their place in the log
 	patches  map[string][]patchRecord
 	desired  map[string][]int64         // patches of desired properties by their numbers, in order
 	sent     map[int]int                // how often each command is there, by its number
@@ -71,7 +72,7 @@ func readInputs(ctx context.Context, log *eventlog.Log, hub string) (*account, e
 		switch headerOf(rec, device.HeaderKind) {
 		case device.KindTelemetry:
 			f, err := factOf(rec)
-			a.facts = append(a.facts, f)
+			a.addMessage(f)
 			return err
 		case device.KindReported:
 			var p struct{ N int64 }
@@ -103,6 +104,31 @@ func readInputs(ctx context.Context, log *eventlog.Log, hub string) (*account, e
 		return err
 	})
 	return a, err
+}
+
+// addMessage adds the next message of a device, after all patches that are before it in the log.
+func (a *account) addMessage(f fact) {
+	a.facts = append(a.facts, f)
+	var reported, desired int64
+	if list := a.patches[f.device]; len(list) > 0 {
+		reported = list[len(list)-1].n
+	}
+	if list := a.desired[f.device]; len(list) > 0 {
+		desired = list[len(list)-1]
+	}
+	f.site = twinSite(reported, desired)
+	a.byTwin = append(a.byTwin, f)
+}
+
+// factsOf returns the facts that a query reads.
+func (a *account) factsOf(q *query) []fact {
+	switch {
+	case q.topic:
+		return a.input
+	case q.by == byTwin:
+		return a.byTwin
+	}
+	return a.facts
 }
 
 func headerOf(rec *eventlog.Record, name string) string {

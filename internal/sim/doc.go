@@ -33,7 +33,8 @@
 // in the simplest possible way. Event times advance faster than the wall clock but stay within
 // the time policies. No record is late or out of order, so the log alone determines every row.
 // Some queries group by values that all devices share, and the model is the same regardless of
-// which partitions hold the records.
+// which partitions hold the records. One query groups by twin properties that change during the
+// run, and the model takes their values from the patches before each message in the log.
 //
 // The package does not verify timing. It never uses an existing hub, and the names of its own
 // hubs start with [HubPrefix].

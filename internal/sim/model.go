@@ -21,14 +21,31 @@ const (
 	byDevice grouping = iota // the key of the records: a partition has all of a group
 	bySite                   // a group has records in every partition, and so has that
 	byWindow                 // of the window alone
+	byTwin                   // the newest patches of the sender's twin, which the rows call its site
 )
 
 // columns are those of the group, as they begin a list.
-func (g grouping) columns() string { return [...]string{"deviceId, ", "site, ", ""}[g] }
+func (g grouping) columns() string {
+	return [...]string{"deviceId, ", "site, ", "", twinSiteColumn + ", "}[g]
+}
+
+// selected is columns for the select list.
+func (g grouping) selected() string {
+	if g == byTwin {
+		return twinSiteColumn + " AS site, "
+	}
+	return g.columns()
+}
+
+// twinSiteColumn changes with every patch, so a message that sees the wrong version of its twin is
+// in the wrong group. twinSite is its value after the patches with these numbers; 0: there was none.
+const twinSiteColumn = "CONCAT(COALESCE($twin.properties.reported.n, 0), '/', COALESCE($twin.properties.desired.n, 0))"
+
+func twinSite(reported, desired int64) string { return fmt.Sprintf("%d/%d", reported, desired) }
 
 // member returns the group of a record with this device and site.
 func (g grouping) member(device, site string) string {
-	return [...]string{device, site, "everybody"}[g]
+	return [...]string{device, site, "everybody", site}[g]
 }
 
 var queries = []query{
@@ -41,6 +58,7 @@ var queries = []query{
 	{name: "everybody", size: time.Minute, hop: time.Minute, by: byWindow},
 	{name: "sites_arrival", size: time.Second, hop: time.Second, arrival: true, by: bySite},
 	{name: "topic_sites", size: time.Minute, hop: time.Minute, topic: true, by: bySite},
+	{name: "twins", size: 2 * time.Minute, hop: 2 * time.Minute, by: byTwin},
 }
 
 // sites is how many there are. The messages of a device come from all of them in turn.
@@ -65,7 +83,7 @@ func (q *query) text(hub string) string {
 		greatest = "PERCENTILE_DISC(1) OVER (ORDER BY seq)"
 	}
 	return fmt.Sprintf(`SELECT %sCOUNT(*) AS n, SUM(v) AS s, MIN(seq) AS lo, %s AS hi, System.Timestamp() AS e
-		INTO %s FROM %s%s GROUP BY %s%s`, q.by.columns(), greatest, q.into(hub), from, by, q.by.columns(), window)
+		INTO %s FROM %s%s GROUP BY %s%s`, q.by.selected(), greatest, q.into(hub), from, by, q.by.columns(), window)
 }
 
 // spec is the pipeline for the admin API.

@@ -82,11 +82,7 @@ func (v *Verdict) judgeRows(a *account, until time.Time) {
 	defer func() { v.WrongRows += v.Wrong - others }()
 	for i := range a.queries {
 		q := &a.queries[i]
-		facts := a.facts
-		if q.topic {
-			facts = a.input
-		}
-		rows := a.rows[q.name]
+		facts, rows := a.factsOf(q), a.rows[q.name]
 		v.Rows += len(rows)
 		seen := map[group]string{}
 		for _, r := range rows {

@@ -71,7 +71,7 @@ func good() (*ledger, *account) {
 		m := message{"d", seq}
 		l.sent(m)
 		l.acked(m, "node", zero)
-		a.facts = append(a.facts, fact{"d", seq, 10 * seq, at(float64(seq)), siteOf(seq)})
+		a.addMessage(fact{"d", seq, 10 * seq, at(float64(seq)), siteOf(seq)})
 	}
 	l.patchSent(message{"d", 1})
 	l.patchAcked(message{"d", 1}, 2)
@@ -86,7 +86,7 @@ func good() (*ledger, *account) {
 			a.rows[q.name] = []result{{group{at(1), q.by.member("d", siteOf(1))}, row{1, 10, 1, 1}, "x/0@0"}, {group{at(2), q.by.member("d", siteOf(2))}, row{2, 40, 2, 2}, "x/0@1"}}
 			continue
 		}
-		for g, r := range q.expect(a.facts, at(1000)) {
+		for g, r := range q.expect(a.factsOf(q), at(1000)) {
 			a.rows[q.name] = append(a.rows[q.name], result{g, r, "x/0@" + g.end.String() + g.member})
 		}
 	}
@@ -126,6 +126,7 @@ func TestVerdictFindsWhatIsWrong(t *testing.T) {
 			r.at = "x/1@0"
 			a.rows["sites"] = append(a.rows["sites"], r)
 		}, func(v *Verdict) int { return v.Doubled }},
+		{"a row by a twin that was patched later", func(_ *ledger, a *account) { a.rows["twins"][0].member = twinSite(1, 0) }, func(v *Verdict) int { return v.WrongRows }},
 		{"a row of no window", func(_ *ledger, a *account) { a.rows["tumbling"][0].end = at(7) }, func(v *Verdict) int { return v.Wrong }},
 		{"a record that counts in no window of arrival time", func(_ *ledger, a *account) { a.rows["arrival"] = a.rows["arrival"][1:] }, func(v *Verdict) int { return v.Lost }},
 		{"a record that counts in two of them", func(_ *ledger, a *account) { a.rows["arrival"][0].n++ }, func(v *Verdict) int { return v.Doubled }},
