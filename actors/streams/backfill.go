@@ -25,7 +25,7 @@ func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how
 	course := settings.Course{Backfilled: now, Origin: map[string][]int64{}, Current: settings.Run{Starts: map[string][]settings.RunStart{}}}
 	began, needed := windows.MinTick, windows.MinTick
 	if !how.FromStart {
-		if how.From.After(now) {
+		if how.From.After(now.Add(clockSlack.Duration())) {
 			return course, fmt.Errorf("pipeline %q: --from %s is in the future; give an earlier time, or leave out --from: %w",
 				d.Name, how.From.UTC().Format(time.RFC3339), pipelines.ErrDefinition)
 		}

@@ -185,7 +185,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Pipeline {{ $labels.pipeline }} of {{ $labels.job }} is suspended and skips its input.'
+          summary: 'Pipeline {{ $labels.pipeline }} of {{ $labels.job }} is suspended and writes no rows.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
       # Each run of kafka-console-consumer leaves a group behind that nobody reads with again.

@@ -323,7 +323,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: gemello, pipeline: temperature}
             exp_annotations:
-              summary: 'Pipeline temperature of gemello is suspended and skips its input.'
+              summary: 'Pipeline temperature of gemello is suspended and writes no rows.'
               runbook_url: *runbook
 
   - name: a consumer has stopped

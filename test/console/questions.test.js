@@ -69,7 +69,7 @@ test('what to do about a suspended pipeline', async () => {
   await click(health.getByRole('listitem').filter({ hasText: topicless }).getByRole('link'));
   const alert = page.getByRole('alert').filter({ hasText: 'Suspended' });
   match(await alert.innerText(), /apply the pipeline again/);
-  await click(alert.getByRole('button', { name: 'Apply again' }));
+  await click(alert.getByRole('button', { name: 'Resume pipeline' }));
   await page.locator('main .title', { hasText: 'running' }).waitFor();
   await page.locator('main table.rows-out td').first().waitFor();
 });

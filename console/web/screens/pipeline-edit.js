@@ -34,6 +34,7 @@ export function editing(o) {
   const state = {
     base: start && definition(start), body: start ? definition(start) : /** @type {PipelineInput} */ ({ query: EXAMPLE }),
     check: /** @type {import('../api').PipelineCheck | null} */ (null), checking: false, error: /** @type {unknown} */ (null), saving: false, restored: false,
+    from: '', restart: false,
   };
   try {
     const { base, body } = JSON.parse(sessionStorage.getItem(key) ?? '{}');
@@ -86,7 +87,7 @@ export function editing(o) {
     changed();
     try {
       /** @type {Pipeline} */
-      const p = await call('PUT', path`pipelines/${name}`, { body: state.body });
+      const p = await call('PUT', path`pipelines/${name}`, { body: state.body, query: { from: o.pipeline() ? '' : state.from, restart: state.restart || null } });
       forget();
       said.set([`Applied pipeline ${name}`, ...(p.starts ?? []).map((s) => `The pipeline ${s.text}`)].join('. '));
       o.done(p);
@@ -119,6 +120,7 @@ export function editing(o) {
   function kept() {
     const p = o.pipeline(), c = state.check, open = (p?.partitions ?? []).reduce((n, q) => Math.max(n, q.openWindows), 0);
     if (!c || c.errors.length || !p || !open) return '';
+    if (c.recomputes && !state.restart) return h('span', {}, 'Applying this change recomputes the open windows from the log. No row is missing or repeated.');
     return c.keepsWindows ? h('span', {}, 'Applying this change keeps the open windows.') : h('span', { class: 'late' }, `Applying this change discards ${counted(open, 'open window')}. New windows contain only the records that arrive afterwards.`);
   }
 
@@ -142,7 +144,7 @@ export function editing(o) {
           p && h('button', { type: 'button', class: 'bad', click: o.remove }, 'Delete pipeline …'),
           h('button', { type: 'button', click: discard }, p ? 'Discard changes' : 'Cancel'),
           h('button', { type: 'button', class: 'go', disabled: wrong > 0 || state.saving || Boolean(other) || !changes, click: apply }, state.saving ? 'Applying …' : 'Apply'))),
-        command('pipeline', 'apply', operand(name), '-f', 'query.sql', ...flags(), ...formatFlags(state.body))),
+        command('pipeline', 'apply', operand(name), '-f', 'query.sql', ...flags(), ...(!p && state.from ? ['--from', state.from] : []), ...(state.restart ? ['--restart'] : []), ...formatFlags(state.body))),
       tried.open && tried.parts(),
     ];
   }
@@ -169,7 +171,13 @@ export function editing(o) {
         rule('Early', 'early', 'onEarly', '5m', ['side_output', 'drop', 'clamp']),
       ] : h('p', {}, 'This query uses arrival time, so no record can be late. To use a timestamp from the record instead, add ', h('code', {}, 'TIMESTAMP BY'), ' and the field name after the source.'),
       h('label', {}, 'Partition key of the source topic', h('input', { value: b.key ?? 'deviceId', spellcheck: 'false', autocomplete: 'off', input: (e) => put({ key: e.currentTarget.value.trim() }) })),
-      format(b));
+      format(b), beginning());
+  }
+
+  /** Where a new pipeline starts, or whether a changed one restarts. */
+  function beginning() {
+    if (o.pipeline()) return h('label', { class: 'choice' }, h('input', { type: 'checkbox', checked: state.restart, change: (e) => { state.restart = e.currentTarget.checked; changed(); } }), ' Restart instead of recomputing the open windows');
+    return h('label', {}, 'Start in the past', h('input', { value: state.from, placeholder: 'start, -1d or a time', spellcheck: 'false', autocomplete: 'off', input: (e) => { state.from = e.currentTarget.value.trim(); state.error = null; changed(); } }));
   }
 
   /** @param {number} back */

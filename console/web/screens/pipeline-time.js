@@ -12,7 +12,7 @@ import { ms, span } from '../base/format.js';
 
 /**
  * @typedef {{ partition: number, source: string, merges: boolean, mark: number, newest: number, arrival: number, lag: number }} Clocks of a partition; NaN for none yet
- * @typedef {{ end: number, start: number, closed: boolean, records: number, keys: number | undefined, rows: number | undefined }} Window_
+ * @typedef {{ end: number, start: number, closed: boolean, partial?: boolean, records: number, keys: number | undefined, rows: number | undefined }} Window_
  * @typedef {{ name: string, size: number, hop: number, windows: Map<number, Window_>, first: number, last: number }} Step times in ms; windows by their end
  * @typedef {{ event: number, arrival: number, key: string, partition: number, ruling: string, reason: string, id: string, seen: number }} Dot
  * @typedef {{ when: number, now: number, partitions: Clocks[], steps: Step[], policies: { late: number, outOfOrder: number, early: number }, mark: number, last: Clocks | null,
@@ -44,7 +44,7 @@ export function moment(t, when) {
   const written = writers.reduce((most, p) => (p.mark > most ? p.mark : most), -Infinity);
   const sum = (/** @type {'in' | 'out' | 'adjusted' | 'dropped'} */ what) => t.partitions.reduce((n, p) => n + p[what], 0);
   const steps = (t.steps?.length ? t.steps : t.size ? [{ name: '', size: t.size, hop: t.hop, windows: t.windows }] : []).map((s) => {
-    const list = s.windows.map((w) => ({ end: ms(w.end), start: ms(w.start), closed: w.closed, records: w.records, keys: w.keys, rows: w.rows }));
+    const list = s.windows.map((w) => ({ end: ms(w.end), start: ms(w.start), closed: w.closed, partial: w.partial, records: w.records, keys: w.keys, rows: w.rows }));
     return { name: s.name ?? '', size: span(s.size), hop: span(s.hop ?? s.size), windows: new Map(list.map((w) => [w.end, w])), first: list[0]?.end ?? NaN, last: list.at(-1)?.end ?? NaN };
   });
   return {

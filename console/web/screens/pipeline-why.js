@@ -6,7 +6,7 @@ import { h } from '../base/nodes.js';
 import { href } from '../base/address.js';
 import { operand } from '../base/parts.js';
 
-/** @typedef {{ partition: number, closed: boolean, watermark?: string, newestEvent?: string, arrival?: string, late: string, outOfOrder: string, lag: number, suspended?: string, text: string,
+/** @typedef {{ partition: number, closed: boolean, watermark?: string, newestEvent?: string, arrival?: string, late: string, outOfOrder: string, lag: number, suspended?: string, partial?: boolean, text: string,
  *   row?: { topic: string, partition: number, offset: number, records?: number } }} Detail what `why` answers beside its text */
 /** @typedef {{ partition: number, source: string, newest: number, arrival: number, mark: number, late: number, outOfOrder: number, lag: number }} Held the clocks that hold a watermark */
 
@@ -33,8 +33,10 @@ export function why(o) {
   const { end, mark, window: w, held, detail, key } = o, closed = detail && key ? detail.closed : w ? w.closed : end <= mark;
   const row = detail?.row, rows = w?.rows ?? 0;
   if (detail?.suspended) return h('p', { class: 'bad' }, `The pipeline is suspended: ${detail.suspended}`);
+  const partial = (w?.partial || detail?.partial) && h('p', { class: 'late' }, 'Partial. This window began before the pipeline did, so it lacks the earlier records.');
   if (closed) {
     return [
+      partial,
       h('p', {}, key ? (row ? ['Closed. The row for ', h('code', {}, key), ` is based on ${counted(row.records, 'record')}.`] : ['Closed. This window produced no row for ', h('code', {}, key), '.'])
         : w ? `Closed. This window produced ${counted(rows, 'row')}.` : 'Closed. Either this window had no records, or the node no longer keeps statistics for a window this old.'),
       row && h('p', {}, h('a', { href: href('topics', row.topic, { key, record: `${row.partition}:${row.offset}` }) }, `Show the row in topic ${row.topic}`)),
@@ -46,6 +48,7 @@ export function why(o) {
   if (!held) return h('p', {}, 'The pipeline has not read any records yet.');
   const wait = end - held.mark, idle = end + (o.timed ? held.late : 0);
   return [
+    partial,
     h('p', {}, wait > 0 ? [closing ? 'Closing. Some partitions have already written their rows for this window. The other rows follow when the slowest watermark passes ' : 'Open. This window closes when the watermark passes ', h('span', { class: 'm' }, clock(end, 3)), `, in about ${duration(Math.ceil(wait / 1000) * 1000).replace('.0 s', ' s')}.`] : 'Closing. The watermark has passed the end of this window, and the pipeline is collecting the results from all partitions.'),
     h('dl', {},
       fact(key && detail ? 'Partition of this key' : 'Slowest partition', String(held.partition)),

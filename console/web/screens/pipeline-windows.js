@@ -90,7 +90,7 @@ export function windows(s, a, shown, step, top, memory) {
 /** @param {Stage} s @param {Axis} a @param {{ y: number, from: number, to: number, fill: number, after: number, ink: string, closed: boolean, passed: boolean, wait: number, w: import('./pipeline-time.js').Window_ | undefined }} o */
 function label(s, a, { y, from, to, fill, after, ink: own, closed, passed, wait, w }) {
   const { ink } = s, wide = (/** @type {string} */ text) => text.length * LETTER + 12;
-  const held = `${count(w?.records ?? 0)} ${w?.records === 1 ? 'record' : 'records'}`;
+  const held = `${count(w?.records ?? 0)} ${w?.records === 1 ? 'record' : 'records'}${w?.partial ? ' (partial)' : ''}`;
   if (closed) {
     const texts = !w ? ['no records', 'empty'] : [`${held} → ${count(w.rows)} ${w.rows === 1 ? 'row' : 'rows'}`, `${count(w.records)} → ${count(w.rows)}`, `→ ${count(w.rows)}`];
     if (to <= a.left) return;

@@ -15,7 +15,7 @@ import { fallen } from './pipeline-aside.js';
 import { editing } from './pipeline-edit.js';
 import { outcome } from './pipeline-outcome.js';
 import { picture } from './pipeline-picture.js';
-import { definition, pipelineState, policies, query, timed } from './pipeline-query.js';
+import { pipelineState, policies, query, timed } from './pipeline-query.js';
 import { references } from './pipeline-references.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
@@ -84,10 +84,15 @@ export async function open(page, place, signal) {
     return [
       p.state === 'suspended' && h('div', { class: 'problem', role: 'alert', key: 'suspended' },
         h('p', {}, h('b', {}, 'Suspended'), `: ${cause}.`),
-        h('p', {}, 'The pipeline could not write its rows and has discarded its open windows. Other pipelines are not affected. Check that the hub can write to ', list((p.into ?? []).map((t) => h('a', { href: href('topics', t) }, t))), ', then apply the pipeline again. The pipeline skips all records that arrive while it is suspended.'),
-        may('apply_pipeline') && h('button', { type: 'button', click: again }, 'Apply again'), state.failed && h('p', { class: 'bad' }, state.failed)),
+        h('p', {}, 'The pipeline keeps its open windows and its position, and other pipelines are not affected. Fix the cause, then resume the pipeline. It catches up on the records that have arrived since.'),
+        may('resume_pipeline') && h('button', { type: 'button', click: resume }, 'Resume pipeline'), state.failed && h('p', { class: 'bad' }, state.failed)),
       p.state === 'waiting' && h('div', { class: 'problem yet', role: 'status', key: 'waiting' }, h('p', {}, h('b', {}, 'Waiting'), `: ${cause}. The pipeline will start automatically.`)),
       p.state === 'starting' && h('div', { class: 'problem yet', role: 'status', key: 'starting' }, h('p', {}, h('b', {}, 'Starting'), p.cause ? `: ${p.cause}.` : ': the pipeline is not running on all partitions yet.')),
+      p.state === 'switching' && h('div', { class: 'problem yet', role: 'status', key: 'switching' }, h('p', {}, h('b', {}, 'Switching'), p.cause ? `: ${p.cause}.` : ': the changed query takes over when all partitions have stopped the previous query.')),
+      p.catchUp && h('div', { class: 'problem yet', key: 'catching-up' },
+        h('p', {}, h('b', {}, 'Catching up'), `: ${p.catchUp.percent}% done, ${counted(p.catchUp.left, 'record')} left. Other pipelines are not delayed.`),
+        h('progress', { 'aria-label': 'Progress of catching up', max: 100, value: p.catchUp.percent })),
+      p.switch?.pending && p.switch.at && h('div', { class: 'problem yet', role: 'status', key: 'switch' }, h('p', {}, 'The query was changed. The previous query writes the rows up to the event time ', h('span', { class: 'm' }, clock(ms(p.switch.at), 3)), ', and this query writes the later rows.')),
       (p.remarks ?? []).map((text) => h('div', { class: 'problem yet', key: text }, h('p', {}, sentence(text)))),
     ];
   }
@@ -105,7 +110,7 @@ export async function open(page, place, signal) {
       m && m.dropped > 0 && figure('Late records, not in the results', [count(m.dropped), h('small', { class: 'late' }, ` of the last ${count(m.in)}`)], 'late', 'These records were too late, too early or out of order. The pipeline dropped them or sent them to the topic for late records.'),
       m && !m.adjusted && !m.dropped && figure('Late records', '0'),
       p.state === 'suspended' && figure('Lag', [count((p.partitions ?? []).reduce((n, q) => n + q.lag, 0)), h('small', {}, ' records')], 'bad'),
-      Boolean(p.skipped) && figure('Records skipped while suspended', count(p.skipped ?? 0), 'bad'),
+      Boolean(p.skipped) && figure('Records skipped', count(p.skipped ?? 0), 'bad'),
       figure('Dead letters', count(unread), unread ? 'bad' : '', 'Counted since the node started or a pipeline was last changed.'));
   }
 
@@ -129,7 +134,7 @@ export async function open(page, place, signal) {
         h('h2', {}, isFinite(end) ? ['Window ending at ', h('time', { class: 'm', title: iso(end), datetime: iso(end) }, clock(end, end % 1000 ? 3 : 0))] : 'No window yet'),
         h('section', { 'aria-live': isFinite(state.chosen) ? 'polite' : 'off' },
           isFinite(end) ? why({ end, now: m.now, mark: m.mark, written: line.written, window: step.windows.get(end), held: state.key && d ? heldAs(d) : heldBy(m), timed: timed(p.query), key: state.key, detail: d, waits: m.waits })
-            : h('p', {}, p.state === 'suspended' ? 'New windows open after you apply the pipeline again.' : 'The first window opens when a record arrives.'),
+            : h('p', {}, p.state === 'suspended' ? 'New windows open after you resume the pipeline.' : 'The first window opens when a record arrives.'),
           h('label', { class: 'ask-key' }, 'Check one group key', h('input', { value: state.key, placeholder: [...line.dots.values()].at(-1)?.key ?? 'key', spellcheck: 'false', autocomplete: 'off', change: (e) => { state.key = e.currentTarget.value.trim(); choose(isFinite(state.chosen) ? state.chosen : end); } }))),
       ],
       !state.edited && [h('section', { class: 'query' }, h('h2', {}, 'Query')), query(p.query), policies(p), joined(p)]);
@@ -175,13 +180,11 @@ export async function open(page, place, signal) {
     else editor.focus();
   }
 
-  async function again() {
-    const p = state.pipeline;
-    if (!p) return;
+  async function resume() {
     state.failed = '';
     try {
-      taken(await call('PUT', own, { body: definition(p) }));
-      said.set(`Applied pipeline ${name}`);
+      taken(await call('POST', `${own}/resume`));
+      said.set(`Resumed pipeline ${name}`);
     } catch (e) {
       state.failed = e instanceof Error ? e.message : String(e);
     }

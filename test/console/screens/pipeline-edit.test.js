@@ -77,13 +77,15 @@ test('a query with a mistake is mended, tried and applied by keyboard', async ()
   await page.locator('.title .status', { hasText: 'running' }).waitFor();
   equal((await call('GET', `pipelines/${name}`)).into[0], 'means');
 
-  // A change of the plan drops what is open, and says so before.
+  // A change of the plan recomputes what is open. A restart drops it, and says so before.
   await page.getByRole('slider', { name: 'Window' }).waitFor();
   await page.locator('h1').click();
   await keyboard.press('e');
   await query.waitFor();
   await keyboard.press('Control+End');
   await keyboard.type('00');
+  await page.getByText('recomputes the open windows from the log').waitFor();
+  await page.getByRole('checkbox', { name: /^Restart/ }).check();
   await page.getByText(/discards \d+ open window/).waitFor();
   await page.getByRole('button', { name: 'Delete pipeline …' }).press('Enter');
   const act = page.getByRole('button', { name: 'Delete', exact: true });

@@ -107,18 +107,26 @@ async function mocked(routes, place, o) {
   return { node, page };
 }
 
-test('a suspended pipeline says why and what to do, and is applied again', async () => {
-  let given = /** @type {any} */ (null);
+test('a suspended pipeline says why and what to do, and is resumed', async () => {
   const p = pipeline({ state: 'suspended', cause: `topic o takes no rows: ${hostile}`, remarks: ['3 records had no key'], skipped: 51 });
-  const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p), 'PUT pipelines/p': (/** @type {any} */ body, /** @type {any} */ a) => { given = body; a.json({ ...p, state: 'running', cause: undefined }); } }, '#/pipelines/p');
+  const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p), 'POST pipelines/p/resume': (/** @type {any} */ _, /** @type {any} */ a) => a.json({ ...p, state: 'running', cause: undefined }) }, '#/pipelines/p');
   const alert = page.getByRole('alert').first();
-  match(await alert.textContent() ?? '', /^Suspended: topic o takes no rows: <img src=x onerror=alert\(1\)>‹U\+202E›__proto__\..*then apply the pipeline again/);
+  match(await alert.textContent() ?? '', /^Suspended: topic o takes no rows: <img src=x onerror=alert\(1\)>‹U\+202E›__proto__\..*then resume the pipeline/);
   ok(await page.getByText('3 records had no key').isVisible());
-  match(await page.locator('dl.figures').textContent() ?? '', /Lag0 records.*skipped while suspended51/);
+  match(await page.locator('dl.figures').textContent() ?? '', /Lag0 records.*Records skipped51/);
   await accessible(page);
-  await alert.getByRole('button', { name: 'Apply again' }).click();
+  await alert.getByRole('button', { name: 'Resume pipeline' }).click();
   await page.waitForFunction(() => document.querySelector('main .title')?.textContent?.includes('running'));
-  equal(given.query, p.query);
+  await node.close();
+});
+
+test('a pipeline that is catching up shows its progress and its switch time', async () => {
+  const p = pipeline({ state: 'catching-up', catchUp: { done: 420, left: 580, percent: 42 }, switch: { at: '2026-01-02T03:04:10Z', pending: true } });
+  const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p) }, '#/pipelines/p');
+  await page.getByText('42% done, 580 records left').waitFor();
+  equal(await page.getByRole('progressbar').evaluate((bar) => /** @type {HTMLProgressElement} */ (bar).value), 42);
+  ok(await page.getByText('The previous query writes the rows up to the event time').isVisible());
+  await accessible(page);
   await node.close();
 });
 
