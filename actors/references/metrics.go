@@ -28,7 +28,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		stored:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "pipe_reference_stored_bytes", Help: "Compressed size of all versions of all reference data."}),
 	}
 	if r != nil {
-		r.MustRegister(m.version, m.rows, m.bytes, m.kept, m.problem, m.stored)
+		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.version, m.rows, m.bytes, m.kept, m.problem, m.stored)
 	}
 	return m
 }

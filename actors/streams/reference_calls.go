@@ -105,3 +105,25 @@ func (rn *Runner) SetReference(ctx context.Context, a device.Audit, name, refere
 	}
 	return true, nil
 }
+
+// keyWarnings returns warnings about the join keys that match nothing in a definition's reference
+// data, which is that of its rows or else the stored data.
+func (rn *Runner) keyWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {
+	tables := map[string]*sql.Table{}
+	for _, w := range sql.KeyWarnings(queries, func(name string) *sql.Table {
+		r, _ := d.References.Find(name)
+		if _, loaded := tables[r.Name]; loaded {
+			return tables[r.Name]
+		}
+		// Data that cannot be loaded gets no warning here, but an error where it is used.
+		if v := rn.storedVersion(d.Name, r); r.Loaded {
+			tables[r.Name], _ = sql.NewTable(string(r.Rows))
+		} else if v != nil {
+			tables[r.Name], _ = rn.references.Table(v)
+		}
+		return tables[r.Name]
+	}) {
+		list = append(list, pipeline.Warning{Kind: pipeline.QueryWarning, Line: w.Line, Column: w.Column, Message: w.Msg})
+	}
+	return list
+}

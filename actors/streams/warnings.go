@@ -55,7 +55,7 @@ func (rn *Runner) unknownFields(ctx context.Context, d *pipelines.Definition, qu
 			samples[q.Source], _ = rn.Fields(ctx, q.Source, format) // a warning is not worth failing the request
 		}
 	}
-	return fields.Unknown(d.Query, queries, samples)
+	return append(fields.Unknown(d.Query, queries, samples), rn.keyWarnings(d, queries)...)
 }
 
 // dryRunWarnings returns the warnings about a definition that is tried and not applied.

@@ -42,6 +42,8 @@ export type SourceField = components["schemas"]["SourceField"];
 export type PipelineTime = components["schemas"]["PipelineTime"];
 export type TimeWindow = components["schemas"]["TimeWindow"];
 export type Explanation = components["schemas"]["Explanation"];
+export type DeclaredReferences = components["schemas"]["DeclaredReferences"];
+export type Reference = components["schemas"]["Reference"];
 export type Route = components["schemas"]["Route"];
 export type Enrichment = components["schemas"]["Enrichment"];
 export type Webhook = components["schemas"]["Webhook"];
@@ -587,6 +589,7 @@ export interface components {
             outputs?: {
                 [key: string]: string;
             };
+            references?: components["schemas"]["DeclaredReferences"];
         };
         Trial: {
             outputs: {
@@ -652,6 +655,7 @@ export interface components {
             outputs?: {
                 [key: string]: string;
             };
+            references?: components["schemas"]["DeclaredReferences"];
             /** @description The topic that the pipeline reads. */
             source?: string;
             into?: string[];
@@ -834,6 +838,40 @@ export interface components {
         Explanation: {
             text: string;
             detail?: unknown;
+        };
+        /** @description The reference data that the query may join, by name. */
+        DeclaredReferences: {
+            [key: string]: {
+                /** @description In a request only: the data. Without `rows` and `topic`, the pipeline keeps the data that it has. */
+                rows?: JSONObject[];
+                /** @description The name of the file that the rows were read from. */
+                file?: string;
+                /** @description A compacted topic whose newest record of each key is a row. */
+                topic?: string;
+            };
+        };
+        Reference: {
+            name: string;
+            file?: string;
+            topic?: string;
+            /** @description The number of the newest version, or 0 if there is no data yet. */
+            version: number;
+            /** Format: date-time */
+            updated?: string;
+            rowCount: number;
+            /** @description The size of the rows as JSON. */
+            bytes: number;
+            /** @description The number of stored versions, including the old ones that a recovery may need. */
+            keptVersions: number;
+            /** @description Why the topic, or some of its records, cannot be used. */
+            problem?: string;
+            /** @description After an upload: some partitions have not confirmed the version yet. */
+            pending?: boolean;
+            columns?: {
+                name: string;
+                types: string[];
+            }[];
+            rows?: JSONObject[];
         };
         Route: {
             name: string;

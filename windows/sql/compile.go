@@ -127,7 +127,7 @@ func (u *compilation) usesNew(feature string) { u.newFeature = cmp.Or(u.newFeatu
 func newCompilation(o *Options) *compilation {
 	return &compilation{
 		o:         o,
-		steps:     steps{byName: map[string]*step{}, stepColumns: map[expr]string{}},
+		steps:     steps{byName: map[string]*step{}, tables: map[int]string{}, stepColumns: map[expr]string{}},
 		spellings: spellings{map[expr]string{}, map[expr]string{}, map[expr]string{}, map[expr]*longText{}, map[*corrected]bool{}},
 		checked:   map[use]bool{},
 

@@ -18,6 +18,7 @@ type apply struct {
 	array bool // GetArrayElements, else GetRecordProperties
 	// table is set for a JOIN with reference data, which gives the rows that match. arg only has the text of ON.
 	table *tableJoin
+	keys  []tableKey // of such a join, for warnings
 }
 
 // Names of the columns that an element has.
@@ -31,7 +32,9 @@ func (c *compiler) applied(s *selectStmt) {
 	for _, a := range s.applies {
 		if a.reference != nil {
 			c.applies = append(c.applies, a.number) // ON sees the rows
-			c.q.applies = append(c.q.applies, c.joinTable(s, a))
+			join := c.joinTable(s, a)
+			join.keys = c.tableKeys(join.table, a.arg)
+			c.q.applies = append(c.q.applies, join)
 			continue
 		}
 		c.q.applies = append(c.q.applies, apply{pos: a.pos, arg: c.compileExpr(a.arg), outer: a.outer, array: strings.EqualFold(a.function, "GetArrayElements")})
@@ -61,6 +64,7 @@ func appliedName(at int, path []string) string {
 func (c *compiler) appliedColumn(x *columnRef) code {
 	at, path := slices.Index(c.applies, x.apply), x.path
 	if i := slices.IndexFunc(c.tableJoins, func(j *tableJoin) bool { return j.number == x.apply }); i >= 0 && len(path) > 0 {
+		c.withdrawUse(x.Pos)
 		return c.tableJoins[i].column(at, path)
 	}
 	return varying(func(e *Env) windows.Value { return e.member(e.applied[at], path) })

@@ -41,6 +41,9 @@ func FieldReferences(script string, queries []*Query) []FieldReference {
 	refs := map[Pos]*FieldReference{}
 	for _, q := range Leaves(queries) {
 		for _, use := range q.uses {
+			if use.path == nil {
+				continue // see withdrawUse
+			}
 			if refs[use.at] == nil {
 				refs[use.at] = &FieldReference{Pos: use.at}
 			}

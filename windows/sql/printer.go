@@ -14,6 +14,8 @@ type printer struct {
 	b strings.Builder
 	// column, if set, writes a column in its place.
 	column func(c *columnRef) string
+	// tables has the aliases to write before the columns of reference data, by the numbers of their APPLYs.
+	tables map[int]string
 	// function, if set, gives the spelling of a function's name.
 	function func(name string) string
 	// operand, if set, writes an expression that has operands, in place of printer.node.

@@ -111,7 +111,7 @@ func (p *printer) reading(x expr) expr {
 
 // like returns an empty printer with the settings of p.
 func (p *printer) like() *printer {
-	return &printer{column: p.column, function: p.function, operand: p.operand, side: p.side, differ: p.differ}
+	return &printer{column: p.column, tables: p.tables, function: p.function, operand: p.operand, side: p.side, differ: p.differ}
 }
 
 // isLeaf reports whether an expression has no operands.
@@ -152,6 +152,8 @@ func (p *printer) node(x expr) {
 		switch {
 		case p.column != nil:
 			p.put(p.column(x))
+		case p.tables[x.apply] != "":
+			p.put(pathText(append([]string{p.tables[x.apply]}, x.path...)))
 		case len(x.path) == 1 && isTruthName(x.path[0]):
 			p.put("[", x.path[0], "]")
 		default:

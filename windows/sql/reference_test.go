@@ -277,3 +277,23 @@ func TestTheSpatialIndexAgreesWithTryingEveryRow(t *testing.T) {
 		t.Error("no point was in several fences")
 	}
 }
+
+func TestWarningsAboutReferenceData(t *testing.T) {
+	const script = "SELECT site, temp FROM devices d JOIN r ON d.deviceId = r.id AND d.kind = r.kind"
+	for rows, want := range map[string]string{
+		`{"id":"7","Kind":1}`: "[]",
+		`{"id":7,"kind":1}`:   "the column id of the reference data r has the type bigint and deviceId has the type nvarchar(max)",
+		`{"id":"7"}`:          "line 1, column 75: the reference data r has no column kind",
+	} {
+		rig := newJoinRig(t, script, map[string]string{"r": rows + "\n"})
+		if got := fmt.Sprint(KeyWarnings(rig.queries, rig.tables.get)); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", rows, got)
+		}
+		if refs := FieldReferences(script, rig.queries); len(refs) != 1 || refs[0].Fields[0].Path[0] != "kind" {
+			t.Errorf("payloads are expected to have %v", refs)
+		}
+		if text := rig.queries[0].String(); !strings.Contains(text, "COALESCE(site, r.site)") {
+			t.Error(text)
+		}
+	}
+}

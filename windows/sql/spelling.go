@@ -29,7 +29,7 @@ const maxSpelled = 256
 
 // showing returns a printer of texts for people.
 func (u *compilation) showing() *printer {
-	return &printer{operand: func(p *printer, x expr) {
+	return &printer{tables: u.tables, operand: func(p *printer, x expr) {
 		name, ofStep := u.stepColumns[x]
 		if !ofStep {
 			p.node(x)

@@ -42,6 +42,8 @@ import (
 type steps struct {
 	byName  map[string]*step
 	applies int // numbered so far
+	// tables has the aliases of the APPLYs that join reference data, by their numbers.
+	tables map[int]string
 	// stepColumns are the expressions with operands that steps select, with names such as step.column.
 	stepColumns map[expr]string
 }

@@ -122,6 +122,9 @@ func (ss *steps) resolve(q *selectStmt) (*selectStmt, error) {
 			ss.applies++
 			b.number = ss.applies
 		}
+		if b.reference != nil {
+			ss.tables[b.number] = b.alias
+		}
 		numbers[strings.ToLower(b.alias)] = b.number
 		c.applies = append(c.applies, &b)
 	}
