@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"strconv"
-	"sync/atomic"
 )
 
 const (
@@ -29,23 +28,17 @@ func Pairs(host string, n int) (addresses []string, err error) {
 	return addresses, nil
 }
 
-// Loopback returns one such address of 127.0.0.1, which many processes share. It begins at a random
-// port, so that processes which start nodes at the same time do not choose the same ports.
+// Loopback returns one such address of 127.0.0.1, which many processes share. It tries random
+// ports, so that processes which start nodes at the same time do not choose the same ports.
 func Loopback() (string, error) {
 	const host, lowest, pairs = "127.0.0.1", 20000, 6000 // below the ports of outgoing connections
 	for range most {
-		// Counting on keeps a pair from being returned again before its node has started.
-		if port := lowest + 2*int((firstPair+nextPair.Add(1))%pairs); isFree(host, port) && isFree(host, port+1) {
+		if port := lowest + 2*rand.IntN(pairs); isFree(host, port) && isFree(host, port+1) {
 			return address(host, port), nil
 		}
 	}
 	return "", fmt.Errorf("cannot find two consecutive free ports at %s between %d and %d", host, lowest, lowest+2*pairs)
 }
-
-var (
-	firstPair = rand.Uint32N(1 << 30)
-	nextPair  atomic.Uint32
-)
 
 func address(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 

@@ -37,17 +37,15 @@ func TestMorePairsThanPorts(t *testing.T) {
 }
 
 // A port that the system hands out could go to a connection or listener before the node binds it.
-func TestLoopbackAvoidsEphemeralPortsAndRepeats(t *testing.T) {
-	seen := map[string]bool{}
+func TestLoopbackAvoidsEphemeralPorts(t *testing.T) {
 	for range 50 {
 		address, err := Loopback()
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, port, _ := net.SplitHostPort(address)
-		if n, _ := strconv.Atoi(port); n+1 >= 32768 || seen[address] {
-			t.Fatalf("%s is an ephemeral port or was returned before", address)
+		if n, _ := strconv.Atoi(port); n+1 >= 32768 {
+			t.Fatalf("%s is an ephemeral port", address)
 		}
-		seen[address] = true
 	}
 }
