@@ -13,9 +13,10 @@ import (
 
 // PipelineCheck says what would happen if a pipeline were applied.
 type PipelineCheck struct {
-	Errors   []PipelineMistake `json:"errors"`   // none: it can be
-	Warnings []string          `json:"warnings"` // what is probably not meant
-	Source   string            `json:"source"`   // topic that it would read
+	Errors   []PipelineMistake `json:"errors"`            // none: it can be
+	Warnings []string          `json:"warnings"`          // what is probably not meant
+	Source   string            `json:"source"`            // the first topic that it would read
+	Sources  []string          `json:"sources,omitempty"` // all of them, if there are several
 	Into     []string          `json:"into"`
 	// KeepsWindows says that a pipeline of the name runs, and its open windows would go on.
 	KeepsWindows bool `json:"keepsWindows"`

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows/graph"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -40,11 +41,12 @@ type Pipelines interface {
 // Pipeline is a pipeline with its state.
 type Pipeline struct {
 	PipelineSpec
-	ID     string   `json:"id,omitempty"`
-	Source string   `json:"source,omitempty"` // topic read from
-	Into   []string `json:"into,omitempty"`   // topics written to
-	State  string   `json:"state"`            // running, starting, suspended
-	Cause  string   `json:"cause,omitempty"`  // why it does not run
+	ID      string   `json:"id,omitempty"`
+	Source  string   `json:"source,omitempty"`  // the first topic read from
+	Sources []string `json:"sources,omitempty"` // all topics read from, if there are several
+	Into    []string `json:"into,omitempty"`    // topics written to
+	State   string   `json:"state"`             // running, starting, suspended
+	Cause   string   `json:"cause,omitempty"`   // why it does not run
 	// Remarks say what is probably not meant although it runs, with counts.
 	Remarks    []string            `json:"remarks,omitempty"`
 	Partitions []PipelinePartition `json:"partitions,omitempty"`
@@ -113,4 +115,5 @@ type PipelinePartition struct {
 type Explanation struct {
 	Text   string          `json:"text"`
 	Detail json.RawMessage `json:"detail,omitempty"`
+	Graph  *graph.Graph    `json:"graph,omitempty"` // only in the answer of Explain
 }

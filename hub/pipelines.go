@@ -121,6 +121,8 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 		}
 		b.WriteString(q.Explain())
 	}
+	stages := p.node.Graph(ctx, &st.Definition, queries)
+	fmt.Fprintf(&b, "\ngraph\n%s", stages.Draw())
 	fmt.Fprintf(&b, "\nstate %s", st.State)
 	if st.Cause != "" {
 		fmt.Fprintf(&b, ": %s", st.Cause)
@@ -152,7 +154,7 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 		}
 		fmt.Fprintf(&b, "%9d  %8d  %8d  %-28s  %12d  %5d\n", pt.Partition, pt.Position, pt.Lag, mark, pt.Figures.OpenWindows, pt.Figures.OpenKeys)
 	}
-	return api.Explanation{Text: b.String(), Detail: detail}, nil
+	return api.Explanation{Text: b.String(), Detail: detail, Graph: stages}, nil
 }
 
 func (p pipelinesAdapter) Why(ctx context.Context, name, key string, end time.Time) (api.Explanation, error) {
@@ -164,12 +166,21 @@ func (p pipelinesAdapter) Why(ctx context.Context, name, key string, end time.Ti
 	return api.Explanation{Text: w.Text, Detail: detail}, err
 }
 
+// several returns nil for a list that has at most one topic.
+func several(topics []string) []string {
+	if len(topics) < 2 {
+		return nil
+	}
+	return topics
+}
+
 func apiPipeline(s *streams.Status) api.Pipeline {
 	d := s.Definition.EnsureDefaults()
 	p := api.Pipeline{PipelineSpec: api.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, Remarks: s.Remarks()}
 	if len(s.Sources) > 0 {
 		p.Source = s.Sources[0]
 	}
+	p.Sources = several(s.Inputs)
 	for i := range s.Partitions {
 		pt := &s.Partitions[i]
 		one := api.PipelinePartition{

@@ -19,7 +19,7 @@ func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api
 		Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows,
 	}
 	if len(c.Sources) > 0 {
-		out.Source = c.Sources[0]
+		out.Source, out.Sources = c.Sources[0], several(c.Sources)
 	}
 	for _, e := range cases.Each(c.Err) {
 		m := api.PipelineMistake{Message: e.Error()}

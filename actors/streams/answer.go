@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/graph"
 )
 
 // Message is a message for [Runner.Answer].
@@ -48,11 +49,14 @@ type (
 		Source    string
 		Partition int32
 		Pipeline  string
+		Stages    bool // only the figures of its stages are wanted
 	}
 	timeReport struct {
 		coreState
 		Known bool // the core has the pipeline
 		Time  pipelines.Time
+		// Stages is empty in the answer of a release that does not report them.
+		Stages []graph.Measurement
 	}
 	// explain asks for a window of a pipeline in a partition.
 	explain struct {
@@ -104,6 +108,10 @@ func (rn *Runner) Answer(ctx context.Context, m Message) (any, error) {
 		r := &timeReport{}
 		now := windows.TickOf(rn.Group.Clocks().Stamp)
 		rn.ask(ctx, m.Source, m.Partition, &r.coreState, func(c *pipelinesCore) {
+			if m.Stages {
+				r.Stages = c.Measure(m.Pipeline, windows.TickOf(c.now()))
+				return
+			}
 			r.Time, r.Known = c.Time(m.Pipeline, now)
 		})
 		return r, nil

@@ -225,6 +225,7 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	if changed {
 		core.Postpone(func(name string) int64 { return h.runner.startOffset(h.source, h.partition, name) })
 		core.settleSkipped()
+		core.Meter(windows.TickOf(core.now())) // the rates of a new pipeline include its first records
 	}
 	updated, err := core.UseReferences(plans.references)
 	return core.switchTwins() || changed || adopted || updated, err
@@ -254,6 +255,7 @@ func (h *pipelinesHooks) Look(c host.Core, _ bool) {
 	var f partition.Figures
 	core := c.(*pipelinesCore)
 	core.Report(&f)
+	core.Meter(windows.TickOf(now))
 	h.runner.metrics.observe(h.source.topic, h.partition, f.Pipelines, core.busy)
 	h.runner.metrics.observeSkipped(h.source.topic, h.partition, core.skipped.byName)
 	core.busy = 0

@@ -19,7 +19,8 @@ import (
 // Status is a pipeline with its state in all processes.
 type Status struct {
 	Definition pipelines.Definition
-	Sources    []string // topics that it reads
+	Inputs     []string // topics that its query reads
+	Sources    []string // the inputs, and the shuffle topic if it reads that
 	Into       []string // and writes
 	State      string   // "running", "starting", "suspended", "waiting", StateCatchingUp or StateSwitching
 	Cause      string
@@ -129,7 +130,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 	s.Cause, s.Upgrade = rn.setupErrors[d.Name], rn.upgradeNotice
 	rn.mu.Unlock()
 	sources, merged, _ := rn.sourcesOf(&d) // its topics are known
-	if merged {
+	if s.Inputs = slices.Clone(s.Sources); merged {
 		s.Sources = append(s.Sources, rn.topics.Shuffle)
 	}
 	course := rn.Settings.Course(d.Name)

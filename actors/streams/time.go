@@ -123,7 +123,7 @@ func (rn *Runner) askTimes(ctx context.Context, s *source, name string) []*timeR
 	g.SetLimit(reportConcurrency)
 	for p := range all {
 		g.Go(func() error {
-			r, err := askOwner[*timeReport](ctx, rn, int32(p), &getTime{s.topic, int32(p), name})
+			r, err := askOwner[*timeReport](ctx, rn, int32(p), &getTime{Source: s.topic, Partition: int32(p), Pipeline: name})
 			if err != nil || !r.Known {
 				lag := int64(0)
 				if r != nil {

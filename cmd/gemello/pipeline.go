@@ -264,7 +264,7 @@ func newPipelineListCmd(a *app) *cobra.Command {
 					return fmt.Errorf("cannot decode the pipelines in the node's response: %w", err)
 				}
 				lag, watermark := pipelineProgress(&p)
-				source := p.Source
+				source := strings.Join(sourcesOf(&p), ",")
 				if p.Format != pipeline.JSON {
 					source += " (" + p.Format.String() + ")"
 				}
@@ -274,6 +274,14 @@ func newPipelineListCmd(a *app) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// sourcesOf returns the topics that a pipeline reads.
+func sourcesOf(p *api.Pipeline) []string {
+	if len(p.Sources) > 0 {
+		return p.Sources
+	}
+	return []string{p.Source}
 }
 
 // pipelineNotes are why it does not run, then what is probably not meant.

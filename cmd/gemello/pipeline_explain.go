@@ -15,7 +15,13 @@ import (
 )
 
 func newPipelineExplainCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "explain NAME", Short: "Show the query plan of a pipeline and its progress per partition", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{
+		Use: "explain NAME", Short: "Show the query plan of a pipeline, its stages and its progress per partition",
+		Long: "Show the query plan of a pipeline, and draw the graph of its stages. Each stage says what it does,\n" +
+			"how many rows per second pass through it, and how much state it keeps. Then list the progress of\n" +
+			"each partition.",
+		Args: cobra.ExactArgs(1),
+	}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.printExplanation(cmd, pipelinePath(args[0])+"/explain", nil)

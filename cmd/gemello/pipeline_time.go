@@ -35,7 +35,7 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 			lag, watermark := pipelineProgress(&p)
 			w := newTable(a.stdout)
 			for _, line := range [][2]string{
-				{"state", p.State}, {"from", p.Source}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
+				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
 				{"note", config.OneLine(pipelineNotes(&p))},

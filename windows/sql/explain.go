@@ -2,88 +2,131 @@ package sql
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
 
-// Explain describes in lines what the query does: stages, keys, slice edges
-// and the fields that are read.
+// Explain describes in lines what the query does: stages, keys, slice edges and the fields that are
+// read. Of the steps before the last one, it names only the sources; [Graph] describes all steps.
 func (q *Query) Explain() string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("query        %s", q.text)
+	if !q.HasOperator() { // otherwise, the text is only the part of the query after the operator
+		line("query        %s", q.text)
+	}
 	line("plan         %s (state %s)", q.Hash(), q.StateHash())
-	if q.FromDevices {
-		line("source       devices, partitioned by %s", q.partitionKey)
-	} else {
-		line("source       topic %s, partitioned by %s", quoteName(q.Source), q.partitionKey)
+	var sources []string
+	for _, leaf := range q.Leaves() {
+		if text := leaf.sourceLines(); !slices.Contains(sources, text) {
+			sources = append(sources, text)
+			b.WriteString(text)
+		}
 	}
-	names := make([]string, 0, len(q.fields))
-	for i := range q.fields {
-		names = append(names, q.fields[i].text())
-	}
-	line("fields       %s", strings.Join(names, ", "))
 	for _, f := range q.UserFunctions() {
 		line("function     %s, JavaScript code %.8s", &f, f.Hash)
 	}
-	switch {
-	case q.Timestamp == nil:
-		line("time         arrival time, because the query has no TIMESTAMP BY")
-	case len(q.Over) == 0:
-		line("time         event time from %s, one watermark per partition", q.Timestamp)
-	default:
-		line("time         event time from %s, one watermark per (%s)", q.Timestamp, joinExprs(q.Over))
+	for _, n := range q.Nodes() {
+		for i := range n.applies {
+			if a := &n.applies[i]; a.table != nil {
+				line("reference    %s", detailsOf(n).plain(a.referenceText()))
+			}
+		}
 	}
-	q.explainJoins(line)
-	if q.Where != nil {
-		line("filter       %s", q.Where)
+	plain := detailsOf(q).plain
+	if q.Where != nil && !q.HasOperator() { // an operator splits WHERE among its stages
+		line("filter       %s", plain(q.Where.text))
 	}
+	line("stages       %s", q.stagesText())
 	if w := q.Window; w != nil {
-		if q.TwoStages {
-			line("stages       2: each partition computes partial results, which are then merged per group")
-		} else {
-			line("stages       1: all records of a group are in the same partition")
-		}
 		if len(q.Keys) > 0 {
-			line("keys         %s", joinExprs(q.Keys))
+			line("keys         %s", plain(joinExprs(q.Keys)))
 		}
-		window, emit := describeWindow(w), "one row per group when the window closes"
-		if q.Operator != nil {
-			window, emit = q.explainOperator()
-		}
-		if zone := q.windowNames.zone; zone != "" {
-			window += ", in the time zone " + zone
-		}
-		if id, named := q.WindowID(); named {
-			window += ", id " + quoteString(id)
-		}
-		line("window       %s", window)
+		window, emit := q.windowText()
+		line("window       %s", plain(window))
 		if q.Operator == nil {
 			line("slices       %s", describeSlices(w))
 		}
-		aggregates := make([]string, len(q.Aggregates))
-		for i := range q.Aggregates {
-			aggregates[i] = q.AggregateText(i)
-		}
-		line("aggregates   %s", strings.Join(aggregates, ", "))
+		line("aggregates   %s", plain(q.aggregatesText()))
 		line("retention    state is kept for %s of event time", spanText(q.retention()))
-		if q.Grace > 0 {
-			line("emit         one row per group when the window closes, then updated rows for %s", spanText(q.Grace))
-		} else {
-			line("emit         %s", emit)
-		}
+		line("emit         %s", emit)
 		if q.Having != nil {
-			line("having       %s", q.Having)
+			line("having       %s", plain(q.Having.text))
 		}
-	} else {
-		line("stages       1: one row per record, without state")
 	}
 	line("output       %s (%s)", quoteName(q.Into), q.outputNames())
 	for _, w := range q.Warnings {
 		line("warning      %s", w)
 	}
 	return b.String()
+}
+
+// sourceLines are the lines of Explain about the records that a leaf reads.
+func (q *Query) sourceLines() string {
+	source := "topic " + quoteName(q.Source)
+	if q.FromDevices {
+		source = "devices"
+	}
+	names := make([]string, len(q.fields))
+	for i := range q.fields {
+		names[i] = q.fields[i].text()
+	}
+	return fmt.Sprintf("source       %s, partitioned by %s\nfields       %s\ntime         %s\n", source, q.partitionKey, strings.Join(names, ", "), q.timeText())
+}
+
+// timeText says where a leaf gets the times of its records.
+func (q *Query) timeText() string {
+	switch {
+	case q.Timestamp == nil:
+		return "arrival time, because the query has no TIMESTAMP BY"
+	case len(q.Over) == 0:
+		return fmt.Sprintf("event time from %s, one watermark per partition", q.Timestamp)
+	}
+	return fmt.Sprintf("event time from %s, one watermark per (%s)", q.Timestamp, joinExprs(q.Over))
+}
+
+// stagesText says whether the query needs the shuffle topic.
+func (q *Query) stagesText() string {
+	switch {
+	case q.HasOperator() && q.Shuffles():
+		return "several, with a shuffle between partitions; see the graph"
+	case q.HasOperator():
+		return "several, which each partition runs in place, without a shuffle; see the graph"
+	case q.TwoStages:
+		return "2: each partition computes partial results, which are then merged per group"
+	case q.Window != nil:
+		return "1: all records of a group are in the same partition"
+	case q.Input != nil:
+		return "1: one row per row of the step before; see the graph"
+	}
+	return "1: one row per record, without state"
+}
+
+// windowText describes the query's window, and when its rows come out.
+func (q *Query) windowText() (window, emit string) {
+	window, emit = describeWindow(q.Window), "one row per group when the window closes"
+	if q.Operator != nil {
+		window, emit = q.explainOperator()
+	}
+	if zone := q.windowNames.zone; zone != "" {
+		window += ", in the time zone " + zone
+	}
+	if id, named := q.WindowID(); named {
+		window += ", id " + quoteString(id)
+	}
+	if q.Grace > 0 {
+		emit += ", then updated rows for " + spanText(q.Grace)
+	}
+	return window, emit
+}
+
+func (q *Query) aggregatesText() string {
+	aggregates := make([]string, len(q.Aggregates))
+	for i := range q.Aggregates {
+		aggregates[i] = q.AggregateText(i)
+	}
+	return strings.Join(aggregates, ", ")
 }
 
 // retention returns for how long a record stays in the state of the query's window.

@@ -213,22 +213,17 @@ func JoinedReferences(queries []*Query) (names []string) {
 	return slices.Compact(names)
 }
 
-// explainJoins describes how the query looks up reference data.
-func (q *Query) explainJoins(line func(format string, args ...any)) {
-	for _, a := range q.applies {
-		j := a.table
-		if j == nil {
-			continue
-		}
-		kind, method := "inner", "every row is tried for each record, because ON has no equality between the two sides"
-		if a.outer {
-			kind = "left"
-		}
-		if len(j.keys) > 0 {
-			method = "index on " + joinExprs(j.keys)
-		} else if j.near != nil {
-			method = "spatial index on " + j.shape.text
-		}
-		line("reference    %s join with %s on %s; %s", kind, quoteName(j.name), a.arg, method)
+// referenceText describes how a join looks up reference data.
+func (a *apply) referenceText() string {
+	j := a.table
+	kind, method := "inner", "every row is tried for each record, because ON has no equality between the two sides"
+	if a.outer {
+		kind = "left"
 	}
+	if len(j.keys) > 0 {
+		method = "index on " + joinExprs(j.keys)
+	} else if j.near != nil {
+		method = "spatial index on " + j.shape.text
+	}
+	return fmt.Sprintf("%s join with %s on %s; %s", kind, quoteName(j.name), a.arg, method)
 }

@@ -91,7 +91,7 @@ func (p *pipeline) connect(root *sql.Query) {
 	tree, nodes := root.Nodes(), map[*sql.Query]*node{}
 	for _, q := range p.segment.nodes {
 		n := &node{pipeline: p, query: q, results: q.NewEnv(), place: slices.Index(tree, q), limited: q.Applies()}
-		if q != root {
+		if n.part, n.index = root.Part(), n.place; q != root {
 			n.place = slices.Index(tree, q.Parts()[0]) // the parts of a union have one window
 		}
 		if n.emit = n.Result; !q.IsLeaf() {

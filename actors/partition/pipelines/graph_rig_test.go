@@ -33,6 +33,7 @@ type scene struct {
 	sources    []string
 	readings   []reading      // by time, partition and offset
 	functions  spec.Functions // of the queries
+	rigs       []*rig         // of the last run
 }
 
 // sceneDisorder is how far the time of a reading can be behind its arrival.
@@ -120,7 +121,11 @@ func (s *scene) run(t *testing.T, query string, f faults) (rows []string) {
 	d := Definition{Name: "p", Query: query, Late: 2 * sceneDisorder, OutOfOrder: sceneDisorder, Early: windows.Hour, Functions: s.functions}
 	apply := step{defs: []Definition{d}}
 	var pending [shuffles][][]partition.Record // by partition of the shuffle topic, and by sender
+	s.rigs = nil
 	drive := func(g *rig, steps []step) {
+		if !slices.Contains(s.rigs, g) {
+			s.rigs = append(s.rigs, g)
+		}
 		var sent [shuffles][]partition.Record
 		g.sent = func(o partition.Output) {
 			to := int(o.Partition)

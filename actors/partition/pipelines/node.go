@@ -35,8 +35,13 @@ type node struct {
 	results *sql.Env // of the windows
 	emit    func(*windows.Result) error
 
-	closed          closed // windows of op
+	closed closed // windows of op
+
+	// For the pipeline's graph. Leaves do not count rowsIn, and the node that writes the output does
+	// not count rowsOut: see counts.
 	rowsIn, rowsOut int64
+	meter           meter
+	part, index     int // which part of a union the tree is, and the node's place in that tree
 
 	// Scratch space.
 	in, out stage.Row
@@ -63,11 +68,11 @@ func (n *node) Result(res *windows.Result) (err error) {
 	case n.next == nil && p.sender == nil:
 		err = p.emitOf(n.query, n.results, res)
 	case n.next == nil && p.segment.partials:
+		n.rowsOut++
 		err = p.send(res)
 	default:
 		err = n.handOn(res)
 	}
-	n.rowsOut++
 	n.closed.note(res, p.given()-before)
 	return err
 }
@@ -105,7 +110,6 @@ func (n *node) Row(row *stage.Row) error {
 			return err
 		}
 	}
-	n.rowsOut++
 	return n.begin(row)
 }
 
@@ -130,7 +134,7 @@ func (n *node) begin(row *stage.Row) error {
 
 // pass gives a row to the next node, on this partition or on another.
 func (n *node) pass(row *stage.Row) error {
-	if n.next == nil {
+	if n.rowsOut++; n.next == nil {
 		n.pipeline.sendRow(row)
 		return nil
 	}
@@ -199,7 +203,6 @@ func (n *node) takeOne(row *stage.Row, id uint64) error {
 // project evaluates the SELECT of a node without a window.
 func (n *node) project(row *stage.Row, id uint64) error {
 	p, q, env := n.pipeline, n.query, n.env
-	n.rowsOut++
 	if n.next == nil && p.sender == nil {
 		before := p.core.effects.Bytes()
 		n.at.End = row.Time

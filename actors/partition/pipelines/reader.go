@@ -61,7 +61,6 @@ func (p *pipeline) feed(r *partition.Record, element int, ts windows.Tick, key [
 	row := &n.out
 	row.Time, row.Origin, row.Offset, row.RecordKey, row.Values = ts, origin, r.Offset, key, values
 	row.ID = stage.MixID(stage.MixID(uint64(r.Offset), uint64(origin)), uint64(r.Event)<<32|uint64(element))
-	n.rowsOut++
 	return n.begin(row)
 }
 
