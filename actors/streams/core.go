@@ -151,7 +151,8 @@ type pipelinesHooks struct {
 	runner                *Runner
 	source                *source
 	partition, partitions int32
-	looked                time.Time // when the metrics were updated
+	looked                time.Time                   // when the metrics were updated
+	logged                map[string]pipelines.Behind // as of the last look: see logSuspensions
 }
 
 // Metrics of more than fewPipelines are updated each lookEvery.
@@ -259,6 +260,19 @@ func (h *pipelinesHooks) Look(c host.Core, _ bool) {
 	h.runner.metrics.observe(h.source.topic, h.partition, f.Pipelines, core.busy)
 	h.runner.metrics.observeSkipped(h.source.topic, h.partition, core.skipped.byName)
 	core.busy = 0
+	h.logSuspensions(core)
+}
+
+// logSuspensions logs each suspension once. A core suspends a pipeline by itself when a user function
+// runs away, and a core has no logger.
+func (h *pipelinesHooks) logSuspensions(core *pipelinesCore) {
+	behind := core.Behind()
+	for name, b := range behind {
+		if b.Suspended != "" && b.Suspended != h.logged[name].Suspended {
+			h.runner.Group.Logger.Warn("a pipeline is suspended", "pipeline", name, "topic", h.source.topic, "partition", h.partition, "cause", b.Suspended)
+		}
+	}
+	h.logged = behind
 }
 
 // Refused suspends the pipelines that write to the topic.
