@@ -71,7 +71,7 @@ func TestQueriesSeeTheTwinAsOfEachMessage(t *testing.T) {
 	h := newJobNode(t, 2)
 	defer h.stop()
 	d0, d1, module := device.Ref{Device: "d000"}, device.Ref{Device: "d001"}, device.Ref{Device: "d000", Module: "m"}
-	h.apply("plain", `SELECT GetMetadataPropertyValue(devices, '[User].[x]') AS x INTO plain FROM devices`)
+	h.applyAndAwait("plain", `SELECT GetMetadataPropertyValue(devices, '[User].[x]') AS x INTO plain FROM devices`)
 	h.moveAndTell("d000", "early")
 	if _, err := h.log.Topic(t.Context(), twinHistoryTopic); !errors.Is(err, eventlog.ErrNoTopic) {
 		t.Errorf("the history topic exists before a query needs it: %v", err)
@@ -82,7 +82,7 @@ func TestQueriesSeeTheTwinAsOfEachMessage(t *testing.T) {
 		t.Errorf("a dry run without history: %+v, %v", tried, err)
 	}
 
-	h.apply("sites", bySite)
+	h.applyAndAwait("sites", bySite)
 	h.tell(d0, "", `{"expected":"early"}`)
 	for i := range 10 {
 		h.moveAndTell("d001", fmt.Sprint("s", i))
@@ -137,7 +137,7 @@ func TestDevicesGoOnWhenTheHistoryTopicRefusesRecords(t *testing.T) {
 	skipSlow(t)
 	h := newJobNode(t, 1)
 	defer h.stop()
-	h.apply("sites", bySite)
+	h.applyAndAwait("sites", bySite)
 	if err := h.log.AlterConfig(t.Context(), twinHistoryTopic, "max.message.bytes", "1024"); err != nil {
 		t.Fatal(err)
 	}
@@ -166,16 +166,17 @@ func TestARebuildSeesTheTwinsAndEnrichmentsOfThePast(t *testing.T) {
 		h.tell(device.Ref{Device: "d000"}, "where=own", `{"t":%q,"site":%q,"enrichment":%q}`, base.Add(second*time.Second).Format(time.RFC3339), site, enrichment)
 	}
 	enrich := func(list ...devices.Enrichment) {
+		h.tags("d000", `{}`) // routes apply from the core's position, which must be past the messages so far
 		if err := h.node.ChangeRouting(t.Context(), "change", "routes", device.Audit{}, func(r *devices.Routing) error { r.Enrichments = list; return nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
 	const window = ` FROM devices TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10), `
-	h.apply("enriched", `SELECT enrichment AS expected, GetMetadataPropertyValue(devices, '[User].[where]') AS site INTO enriched`+window+`enrichment, GetMetadataPropertyValue(devices, '[User].[where]')`)
+	h.applyAndAwait("enriched", `SELECT enrichment AS expected, GetMetadataPropertyValue(devices, '[User].[where]') AS site INTO enriched`+window+`enrichment, GetMetadataPropertyValue(devices, '[User].[where]')`)
 	send("a", "own", 1)
 	enrich(devices.Enrichment{Key: "Where", Value: "$twin.tags.site", Endpoints: []string{"events"}})
 	send("b", "b", 1)
-	h.apply("sites", `SELECT site AS expected, $twin.tags.site AS site INTO sites`+window+`site, $twin.tags.site`)
+	h.applyAndAwait("sites", `SELECT site AS expected, $twin.tags.site AS site INTO sites`+window+`site, $twin.tags.site`)
 	send("c", "c", 1)
 	enrich(devices.Enrichment{Key: "where", Value: "$iothubname", Endpoints: []string{"events"}})
 	send("d", "hub", 1)
@@ -198,7 +199,7 @@ func TestWindowsStayOpenWhileTheirMessagesWaitForTwins(t *testing.T) {
 	ref := device.Ref{Device: "d000"}
 	h.tags("d000", `{"site":"a"}`)
 	count := func(name, key string) {
-		err := h.node.ApplyPipelines(t.Context(), device.Audit{}, pipelines.Definition{
+		_, err := h.node.ApplyAndAwait(t.Context(), device.Audit{}, pipelines.Definition{
 			Name: name, Late: 100 * windows.Millisecond, OnLate: "drop", Early: pipelines.DefaultEarly,
 			Query: `SELECT COUNT(*) AS n INTO ` + name + ` FROM devices GROUP BY deviceId, ` + key + `, TumblingWindow(millisecond, 50)`,
 		})
@@ -251,7 +252,7 @@ func TestAStandbyCopyHasTheTwinsOfItsOwner(t *testing.T) {
 		s.put(a, fmt.Sprint("d", i))
 	}
 	h.eventually("the upgrade switch", func() bool { return b.RequireUpgrade("", "") == nil })
-	h.apply("sites", bySite)
+	h.applyAndAwait("sites", bySite)
 	moveAll("first")
 	h.eventually("warm copies", func() bool { return warmCopies(a)+warmCopies(b) == 4 })
 	moveAll("second")
