@@ -103,8 +103,9 @@ func TestUnknownFields(t *testing.T) {
 func TestTheMessagesOfUnknownFields(t *testing.T) {
 	samples := map[string]*Sample{"devices": sampleOf(`{"humidity":1}`, `{"humidity":2}`)}
 	for column, want := range map[string]string{
-		"humidty":   "line 1, column 8: none of the 2 recent records of devices has the field humidty, so its value is NULL; did you mean humidity?",
-		"tags.site": "not the tags or properties of the device twin: send the value in the payload, or add it to routed messages with a message enrichment",
+		"humidty":      "line 1, column 8: none of the 2 recent records of devices has the field humidty, so its value is NULL; did you mean humidity?",
+		"tags.site":    "not the device twin: in a query over devices, write $twin.tags.site",
+		"desired.rate": "write $twin.properties.desired.rate",
 	} {
 		script := "SELECT " + column + " FROM devices"
 		queries, err := sql.Compile(script, sql.Options{})

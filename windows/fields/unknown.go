@@ -59,7 +59,7 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 	}
 	twin := found == 0 && len(f.Path) > 1 && slices.Contains(twinSections, strings.ToLower(f.Path[0]))
 	if twin {
-		w.Message += "; a query reads messages, not the tags or properties of the device twin"
+		w.Message += "; this path reads the payload, not the device twin"
 	}
 	near, elsewhere := nearest(f.Path[found], others), s.pathEndingIn(f.Path[len(f.Path)-1])
 	switch {
@@ -70,7 +70,7 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 		w.Message += "; did you mean " + elsewhere + "?"
 		mark(0, len(f.Path), elsewhere)
 	case twin:
-		w.Message += ": send the value in the payload, or add it to routed messages with a message enrichment (see docs/guides/route-messages.md)"
+		w.Message += ": in a query over devices, write " + twinColumn(f.Path) + " (see docs/reference/sql-twins.md)"
 		fallthrough
 	default:
 		mark(len(f.Path)-1, len(f.Path), "")
@@ -92,6 +92,17 @@ func nearest(name string, others []string) string {
 
 // twinSections are the names with which people try to reach the device twin.
 var twinSections = []string{"tags", "twin", "$twin", "properties", "desired", "reported"}
+
+// twinColumn returns the twin column that a path which starts with one of twinSections is meant to be.
+func twinColumn(path []string) string {
+	switch strings.ToLower(path[0]) {
+	case "twin", "$twin":
+		path = path[1:]
+	case "desired", "reported":
+		path = slices.Concat([]string{"properties"}, path)
+	}
+	return fmt.Sprintf("$twin.%.200s", sql.PathText(path))
+}
 
 func builtinNames(devices bool) (names []string) {
 	for _, b := range sql.Builtins(devices) {
