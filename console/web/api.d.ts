@@ -42,6 +42,8 @@ export type SourceField = components["schemas"]["SourceField"];
 export type PipelineTime = components["schemas"]["PipelineTime"];
 export type TimeWindow = components["schemas"]["TimeWindow"];
 export type Explanation = components["schemas"]["Explanation"];
+export type PipelineGraph = components["schemas"]["PipelineGraph"];
+export type PipelineStage = components["schemas"]["PipelineStage"];
 export type DeclaredReferences = components["schemas"]["DeclaredReferences"];
 export type Reference = components["schemas"]["Reference"];
 export type Route = components["schemas"]["Route"];
@@ -656,8 +658,10 @@ export interface components {
                 [key: string]: string;
             };
             references?: components["schemas"]["DeclaredReferences"];
-            /** @description The topic that the pipeline reads. */
+            /** @description The first topic that the pipeline reads. */
             source?: string;
+            /** @description All topics that the pipeline reads. It is included if there are several. */
+            sources?: string[];
             into?: string[];
             /** @enum {unknown} */
             state: "starting" | "running" | "waiting" | "suspended";
@@ -712,8 +716,10 @@ export interface components {
             warnings: string[];
             /** @description The same entries as `warnings`, with their kinds and positions. */
             warningDetails: components["schemas"]["PipelineWarning"][];
-            /** @description The topic that the pipeline would read. */
+            /** @description The first topic that the pipeline would read. */
             source: string;
+            /** @description All topics that the pipeline would read. It is included if there are several. */
+            sources?: string[];
             into: string[];
             /** @description True if a pipeline with this name is running and would keep its open windows. */
             keepsWindows: boolean;
@@ -838,6 +844,41 @@ export interface components {
         Explanation: {
             text: string;
             detail?: unknown;
+            graph?: components["schemas"]["PipelineGraph"];
+        };
+        /** @description The stages of a pipeline, as one tree for each output. Only `explain` returns the graph. */
+        PipelineGraph: {
+            /** @description Each stage comes after its inputs. */
+            stages: components["schemas"]["PipelineStage"][];
+            /** @description The number of partitions that did not report, and are therefore missing from the figures. */
+            missingPartitions?: number;
+        };
+        PipelineStage: {
+            /** @description The position in `stages`, from 1. */
+            id: number;
+            /** @enum {unknown} */
+            kind: "source" | "select" | "window" | "partialWindow" | "join" | "analytic" | "union" | "shuffle" | "output";
+            title: string;
+            /** @description The IDs of the stages whose rows this stage reads. The left side of a join comes first. */
+            inputs?: number[];
+            /** @description What the stage does, for people to read. The wording may change. */
+            details?: {
+                name: string;
+                text: string;
+            }[];
+            /** @description Sums over all partitions. The counts restart when a partition restarts or moves to another node. The rates are averages over about the last minute. */
+            figures?: {
+                rowsIn: number;
+                rowsOut: number;
+                rowsInPerSecond: number;
+                rowsOutPerSecond: number;
+                /** @description It is included if the stage keeps state. */
+                state?: {
+                    keys?: number;
+                    memoryBytes: number;
+                    spilledBytes: number;
+                };
+            };
         };
         /** @description The reference data that the query may join, by name. */
         DeclaredReferences: {

@@ -10,6 +10,7 @@ import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { picture } from './pipeline-picture.js';
+import { holdsRows } from './pipeline-query.js';
 import { timeline } from './pipeline-time.js';
 import { followTopic } from './telemetry-source.js';
 import { byName, seconds } from './telemetry-time.js';
@@ -101,7 +102,7 @@ export function lastWindow(place, signal) {
         h('span', { class: 'end' }, names.length > 1 && h('select', { 'aria-label': 'Pipeline', value: name, change: (e) => { amend({ pipeline: e.currentTarget.value }); look(e.currentTarget.value); redraw(); } }, names.map((n) => h('option', { key: n, value: n }, n))),
           ' ', h('a', { href: href('pipelines', name) }, names.length > 1 ? 'View pipeline' : `View pipeline ${name}`))),
       error ? problem(error) : p.state !== 'running' ? h('p', { class: 'body' }, h('span', { class: p.state === 'suspended' ? 'bad' : 'late' }, `Pipeline ${name} is ${p.state}. `), p.cause, ' ', h('a', { href: href('pipelines', name) }, 'View details')) : null,
-      time?.windows.length ? [state.picture?.node, next(time)] : time && h('p', { class: 'body' }, time.size || isWindowed(p) ? 'No window is open. A window opens when the next record arrives.' : 'This query uses no windows, so it writes a result as soon as a record arrives.'),
+      time?.windows.length ? [state.picture?.node, next(time)] : time && h('p', { class: 'body' }, !time.size && holdsRows(p.query) ? 'This query writes results as the watermark advances.' : time.size || isWindowed(p) ? 'No window is open. A window opens when the next record arrives.' : 'This query uses no windows, so it writes a result as soon as a record arrives.'),
       rows(p),
     ];
   });

@@ -38,7 +38,7 @@ export function fallen({ name, signal, changed }) {
     const all = hub.value.status?.hub;
     if (prefix || !all) return;
     prefix = all;
-    const unread = p.source ? ` OR pipeline IS NULL AND source = '${p.source}' AND reason IN ('malformed', 'too_large', 'empty')` : '';
+    const unread = p.source ? ` OR pipeline IS NULL AND source IN (${(p.sources ?? [p.source]).map(sqlQuoted).join(', ')}) AND reason IN ('malformed', 'too_large', 'empty')` : '';
     for (const [key, topic, more] of /** @type {const} */ ([['put', `${prefix}.late`, ''], ['unread', `${prefix}.dead-letter`, unread]])) {
       follow(key, { topic, last: KEPT, where: where + more, rate: 20 }, (r) => {
         if (!r.topic) return;
@@ -53,7 +53,7 @@ export function fallen({ name, signal, changed }) {
    * @param {import('../api').Pipeline} p */
   async function past(p) {
     const own = timeOf(p.query), late = span(p.late);
-    if (!own || !p.source || !(late >= 0)) return;
+    if (!own || !p.source || p.sources || !(late >= 0)) return;
     state.condition = `DATEDIFF(millisecond, ${own}, System.Timestamp()) > ${late}`;
     try {
       for await (const r of lines(path`topics/${p.source}/records`, { query: { last: SHOWN, since: iso(now() - 3600_000), where: state.condition }, signal })) {

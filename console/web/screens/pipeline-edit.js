@@ -128,7 +128,7 @@ export function editing(o) {
     const p = o.pipeline(), c = state.check, wrong = c?.errors.length ?? 0, other = p && state.base && !state.saving && !same(definition(p), state.base) && !same(definition(p), state.body);
     const changes = !p || !same(definition(p), state.body);
     const verdict = state.checking ? 'Checking …' : !c ? '' : wrong ? h('span', { class: 'bad' }, counted(wrong, 'error'))
-      : [c.warnings.length ? h('span', { class: 'late' }, counted(c.warnings.length, 'warning')) : 'No errors', '.', c.source && ` The query reads ${c.source}${c.into.length ? ` and writes to ${c.into.join(', ')}` : ''}.`];
+      : [c.warnings.length ? h('span', { class: 'late' }, counted(c.warnings.length, 'warning')) : 'No errors', '.', c.source && ` The query reads ${c.sources?.join(' and ') ?? c.source}${c.into.length ? ` and writes to ${c.into.join(', ')}` : ''}.`];
     return [
       h('section', { class: 'sheet edited' },
         h('div', { class: 'bar' }, h('h2', {}, p ? 'Query' : 'New pipeline'), h('small', { role: 'status' }, verdict),

@@ -9,12 +9,15 @@ import { matchingFields, recentFields, typeOf } from './pipeline-recent.js';
 
 /** @type {Suggestion[]} */
 const words = [
-  ...['SELECT', 'FROM', 'INTO', 'WHERE', 'GROUP BY', 'HAVING', 'WITH', 'UNION', 'AND', 'OR', 'NOT', 'IN', 'LIKE', 'IS NULL', 'IS NOT NULL', 'BETWEEN', 'CASE', 'CROSS APPLY'].map((text) => ({ text })),
+  ...['SELECT', 'FROM', 'INTO', 'WHERE', 'GROUP BY', 'HAVING', 'WITH', 'UNION', 'AND', 'OR', 'NOT', 'IN', 'LIKE', 'IS NULL', 'IS NOT NULL', 'BETWEEN', 'CASE', 'CROSS APPLY', 'JOIN', 'LEFT JOIN', 'PARTITION BY'].map((text) => ({ text })),
   { text: 'TIMESTAMP BY', detail: 'use event time' },
   { text: 'TumblingWindow(second, 10)', detail: 'consecutive 10 s windows' }, { text: 'HoppingWindow(second, 60, 5)', detail: 'a 60 s window every 5 s' }, { text: 'System.Timestamp()', detail: 'window end time' },
+  { text: 'SlidingWindow(second, 60)', detail: 'the last 60 s, at each change' }, { text: 'SessionWindow(minute, 5, 60)', detail: 'ends after 5 min of silence' }, { text: 'Windows(', detail: 'several windows' },
+  { text: 'LIMIT DURATION(minute, 5)', detail: 'how far OVER looks back' }, ...['LAG', 'LAST', 'ISFIRST', 'AnomalyDetection_SpikeAndDip', 'AnomalyDetection_ChangePoint'].map((f) => ({ text: `${f}(`, detail: 'analytic function' })),
+  ...['tags', 'properties.desired', 'properties.reported'].map((part) => ({ text: `$twin.${part}.`, detail: 'device twin' })),
   { text: 'COUNT(*)', detail: 'number of records' }, { text: 'COUNT(DISTINCT ', detail: 'number of distinct values' }, { text: 'PERCENTILE_CONT(0.95) OVER (ORDER BY ', detail: 'aggregate' },
   { text: 'TopOne() OVER (ORDER BY ', detail: 'first record in the given order' }, { text: 'COLLECT()', detail: 'all records as an array' }, ...['AVG', 'SUM', 'MIN', 'MAX', 'STDEV', 'VAR'].map((f) => ({ text: `${f}(`, detail: 'aggregate' })),
-  ...['CAST', 'TRY_CAST', 'COALESCE', 'IIF', 'NULLIF', 'ROUND', 'ABS', 'FLOOR', 'CEILING', 'UPPER', 'LOWER', 'LEN', 'SUBSTRING', 'REPLACE', 'CONCAT', 'DATEADD', 'DATEDIFF', 'DATEPART', 'GetArrayElement', 'GetArrayLength', 'GetType'].map((f) => ({ text: `${f}(` })),
+  ...['CAST', 'TRY_CAST', 'COALESCE', 'IIF', 'NULLIF', 'ROUND', 'ABS', 'FLOOR', 'CEILING', 'UPPER', 'LOWER', 'LEN', 'SUBSTRING', 'REPLACE', 'CONCAT', 'DATEADD', 'DATEDIFF', 'DATEPART', 'GetArrayElement', 'GetArrayLength', 'GetType', 'ISNULL', 'CreatePoint', 'CreatePolygon', 'ST_DISTANCE', 'ST_WITHIN', 'ST_INTERSECTS'].map((f) => ({ text: `${f}(` })),
 ];
 /** How many fields the list below the editor shows. Completion knows all of them. */
 const LISTED = 30;

@@ -5,13 +5,17 @@ import { h } from '../base/nodes.js';
 import { describeFormat } from './pipeline-format.js';
 
 const TOKEN = /(--[^\n]*|\/\*[^]*?\*\/)|('(?:[^']|'')*'?|"[^"]*"?|\[[^\]\n]*\]?)|((?:Tumbling|Hopping|Sliding|Session)Window\s*\([^()]*(?:\([^()]*\)[^()]*)*\)|System\.Timestamp\s*(?:\(\s*\))?)|([A-Za-z_$][\w$]*)/gi;
-const KEYWORDS = new Set('select from where and or not in is null like between as into group by having timestamp over partition with case when then else end union cross outer apply grace create table'.split(' '));
+const KEYWORDS = new Set('select from where and or not in is null like between as into group by having timestamp over partition with case when then else end union cross outer apply grace create table join inner left on limit duration'.split(' '));
 
 /** The text without comments and names in quotes. @param {string} text */
 const bare = (text) => text.replace(TOKEN, (all, comment, quoted) => (comment || quoted ? ' ' : all));
 
 /** Whether records have times of their own; otherwise their time is that of their arrival. @param {string} text */
 export const timed = (text) => /\btimestamp\s+by\b/i.test(bare(text));
+
+/** Whether a query holds rows back without tumbling or hopping windows: it has a stream join, an analytic function,
+ * a sliding window or a session window. @param {string} text */
+export const holdsRows = (text) => /\b(sliding|session)(window)?\s*\(|\bisfirst\s*\(|\blimit\s+duration\b|\bjoin\b[^]*\bdatediff\s*\(/i.test(bare(text));
 
 /** The expression of a record's own time, '' if there is none or it is long. @param {string} text */
 export const timeOf = (text) => /\btimestamp\s+by\s+([A-Za-z_][\w.]*(?:\s*\([^()]*(?:\([^()]*\)[^()]*)*\))?)/i.exec(text)?.[1] ?? '';

@@ -8,10 +8,10 @@ import { operand } from '../base/parts.js';
 
 /** @typedef {{ partition: number, closed: boolean, watermark?: string, newestEvent?: string, arrival?: string, late: string, outOfOrder: string, lag: number, suspended?: string, partial?: boolean, text: string,
  *   row?: { topic: string, partition: number, offset: number, records?: number } }} Detail what `why` answers beside its text */
-/** @typedef {{ partition: number, source: string, newest: number, arrival: number, mark: number, late: number, outOfOrder: number, lag: number }} Held the clocks that hold a watermark */
+/** @typedef {{ partition: number, source: string, named?: boolean, newest: number, arrival: number, mark: number, late: number, outOfOrder: number, lag: number }} Held the clocks that hold a watermark; named: there are several sources */
 
 /** @param {import('./pipeline-time.js').Moment} m @returns {Held | null} */
-export const heldBy = (m) => (m.last ? { ...m.last, late: m.policies.late, outOfOrder: m.policies.outOfOrder } : null);
+export const heldBy = (m) => (m.last ? { ...m.last, named: m.partitions.some((p) => !p.merges && p.source !== m.last?.source), late: m.policies.late, outOfOrder: m.policies.outOfOrder } : null);
 
 /** @param {Detail} d @returns {Held} */
 export const heldAs = (d) => ({ partition: d.partition, source: '', newest: ms(d.newestEvent), arrival: ms(d.arrival), mark: ms(d.watermark), late: span(d.late), outOfOrder: span(d.outOfOrder), lag: d.lag });
@@ -51,7 +51,7 @@ export function why(o) {
     partial,
     h('p', {}, wait > 0 ? [closing ? 'Closing. Some partitions have already written their rows for this window. The other rows follow when the slowest watermark passes ' : 'Open. This window closes when the watermark passes ', h('span', { class: 'm' }, clock(end, 3)), `, in about ${duration(Math.ceil(wait / 1000) * 1000).replace('.0 s', ' s')}.`] : 'Closing. The watermark has passed the end of this window, and the pipeline is collecting the results from all partitions.'),
     h('dl', {},
-      fact(key && detail ? 'Partition of this key' : 'Slowest partition', String(held.partition)),
+      fact(key && detail ? 'Partition of this key' : 'Slowest partition', held.named ? `${held.partition} of ${held.source}` : String(held.partition)),
       sum(held, o.timed).map(([name, value, tone]) => fact(name, value, tone)),
       held.lag > 0 ? fact('Lag', counted(held.lag, 'record'), 'late') : wait > 0 && fact('Closing time if no data arrives', clock(idle)),
       w && fact('Records so far', count(w.records))),

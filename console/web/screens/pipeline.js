@@ -13,9 +13,10 @@ import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { fallen } from './pipeline-aside.js';
 import { editing } from './pipeline-edit.js';
+import { stages } from './pipeline-graph.js';
 import { outcome } from './pipeline-outcome.js';
 import { picture } from './pipeline-picture.js';
-import { pipelineState, policies, query, timed } from './pipeline-query.js';
+import { holdsRows, pipelineState, policies, query, timed } from './pipeline-query.js';
 import { references } from './pipeline-references.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
@@ -40,6 +41,7 @@ export async function open(page, place, signal) {
   const news = () => { if (time.moves) waits = true; else redraw(); };
   const rates = pipelineRates(signal, news), came = outcome({ signal, changed: () => redraw(), news }), fell = fallen({ name, signal, changed: news });
 
+  const graph = stages({ name, signal, changed: news });
   const joined = references({ name, signal, changed: news });
 
   const moment = () => time.shown?.moment ?? line.newest; // what the picture shows
@@ -60,6 +62,7 @@ export async function open(page, place, signal) {
         h('div', { class: 'split' },
           h('div', { class: 'stack' }, windows(), came.rows(p, time.shown, state.chosen)),
           h('div', { class: 'stack' }, state.edited && !stepOf(line.newest) ? null : aside(p), fell.aside(p, line))),
+        !state.edited && graph(),
       ],
     ];
   });
@@ -67,10 +70,10 @@ export async function open(page, place, signal) {
   /** @param {Pipeline | null} p */
   function title(p) {
     const from = [...new Set((p?.partitions ?? []).map((q) => q.source ?? ''))].filter((s) => !s.endsWith('.shuffle'));
-    const sources = from.filter(Boolean).length ? from : [p?.source ?? ''], on = p?.partitions?.filter((q) => q.source === sources[0]).length ?? 0;
+    const sources = from.filter(Boolean).length ? from : p?.sources ?? [p?.source ?? ''], on = p?.partitions?.filter((q) => q.source === sources[0]).length ?? 0;
     return h('div', { class: 'title' }, h('h1', {}, name),
       p && h('span', {}, pipelineState(p), ' Reads ',
-        list(sources.map(source)), on > 0 && ` (${counted(on, 'partition')})`, p.into?.length ? [p.into.length === 1 ? ' and writes to the topic ' : ' and writes to the topics ', list(p.into.map((t) => h('a', { href: href('topics', t) }, t)))] : '', '.'),
+        list(sources.map(source)), on > 0 && sources.length === 1 && ` (${counted(on, 'partition')})`, p.into?.length ? [p.into.length === 1 ? ' and writes to the topic ' : ' and writes to the topics ', list(p.into.map((t) => h('a', { href: href('topics', t) }, t)))] : '', '.'),
       p && !state.edited && h('span', { class: 'end' },
         p.into?.[0] && h('a', { class: 'button', href: href('results', p.into[0]) }, 'View results'),
         may('apply_pipeline') && [
@@ -118,7 +121,7 @@ export async function open(page, place, signal) {
     const m = moment(), step = stepOf(m), several = (m?.steps.length ?? 0) > 1;
     return h('section', { class: 'sheet' },
       h('div', { class: 'bar' }, h('h2', {}, step || !m ? 'Windows in event time' : 'Input records and result rows'),
-        m && h('small', {}, !m.steps.length ? 'This query has no windows, so each row is written immediately.' : !step || step.hop < 1 ? 'Each window contains the records that have the same timestamp.' : step.hop === step.size ? `A window closes every ${length(step.size, true)}.` : `Each window covers ${length(step.size)}, and a window closes every ${length(step.hop, true)}.`),
+        m && h('small', {}, !m.steps.length ? (holdsRows(state.pipeline?.query ?? '') ? 'This query keeps rows in its stages, and writes results as the watermark advances.' : 'This query has no windows, so each row is written immediately.') : !step || step.hop < 1 ? 'Each window contains the records that have the same timestamp.' : step.hop === step.size ? `A window closes every ${length(step.size, true)}.` : `Each window covers ${length(step.size)}, and a window closes every ${length(step.hop, true)}.`),
         h('span', { class: 'end' },
           several && h('select', { 'aria-label': 'Query step', value: String(state.step), change: (e) => choose(NaN, Number(e.currentTarget.value)) }, m?.steps.map((s, i) => h('option', { value: String(i) }, s.name || `step ${i + 1}`))),
           h('button', { type: 'button', 'aria-pressed': state.paused, click: pause }, state.paused ? 'Resume ' : 'Pause ', h('kbd', { 'aria-hidden': 'true' }, 'space')))),

@@ -54,7 +54,7 @@ export function open(page, place, signal) {
 
   function show() {
     const find = state.find.toLowerCase();
-    const list = (hub.value.pipelines ?? []).filter((p) => !find || [p.name, p.source, ...p.into ?? [], remarks(p), p.state].some((text) => text?.toLowerCase().includes(find)));
+    const list = (hub.value.pipelines ?? []).filter((p) => !find || [p.name, p.source, ...p.sources ?? [], ...p.into ?? [], remarks(p), p.state].some((text) => text?.toLowerCase().includes(find)));
     table.show(list.sort((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state) || (a.name < b.name ? -1 : 1)));
     redraw();
   }
