@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -64,7 +65,7 @@ func TestEveryPipelineOverDevicesStartsAtThePresent(t *testing.T) {
 	h.wantNumbers("first", 4, 6)
 	h.wantNumbers("second", 5, 6)
 	h.wantNumbers("third", 6, 6)
-	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM devices WHERE n > 0"), streams.StartGoesOn)
+	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM devices WHERE n > 0"), streams.StartSwitch)
 
 	// Cores that have stopped with the last pipeline do not go on where they were.
 	for _, name := range []string{"first", "second", "third"} {
@@ -126,9 +127,41 @@ func TestApplySaysWhereAPipelineOverATopicStarts(t *testing.T) {
 	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM missing"), streams.StartUnknown)
 }
 
-func TestASuspendedPipelineCountsWhatItSkips(t *testing.T) {
+// unfinishUpgrade makes a single node behave as if another node ran the previous build, until it
+// starts again.
+func (h *harness) unfinishUpgrade() {
+	h.t.Helper()
+	if err := h.node.Runner.Settings.Put(h.t.Context(), settings.Entry{Key: settings.GraphsReady}); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func TestNewFeaturesOfPipelinesWaitForTheUpgrade(t *testing.T) {
 	h := newHarness(t)
 	h.start()
+	defer h.stop()
+	h.unfinishUpgrade()
+	h.applyAndAwait("p", "SELECT n INTO p FROM devices")
+	wantStart(t, h.applyAndAwait("p", "SELECT n INTO p FROM devices WHERE n > 0"), streams.StartGoesOn)
+	for feature, c := range map[string]struct {
+		how streams.How
+		def pipelines.Definition
+	}{
+		"a start in the past":   {streams.How{FromStart: true}, pipelines.Definition{Query: "SELECT n INTO q FROM devices"}},
+		"LAG":                   {def: pipelines.Definition{Query: "SELECT LAG(n) OVER (LIMIT DURATION(second, 5)) AS m INTO q FROM devices"}},
+		"the setting functions": {def: pipelines.Definition{Query: "SELECT n INTO q FROM devices", Functions: `{"f":"function main() {}"}`}},
+	} {
+		c.def.Name, c.def.Early = "q", pipelines.DefaultEarly
+		if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, c.how, c.def); err == nil || !strings.Contains(err.Error(), feature+" cannot be used until all nodes are upgraded") {
+			t.Errorf("%s: got %v", feature, err)
+		}
+	}
+}
+
+func TestAPipelineThatIsSuspendedDuringAnUpgradeCountsWhatItSkips(t *testing.T) {
+	h := newHarness(t)
+	h.start()
+	h.unfinishUpgrade()
 	const log, query = "hub.device-log", "SELECT n INTO rows FROM devices"
 	h.applyAndAwait("p", query)
 	figures := func(s *streams.Status) string {
@@ -174,6 +207,10 @@ func TestASuspendedPipelineCountsWhatItSkips(t *testing.T) {
 	h.start()
 	defer h.stop()
 	await("running, lag 0, skipped 7")
+
+	// The upgrade is complete, so the pipeline now keeps its position.
 	suspend(9, 10)
-	await("suspended, lag 2, skipped 9")
+	await("suspended, lag 2, skipped 7")
+	h.applyAndAwait("p", query)
+	h.wantNumbers("rows", 9, 10)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// planBackfill returns the course of a pipeline that starts in the past (semantics 1.8). A source
+// planBackfill returns the course of a pipeline that starts in the past (semantics 10.8). A source
 // that does not exist yet needs no start: its cores will begin with its oldest record.
 func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how How) (settings.Course, error) {
 	t, err := rn.topicsOf(d)
