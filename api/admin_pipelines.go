@@ -32,6 +32,7 @@ func (a *Admin) pipelineRoutes() []adminRoute {
 		}},
 		{"pipelines/{pipeline}/check", noPipelines, methods{"POST": {"check_pipeline", users.ReadHub, a.checkPipeline}}},
 		{"pipelines/{pipeline}/explain", noPipelines, methods{"GET": {"explain_pipeline", users.ReadHub, a.explainPipeline}}},
+		{"pipelines/{pipeline}/resume", noPipelines, methods{"POST": {"resume_pipeline", users.Operate, a.resumePipeline}}},
 		{"pipelines/{pipeline}/time", noPipelines, methods{"GET": {"pipeline_time", users.ReadHub, a.pipelineTime}}},
 		{"pipelines/{pipeline}/try", noPipelines, methods{"POST": {"try_pipeline", users.ReadHub, a.tryPipeline}}},
 		{"pipelines/{pipeline}/why", noPipelines, methods{"GET": {"why_pipeline", users.ReadHub, a.whyPipeline}}},
@@ -100,7 +101,11 @@ func (a *Admin) apply(ctx context.Context, c *rest.Call, bodies ...pipelineBody)
 	if err := a.permitInputs(c, defs...); err != nil {
 		return nil, err
 	}
-	return a.o.Pipelines.Apply(ctx, defs, c.Audit)
+	o, err := applyOptionsOf(c.R.URL.Query(), a.o.Now())
+	if err != nil {
+		return nil, err
+	}
+	return a.o.Pipelines.Apply(ctx, defs, o, c.Audit)
 }
 
 func (a *Admin) deletePipeline(ctx context.Context, c *rest.Call) error {

@@ -20,6 +20,8 @@ type PipelineCheck struct {
 	Into     []string          `json:"into"`
 	// KeepsWindows says that a pipeline of the name runs, and its open windows would go on.
 	KeepsWindows bool `json:"keepsWindows"`
+	// Recomputes says that applying the definition without restart would recompute the open windows.
+	Recomputes bool `json:"recomputes,omitempty"`
 	// WarningDetails has the same entries as Warnings, with their kinds and positions.
 	WarningDetails []PipelineWarning `json:"warningDetails"`
 }

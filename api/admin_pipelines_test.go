@@ -45,7 +45,11 @@ func (f *fakePipelines) Time(ctx context.Context, name string) (PipelineTime, er
 	return f.time, nil
 }
 
-func (f *fakePipelines) Apply(_ context.Context, defs []pipeline.Definition, a device.Audit) ([]Pipeline, error) {
+func (f *fakePipelines) Resume(ctx context.Context, name string, _ device.Audit) (Pipeline, error) {
+	return f.Get(ctx, name)
+}
+
+func (f *fakePipelines) Apply(_ context.Context, defs []pipeline.Definition, _ ApplyOptions, a device.Audit) ([]Pipeline, error) {
 	var list []Pipeline
 	for _, d := range defs {
 		if strings.Contains(d.Query, "SELEC ") {

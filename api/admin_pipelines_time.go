@@ -57,6 +57,7 @@ type TimeWindow struct {
 	End     time.Time `json:"end"`
 	Start   time.Time `json:"start"`
 	Closed  bool      `json:"closed"`
+	Partial bool      `json:"partial,omitempty"` // it began before the pipeline did
 	Records int64     `json:"records"`
 	Keys    *int64    `json:"keys,omitempty"` // groups; absent: not counted
 	Rows    *int64    `json:"rows,omitempty"` // of a closed one

@@ -20,7 +20,9 @@ type Pipelines interface {
 	// invalid, and pipeline.ErrDefinition when the query and the settings contradict each
 	// other; the text of the error names the place. It returns when the pipelines read what
 	// is sent next.
-	Apply(ctx context.Context, defs []pipeline.Definition, a device.Audit) ([]Pipeline, error)
+	Apply(ctx context.Context, defs []pipeline.Definition, o ApplyOptions, a device.Audit) ([]Pipeline, error)
+	// Resume lets a suspended pipeline go on where it has stopped.
+	Resume(ctx context.Context, name string, a device.Audit) (Pipeline, error)
 	Delete(ctx context.Context, name string, a device.Audit) error
 	// Check says what Apply would do. It changes nothing.
 	Check(ctx context.Context, d pipeline.Definition) (PipelineCheck, error)
@@ -45,11 +47,14 @@ type Pipeline struct {
 	Source  string   `json:"source,omitempty"`  // the first topic read from
 	Sources []string `json:"sources,omitempty"` // all topics read from, if there are several
 	Into    []string `json:"into,omitempty"`    // topics written to
-	State   string   `json:"state"`             // running, starting, suspended
+	State   string   `json:"state"`             // running, starting, waiting, suspended, catching-up or switching
 	Cause   string   `json:"cause,omitempty"`   // why it does not run
 	// Remarks say what is probably not meant although it runs, with counts.
 	Remarks    []string            `json:"remarks,omitempty"`
 	Partitions []PipelinePartition `json:"partitions,omitempty"`
+	CatchUp    *PipelineCatchUp    `json:"catchUp,omitempty"`    // while the state is catching-up
+	Switch     *PipelineSwitch     `json:"switch,omitempty"`     // of the newest edit
+	Backfilled bool                `json:"backfilled,omitempty"` // it was started in the past
 	// Skipped is the sum over the partitions.
 	Skipped int64 `json:"skipped,omitempty"`
 	// Starts and WarningDetails are only in the answer of Apply. Remarks has the warnings as text.
@@ -60,7 +65,7 @@ type Pipeline struct {
 // PipelineStart says where a pipeline that was just applied begins to read one of its sources.
 type PipelineStart struct {
 	Source string `json:"source"` // topic
-	At     string `json:"at"`     // present, oldest, position, continue or unknown
+	At     string `json:"at"`     // present, oldest, position, past, continue, switch or unknown
 	Text   string `json:"text"`   // the same for people
 }
 
@@ -108,7 +113,7 @@ type PipelinePartition struct {
 	DeadLetters int64     `json:"deadLetters"`
 	KeyMismatch int64     `json:"keyMismatch"` // records with another key than their group's
 	StartOffset int64     `json:"startOffset"` // first offset that the pipeline reads
-	Skipped     int64     `json:"skipped"`     // records that it did not read because it was suspended
+	Skipped     int64     `json:"skipped"`     // records that were lost to it while it was suspended or behind
 }
 
 // Explanation is an answer for people, with the same facts for programs.

@@ -39,8 +39,8 @@ func (p pipelinesAdapter) List(ctx context.Context) ([]api.Pipeline, error) {
 	return out, nil
 }
 
-func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition, a device.Audit) ([]api.Pipeline, error) {
-	applied, err := p.node.ApplyAndAwait(ctx, a, defs...)
+func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition, o api.ApplyOptions, a device.Audit) ([]api.Pipeline, error) {
+	applied, err := p.node.ApplyAs(ctx, a, streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart}, defs...)
 	var bad *sql.Error
 	if errors.As(err, &bad) {
 		return nil, fmt.Errorf("%w: %w", api.ErrSQL, err)
@@ -69,6 +69,14 @@ func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition,
 		return nil, fmt.Errorf("%w: the pipeline was deleted while it was being applied", device.ErrNoObject)
 	}
 	return out, nil
+}
+
+func (p pipelinesAdapter) Resume(ctx context.Context, name string, a device.Audit) (api.Pipeline, error) {
+	s, err := p.node.ResumePipeline(ctx, name, a)
+	if err != nil {
+		return api.Pipeline{}, err
+	}
+	return apiPipeline(&s), nil
 }
 
 // remarksWithin bounds the look at what pipelines will read, for all of a change.
@@ -177,6 +185,12 @@ func several(topics []string) []string {
 func apiPipeline(s *streams.Status) api.Pipeline {
 	d := s.Definition.EnsureDefaults()
 	p := api.Pipeline{PipelineSpec: api.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, Remarks: s.Remarks()}
+	if p.Backfilled = s.Backfilled; s.State == streams.StateCatchingUp {
+		p.CatchUp = &api.PipelineCatchUp{Done: s.CatchUp.Done, Left: s.CatchUp.Left, Percent: s.CatchUp.Percent()}
+	}
+	if h := s.Handover; h != nil {
+		p.Switch = &api.PipelineSwitch{At: instant(h.At), Pending: h.Pending}
+	}
 	if len(s.Sources) > 0 {
 		p.Source = s.Sources[0]
 	}

@@ -16,7 +16,7 @@ func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api
 	}
 	out := api.PipelineCheck{
 		Errors: []api.PipelineMistake{}, Warnings: pipeline.Texts(c.Warnings), WarningDetails: api.WarningsOf(c.Warnings),
-		Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows,
+		Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows, Recomputes: c.Recomputes,
 	}
 	if len(c.Sources) > 0 {
 		out.Source, out.Sources = c.Sources[0], several(c.Sources)

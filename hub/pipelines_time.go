@@ -51,7 +51,7 @@ func apiTime(t *streams.Time) api.PipelineTime {
 		})
 	}
 	for i := range t.Steps {
-		out.Steps = append(out.Steps, apiStep(&t.Steps[i]))
+		out.Steps = append(out.Steps, apiStep(&t.Steps[i], t.Began))
 	}
 	if len(out.Steps) > 0 {
 		out.TimeStep = out.Steps[0]
@@ -69,12 +69,13 @@ func apiTime(t *streams.Time) api.PipelineTime {
 	return out
 }
 
-func apiStep(s *pipelines.StepWindows) api.TimeStep {
+func apiStep(s *pipelines.StepWindows, began windows.Tick) api.TimeStep {
 	w := s.Query.Window
 	out := api.TimeStep{Name: s.Name, Size: seconds(w.Size), Hop: seconds(w.Hop), Partitions: s.Partitions, Windows: make([]api.TimeWindow, len(s.Windows))}
 	for i := range s.Windows {
 		w := &s.Windows[i]
 		one := api.TimeWindow{End: instant(w.End), Start: instant(w.Start), Closed: w.Closed, Records: w.Records}
+		one.Partial = w.Start-(s.Query.Lookback()-s.Query.Reach()) < began
 		if w.Keys >= 0 {
 			one.Keys = &w.Keys
 		}

@@ -17,6 +17,8 @@ type Checked struct {
 	Sources, Into []string
 	// KeepsWindows says that a pipeline of the name runs, and its open windows go on.
 	KeepsWindows bool
+	// Recomputes says that the definition would take over from a running one without a gap.
+	Recomputes bool
 }
 
 // Check looks at a definition as ApplyPipelines does, and changes nothing.
@@ -61,6 +63,7 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 		sources, _, err := rn.sourcesOf(&defs[i])
 		single := !slices.ContainsFunc(sources, func(s *source) bool { return len(s.hosts) > 1 })
 		c.KeepsWindows = err == nil && pipelines.KeepsWindows(&defs[i], &d, single)
+		c.Recomputes = rn.Settings.GraphsReady() && !pipelines.SameQueries(&defs[i], &d) && rn.canSwitch(&change{def: d}, &defs[i])
 	}
 	return c, nil
 }

@@ -18,7 +18,7 @@ import (
 func newBenchCmd(a *app) *cobra.Command {
 	return commandGroup("bench", "Run benchmarks on this machine",
 		a.newBenchHoppingCmd(), a.newBenchMQTTCmd(), a.newBenchAMQPCmd(), a.newBenchEventsCmd(), a.newBenchIdleCmd(), a.newBenchLogCmd(), a.newBenchLogSizeCmd(),
-		a.newBenchOverlapCmd(), a.newBenchMemoryCmd(), a.newBenchIsolationCmd(), a.newBenchTwinCmd(), a.newBenchMethodsCmd(),
+		a.newBenchOverlapCmd(), a.newBenchMemoryCmd(), a.newBenchIsolationCmd(), a.newBenchBackfillCmd(), a.newBenchTwinCmd(), a.newBenchMethodsCmd(),
 		a.newBenchActionCmd(), a.newBenchRegistryCmd(), a.newBenchFloodCmd(), a.newBenchQueryCmd(), a.newBenchFleetCmd(), a.newBenchTakeoverCmd(), a.newBenchClusterCmd(),
 		a.newBenchSinksCmd(), a.newBenchNEXMarkCmd())
 }

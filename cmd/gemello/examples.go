@@ -106,12 +106,14 @@ var examples = map[string]string{
 
 	"pipeline apply": "gemello pipeline apply -f recent.yaml\n" +
 		"gemello pipeline apply hot -f hot.sql --late 10s\n" +
+		"gemello pipeline apply hourly -f hourly.sql --from -1d\n" +
 		"gemello pipeline apply hot --query \\\n" +
 		"  'SELECT deviceId, temperature INTO hot FROM devices WHERE temperature > 90'",
 	"pipeline list":    "gemello pipeline list",
 	"pipeline show":    "gemello pipeline show recent",
 	"pipeline time":    "gemello pipeline time recent",
 	"pipeline delete":  "gemello pipeline delete recent",
+	"pipeline resume":  "gemello pipeline resume recent",
 	"pipeline explain": "gemello pipeline explain recent",
 	"pipeline why": "gemello pipeline why recent --key sensor-1 \\\n" +
 		"  --end 2026-01-02T03:04:05Z",

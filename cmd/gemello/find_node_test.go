@@ -17,7 +17,7 @@ var changingCommands = []string{
 	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
 	"device create", "device delete", "device import", "file delete", "file rotate-key", "index create", "index drop",
 	"ipfilter set", "job cancel", "job create-method", "job create-twin", "method invoke", "node drain", "node forget",
-	"pipeline apply", "pipeline delete", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
+	"pipeline apply", "pipeline delete", "pipeline resume", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
 	"route apply", "route delete", "route fallback", "route system-events", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "topic create", "topic delete", "topic set", "twin patch",
 	"user create", "user delete", "user rotate",

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,7 +24,7 @@ import (
 
 func newPipelineCmd(a *app) *cobra.Command {
 	return commandGroup("pipeline", "Create, inspect and test SQL pipelines",
-		newPipelineApplyCmd(a), newPipelineListCmd(a), newPipelineShowCmd(a), newPipelineTimeCmd(a), newPipelineDeleteCmd(a),
+		newPipelineApplyCmd(a), newPipelineListCmd(a), newPipelineShowCmd(a), newPipelineTimeCmd(a), newPipelineDeleteCmd(a), newPipelineResumeCmd(a),
 		newPipelineExplainCmd(a), newPipelineWhyCmd(a), newPipelineTryCmd(a), newPipelineTestCmd(a), newPipelineCheckCmd(a),
 		newPipelineReferenceCmd(a))
 }
@@ -35,6 +36,8 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 		Long: "Create or change one pipeline from SQL text. Without NAME, create or change all pipelines\n" +
 			"in a YAML file, which has the same format as the pipelines section of the configuration file.\n" +
 			"Without -f and --query, or with -f -, the command reads standard input.\n\n" +
+			"A new pipeline starts with new messages, unless --from is given. A changed query recomputes\n" +
+			"its open windows from the log, so that no row is missing or repeated.\n\n" +
 			"Warnings go to standard error, for example when the query reads a field that no recent\n" +
 			"record has, or when time policies are set without TIMESTAMP BY.",
 		Args: cobra.MaximumNArgs(1),
@@ -44,13 +47,18 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 	query := cmd.Flags().String("query", "", "text of the query, instead of a file")
 	p := pipeline.Default()
 	settings := pipelineFlags(cmd, &p)
+	startQuery := startFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		start, err := startQuery()
+		if err != nil {
+			return err
+		}
 		pipelines, err := f.readPipelines(cmd, args, *file, *query, &p, settings)
 		if err != nil {
 			return err
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			applied, err := c.applyPipelines(ctx, pipelines)
+			applied, err := c.applyPipelines(ctx, pipelines, start)
 			if err != nil {
 				return err
 			}
@@ -58,6 +66,9 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 				var p api.Pipeline
 				if err := json.Unmarshal(out, &p); err != nil {
 					return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
+				}
+				if err := checkStartedInPast(start, &p); err != nil {
+					return err
 				}
 				name := pipelines[i].Name
 				if !f.json {
@@ -93,11 +104,11 @@ func (a *app) printApplied(name string, p *api.Pipeline) error {
 }
 
 // applyPipelines applies a file of pipelines as one change, or not at all.
-func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.Definition) ([]json.RawMessage, error) {
+func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.Definition, query url.Values) ([]json.RawMessage, error) {
 	if len(pipelines) == 1 {
 		spec := api.SpecOf(&pipelines[0])
 		out := make([]json.RawMessage, 1)
-		if err := c.Call(ctx, "PUT", pipelinePath(spec.Name), nil, nil, &spec, &out[0]); err != nil {
+		if err := c.Call(ctx, "PUT", pipelinePath(spec.Name), query, nil, &spec, &out[0]); err != nil {
 			return nil, fmt.Errorf("cannot apply the pipeline %s: %w", spec.Name, err)
 		}
 		return out, nil
@@ -109,7 +120,7 @@ func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.D
 		body.Pipelines = append(body.Pipelines, api.SpecOf(&pipelines[i]))
 	}
 	var out struct{ Pipelines []json.RawMessage }
-	if err := c.Call(ctx, "PUT", "/pipelines", nil, nil, &body, &out); err != nil {
+	if err := c.Call(ctx, "PUT", "/pipelines", query, nil, &body, &out); err != nil {
 		return nil, fmt.Errorf("cannot apply the %d pipelines, so none was changed: %w", len(pipelines), err)
 	}
 	return out.Pipelines, nil
@@ -286,7 +297,7 @@ func sourcesOf(p *api.Pipeline) []string {
 
 // pipelineNotes are why it does not run, then what is probably not meant.
 func pipelineNotes(p *api.Pipeline) string {
-	notes := p.Remarks
+	notes := append(catchUpNotes(p), p.Remarks...)
 	if p.Cause != "" {
 		notes = append([]string{p.Cause}, notes...)
 	}

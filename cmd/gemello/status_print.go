@@ -189,7 +189,7 @@ func (s *nodeSummary) printPipelines(b *strings.Builder) {
 		counts[s.Pipelines[i].State]++
 	}
 	fmt.Fprintf(b, "pipelines: %d", len(s.Pipelines))
-	for _, state := range []string{"running", "starting", "waiting", "suspended"} {
+	for _, state := range []string{"running", "catching-up", "switching", "starting", "waiting", "suspended"} {
 		if counts[state] > 0 {
 			fmt.Fprintf(b, ", %d %s", counts[state], state)
 		}
