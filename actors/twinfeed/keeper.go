@@ -72,7 +72,8 @@ func (k *Keeper) Want(ctx context.Context, wanted bool, settings uint64) error {
 			h.Tell()
 		}
 	}
-	if wanted && now.Sub(k.floorsAt) >= floorsEvery {
+	// Only the embedded log asks for floors.
+	if wanted && !k.group.Log.Remote() && now.Sub(k.floorsAt) >= floorsEvery {
 		k.floorsAt = now
 		k.raiseFloors(ctx)
 	}
