@@ -40,6 +40,8 @@ type Reference struct {
 	Problem      string    `json:"problem,omitempty"`
 	// Pending says, after an upload, that some partitions have not confirmed the version yet.
 	Pending bool `json:"pending,omitempty"`
+	// Warnings name, after an upload, the join keys that match nothing in the data.
+	Warnings []string `json:"warnings,omitempty"`
 
 	Columns []ReferenceColumn `json:"columns,omitempty"`
 	Rows    []json.RawMessage `json:"rows,omitempty"`

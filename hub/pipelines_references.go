@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/recordfile"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // maxShownReference bounds the bytes of the rows in one answer.
@@ -84,6 +85,6 @@ func (r referencesAdapter) Set(ctx context.Context, name, reference, file string
 	}
 	s, err := r.node.Reference(name, reference)
 	out := apiReference(&s)
-	out.Pending = !confirmed
+	out.Pending, out.Warnings = !confirmed, pipeline.Texts(r.node.ReferenceWarnings(name))
 	return out, err
 }

@@ -106,6 +106,16 @@ func (rn *Runner) SetReference(ctx context.Context, a device.Audit, name, refere
 	return true, nil
 }
 
+// ReferenceWarnings returns warnings about the join keys of a pipeline that match nothing in its data.
+func (rn *Runner) ReferenceWarnings(name string) []pipeline.Warning {
+	d, err := rn.definitionOf(name)
+	if err != nil {
+		return nil
+	}
+	queries, _ := rn.compile(&d, true) // a pipeline that does not compile has no keys
+	return rn.keyWarnings(&d, queries)
+}
+
 // keyWarnings returns warnings about the join keys that match nothing in a definition's reference
 // data, which is that of its rows or else the stored data.
 func (rn *Runner) keyWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {

@@ -65,6 +65,9 @@ func newReferenceSetCmd(a *app) *cobra.Command {
 			if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(&r); err != nil {
 				return fmt.Errorf("cannot decode the reference in the node's response: %w", err)
 			}
+			for _, w := range r.Warnings {
+				fmt.Fprintf(a.stderr, "%s: warning: %s\n", args[0], config.OneLine(w))
+			}
 			if r.Pending {
 				fmt.Fprintf(a.stderr, "%s: some partitions have not confirmed the new version yet, and switch to it when they can\n", args[0])
 			}

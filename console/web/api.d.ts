@@ -908,6 +908,8 @@ export interface components {
             problem?: string;
             /** @description After an upload: some partitions have not confirmed the version yet. */
             pending?: boolean;
+            /** @description After an upload: the join keys that match nothing in the data. */
+            warnings?: string[];
             columns?: {
                 name: string;
                 types: string[];

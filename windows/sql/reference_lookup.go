@@ -37,14 +37,6 @@ type tableRows struct {
 	fault string
 }
 
-// tableIndex finds rows by their keys. Rows with equal keys form a chain in the order of the table.
-type tableIndex struct {
-	texts  map[string]int32 // first row of a key that is one string, which needs no encoding
-	tuples map[string]int32
-	next   []int32 // -1 ends a chain
-	unique bool    // each chain has one row
-}
-
 // join goes through the rows of reference data that match the record, and for each through the
 // later APPLYs.
 func (q *Query) join(env *Env, at int, f func() error) error {
@@ -245,64 +237,6 @@ func (t *Table) eachRow(at int, f func(env *Env, row int)) {
 		env.applied[at], env.Errors, env.work = windows.RecordOf(&t.rows[i]), env.Errors[:0], 0
 		f(env, i)
 	}
-}
-
-func (t *Table) index(at int, keys []*Expr) *tableIndex {
-	x := &tableIndex{texts: map[string]int32{}, tuples: map[string]int32{}, next: make([]int32, len(t.rows)), unique: true}
-	var arena strings.Builder // keys that lie together take fewer lines of the processor's cache
-	t.eachRow(at, func(env *Env, row int) {
-		key, plain, ok := env.joinKey(keys)
-		if !ok {
-			return
-		}
-		first := x.texts
-		if !plain {
-			first = x.tuples
-		}
-		next, found := first[key]
-		if x.unique = x.unique && !found; !found {
-			next = -1
-		}
-		if arena.Cap()-arena.Len() < len(key) {
-			arena.Reset()
-			arena.Grow(max(len(key), min(16*len(t.rows), 64<<10)))
-		}
-		arena.WriteString(key)
-		x.next[row], first[arena.String()[arena.Len()-len(key):]] = next, int32(row)
-	})
-	return x
-}
-
-// find returns the first row whose keys equal the probes, or -1.
-func (x *tableIndex) find(env *Env, probes []*Expr) int32 {
-	key, plain, ok := env.joinKey(probes)
-	first := x.texts
-	if !plain {
-		first = x.tuples
-	}
-	if row, found := first[key]; ok && found {
-		return row
-	}
-	return -1
-}
-
-// joinKey evaluates the keys of one side. It returns one string as it is (plain), and other keys as
-// a tuple that is valid until the next call. Tuples make equal numbers equal, and cast nothing else
-// (semantics 6.3). ok is false if a key is NULL, a record or an array, which equal nothing.
-func (e *Env) joinKey(keys []*Expr) (key string, plain, ok bool) {
-	e.forget()
-	e.tuple = e.tuple[:0]
-	for _, k := range keys {
-		v := k.eval(e)
-		switch kind := v.Kind(); {
-		case kind == windows.Null || kind == windows.Record || kind == windows.Array || !e.spend(len(v.Str())):
-			return "", false, false
-		case kind == windows.String && len(keys) == 1:
-			return v.Str(), true, true
-		}
-		e.tuple = windows.AppendTuple(e.tuple, v)
-	}
-	return aliasString(e.tuple), false, true
 }
 
 // column compiles a column of the join's rows. A join mostly waits for memory, so the column is read

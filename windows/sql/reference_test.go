@@ -111,7 +111,7 @@ func TestReferenceJoins(t *testing.T) {
 
 // An index must give what trying every row gives: equal numbers join, NULL and other types do not.
 func TestTheIndexOfReferenceDataAgreesWithNestedLoops(t *testing.T) {
-	keys := []string{"1", "1.0", `"1"`, "2", "2.5", `"a"`, `"A"`, `"a\u0000"`, "true", "null", "[1]", `""`}
+	keys := []string{"1", "1.0", `"1"`, "2", "2.5", `"a"`, `"A"`, `"a\u0000"`, "true", "null", "[1]", `""`, `"a key that is too long for a slot"`, `"a key that is too long for a slot, too"`}
 	equal := func(a, b string) bool {
 		return strings.TrimSuffix(a, ".0") == strings.TrimSuffix(b, ".0") && a != "null" && a != "[1]"
 	}
