@@ -25,23 +25,43 @@ export function references({ name, signal, changed }) {
       const differs = JSON.stringify(answer) !== JSON.stringify(list);
       list = answer;
       if (differs) changed();
-    } catch { /* the page reports a pipeline that cannot be read */ }
+    } catch {
+      /* the page reports a pipeline that cannot be read */
+    }
     asked = performance.now();
   }
 
   /** @param {import('../api').Reference} r */
   function version(r) {
     const updated = ms(r.updated);
-    return h('dd', {},
-      r.version ? [`version ${r.version}, ${counted(r.rowCount, 'row')}, since `, h('time', { title: iso(updated), datetime: iso(updated) }, clock(updated))] : 'no data yet',
-      r.topic ? [', from the topic ', h('a', { href: href('topics', r.topic) }, r.topic)] : r.file && `, from ${r.file}`,
-      r.problem && h('p', { class: 'bad' }, sentence(r.problem)));
+    return h(
+      'dd',
+      {},
+      r.version
+        ? [
+            `version ${r.version}, ${counted(r.rowCount, 'row')}, since `,
+            h('time', { title: iso(updated), datetime: iso(updated) }, clock(updated)),
+          ]
+        : 'no data yet',
+      r.topic
+        ? [', from the topic ', h('a', { href: href('topics', r.topic) }, r.topic)]
+        : r.file && `, from ${r.file}`,
+      r.problem && h('p', { class: 'bad' }, sentence(r.problem)),
+    );
   }
 
   return (/** @type {import('../api').Pipeline} */ p) => {
     if (!p.references) return null;
     if (performance.now() - asked > FRESH) load();
-    return h('section', { key: 'references' }, h('h2', {}, 'Reference data'),
-      h('dl', {}, list.map((r) => [h('dt', { class: 'm' }, r.name), version(r)])));
+    return h(
+      'section',
+      { key: 'references' },
+      h('h2', {}, 'Reference data'),
+      h(
+        'dl',
+        {},
+        list.map((r) => [h('dt', { class: 'm' }, r.name), version(r)]),
+      ),
+    );
   };
 }

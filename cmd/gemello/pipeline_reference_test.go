@@ -1,0 +1,54 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/internal/hubtest"
+)
+
+func TestReferenceDataIsUploadedReplacedAndShown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return filepath.Join(dir, name)
+	}
+	n := startTestNode(t, t.TempDir())
+	n.must(t, "device", "create", "d1")
+	// More than a request without rows may have.
+	write("sites.csv", "id;site\r\nd1;north\r\n"+strings.Repeat("other;south\r\n", 20_000))
+	n.must(t, "pipeline", "apply", "-f", write("p.yaml", "name: p\nreferences: {sites: sites.csv}\nquery: SELECT site INTO o FROM devices d JOIN sites s ON d.deviceId = s.id\n"))
+	send := func(want string) {
+		t.Helper()
+		n.request(t, []string{"--device", "d1"}, "POST", "/devices/d1/messages/events", "{}")
+		hubtest.Eventually(t, "the rows "+want, func() bool {
+			return strings.Join(strings.Fields(n.must(t, "tail", "o", "--from", "start", "--follow=false", "--values")), "") == want
+		})
+	}
+	send(`{"site":"north"}`)
+
+	if code, _, stderr := n.run(t, "", "pipeline", "reference", "set", "p", "sites", write("bad.csv", "id,site\nd1,east\nd2\n")); code == exitDone || !strings.Contains(stderr, "bad.csv: line 3") {
+		t.Errorf("a broken file: code %d, %s", code, stderr)
+	}
+	if _, _, stderr := n.run(t, "id,site\n1,east\n", "pipeline", "reference", "set", "p", "sites", "-"); !strings.Contains(stderr, "join keys are not cast") {
+		t.Errorf("numbers as keys: %s", stderr)
+	}
+	hubtest.Eventually(t, "all partitions have switched", func() bool {
+		code, _, stderr := n.run(t, "", "pipeline", "reference", "set", "p", "SITES", write("new.json", `[{"id": "d1", "site": "west"}]`))
+		return code == exitDone && stderr == ""
+	})
+	send(`{"site":"north"}{"site":"west"}`)
+	if got := strings.Fields(n.must(t, "pipeline", "reference", "list", "p")); !strings.Contains(strings.Join(got, " "), "sites new.json 3 1 ") {
+		t.Errorf("list: %s", got)
+	}
+	if got := n.must(t, "pipeline", "reference", "show", "p", "sites"); !strings.Contains(got, "id nvarchar(max)") || !strings.Contains(got, `{"id":"d1","site":"west"}`) {
+		t.Errorf("show: %s", got)
+	}
+}
