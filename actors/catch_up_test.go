@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
@@ -465,4 +467,31 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		h.resume("looping")
 		h.wantCounts("looping", "10:1 20:2 30:3 40:6")
 	})
+}
+
+func TestABackfillGoesOnWhileItsCoreWaitsForTwins(t *testing.T) {
+	skipSlow(t)
+	h := newJobNode(t, 1)
+	defer h.stop()
+	ref := device.Ref{Device: "d000"}
+	h.applyAndAwait("sites", "SELECT $twin.tags.site AS site INTO sites FROM devices")
+	h.tell(ref, "", `{"n":1}`)
+	h.harness.rows("sites", 1)
+
+	stalled, release := make(chan struct{}), make(chan struct{})
+	var stalling sync.WaitGroup
+	defer stalling.Wait()
+	defer close(release)
+	stalling.Go(func() {
+		_ = h.node.Do(t.Context(), h.node.PartitionOf(ref.Device), func(*devices.Core) {
+			close(stalled)
+			<-release
+		})
+	})
+	<-stalled
+	h.tell(ref, "", `{"n":2}`)
+	h.store(streams.How{FromStart: true}, pipelines.Definition{Name: "past", Query: "SELECT n INTO past FROM devices", Early: pipelines.DefaultEarly})
+	if rows := h.harness.rows("past", 1); rows[0]["n"] != 1.0 {
+		t.Errorf("the backfill has written %v", rows)
+	}
 }

@@ -54,6 +54,8 @@ type Lane interface {
 // Why not run a lane as a core with a host of its own: it would have to hand its pipelines to
 // another transactional ID, and no transaction covers both.
 type lanes struct {
+	ctx     context.Context // of the reads
+	stop    context.CancelFunc
 	readers []*laneReader
 	next    int              // index of the reader whose turn is next
 	reading *laneReader      // nil: the goroutine is not running
@@ -71,9 +73,16 @@ const (
 	laneHold = 200 * time.Millisecond
 )
 
-// feedLanes begins the next read if a lane wants input and the core has room for its effects.
-func (t *term) feedLanes(ctx context.Context) {
-	l := &t.lanes
+func (t *term) openLanes(ctx context.Context) {
+	t.lanes = lanes{ready: make(chan laneStepDue, 1)}
+	t.lanes.ctx, t.lanes.stop = context.WithCancel(ctx)
+}
+
+// feedLanes begins the next read if a lane wants input and the core has room for its effects. Every
+// loop in which the core waits must call it and receive from ready: a read ends with one of the node's
+// turns, which the lanes of other cores wait for.
+func (t *term) feedLanes() {
+	l, ctx := &t.lanes, t.lanes.ctx
 	core, ok := t.core.(LaneCore)
 	if !ok || l.reading != nil {
 		return
@@ -189,10 +198,10 @@ func (t *term) applyToLane(ctx context.Context, r *laneReader) (caughtUp bool, e
 	return false, nil
 }
 
-// closeLanes ends the read that is under way, whose context must have ended.
+// closeLanes ends the read that is under way.
 func (t *term) closeLanes() {
 	l := &t.lanes
-	if l.reading != nil && (<-l.ready).err == nil {
+	if l.stop(); l.reading != nil && (<-l.ready).err == nil {
 		t.group.turns.lanes.Release(1)
 	}
 	for _, r := range l.readers {

@@ -31,12 +31,10 @@ func (t *term) loop(ctx context.Context) error {
 	defer idle.Stop()
 	t.soon = time.NewTimer(time.Hour)
 	defer t.soon.Stop()
-	reading, stopReading := context.WithCancel(ctx)
-	t.lanes.ready = make(chan laneStepDue, 1)
+	t.openLanes(ctx)
 	defer t.closeLanes()
-	defer stopReading()
 	for resting := false; ; {
-		t.feedLanes(reading)
+		t.feedLanes()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -70,13 +70,18 @@ func (t *term) serveWhileWaiting(ctx context.Context, wait <-chan struct{}) erro
 	t.giveRows()
 	commit := time.NewTimer(t.group.CommitEvery - t.group.Now().Sub(t.lastCommit))
 	defer commit.Stop()
-	for waiting := true; waiting; {
+	for waiting := true; waiting || t.lanes.held != nil; {
+		t.feedLanes()
 		var err error
 		select {
 		case <-ctx.Done():
 			err = ctx.Err()
 		case <-wait:
-			waiting = false
+			waiting, wait = false, nil
+		case due := <-t.lanes.ready:
+			err = t.stepLane(ctx, due)
+		case <-t.lanes.hold:
+			t.lanes.release()
 		case <-t.wake:
 			waiting, err = false, t.change(ctx)
 		case <-t.saveNow:
