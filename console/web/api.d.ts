@@ -664,20 +664,38 @@ export interface components {
             sources?: string[];
             into?: string[];
             /** @enum {unknown} */
-            state: "starting" | "running" | "waiting" | "suspended";
+            state: "starting" | "running" | "waiting" | "suspended" | "catching-up" | "switching";
+            /** @description The progress in the state `catching-up`, in records of all partitions. */
+            catchUp?: {
+                done: number;
+                left: number;
+                percent: number;
+            };
+            /** @description The newest change of the query. */
+            switch?: {
+                /**
+                 * Format: date-time
+                 * @description The previous query writes the rows up to this event time.
+                 */
+                at?: string;
+                /** @description True while the previous query is still running. */
+                pending: boolean;
+            };
+            /** @description True if the pipeline was started in the past. */
+            backfilled?: boolean;
             cause?: string;
             /** @description Warnings about the query, its input records and any skipped records. */
             remarks?: string[];
             /** @description Only in the response to PUT: the warnings among `remarks`, with their positions. */
             warningDetails?: components["schemas"]["PipelineWarning"][];
-            /** @description The number of records, in all partitions, that were skipped because the pipeline was suspended. */
+            /** @description The number of records, in all partitions, that retention deleted while the pipeline was suspended or catching up. */
             skipped?: number;
             /** @description Where the pipeline starts reading each source. It is included only in the response to PUT. */
             starts?: {
                 /** @description The name of the topic. */
                 source: string;
                 /** @enum {unknown} */
-                at: "present" | "oldest" | "position" | "continue" | "unknown";
+                at: "present" | "oldest" | "position" | "past" | "continue" | "switch" | "unknown";
                 /** @description A human-readable description of the start position. */
                 text: string;
             }[];
@@ -698,7 +716,7 @@ export interface components {
                 keyMismatch: number;
                 /** @description The first offset that the pipeline reads. */
                 startOffset?: number;
-                /** @description The number of records that were skipped because the pipeline was suspended. */
+                /** @description The number of records that retention deleted while the pipeline was suspended or catching up. */
                 skipped?: number;
             }[];
         };
@@ -721,6 +739,8 @@ export interface components {
             /** @description All topics that the pipeline would read. It is included if there are several. */
             sources?: string[];
             into: string[];
+            /** @description True if the changed query would recompute its open windows from the log. */
+            recomputes?: boolean;
             /** @description True if a pipeline with this name is running and would keep its open windows. */
             keepsWindows: boolean;
         };
@@ -836,6 +856,8 @@ export interface components {
             start: string;
             closed: boolean;
             records: number;
+            /** @description True if the window began before the pipeline did. */
+            partial?: boolean;
             /** @description The number of groups. It is omitted if the groups were not counted. */
             keys?: number;
             /** @description The number of rows that the window produced when it closed. */
