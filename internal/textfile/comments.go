@@ -1,6 +1,9 @@
 package textfile
 
-import "bytes"
+import (
+	"bytes"
+	"unicode/utf8"
+)
 
 // HashComments finds what follows a # at the start of a line, blanks before it left out.
 func HashComments(text []byte) (found [][2]int) {
@@ -28,7 +31,8 @@ func TailComments(text []byte) (found [][2]int) {
 }
 
 // SQLComments finds what follows -- in a line and what stands between /* and */, which
-// nest, but not within a string or a quoted name.
+// nest, but not within a string or a quoted name. It also finds the no-break spaces of
+// Windows-1252 between words, which a query gets when it is copied from a web page.
 func SQLComments(text []byte) (found [][2]int) {
 	for at := 0; at < len(text); {
 		switch rest := text[at:]; {
@@ -50,8 +54,12 @@ func SQLComments(text []byte) (found [][2]int) {
 				return found // it never ends, which is for the parser to tell
 			}
 			at += n + 2
-		default:
+		case rest[0] == 0xa0:
+			found = append(found, [2]int{at, at + 1})
 			at++
+		default:
+			_, n := utf8.DecodeRune(rest)
+			at += n
 		}
 	}
 	return found

@@ -70,6 +70,16 @@ func TestDecodeRefusesOtherEncodingsWithTheirLine(t *testing.T) {
 	}
 }
 
+func TestSQLMayHaveTheNoBreakSpacesOfWindows1252(t *testing.T) {
+	got, err := Decode([]byte("SELECT\xa0\xa0città FROM\xa0s"), SQLComments) // the second byte of à is 0xa0
+	if want := "SELECT\u00a0\u00a0città FROM\u00a0s"; err != nil || string(got) != want {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if _, err := Decode([]byte("SELECT 'a\xa0b'"), SQLComments); err == nil {
+		t.Error("a string is accepted in another encoding")
+	}
+}
+
 func TestCommentsMayBeInAnyEncoding(t *testing.T) {
 	got, err := Decode([]byte("-- im B\xfcro\nSELECT 'a' /* \x80 \x81 */"), SQLComments)
 	if want := "-- im Büro\nSELECT 'a' /* € ? */"; err != nil || string(got) != want {

@@ -113,6 +113,8 @@ type applyClause struct {
 	alias    string
 	// reference is set for a JOIN with reference data, whose ON is arg.
 	reference *referenceJoin
+	// formerName says that the text has GetElements, as GetArrayElements was first called.
+	formerName bool
 }
 
 type join struct {
@@ -143,7 +145,7 @@ const (
 )
 
 func (k windowKind) String() string {
-	return [...]string{"TumblingWindow", "HoppingWindow", "SlidingWindow", "SessionWindow"}[k]
+	return [...]string{"TumblingWindow", "HoppingWindow", "SlidingWindow", "SessionWindow", "System.Timestamp"}[k]
 }
 
 type windowDef struct {

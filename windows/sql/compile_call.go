@@ -17,8 +17,8 @@ func aggregateOf(name string) (windows.AggregateKind, bool) {
 	return 0, false
 }
 
-// isLater reports whether a function of the dialect cannot be called in an expression yet.
-func isLater(name string) bool {
+// givesRows reports whether a function can only follow APPLY.
+func givesRows(name string) bool {
 	return equalNames(name, "GetArrayElements") || equalNames(name, "GetRecordProperties")
 }
 
@@ -47,8 +47,8 @@ func (c *compiler) call(x *call) (code, error) {
 	if x.over != nil || isAnalytic(x) {
 		return code{}, misplacedAnalytic(x)
 	}
-	if isLater(x.name) {
-		return code{}, unsupported(x.Pos, "function "+x.name)
+	if givesRows(x.name) {
+		return code{}, errorAt(x.Pos, "", "%s returns rows, so it cannot be used in an expression; write CROSS APPLY %[1]s(…) AS name after the source", x.name)
 	}
 	if kind, ok := aggregateOf(name); ok {
 		return c.aggregate(x, kind)

@@ -207,6 +207,9 @@ func (c *compiler) resultColumn(x *columnRef) (code, error) {
 			return c.member(&memberExpr{x.Pos, key, rest})
 		}
 	}
+	if len(x.path) == 0 && x.apply > 0 && c.tables[x.apply] != "" { // reference.*
+		return code{}, starWithGroups(x.Pos)
+	}
 	name := printExpr(x)
 	if in := c.q.Input; in != nil && in.Inputs != nil && len(x.path) == 1 {
 		name = x.path[0] // the column of an operator is named by the user's own text

@@ -26,7 +26,7 @@ func (c *compiler) group(s *selectStmt) error {
 			continue
 		}
 		if s.isSnapshot(g.expr) {
-			window, c.q.Window = &windowDef{kind: snapshot}, &windows.Window{Size: 1, Hop: 1, Origin: windows.Origin}
+			window = &windowDef{kind: snapshot}
 			continue
 		}
 		k := c.compileExpr(g.expr)
@@ -53,9 +53,12 @@ func (c *compiler) group(s *selectStmt) error {
 	}
 	c.nameWindow(window)
 	var err error
-	if window.isKeyed() {
+	switch {
+	case window.isKeyed():
 		err = c.keyedWindow(s, window)
-	} else if window.kind != snapshot {
+	case window.kind == snapshot:
+		c.q.Window = &windows.Window{Size: 1, Hop: 1, Origin: windows.Origin}
+	default:
 		err = c.window(s, window)
 	}
 	if err != nil {

@@ -115,10 +115,10 @@ func boundTo(names map[string]string, name string) (topic string, bound bool) {
 // refuse reports the clauses of a query that can't run yet.
 func (c *compiler) refuse(s *selectStmt) {
 	if s.top != nil {
-		c.faults.add(unsupported(s.top.pos, "TOP"))
+		c.faults.add(unsupported(s.top.pos, "TOP", "to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)"))
 	}
 	c.refuseTableAsStream(s)
 	if s.emit != nil && s.emit.early {
-		c.faults.add(unsupported(s.emit.pos, "EMIT EARLY"))
+		c.faults.add(unsupported(s.emit.pos, "EMIT EARLY", "for frequent results over a long period, use a HoppingWindow with a short hop"))
 	}
 }

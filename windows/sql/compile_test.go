@@ -9,37 +9,15 @@ import (
 )
 
 func TestExampleQueries(t *testing.T) {
-	const runs = ""
-	want := map[string]string{
-		"Q1": runs, "Q2": runs, "Q3": runs, "Q4": runs, "Q5": runs, "Q6": runs, "Q9": runs, "Q11": runs, "Q12": runs, "Q20": runs, "Q21": runs, "Q22": runs, "Q25": runs, "Q27": runs,
-		"Q7":  runs,
-		"Q8":  runs,
-		"Q10": runs,
-		"Q13": runs,
-		"Q14": runs,
-		"Q15": runs,
-		"Q16": runs,
-		"Q17": runs,
-		"Q18": runs,
-		"Q19": runs,
-		"Q23": runs,
-		"Q24": runs,
-		"Q26": runs,
-		"Q28": runs,
-	}
 	all := examples(t)
-	if len(want) != len(all) {
-		t.Errorf("%d of %d examples listed", len(want), len(all))
+	if len(all) != 28 {
+		t.Errorf("%d examples", len(all))
 	}
 	for name, text := range all {
-		// The examples group by site as if the source were partitioned by it.
-		_, err := Compile(text, Options{SinglePartition: true, References: []string{"twin", "fences"}})
-		got := ""
-		if err != nil {
-			got = err.Error()
-		}
-		if got != want[name] {
-			t.Errorf("%s:\n got %s\nwant %s", name, got, want[name])
+		for _, single := range []bool{true, false} {
+			if _, err := Compile(text, Options{SinglePartition: single, References: []string{"twin", "fences"}}); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
 		}
 	}
 }
@@ -99,8 +77,8 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT IoTHub.x FROM devices", "line 1, column 8: IoTHub has no field x; expected MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, EnqueuedTime or StreamId"},
 		{"SELECT a" + strings.Repeat(".a", 70) + " FROM s", "line 1, column 8: the column is nested more than 64 levels deep"},
 		// what comes later
-		{"SELECT TOP 5 a FROM s", "line 1, column 12: not supported yet: TOP"},
-		{"SELECT deviceId" + g + " EMIT EARLY EVERY second, 1", "line 1, column 64: not supported yet: EMIT EARLY"},
+		{"SELECT TOP 5 a FROM s", "line 1, column 12: not supported yet: TOP; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)"},
+		{"SELECT deviceId" + g + " EMIT EARLY EVERY second, 1", "line 1, column 64: not supported yet: EMIT EARLY; for frequent results over a long period, use a HoppingWindow with a short hop"},
 	} {
 		_, err := Compile(c.text, Options{})
 		if err == nil {
@@ -282,8 +260,20 @@ func TestExplain(t *testing.T) {
 	}
 }
 
+// operatorSeeds have the syntax of joins, analytic functions, the other windows, twins and user functions.
+var operatorSeeds = []string{
+	"SELECT *, LAG(a.x, 2, 0) OVER (PARTITION BY b.k LIMIT DURATION(hour, 1) WHEN b.y > 0) AS l FROM s a TIMESTAMP BY t LEFT JOIN u b ON a.k = b.k AND ABS(DATEDIFF(second, a, b)) < 5",
+	"SELECT System.Window().Id, uda.f(udf.g(s)) FROM s GROUP BY k, Windows(Window('a', Sliding(second, 5)), Window('b', Session(second, 1, 9) OVER (PARTITION BY j)), Window('c', System.Timestamp()))",
+	"SELECT $twin.tags.site, r.*, ISNULL(ST_DISTANCE(CreatePoint(a, b), r.p), 0) AS d FROM devices d JOIN r ON d.k = r.k OUTER APPLY GetElements(r.l) e",
+	"WITH p AS (SELECT k, COUNT(*) AS n FROM s GROUP BY k, Tumbling(day, 1, 'Europe/Rome') UNION SELECT k, ISFIRST(hour, 1) AS n FROM s PARTITION BY j INTO 2) " +
+		"SELECT AnomalyDetection_ChangePoint(n, 80, 20) OVER (LIMIT DURATION(day, 2)) AS c FROM p PARTITION BY PartitionId",
+}
+
 func FuzzCompileNeverPanics(f *testing.F) {
 	for _, text := range examples(f) {
+		f.Add(text)
+	}
+	for _, text := range operatorSeeds {
 		f.Add(text)
 	}
 	f.Add(hoppingQuery)
@@ -292,6 +282,11 @@ func FuzzCompileNeverPanics(f *testing.F) {
 	f.Add("WITH a AS (SELECT *, b AS c FROM s) SELECT Collect(), CollectTop(2) OVER (ORDER BY a DESC), TopOne(s) OVER (ORDER BY a), STRING_AGG(s, ','), LASTVALUE(b), " +
 		"PERCENTILE_CONT(0.5) OVER (ORDER BY a), APPROX_PERCENTILE(a, 1), COUNT(DISTINCT s) FROM a GROUP BY TumblingWindow(second, 1)")
 	f.Fuzz(func(t *testing.T, text string) {
+		assumed, _ := Compile(text, Options{Assume: true})
+		for _, q := range assumed {
+			q.Hash()
+			q.Explain()
+		}
 		queries, err := Compile(text, Options{SinglePartition: true})
 		if err != nil {
 			if _, ok := errors.AsType[*Error](err); !ok {

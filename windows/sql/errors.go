@@ -39,11 +39,10 @@ func errorAt(p Pos, expected, format string, args ...any) *Error {
 	return &Error{Line: p.Line, Column: p.Column, Msg: fmt.Sprintf(format, args...), Expected: expected}
 }
 
-func unsupported(p Pos, what string) *Error {
-	return errorAt(p, "", notYet+"%s", what)
+// unsupported refuses a construct of the dialect by its name, and says what to write instead.
+func unsupported(p Pos, what, instead string) *Error {
+	return errorAt(p, "", "not supported yet: %s; %s", what, instead)
 }
-
-const notYet = "not supported yet: "
 
 // DataError says why a record can't be read at all. It goes to the
 // dead-letter topic and the partition goes on.

@@ -75,7 +75,7 @@ func (c *compiler) explore(x expr, first error) {
 	}
 	c.explored[u] = true
 	f, isCall := x.(*call)
-	if isCall && c.windowed && (f.over.analytic() || isLater(f.name) || isUnknown(f)) {
+	if isCall && c.windowed && (f.over.analytic() || givesRows(f.name) || isUnknown(f)) {
 		c.faults.add(first) // its arguments may be columns that no group has
 		return
 	}

@@ -14,7 +14,7 @@ var specialFunctions = []string{"COALESCE", "ISNULL", "IIF", "NULLIF", "REGEXMAT
 // isUnknown reports whether x calls a function that the language does not have.
 func isUnknown(x expr) bool {
 	f, ok := x.(*call)
-	return ok && f.name != atTimeZone && !isLater(f.name) && !isUserCall(f.name) && !slices.ContainsFunc(functionNames(), func(name string) bool { return equalNames(name, f.name) })
+	return ok && f.name != atTimeZone && !givesRows(f.name) && !isUserCall(f.name) && !slices.ContainsFunc(functionNames(), func(name string) bool { return equalNames(name, f.name) })
 }
 
 // FunctionNames returns the sorted names of all functions and aggregates that a query can call.

@@ -85,7 +85,7 @@ func TestScriptsThatMultiplyAreRefused(t *testing.T) {
 		{chained("SELECT a FROM s", 10, "SELECT a FROM p UNION SELECT a FROM p", "SELECT a"+strings.Repeat(" + a", 1500)+" FROM p"), "the script is too large"},
 		{"SELECT 0" + strings.Repeat(" + REGEXMATCH(a, '"+strings.Repeat("[ab]{1000}", 50)+"')", 100) + " FROM s", "the script is too large"},
 		{chained("SELECT f(a) AS a FROM s", 100, "SELECT a + a + a AS a FROM p", "SELECT a FROM p"), "unknown function f"},
-		{chained("SELECT a FROM s", 100, "SELECT a + a + a AS a FROM p", "SELECT COUNT(*) FROM p PARTITION BY a GROUP BY"+byMinute), "PARTITION BY key a + a + a"},
+		{chained("SELECT a FROM s", 100, "SELECT a + a + a AS a FROM p", "SELECT COUNT(*), f(1) FROM p PARTITION BY a GROUP BY"+byMinute), "unknown function f"},
 	} {
 		var err error
 		if n := allocated(func() { _, err = Compile(c.script, Options{}) }); n > 256<<20 {

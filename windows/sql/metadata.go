@@ -69,6 +69,19 @@ func (c *compiler) metadata(x *call) (code, error) {
 		if i := slices.IndexFunc(eventHubMetadata, func(m metadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
 			return varying(func(e *Env) windows.Value { return eventHubMetadata[i].value(e.envelope) }), nil
 		}
+		if ofHub, routed := strings.CutPrefix(strings.ToLower(rest), "iot"); routed { // as on an endpoint of a hub's route
+			c.usesNew("the metadata property EventHub." + clip(rest))
+			if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return equalNames(m.name, ofHub) }); i >= 0 {
+				return varying(hubMetadata[i].value), nil
+			}
+			if ofHub == "enqueuetime" {
+				b = builtinEnqueued
+			}
+		}
+	case equalNames(name, "BlobName"), equalNames(name, "BlobLastModifiedUtcTime"):
+		c.usesNew("the metadata of a blob")
+		c.warn(lit.Pos, "the metadata property "+name+" is always NULL, because a pipeline does not read blobs")
+		return varying(func(*Env) windows.Value { return windows.Value{} }), nil
 	case equalNames(name, "IoTHub.EnqueueTime"):
 		b = builtinHubEnqueued
 	case equalNames(first, "IoTHub") && dotted:

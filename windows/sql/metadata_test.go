@@ -8,6 +8,7 @@ func TestMetadataAndTheRecordOfASource(t *testing.T) {
 		{"GetMetadataPropertyValue(devices, 'IoTHub.ConnectionDeviceId') AS x", `d1 {"x":"d1"}`},
 		{"GetMetadataPropertyValue(devices, 'EventId') AS x", `d1 {"x":"2-40"}`},
 		{"GetMetadataPropertyValue(devices, '[User].[site]') AS x, GetMetadataPropertyValue(devices, 'User.none') AS y", `d1 {"x":"<site>","y":null}`},
+		{"GetMetadataPropertyValue(devices, '[EventHub].[IoTMessageId]') AS x, GetMetadataPropertyValue(devices, 'BlobName') AS y", `d1 {"x":"m1","y":null}`},
 		{"GetMetadataPropertyValue(devices, 'PartitionId') AS x", `d1 {"x":2}`},
 		{"GetRecordPropertyValue(devices, 'a b') AS x", `d1 {"x":5}`},
 		{"GetRecordPropertyValue(devices, CONCAT('a', ' b')) AS x", `d1 {"x":5}`},

@@ -141,7 +141,7 @@ func (p *parser) sourceItem() (*sourceItem, error) {
 				item.partCount = &c
 			}
 		case p.is("MATCH_RECOGNIZE"):
-			return nil, unsupported(t.pos, "MATCH_RECOGNIZE")
+			return nil, unsupported(t.pos, "MATCH_RECOGNIZE", "compare each row with earlier ones by LAG or LAST, or join the stream with itself")
 		default:
 			return item, nil
 		}
@@ -159,6 +159,9 @@ func (p *parser) apply() (*applyClause, error) {
 		if p.word(strings.ToUpper(f)) {
 			a.function = f
 		}
+	}
+	if a.function == "" && p.word("GETELEMENTS") {
+		a.function, a.formerName = "GetArrayElements", true
 	}
 	if a.function == "" {
 		return nil, p.unexpected("GetArrayElements or GetRecordProperties")

@@ -143,7 +143,6 @@ func TestParseErrorsNameThePlaceAndWhatMayStandThere(t *testing.T) {
 		{"SELECT a FROM s GROUP BY TumblingWindow(month, 1)", "line 1, column 41: unexpected 'month'; expected day, hour, minute, second, millisecond or microsecond"},
 		{"SELECT a FROM s GROUP BY Tumbling(second, 1.5)", "line 1, column 43: unexpected number 1.5; expected an integer"},
 		{"SELECT a FROM s GROUP BY Windows(Window(\"x\", Tumbling(second, 1)))", "line 1, column 41: strings take single quotes, not double quotes; expected 'x'"},
-		{"SELECT a FROM s GROUP BY Windows(Tumbling(second, 1), System.Timestamp())", "line 1, column 55: not supported yet: System.Timestamp() in Windows(…)"},
 		{"SELECT a\xff FROM s", "line 1, column 9: the script is not valid UTF-8; save the file as UTF-8"},
 		{"SELECT " + strings.Repeat("(", 500) + "a", "line 1, column 136: the query is nested more than 128 levels deep; move a part of it into a WITH step"},
 		{"SELECT " + strings.Repeat("- ", 500) + "a", "line 1, column 264: the query is nested more than 128 levels deep; move a part of it into a WITH step"},
@@ -247,6 +246,9 @@ func TestOneMistakeGivesOneError(t *testing.T) {
 
 func FuzzParserRoundTrip(f *testing.F) {
 	for _, text := range examples(f) {
+		f.Add(text)
+	}
+	for _, text := range operatorSeeds {
 		f.Add(text)
 	}
 	f.Add("SELECT -(-1), a = b.c, [x]].y] AS 'z' FROM [a.b] t WHERE NOT a LIKE 'x' AND CASE a WHEN 1 THEN 2 END IN (1, -2.5e3)")

@@ -51,11 +51,8 @@ func (p *parser) groupItem() (groupItem, error) {
 
 // namedWindow reads window or Window('id', window).
 func (p *parser) namedWindow() (*windowDef, error) {
-	if p.is("SYSTEM") {
-		return nil, unsupported(p.peek().pos, "System.Timestamp() in Windows(…)")
-	}
 	if !p.is("WINDOW") {
-		return p.window()
+		return p.listedWindow()
 	}
 	p.at++
 	if err := p.needSymbol("("); err != nil {
@@ -71,12 +68,24 @@ func (p *parser) namedWindow() (*windowDef, error) {
 	if err := p.needSymbol(","); err != nil {
 		return nil, err
 	}
-	w, err := p.window()
+	w, err := p.listedWindow()
 	if err != nil {
 		return nil, err
 	}
 	w.named, w.id = true, id.text
 	return w, p.needSymbol(")")
+}
+
+// listedWindow reads a window of Windows(…), where System.Timestamp() can only be the snapshot window.
+func (p *parser) listedWindow() (*windowDef, error) {
+	if !p.is("SYSTEM") || !p.ahead(1).is(".") || p.ahead(2).upper() != "TIMESTAMP" {
+		return p.window()
+	}
+	w := &windowDef{pos: p.peek().pos, kind: snapshot}
+	if p.at += 3; p.symbol("(") {
+		return w, p.needSymbol(")")
+	}
+	return w, nil
 }
 
 func (p *parser) window() (*windowDef, error) {

@@ -299,7 +299,7 @@ func (p *printer) window(w *windowDef) {
 	p.put(w.kind.String(), "(")
 	if w.kind == session {
 		p.put(w.size.text("Timeout"), ", ", w.hop.text("MaxDuration"))
-	} else {
+	} else if w.kind != snapshot {
 		p.put(w.size.text("Duration"))
 	}
 	if w.kind == hopping {

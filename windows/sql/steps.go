@@ -231,7 +231,7 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 		if err := u.spend(q.pos, size+len(inner.items)*(1+size/64)/8); err != nil {
 			return nil, err
 		}
-		m, err := merge(outer, inner, st)
+		m, err := merge(u.withoutMissingKeys(outer, inner, st), inner, st)
 		if err != nil {
 			return nil, err
 		}

@@ -45,6 +45,9 @@ func (u *compilation) prepare(q *selectStmt, st *step) (size int, err error) {
 		if a.pos.after(u.lastApply) {
 			u.lastApply = a.pos
 		}
+		if a.formerName {
+			u.usesNew("GetElements")
+		}
 		if a.function == "GetRecordProperties" {
 			q.markRecord(a.arg)
 		}
