@@ -55,6 +55,22 @@ func TestFunctionsComeFromFiles(t *testing.T) {
 	}
 }
 
+func TestAnExceptionAfterAShuffleIsReadable(t *testing.T) {
+	dir := put(t, map[string]string{"case.yaml": `
+query: |
+  WITH w AS (SELECT site, COUNT(*) AS n, MAX(temperature) AS highest, MIN(temperature) AS lowest FROM s GROUP BY site, TumblingWindow(day, 1))
+  SELECT udf.check(w) AS ok FROM w
+functions: {check: "function main(row) { throw new Error('too hot'); }"}
+partitions: 2
+inputs: [{deviceId: a, site: x, temperature: 90}]
+expect: [{ok: 1}]
+`})
+	text := runFile(t, filepath.Join(dir, "case.yaml"), Options{})[0]
+	if !strings.Contains(text, "a row of an earlier stage: ") || !strings.Contains(text, "…: Error: too hot") {
+		t.Error(text)
+	}
+}
+
 func TestAUserAggregateGetsAllValuesOrNone(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")

@@ -152,6 +152,10 @@ func (o *Outcome) putAside(b *bytes.Buffer, what string, list []trial.Refusal) {
 		if r.Detail != "" {
 			text += ": " + r.Detail
 		}
+		if r.OfStage() {
+			fmt.Fprintf(b, "    a row of an earlier stage: %s\n", shown([]byte(text)))
+			continue
+		}
 		fmt.Fprintf(b, "    record %d of %s: %s", r.Record+1, r.Source, shown([]byte(text)))
 		if place := o.place(r); place != "" {
 			fmt.Fprintf(b, " (%s)", place)

@@ -29,6 +29,9 @@ func (c *compiler) group(s *selectStmt) error {
 			window = &windowDef{kind: snapshot}
 			continue
 		}
+		if r, ok := g.expr.(*columnRef); ok && len(r.path) == 1 && r.apply == 0 && equalNames(s.from.alias, r.path[0]) {
+			c.warn(r.Pos, "in GROUP BY, "+clip(r.path[0])+" means the column of that name and not the whole record; list the columns that you want to group by")
+		}
 		k := c.compileExpr(g.expr)
 		if _, known := c.groups[k.folded]; !known {
 			c.groups[k.folded] = len(c.q.Keys)

@@ -299,7 +299,9 @@ func (c *compiler) caller(x *call, f *UserFunction) func(e *Env, args []windows.
 		v, err := e.Functions.Call(call)
 		*call = UserCall{} // the arguments refer to the record
 		if err != nil {
-			return e.fail(x, windows.Value{}, err.Error())
+			// The record of a step is printed as its whole SELECT, which would bury the exception.
+			e.refuse(clipTo(printExpr(x), 80), err.Error())
+			return windows.Value{}
 		}
 		if !e.copies(&v) {
 			return windows.Value{}

@@ -205,6 +205,9 @@ func TestWarnings(t *testing.T) {
 		"WITH m AS (SELECT REGEXMATCH(a, 'x') AS hit FROM s) SELECT 1 FROM m WHERE hit = 1": "line 1, column 19: REGEXMATCH(…) = 1",
 		"SELECT REGEXMATCH(a, '[x') FROM s":                                                 "line 1, column 22: the pattern of REGEXMATCH is malformed",
 		"SELECT *, v * 10 AS v FROM s":                                                      "line 1, column 11: the column v of * comes first",
+		"SELECT r.a FROM s r GROUP BY r, Tumbling(day, 1)":                                  "line 1, column 30: in GROUP BY, r means the column",
+		"SELECT a FROM s PARTITION BY b GROUP BY a, Tumbling(day, 1)":                       "line 1, column 30: the PARTITION BY key b is not in GROUP BY",
+		"WITH p AS (SELECT a FROM s) SELECT a FROM p PARTITION BY b":                        "line 1, column 58: the step p has no column b",
 		"SELECT a FROM s WHERE REGEXMATCH(a, 'x') > 0":                                      "",
 		"SELECT v * 10 AS v, * FROM s":                                                      "",
 	} {

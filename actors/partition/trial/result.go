@@ -49,6 +49,9 @@ type Refusal struct {
 	Record int `json:"-"`
 }
 
+// OfStage reports whether a row between two stages was put aside, rather than a record of a source.
+func (f *Refusal) OfStage() bool { return f.Source == shuffleTopic }
+
 // add takes over the outputs of a core, whose buffers are used again.
 func (r *Result) add(e *partition.Effects) error {
 	text := make([]byte, 0, e.Bytes())
