@@ -105,6 +105,9 @@ func refusals(list []trial.Refusal) []api.Refusal {
 	out := make([]api.Refusal, len(list))
 	for i, r := range list {
 		out[i] = api.Refusal{Reason: r.Reason, Detail: r.Detail, Source: r.Source, Key: r.Key, Events: r.Events}
+		if r.OfStage() {
+			out[i].Source = ""
+		}
 	}
 	return out
 }
