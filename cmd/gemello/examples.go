@@ -109,12 +109,15 @@ var examples = map[string]string{
 		"gemello pipeline apply hourly -f hourly.sql --from -1d\n" +
 		"gemello pipeline apply hot --query \\\n" +
 		"  'SELECT deviceId, temperature INTO hot FROM devices WHERE temperature > 90'",
-	"pipeline list":    "gemello pipeline list",
-	"pipeline show":    "gemello pipeline show recent",
-	"pipeline time":    "gemello pipeline time recent",
-	"pipeline delete":  "gemello pipeline delete recent",
-	"pipeline resume":  "gemello pipeline resume recent",
-	"pipeline explain": "gemello pipeline explain recent",
+	"pipeline list":           "gemello pipeline list",
+	"pipeline show":           "gemello pipeline show recent",
+	"pipeline time":           "gemello pipeline time recent",
+	"pipeline delete":         "gemello pipeline delete recent",
+	"pipeline resume":         "gemello pipeline resume recent",
+	"pipeline explain":        "gemello pipeline explain recent",
+	"pipeline reference set":  "gemello pipeline reference set too-hot limits limits.csv",
+	"pipeline reference list": "gemello pipeline reference list too-hot",
+	"pipeline reference show": "gemello pipeline reference show too-hot limits",
 	"pipeline why": "gemello pipeline why recent --key sensor-1 \\\n" +
 		"  --end 2026-01-02T03:04:05Z",
 	"pipeline test": "gemello pipeline test alarms.case.yaml\n" +
