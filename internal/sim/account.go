@@ -21,6 +21,7 @@ type account struct {
 	twins    map[string]json.RawMessage // newest record of the twins topic, by device
 	queries  []query
 	rows     map[string][]result // by query name
+	pairs    map[pair]int        // how often the join has written each row
 	sequence sequence            // of the events topic
 	refused  []string            // rows of the late and dead-letter topics
 }
@@ -143,6 +144,7 @@ func headerOf(rec *eventlog.Record, name string) string {
 // readOutputs reads what the nodes committed, with the rows of these queries.
 func (a *account) readOutputs(ctx context.Context, log *eventlog.Log, hub string, queries []query) error {
 	a.queries, a.rows, a.refused, a.sequence = queries, map[string][]result{}, nil, sequence{}
+	a.pairs = map[pair]int{}
 	clear(a.twins)
 	for i := range queries {
 		q := &queries[i]
@@ -151,10 +153,17 @@ func (a *account) readOutputs(ctx context.Context, log *eventlog.Log, hub string
 				DeviceID, Site string
 				N, S, Lo, Hi   int64
 				E              time.Time
+
+				Partner         string // of the join
+				Seq, PartnerSeq int64
 			}
 			at := fmt.Sprintf("%s/%d@%d", rec.Topic, rec.Partition, rec.Offset)
 			if err := json.Unmarshal(rec.Value, &r); err != nil {
 				return fmt.Errorf("cannot parse the result row at %s (content: %s): %w", at, rec.Value, err)
+			}
+			if q.within > 0 {
+				a.pairs[pair{message{r.DeviceID, r.Seq}, message{r.Partner, r.PartnerSeq}, r.S, r.E.UTC()}]++
+				return nil
 			}
 			a.rows[q.name] = append(a.rows[q.name], result{group{r.E.UTC(), q.by.member(r.DeviceID, r.Site)}, row{r.N, r.S, r.Lo, r.Hi}, at})
 			return nil

@@ -36,13 +36,13 @@ const (
 
 // queries are those that all nodes can run, and the load leaves room for: a1f756f3, which runs only
 // as a single node, refuses groups that have records in several partitions. No earlier build has
-// twin columns.
+// twin columns, session windows or joins.
 func (o *ClusterOptions) queries() []query {
 	if o.Rate >= LoadRate {
 		return queries[:1]
 	}
 	return slices.DeleteFunc(slices.Clone(queries), func(q query) bool {
-		return o.With != "" && (q.by == byTwin || q.by != byDevice && o.Nodes <= 1)
+		return o.With != "" && (q.by == byTwin || q.timeout > 0 || q.within > 0 || q.by != byDevice && o.Nodes <= 1)
 	})
 }
 

@@ -51,7 +51,7 @@ func TestQueriesAreThoseThatThereIsRoomFor(t *testing.T) {
 		o    ClusterOptions
 		want string
 	}{
-		{ClusterOptions{Rate: defaultRate}, "tumbling hopping arrival topic_tumbling topic_hopping sites everybody sites_arrival topic_sites twins"},
+		{ClusterOptions{Rate: defaultRate}, "tumbling hopping arrival topic_tumbling topic_hopping sites everybody sites_arrival topic_sites twins sessions site_sessions join"},
 		{ClusterOptions{Rate: defaultRate, With: "gemello"}, "tumbling hopping arrival topic_tumbling topic_hopping"},
 		{ClusterOptions{Rate: LoadRate}, "tumbling"},
 	} {

@@ -34,7 +34,8 @@
 // the time policies. No record is late or out of order, so the log alone determines every row.
 // Some queries group by values that all devices share, and the model is the same regardless of
 // which partitions hold the records. One query groups by twin properties that change during the
-// run, and the model takes their values from the patches before each message in the log.
+// run, and the model takes their values from the patches before each message in the log. Two
+// queries have session windows, and one is a left join of the messages with another topic.
 //
 // The package does not verify timing. It never uses an existing hub, and the names of its own
 // hubs start with [HubPrefix].

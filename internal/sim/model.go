@@ -12,6 +12,8 @@ type query struct {
 	topic     bool          // reads the run's own topic, else the devices
 	arrival   bool          // windows of arrival time
 	by        grouping
+	timeout   time.Duration // makes its windows sessions, whose maximum duration is size
+	within    time.Duration // makes it a join without windows, of records at most so far apart
 }
 
 // grouping is what a query groups by beside the window.
@@ -59,6 +61,9 @@ var queries = []query{
 	{name: "sites_arrival", size: time.Second, hop: time.Second, arrival: true, by: bySite},
 	{name: "topic_sites", size: time.Minute, hop: time.Minute, topic: true, by: bySite},
 	{name: "twins", size: 2 * time.Minute, hop: 2 * time.Minute, by: byTwin},
+	{name: "sessions", size: time.Minute, timeout: 15 * time.Second},
+	{name: "site_sessions", size: 20 * time.Second, timeout: 5 * time.Second, by: bySite},
+	{name: "join", within: 5 * time.Second},
 }
 
 // sites is how many there are. The messages of a device come from all of them in turn.
@@ -68,6 +73,9 @@ func siteOf(seq int64) string { return fmt.Sprintf("site-%d", seq%sites) }
 
 // text is the query in SQL for a hub.
 func (q *query) text(hub string) string {
+	if q.within > 0 {
+		return q.joinText(hub)
+	}
 	from, by, window := "devices", " TIMESTAMP BY t", fmt.Sprintf("TumblingWindow(second, %d)", int(q.size.Seconds()))
 	if q.topic {
 		from = inputTopic(hub)
@@ -75,7 +83,9 @@ func (q *query) text(hub string) string {
 	if q.arrival {
 		by = ""
 	}
-	if q.hop < q.size {
+	if q.timeout > 0 {
+		window = fmt.Sprintf("SessionWindow(second, %d, %d)", int(q.timeout.Seconds()), int(q.size.Seconds()))
+	} else if q.hop < q.size {
 		window = fmt.Sprintf("HoppingWindow(second, %d, %d)", int(q.size.Seconds()), int(q.hop.Seconds()))
 	}
 	greatest := "MAX(seq)"
@@ -114,14 +124,13 @@ type (
 // expect computes the rows of a query from the facts: every window that a fact
 // lies in, up to the last one that must have closed.
 func (q *query) expect(facts []fact, until time.Time) map[group]row {
+	if q.timeout > 0 {
+		return q.sessions(facts, until)
+	}
 	rows := map[group]row{}
 	for _, f := range facts {
 		// The first end at or after the fact: windows hold their end.
-		end := f.t.Truncate(q.hop)
-		if end.Before(f.t) {
-			end = end.Add(q.hop)
-		}
-		for ; end.Add(-q.size).Before(f.t); end = end.Add(q.hop) {
+		for end := roundUp(f.t, q.hop); end.Add(-q.size).Before(f.t); end = end.Add(q.hop) {
 			if end.After(until) {
 				break
 			}

@@ -82,6 +82,10 @@ func (v *Verdict) judgeRows(a *account, until time.Time) {
 	defer func() { v.WrongRows += v.Wrong - others }()
 	for i := range a.queries {
 		q := &a.queries[i]
+		if q.within > 0 {
+			v.judgePairs(q, a.pairs, q.pairs(a.facts, a.input, until))
+			continue
+		}
 		facts, rows := a.factsOf(q), a.rows[q.name]
 		v.Rows += len(rows)
 		seen := map[group]string{}

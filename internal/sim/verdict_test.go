@@ -82,6 +82,10 @@ func good() (*ledger, *account) {
 		if q.topic {
 			continue
 		}
+		if q.within > 0 {
+			a.pairs = q.pairs(a.facts, a.input, at(1000))
+			continue
+		}
 		if q.arrival {
 			a.rows[q.name] = []result{{group{at(1), q.by.member("d", siteOf(1))}, row{1, 10, 1, 1}, "x/0@0"}, {group{at(2), q.by.member("d", siteOf(2))}, row{2, 40, 2, 2}, "x/0@1"}}
 			continue
@@ -105,6 +109,7 @@ func TestVerdictFindsWhatIsWrong(t *testing.T) {
 	if v := judged(good()); !v.Passed() {
 		t.Fatalf("an account in order fails: %v", v.Findings)
 	}
+	unmatched := pair{left: message{"d", 1}, sum: 10, t: at(6)}
 	for _, c := range []struct {
 		name  string
 		spoil func(*ledger, *account)
@@ -127,6 +132,12 @@ func TestVerdictFindsWhatIsWrong(t *testing.T) {
 			a.rows["sites"] = append(a.rows["sites"], r)
 		}, func(v *Verdict) int { return v.Doubled }},
 		{"a row by a twin that was patched later", func(_ *ledger, a *account) { a.rows["twins"][0].member = twinSite(1, 0) }, func(v *Verdict) int { return v.WrongRows }},
+		{"a session that lacks a record", func(_ *ledger, a *account) { a.rows["sessions"][0].n-- }, func(v *Verdict) int { return v.WrongRows }},
+		{"an unmatched row that is missing", func(_ *ledger, a *account) { delete(a.pairs, unmatched) }, func(v *Verdict) int { return v.Lost }},
+		{"an unmatched row twice", func(_ *ledger, a *account) { a.pairs[unmatched]++ }, func(v *Verdict) int { return v.Doubled }},
+		{"an unmatched row for a message with a partner", func(_ *ledger, a *account) {
+			a.input = []fact{{"u", 1, 0, at(1), siteOf(1)}}
+		}, func(v *Verdict) int { return v.WrongRows }},
 		{"a row of no window", func(_ *ledger, a *account) { a.rows["tumbling"][0].end = at(7) }, func(v *Verdict) int { return v.Wrong }},
 		{"a record that counts in no window of arrival time", func(_ *ledger, a *account) { a.rows["arrival"] = a.rows["arrival"][1:] }, func(v *Verdict) int { return v.Lost }},
 		{"a record that counts in two of them", func(_ *ledger, a *account) { a.rows["arrival"][0].n++ }, func(v *Verdict) int { return v.Doubled }},
