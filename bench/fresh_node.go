@@ -2,6 +2,9 @@ package bench
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"os"
 	"time"
 )
 
@@ -10,6 +13,8 @@ import (
 type Node struct {
 	// MQTT is the address of the node's MQTT listener, which has no TLS.
 	MQTT string
+	// Kafka are the addresses at which clients write and read topics.
+	Kafka []string
 	// Stop stops the node and removes its directory.
 	Stop    func()
 	process *nodeProcess
@@ -22,7 +27,29 @@ func StartNode(ctx context.Context, binary, parent, host string, args ...string)
 	if err != nil {
 		return nil, err
 	}
-	return &Node{MQTT: p.mqtt, Stop: stop, process: p}, nil
+	return &Node{MQTT: p.mqtt, Kafka: p.info.Kafka, Stop: stop, process: p}, nil
+}
+
+// StartConfinedNode is like StartNode, but the node runs in a control group of Linux, so the kernel
+// kills the node if it needs more than limit bytes of memory.
+func StartConfinedNode(ctx context.Context, limit int64, binary, parent, host string, args ...string) (*Node, error) {
+	group, err := newMemoryGroup(limit)
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp(parent, "gemello-bench-")
+	if err != nil {
+		return nil, errors.Join(err, group.remove())
+	}
+	p, err := startNodeBy(ctx, group.command(binary), dir, host, args...)
+	if err != nil {
+		return nil, errors.Join(err, group.remove(), os.RemoveAll(dir))
+	}
+	return &Node{MQTT: p.mqtt, Kafka: p.info.Kafka, process: p, Stop: func() {
+		p.stop()
+		_ = group.remove() // an empty group does no harm
+		os.RemoveAll(dir)
+	}}, nil
 }
 
 // Call sends a request to a path below /api/v1, and decodes the response into out unless out is nil.
@@ -32,6 +59,31 @@ func (n *Node) Call(ctx context.Context, method, path string, body []byte, out a
 
 // CPU returns the user and system time that the node has used, or 0 where the system does not tell.
 func (n *Node) CPU() time.Duration { return n.process.cpu() }
+
+// Rest waits until the node has processed all records of its log.
+func (n *Node) Rest(ctx context.Context) error { return n.process.rest(ctx) }
+
+// PeakMemory returns the node's largest resident size so far in bytes, or 0 where the system does not tell.
+func (n *Node) PeakMemory() int64 { return n.process.peak() }
+
+// Metric returns the sum of the samples of one of the node's metrics.
+func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
+	text, err := n.process.scrape(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("cannot read the node's metrics: %w", err)
+	}
+	return sumSamples(text, name)
+}
+
+// Failure returns why the node has exited, or nil while the node is running.
+func (n *Node) Failure() error {
+	select {
+	case <-n.process.Exited():
+		return n.process.Failure()
+	default:
+		return nil
+	}
+}
 
 // Login holds what a device needs to connect over MQTT.
 type Login struct{ DeviceID, User, Password string }

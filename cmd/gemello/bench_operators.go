@@ -1,0 +1,38 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/bench/operators"
+	"github.com/gemello/gemello/hub/config"
+)
+
+func (a *app) newBenchOperatorsCmd() *cobra.Command {
+	var o operators.CompareOptions
+	var state config.Size
+	var confine bool
+	memory := config.Size(512 << 20)
+	cmd := &cobra.Command{Use: "operators", Short: "Compare the CPU time of joins, windows and LAG with a tumbling window, or run a large join"}
+	f := cmd.Flags()
+	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+		switch {
+		case f.Changed("state"):
+			return operators.LargeJoin(ctx, operators.LargeJoinOptions{NodeOptions: o.NodeOptions, State: int64(state), Memory: int64(memory), Confine: confine}, a.stdout)
+		case f.Changed("memory") || confine:
+			return config.Usagef("--memory and --cgroup can be used only with --state")
+		}
+		return operators.Compare(ctx, o, a.stdout)
+	})
+	f.IntVar(&o.Records, "records", 2_000_000, "number of device messages that each query reads")
+	f.IntVar(&o.Devices, "devices", 1000, "number of devices")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of times to run each query")
+	f.TextVar(&state, "state", state, "instead of the comparison, run a join with this much state, such as 2GiB")
+	f.TextVar(&memory, "memory", memory, "with --state: the node's limits.total_memory")
+	f.BoolVar(&confine, "cgroup", false, "with --state: also enforce --memory with a cgroup (needs root on Linux)")
+	for _, name := range []string{"records", "devices", "rounds"} {
+		cmd.MarkFlagsMutuallyExclusive("state", name)
+	}
+	return cmd
+}
