@@ -72,7 +72,9 @@ func (c *Core) merge(r *partition.Record) error {
 		}
 		return err
 	}
-	if s.settings > c.version {
+	// A replay has all pipelines of its checkpoint that still exist, and cannot switch to others. The
+	// record's settings may well be newer than the checkpoint's, if they changed nothing on this core.
+	if s.settings > c.version && !c.suppressed {
 		return partition.ErrPlans
 	}
 	return nil // its pipeline is gone

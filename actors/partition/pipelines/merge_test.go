@@ -26,6 +26,20 @@ func TestARecordOfAnUnknownPipelineAsksForNewerSettings(t *testing.T) {
 	}
 }
 
+// A core takes the records of its pipelines whatever settings their senders run by, so its checkpoint
+// may have older settings than those records. The pipeline may be gone when they are replayed.
+func TestAReplayPassesTheRecordsOfAPipelineThatIsGone(t *testing.T) {
+	c := New(Options{Merges: true}, 0)
+	if _, err := c.Rebuild(nil, 4, nil, 7); err != nil {
+		t.Fatal(err)
+	}
+	c.Suppress(true)
+	s := shuffled{kind: shuffleWatermark, pipeline: [8]byte{1}, settings: 5, of: 1, time: windows.Second}
+	if err := c.Apply(&partition.Record{Offset: 7, Value: s.append(nil)}); err != nil || c.Position() != 8 {
+		t.Errorf("%v at %d", err, c.Position())
+	}
+}
+
 func TestAShuffledRecordIsReadAsItWasWritten(t *testing.T) {
 	want := shuffled{kind: shufflePartial, pipeline: [8]byte{1, 2, 3, 4, 5, 6, 7, 8}, settings: 1 << 40, from: 3, of: 8, time: -5, partial: []byte("p")}
 	var got shuffled
