@@ -23,8 +23,8 @@ type FunctionEngine interface {
 // Time limits of user functions. A record with many events or array elements makes many calls, whose
 // number the record's allowance of work bounds.
 const (
-	MaxCallTime = time.Second
-	maxRowTime  = 10 * time.Second // of all calls for one record or row
+	MaxCallTime = slowdown * time.Second
+	maxRowTime  = 10 * MaxCallTime // of all calls for one record or row
 )
 
 // recordTime is about what a record takes without user functions. It converts their time into the
