@@ -327,8 +327,9 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 			if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: topic, Partitions: 1}); err != nil {
 				t.Fatal(err)
 			}
-			h.store(streams.How{}, counts(topic+"-live", topic, 10))
+			// The records come first, so that the idle clock cannot advance before the core has read them.
 			h.old(topic, base, 1, 11, 12, 21, 22, 23, 31, 32, 33, 34)
+			h.store(streams.How{}, counts(topic+"-live", topic, 10))
 			h.caughtUp(topic + "-live")
 			test(t, &h)
 		})
@@ -404,12 +405,13 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		// The idle clock closes a window. A record for that window is then late for the new query too.
 		d := counts("idle", "late", 1)
 		d.Late = 0
+		d.Query = strings.Replace(d.Query, " INTO ", ", System.Timestamp() AS until INTO ", 1) // e repeats every hour
 		must(h, streams.How{From: base.Add(34 * time.Second)}, d, streams.StartPast)
 		h.wantCounts("idle", "34:1")
 		d.Query += " HAVING COUNT(*) > 0"
 		must(h, streams.How{}, d, streams.StartSwitch)
 		h.old("late", base, 34)
-		if rows := h.rows("idle", 2); len(rows) != 2 || rows[0]["e"] == rows[1]["e"] {
+		if rows := h.rows("idle", 2); len(rows) != 2 || rows[0]["until"] == rows[1]["until"] {
 			t.Errorf("the rows are %v, want the late record in a later window", rows)
 		}
 	})

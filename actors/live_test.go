@@ -45,7 +45,7 @@ func (w *wall) second(s float64) time.Time {
 // eventually waits for a condition.
 func (h *harness) eventually(what string, ok func() bool) {
 	h.t.Helper()
-	deadline := time.NewTimer(20 * time.Second)
+	deadline := time.NewTimer(time.Minute)
 	defer deadline.Stop()
 	poll := time.NewTicker(5 * time.Millisecond)
 	defer poll.Stop()

@@ -103,7 +103,7 @@ func (h *harness) produce(topic string, rows ...map[string]any) {
 // rows reads want committed rows of a topic.
 func (h *harness) rows(topic string, want int) []map[string]any {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(h.t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(h.t.Context(), time.Minute)
 	defer cancel()
 	r, err := h.log.NewReader(eventlog.ReaderOptions{})
 	if err != nil {

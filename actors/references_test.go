@@ -44,14 +44,7 @@ func TestVersionsOfReferenceDataReachAllNodesAndSurviveLostStores(t *testing.T) 
 		h.produce("tele", rows...)
 	}
 	send(time.Second)
-	h.eventually("the records are joined", func() bool {
-		st, _, err := h.node.Pipeline(t.Context(), "sums")
-		in := int64(0)
-		for i := range st.Partitions {
-			in += st.Partitions[i].Figures.In
-		}
-		return err == nil && in == devices
-	})
+	h.caughtUp("sums") // by position, because the figures start again when a partition moves
 	h.eventually("all partitions have switched", func() bool {
 		confirmed, err := s.nodes["b"].SetReference(t.Context(), device.Audit{}, "sums", "FACTORS", "", table(10))
 		return err == nil && confirmed

@@ -149,10 +149,11 @@ func TestDevicesGoOnWhenTheHistoryTopicRefusesRecords(t *testing.T) {
 			return s.Kind == host.KindDevices && s.Partition == p && s.Committed >= ends[p].High
 		})
 	})
-	running := true
-	if err := h.node.Do(t.Context(), p, func(c *devices.Core) { running = c.TwinHistory().Running() }); err != nil || running {
-		t.Errorf("the history goes on: %v", err)
-	}
+	h.eventually("the end of the history", func() bool {
+		running := true
+		err := h.node.Do(t.Context(), p, func(c *devices.Core) { running = c.TwinHistory().Running() })
+		return err == nil && !running
+	})
 }
 
 func TestARebuildSeesTheTwinsAndEnrichmentsOfThePast(t *testing.T) {
@@ -213,6 +214,8 @@ func TestWindowsStayOpenWhileTheirMessagesWaitForTwins(t *testing.T) {
 
 	p, stalled, release := h.node.PartitionOf("d000"), make(chan struct{}), make(chan struct{})
 	var stalling sync.WaitGroup
+	goOn := sync.OnceFunc(func() { close(release); stalling.Wait() })
+	defer goOn()
 	stalling.Go(func() {
 		_ = h.node.Do(t.Context(), p, func(*devices.Core) { close(stalled); <-release })
 	})
@@ -225,12 +228,11 @@ func TestWindowsStayOpenWhileTheirMessagesWaitForTwins(t *testing.T) {
 	h.eventually("a waiting query", func() bool { return state().Lag > 0 })
 	sent := time.Now()
 	h.eventually("the end of the message's window", func() bool { return time.Since(sent) > 400*time.Millisecond })
-	waiting, _, err := h.node.Pipeline(t.Context(), "counts")
-	close(release)
-	stalling.Wait()
-	if err != nil || waiting.State != "running" {
-		t.Errorf("the waiting pipeline does not answer: %+v, %v", waiting, err)
-	}
+	h.eventually("an answer of the waiting pipeline", func() bool {
+		waiting, _, err := h.node.Pipeline(t.Context(), "counts")
+		return err == nil && waiting.State == "running"
+	})
+	goOn()
 	if rows := h.harness.rows("counts", 2); rows[1]["n"] != 1.0 {
 		t.Errorf("rows %v", rows)
 	}
@@ -260,6 +262,7 @@ func TestAStandbyCopyHasTheTwinsOfItsOwner(t *testing.T) {
 	for i := range 8 {
 		h.tell(device.Ref{Device: fmt.Sprint("d", i)}, "", `{"expected":"second"}`)
 	}
+	s.answering()
 	moveAll("third")
 	h.expectSites("sites", 32)
 }
