@@ -97,7 +97,7 @@ func (p *pipeline) report() partition.PipelineFigures {
 			continue
 		}
 		size := n.stage.Size()
-		f.OpenKeys, f.StateBytes = f.OpenKeys+int(size.Keys), f.StateBytes+size.Memory
+		f.OpenKeys, f.StateBytes = f.OpenKeys+int(size.Keys), f.StateBytes+size.Memory+size.Spilled
 		if n.op != nil {
 			f.OpenWindows += int(size.Entries)
 		}
