@@ -12,9 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -299,15 +296,8 @@ func (h *harness) resume(name string) {
 
 func (h *harness) deleteRecords(topic string, before int64) {
 	h.t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(h.addr))
-	if err != nil {
+	if err := h.log.DeleteRecords(h.t.Context(), topic, 0, before); err != nil {
 		h.t.Fatal(err)
-	}
-	defer client.Close()
-	var offsets kadm.Offsets
-	offsets.AddOffset(topic, 0, before, -1)
-	if done, err := kadm.NewClient(client).DeleteRecords(h.t.Context(), offsets); err != nil || done.Error() != nil {
-		h.t.Fatal(err, done.Error())
 	}
 }
 

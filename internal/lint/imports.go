@@ -112,7 +112,7 @@ var libraries = []library{
 		why: "Kafka's wire format stays in persistence"},
 	{prefix: "github.com/twmb/franz-go/pkg/kerr", by: []string{"persistence/broker/...", "persistence/eventlog"}, tests: []string{"persistence/...", "internal/torture", "test/conformance"},
 		why: "Kafka's error codes are given a meaning in persistence"},
-	{prefix: "github.com/twmb/franz-go", by: []string{"persistence/eventlog", "bench/..."}, tests: []string{"persistence/...", "bench/...", "cmd/...", "actors", "hub", "sinks", "internal/sim", "internal/torture", "test/conformance", "test/monitoring"},
+	{prefix: "github.com/twmb/franz-go", by: []string{"persistence/eventlog", "bench/..."}, tests: []string{"persistence/...", "bench/...", "cmd/...", "hub", "sinks", "internal/sim", "internal/torture", "test/conformance", "test/monitoring"},
 		why: "fencing and transactions are safe only behind one contract"},
 	{prefix: "github.com/cockroachdb/pebble", by: []string{"persistence/..."}, tests: []string{"persistence/..."},
 		why: "the engine can be replaced in one place"},

@@ -44,6 +44,20 @@ func (l *Log) GrowTopic(ctx context.Context, topic string, partitions int32) err
 	return nil
 }
 
+// DeleteRecords deletes the records of a partition before an offset, as retention does.
+func (l *Log) DeleteRecords(ctx context.Context, topic string, partition int32, before int64) error {
+	var offsets kadm.Offsets
+	offsets.AddOffset(topic, partition, before, -1)
+	answers, err := l.adm.DeleteRecords(ctx, offsets)
+	if err == nil {
+		err = answers.Error()
+	}
+	if err != nil {
+		return fmt.Errorf("cannot delete the records of %s/%d before offset %d: %w", topic, partition, before, err)
+	}
+	return nil
+}
+
 // GroupReader is a consumer group that has committed offsets of a topic.
 type GroupReader struct {
 	Name      string
