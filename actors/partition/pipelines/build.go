@@ -12,7 +12,7 @@ import (
 // state, from an offset on. The id of a pipeline is the hash of the definition with the plan of its
 // segment.
 func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
-	queries, err := c.o.Compile(&d, c.o.SinglePartition)
+	queries, err := c.queriesOf(&d)
 	if err != nil {
 		return nil, err
 	}
@@ -54,6 +54,17 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 		}
 	}
 	return list, nil
+}
+
+// queriesOf compiles a definition for this core. How many partitions the shuffle topic has says nothing
+// about the sources, so its cores are ready for sources with several, if the definition allows those.
+func (c *Core) queriesOf(d *Definition) ([]*sql.Query, error) {
+	if c.o.Merges {
+		if queries, err := c.o.Compile(d, false); err == nil {
+			return queries, nil
+		}
+	}
+	return c.o.Compile(d, c.o.SinglePartition || c.o.Merges)
 }
 
 // runs reports whether a segment is this core's.

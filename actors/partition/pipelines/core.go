@@ -315,7 +315,7 @@ func (c *Core) describe(r *partition.Record) bool {
 
 // refuse sends a record that no pipeline can read to the dead letters, once.
 func (c *Core) refuse(r *partition.Record, reason, detail string) {
-	if c.countRefused(r, reason, detail); c.lane != nil && c.lane.reportedElsewhere(r.Offset) {
+	if c.countRefused(r, reason, detail); c.reportedElsewhere(r.Offset) {
 		return
 	}
 	c.deadLetter(&c.unread.of(r).letters, r, partition.Refusal{Reason: reason, Detail: detail})

@@ -195,11 +195,14 @@ func (c *Core) endStep(position int64, isRecord bool) error {
 	stepped := c.stepping
 	if culprits != nil {
 		c.effects.Retract(outputs)
-		for _, p := range c.stepping {
-			if s := &p.calls.step; s.halted { // the rows of earlier steps count as sent
-				p.exchange.batches = slices.Clone(s.batches)
-				p.sendBatches()
+		for _, p := range c.pipes { // also those that the step has not reached
+			if p.calls == nil || !p.calls.step.halted {
+				continue
 			}
+			if s := &p.calls.step; s.entered {
+				p.exchange.batches = slices.Clone(s.batches)
+			}
+			p.sendBatches() // the rows of earlier steps count as sent
 		}
 		stepped = slices.Clone(c.pipes)
 	}

@@ -312,10 +312,16 @@ func (c *Core) Behind() map[string]Behind {
 	return byName
 }
 
-// reportedElsewhere reports whether a record that the lane cannot read has a dead letter already.
-func (l *lane) reportedElsewhere(offset int64) bool {
+// reportedElsewhere reports whether the dead letter of a record that the core cannot read is left to
+// the main core or to a lane.
+func (c *Core) reportedElsewhere(offset int64) bool {
+	reports := func(p *pipeline) bool { return p.reads(offset) && (p.duty == nil || p.duty.reports(offset)) }
+	l := c.lane
+	if l == nil { // the old run of an edit may be here, while the new run is still in its lane
+		return len(c.lanes) > 0 && !slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return reports(p) && c.concerns(p.format) })
+	}
 	duty := l.duty()
 	return !duty.reports(offset) || slices.ContainsFunc(l.main.pipes, func(p *pipeline) bool {
-		return p.reads(offset) && p.def.Name != l.def.Name && p.def.Payload() == l.def.Payload()
+		return reports(p) && p.def.Name != l.def.Name && p.def.Payload() == l.def.Payload()
 	})
 }

@@ -92,6 +92,8 @@ func (c *Core) unreadable(r *partition.Record, fault *payload.Error) error {
 	}
 	c.countRefused(r, f.Reason, f.Detail)
 	switch {
+	case c.reportedElsewhere(r.Offset):
+		return c.pass(r)
 	case c.only == nil:
 	case !fault.Compression:
 		f.Pipeline = c.only.name

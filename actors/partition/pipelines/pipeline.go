@@ -74,6 +74,7 @@ type pipeline struct {
 	from   int64          // first offset that belongs to it; with id it tells runs of a query apart
 	begin  int64          // first offset that a rebuild feeds it
 	fresh  bool           // the store holds nothing of this run
+	lacks  bool           // the checkpoint did not have all pipelines of its definition: the next Switch adds them
 	rewind rewinder       // where a rebuild would begin
 	before windows.Clocks // before the record at hand
 

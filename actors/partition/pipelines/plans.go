@@ -33,14 +33,14 @@ func (c *Core) Switch(defs []Definition, version uint64, refused map[string]stri
 	for _, d := range defs {
 		cause := refused[d.Name]
 		mine := same[d] // needs no compiling
-		if len(mine) == 0 || mine[0].suspended && cause == "" {
+		if len(mine) == 0 || mine[0].lacks || mine[0].suspended && cause == "" {
 			if mine, err = c.newPipelines(d, c.position); err != nil {
 				return false, err
 			}
 		}
 		for _, p := range mine {
 			if kept := old[p.id]; kept != nil && !(kept.suspended && cause == "") && kept.meaning == p.meaning {
-				p = kept
+				p, kept.lacks = kept, false
 				delete(old, p.id)
 			} else {
 				changed = true
@@ -102,7 +102,7 @@ func (c *Core) Runs(defs []Definition) bool {
 	}
 	run := map[Definition]bool{}
 	for _, p := range c.pipes {
-		if p.suspended || p.duty != nil && p.duty.Held {
+		if p.suspended || p.lacks || p.duty != nil && p.duty.Held {
 			return false
 		}
 		run[p.def] = true

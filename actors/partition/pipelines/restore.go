@@ -171,13 +171,14 @@ func (p *pipeline) rebuild(at *Clock) error {
 
 func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fill func(*pipeline, *Clock) error) error {
 	c.version = version
-	byID := map[string]*pipeline{}
+	byID, wanted := map[string]*pipeline{}, map[Definition]int{}
 	behind := slices.DeleteFunc(slices.Clone(checkpoint), func(at Clock) bool { return !at.Lane.Behind })
 	for _, d := range defs {
 		list, err := c.newPipelines(d, 0)
 		if err != nil {
 			return err
 		}
+		wanted[d] = len(list)
 		for _, p := range list {
 			byID[p.id] = p
 		}
@@ -201,6 +202,12 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 			c.guard.now = g
 		}
 		c.pipes = append(c.pipes, p)
+	}
+	for _, p := range c.pipes {
+		wanted[p.def]--
+	}
+	for _, p := range c.pipes {
+		p.lacks = wanted[p.def] > 0
 	}
 	c.rescan()
 	c.resumeArrival()

@@ -24,6 +24,7 @@ type rig struct {
 	defs    []Definition
 	version uint64
 	refused map[string]string
+	duties  map[Run]*Duty
 	rules   partition.Rules           // of the hub
 	ruled   map[int64]partition.Rules // under which each offset was applied
 
@@ -67,6 +68,7 @@ func (r *rig) fresh(position int64) {
 		o.Budget, o.Scratch = windows.NewBudget(r.budget), partitiontest.MemoryScratch{Memory: partitiontest.Memory{}}
 	}
 	r.core = New(o, position)
+	r.core.Direct(r.duties, r.duties != nil)
 }
 
 func (r *rig) check(err error) {
@@ -189,6 +191,10 @@ func (r *rig) crash(e ending) {
 		r.core.Skip(from)
 		r.check(r.core.StartUnder(r.saved.barriers, from))
 		err = r.core.Resume(r.defs, r.last.version, r.last.clocks, r.saved.clocks)
+		if r.core.RebuiltSome() {
+			from, journal = r.core.Position(), 0
+			r.check(r.core.StartUnder(r.last.barriers, from))
+		}
 	} else {
 		from, err = r.core.Rebuild(r.defs, r.last.version, r.last.clocks, r.last.position)
 		r.check(r.core.StartUnder(r.last.barriers, from))

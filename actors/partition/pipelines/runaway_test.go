@@ -44,21 +44,7 @@ func resume(r *rig) {
 	duty.Resumes = 1
 	r.core.Direct(map[Run]*Duty{{Name: "p"}: &duty}, true)
 	r.change()
-	for _, f := range r.core.Feeds() {
-		from, journal := f.Position(), r.journal
-		for offset := from; offset <= r.core.Position(); offset++ {
-			for ; len(journal) > 0 && journal[0].Position <= offset; journal = journal[1:] {
-				if journal[0].Position >= from {
-					r.check(f.Replay(journal[0]))
-				}
-			}
-			if offset < r.core.Position() {
-				r.check(f.Apply(&r.log[offset]))
-			}
-		}
-		r.check(f.Skip(r.core.Position()))
-		r.check(f.Join())
-	}
+	catchUp(r)
 	r.flush()
 }
 
@@ -76,6 +62,8 @@ func TestARunawayFunctionSuspendsItsPipelineAndBecomesADeadLetter(t *testing.T) 
 		"in a window, at a record":   {query: "SELECT deviceId, udf.f(MIN(v)) AS v INTO o" + window},
 		"in a window, at a tick":     {query: "SELECT deviceId, udf.f(MIN(v)) AS v INTO o" + window, ticks: true},
 		"in rows that are exchanged": {query: "SELECT LAG(udf.f(v)) OVER (PARTITION BY site LIMIT DURATION(hour, 1)) AS v INTO o FROM s", partitions: 2},
+		"in one of two senders": {partitions: 2, query: `SELECT udf.f(v) AS v INTO first FROM s;
+			SELECT LAG(v) OVER (PARTITION BY site LIMIT DURATION(hour, 1)) AS v INTO o FROM s`},
 	} {
 		run := func(e *unluckyEngine, end ending) (outputs []string) {
 			r := newRig(t, Options{Source: "s", Functions: e, SinglePartition: c.partitions == 0, Partitions: max(c.partitions, 1), Shuffle: "shuffle", ShufflePartitions: 2}, 0)

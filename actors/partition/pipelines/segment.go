@@ -68,10 +68,23 @@ func (s *segment) plan(tree, last string) string {
 	switch {
 	case s.to == nil && last != tree:
 		return last
-	case s.number > 1 || s.number == 1 && !s.merges: // otherwise, no core runs both 0 and 1
+	case s.number > 1 || s.number == 1 && !s.merges, // otherwise, no core runs both 0 and 1
+		s.number == 0 && s.cutsOperators():
 		return fmt.Sprintf("%s segment %d", tree, s.number)
 	}
 	return tree
+}
+
+// cutsOperators reports whether the tree has operators, and nodes that come after the segment. Over a
+// source with one partition, the whole tree may be one segment. Its state is of no use to this
+// segment when the source gets more partitions, so the two must have different names.
+func (s *segment) cutsOperators() bool {
+	last := s
+	for last.to != nil {
+		last = last.to
+	}
+	root := last.nodes[len(last.nodes)-1]
+	return root.HasOperator() && root != s.nodes[len(s.nodes)-1]
 }
 
 // laterWindows returns the windows that what the segment sends goes through, in their order. An
