@@ -1,5 +1,10 @@
 package windows
 
+import (
+	"slices"
+	"strings"
+)
+
 // SetLegacy switches between the corrected rules and those of the builds up to f558cfa9, by which
 // input that such a build has processed is replayed. Open windows are kept. Under the old rules
 //
@@ -45,18 +50,30 @@ func (c *column) reorderList(m *multiset) {
 	}
 	m.order()
 	m.bound() // a saved list has lost the same entries
-	entries := make([]Value, len(m.values))
-	changed := false
-	for i := range m.values {
-		entries[i] = m.values[i].decode()
-		changed = c.reorder(entries[i].Array()) || changed
-	}
-	if !changed {
+	var keys []Value
+	if !slices.ContainsFunc(m.values, func(v counted) bool {
+		keys = appendScalars(keys[:0], v.value)
+		return c.reorder(keys)
+	}) {
 		return
 	}
 	old := m.values
 	*m = multiset{limit: m.limit, sorted: true}
-	for i := range entries {
-		addValue(m, appendKey(nil, &entries[i], true), old[i].times)
+	for i := range old {
+		entry := old[i].decode()
+		c.reorder(entry.Array())
+		addValue(m, appendKey(nil, &entry, true), old[i].times)
 	}
+}
+
+// appendScalars appends the members of a list's entry, with NULL for records and arrays. That shows
+// whether the entry needs converting, without the cost of decoding the record that it carries.
+func appendScalars(dst []Value, entry string) []Value {
+	rest, isArray := strings.CutPrefix(entry, string(rune(tagArray)))
+	for isArray && rest != "" && rest[0] != tagEnd {
+		var v Value
+		v, rest, _ = decodeKey(rest, 0, reading{floats: true, skips: true}) // an error leaves no rest
+		dst = append(dst, v)
+	}
+	return dst
 }

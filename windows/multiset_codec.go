@@ -87,7 +87,7 @@ func (c *column) readMultiset(p []byte) (*multiset, []byte, bool) {
 
 // isTuple reports whether a value can be decoded.
 func isTuple(v string, floats bool) bool {
-	_, rest, err := decodeKey([]byte(v), 0, floats)
+	_, rest, err := decodeKey(v, 0, reading{floats: floats, skips: true})
 	return err == nil && len(rest) == 0
 }
 

@@ -102,7 +102,7 @@ func at(values []counted, place uint64) Value {
 }
 
 func (c *counted) decode() Value {
-	v, _, _ := decodeKey([]byte(c.value), 0, true) // it is one: AppendTuple wrote it, or readMultiset has looked
+	v, _, _ := decodeKey(c.value, 0, reading{floats: true}) // it is one: AppendTuple wrote it, or readMultiset has looked
 	return v
 }
 

@@ -29,7 +29,7 @@ func newPercentileSketch() *percentileSketch {
 }
 
 func (s *percentileSketch) add(value []byte, times uint64) {
-	v, _, _ := decodeKey(value, 0, false)
+	v, _, _ := decodeKey(value, 0, reading{})
 	if v.kind != Bigint && v.kind != Float || v.isNaN() {
 		return
 	}
