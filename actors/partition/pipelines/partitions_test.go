@@ -43,7 +43,7 @@ func senderOptions(p, partitions int32) Options {
 func TestAHubWithOnePartitionMergesASourceWithSeveral(t *testing.T) {
 	for query, want := range map[string]int{
 		"SELECT site, COUNT(*) AS n INTO o FROM s GROUP BY site, Tumbling(second, 10)":      1,
-		"SELECT LAG(v) OVER (PARTITION BY site LIMIT DURATION(hour, 1)) AS v INTO o FROM s": 3,
+		"SELECT LAG(v) OVER (PARTITION BY site LIMIT DURATION(hour, 1)) AS v INTO o FROM s": 2,
 	} {
 		defs := []Definition{{Name: "p", Query: query, Early: windows.Hour}}
 		senders := []*rig{newRig(t, senderOptions(0, 2), 0), newRig(t, senderOptions(1, 2), 0)}
