@@ -125,7 +125,7 @@ func kindOf(hub, topic string) topicKind {
 		return eventsTopic
 	case "twins", "late", "dead-letter":
 		return deviceTopic
-	case "device-log", "checkpoints", "journal", "state", "settings", "shuffle", "sink-files", "sink-alerts":
+	case "device-log", "checkpoints", "journal", "state", "settings", "shuffle", "twin-history", "sink-files", "sink-alerts":
 		return internalTopic
 	}
 	if strings.HasPrefix(name, "webhook.") {
