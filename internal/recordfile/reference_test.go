@@ -14,7 +14,9 @@ import (
 func TestReferenceFilesAreReadAsTheyAreSaved(t *testing.T) {
 	var zipped bytes.Buffer
 	w := gzip.NewWriter(&zipped)
-	w.Write([]byte("id,max\na,1.5\n"))
+	if _, err := w.Write([]byte("id,max\na,1.5\n")); err != nil {
+		t.Fatal(err)
+	}
 	w.Close()
 	for _, c := range [][2]string{
 		{"r.csv", "id,max\na,1.5"},
