@@ -101,6 +101,7 @@ func (r *coreRun) take() {
 // save flushes the state as of now.
 func (r *coreRun) save() error {
 	b := r.store.NewBatch()
+	defer b.Reset()
 	if err := r.core.Save(b); err != nil {
 		return err
 	}

@@ -174,6 +174,7 @@ func (t *term) flush(ctx context.Context, release bool) error {
 
 func (t *term) save(checkpoint *eventlog.Checkpoint) error {
 	b := t.store.NewBatch()
+	defer b.Reset()
 	if err := t.core.Save(b); err != nil {
 		return fmt.Errorf("cannot save the state of %s at offset %d: %w", t.Name, checkpoint.Offset, err)
 	}

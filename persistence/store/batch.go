@@ -10,16 +10,19 @@ import (
 // Batch collects changes for one Flush, in memory. Later changes win over
 // earlier ones, as if each had been applied in turn. The zero Batch is empty
 // and ready. It copies what it is given, and is not safe for concurrent use.
+// A large batch from [Store.NewBatch] has a temporary file, which Reset deletes.
 type Batch struct {
 	chunk  []byte // keys and values are cut from it
 	bytes  int64
 	points []point
 	ranges []span
+	disk   overflow // without a path, all values stay in memory
 }
 
 type point struct {
 	key, value []byte // value nil: a delete
 	seq        int
+	onDisk     extent
 }
 
 type span struct {
@@ -29,6 +32,11 @@ type span struct {
 
 // Set stores value under key.
 func (b *Batch) Set(key, value []byte) {
+	if b.bytes > batchMemory && len(value) >= longValue && b.disk.path != "" {
+		b.bytes += int64(len(value))
+		b.points = append(b.points, point{key: b.copy(key), value: []byte{}, seq: b.Len(), onDisk: b.disk.add(value)})
+		return
+	}
 	v := b.copy(value)
 	if v == nil {
 		v = []byte{}
@@ -56,6 +64,7 @@ func (b *Batch) Bytes() int64 { return b.bytes }
 
 // Reset empties the batch for reuse.
 func (b *Batch) Reset() {
+	b.disk.remove()
 	clear(b.points)
 	clear(b.ranges)
 	b.chunk, b.bytes, b.points, b.ranges = b.chunk[:0], 0, b.points[:0], b.ranges[:0]

@@ -42,6 +42,9 @@ func (s *Store) flush(b *Batch, a Applied) error {
 	if len(meta) > maxAppliedBytes {
 		return fmt.Errorf("cannot save the state store's log position, because it has %d bytes; at most %d are allowed", len(meta), maxAppliedBytes)
 	}
+	if b.disk.err = b.disk.write(); b.disk.err != nil {
+		return b.disk.err
+	}
 	points, ranges := b.normalize()
 	if len(points) > 0 && less(points[0].key, minUserKey) {
 		return fmt.Errorf("%w: cannot write the key %x", ErrReservedKey, points[0].key)
@@ -58,7 +61,7 @@ func (s *Store) flush(b *Batch, a Applied) error {
 	}
 	s.flushes++
 	path := s.path(incomingDir, fmt.Sprintf("%d.sst", s.flushes))
-	err := s.writeTable(path, head, points, ranges)
+	err := s.writeTable(path, head, points, ranges, &b.disk)
 	if err == nil {
 		err = s.db.Ingest(context.Background(), []string{path})
 	}
@@ -78,7 +81,7 @@ func (s *Store) flush(b *Batch, a Applied) error {
 // writeTable writes head, ranges and points as one table and syncs it. All
 // entries of a table get one sequence number from Pebble, and a range delete
 // never hides a point of its own number: it acts on what was there before.
-func (s *Store) writeTable(path string, head, points []point, ranges []span) error {
+func (s *Store) writeTable(path string, head, points []point, ranges []span, disk *overflow) error {
 	f, err := s.fs.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
@@ -94,6 +97,11 @@ func (s *Store) writeTable(path string, head, points []point, ranges []span) err
 		for _, part := range [][]point{head, points} {
 			for _, p := range part {
 				var err error
+				if p.onDisk.length > 0 {
+					if p.value, err = disk.read(p.onDisk); err != nil {
+						return err
+					}
+				}
 				if p.value == nil {
 					err = w.Delete(p.key)
 				} else {

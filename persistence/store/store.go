@@ -243,8 +243,10 @@ func (s *Store) Scan(lo, hi []byte, visit func(key, value []byte) error) error {
 // Bytes returns the size of the store on disk without scratch space.
 func (s *Store) Bytes() int64 { return int64(s.db.Metrics().DiskSpaceUsage()) }
 
-// NewBatch returns an empty batch.
-func (s *Store) NewBatch() *Batch { return &Batch{} }
+// NewBatch returns an empty batch that may be larger than memory. Reset it before the next call.
+func (s *Store) NewBatch() *Batch {
+	return &Batch{disk: overflow{fs: s.fs, path: s.path(incomingDir, "values")}}
+}
 
 // Close releases the directory. What was flushed stays; scratch space goes.
 func (s *Store) Close() error {
