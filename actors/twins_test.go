@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
@@ -131,6 +132,32 @@ func TestQueriesSeeTheTwinAsOfEachMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.eventually("the end of the history", func() bool { return !h.historyRuns() })
+}
+
+func TestABackfillWithTwinsNeedsTheHistoryOfItsMessages(t *testing.T) {
+	skipSlow(t)
+	past := pipelines.Definition{Name: "past", Query: strings.Replace(bySite, "INTO sites", "INTO past", 1), Late: 5 * windows.Second, Early: pipelines.DefaultEarly}
+	for _, earlier := range []bool{false, true} {
+		h := newJobNode(t, 2) // its devices are in the log before the history begins
+		if earlier {
+			h.moveAndTell("d000", "early")
+		}
+		h.applyAndAwait("sites", bySite)
+		for i := range 6 {
+			h.moveAndTell(fmt.Sprint("d00", i%2), fmt.Sprint("s", i))
+		}
+		h.expectSites("sites", 6)
+		err := h.node.StorePipelines(t.Context(), device.Audit{}, streams.How{FromStart: true}, past)
+		switch {
+		case earlier && (err == nil || !strings.Contains(err.Error(), "the twin history begins")):
+			t.Errorf("a start before the history: %v", err)
+		case !earlier && err != nil:
+			t.Errorf("a start without messages before the history: %v", err)
+		case !earlier:
+			h.expectSites("past", 6)
+		}
+		h.stop()
+	}
 }
 
 func TestDevicesGoOnWhenTheHistoryTopicRefusesRecords(t *testing.T) {

@@ -124,8 +124,8 @@ func (rn *Runner) offsetsFor(ctx context.Context, d *pipelines.Definition, queri
 	return offsets, err
 }
 
-// keepToTwinHistory refuses a start before the twin history, and moves offsets that are only needed
-// for the first windows up to it. It returns the time from which the offsets then hold all messages.
+// keepToTwinHistory refuses a start with messages before the twin history, and moves offsets that are
+// only needed for the first windows up to it. It returns the time from which the offsets then hold all messages.
 func (rn *Runner) keepToTwinHistory(ctx context.Context, d *pipelines.Definition, how How, offsets []int64, there map[int32]eventlog.Range) (windows.Tick, error) {
 	began := windows.MinTick
 	history, since, err := rn.TwinHistoryFrom(ctx, d)
@@ -139,7 +139,11 @@ func (rn *Runner) keepToTwinHistory(ctx context.Context, d *pipelines.Definition
 		}
 	}
 	for p, from := range history {
-		if max(first[int32(p)], there[int32(p)].Start) < from {
+		uncovered, err := rn.log.FirstMatch(ctx, rn.topics.DeviceLog, int32(p), max(first[int32(p)], there[int32(p)].Start), min(from, there[int32(p)].Stable), isTelemetry)
+		if err != nil {
+			return began, err
+		}
+		if uncovered != nil {
 			return began, fmt.Errorf("pipeline %q: the query reads $twin, but the twin history begins at %s, because the hub keeps it only while a query needs it; "+
 				"give --from a later time, or leave it out: %w", d.Name, since.UTC().Add(time.Second).Format(time.RFC3339), pipelines.ErrDefinition)
 		}
