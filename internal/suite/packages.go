@@ -43,6 +43,12 @@ func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
 // goroutines, even if the code starts none.
 var concurrentImports = []string{"sync", "context", "net/http"}
 
+// selfContained is a package whose only goroutine is a watchdog that touches nothing of its caller.
+// The tests of the pipelines core call it from one goroutine, and would take a quarter of an hour
+// under the race detector. The package itself runs under the detector, as do all packages whose
+// code imports it.
+const selfContained = module + "/windows/udf"
+
 // withGoroutines returns the import paths of the packages that have goroutines: a package
 // or its tests start one, import one of concurrentImports, or import a package of the list
 // whose code starts one.
@@ -68,7 +74,8 @@ func withGoroutines(packages []goPackage) (map[string]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		imported := slices.ContainsFunc(slices.Concat(p.Imports, p.TestImports, p.XTestImports), func(i string) bool {
+		ofTests := slices.DeleteFunc(slices.Concat(p.TestImports, p.XTestImports), func(i string) bool { return i == selfContained })
+		imported := slices.ContainsFunc(slices.Concat(p.Imports, ofTests), func(i string) bool {
 			return starts[i] || slices.Contains(concurrentImports, i)
 		})
 		if starts[p.ImportPath] || inTests || imported {
