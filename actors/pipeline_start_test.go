@@ -208,9 +208,12 @@ func TestAPipelineThatIsSuspendedDuringAnUpgradeCountsWhatItSkips(t *testing.T) 
 	defer h.stop()
 	await("running, lag 0, skipped 7")
 
-	// The upgrade is complete, so the pipeline now keeps its position.
-	suspend(9, 10)
+	// The upgrade is complete, so the pipeline now keeps its position. That is the position of its last
+	// commit, so a row must first commit the records that the node has written at its start.
+	h.sendNumbers(log, 9, 9)
+	h.wantNumbers("rows", 8, 9)
+	suspend(10, 11)
 	await("suspended, lag 2, skipped 7")
 	h.applyAndAwait("p", query)
-	h.wantNumbers("rows", 9, 10)
+	h.wantNumbers("rows", 10, 11)
 }
