@@ -12,6 +12,11 @@ import (
 
 // step does what the rules say.
 func (o *owners) step() {
+	o.stepping.Lock()
+	defer o.stepping.Unlock()
+	if o.stopping {
+		return
+	}
 	now := o.since()
 	o.mu.Lock()
 	due := o.table.Steps(now, o.warm)
@@ -114,8 +119,12 @@ func (o *owners) release(p int32) error {
 	return nil
 }
 
-// releaseAll ends the cores of all partitions and waits for them.
+// releaseAll ends the cores of all partitions and waits for them. The node takes no partition
+// afterward, not even from another node that stops at the same time.
 func (o *owners) releaseAll() {
+	o.stepping.Lock()
+	o.stopping = true
+	o.stepping.Unlock()
 	var all sync.WaitGroup
 	for _, p := range o.node.group.Tenures() {
 		all.Go(func() { o.node.group.Leave(p) })

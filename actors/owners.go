@@ -42,6 +42,10 @@ type owners struct {
 	work  *errgroup.Group
 	free  chan struct{} // holds one token when a partition was released
 
+	// stepping is held while the rules are followed, so that no partition is taken after stopping is set.
+	stepping sync.Mutex
+	stopping bool
+
 	// What followCut last saw; only the goroutine that looks at the rules uses them.
 	wasAside, hadNoLog bool
 

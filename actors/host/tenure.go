@@ -103,7 +103,7 @@ func (h *Host) tenure(ctx context.Context) (*tenure, *warm) {
 		g.mu.Lock()
 		t, copies, changed := g.tenures[p], g.copies[p], g.taken
 		g.mu.Unlock()
-		if t != nil && t.begin(h) {
+		if t != nil && ctx.Err() == nil && t.begin(h) {
 			return t, w
 		}
 		if w != nil {

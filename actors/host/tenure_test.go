@@ -1,6 +1,9 @@
 package host
 
-import "testing"
+import (
+	"context"
+	"testing"
+)
 
 // What a core of pipelines saves may take seconds, for which the partition would be nobody's.
 func TestADevicesCoreReleasesWhileThatOfThePipelinesIsSaved(t *testing.T) {
@@ -34,5 +37,17 @@ func TestADevicesCoreReleasesWhileThatOfThePipelinesIsSaved(t *testing.T) {
 	<-left
 	if in.begin(devices) {
 		t.Error("a host begins in a tenure that is over")
+	}
+}
+
+// A host that began here would return at once, and begin again for as long as the tenure lasts.
+func TestAStoppedHostDoesNotBeginInATenure(t *testing.T) {
+	g := &Group{GroupOptions: GroupOptions{Partitions: 1}, tenures: map[int32]*tenure{}, taken: make(chan struct{})}
+	h := &Host{Options: Options{Kind: KindDevices}, group: g}
+	g.Take(0)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if in, _ := h.tenure(ctx); in != nil {
+		t.Error("the host begins although its context has ended")
 	}
 }
