@@ -44,7 +44,8 @@ func budgetMemory(ctx context.Context, c *config.Config, logger *slog.Logger, r 
 // Cores returns o with bounds for what the cores hold.
 func (g *MemoryGuard) Cores(o actors.Options) actors.Options {
 	s := &g.Shares
-	o.StateBudget, o.CommitBytes, o.CacheBytes = s.Windows, int(s.Rows/3), min(32<<20, s.Stores/2)
+	o.StateBudget, o.CommitBytes = s.Windows, int(s.Rows/3)
+	o.CacheBytes = min(48<<20, s.Stores) // Pebble takes the memtables of all stores out of the cache
 	o.Appender.MaxBytes = int(s.Appends)
 	o.Memory = host.MemoryOptions{Turns: s.turns(), InputBytes: int(s.Input), Short: g.isShort}
 	return o
