@@ -39,7 +39,7 @@ func Compare(a, b *Value) (int, bool) {
 		}
 	case String:
 		if b.kind == String {
-			return strings.Compare(a.str, b.str), true
+			return strings.Compare(a.Str(), b.Str()), true
 		}
 	case Datetime:
 		if b.kind == Datetime {

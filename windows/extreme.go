@@ -20,7 +20,7 @@ func (c *column) keepExtreme(w []uint64, place int, shift uint, sign int, v *Val
 	}
 	w[2] = w[2]&^(0xff<<shift) | uint64(v.kind)<<shift
 	if v.kind == String {
-		w[place] = t.put(had, w[place], v.str)
+		w[place] = t.put(had, w[place], v.Str())
 		return
 	}
 	w[place] = v.num
@@ -69,7 +69,7 @@ func (c *column) ordering(v *Value) Value {
 // Ordering returns the number or the time that a text is, and any other value unchanged.
 func Ordering(v *Value) Value {
 	if v.kind == String {
-		if t, ok := RecognizeTime(v.str); ok {
+		if t, ok := RecognizeTime(v.Str()); ok {
 			return DatetimeOf(t)
 		}
 	}
@@ -83,7 +83,7 @@ func (c *column) extremeText(v Value) Value {
 	if c.legacy || c.text {
 		return v
 	}
-	if n := numberOf(&v); n.kind != Float || strings.ContainsAny(v.str, ".eE") {
+	if n := numberOf(&v); n.kind != Float || strings.ContainsAny(v.Str(), ".eE") {
 		return n
 	}
 	return v
@@ -92,7 +92,7 @@ func (c *column) extremeText(v Value) Value {
 // numberOf is the number that a text is, else the value as it is.
 func numberOf(v *Value) Value {
 	if v.kind == String {
-		if n, ok := ParseNumber(v.str); ok {
+		if n, ok := ParseNumber(v.Str()); ok {
 			return n
 		}
 	}
@@ -128,7 +128,7 @@ func (c *column) mergeExtreme(d []uint64, dt *texts, a []uint64, at *texts, b []
 	}
 	d[place] = v.num
 	if v.kind == String {
-		d[place] = dt.share(v.str)
+		d[place] = dt.share(v.Str())
 	}
 	return uint64(v.kind) << shift
 }

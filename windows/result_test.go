@@ -38,7 +38,7 @@ func TestUsualResultsAreThoseOfAllOthers(t *testing.T) {
 		for i := range o.fin {
 			f := &o.fin[i]
 			want, err := o.sh.cols[f.col].result(f, rows.lay.modes[f.col], rows.row(0)[rows.lay.at[f.col]:], &rows.texts)
-			if got := r.Values[i]; got != want || err != nil && len(r.Errors) == 0 {
+			if got := r.Values[i]; got.valueType != want.valueType || got.num != want.num || got.Str() != want.Str() || err != nil && len(r.Errors) == 0 {
 				t.Errorf("%v of %v: %#v, want %#v (%v)", f.kind, input, got, want, err)
 			}
 		}

@@ -48,7 +48,7 @@ func (t *texts) value(k Kind, w uint64) Value {
 	if k == String {
 		return StringOf(t.s[w])
 	}
-	return Value{kind: k, num: w}
+	return scalar(k, w)
 }
 
 // hold gives a row's multiset a place.

@@ -56,7 +56,7 @@ func appendKey(dst []byte, v *Value, floats bool) []byte {
 	case Float:
 		return appendFloatKey(dst, v.Float(), floats)
 	case String:
-		return appendStringKey(append(dst, tagString), v.str)
+		return appendStringKey(append(dst, tagString), v.Str())
 	case Datetime:
 		return binary.BigEndian.AppendUint64(append(dst, tagDatetime), v.num^1<<63)
 	case Bit:

@@ -1,6 +1,9 @@
 package windows
 
-import "math"
+import (
+	"math"
+	"unsafe"
+)
 
 // Kind is the type of a value. Types belong to values, not to columns
 // (semantics 6.1).
@@ -25,11 +28,22 @@ func (k Kind) String() string { return kindNames[k] }
 // Value is one SQL value. The zero Value is NULL. A string may alias the bytes
 // of the record it was scanned from: whoever keeps a Value beyond the record
 // clones it first, or it pins the whole fetch buffer.
+//
+// Expressions and operators spend much of their time copying values, so a Value has only three
+// words, one of which is a pointer. Equal strings can have different pointers, so neither == nor
+// reflect.DeepEqual can compare values: use [Compare], or compare their encodings.
 type Value struct {
-	str  string
-	ref  any // *Object or []Value
-	num  uint64
-	kind Kind
+	_   [0]func()      // forbids ==
+	ptr unsafe.Pointer // to the bytes of a string, the elements of an array, or an Object
+	num uint64         // the bits of a number, a time or a bit, or the length of an array
+	valueType
+}
+
+// valueType is the last word of a Value. The compiler keeps only structs of at most four fields in
+// registers.
+type valueType struct {
+	length uint32 // of a string
+	kind   Kind
 }
 
 // Object is a JSON object with its members in the order of the text.
@@ -43,26 +57,39 @@ type Field struct {
 
 // BigintOf, FloatOf, StringOf, DatetimeOf, BitOf, RecordOf and ArrayOf make
 // values of their kind.
-func BigintOf(i int64) Value   { return Value{kind: Bigint, num: uint64(i)} }
-func FloatOf(f float64) Value  { return Value{kind: Float, num: math.Float64bits(f)} }
-func StringOf(s string) Value  { return Value{kind: String, str: s} }
-func DatetimeOf(t Tick) Value  { return Value{kind: Datetime, num: uint64(t)} }
-func RecordOf(o *Object) Value { return Value{kind: Record, ref: o} }
-func ArrayOf(a []Value) Value  { return Value{kind: Array, ref: a} }
-func BitOf(b bool) Value {
-	if b {
-		return Value{kind: Bit, num: 1}
-	}
-	return Value{kind: Bit}
+func BigintOf(i int64) Value  { return scalar(Bigint, uint64(i)) }
+func FloatOf(f float64) Value { return scalar(Float, math.Float64bits(f)) }
+func DatetimeOf(t Tick) Value { return scalar(Datetime, uint64(t)) }
+
+func StringOf(s string) Value {
+	return Value{ptr: unsafe.Pointer(unsafe.StringData(s)), valueType: valueType{uint32(len(s)), String}}
 }
 
-// setNumber makes v a number, of which n are the bits. Pointers are written only where v has
-// some: with the write barriers of a collection that is most of what a copy of a Value costs.
-func (v *Value) setNumber(k Kind, n uint64) {
-	if v.kind >= String && v.kind != Datetime && v.kind != Bit {
-		*v = Value{}
+func RecordOf(o *Object) Value {
+	return Value{ptr: unsafe.Pointer(o), valueType: valueType{kind: Record}}
+}
+
+func ArrayOf(a []Value) Value {
+	return Value{ptr: unsafe.Pointer(unsafe.SliceData(a)), num: uint64(len(a)), valueType: valueType{kind: Array}}
+}
+
+func BitOf(b bool) Value {
+	if b {
+		return scalar(Bit, 1)
 	}
-	v.kind, v.num = k, n
+	return scalar(Bit, 0)
+}
+
+// scalar makes a value of a kind that has no pointer.
+func scalar(k Kind, bits uint64) Value { return Value{num: bits, valueType: valueType{kind: k}} }
+
+// setNumber makes v a number, of which n are the bits. The pointer is written only if v has
+// one: with the write barriers of a collection that is most of what a copy of a Value costs.
+func (v *Value) setNumber(k Kind, n uint64) {
+	if v.ptr != nil {
+		v.ptr = nil
+	}
+	v.valueType, v.num = valueType{kind: k}, n
 }
 
 // Kind returns the value's type.
@@ -73,10 +100,22 @@ func (v *Value) IsNull() bool { return v.kind == Null }
 
 // Bigint, Float, Str, Datetime, Bit, Record and Array return the content of
 // a value of that kind; on another kind the result means nothing.
-func (v *Value) Bigint() int64   { return int64(v.num) }
-func (v *Value) Float() float64  { return math.Float64frombits(v.num) }
-func (v *Value) Str() string     { return v.str }
-func (v *Value) Datetime() Tick  { return Tick(v.num) }
-func (v *Value) Bit() bool       { return v.num != 0 }
-func (v *Value) Record() *Object { o, _ := v.ref.(*Object); return o }
-func (v *Value) Array() []Value  { a, _ := v.ref.([]Value); return a }
+func (v *Value) Bigint() int64  { return int64(v.num) }
+func (v *Value) Float() float64 { return math.Float64frombits(v.num) }
+func (v *Value) Str() string    { return unsafe.String((*byte)(v.ptr), v.length) }
+func (v *Value) Datetime() Tick { return Tick(v.num) }
+func (v *Value) Bit() bool      { return v.num != 0 }
+
+func (v *Value) Record() *Object {
+	if v.kind != Record {
+		return nil
+	}
+	return (*Object)(v.ptr)
+}
+
+func (v *Value) Array() []Value {
+	if v.kind != Array {
+		return nil
+	}
+	return unsafe.Slice((*Value)(v.ptr), v.num)
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"math"
 	"reflect"
 	"slices"
@@ -37,7 +38,7 @@ func TestTheBytesOfARow(t *testing.T) {
 	}
 	var row stage.Row
 	rest, err := DecodeRow(append(b, "more"...), &row)
-	if err != nil || string(rest) != "more" || !reflect.DeepEqual(&row, exampleRow()) {
+	if err != nil || string(rest) != "more" || describeRow(&row) != describeRow(exampleRow()) {
 		t.Fatalf("decoded %+v, rest %q, error %v", row, rest, err)
 	}
 	for n := range b {
@@ -47,6 +48,26 @@ func TestTheBytesOfARow(t *testing.T) {
 	}
 }
 
+// describe returns the types and bits of values, without the codec's help.
+func describe(values ...windows.Value) (text string) {
+	for _, v := range values {
+		text += fmt.Sprintf("(%v %x %q [%s]", v.Kind(), v.Bigint(), v.Str(), describe(v.Array()...))
+		if o := v.Record(); o != nil {
+			for _, f := range o.Fields {
+				text += fmt.Sprintf(" %q:%s", f.Name, describe(f.Value))
+			}
+		}
+		text += ")"
+	}
+	return text
+}
+
+func describeRow(row *stage.Row) string {
+	rest := *row
+	rest.Values = nil
+	return fmt.Sprintf("%#v %s", rest, describe(row.Values...))
+}
+
 func TestValuesKeepTheirTypeAndBits(t *testing.T) {
 	values := []windows.Value{
 		windows.BigintOf(math.MinInt64), windows.BigintOf(math.MaxInt64), windows.FloatOf(math.Copysign(0, -1)), windows.FloatOf(math.NaN()),
@@ -54,11 +75,11 @@ func TestValuesKeepTheirTypeAndBits(t *testing.T) {
 		windows.ArrayOf([]windows.Value{}), windows.RecordOf(&windows.Object{Fields: []windows.Field{}}),
 	}
 	got, _, err := DecodeValues(AppendValues(nil, values), nil)
-	if err != nil || !reflect.DeepEqual(got, values) {
+	if err != nil || describe(got...) != describe(values...) {
 		t.Fatalf("decoded %v, error %v", got, err)
 	}
 	for _, want := range values {
-		if v, rest, err := DecodeValue(AppendValue(nil, &want)); err != nil || len(rest) > 0 || !reflect.DeepEqual(v, want) {
+		if v, rest, err := DecodeValue(AppendValue(nil, &want)); err != nil || len(rest) > 0 || describe(v) != describe(want) {
 			t.Errorf("decoded %v as %v, error %v", want, v, err)
 		}
 	}
@@ -100,7 +121,7 @@ func FuzzDecodeRow(f *testing.F) {
 		if len(encoded) > len(b)-len(rest) {
 			t.Fatalf("%x grows to %x", b, encoded)
 		}
-		if rest, err := DecodeRow(encoded, &again); err != nil || len(rest) > 0 || !reflect.DeepEqual(row, again) {
+		if rest, err := DecodeRow(encoded, &again); err != nil || len(rest) > 0 || describeRow(&row) != describeRow(&again) {
 			t.Fatalf("%+v came back as %+v, error %v", row, again, err)
 		}
 	})
