@@ -80,10 +80,11 @@ func (s *shuffled) append(dst []byte) []byte {
 // maxUpstreams bounds the partitions of a source.
 const maxUpstreams = 1 << 16
 
+var errBadShuffled = fmt.Errorf("%w: cannot decode a record of the shuffle topic, which carries partial results between partitions", partition.ErrCorrupt)
+
 func (s *shuffled) decode(b []byte) error {
-	bad := fmt.Errorf("%w: cannot decode a record of the shuffle topic, which carries partial results between partitions", partition.ErrCorrupt)
 	if len(b) < 10 || b[0] != shuffleVersion1 && b[0] != shuffleVersion2 || b[1] < shufflePartial || b[1] > shuffleRows {
-		return bad
+		return errBadShuffled
 	}
 	version := b[0]
 	s.kind, s.rules = b[1], 0
@@ -91,7 +92,7 @@ func (s *shuffled) decode(b []byte) error {
 	if version == shuffleVersion2 {
 		v, n := binary.Uvarint(b)
 		if n <= 0 || v <= uint64(partition.Rules1) || v > math.MaxUint32 {
-			return bad
+			return errBadShuffled
 		}
 		s.rules, b = partition.Rules(v), b[n:]
 	}
@@ -99,13 +100,13 @@ func (s *shuffled) decode(b []byte) error {
 	for i := range numbers {
 		v, n := binary.Uvarint(b)
 		if n <= 0 {
-			return bad
+			return errBadShuffled
 		}
 		numbers[i], b = v, b[n:]
 	}
 	t, n := binary.Varint(b)
 	if n <= 0 || numbers[2] > maxUpstreams || numbers[1] >= numbers[2] || windows.Tick(t) < windows.MinTick-windows.MaxSpan || windows.Tick(t) > windows.MaxTick+2*windows.MaxSpan {
-		return bad
+		return errBadShuffled
 	}
 	s.settings, s.from, s.of, s.time, s.partial = numbers[0], int32(numbers[1]), int32(numbers[2]), windows.Tick(t), b[n:]
 	return nil
