@@ -16,6 +16,7 @@ type column struct {
 	// legacy and reorder: see [Operator.SetLegacy].
 	legacy  bool
 	reorder func(entry []Value) bool
+	scalars []Value // scratch space of reorderList
 	// refused by numbers and by order: the aggregates, as a bit set, that can't
 	// take a value that is not a number, or one without an order.
 	numeric, ordered uint64

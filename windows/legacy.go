@@ -50,10 +50,9 @@ func (c *column) reorderList(m *multiset) {
 	}
 	m.order()
 	m.bound() // a saved list has lost the same entries
-	var keys []Value
 	if !slices.ContainsFunc(m.values, func(v counted) bool {
-		keys = appendScalars(keys[:0], v.value)
-		return c.reorder(keys)
+		c.scalars = appendScalars(c.scalars[:0], v.value)
+		return c.reorder(c.scalars)
 	}) {
 		return
 	}

@@ -13,7 +13,8 @@ import (
 //
 // # Steps
 //
-//  1. While records come, an index finds the place of a value. New ones are appended.
+//  1. While records come, an index finds the place of a value. New ones are appended. A short
+//     list has no index, and is kept in order instead.
 //  2. To merge or to evaluate, they are sorted, once for all windows that a closed slice is
 //     part of. The index goes; a record that comes after all builds it anew.
 //
@@ -58,6 +59,7 @@ const (
 	countedBytes = 56       // of a value beside its text, in values and index
 	maxMultiset  = 64 << 20 // about a million device ids
 	maxList      = 1 << 20  // text of the values of a list; one more may lie beyond it
+	maxInserted  = 32       // values, up to which inserting in order costs less than an index
 )
 
 // maxText returns how much text a list keeps.
@@ -76,6 +78,10 @@ func addValue[T string | []byte](m *multiset, value T, times uint64) {
 	if m.sketch != nil {
 		m.sketch.add([]byte(value), times)
 		m.bytes = m.sketch.bytes()
+		return
+	}
+	if m.limit > 0 && m.limit <= maxInserted {
+		insertValue(m, value, times)
 		return
 	}
 	if m.index == nil {
@@ -99,6 +105,27 @@ func addValue[T string | []byte](m *multiset, value T, times uint64) {
 		m.order()
 		m.bound()
 	}
+}
+
+// insertValue counts a value of a short list.
+func insertValue[T string | []byte](m *multiset, value T, times uint64) {
+	values, i := m.order(), 0
+	for i < len(values) && values[i].value < string(value) {
+		i++
+	}
+	if i < len(values) && values[i].value == string(value) {
+		values[i].times += times
+	} else {
+		v := counted{string(value), times}
+		if uint64(len(values)) == m.limit && i < len(values) { // the last value makes room
+			m.bytes -= len(values[len(values)-1].value) + countedBytes
+			m.values = values[:len(values)-1]
+		}
+		m.push(v)
+		copy(m.values[i+1:], m.values[i:])
+		m.values[i] = v
+	}
+	m.bound()
 }
 
 func (m *multiset) push(v counted) {

@@ -62,18 +62,17 @@ func (c *column) readMultiset(p []byte) (*multiset, []byte, bool) {
 	m.values = make([]counted, 0, n)
 	before := ""
 	for range n {
-		var shared, times uint64
-		var rest string
+		var shared, length, times uint64
 		if shared, p, ok = uvarint(p); !ok || shared > uint64(len(before)) {
 			return nil, nil, false
 		}
-		if rest, p, ok = readText(p); !ok {
+		if length, p, ok = uvarint(p); !ok || length > uint64(len(p)) {
 			return nil, nil, false
 		}
-		if times, p, ok = uvarint(p); !ok || times == 0 || times > maxRecords {
+		v := before[:shared] + string(p[:length])
+		if times, p, ok = uvarint(p[length:]); !ok || times == 0 || times > maxRecords {
 			return nil, nil, false
 		}
-		v := before[:shared] + rest
 		if v <= before || m.over || m.bytes > maxMultiset || !isTuple(v, !c.sets) {
 			return nil, nil, false
 		}

@@ -1,6 +1,7 @@
 package windows
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -107,25 +108,28 @@ func bigEndian[T string | []byte](b T) uint64 { return binary.BigEndian.Uint64([
 func decodeStringKey[T string | []byte](b T) (_ string, none T, _ error) {
 	n := 0
 	escaped := false
-	for ; ; n++ {
-		if n == len(b) {
+	for {
+		zero := indexZero(b[n:])
+		if zero < 0 {
 			return "", none, malformed("unterminated string")
 		}
-		if b[n] != 0 {
-			continue
+		if n += zero; n+1 == len(b) || b[n+1] != escapeOfZero {
+			break
 		}
-		if n+1 < len(b) && b[n+1] == escapeOfZero {
-			escaped = true
-			n++
-			continue
-		}
-		break
+		escaped, n = true, n+2
 	}
 	s := string(b[:n])
 	if escaped {
 		s = strings.ReplaceAll(s, "\x00\xff", "\x00")
 	}
 	return s, b[n+1:], nil
+}
+
+func indexZero[T string | []byte](b T) int {
+	if s, ok := any(b).(string); ok {
+		return strings.IndexByte(s, 0)
+	}
+	return bytes.IndexByte([]byte(b), 0)
 }
 
 // usualMembers is how many members of a record or array are collected on the stack, so that the

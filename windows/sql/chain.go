@@ -67,6 +67,7 @@ func (q *Query) AppendValues(dst []windows.Value, env *Env) []windows.Value {
 // SetRow makes env show a row of the query's input, which ends at t; key is that of the row, for a
 // query without groups. Values and key must stay as they are until the next call.
 func (e *Env) SetRow(values []windows.Value, t windows.Tick, key []byte) {
+	e.scratch.stale = true
 	e.Errors = e.Errors[:0]
 	e.row, e.Timestamp, e.rowKey = values, t, key
 }

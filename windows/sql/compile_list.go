@@ -91,13 +91,13 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 		if v.IsNull() && !nulls || !e.copies(&v) {
 			return windows.Value{}
 		}
-		entry := make([]windows.Value, 0, len(keys)+4)
+		entry := room(&e.scratch, &e.scratch.values, len(keys)+4)
 		for i := range keys {
 			k := keys[i].eval(e)
 			if !e.copies(&k) {
 				return windows.Value{}
 			}
-			entry = append(entry, orders[i].key(k, e.Legacy))
+			entry = append(entry, orders[i].key(k, e.Legacy, &e.scratch))
 		}
 		entry = append(entry, windows.DatetimeOf(e.Timestamp))
 		if e.envelope != nil {
@@ -106,7 +106,7 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 			entry = append(entry, windows.BigintOf(int64(e.RowOrigin)), windows.BigintOf(e.RowOffset))
 		}
 		if newest {
-			entry = append(entry[:0], reversed(entry...))
+			entry = append(entry[:0], reversed(&e.scratch, entry...))
 		}
 		return windows.ArrayOf(append(entry, v))
 	})))
@@ -118,12 +118,12 @@ type listOrder struct{ desc, asText bool }
 
 // key returns what an entry has for a value of the expression. Numbers in quotes and times are
 // ordered as what they are, and 8.0 is no different from 8.
-func (o listOrder) key(v windows.Value, legacy bool) windows.Value {
+func (o listOrder) key(v windows.Value, legacy bool, s *scratch) windows.Value {
 	if !legacy && !o.asText {
 		v = windows.Ordering(&v)
 	}
 	if o.desc {
-		return reversed(v)
+		return reversed(s, v)
 	}
 	return windows.WholeAsBigint(v)
 }
@@ -147,15 +147,16 @@ func reorder(entry []windows.Value, orders []listOrder) (changed bool) {
 			v = values[0]
 		}
 		if k := windows.Ordering(&v); k.Kind() != windows.String {
-			entry[i], changed = o.key(k, false), true
+			entry[i], changed = o.key(k, false, &scratch{}), true
 		}
 	}
 	return changed
 }
 
 // reversed is a text that orders as the values do, the other way round.
-func reversed(values ...windows.Value) windows.Value {
-	return windows.StringOf(aliasString(flipped(windows.AppendTuple(nil, values...))))
+func reversed(s *scratch, values ...windows.Value) windows.Value {
+	const usualKey = 20 // bytes, which suffice for any number or time
+	return windows.StringOf(aliasString(flipped(windows.AppendTuple(room(s, &s.bytes, usualKey*len(values)), values...))))
 }
 
 // flipped inverts all bits of b.
@@ -177,9 +178,15 @@ var listed = map[string]func(e *Env, x *call, entries []windows.Value, separator
 	},
 	"COLLECTTOP": func(_ *Env, _ *call, entries []windows.Value, _ string) windows.Value {
 		all := make([]windows.Value, len(entries))
-		for i := range entries {
-			all[i] = windows.RecordOf(&windows.Object{Fields: []windows.Field{
-				{Name: "rank", Value: windows.BigintOf(int64(i + 1))}, {Name: "value", Value: valueOf(&entries[i])}}})
+		places := make([]struct {
+			windows.Object
+			fields [2]windows.Field
+		}, len(entries))
+		for i := range places {
+			p := &places[i]
+			p.fields = [2]windows.Field{{Name: "rank", Value: windows.BigintOf(int64(i + 1))}, {Name: "value", Value: valueOf(&entries[i])}}
+			p.Fields = p.fields[:]
+			all[i] = windows.RecordOf(&p.Object)
 		}
 		return windows.ArrayOf(all)
 	},

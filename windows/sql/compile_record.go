@@ -30,9 +30,9 @@ func (c *compiler) recordOr(x expr) (code, error) {
 			return joinedRecord(items, parts), nil
 		}
 		return varying(func(e *Env) windows.Value {
-			o := &windows.Object{Fields: make([]windows.Field, len(in.outputs))}
+			o := e.scratch.newObject(len(in.outputs))
 			for i := range in.outputs {
-				o.Fields[i] = windows.Field{Name: in.outputs[i].name, Value: e.row[i]}
+				o.Fields = append(o.Fields, windows.Field{Name: in.outputs[i].name, Value: e.row[i]})
 			}
 			return e.record(o)
 		}), nil
@@ -107,12 +107,16 @@ func joinedRecord(items []selectItem, parts []code) code {
 	}
 	stars := slices.ContainsFunc(items, func(i selectItem) bool { return i.star })
 	return varying(func(e *Env) windows.Value {
-		o := &windows.Object{Fields: make([]windows.Field, 0, len(parts))}
+		o := e.scratch.newObject(len(parts))
 		for i, item := range items {
 			if item.added && e.Legacy {
 				continue
 			}
 			v := parts[i].eval(e)
+			if !stars {
+				o.Fields = append(o.Fields, windows.Field{Name: item.alias, Value: v})
+				continue
+			}
 			fields := []windows.Field{{Name: item.alias, Value: v}}
 			if item.star {
 				if fields = nil; v.Kind() == windows.Record {
@@ -120,11 +124,11 @@ func joinedRecord(items []selectItem, parts []code) code {
 				}
 			}
 			left := windows.RecordOf(&windows.Object{Fields: o.Fields})
-			if stars && !e.spend(len(fields)*(len(o.Fields)+1)*fieldWork) {
+			if !e.spend(len(fields) * (len(o.Fields) + 1) * fieldWork) {
 				return windows.Value{}
 			}
 			for _, f := range fields { // as in a row, the leftmost column of a name counts
-				if e.Legacy && item.star && named[f.Name] || !e.Legacy && stars && hasMember(&left, f.Name) {
+				if e.Legacy && item.star && named[f.Name] || !e.Legacy && hasMember(&left, f.Name) {
 					continue
 				}
 				o.Fields = append(o.Fields, f)

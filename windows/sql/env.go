@@ -60,13 +60,14 @@ type Env struct {
 	turn     uint64          // memo holds values of this turn only
 	regex    *recordRegex    // the last pattern that came from a record
 	call     UserCall        // scratch
+	scratch  scratch
 }
 
 // Reset starts the record that Read has read.
 func (e *Env) Reset(env *Envelope) {
 	e.envelope = env
 	e.Timestamp = env.Enqueued
-	e.Errors, e.work = e.Errors[:0], 0
+	e.Errors, e.work, e.scratch.stale = e.Errors[:0], 0, true
 }
 
 // column returns the i-th field of the query.

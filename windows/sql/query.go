@@ -264,12 +264,14 @@ func (q *Query) appendTuple(dst []byte, keys []*Expr, env *Env) []byte {
 }
 
 // AppendArgs appends the values of the aggregates' arguments for the record in
-// env. They may alias the record.
+// env. They may alias the record, and are valid until env has its next record or row.
 func (q *Query) AppendArgs(dst []windows.Value, env *Env) []windows.Value {
 	env.forget()
+	env.scratch.begin()
 	for _, a := range q.Args {
 		dst = append(dst, a.eval(env))
 	}
+	env.scratch.inUse = false
 	return dst
 }
 
