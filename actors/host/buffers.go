@@ -39,6 +39,7 @@ func (b *buffers) effects() *partition.Effects {
 // of a burst for as long as it has nothing to commit.
 func (b *buffers) giveEffects(e *partition.Effects, most int) {
 	if e.Bytes() > most {
+		*e = partition.Effects{} // a core may still remember the address
 		return
 	}
 	e.Reset()

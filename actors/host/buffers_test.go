@@ -3,6 +3,7 @@ package host
 import (
 	"testing"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -22,5 +23,17 @@ func TestASlabHoldsNoRowsWhenItIsBack(t *testing.T) {
 				t.Fatalf("after a commit of %d rows the slab still has one at %d", n, i)
 			}
 		}
+	}
+}
+
+// A pipeline remembers the address of the effects that it has last written to. If those kept the
+// buffers of a burst, a node that is short of memory would never go on.
+func TestTheEffectsOfABurstHoldNothingAfterTheirCommit(t *testing.T) {
+	var b buffers
+	e := b.effects()
+	e.Entry(e.Topic("t"), "k", make([]byte, 4<<20))
+	b.giveEffects(e, 1<<20)
+	if e.Len() > 0 || cap(e.Room()) > 1<<20 {
+		t.Errorf("the effects still have %d outputs, and a buffer of %d bytes", e.Len(), cap(e.Room()))
 	}
 }
