@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -186,6 +187,9 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 		if errors.Is(err, partition.ErrPlans) {
 			err = t.startPlans(ctx, rec)
 		}
+		if errors.Is(err, partition.ErrFull) {
+			err = t.applyInSteps(ctx, rec)
+		}
 		if err != nil {
 			if err := t.applyAfterWait(ctx, rec, err, t.serveWhileWaiting); err != nil {
 				return err
@@ -213,6 +217,26 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 	}
 	t.giveRows()
 	return nil
+}
+
+// applyInSteps goes on with a record for which Apply has returned partition.ErrFull. Between the
+// steps, the host commits as it does between records.
+func (t *term) applyInSteps(ctx context.Context, rec *eventlog.Record) error {
+	err := partition.ErrFull
+	for ; errors.Is(err, partition.ErrFull); err = t.apply(rec) {
+		t.dirty = true
+		if err := t.afterApply(ctx); err != nil {
+			return err
+		}
+		t.giveRows()
+		if err := cmp.Or(ctx.Err(), t.takeRows(ctx)); err != nil {
+			return err
+		}
+	}
+	if errors.Is(err, partition.ErrPlans) { // a function has suspended the record's pipeline meanwhile
+		return t.startPlans(ctx, rec)
+	}
+	return err
 }
 
 // commitSoon has a burst committed soon when there is no more of it.

@@ -52,6 +52,9 @@ func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
 	return c.Core.Tick(estimate, wall)
 }
 
+// stepBytes is small beside a core's share of the memory for commits.
+const stepBytes = 1 << 20
+
 // Apply implements host.Core.
 func (c *pipelinesCore) Apply(r *partition.Record) error {
 	if c.AwaitsTwins(r.Offset) {
@@ -295,7 +298,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		State:     r.Store, Scratch: scratch, Budget: rn.budget,
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
-		Functions: rn.functions,
+		Functions: rn.functions, StepBytes: stepBytes,
 	}, 0)}
 	c.restoreTwins(p, r.Checkpoint)
 	if d := rn.Delay; d > 0 {

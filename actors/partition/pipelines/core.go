@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -36,6 +37,9 @@ type Options struct {
 	Shuffle                       string
 	ShufflePartitions, Partitions int32
 	Merges                        bool
+	// StepBytes is about how much output and state the operators on that topic may make in one call of
+	// Apply: see pipeline.leap. 0: there is no limit.
+	StepBytes int64
 
 	// Compile is [Compile], or what has its queries already: cores can share them. nil: Compile.
 	Compile func(d *Definition, singlePartition bool) ([]*sql.Query, error)
@@ -224,13 +228,14 @@ func (c *Core) Unsaved() int64 { return max(c.unsaved, c.unsavedBytes/bytesPerRe
 const bytesPerRecord = 80
 
 // Apply handles the record at the core's position. An error means that state
-// could not be read or spilled; the core must be thrown away, but for partition.ErrPlans and
-// partition.ErrWait.
+// could not be read or spilled; the core must be thrown away, but for partition.ErrPlans,
+// partition.ErrWait and partition.ErrFull.
 func (c *Core) Apply(r *partition.Record) error {
-	if err := c.applyRecord(r); err != nil || len(c.stepping) == 0 {
+	err := c.applyRecord(r)
+	if len(c.stepping) == 0 || err != nil && !errors.Is(err, partition.ErrFull) {
 		return err
 	}
-	return c.endStep(r.Offset, true)
+	return cmp.Or(c.endStep(r.Offset, true), err)
 }
 
 func (c *Core) applyRecord(r *partition.Record) error {
@@ -244,7 +249,11 @@ func (c *Core) applyRecord(r *partition.Record) error {
 	}
 	if c.o.Merges {
 		err := c.merge(r)
-		if !errors.Is(err, partition.ErrPlans) {
+		switch {
+		case errors.Is(err, partition.ErrPlans):
+		case errors.Is(err, partition.ErrFull):
+			c.position = r.Offset
+		default:
 			c.position = r.Offset + 1
 			c.unsaved++
 		}

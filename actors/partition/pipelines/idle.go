@@ -147,7 +147,8 @@ func (c *Core) idleOf(e partition.Entry) error {
 	for tag := range slices.Chunk(e.Payload, tagBytes) {
 		named[[tagBytes]byte(tag)] = true
 	}
-	for _, p := range slices.DeleteFunc(slices.Clone(c.pipes), func(p *pipeline) bool { return !p.heeds(named) }) {
+	// On the shuffle topic, the entry is a part of a leap, which says nothing about the senders of other runs.
+	for _, p := range slices.DeleteFunc(slices.Clone(c.pipes), func(p *pipeline) bool { return c.o.Merges || !p.heeds(named) }) {
 		named[p.tag] = true
 	}
 	// A timeline can stay shared only if all of its pipelines move, or none.

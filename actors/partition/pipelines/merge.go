@@ -129,7 +129,7 @@ func (p *pipeline) hear(s *shuffled, offset int64) error {
 	if least == windows.Unset || least <= p.timeline.Arrival() {
 		return nil
 	}
-	return p.advance(least)
+	return p.leap(least, offset)
 }
 
 // absent is the watermark of an upstream that there is not.

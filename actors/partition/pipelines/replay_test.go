@@ -165,7 +165,22 @@ func crashed(t testing.TB, o Options, r *rand.Rand, steps []step, f faults) *rig
 
 func (g *rig) crashing(r *rand.Rand, steps []step, f faults) {
 	reached := 0 // steps that the newest commit holds
-	for i := 0; i < len(steps); i++ {
+	i := 0
+	defer func() { g.between = nil }()
+	g.between = func() { // within a leap, all earlier steps are done
+		if f.commit == 0 || r.IntN(2) == 0 {
+			return
+		}
+		if reached = i; f.flush > 0 && r.IntN(3) == 0 {
+			g.flush()
+		} else {
+			g.commit()
+		}
+		if r.IntN(max(f.every/8, 1)) == 0 {
+			g.crash(f.ending)
+		}
+	}
+	for ; i < len(steps); i++ {
 		g.step(steps[i])
 		if steps[i].record == nil && steps[i].tick == 0 {
 			reached = i + 1

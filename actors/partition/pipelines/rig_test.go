@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -14,6 +15,9 @@ import (
 // recovers from the store or, when that is lost, from the log alone. What a
 // commit did not reach is gone after a crash.
 type rig struct {
+	leaps   int    // how often a record needed another step
+	between func() // is called between those steps
+
 	t       testing.TB
 	options Options
 	budget  int64 // bytes; 0: no budget
@@ -93,7 +97,13 @@ func (r *rig) feed(rec partition.Record) {
 	if r.apart {
 		r.core.sharing.retryIn = -1
 	}
-	r.check(r.core.Apply(&rec))
+	err := r.core.Apply(&rec)
+	for ; errors.Is(err, partition.ErrFull); err = r.core.Apply(&rec) {
+		if r.leaps++; r.between != nil {
+			r.between()
+		}
+	}
+	r.check(err)
 	r.checkRules(rec.Offset)
 	partitiontest.Scribble(rec.Key, rec.Value)
 }
