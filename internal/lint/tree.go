@@ -38,7 +38,7 @@ type File struct {
 type Rule func(*Tree) []string
 
 // skipped are directories that hold no source of ours.
-var skipped = map[string]bool{".git": true, "node_modules": true, "venv": true, ".venv": true, "bin": true, "data": true}
+var skipped = map[string]bool{".git": true, "node_modules": true, "venv": true, ".venv": true, "bin": true, "data": true, "target": true}
 
 // Load parses the tree below root. A file that does not parse is an error.
 func Load(root fs.FS) (*Tree, error) {
