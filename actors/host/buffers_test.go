@@ -3,7 +3,6 @@ package host
 import (
 	"testing"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
