@@ -127,6 +127,9 @@ func TestTopicsAndTheirReaders(t *testing.T) {
 			status             int
 			has                string
 		}{
+			{"PUT", "/topics/limits", `{"compacted":true,"retention":"1d"}`, 400, "cannot have a retention"},
+			{"PUT", "/topics/limits", `{"compacted":true}`, 201, `"compacted":true`},
+			{"PATCH", "/topics/orders", `{"compacted":true}`, 400, "only a new topic"},
 			{"PUT", "/topics/orders", "", 409, "already exists"},
 			{"PUT", "/topics/a%20b", "", 400, "not a valid topic name"},
 			{"PUT", own + ".shuffle", "", 400, "reserved"},

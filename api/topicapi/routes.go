@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -129,6 +130,9 @@ func decodeChange(c *rest.Call) (Change, error) {
 func (s Settings) Parse() (c Change, err error) {
 	if c.Partitions = s.Partitions; c.Partitions < 0 || c.Partitions > maxPartitions {
 		return c, fmt.Errorf("invalid number of partitions %d; use 1 to %d", s.Partitions, maxPartitions)
+	}
+	if c.Compacted = s.Compacted; c.Compacted && (s.Retention != "" || s.Size != "") {
+		return c, errors.New("a compacted topic keeps the newest record of each key, so it cannot have a retention or a size limit")
 	}
 	switch s.Retention {
 	case "":

@@ -26,6 +26,7 @@ type Settings struct {
 	Partitions int32  `json:"partitions,omitempty"`
 	Retention  string `json:"retention,omitempty"` // a duration, "forever" or "default"
 	Size       string `json:"size,omitempty"`      // of all partitions together, or "unlimited"
+	Compacted  bool   `json:"compacted,omitempty"` // only for a new topic
 }
 
 // Change is the parsed form of Settings. Zero members keep their value, or get the default.
@@ -33,6 +34,7 @@ type Change struct {
 	Partitions int32
 	Retention  time.Duration // positive, Forever or DefaultRetention
 	Bytes      int64         // positive or Unlimited
+	Compacted  bool
 }
 
 // Special values of a Change.

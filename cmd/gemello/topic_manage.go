@@ -46,6 +46,9 @@ func withTopicSettings(a *app, cmd *cobra.Command, method, done, partitionsUsage
 	cmd.Flags().Int32Var(&s.Partitions, "partitions", 0, partitionsUsage)
 	cmd.Flags().StringVar(&s.Retention, "retention", "", "how long to keep records: a duration such as 30d, forever, or default for the log's retention")
 	cmd.Flags().StringVar(&s.Size, "size", "", "size of the topic beyond which its oldest records are deleted, such as 10GiB, or unlimited")
+	if method == http.MethodPut {
+		cmd.Flags().BoolVar(&s.Compacted, "compacted", false, "keep the newest record of each key instead of deleting old records, for example for reference data")
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := topicPath(cmd, args[0])
 		if err != nil {

@@ -1319,6 +1319,8 @@ export interface components {
             retention?: string;
             /** @description Size of the topic beyond which its oldest records are deleted, such as `10GiB`, or `unlimited`. Each partition gets an equal share. */
             size?: string;
+            /** @description True to keep the newest record of each key instead of deleting old records. Only a new topic can be compacted, and it has no retention or size limit. */
+            compacted?: boolean;
         };
         TopicDetail: {
             topic: string;

@@ -57,7 +57,7 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	case !errors.Is(err, eventlog.ErrNoTopic):
 		return explain(err)
 	}
-	spec := eventlog.TopicSpec{Name: topic, Partitions: cmp.Or(c.Partitions, 1)}
+	spec := eventlog.TopicSpec{Name: topic, Partitions: cmp.Or(c.Partitions, 1), Compacted: c.Compacted}
 	if c.Retention != topicapi.DefaultRetention {
 		spec.Retention = c.Retention
 	}
@@ -118,6 +118,8 @@ func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by d
 func (m *Manager) checkChange(ctx context.Context, d *topicapi.Detail, c topicapi.Change) error {
 	names := eventlog.NamesOf(m.Config.Hub)
 	switch {
+	case c.Compacted && !d.Compacted:
+		return fmt.Errorf("%w: topic %s already exists, and only a new topic can be compacted; create another topic", device.ErrArgument, d.Topic)
 	case d.Compacted && (c.Retention != 0 || c.Bytes != 0):
 		return fmt.Errorf("%w: topic %s keeps the newest record of each key, so it has no retention to change", device.ErrArgument, d.Topic)
 	case d.Own && d.Topic != names.Events && d.Topic != names.Late && d.Topic != names.DeadLetter:
