@@ -124,11 +124,17 @@ func (id *Identity) AppendBinary(dst []byte) ([]byte, error) {
 	if id.IoTEdge {
 		flags |= 1
 	}
+	if id.Origin != nil {
+		flags |= 2
+	}
 	dst = append(dst, flags)
 	dst = appendText(dst, id.DeviceScope)
 	dst = binary.AppendUvarint(dst, uint64(len(id.ParentScopes)))
 	for _, s := range id.ParentScopes {
 		dst = appendText(dst, s)
+	}
+	if id.Origin != nil {
+		dst = id.Origin.append(dst)
 	}
 	return dst, nil
 }
@@ -166,12 +172,15 @@ func (d *decoder) identity() Identity {
 	id.IoTEdge = flags&1 != 0
 	id.DeviceScope = d.string()
 	n := d.uint()
-	if n > MaxParentScopes || flags > 1 || id.Status > Disabled || id.Auth.Type > AuthNone {
+	if n > MaxParentScopes || flags > 3 || id.Status > Disabled || id.Auth.Type > AuthNone {
 		d.fail()
 		return Identity{}
 	}
 	for range n {
 		id.ParentScopes = append(id.ParentScopes, d.string())
+	}
+	if flags&2 != 0 {
+		id.Origin = d.origin()
 	}
 	return id
 }
@@ -189,8 +198,14 @@ func (c *Change) AppendBinary(dst []byte) ([]byte, error) {
 	if c.KeepScope {
 		flags |= 4
 	}
+	if len(c.Twin) > 0 {
+		flags |= 8
+	}
 	dst = append(dst, changeFormat, flags)
 	dst = appendText(dst, c.IfMatch)
+	if len(c.Twin) > 0 {
+		dst = appendBytes(dst, c.Twin)
+	}
 	return c.Wanted.AppendBinary(dst)
 }
 
@@ -199,11 +214,18 @@ func (c *Change) AppendBinary(dst []byte) ([]byte, error) {
 func (c *Change) UnmarshalBinary(b []byte) error {
 	d := decoder{in: string(b)}
 	version, flags := d.byte(), d.byte()
-	match, wanted := d.string(), d.identity()
-	if d.bad || d.in != "" || version != changeFormat || flags > 7 {
+	match := d.string()
+	var twin []byte
+	if flags&8 != 0 {
+		if twin = d.bytes(); twin == nil {
+			d.fail()
+		}
+	}
+	wanted := d.identity()
+	if d.bad || d.in != "" || version != changeFormat || flags > 15 {
 		return fmt.Errorf("cannot decode a stored change to a device identity (%d bytes): %w", len(b), ErrCorrupt)
 	}
-	c.Wanted, c.IfMatch = wanted, match
+	c.Wanted, c.IfMatch, c.Twin = wanted, match, twin
 	c.KeepPrimary, c.KeepSecondary, c.KeepScope = flags&1 != 0, flags&2 != 0, flags&4 != 0
 	return nil
 }

@@ -104,6 +104,7 @@ type Identity struct {
 	IoTEdge       bool
 	DeviceScope   string
 	ParentScopes  []string
+	Origin        *Origin // nil unless the device registered through provisioning; never modified
 }
 
 // Position is where in the log, and when, a change stands: all that ids and
@@ -157,6 +158,7 @@ func (c *Change) Apply(current *Identity, p Position) (Identity, error) {
 	} else {
 		next.Status, next.StatusReason = w.Status, w.StatusReason
 		next.IoTEdge, next.DeviceScope, next.ParentScopes = w.IoTEdge, w.DeviceScope, slices.Clone(w.ParentScopes)
+		next.Origin = w.Origin
 	}
 	if current != nil {
 		next.GenerationID = current.GenerationID
@@ -165,6 +167,9 @@ func (c *Change) Apply(current *Identity, p Position) (Identity, error) {
 			next.StatusUpdated = p.Time.UTC()
 		}
 		c.keepKeys(&next.Auth, &current.Auth)
+		if next.Origin == nil {
+			next.Origin = current.Origin
+		}
 	}
 	if err := next.scope(current, p, c.KeepScope); err != nil {
 		return Identity{}, err
@@ -206,6 +211,8 @@ func (id *Identity) Validate() error {
 		return fmt.Errorf("%w: the device scope has %d bytes; at most %d are allowed", ErrArgument, len(id.DeviceScope), MaxScope)
 	case len(id.ParentScopes) > MaxParentScopes:
 		return fmt.Errorf("%w: the device has %d parent scopes; at most %d are allowed", ErrArgument, len(id.ParentScopes), MaxParentScopes)
+	case id.Origin != nil && !id.Origin.valid():
+		return fmt.Errorf("%w: the provisioning record of the device needs a registration ID, and may have at most %d issuers and %d bytes in each text", ErrArgument, MaxOriginIssuers, maxOriginText)
 	case len(a.Primary) > maxSealedKey || len(a.Secondary) > maxSealedKey:
 		return fmt.Errorf("%w: an encrypted device key is longer than %d bytes", ErrArgument, maxSealedKey)
 	}

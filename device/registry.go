@@ -25,8 +25,11 @@ type SettingChange struct {
 type Change struct {
 	// Wanted holds what the client may set: DeviceID and Auth with sealed keys;
 	// of a device Status, StatusReason, IoTEdge, DeviceScope and ParentScopes; of a
-	// module ModuleID and ManagedBy. All else is ignored.
+	// module ModuleID and ManagedBy. Without an Origin, the current one stays. All else is ignored.
 	Wanted Identity
+	// Twin is the initial twin of a device that the change creates, as the body of a TwinChange.
+	// If the twin is refused, the device is not created.
+	Twin []byte
 	// KeepPrimary and KeepSecondary say that the key in Wanted was made for want
 	// of one: the current key, if there is one, stays instead.
 	KeepPrimary, KeepSecondary bool

@@ -37,6 +37,8 @@ var directions = []direction{
 		why: "the configuration, the API and the core share it"},
 	{from: []string{"device/query"}, not: []string{"..."}, but: []string{"device"},
 		why: "a condition is a pure function of what it is asked of"},
+	{from: []string{"device/enrollment"}, not: []string{"..."}, but: []string{"device"},
+		why: "the devices core, the settings and the protocols share it"},
 	{from: []string{"device/credential"}, not: []string{"ingest/...", "api/...", "persistence/...", "actors/...", "cluster/..."},
 		why: "verification is pure; who asks and where keys are kept is another's"},
 	{from: []string{"persistence/eventlog"}, not: []string{"actors/...", "windows/...", "ingest/...", "cluster/...", "api/...", "persistence/store"},
@@ -151,7 +153,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
+var pure = []string{"device", "device/enrollment", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {
