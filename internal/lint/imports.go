@@ -138,6 +138,8 @@ var libraries = []library{
 		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},
 	{prefix: "github.com/Azure/go-amqp", by: []string{"internal/sim", "bench/devices"}, tests: []string{"ingest/amqp/...", "cmd/gemello"},
 		why: "it is a client, and the hub is a server: simulated devices and tests check ours from outside"},
+	{prefix: "github.com/google/go-tpm", by: []string{"device/enrollment/tpm"}, tests: []string{"device/enrollment/tpm"},
+		why: "other packages handle TPM keys and activation blobs as bytes"},
 	{prefix: "github.com/minio/minio-go", by: []string{"sinks/file"}, tests: []string{"sinks/file"},
 		why: "its default credentials ask the machine's metadata service, so one package configures it"},
 	{prefix: "github.com/paulmach/orb", by: []string{"windows/geo"}, tests: []string{"windows/geo"},
