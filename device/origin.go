@@ -11,7 +11,8 @@ type Origin struct {
 	RegistrationID string `json:"registrationId"`
 	GroupID        string `json:"enrollmentGroupId,omitempty"` // empty for an individual enrollment
 	Attestation    string `json:"attestationType"`
-	// Issuers has the SHA-256 and SHA-1 thumbprints of each CA above the device's certificate, joined by
+	Thumbprint     string `json:"thumbprint,omitempty"` // SHA-256 of the certificate that the device registered with
+	// Issuers has the SHA-256 and SHA-1 thumbprints of each CA above that certificate, joined by
 	// a slash. The hub needs them to apply revocations, because a device may present its certificate
 	// without the chain.
 	Issuers []string `json:"issuers,omitempty"`
@@ -21,7 +22,7 @@ type Origin struct {
 const maxOriginText = 128
 
 func (o *Origin) valid() bool {
-	longest := max(len(o.RegistrationID), len(o.GroupID), len(o.Attestation))
+	longest := max(len(o.RegistrationID), len(o.GroupID), len(o.Attestation), len(o.Thumbprint))
 	for _, issuer := range o.Issuers {
 		longest = max(longest, len(issuer))
 	}
@@ -30,7 +31,7 @@ func (o *Origin) valid() bool {
 
 func (o *Origin) append(dst []byte) []byte {
 	dst = appendText(appendText(appendText(dst, o.RegistrationID), o.GroupID), o.Attestation)
-	dst = binary.AppendUvarint(dst, uint64(len(o.Issuers)))
+	dst = binary.AppendUvarint(appendText(dst, o.Thumbprint), uint64(len(o.Issuers)))
 	for _, issuer := range o.Issuers {
 		dst = appendText(dst, issuer)
 	}
@@ -38,7 +39,7 @@ func (o *Origin) append(dst []byte) []byte {
 }
 
 func (d *decoder) origin() *Origin {
-	o := &Origin{RegistrationID: d.string(), GroupID: d.string(), Attestation: d.string()}
+	o := &Origin{RegistrationID: d.string(), GroupID: d.string(), Attestation: d.string(), Thumbprint: d.string()}
 	n := d.uint()
 	if n > MaxOriginIssuers {
 		d.fail()

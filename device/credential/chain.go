@@ -21,29 +21,38 @@ var ErrCertificate = errors.New("invalid client certificate")
 // one of the roots (azure-iot-wire 1.4). until is when the certificate ends. The
 // error wraps ErrCertificate.
 func VerifyChain(chain []*x509.Certificate, roots *x509.CertPool, name string, now time.Time) (until time.Time, err error) {
+	if _, err := VerifiedPaths(chain, roots, name, now); err != nil {
+		return until, err
+	}
+	return chain[0].NotAfter, nil
+}
+
+// VerifiedPaths is VerifyChain for callers that need to know the issuers. It returns every path from
+// the client's certificate to a root.
+func VerifiedPaths(chain []*x509.Certificate, roots *x509.CertPool, name string, now time.Time) ([][]*x509.Certificate, error) {
 	switch {
 	case len(chain) == 0 || len(chain) > maxChain:
-		return until, fmt.Errorf("%w: the certificate chain has %d certificates; it must have 1 to %d", ErrCertificate, len(chain), maxChain)
+		return nil, fmt.Errorf("%w: the certificate chain has %d certificates; it must have 1 to %d", ErrCertificate, len(chain), maxChain)
 	case roots == nil:
-		return until, fmt.Errorf("%w: the hub has no trusted CA for device certificates; set tls.device_ca", ErrCertificate)
+		return nil, fmt.Errorf("%w: the hub has no trusted CA for device certificates; set tls.device_ca", ErrCertificate)
 	case chain[0].Subject.CommonName != name:
-		return until, fmt.Errorf("%w: the certificate's common name is %.140q, but must be %q", ErrCertificate, chain[0].Subject.CommonName, name)
+		return nil, fmt.Errorf("%w: the certificate's common name is %.140q, but must be %q", ErrCertificate, chain[0].Subject.CommonName, name)
 	case commonNames(chain[0]) > 1:
-		return until, fmt.Errorf("%w: the certificate has several common names; it must have only the name %q", ErrCertificate, name)
+		return nil, fmt.Errorf("%w: the certificate has several common names; it must have only the name %q", ErrCertificate, name)
 	case chain[0].IsCA:
-		return until, fmt.Errorf("%w: a CA certificate cannot be used as a device certificate", ErrCertificate)
+		return nil, fmt.Errorf("%w: a CA certificate cannot be used as a device certificate", ErrCertificate)
 	}
 	between := x509.NewCertPool()
 	for _, c := range chain[1:] {
 		between.AddCert(c)
 	}
-	_, err = chain[0].Verify(x509.VerifyOptions{
+	paths, err := chain[0].Verify(x509.VerifyOptions{
 		Roots: roots, Intermediates: between, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	})
 	if err != nil {
-		return until, fmt.Errorf("%w: cannot verify the certificate chain: %w", ErrCertificate, err)
+		return nil, fmt.Errorf("%w: cannot verify the certificate chain: %w", ErrCertificate, err)
 	}
-	return chain[0].NotAfter, nil
+	return paths, nil
 }
 
 // commonNames counts the common names of a certificate's subject, of which

@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"fmt"
+	"net/url"
+	"strings"
 
 	"github.com/gemello/gemello/device/enrollment"
 )
@@ -70,4 +72,20 @@ func Describe(c *x509.Certificate) *enrollment.Certificate {
 		Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: fmt.Sprintf("%X", c.SerialNumber),
 		Version: c.Version, NotBefore: c.NotBefore.UTC(), NotAfter: c.NotAfter.UTC(),
 	}
+}
+
+// CoversRegistration checks that the token's audience is SCOPE/registrations/ID, without regard to
+// case. Unlike a hub's token, a token for a shorter path covers nothing. The error wraps ErrAudience.
+func (t Token) CoversRegistration(scope, id string) error {
+	want, audience := scope+"/registrations/"+id, t.resource
+	// Some SDKs do not encode the audience, and some encode the ID and then the whole audience.
+	for range 2 {
+		if decoded, err := url.PathUnescape(audience); err == nil {
+			audience = decoded
+		}
+	}
+	if !strings.EqualFold(strings.TrimSuffix(audience, "/"), want) {
+		return fmt.Errorf("%w: expected a token for %s, but its resource (sr) is %.*q", ErrAudience, want, maxShown, t.resource)
+	}
+	return nil
 }

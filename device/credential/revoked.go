@@ -65,3 +65,21 @@ func (r Revoked) Has(chain []*x509.Certificate) bool {
 	}
 	return false
 }
+
+// Issuer returns how a CA is listed in device.Origin.Issuers.
+func Issuer(ca *x509.Certificate) string {
+	return fmt.Sprintf("%X/%X", sha256.Sum256(ca.Raw), sha1.Sum(ca.Raw))
+}
+
+// HasIssuer reports whether the list has one of the CAs, which are given as Issuer returns them.
+func (r Revoked) HasIssuer(issuers []string) bool {
+	for _, issuer := range issuers {
+		for thumbprint := range strings.SplitSeq(issuer, "/") {
+			b, err := hex.DecodeString(thumbprint)
+			if _, ok := r.prints[string(b)]; ok && err == nil {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -23,11 +23,12 @@ const (
 	TwinUpdates    Class = "twin_updates"
 	Jobs           Class = "jobs"
 	Configurations Class = "configurations"
+	Registrations  Class = "registrations"
 )
 
 // Classes returns all classes in a fixed order.
 func Classes() []Class {
-	return []Class{Registry, Connections, D2C, C2D, C2DReceive, Methods, Queries, TwinReads, TwinUpdates, Jobs, Configurations}
+	return []Class{Registry, Connections, D2C, C2D, C2DReceive, Methods, Queries, TwinReads, TwinUpdates, Jobs, Configurations, Registrations}
 }
 
 // Rates are the rates of a hub by class; a class that is missing is not limited.
@@ -62,6 +63,7 @@ func Preset(tier string, units int) (Rates, error) {
 		TwinUpdates:    {pick(50, max(50, 5*units), 250*units), time.Second},
 		Jobs:           {pick(100, 100, 5000) * units, time.Minute},
 		Configurations: {20 * units, time.Minute},
+		Registrations:  {2 * 1000, time.Minute}, // Azure allows 1,000, and each takes a request and a poll
 	}, nil
 }
 

@@ -23,16 +23,19 @@ type ThrottleConfig struct {
 	TwinUpdates    string `yaml:"twin_updates" usage:"hub-wide rate limit for device twin updates"`
 	Jobs           string `yaml:"jobs" usage:"hub-wide rate limit for job operations"`
 	Configurations string `yaml:"configurations" usage:"hub-wide rate limit for operations on automatic device configurations"`
+	Registrations  string `yaml:"registrations" usage:"hub-wide rate limit for the requests of devices to the provisioning service; a registration takes one request and at least one poll"`
 
 	DeviceMessages    string `yaml:"device_messages" usage:"rate limit for the messages of each device connection"`
 	DeviceRequests    string `yaml:"device_requests" usage:"rate limit for the twin requests of each device connection"`
 	DeviceConnections string `yaml:"device_connections" usage:"rate limit for new connections by each device"`
 	DevicePolls       string `yaml:"device_polls" usage:"rate limit for each device's HTTPS polls that find no cloud-to-device message; faster polls are delayed"`
+
+	DeviceRegistrations string `yaml:"device_registrations" usage:"rate limit for how often each device may register; its polls do not count"`
 }
 
 // DefaultThrottle lets one device do much, and the hub everything.
 func DefaultThrottle() ThrottleConfig {
-	return ThrottleConfig{Units: 1, DeviceMessages: "2500/s", DeviceRequests: "5000/s", DeviceConnections: "120/min", DevicePolls: "5/s"}
+	return ThrottleConfig{Units: 1, DeviceMessages: "2500/s", DeviceRequests: "5000/s", DeviceConnections: "120/min", DevicePolls: "5/s", DeviceRegistrations: "300/min"}
 }
 
 // Rates are the preset's with those of the configuration in their place.
@@ -44,7 +47,7 @@ func (c *ThrottleConfig) Rates() (throttle.Rates, error) {
 	for class, text := range map[throttle.Class]string{
 		throttle.Registry: c.Registry, throttle.Connections: c.Connections, throttle.D2C: c.D2C, throttle.C2D: c.C2D,
 		throttle.C2DReceive: c.C2DReceive, throttle.Methods: c.Methods, throttle.Queries: c.Queries, throttle.TwinReads: c.TwinReads,
-		throttle.TwinUpdates: c.TwinUpdates, throttle.Jobs: c.Jobs, throttle.Configurations: c.Configurations,
+		throttle.TwinUpdates: c.TwinUpdates, throttle.Jobs: c.Jobs, throttle.Configurations: c.Configurations, throttle.Registrations: c.Registrations,
 	} {
 		if text == "" {
 			continue

@@ -1,6 +1,9 @@
 package gateway
 
-import "github.com/gemello/gemello/hub/config"
+import (
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/hub/config"
+)
 
 // Revoke has the certificates refused whose fingerprints stand in a file, which is
 // read again when it changes. The error names it. It is called before the first
@@ -24,4 +27,14 @@ func (d *DeviceCAs) refreshRevoked() (changed bool, err error) {
 	defer d.mu.Unlock()
 	d.revoked, d.revokedText = list, text
 	return true, nil
+}
+
+// Revoked returns the list that is in force.
+func (d *DeviceCAs) Revoked() credential.Revoked {
+	if d == nil {
+		return credential.Revoked{}
+	}
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.revoked
 }

@@ -117,7 +117,8 @@ type admitted struct {
 	auth       string // "scope;type" for the log
 	credential string // which key or certificate
 	generation string
-	byCA       bool // the certificate counts for the CA that signed it
+	byCA       bool           // the certificate counts for the CA that signed it
+	origin     *device.Origin // set if the device registered with a certificate, which can be revoked
 	expires    time.Time
 	audit      device.Audit // of a session
 }
@@ -189,6 +190,12 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 		}
 		if !credential.MatchThumbprint(v.c.PeerCertificates[0].Raw, &id.Auth) {
 			return refuse("%w %s", errCertificate, id.Ref())
+		}
+		if registeredByCertificate(id) {
+			if err := v.gateway.cas.checkProvisioned(v.c.PeerCertificates, id.Origin, v.gateway.Now()); err != nil {
+				return refuse("%w", err)
+			}
+			a.origin, a.expires = id.Origin, v.c.PeerCertificates[0].NotAfter
 		}
 		return a, nil
 	}

@@ -21,6 +21,7 @@ type sharedSessions struct {
 type sharedSession struct {
 	verifier *verifier
 	session  ingest.Session
+	origin   *device.Origin
 }
 
 // groupDeviceCA is the group of the sessions that a CA stands for. No policy has
@@ -32,7 +33,7 @@ func (v *verifier) group(a *admitted) string {
 	switch {
 	case v.token != nil:
 		return v.token.Policy
-	case a.byCA:
+	case a.byCA || a.origin != nil:
 		return groupDeviceCA
 	}
 	return ""
@@ -45,12 +46,16 @@ func (v *verifier) chain() (until time.Time, err error) {
 }
 
 // stands checks what many share as it is now.
-func (v *verifier) stands() error {
-	if v.token == nil {
+func (s sharedSession) stands() error {
+	switch v := s.verifier; {
+	case v.token != nil:
+		return v.signedByPolicy()
+	case s.origin != nil:
+		return v.gateway.cas.checkProvisioned(v.c.PeerCertificates, s.origin, v.gateway.Now())
+	default:
 		_, err := v.chain()
 		return err
 	}
-	return v.signedByPolicy()
 }
 
 // policyKeys are those of the token's policy as it is now, if it may connect
@@ -88,9 +93,10 @@ func (l *link) watchShared(v *verifier, s ingest.Session) {
 	if w.of[group] == nil {
 		w.of[group] = map[*link]sharedSession{}
 	}
-	w.of[group][l] = sharedSession{v, s}
+	shared := sharedSession{v, s, l.admitted.Load().origin}
+	w.of[group][l] = shared
 	w.mu.Unlock()
-	if v.stands() != nil {
+	if shared.stands() != nil {
 		s.Close(ingest.ReasonDisabled)
 	}
 }
@@ -118,7 +124,7 @@ func (g *Hub) recheck(what, group string) {
 	g.shared.mu.Unlock()
 	cut := 0
 	for _, s := range list {
-		if s.verifier.stands() != nil {
+		if s.stands() != nil {
 			s.session.Close(ingest.ReasonDisabled)
 			cut++
 		}

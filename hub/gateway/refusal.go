@@ -33,6 +33,8 @@ var remedies = []struct {
 	{errFiltered, "check the rules with gemello ipfilter list, and add an accept rule if the address is yours"},
 	{errNoProof, "configure the device with its connection string or a client certificate"},
 	{errCertificate, "configure the device with its own certificate, or register this certificate's thumbprint in the hub"},
+	{errProvisionedExpired, "give the device a new certificate and have it register again"},
+	{errProvisionedRevoked, "give the device a new certificate from a CA that is not revoked, and have it register again"},
 	{errNoKeys, "configure the device to send its client certificate, or change its authentication type to sas"},
 	{errPassword, "use the SharedAccessKey from gemello connection-string --device ID as the password"},
 	{errPolicy, "use the device's own key, or a shared access policy with the DeviceConnect permission"},

@@ -23,6 +23,7 @@ type Limiter struct {
 	messages, requests throttle.Rate // of one connection
 	hubBurst           int           // messages that the hub's rate allows at once; 0: any number
 	connects           *throttle.Table
+	registrations      *throttle.Table
 	posts, polls       *throttle.Table      // messages and idle polls over HTTPS, where a device has no connection
 	Elapsed            func() time.Duration // by the monotonic clock
 	Sleep              func(ctx context.Context, d time.Duration)
@@ -36,8 +37,8 @@ func NewLimiter(c *config.ThrottleConfig, registerer prometheus.Registerer) (*Li
 	if err != nil {
 		return nil, err
 	}
-	own := [4]throttle.Rate{}
-	for i, text := range [4]string{c.DeviceMessages, c.DeviceRequests, c.DeviceConnections, c.DevicePolls} {
+	own := [5]throttle.Rate{}
+	for i, text := range [5]string{c.DeviceMessages, c.DeviceRequests, c.DeviceConnections, c.DevicePolls, c.DeviceRegistrations} {
 		if text == "" {
 			continue
 		}
@@ -50,7 +51,7 @@ func NewLimiter(c *config.ThrottleConfig, registerer prometheus.Registerer) (*Li
 		hub: throttle.NewLimits(rates), messages: own[0], requests: own[1], hubBurst: rates[throttle.D2C].N,
 		connects: throttle.NewTable(own[2], tableItems), Elapsed: func() time.Duration { return time.Since(started) },
 		posts: throttle.NewTable(own[0], tableItems), polls: throttle.NewTable(own[3], tableItems),
-		counted: throttledCounter(),
+		registrations: throttle.NewTable(own[4], tableItems), counted: throttledCounter(),
 	}
 	l.Sleep = l.sleepFor
 	if registerer != nil {
@@ -95,6 +96,18 @@ func (l *Limiter) Connection(id string) error {
 		return &ingest.Throttled{What: "new connections", Wait: wait}
 	}
 	return nil
+}
+
+// Registration counts a request to the provisioning service whose credential is good, and returns how
+// long the device has to wait if the request is refused.
+func (l *Limiter) Registration(id string, poll bool) time.Duration {
+	if !poll {
+		if wait := l.registrations.Take(id, l.Elapsed(), 1); wait > 0 {
+			l.counted.WithLabelValues(string(throttle.Registrations), "device", "refused").Inc()
+			return wait
+		}
+	}
+	return l.Take(throttle.Registrations, 1)
 }
 
 // Usage is what one connection has used.
