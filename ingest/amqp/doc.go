@@ -1,6 +1,7 @@
 // Package amqp implements the hub's AMQP endpoints (azure-iot-wire 4). It serves devices, and
 // the back-end services that send messages to devices or read their telemetry. Package peer
-// implements the AMQP protocol itself, and package codec implements the encoding.
+// implements the AMQP protocol itself, and package codec implements the encoding. Package
+// registration takes over the connections of devices that ask the provisioning service for a hub.
 //
 // One connection can carry any number of devices. Each device authenticates by sending a token
 // to $cbs, or with the connection's client certificate. The device then has a hub session, just

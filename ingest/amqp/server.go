@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/peer"
+	"github.com/gemello/gemello/ingest/amqp/registration"
 )
 
 // Options configure a Server. Hub, Verify and Name are required.
@@ -25,6 +26,7 @@ type Options struct {
 	Queued func(ctx context.Context, ref device.Ref) (int, error)
 	// Hostname is the host of a redirect if the client has named none.
 	Hostname   string
+	Registrar  ingest.Registrar      // nil: no device can register
 	Services   Services              // nil: none is let in
 	Events     Events                // nil: nobody reads them here
 	Name       string                // of the hub, as peers are told
@@ -62,8 +64,12 @@ func New(o Options) *Server {
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
+	handler := func(c *peer.Conn, protocol string) peer.Handler { return newConnection(s, c, protocol) }
+	if o.Registrar != nil {
+		handler = registration.Handler(registration.Options{Registrar: o.Registrar, Others: handler, Clock: o.Clock})
+	}
 	s.Server = peer.New(o.Name, peer.Options{
-		Handler: func(c *peer.Conn, protocol string) peer.Handler { return newConnection(s, c, protocol) },
+		Handler: handler,
 		Logger:  o.Logger, Registerer: o.Registerer, Clock: o.Clock, Limits: o.Limits, Refused: o.Refused,
 	})
 	return s

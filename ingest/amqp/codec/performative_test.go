@@ -24,6 +24,7 @@ func TestBodiesComeBack(t *testing.T) {
 		&Detach{Handle: 3, Closed: true, Error: &Error{Condition: "gone"}},
 		&End{}, &Close{Error: &Error{Condition: "x"}},
 		&SASLMechanisms{[]Symbol{"PLAIN"}}, &SASLInit{Mechanism: "PLAIN", Response: []byte("\x00u\x00p")}, &SASLOutcome{Code: SASLAuth},
+		&SASLChallenge{[]byte{0x80, 1}}, &SASLResponse{[]byte{0}},
 	} {
 		got, err := ReadBody(b.Append(nil))
 		if err != nil || !reflect.DeepEqual(got, b) {

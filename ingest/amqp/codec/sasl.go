@@ -10,6 +10,9 @@ type SASLInit struct {
 	Hostname  string
 }
 
+// SASLChallenge asks the client for more.
+type SASLChallenge struct{ Challenge []byte }
+
 // SASLResponse answers a challenge.
 type SASLResponse struct{ Response []byte }
 
@@ -29,6 +32,8 @@ func readSASL(descriptor uint64, f *Fields) Body {
 		return &SASLMechanisms{f.symbols()}
 	case descSASLInit:
 		return &SASLInit{Symbol(f.bytes()), f.bytes(), f.string()}
+	case descSASLChallenge:
+		return &SASLChallenge{f.bytes()}
 	case descSASLResponse:
 		return &SASLResponse{f.bytes()}
 	case descSASLOutcome:
@@ -50,6 +55,13 @@ func (i *SASLInit) Append(b []byte) []byte {
 	w.symbol(i.Mechanism)
 	w.binary(i.Response)
 	w.string(i.Hostname)
+	return w.done()
+}
+
+// Append implements Body.
+func (c *SASLChallenge) Append(b []byte) []byte {
+	w := write(b, descSASLChallenge)
+	w.binary(c.Challenge)
 	return w.done()
 }
 

@@ -26,6 +26,7 @@ type Conn struct {
 	beat         time.Duration // after which the peer wants to hear something, 0: never
 
 	head     [codec.HeaderSize]byte // the reader's
+	prolong  func(time.Duration)    // the reader's: sets the time that is left for the handshake
 	borrowed int                    // the reader's: bytes of Limits.Shared that this connection uses
 
 	lastSeen atomic.Int64 // server clock of the last frame

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/gemello/gemello/ingest"
@@ -21,10 +20,6 @@ var (
 	headerAMQP = []byte("AMQP\x00\x01\x00\x00")
 	headerSASL = []byte("AMQP\x03\x01\x00\x00")
 )
-
-// mechanisms are offered for SASL. MSSBCBS and ANONYMOUS leave it to $cbs who the peer is,
-// EXTERNAL to its certificate.
-var mechanisms = []codec.Symbol{"MSSBCBS", "ANONYMOUS", "PLAIN", "EXTERNAL"}
 
 // begin leads a connection from accept to open, and then reads it. Its place among the
 // handshakes is given back once somebody has vouched for the peer, and so is the bound of what
@@ -51,6 +46,12 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 	patience := time.AfterFunc(s.limits.HandshakeTime, func() {
 		c.Close(Errorf(ConnectionForced, "the client did not authenticate within %v", s.limits.HandshakeTime))
 	})
+	c.prolong = func(d time.Duration) {
+		if patience.Stop() {
+			patience.Reset(d)
+			c.nc.SetDeadline(time.Now().Add(d))
+		}
+	}
 	c.trust = func() {
 		patience.Stop()
 		budget.Lift()
@@ -144,51 +145,6 @@ func (c *Conn) first() (codec.Body, error) {
 	return codec.ReadBody(bytes.Clone(buf.body))
 }
 
-// errSignIn ends a connection whose password was refused.
-var errSignIn = errors.New("the user name or password is not valid")
-
-// sasl lets the peer sign in.
-func (c *Conn) sasl(ctx context.Context) error {
-	if err := c.writeSASL(headerSASL, &codec.SASLMechanisms{Mechanisms: mechanisms}); err != nil {
-		return err
-	}
-	body, err := c.first()
-	if err != nil {
-		return err
-	}
-	init, ok := body.(*codec.SASLInit)
-	if !ok {
-		return Errorf(NotAllowed, "expected a SASL init frame, found %T", body)
-	}
-	if !slices.Contains(mechanisms, init.Mechanism) {
-		_ = c.writeSASL(nil, &codec.SASLOutcome{Code: codec.SASLAuth})
-		return fmt.Errorf("the SASL mechanism %q is not supported", init.Mechanism)
-	}
-	if init.Mechanism == "PLAIN" {
-		part := bytes.Split(init.Response, []byte{0})
-		if len(part) != 3 {
-			err = errSignIn
-		} else {
-			err = c.handler.Plain(ctx, string(part[1]), string(part[2]))
-		}
-		if err != nil {
-			outcome := codec.SASLOutcome{Code: codec.SASLAuth}
-			if transient(err) {
-				outcome.Code = codec.SASLTransient
-			}
-			_ = c.writeSASL(nil, &outcome)
-			return fmt.Errorf("%w: %w", errSignIn, err)
-		}
-	}
-	return c.writeSASL(nil, &codec.SASLOutcome{Code: codec.SASLOK})
-}
-
-func (c *Conn) writeSASL(before []byte, body codec.Body) error {
-	b, at := codec.BeginFrame(bytes.Clone(before), codec.FrameSASL, 0)
-	_, err := c.nc.Write(codec.EndFrame(body.Append(b), at))
-	return err
-}
-
 // tellRefused says why a connection did not get as far as open. Those that only went away are
 // not worth it: ports are probed all day.
 func (s *Server) tellRefused(c *Conn, protocol string, err error) {
@@ -197,7 +153,7 @@ func (s *Server) tellRefused(c *Conn, protocol string, err error) {
 	}
 	s.metrics.refused.Inc()
 	s.log.Info("amqp connection rejected", "remote", c.remote.String(), "err", err)
-	if s.refused != nil {
+	if s.refused != nil && !errors.Is(err, ErrReported) {
 		s.refused(ingest.Refusal{Listener: ListenerOf(protocol), Remote: c.remote, Cause: "amqp", Err: err})
 	}
 }
