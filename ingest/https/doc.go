@@ -5,6 +5,9 @@
 // cloud-to-device message as a delivery, which locks the message. The device then uses the lock
 // token to complete, reject or abandon the message.
 //
+// A device that has no identity yet registers with the provisioning service (azure-iot-wire 10.3).
+// Server.ServeRegistration passes these requests to an ingest.Registrar.
+//
 // Guarantees:
 //
 //   - Status 204 is sent only after every message in the request is durable. If a batch fails

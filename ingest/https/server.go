@@ -46,6 +46,7 @@ type Device interface {
 // Options configure a Server. Only Hub is required.
 type Options struct {
 	Hub        Hub
+	Registrar  ingest.Registrar      // needed only for ServeRegistration
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil registers nothing
 	Clock      func() time.Time      // nil is time.Now
@@ -59,7 +60,7 @@ type Options struct {
 // default.
 type Limits struct {
 	// Bytes is how much memory the bodies of requests under way may take.
-	// Default 64 MiB.
+	// Registration requests may take as much again. Default 64 MiB.
 	Bytes int64
 	// RequestTime is how long a request may take, its body included. Default 30 s.
 	RequestTime time.Duration
@@ -76,13 +77,16 @@ type Server struct {
 	bytes   atomic.Int64 // of bodies under way
 	serial  atomic.Uint64
 
+	registrar         ingest.Registrar
+	registrationBytes atomic.Int64 // reserved for large registration requests
+
 	refusals refusalLimiter
 	refused  func(ingest.Refusal) // nil: nobody is told
 }
 
 // New returns a Server. Options.Hub must be set.
 func New(o Options) *Server {
-	s := &Server{hub: o.Hub, log: o.Logger, clock: o.Clock, limits: o.Limits, metrics: newMetrics(o.Registerer), refused: o.Refused}
+	s := &Server{hub: o.Hub, registrar: o.Registrar, log: o.Logger, clock: o.Clock, limits: o.Limits, metrics: newMetrics(o.Registerer), refused: o.Refused}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

@@ -14,7 +14,8 @@ import (
 type conn struct {
 	s                *Server
 	nc               net.Conn
-	link             ingest.Link
+	link             ingest.Link // nil for an applicant
+	applicant        *applicant  // nil unless the client registers
 	clientID         string
 	listener         string // name of the listener that accepted the connection
 	id               identity
@@ -110,6 +111,9 @@ func (c *conn) closeLocked(b *violation) {
 	}
 	c.closing, c.reason, c.cause = true, b.reason, b
 	c.space.Broadcast()
+	if c.applicant != nil {
+		c.applicant.cancel()
+	}
 	if !c.attached {
 		return
 	}

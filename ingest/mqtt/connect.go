@@ -18,6 +18,7 @@ type connect struct {
 	userName    string
 	hasUser     bool
 	generic     bool // the user name is a bare device ID
+	applicant   bool // the client registers, and gets no session
 	password    string
 	props       properties
 	hasWill     bool
@@ -251,11 +252,15 @@ func (c *connect) connack(dst []byte, present, generic bool, l *Limits) []byte {
 	if !generic {
 		props = append(props, propMaximumQoS, 1)
 	}
-	if c.clientID == "" { // only a generic client gets this far without one [MQTT-3.2.2-16]
+	if c.clientID == "" { // only a generic client or an applicant gets this far without one [MQTT-3.2.2-16]
 		props = append(appendU16(append(props, propAssignedClientID), uint16(len(c.userName))), c.userName...)
 	}
 	props = append(props, propMaximumPacket)
-	props = appendU32(props, maxPacket)
+	if c.applicant {
+		props = appendU32(props, maxApplicantPacket)
+	} else {
+		props = appendU32(props, maxPacket)
+	}
 	props = append(props, propSubscriptionIDs, 0, propSharedSubscripts, 0)
 	if granted := c.sessionExpiry(l); granted != c.props.sessionExpiry {
 		props = append(props, propSessionExpiry)
@@ -282,6 +287,9 @@ func appendRefusal(dst []byte, level byte, r *refusal) []byte {
 // sessionExpiry is how many seconds the session lives on after its connection;
 // for ever for MQTT 3.1.1 without CleanSession.
 func (c *connect) sessionExpiry(l *Limits) uint32 {
+	if c.applicant {
+		return 0
+	}
 	if c.level != level5 {
 		if c.clean {
 			return 0

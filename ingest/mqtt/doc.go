@@ -10,6 +10,9 @@
 // With Options.Generic, the server also accepts off-the-shelf devices: a device ID and key as the
 // sign-in, any other topic as telemetry, QoS 2 and MQTT 3.1. See generic.go and qos2.go.
 //
+// With Options.Registrar, a client whose user name is SCOPE/registrations/ID/… registers with the
+// provisioning service (azure-iot-wire 10.2). Its connection is not a session. See applicant.go.
+//
 // Guarantees:
 //
 //   - A PUBACK or PUBREC is sent only after the message is durable, and in the order in

@@ -59,7 +59,9 @@ func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, prot
 	}
 	s.metrics.rejected(no.label)
 	s.log.Info("mqtt connect rejected", "client", c.clientID, "cause", no.label, "remote", c.nc.RemoteAddr().String(), "err", err)
-	s.tellRefused(c, no.label, err)
+	if told := (*recorded)(nil); !errors.As(err, &told) {
+		s.tellRefused(c, no.label, err)
+	}
 	s.deny(c, no, s.refusalDelay(c, no, err))
 }
 
@@ -94,6 +96,12 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	}
 	msg, err := decodeConnect(packet, s.generic)
 	c.level, c.mqtt31 = msg.level, msg.mqtt31
+	if scope, id, ok := parseApplicantName(msg.userName, msg.clientID); ok && err == nil && s.registrar != nil {
+		return s.admitApplicant(ctx, c, &msg, budget, ingest.Applicant{
+			Protocol: protocol, Listener: c.listener, Scope: scope, ID: id, Remote: ingest.AddrPort(c.nc.RemoteAddr()),
+			Token: msg.password, PeerCertificates: state.PeerCertificates,
+		})
+	}
 	var cred ingest.Credentials
 	if err == nil {
 		cred, err = msg.identify(s.generic, state.HandshakeComplete)
@@ -111,14 +119,8 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 		return err
 	}
 	c.willDelay = msg.willProps.willDelay
-	c.window = msg.commandWindow()
-	c.expiry = msg.sessionExpiry(&s.limits)
-	c.keepAliveTimeout = time.Duration(msg.grantedKeepAlive()) * 1500 * time.Millisecond
+	c.negotiate(&msg)
 	cred.Silence, cred.CleanStart, cred.SessionExpiry, cred.Commands = c.keepAliveTimeout, msg.clean, c.expiry, c.window
-	c.maxOut = 1 << 28
-	if msg.props.has(propMaximumPacket) {
-		c.maxOut = int(min(msg.props.maximumPacket, 1<<28))
-	}
 
 	link, err := s.hub.Connect(ctx, cred, c)
 	if err != nil && msg.generic && secret.MatchString(c.clientID) {
@@ -143,6 +145,17 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	}
 	budget.Lift()
 	return s.register(c, &msg)
+}
+
+// negotiate sets the limits that the client has asked for in CONNECT.
+func (c *conn) negotiate(msg *connect) {
+	c.window = msg.commandWindow()
+	c.expiry = msg.sessionExpiry(&c.s.limits)
+	c.keepAliveTimeout = time.Duration(msg.grantedKeepAlive()) * 1500 * time.Millisecond
+	c.maxOut = 1 << 28
+	if msg.props.has(propMaximumPacket) {
+		c.maxOut = int(min(msg.props.maximumPacket, 1<<28))
+	}
 }
 
 // register makes an admitted connection the one of its client id.

@@ -8,6 +8,7 @@ import (
 
 type metrics struct {
 	connections prometheus.Gauge
+	applicants  prometheus.Gauge
 	handshakes  prometheus.Gauge
 	connects    *prometheus.CounterVec
 	disconnects *prometheus.CounterVec
@@ -37,6 +38,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 	received := vec("messages_received_total", "Telemetry messages received over MQTT, by QoS level.", "qos")
 	m := &metrics{
 		connections: gauge("connections", "Open MQTT connections that have been authenticated."),
+		applicants:  gauge("registration_connections", "Open MQTT connections of devices that are registering with the provisioning service. They are not counted in gemello_mqtt_connections."),
 		handshakes:  gauge("pending_handshakes", "MQTT connections that have been accepted but have not received a CONNACK yet."),
 		connects:    vec("connects_total", "MQTT connection attempts, by result (accepted, refused or failed) and reason.", "result", "reason"),
 		disconnects: vec("disconnects_total", "Authenticated MQTT connections that were closed, by reason.", "reason"),
@@ -57,10 +59,18 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		delayed:   counter("refusals_delayed_total", "Rejected MQTT connections whose response was delayed to slow down the guessing of credentials."),
 	}
 	if r != nil {
-		r.MustRegister(m.connections, m.handshakes, m.connects, m.disconnects, m.refused, received,
+		r.MustRegister(m.connections, m.applicants, m.handshakes, m.connects, m.disconnects, m.refused, received,
 			m.bytes, m.ack, m.twin, m.desired, m.methods, m.takeovers, m.flapping, m.evicted, m.delayed)
 	}
 	return m
+}
+
+// open returns the gauge that counts a connection.
+func (m *metrics) open(c *conn) prometheus.Gauge {
+	if c.applicant != nil {
+		return m.applicants
+	}
+	return m.connections
 }
 
 func (m *metrics) accepted()             { m.connects.WithLabelValues("accepted", "").Inc() }

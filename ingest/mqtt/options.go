@@ -12,6 +12,7 @@ import (
 // Options configure a Server. Only Hub is required.
 type Options struct {
 	Hub        ingest.Hub
+	Registrar  ingest.Registrar      // nil: devices cannot register
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil registers nothing
 	Clock      func() time.Time      // nil is time.Now; deadlines of sockets are always real
@@ -56,6 +57,9 @@ type Limits struct {
 	// SessionExpiry caps what clients of MQTT 5 ask for. Default 7 days. The
 	// sessions of MQTT 3.1.1 don't expire: their owners don't subscribe again.
 	SessionExpiry time.Duration
+	// RegistrationTime is how long the connection of a device that registers may stay open.
+	// Default 15 minutes.
+	RegistrationTime time.Duration
 }
 
 func (l *Limits) ensureDefaults() {
@@ -71,6 +75,7 @@ func (l *Limits) ensureDefaults() {
 	def(&l.OutboundBytes, 256<<10)
 	def(&l.OutboundPackets, 4096)
 	def(&l.WriteTime, 30*time.Second)
+	def(&l.RegistrationTime, 15*time.Minute)
 	def(&l.SessionExpiry, 7*24*time.Hour)
 	l.SessionExpiry = min(l.SessionExpiry, (1<<32-2)*time.Second)
 }

@@ -21,20 +21,22 @@ var ErrServerClosed = errors.New("mqtt: server is closed")
 // Server accepts MQTT connections for a hub.
 type Server struct {
 	// Set by New.
-	hub     ingest.Hub
-	log     *slog.Logger
-	clock   func() time.Time
-	limits  Limits
-	generic bool
-	metrics *metrics
-	refused func(ingest.Refusal) // nil: nobody is told
-	started time.Time
+	hub       ingest.Hub
+	registrar ingest.Registrar // nil: devices cannot register
+	log       *slog.Logger
+	clock     func() time.Time
+	limits    Limits
+	generic   bool
+	metrics   *metrics
+	refused   func(ingest.Refusal) // nil: nobody is told
+	started   time.Time
 
-	flapping flapping
-	wills    wills
-	failures *failures
-	shards   [shards]shard
-	coarse   atomic.Int64 // server clock of the last sweep
+	flapping   flapping
+	wills      wills
+	applicants applicants
+	failures   *failures
+	shards     [shards]shard
+	coarse     atomic.Int64 // server clock of the last sweep
 
 	handshakeLimiter *connlimit.Limiter // of handshakes
 	delays           chan struct{}      // one for each refusal that is held back
@@ -61,6 +63,7 @@ func New(o Options) *Server {
 	o.Limits.ensureDefaults()
 	s := &Server{
 		hub:              o.Hub,
+		registrar:        o.Registrar,
 		log:              o.Logger,
 		clock:            o.Clock,
 		limits:           o.Limits,
@@ -195,4 +198,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 func (c *conn) startDrain() {
 	c.draining.Store(true)
 	c.nc.SetReadDeadline(time.Unix(1, 0))
+	if c.applicant != nil {
+		time.AfterFunc(applicantGrace, c.applicant.cancel)
+	}
 }

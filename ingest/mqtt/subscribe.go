@@ -140,21 +140,27 @@ func (c *conn) applySubscriptions(next subscriptions, kind byte, id uint16, code
 		return err
 	}
 	before := c.features()
+	ack := filterAck(c.level, kind, id, codes)
+	c.mu.Lock()
+	c.subs = next
+	c.outHeld = true // until announce lets it go
+	c.sendLocked(ack)
+	c.mu.Unlock()
+	c.announce(before)
+	return nil
+}
+
+// filterAck returns a SUBACK or an UNSUBACK.
+func filterAck(level, kind byte, id uint16, codes []byte) []byte {
 	n := 2 + len(codes)
-	if c.level == level5 {
+	if level == level5 {
 		n++
 	}
 	p := append(make([]byte, 0, 3+n), kind<<4)
 	p = appendVarint(p, n)
 	p = appendU16(p, id)
-	if c.level == level5 {
+	if level == level5 {
 		p = append(p, 0)
 	}
-	c.mu.Lock()
-	c.subs = next
-	c.outHeld = true // until announce lets it go
-	c.sendLocked(append(p, codes...))
-	c.mu.Unlock()
-	c.announce(before)
-	return nil
+	return append(p, codes...)
 }

@@ -105,7 +105,7 @@ func (s *Server) add(c *conn) bool {
 	sh.conns = append(sh.conns, c)
 	sh.mu.Unlock()
 	s.conns.Add(1)
-	s.metrics.connections.Inc()
+	s.metrics.open(c).Inc()
 	return true
 }
 
@@ -115,7 +115,7 @@ func (s *Server) find(client string) *conn {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	for _, c := range sh.conns {
-		if c.clientID == client {
+		if c.clientID == client && c.applicant == nil {
 			return c
 		}
 	}
@@ -140,6 +140,6 @@ func (s *Server) remove(c *conn) {
 	sh.conns[last] = nil
 	sh.conns = sh.conns[:last]
 	sh.mu.Unlock()
-	s.metrics.connections.Dec()
+	s.metrics.open(c).Dec()
 	s.conns.Done()
 }

@@ -24,7 +24,8 @@ const (
 // Handles reports whether a request is for one of these paths.
 func Handles(r *http.Request) bool {
 	path := strings.TrimSuffix(r.URL.Path, "/")
-	return strings.EqualFold(path, Path) || strings.EqualFold(path, ServiceBusPath) || path == MQTTPath
+	return strings.EqualFold(path, Path) || strings.EqualFold(path, ServiceBusPath) || path == MQTTPath ||
+		path == "" && has(r.Header, "Upgrade", "websocket") // the provisioning clients of the SDK for C#
 }
 
 // Handler upgrades requests and hands their connections on.
