@@ -111,7 +111,7 @@ func (f *refusedSignIns) Refusals(device string, limit int) []api.RefusedSignIn 
 	list := []api.RefusedSignIn{}
 	for at := f.entries.Front(); at != nil && len(list) < limit; at = at.Next() {
 		e := at.Value.(*refusalEntry)
-		if device != "" && e.client != device && !strings.HasPrefix(e.client, device+"/") {
+		if device != "" && !isClientOf(e.client, device) {
 			continue
 		}
 		r := api.RefusedSignIn{Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count}
@@ -121,6 +121,12 @@ func (f *refusedSignIns) Refusals(device string, limit int) []api.RefusedSignIn 
 		list = append(list, r)
 	}
 	return list
+}
+
+// isClientOf reports whether a client is the device with this ID, one of its modules, or a device that
+// registers under this ID. Registration IDs compare without case.
+func isClientOf(client, id string) bool {
+	return client == id || strings.HasPrefix(client, id+"/") || strings.EqualFold(client, "registrations/"+strings.TrimPrefix(id, "registrations/"))
 }
 
 // noteSocket remembers a request for a WebSocket that was refused, before any device said

@@ -1,17 +1,15 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
 )
 
@@ -36,6 +34,7 @@ type deviceSummary struct {
 	Authentication   struct {
 		Type string `json:"type"`
 	} `json:"authentication"`
+	Provisioning *device.Origin `json:"provisioning"`
 }
 
 func newDeviceCreateCmd(a *app) *cobra.Command {
@@ -115,72 +114,42 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 			if err := c.Call(ctx, "GET", devicePath(args[0])+modulePath(*module), nil, nil, nil, &raw); err != nil {
 				return err
 			}
-			if f.json {
-				return f.printRaw(raw)
-			}
-			var d deviceSummary
-			if err := json.Unmarshal(raw, &d); err != nil {
-				return fmt.Errorf("cannot decode device %s: %w", args[0], err)
-			}
-			w := newTable(a.stdout)
-			for _, row := range [][2]string{
-				{"device", d.DeviceID}, {"module", d.ModuleID}, {"managed by", d.ManagedBy}, {"status", d.Status}, {"reason", d.StatusReason},
-				{"connection", d.ConnectionState}, {"last activity", d.LastActivityTime},
-				{"authentication", d.Authentication.Type}, {"generation", d.GenerationID}, {"etag", d.ETag},
-			} {
-				if row[1] != "" {
-					w.printf("%s\t%s\n", row[0], row[1])
+			return printDetails(f, raw, func(d *deviceSummary) [][2]string {
+				return [][2]string{
+					{"device", d.DeviceID}, {"module", d.ModuleID}, {"managed by", d.ManagedBy}, {"status", d.Status}, {"reason", d.StatusReason},
+					{"connection", d.ConnectionState}, {"last activity", d.LastActivityTime}, {"authentication", d.Authentication.Type},
+					{"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
 				}
-			}
-			return w.Flush()
+			})
 		})
 	}
 	return cmd
 }
 
+// describeOrigin says how a device registered. It returns empty text for a device that did not.
+func describeOrigin(o *device.Origin) string {
+	switch {
+	case o == nil:
+		return ""
+	case o.GroupID == "":
+		return fmt.Sprintf("as %s, by an individual enrollment (%s)", o.RegistrationID, o.Attestation)
+	}
+	return fmt.Sprintf("as %s, by enrollment group %s (%s)", o.RegistrationID, o.GroupID, o.Attestation)
+}
+
 func newDeviceListCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List devices", Args: cobra.NoArgs}
-	f := addAdminFlags(a, cmd)
-	limit := cmd.Flags().Int("limit", 0, "maximum number of devices to list (default: no limit)")
-	after := cmd.Flags().String("after", "", "list only devices whose IDs sort after this ID")
+	l := addListFlags(a, cmd, "device", "/devices", "devices")
 	of := cmd.Flags().String("modules-of", "", "list the modules of this device instead")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *of != "" {
-			if *limit != 0 || *after != "" {
+			if l.Limit != 0 || l.After != "" {
 				return config.Usagef("device list: --modules-of cannot be used with --limit or --after")
 			}
-			return f.withClient(cmd, func(ctx context.Context, c *adminClient) error { return f.printModules(ctx, c, *of) })
+			return l.withClient(cmd, func(ctx context.Context, c *adminClient) error { return l.printModules(ctx, c, *of) })
 		}
-		if *limit < 0 {
-			return config.Usagef("invalid value \"%d\" for --limit; use a positive number, or 0 for no limit", *limit)
-		}
-		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			out := bufio.NewWriter(a.stdout) // a table is written cell by cell
-			w := newTable(out)
-			all := []json.RawMessage{}
-			if !f.json {
-				fmt.Fprintln(w, "DEVICE\tSTATUS\tCONNECTION\tAUTHENTICATION\tLAST ACTIVITY")
-			}
-			err := c.devices(ctx, *after, *limit, func(raw json.RawMessage) error {
-				a.progress.add(1, "devices")
-				if f.json {
-					all = append(all, raw)
-					return nil
-				}
-				var d deviceSummary
-				if err := json.Unmarshal(raw, &d); err != nil {
-					return fmt.Errorf("cannot decode a device in the list: %w", err)
-				}
-				w.printf("%s\t%s\t%s\t%s\t%s\n", d.DeviceID, d.Status, d.ConnectionState, d.Authentication.Type, d.LastActivityTime)
-				return nil
-			})
-			if err != nil {
-				return err
-			}
-			if f.json {
-				return f.printJSON(all)
-			}
-			return errors.Join(w.Flush(), out.Flush())
+		return printList(l, "DEVICE\tSTATUS\tCONNECTION\tAUTHENTICATION\tLAST ACTIVITY", func(w table, d *deviceSummary) {
+			w.printf("%s\t%s\t%s\t%s\t%s\n", d.DeviceID, d.Status, d.ConnectionState, d.Authentication.Type, d.LastActivityTime)
 		})
 	}
 	return cmd
@@ -195,58 +164,13 @@ func newDeviceDeleteCmd(a *app) *cobra.Command {
 		if *module != "" && len(args) > 1 {
 			return config.Usagef("device delete: --module %q requires exactly one device ID, but %d were given", *module, len(args))
 		}
-		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			for _, id := range args {
-				if err := c.Call(ctx, "DELETE", devicePath(id)+modulePath(*module), nil, nil, nil, nil); err != nil {
-					return fmt.Errorf("cannot delete %s: %w", id, err)
-				}
-			}
-			if f.json {
-				return f.printJSON(map[string]any{"deleted": args})
-			}
-			deleted := plural(len(args), "device")
-			if *module != "" {
-				deleted = "1 module"
-			}
-			_, err := fmt.Fprintf(a.stdout, "deleted %s\n", deleted)
-			return err
-		})
+		noun := "device"
+		if *module != "" {
+			noun = "module"
+		}
+		return f.deleteEach(noun, args, func(id string) string { return devicePath(id) + modulePath(*module) })
 	}
 	return cmd
-}
-
-// devicePage is how many devices one call asks for.
-const devicePage = 500
-
-// devices visits devices in the order of their ids, page by page.
-func (c *adminClient) devices(ctx context.Context, after string, limit int, visit func(json.RawMessage) error) error {
-	for seen := 0; ; {
-		page := devicePage
-		if limit > 0 {
-			page = min(page, limit-seen)
-		}
-		var out struct {
-			Devices []json.RawMessage
-			Next    string
-		}
-		q := url.Values{"limit": {strconv.Itoa(page)}}
-		if after != "" {
-			q.Set("after", after)
-		}
-		if err := c.Call(ctx, "GET", "/devices", q, nil, nil, &out); err != nil {
-			return err
-		}
-		for _, d := range out.Devices {
-			if err := visit(d); err != nil {
-				return err
-			}
-		}
-		seen += len(out.Devices)
-		if out.Next == "" || out.Next == after || limit > 0 && seen >= limit {
-			return nil
-		}
-		after = out.Next
-	}
 }
 
 func devicePath(id string) string { return "/devices/" + url.PathEscape(id) }
@@ -264,9 +188,9 @@ func modulePath(module string) string {
 }
 
 // printModules lists the modules of a device.
-func (f *adminFlags) printModules(ctx context.Context, c *adminClient, device string) error {
+func (f *adminFlags) printModules(ctx context.Context, c *adminClient, id string) error {
 	var out struct{ Modules []json.RawMessage }
-	if err := c.Call(ctx, "GET", devicePath(device)+"/modules", nil, nil, nil, &out); err != nil {
+	if err := c.Call(ctx, "GET", devicePath(id)+"/modules", nil, nil, nil, &out); err != nil {
 		return err
 	}
 	if f.json {
@@ -277,7 +201,7 @@ func (f *adminFlags) printModules(ctx context.Context, c *adminClient, device st
 	for _, raw := range out.Modules {
 		var m deviceSummary
 		if err := json.Unmarshal(raw, &m); err != nil {
-			return fmt.Errorf("cannot decode a module of %s: %w", device, err)
+			return fmt.Errorf("cannot decode a module of %s: %w", id, err)
 		}
 		w.printf("%s\t%s\t%s\t%s\t%s\t%s\n", m.DeviceID, m.ModuleID, m.ManagedBy, m.ConnectionState, m.Authentication.Type, m.LastActivityTime)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/client"
-	"github.com/gemello/gemello/hub"
 )
 
 func newDeviceExportCmd(a *app) *cobra.Command {
@@ -26,24 +25,8 @@ func newDeviceExportCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	noKeys := cmd.Flags().Bool("no-keys", false, "do not export symmetric keys")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			if len(args) == 0 || args[0] == "-" {
-				_, err := c.export(ctx, !*noKeys, a.stdout)
-				return err
-			}
-			n := 0
-			err := hub.WriteNewFile("device export", args[0], func(w io.Writer) (err error) {
-				n, err = c.export(ctx, !*noKeys, a.progress.writer(w))
-				return err
-			})
-			if err != nil {
-				return err
-			}
-			if f.json {
-				return f.printJSON(map[string]any{"exported": n, "file": args[0]})
-			}
-			_, err = fmt.Fprintf(a.stdout, "exported %d devices and modules\n", n)
-			return err
+		return f.export(args, "devices and modules", func(ctx context.Context, c *adminClient, out io.Writer) (int, error) {
+			return c.export(ctx, !*noKeys, out)
 		})
 	}
 	return cmd

@@ -69,6 +69,40 @@ var examples = map[string]string{
 	"topic export": "gemello topic export temperature --output temperature.parquet\n" +
 		"gemello topic export temperature --format csv --from 24h > today.csv",
 
+	"provisioning show": "gemello provisioning show",
+	"provisioning set":  "gemello provisioning set --id-scope 0ne00A1B2C3",
+	"enrollment create": "gemello enrollment create pump-1 --tags '{\"site\":\"a\"}' --json\n" +
+		"gemello enrollment create pump-2 --certificate pump-2.pem\n" +
+		"gemello enrollment create pump-3 --endorsement-key ek.pub",
+	"enrollment show": "gemello enrollment show pump-1\ngemello enrollment show pump-1 --json",
+	"enrollment list": "gemello enrollment list --limit 20",
+	"enrollment update": "gemello enrollment update pump-1 --disabled\n" +
+		"gemello enrollment update pump-2 --secondary-certificate renewed.pem",
+	"enrollment delete": "gemello enrollment delete pump-1",
+	"enrollment export": "gemello enrollment export enrollments.txt",
+	"enrollment import": "gemello enrollment import enrollments.txt --refused refused.txt\n" +
+		"gemello enrollment import azure.json --hubs hub.example.com",
+	"enrollment-group create": "gemello enrollment-group create sensors --desired '{\"rate\":5}'\n" +
+		"gemello enrollment-group create meters --certificate factory-ca.pem",
+	"enrollment-group show": "gemello enrollment-group show sensors",
+	"enrollment-group list": "gemello enrollment-group list",
+	"enrollment-group update": "gemello enrollment-group update sensors --adopt-existing\n" +
+		"gemello enrollment-group update sensors --allocation static \\\n" +
+		"  --hubs eu.example.com",
+	"enrollment-group delete": "gemello enrollment-group delete sensors",
+	"enrollment-group export": "gemello enrollment-group export groups.txt",
+	"enrollment-group import": "gemello enrollment-group import groups.txt\n" +
+		"gemello enrollment-group import azure.json --certificate factory-ca.pem",
+	"enrollment-group key": "gemello enrollment-group key sensors sensor-1",
+	"registration show":    "gemello registration show sensor-1",
+	"registration list":    "gemello registration list --group sensors",
+	"registration delete":  "gemello registration delete sensor-1",
+	"linked-hub add":       "gemello linked-hub add @eu.txt --weight 2 --hub-ca eu-ca.pem",
+	"linked-hub list":      "gemello linked-hub list",
+	"linked-hub update": "gemello linked-hub update eu.example.com --weight 0\n" +
+		"gemello linked-hub update eu.example.com --networks 10.1.0.0/16,10.2.0.0/16",
+	"linked-hub delete": "gemello linked-hub delete eu.example.com",
+
 	"index create": "gemello index create tags.site\n" +
 		"gemello index create properties.reported.fw.version --wait",
 	"index list":                    "gemello index list",

@@ -16,6 +16,9 @@ import (
 var changingCommands = []string{
 	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
 	"device create", "device delete", "device import", "file delete", "file rotate-key", "index create", "index drop",
+	"enrollment create", "enrollment delete", "enrollment import", "enrollment update",
+	"enrollment-group create", "enrollment-group delete", "enrollment-group import", "enrollment-group update",
+	"linked-hub add", "linked-hub delete", "linked-hub update", "provisioning set", "registration delete",
 	"ipfilter set", "job cancel", "job create-method", "job create-twin", "method invoke", "node drain", "node forget",
 	"pipeline apply", "pipeline delete", "pipeline resume", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
 	"route apply", "route delete", "route fallback", "route system-events", "simulate",

@@ -18,8 +18,8 @@ import (
 func newRefusalsCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "refusals [ID]", Short: "Show why a node rejected or disconnected devices", Args: cobra.MaximumNArgs(1)}
 	cmd.Long = "Show why a node rejected or disconnected devices, newest first, and how to fix each problem. The list " +
-		"includes failed sign-ins and MQTT mistakes such as publishing to an unknown topic. Specify a device ID to see " +
-		"only that device.\n\n" +
+		"includes failed sign-ins, failed registrations, and MQTT mistakes such as publishing to an unknown topic. Specify " +
+		"a device ID or a registration ID to see only that device.\n\n" +
 		"Each node keeps its own list, and clears it when it restarts."
 	f := addAdminFlags(a, cmd)
 	limit := cmd.Flags().Int("limit", 20, "maximum number of entries to print; a node keeps the latest 1000")

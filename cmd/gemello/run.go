@@ -39,6 +39,7 @@ func sections() []section {
 			newDeviceCmd, newTwinCmd, newQueryCmd, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
 			newFileCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
 		}},
+		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd}},
 		{"Streams", list{newPipelineCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Operations", list{
 			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,

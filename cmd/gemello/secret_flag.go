@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -40,25 +42,37 @@ func (s *secretFlags) add(fs *pflag.FlagSet, value *string, name, usage string) 
 func (s *secretFlags) read() error {
 	var from string // the flag that standard input was read for
 	for _, f := range s.flags {
-		file, isFile := strings.CutPrefix(*f.value, "@")
-		switch {
-		case isFile && file != "-":
-		case !isFile && *f.value != "-":
-			continue
-		case from != "":
-			return config.Usagef("%s: --%s cannot read standard input, because --%s already does; pass one of them as @FILE", s.command, f.name, from)
-		default:
-			from, file = f.name, "-"
+		if readsInput(*f.value) {
+			if from != "" {
+				return config.Usagef("%s: --%s cannot read standard input, because --%s already does; pass one of them as @FILE", s.command, f.name, from)
+			}
+			from = f.name
 		}
-		_, b, err := s.app.readText(file, nil)
+		text, err := s.app.readSecret(*f.value)
 		if err != nil {
-			return config.Usagef("%s: --%s: cannot read the secret: %v", s.command, f.name, textfile.Hidden(err))
-		}
-		text := strings.TrimSpace(string(b))
-		if text == "" {
-			return config.Usagef("%s: --%s: the file or input that should contain the secret is empty", s.command, f.name)
+			return config.Usagef("%s: --%s: %v", s.command, f.name, err)
 		}
 		*f.value = text
 	}
 	return nil
+}
+
+// readsInput reports whether a value stands for standard input.
+func readsInput(value string) bool { return value == "-" || value == "@-" }
+
+// readSecret returns the secret in @FILE or, for -, in standard input. Any other value is the secret.
+func (a *app) readSecret(value string) (string, error) {
+	file, isFile := strings.CutPrefix(value, "@")
+	if !isFile && value != "-" {
+		return value, nil
+	}
+	_, b, err := a.readText(file, nil)
+	if err != nil {
+		return "", fmt.Errorf("cannot read the secret: %w", textfile.Hidden(err))
+	}
+	text := strings.TrimSpace(string(b))
+	if text == "" {
+		return "", errors.New("the file or input that should contain the secret is empty")
+	}
+	return text, nil
 }

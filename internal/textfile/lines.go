@@ -22,17 +22,24 @@ type Lines struct {
 
 // NewLines returns the lines of a text; limit is what one may have in bytes of UTF-8.
 func NewLines(r io.Reader, limit int) *Lines {
-	l := &Lines{in: bufio.NewReaderSize(r, 64<<10), limit: limit}
-	head, _ := l.in.Peek(4) // an error comes again when it is read
+	in, err := NewReader(r)
+	return &Lines{in: in, limit: limit, err: err}
+}
+
+// NewReader returns a stream of text without its byte order mark, and converted to UTF-8 if it is
+// UTF-16. It neither checks the text nor changes its line endings.
+func NewReader(r io.Reader) (*bufio.Reader, error) {
+	in := bufio.NewReaderSize(r, 64<<10)
+	head, _ := in.Peek(4) // an error comes again when it is read
 	kind, skip := encodingOf(head)
-	_, _ = l.in.Discard(skip) // bytes that are buffered
+	_, _ = in.Discard(skip) // bytes that are buffered
 	switch kind {
 	case utf32:
-		l.err = errUTF32
+		return nil, errUTF32
 	case littleEndian, bigEndian:
-		l.in = bufio.NewReaderSize(&utf16Reader{in: l.in, decoder: utf16Decoder{big: kind == bigEndian}}, 64<<10)
+		return bufio.NewReaderSize(&utf16Reader{in: in, decoder: utf16Decoder{big: kind == bigEndian}}, 64<<10), nil
 	}
-	return l
+	return in, nil
 }
 
 // Next goes on to the next line and reports whether there is one.

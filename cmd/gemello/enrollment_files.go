@@ -1,0 +1,70 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/enrollments"
+)
+
+func (k enrollmentCommands) exportFile() *cobra.Command {
+	cmd := &cobra.Command{Use: "export [FILE]", Short: "Export all " + k.Noun + "s with their keys", Args: cobra.MaximumNArgs(1)}
+	cmd.Long = "Export all " + k.Noun + "s with their keys and certificates to FILE or standard output. The output has one JSON " +
+		"object per line, in the format of Azure's Device Provisioning Service."
+	f := addAdminFlags(k.app, cmd)
+	noKeys := cmd.Flags().Bool("no-keys", false, "do not export keys and other secrets")
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.export(args, k.Noun+"s", func(ctx context.Context, c *adminClient, out io.Writer) (int, error) {
+			return k.store(c).Export(ctx, !*noKeys, out)
+		})
+	}
+	return cmd
+}
+
+func (k enrollmentCommands) importFile() *cobra.Command {
+	cmd := &cobra.Command{Use: "import [FILE]", Short: "Import " + k.Noun + "s from gemello or Azure", Args: cobra.MaximumNArgs(1)}
+	cmd.Long = "Import " + k.Noun + "s from FILE or standard input. The input has one JSON object per line, as the export " +
+		"command writes them, or the arrays and indented objects that the Azure CLI prints.\n\n" +
+		"Each object is imported independently. Rejected objects are reported with their line number and error, and the " +
+		"exit code is then 1.\n\n" +
+		"An " + k.Noun + " that already exists with identical data is not an error. You can therefore repeat an interrupted " +
+		"import, or resume it with --from-line."
+	im := addImportFlags(k.app, cmd, k.Noun)
+	hubs := cmd.Flags().StringSlice("hubs", nil, "replace the hubs that the input names with these linked hubs; an empty value means all linked hubs")
+	var files []string
+	if k.Group {
+		cmd.Flags().StringArrayVar(&files, "certificate", nil, "file with CA certificates, for groups that have only the thumbprint of their CA in the input; can be repeated")
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		run := enrollments.Import{Update: im.update, From: im.from, Hubs: given(cmd, "hubs", trimmed(*hubs)), Report: im.addEnrollments}
+		for _, file := range files {
+			certs, err := enrollments.ReadCertificates(file)
+			if err != nil {
+				return config.Usagef("%s: --certificate: %v", commandName(cmd), err)
+			}
+			run.Certificates = append(run.Certificates, certs...)
+		}
+		return im.run(args, func(ctx context.Context, c *adminClient, in io.Reader) error {
+			run.Store = k.store(c)
+			err := run.Run(ctx, in)
+			for _, warning := range run.Warnings() {
+				fmt.Fprintf(k.app.stderr, "warning: %s\n", warning)
+			}
+			return err
+		})
+	}
+	return cmd
+}
+
+func (im *fileImport) addEnrollments(r *enrollments.Result) error {
+	for _, refused := range r.Refused {
+		if err := im.refuse(refused); err != nil {
+			return err
+		}
+	}
+	return im.add(&importResult{Imported: r.Imported, Unchanged: r.Unchanged, Next: r.Next})
+}

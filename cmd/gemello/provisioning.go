@@ -1,0 +1,57 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/hub/config"
+)
+
+func newProvisioningCmd(a *app) *cobra.Command {
+	return commandGroup("provisioning", "Show and set the ID scope that devices register with", newProvisioningShowCmd(a), newProvisioningSetCmd(a))
+}
+
+func newProvisioningShowCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "show", Short: "Show the ID scope and host name that devices register with", Args: cobra.NoArgs}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var raw json.RawMessage
+			if err := c.Call(ctx, "GET", "/provisioning", nil, nil, nil, &raw); err != nil {
+				return err
+			}
+			return printDetails(f, raw, func(p *struct{ IDScope, HostName string }) [][2]string {
+				return [][2]string{{"ID scope", p.IDScope}, {"host name", p.HostName}}
+			})
+		})
+	}
+	return cmd
+}
+
+func newProvisioningSetCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "set", Short: "Change the ID scope", Args: cobra.NoArgs}
+	cmd.Long = "Change the ID scope, for example to the scope from Azure that is built into your firmware. Devices that use " +
+		"the previous scope can no longer register, but they can still connect to their hub."
+	f := addAdminFlags(a, cmd)
+	scope := cmd.Flags().String("id-scope", "", "the new ID scope, such as 0ne00A1B2C3")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *scope == "" {
+			return config.Usagef("provisioning set: --id-scope is required, for example --id-scope 0ne00A1B2C3")
+		}
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var raw json.RawMessage
+			if err := c.Call(ctx, "PUT", "/provisioning", nil, nil, map[string]string{"idScope": *scope}, &raw); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printRaw(raw)
+			}
+			_, err := fmt.Fprintf(a.stdout, "set the ID scope to %s\n", *scope)
+			return err
+		})
+	}
+	return cmd
+}

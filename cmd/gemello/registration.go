@@ -1,0 +1,77 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/device/enrollment/document"
+)
+
+var listedRegistrations = listing{path: "/registrations", list: "registrations", name: "registrationId", paged: true}
+
+func newRegistrationCmd(a *app) *cobra.Command {
+	return commandGroup("registration", "Show, list and delete the registrations of devices",
+		newRegistrationShowCmd(a), newRegistrationListCmd(a), newRegistrationDeleteCmd(a))
+}
+
+func registrationPath(id string) string { return "/registrations/" + url.PathEscape(id) }
+
+func newRegistrationShowCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "show ID", Short: "Show which hub a device was assigned to, or why it was not", Args: cobra.ExactArgs(1)}
+	cmd.ValidArgsFunction = a.complete(listedRegistrations)
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var raw json.RawMessage
+			if err := c.Call(ctx, "GET", registrationPath(args[0]), nil, nil, nil, &raw); err != nil {
+				return err
+			}
+			return printDetails(f, raw, func(r *document.Registration) [][2]string {
+				var failure string
+				if r.ErrorCode != 0 {
+					failure = fmt.Sprintf("%s (%d)", r.ErrorMessage, r.ErrorCode)
+				}
+				return [][2]string{
+					{"registration", r.RegistrationID}, {"status", r.Status}, {"substatus", r.Substatus}, {"error", failure},
+					{"group", r.GroupID}, {"attestation", r.Attestation}, {"device", r.DeviceID}, {"hub", r.AssignedHub},
+					{"why this hub", r.AllocationReason}, {"payload", string(r.Payload)},
+					{"created", r.Created}, {"updated", r.Updated}, {"etag", strings.Trim(r.ETag, `"`)},
+				}
+			})
+		})
+	}
+	return cmd
+}
+
+func newRegistrationListCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List registrations", Args: cobra.NoArgs}
+	l := addListFlags(a, cmd, "registration", listedRegistrations.path, listedRegistrations.list)
+	group := cmd.Flags().String("group", "", "list only the registrations of this enrollment group")
+	cmd.RunE = func(*cobra.Command, []string) error {
+		if *group != "" {
+			l.Query = url.Values{"group": {*group}}
+		}
+		return printList(l, "REGISTRATION\tSTATUS\tGROUP\tDEVICE\tHUB\tUPDATED", func(w table, r *document.Registration) {
+			w.printf("%s\t%s\t%s\t%s\t%s\t%s\n", r.RegistrationID, r.Status, cmp.Or(r.GroupID, "-"), cmp.Or(r.DeviceID, "-"), cmp.Or(r.AssignedHub, "-"), r.Updated)
+		})
+	}
+	return cmd
+}
+
+func newRegistrationDeleteCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "delete ID...", Short: "Delete registrations, but not their devices", Args: cobra.MinimumNArgs(1)}
+	cmd.Long = "Delete registrations. Their devices stay in the hub and can still connect. A device that registers again is " +
+		"treated as new, so another enrollment group can then register its ID."
+	cmd.ValidArgsFunction = a.complete(listedRegistrations)
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.deleteEach("registration", args, registrationPath)
+	}
+	return cmd
+}
