@@ -12,6 +12,7 @@ import (
 // (azure-iot-wire 0), and from them what load balancers ask.
 type sharedPort struct {
 	devices, service, sockets, ready http.Handler
+	registrations                    http.Handler // of devices, to the provisioning service; may be nil
 	files                            *files.Files
 }
 
@@ -25,6 +26,8 @@ func (p sharedPort) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.sockets.ServeHTTP(w, r)
 	case https.Handles(r):
 		p.devices.ServeHTTP(w, r)
+	case p.registrations != nil && https.HandlesRegistration(r):
+		p.registrations.ServeHTTP(w, r)
 	default:
 		p.service.ServeHTTP(w, r)
 	}

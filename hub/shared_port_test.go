@@ -11,7 +11,8 @@ func TestDevicesAndServicesShareAPort(t *testing.T) {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
 	}
 	const devices, service, sockets, ready = http.StatusAccepted, http.StatusTeapot, http.StatusUpgradeRequired, http.StatusOK
-	p := sharedPort{devices: to(devices), service: to(service), sockets: to(sockets), ready: to(ready)}
+	const registrations = http.StatusCreated
+	p := sharedPort{registrations: to(registrations), devices: to(devices), service: to(service), sockets: to(sockets), ready: to(ready)}
 	for _, tt := range []struct {
 		method, target string
 		want           int
@@ -23,6 +24,11 @@ func TestDevicesAndServicesShareAPort(t *testing.T) {
 		{"GET", "/twins/d1?api-version=2020-09-30", service},
 		{"GET", "/$iothub/websocket", sockets},
 		{"GET", "/readyz", ready},
+		{"PUT", "/0ne00000001/registrations/d1/register?api-version=2019-03-31", registrations},
+		{"POST", "/devices/registrations/messages/events?api-version=2020-09-30", devices},
+		{"PUT", "/devices/registrations/modules/register?api-version=2020-09-30", service},
+		{"POST", "/twins/registrations/methods?api-version=2020-09-30", service},
+		{"GET", "/registrations/d1?api-version=2021-10-01", service},
 		{"GET", "/devices/readyz", service},
 	} {
 		w := httptest.NewRecorder()

@@ -5,6 +5,9 @@
 // A fleet is the set of devices of one [Run]. The pacer decides when each device sends. A reading
 // is one message with a plausible temperature and humidity.
 //
+// The devices are created through the registry, or they register with the provisioning service as
+// members of an [Enrollment].
+//
 // A device sends its next message only after the previous message was acknowledged. While it
 // waits, a few due messages are queued, and the rest are skipped and counted, so memory stays
 // bounded. Run returns after every connection is closed.

@@ -16,7 +16,7 @@ import (
 // maxDue is how many messages a device may be behind.
 const maxDue = 16
 
-// Run creates the devices where it may, connects them and sends readings until
+// Run registers the devices or creates them where it may, connects them and sends readings until
 // ctx ends; that end is not an error. It returns the last figures.
 func Run(ctx context.Context, o Options) (Stats, error) {
 	if err := o.ensureDefaults(); err != nil {
@@ -24,7 +24,7 @@ func Run(ctx context.Context, o Options) (Stats, error) {
 	}
 	f := &fleet{o: &o}
 	if err := f.prepare(ctx); err != nil {
-		return Stats{}, endOr(ctx, err)
+		return f.stats(o.Now()), endOr(ctx, err)
 	}
 	return f.run(ctx)
 }
@@ -38,12 +38,14 @@ type fleet struct {
 	connected                         atomic.Int64
 	acked, failed, behind, reconnects atomic.Int64
 	answered                          atomic.Int64 // direct methods
+	registered, elsewhere             atomic.Int64
 }
 
 func (f *fleet) stats(now time.Time) Stats {
 	s := Stats{
 		Connected: int(f.connected.Load()), Acked: f.acked.Load(), Failed: f.failed.Load(),
 		Behind: f.behind.Load(), Reconnect: f.reconnects.Load(), Methods: f.answered.Load(),
+		Registered: int(f.registered.Load()), Elsewhere: int(f.elsewhere.Load()),
 	}
 	if !f.started.IsZero() {
 		s.Elapsed = now.Sub(f.started)
@@ -60,7 +62,10 @@ func (f *fleet) prepare(ctx context.Context) error {
 	}
 	ids := make([]string, f.o.Devices)
 	for i := range ids {
-		ids[i] = fmt.Sprintf("%s-%04d", f.o.Prefix, i+1)
+		ids[i] = f.o.deviceID(i)
+	}
+	if f.o.Enrollment != nil {
+		return f.enroll(ctx, ids)
 	}
 	r := newRegistry(f.o)
 	defer r.close()

@@ -72,7 +72,7 @@ func newTestHub(t *testing.T) *testHub {
 		t.Fatal(err)
 	}
 	h.mqtt = l.Addr().String()
-	server := mqtt.New(mqtt.Options{Hub: h, Limits: mqtt.Limits{FailureDelay: time.Millisecond}})
+	server := mqtt.New(mqtt.Options{Hub: h, Registrar: testRegistrar{hub: h}, Limits: mqtt.Limits{FailureDelay: time.Millisecond}})
 	served := make(chan error, 1)
 	go func() { served <- server.ServeTLS(l, &tls.Config{Certificates: h.rest.TLS.Certificates}) }()
 	h.close = sync.OnceFunc(func() {

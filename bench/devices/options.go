@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/enrollment"
 )
 
 // ErrOptions is returned for options that can't work; the text says which.
@@ -35,6 +36,8 @@ type Options struct {
 	// Registry, when set, takes the calls that create and read devices in place of the
 	// hub's REST interface; a body and an answer have that interface's form.
 	Registry func(ctx context.Context, method, id string, body []byte) (status int, answer []byte, err error)
+	// Enrollment, if set, makes the devices register over Protocol instead of being created.
+	Enrollment *Enrollment
 	// Protocol is MQTT or AMQP; empty: MQTT.
 	Protocol string
 	// MQTT, AMQP and HTTPS are addresses to dial in place of the host name's ports
@@ -77,6 +80,9 @@ type Stats struct {
 	Behind    int64 // messages left out because their device still waited
 	Reconnect int64 // connections after a device's first
 	Methods   int64 // direct methods answered
+
+	Registered int // devices that have registered
+	Elsewhere  int // of these, the devices that were assigned to another hub and do not connect
 }
 
 // Rate is acknowledged messages a second.
@@ -130,9 +136,16 @@ func (o *Options) ensureDefaults() error {
 		return fmt.Errorf("%w: cannot simulate %d devices with the connection string of a single device; use the connection string of a shared access policy", ErrOptions, o.Devices)
 	case c.DeviceID == "" && c.Key.IsZero():
 		return fmt.Errorf("%w: a connection string with a SAS token cannot sign tokens for devices; use a connection string with SharedAccessKey", ErrOptions)
+	case o.Enrollment != nil && c.DeviceID != "":
+		return fmt.Errorf("%w: the connection string of a single device cannot be used with an enrollment group; use the connection string of a shared access policy", ErrOptions)
+	}
+	if err := enrollment.ValidID(o.deviceID(o.Devices - 1)); err != nil && o.Enrollment != nil {
+		return fmt.Errorf("%w: cannot make registration IDs with this prefix: %w", ErrOptions, err)
 	}
 	return nil
 }
+
+func (o *Options) deviceID(index int) string { return fmt.Sprintf("%s-%04d", o.Prefix, index+1) }
 
 // siteOf returns the site of the device with the given index, or "" without Sites.
 func (o *Options) siteOf(index int) string {

@@ -107,8 +107,13 @@ func (r *registry) call(ctx context.Context, method, id string, body []byte) (st
 	if r.o.Registry != nil {
 		return r.o.Registry(ctx, method, id, body)
 	}
+	return r.rest(ctx, method, "/devices/"+url.PathEscape(id), body)
+}
+
+// rest calls the service REST API.
+func (r *registry) rest(ctx context.Context, method, path string, body []byte) (status int, answer []byte, err error) {
 	c := r.o.Connection
-	target := "https://" + hostInURL(r.o.peer()) + "/devices/" + url.PathEscape(id) + "?api-version=" + apiVersion
+	target := "https://" + hostInURL(r.o.peer()) + path + "?api-version=" + apiVersion
 	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
 		return 0, nil, err

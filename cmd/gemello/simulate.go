@@ -30,7 +30,7 @@ func newSimulateCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate",
 		Short: "Run simulated devices that send telemetry and answer direct methods",
-		Long:  "Run simulated devices until you press Ctrl-C. They send temperature and humidity readings over MQTT\nor AMQP, and answer every direct method by echoing its payload.\n\nDevices that do not exist yet are created. By default they connect to the node that --data or\n--admin selects; use --hub to connect them to any hub by its connection string.",
+		Long:  "Run simulated devices until you press Ctrl-C. They send temperature and humidity readings over MQTT\nor AMQP, and answer every direct method by echoing its payload.\n\nDevices that do not exist yet are created. By default they connect to the node that --data or\n--admin selects; use --hub to connect them to any hub by its connection string.\n\nWith --enrollment-group, the devices register with the provisioning service instead of being\ncreated, over the same protocol. A device that is assigned to another hub does not connect.",
 		Args:  cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -47,11 +47,20 @@ func newSimulateCmd(a *app) *cobra.Command {
 	fs.StringVar(&o.Protocol, "protocol", devices.MQTT, "protocol that the devices use: mqtt or amqp")
 	fs.StringVar(&o.AMQP, "amqp", "", "address (host:port) for AMQP over TLS (default: the hub's host name and port 5671)")
 	fs.StringVar(&o.HTTPS, "https", "", "address (host:port) of the service REST API (default: the hub's host name and port 443)")
+	var group devices.Enrollment
+	fs.StringVar(&group.Group, "enrollment-group", "", "enrollment group with symmetric keys in which the devices register before they connect")
+	fs.StringVar(&group.Scope, "id-scope", "", "ID scope with which the devices register; required with --hub (default: the hub's ID scope)")
 	fs.DurationVar(&duration, "duration", 0, "stop after this long (default: run until interrupted)")
 	fs.DurationVar(&o.ReportEvery, "report", 5*time.Second, "how often to print statistics")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := secrets.read(); err != nil {
 			return err
+		}
+		if err := checkEnrollmentFlags(fs.Changed("enrollment-group"), &group, hub); err != nil {
+			return err
+		}
+		if group.Group != "" {
+			o.Enrollment = &group
 		}
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
@@ -95,6 +104,11 @@ func (f *adminFlags) simulateTarget(ctx context.Context, target string, o *devic
 		if target, err = c.connectionString(ctx, credentialOf{policy: simulatePolicy}); err != nil {
 			return err
 		}
+		if o.Enrollment != nil {
+			if err := c.readEnrollment(ctx, o.Enrollment); err != nil {
+				return err
+			}
+		}
 		o.Registry = c.devicesOf
 		run = c.run
 	} else if r, err := hub.ReadRunInfo(f.data); err == nil {
@@ -107,6 +121,9 @@ func (f *adminFlags) simulateTarget(ctx context.Context, target string, o *devic
 	o.Connection = cs
 	if run != nil && slices.Contains(run.Hostnames, cs.HostName) {
 		lendPorts(run, o)
+		if o.Enrollment != nil {
+			o.Enrollment.Hostnames = append(o.Enrollment.Hostnames, run.Hostnames...)
+		}
 		if ca == "" {
 			ca = run.CA
 		}
@@ -158,8 +175,12 @@ func reachable(addr string) string {
 
 func printStats(w io.Writer, asJSON bool, total int, s devices.Stats) {
 	if asJSON {
-		fmt.Fprintf(w, `{"seconds":%.1f,"devices":%d,"connected":%d,"acked":%d,"rate":%.1f,"failed":%d,"behind":%d,"reconnects":%d,"methods":%d}`+"\n",
-			s.Elapsed.Seconds(), total, s.Connected, s.Acked, s.Rate(), s.Failed, s.Behind, s.Reconnect, s.Methods)
+		registered := ""
+		if s.Registered > 0 {
+			registered = fmt.Sprintf(`,"registered":%d,"elsewhere":%d`, s.Registered, s.Elsewhere)
+		}
+		fmt.Fprintf(w, `{"seconds":%.1f,"devices":%d,"connected":%d,"acked":%d,"rate":%.1f,"failed":%d,"behind":%d,"reconnects":%d,"methods":%d%s}`+"\n",
+			s.Elapsed.Seconds(), total, s.Connected, s.Acked, s.Rate(), s.Failed, s.Behind, s.Reconnect, s.Methods, registered)
 		return
 	}
 	parts := []string{
@@ -170,7 +191,10 @@ func printStats(w io.Writer, asJSON bool, total int, s devices.Stats) {
 	for _, p := range []struct {
 		n    int64
 		what string
-	}{{s.Failed, "failed"}, {s.Behind, "behind"}, {s.Reconnect, "reconnects"}, {s.Methods, "methods answered"}} {
+	}{
+		{int64(s.Registered), "registered"}, {int64(s.Elsewhere), "assigned to other hubs"},
+		{s.Failed, "failed"}, {s.Behind, "behind"}, {s.Reconnect, "reconnects"}, {s.Methods, "methods answered"},
+	} {
 		if p.n > 0 {
 			parts = append(parts, strconv.FormatInt(p.n, 10)+" "+p.what)
 		}

@@ -46,6 +46,12 @@ func TestSimulateTarget(t *testing.T) {
 	}
 }
 
+func TestSimulateChecksTheEnrollmentFlags(t *testing.T) {
+	configtest.WantUsage(t, checkEnrollmentFlags(false, &devices.Enrollment{Scope: "0ne1"}, ""), "--id-scope requires --enrollment-group")
+	configtest.WantUsage(t, checkEnrollmentFlags(true, &devices.Enrollment{}, ""), "--enrollment-group is empty")
+	configtest.WantUsage(t, checkEnrollmentFlags(true, &devices.Enrollment{Group: "g"}, testCS), "requires --id-scope")
+}
+
 func TestSimulatePrintsFigures(t *testing.T) {
 	s := devices.Stats{Elapsed: 2 * time.Second, Connected: 3, Acked: 20, Behind: 1}
 	var text, asJSON bytes.Buffer

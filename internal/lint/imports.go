@@ -138,7 +138,7 @@ var libraries = []library{
 		why: "the MQTT client belongs to the bridge and to simulated devices"},
 	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge"},
 		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},
-	{prefix: "github.com/Azure/go-amqp", by: []string{"internal/sim", "bench/devices"}, tests: []string{"ingest/amqp/...", "cmd/gemello"},
+	{prefix: "github.com/Azure/go-amqp", by: []string{"internal/sim", "bench/devices", "bench/register"}, tests: []string{"ingest/amqp/...", "cmd/gemello"},
 		why: "it is a client, and the hub is a server: simulated devices and tests check ours from outside"},
 	{prefix: "github.com/google/go-tpm", by: []string{"device/enrollment/tpm"}, tests: []string{"device/enrollment/tpm"},
 		why: "other packages handle TPM keys and activation blobs as bytes"},
