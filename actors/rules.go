@@ -33,7 +33,8 @@ func (n *Node) startRules(ctx context.Context) error {
 }
 
 // completeUpgrade turns on what the hub may use only when all of its nodes run this build: sequence
-// numbers for events, actions, the new features of pipelines, and the newest rules if the hub follows older ones.
+// numbers for events, actions, the new features of pipelines, provisioning, and the newest rules if the
+// hub follows older ones.
 func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error {
 	if !n.settings.NumbersEvents() {
 		if err := n.settings.Put(ctx, settings.EventNumbersEntry()); err != nil {
@@ -53,10 +54,26 @@ func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error
 		}
 		n.logger.Info("all nodes are upgraded; pipelines can now use joins, functions, reference data, twins and backfills")
 	}
+	if !n.settings.ProvisioningReady() {
+		if err := n.createIDScope(ctx); err != nil {
+			return fmt.Errorf("cannot create the ID scope for provisioning: %w", err)
+		}
+		n.logger.Info("all nodes are upgraded; devices can now register", "idScope", n.settings.IDScope())
+	}
 	if rules >= partition.NewestRules {
 		return nil
 	}
 	return n.raiseRules(ctx)
+}
+
+// createIDScope gives the hub an ID scope, unless another node has just done so.
+func (n *Node) createIDScope(ctx context.Context) error {
+	return n.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		if values[settings.IDScope] != nil {
+			return nil, nil
+		}
+		return []settings.Entry{settings.NewIDScopeEntry()}, nil
+	})
 }
 
 func (n *Node) raiseRules(ctx context.Context) error {
@@ -69,8 +86,8 @@ func (n *Node) raiseRules(ctx context.Context) error {
 
 // upgrade raises the hub's rules when all of its nodes know the newest version. Nodes announce
 // the version that they know as [peers.Member.Formats]; f558cfa9 announces 1. Sequence numbers for
-// events wait in the same way, for [peers.Member.Numbers], actions for [peers.Member.Sinks], and the new
-// features of pipelines for [peers.Member.Graphs].
+// events wait in the same way, for [peers.Member.Numbers], actions for [peers.Member.Sinks], the new
+// features of pipelines for [peers.Member.Graphs], and provisioning for [peers.Member.Provisions].
 //
 // The members alone would not do: a node that has just started, or that is cut off, sees only
 // itself. So the rules also wait for what the log says of other nodes:
@@ -102,8 +119,9 @@ func (v *fleetView) older(rules partition.Rules) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-func hasSinks(m peers.Member) bool  { return m.Sinks }
-func hasGraphs(m peers.Member) bool { return m.Graphs }
+func hasSinks(m peers.Member) bool   { return m.Sinks }
+func hasGraphs(m peers.Member) bool  { return m.Graphs }
+func provisions(m peers.Member) bool { return m.Provisions }
 
 // without returns the names of the members that lack a feature, sorted.
 func (v *fleetView) without(has func(peers.Member) bool) (nodes []string) {
@@ -120,7 +138,7 @@ func (v *fleetView) without(has func(peers.Member) bool) (nodes []string) {
 func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	nodes := v.older(partition.NewestRules)
 	for _, m := range v.members {
-		if !m.Numbers || !m.Sinks || !m.Graphs {
+		if !m.Numbers || !m.Sinks || !m.Graphs || !m.Provisions {
 			nodes = append(nodes, m.Node)
 		}
 	}
@@ -160,15 +178,24 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	}
 	v := n.fleetView()
 	var notice string
-	if rules := partition.Rules(version); rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() && n.settings.GraphsReady() {
+	concernsPipelines := true
+	rules := partition.Rules(version)
+	hasPipelines := rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() && n.settings.GraphsReady()
+	if hasPipelines && n.settings.ProvisioningReady() {
 		if nodes := v.older(rules); len(nodes) > 0 {
 			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
 		} else if nodes := v.without(hasSinks); len(nodes) > 0 {
 			notice = "some nodes run a build that is too old for sinks and may repeat actions; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
 		} else if nodes := v.without(hasGraphs); len(nodes) > 0 {
 			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
+		} else if nodes := v.without(provisions); len(nodes) > 0 {
+			notice = "some nodes run a build that is too old for provisioning and cannot read registered devices; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
+			concernsPipelines = false
 		}
-	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() {
+	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && hasPipelines {
+		notice = "provisioning cannot be used until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
+		concernsPipelines = false
+	} else if len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() {
 		notice = "pipelines cannot use joins, functions, reference data, twins or backfills until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
 	} else if len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() {
 		notice = "action sinks cannot be used until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
@@ -179,7 +206,11 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	} else if err := n.completeUpgrade(ctx, rules); err != nil {
 		return err
 	}
-	n.Runner.SetUpgradeNotice(notice)
+	if concernsPipelines {
+		n.Runner.SetUpgradeNotice(notice)
+	} else {
+		n.Runner.SetUpgradeNotice("")
+	}
 	if notice != u.logged && notice != "" {
 		n.logger.Warn(notice)
 	}

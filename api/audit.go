@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/enrollment"
 )
 
 // auditLine is one control record as the audit trail shows it; bodies stay
@@ -19,7 +20,7 @@ import (
 type auditLine struct {
 	Time       time.Time       `json:"time"`
 	Kind       string          `json:"kind"`
-	Object     string          `json:"object"` // device id, or name of a setting
+	Object     string          `json:"object"` // device id, name of a setting, or path of an enrollment or registration
 	Module     string          `json:"module,omitempty"`
 	Actor      string          `json:"actor"`
 	Credential string          `json:"credential"`
@@ -34,6 +35,7 @@ type auditLine struct {
 // beginnings of histories, which change nothing.
 func auditOf(r *TopicRecord) (l auditLine, ok bool) {
 	l = auditLine{Time: r.Timestamp.UTC(), Object: strings.TrimPrefix(string(r.Key), "/"), Partition: r.Partition, Offset: r.Offset}
+	var id, action string
 	for _, h := range r.Headers {
 		switch v := string(h.Value); h.Key {
 		case device.HeaderKind:
@@ -48,10 +50,20 @@ func auditOf(r *TopicRecord) (l auditLine, ok bool) {
 			l.Address = v
 		case device.HeaderAudit:
 			l.RequestID = v
+		case enrollment.HeaderID:
+			id = v
+		case device.HeaderAction:
+			action = v
 		}
 	}
-	if l.Kind == device.KindSetting && json.Valid(r.Value) {
-		l.Detail = json.RawMessage(r.Value)
+	switch l.Kind {
+	case device.KindSetting:
+		if json.Valid(r.Value) {
+			l.Detail = json.RawMessage(r.Value)
+		}
+	case enrollment.KindEnrollment, enrollment.KindRegistration:
+		l.Object = l.Kind + "s/" + id // the record's key also has a number that selects the partition
+		l.Detail = rest.Marshal(map[string]string{"action": action, "object": l.Object})
 	}
 	return l, l.Kind != "" && l.Kind != device.KindTelemetry && l.Kind != device.KindRestored
 }

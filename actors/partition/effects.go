@@ -108,6 +108,8 @@ type Reply struct {
 	Count    int                   // commands purged, or that wait after a receive
 	Feedback *device.FeedbackBatch // what a service has locked, nil when there is none
 	File     *device.FileDelivery  // likewise
+
+	Stored []byte // an enrollment or registration as it was stored, not to be changed; nil after a deletion
 }
 
 // Notice tells the live session of a device or module what a record changed.

@@ -3,6 +3,7 @@ package registry
 import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/enrollment"
 )
 
 // Errors are those that callers of other processes look for, by the names that these know
@@ -42,6 +43,9 @@ func Errors() map[string]error {
 		"device.bad-answer":              device.ErrBadAnswer,
 		"device.repeated":                device.ErrRepeated,
 		"device.expired":                 device.ErrExpired,
+		"enrollment.exists":              enrollment.ErrExists,
+		"enrollment.not-found":           enrollment.ErrNotFound,
+		"enrollment.no-registration":     enrollment.ErrNoRegistration,
 		"devices.session":                devices.ErrSession,
 		"devices.routing":                devices.ErrRouting,
 	}

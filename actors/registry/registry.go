@@ -39,6 +39,8 @@ type Options struct {
 	Alive      func(process string) bool
 	Twins      TwinHistory           // nil: the cores write no twin history
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
+	// ProvisioningReady reports whether all nodes can read a device's origin and initial twin; nil: they can.
+	ProvisioningReady func() bool
 }
 
 // Router says where messages of devices go.

@@ -38,6 +38,7 @@ type numberedReply struct {
 	Count    int                   `cbor:"11,keyasint,omitempty"`
 	Feedback *device.FeedbackBatch `cbor:"12,keyasint,omitempty"`
 	File     *device.FileDelivery  `cbor:"14,keyasint,omitempty"`
+	Stored   []byte                `cbor:"15,keyasint,omitempty"`
 }
 
 // maxReplies bounds the answers in one message.

@@ -21,6 +21,10 @@ func Requests() []RequestType {
 		RequestOf[findFeedback]("registry.feedback"),
 		RequestOf[findFile]("registry.file"),
 		RequestOf[getJobRows]("registry.job-rows"),
+		RequestOf[getEnrollment]("registry.enrollment"),
+		RequestOf[getEnrollments]("registry.enrollments"),
+		RequestOf[getRegistration]("registry.registration"),
+		RequestOf[getRegistrations]("registry.registrations"),
 	}
 }
 

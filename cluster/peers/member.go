@@ -12,20 +12,21 @@ import (
 
 // Member is a live process of the hub.
 type Member struct {
-	Process string // its name among all that ever ran
-	Node    string // of its data directory; ranks go by it
-	Gossip  string // host:port of memberlist
-	Links   string // host:port of its links
-	Weight  int    // of its claims on partitions; 0: it takes none
-	Zone    string
-	Formats int  // the highest generation of shared formats that it reads
-	Leaving bool // it hands its partitions over and ends
-	Full    bool // its disk is full
-	Reports bool // it publishes through the log whom it reaches
-	NoLog   bool // the log does not answer it
-	Numbers bool // it gives sequence numbers to events
-	Sinks   bool // it runs sinks, and drops repeated actions
-	Graphs  bool // it runs pipelines as graphs of stages, and backfills them
+	Process    string // its name among all that ever ran
+	Node       string // of its data directory; ranks go by it
+	Gossip     string // host:port of memberlist
+	Links      string // host:port of its links
+	Weight     int    // of its claims on partitions; 0: it takes none
+	Zone       string
+	Formats    int  // the highest generation of shared formats that it reads
+	Leaving    bool // it hands its partitions over and ends
+	Full       bool // its disk is full
+	Reports    bool // it publishes through the log whom it reaches
+	NoLog      bool // the log does not answer it
+	Numbers    bool // it gives sequence numbers to events
+	Sinks      bool // it runs sinks, and drops repeated actions
+	Graphs     bool // it runs pipelines as graphs of stages, and backfills them
+	Provisions bool // it reads enrollments, registrations and the origins of devices
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -64,6 +65,7 @@ const (
 	metaNumbers
 	metaSinks
 	metaGraphs
+	metaProvisions // the last bit of the flags
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -89,6 +91,9 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Graphs {
 		flags |= metaGraphs
 	}
+	if m.Provisions {
+		flags |= metaProvisions
+	}
 	b := []byte{metaVersion, flags}
 	for _, n := range []int{linksPort, m.Weight, m.Formats} {
 		b = binary.AppendUvarint(b, uint64(n))
@@ -113,20 +118,21 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		return Member{}, fmt.Errorf("cannot decode a cluster member's metadata: %w", r.err)
 	}
 	m := Member{
-		Process: n.Name,
-		Node:    node,
-		Gossip:  n.Address(),
-		Links:   net.JoinHostPort(n.Addr.String(), strconv.FormatUint(port, 10)),
-		Weight:  int(weight),
-		Zone:    zone,
-		Formats: int(formats),
-		Leaving: flags&metaLeaving != 0,
-		Full:    flags&metaFull != 0,
-		Reports: flags&metaReports != 0,
-		NoLog:   flags&metaNoLog != 0,
-		Numbers: flags&metaNumbers != 0,
-		Sinks:   flags&metaSinks != 0,
-		Graphs:  flags&metaGraphs != 0,
+		Process:    n.Name,
+		Node:       node,
+		Gossip:     n.Address(),
+		Links:      net.JoinHostPort(n.Addr.String(), strconv.FormatUint(port, 10)),
+		Weight:     int(weight),
+		Zone:       zone,
+		Formats:    int(formats),
+		Leaving:    flags&metaLeaving != 0,
+		Full:       flags&metaFull != 0,
+		Reports:    flags&metaReports != 0,
+		NoLog:      flags&metaNoLog != 0,
+		Numbers:    flags&metaNumbers != 0,
+		Sinks:      flags&metaSinks != 0,
+		Graphs:     flags&metaGraphs != 0,
+		Provisions: flags&metaProvisions != 0,
 	}
 	return m, m.check()
 }

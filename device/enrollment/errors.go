@@ -5,16 +5,17 @@ import "github.com/gemello/gemello/device"
 // Errors of the provisioning service. Each wraps the general error of package device that has the
 // same HTTP status. A stale etag is device.ErrPrecondition.
 var (
-	ErrID              error = &kindError{"invalid ID", device.ErrArgument}
-	ErrNotFound        error = &kindError{"enrollment not found", device.ErrNoObject}
-	ErrGroupNotFound   error = &kindError{"enrollment group not found", device.ErrNoObject}
-	ErrNoRegistration  error = &kindError{"registration not found", device.ErrNoObject}
-	ErrHubNotFound     error = &kindError{"linked hub not found", device.ErrNoObject}
-	ErrExists          error = &kindError{"enrollment already exists", device.ErrExists}
-	ErrGroupExists     error = &kindError{"enrollment group already exists", device.ErrExists}
-	ErrHubExists       error = &kindError{"the hub is already linked", device.ErrExists}
-	ErrTooManyGroups   error = &kindError{"too many enrollment groups", device.ErrArgument}
-	ErrClusterNotReady error = &kindError{"provisioning is available once all nodes of the cluster are upgraded", device.ErrUnavailable}
+	ErrID               error = &kindError{"invalid ID", device.ErrArgument}
+	ErrNotFound         error = &kindError{"enrollment not found", device.ErrNoObject}
+	ErrGroupNotFound    error = &kindError{"enrollment group not found", device.ErrNoObject}
+	ErrNoRegistration   error = &kindError{"registration not found", device.ErrNoObject}
+	ErrHubNotFound      error = &kindError{"linked hub not found", device.ErrNoObject}
+	ErrExists           error = &kindError{"enrollment already exists", device.ErrExists}
+	ErrGroupExists      error = &kindError{"enrollment group already exists", device.ErrExists}
+	ErrHubExists        error = &kindError{"the hub is already linked", device.ErrExists}
+	ErrCertificateInUse error = &kindError{"the CA certificate already belongs to another enrollment group", device.ErrExists}
+	ErrTooManyGroups    error = &kindError{"too many enrollment groups", device.ErrArgument}
+	ErrClusterNotReady  error = &kindError{"provisioning is available once all nodes of the cluster are upgraded", device.ErrUnavailable}
 )
 
 type kindError struct {

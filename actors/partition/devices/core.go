@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -115,14 +116,18 @@ func (d *Core) Arrival() windows.Tick { return d.arrival }
 // its CPU time on marking them.
 const changedWeight = 40
 
-// Unsaved counts the records since the last Save, or more when many documents
-// have changed: they stay in memory until then. When indexes wait for a save, it
+// valueBytesPerRecord is how many bytes of changed named values count as one record, so that
+// the same host holds no more than about 6 MiB of them.
+const valueBytesPerRecord = 32
+
+// Unsaved counts the records since the last Save, or more when many documents or named
+// values have changed: they stay in memory until then. When indexes wait for a save, it
 // is more than any.
 func (d *Core) Unsaved() int64 {
 	if d.indexes.urgent() {
 		return math.MaxInt64
 	}
-	return max(d.unsaved, changedWeight*int64(len(d.cache.changed)))
+	return max(d.unsaved, changedWeight*int64(len(d.cache.changed)), d.values.bytes/valueBytesPerRecord)
 }
 
 // Tick does nothing: no device state depends on idle time yet.
@@ -203,6 +208,10 @@ func (d *Core) apply(r *partition.Record) error {
 		return d.jobPart(r)
 	case device.KindJobStep:
 		return d.jobStep(r)
+	case enrollment.KindEnrollment:
+		return d.enrollment(r)
+	case enrollment.KindRegistration:
+		return d.registration(r)
 	default:
 		d.refuse(r, fmt.Sprintf("unknown record kind %q", clip(kind)))
 		return nil
@@ -233,6 +242,11 @@ func (d *Core) identity(r *partition.Record) error {
 		current = &doc.Identity
 	}
 	next, refused := c.Apply(current, d.at(r))
+	n := Device{Document: device.Document{Twin: device.NewTwinAt(d.at(r))}}
+	var initial device.DesiredChange
+	if refused == nil && doc == nil && len(c.Twin) > 0 {
+		initial, refused = n.Twin.Apply(&device.TwinChange{DeviceID: ref.Device, ModuleID: ref.Module, Body: c.Twin}, r.Arrival.Time())
+	}
 	if refused == nil && doc == nil && ref.Module != "" {
 		if refused, err = d.addModule(ref); err != nil {
 			return err
@@ -242,7 +256,6 @@ func (d *Core) identity(r *partition.Record) error {
 		d.reply(r, partition.Reply{Err: refused})
 		return nil
 	}
-	n := Device{Document: device.Document{Twin: device.NewTwinAt(d.at(r))}}
 	if doc != nil {
 		n = *doc
 		d.count(&doc.Entry, -1)
@@ -250,6 +263,7 @@ func (d *Core) identity(r *partition.Record) error {
 	n.Identity = next
 	if doc == nil {
 		d.created(r, &n)
+		d.twinEvent(r, &n, false, &initial.Delta)
 	}
 	changed, err := d.configure(r, &n)
 	if err != nil {
@@ -419,8 +433,9 @@ func (d *Core) refuse(r *partition.Record, reason string) {
 		return
 	}
 	payload := r.Value
-	if string(r.Header(device.HeaderKind)) == device.KindIdentity {
-		payload = nil // it may hold keys, and analysts read the topic
+	switch string(r.Header(device.HeaderKind)) {
+	case device.KindIdentity, enrollment.KindEnrollment, enrollment.KindRegistration:
+		payload = nil // it may hold secrets, and analysts read the topic
 	}
 	partition.DeadLetter(d.effects, d.o.DeadLetter, partition.Refusal{
 		Reason: partition.ReasonControl, Detail: reason, Source: d.o.Source, Partition: d.o.Partition, Offset: r.Offset,

@@ -18,6 +18,7 @@ type namedValues struct {
 	state   windows.State
 	changed map[string][]byte   // nil: deleted
 	touched map[string]struct{} // changed since the last take
+	bytes   int64               // of the names and values in changed
 }
 
 func newNamedValues(state windows.State) namedValues {
@@ -36,8 +37,16 @@ func (s *namedValues) get(name string) ([]byte, error) {
 
 // put keeps v, which must not be changed any more; nil deletes.
 func (s *namedValues) put(name string, v []byte) {
-	s.changed[name] = v
+	s.change(name, v)
 	s.touched[name] = struct{}{}
+}
+
+func (s *namedValues) change(name string, v []byte) {
+	if old, ok := s.changed[name]; ok {
+		s.bytes -= int64(len(name) + len(old))
+	}
+	s.changed[name] = v
+	s.bytes += int64(len(name) + len(v))
 }
 
 // scan visits the names that begin with prefix and lie above after, in order,
@@ -121,7 +130,7 @@ func (s *namedValues) save(b windows.Batch) {
 			b.DeleteRange(k, append(slices.Clone(k), 0))
 		}
 	}
-	clear(s.changed)
+	s.changed, s.bytes = map[string][]byte{}, 0 // a cleared map would keep the size of the largest import
 }
 
 // restore takes a record of the state topic; it reports false when the key is
@@ -129,7 +138,7 @@ func (s *namedValues) save(b windows.Batch) {
 func (s *namedValues) restore(key string, v []byte) bool {
 	name, ok := strings.CutPrefix(key, "/")
 	if ok {
-		s.changed[name] = slices.Clone(v)
+		s.change(name, slices.Clone(v))
 	}
 	return ok
 }

@@ -1,0 +1,189 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/enrollment"
+)
+
+// groupSetting is followed by the key of a group's ID. The value is the group's stored form.
+const groupSetting = "enrollment-group/"
+
+// groupCache holds the decoded groups, which the registrar needs for every request.
+type groupCache struct {
+	mu      sync.Mutex
+	version uint64            // of the settings; 0 before the first read
+	values  map[string][]byte // the settings that list was decoded from
+	list    []enrollment.Enrollment
+}
+
+// KnownGroups returns the groups in this node's copy of the settings, in the order of their keys. It
+// returns the same slice until a group changes, so callers can cache what they derive from the slice.
+// They must not modify it.
+func (c *Catalog) KnownGroups() ([]enrollment.Enrollment, error) {
+	cache := &c.groups
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	if _, version := c.o.Settings.Versioned(groupSetting); version == cache.version {
+		return cache.list, nil
+	}
+	values, version := c.o.Settings.WithPrefix(groupSetting)
+	if !maps.EqualFunc(values, cache.values, bytes.Equal) {
+		list, err := decodeGroups(values)
+		if err != nil {
+			return nil, err
+		}
+		cache.values, cache.list = values, list
+	}
+	cache.version = version
+	return cache.list, nil
+}
+
+// decodeGroups returns the groups among the settings, in the order of their keys.
+func decodeGroups(values map[string][]byte) ([]enrollment.Enrollment, error) {
+	var list []enrollment.Enrollment
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if !strings.HasPrefix(key, groupSetting) {
+			continue
+		}
+		g, err := enrollment.Decode(values[key])
+		if err != nil {
+			return nil, fmt.Errorf("cannot read the setting %s: %w", key, err)
+		}
+		list = append(list, g)
+	}
+	return list, nil
+}
+
+// findGroup returns the group with an ID, or enrollment.ErrGroupNotFound.
+func findGroup(groups []enrollment.Enrollment, id string) (*enrollment.Enrollment, error) {
+	for i := range groups {
+		if strings.EqualFold(groups[i].ID, id) {
+			return &groups[i], nil
+		}
+	}
+	return nil, fmt.Errorf("%w: %s", enrollment.ErrGroupNotFound, id)
+}
+
+// Groups is like KnownGroups, but it first catches up with the changes of other nodes.
+func (c *Catalog) Groups(ctx context.Context) ([]enrollment.Enrollment, error) {
+	if err := c.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+	if !c.Ready() {
+		return nil, enrollment.ErrClusterNotReady
+	}
+	return c.KnownGroups()
+}
+
+// Group returns a group.
+func (c *Catalog) Group(ctx context.Context, id string) (enrollment.Enrollment, error) {
+	if err := enrollment.ValidID(id); err != nil {
+		return enrollment.Enrollment{}, err
+	}
+	groups, err := c.Groups(ctx)
+	if err != nil {
+		return enrollment.Enrollment{}, err
+	}
+	g, err := findGroup(groups, id)
+	if err != nil {
+		return enrollment.Enrollment{}, err
+	}
+	return *g, nil
+}
+
+func (c *Catalog) putGroup(ctx context.Context, e enrollment.Enrollment, ifMatch string, a device.Audit) (enrollment.Enrollment, error) {
+	action := enrollment.ActionChange
+	if ifMatch == "" {
+		action = enrollment.ActionCreate
+	}
+	var value []byte
+	err := c.changeGroup(ctx, e.ID, action, a, func(groups []enrollment.Enrollment) ([]byte, error) {
+		next, err := c.nextGroup(groups, e, ifMatch)
+		if err == nil {
+			value, err = next.Encode()
+		}
+		return value, err
+	})
+	if err != nil {
+		return enrollment.Enrollment{}, err
+	}
+	return enrollment.Decode(value)
+}
+
+// nextGroup returns the group that a client's request results in, given all stored groups.
+func (c *Catalog) nextGroup(groups []enrollment.Enrollment, e enrollment.Enrollment, ifMatch string) (enrollment.Enrollment, error) {
+	stored, err := findGroup(groups, e.ID)
+	switch {
+	case ifMatch == "" && stored != nil:
+		return e, fmt.Errorf("%w: %s", enrollment.ErrGroupExists, stored.ID)
+	case ifMatch == "" && len(groups) >= enrollment.MaxGroups:
+		return e, fmt.Errorf("%w: a hub can have at most %d; delete a group first", enrollment.ErrTooManyGroups, enrollment.MaxGroups)
+	case ifMatch != "" && stored == nil:
+		return e, err
+	case ifMatch != "":
+		if err := enrollment.Match(stored.ID, stored.ETag, ifMatch); err != nil {
+			return e, err
+		}
+	}
+	next, err := c.prepare(e, stored)
+	if err != nil {
+		return e, err
+	}
+	for i := range groups {
+		if other := &groups[i]; other != stored && sharesCA(&next, other) {
+			return e, fmt.Errorf("%w: %s; remove the certificate from that group first", enrollment.ErrCertificateInUse, other.ID)
+		}
+	}
+	// The etag is random, because the version of the settings starts over when a backup is restored.
+	next.ETag, next.Updated = rand.Text(), c.o.Now().UTC()
+	if next.Created = next.Updated; stored != nil {
+		next.Created = stored.Created
+	}
+	return next, nil
+}
+
+// sharesCA reports whether two groups have a CA certificate in common. A device with a certificate from
+// that CA would belong to both groups.
+func sharesCA(a, b *enrollment.Enrollment) bool {
+	return slices.ContainsFunc([]*enrollment.Certificate{a.PrimaryCertificate, a.SecondaryCertificate}, func(c *enrollment.Certificate) bool {
+		return c.Same(b.PrimaryCertificate) || c.Same(b.SecondaryCertificate)
+	})
+}
+
+// DeleteGroup deletes a group. Its registrations and their devices stay.
+func (c *Catalog) DeleteGroup(ctx context.Context, id, ifMatch string, a device.Audit) error {
+	if err := c.check(ctx, id); err != nil {
+		return err
+	}
+	return c.changeGroup(ctx, id, enrollment.ActionDelete, a, func(groups []enrollment.Enrollment) ([]byte, error) {
+		stored, err := findGroup(groups, id)
+		if err != nil {
+			return nil, err
+		}
+		return nil, enrollment.Match(stored.ID, stored.ETag, ifMatch)
+	})
+}
+
+// changeGroup replaces the setting of a group by the value that change returns; nil deletes the group.
+func (c *Catalog) changeGroup(ctx context.Context, id, action string, a device.Audit, change func(groups []enrollment.Enrollment) ([]byte, error)) error {
+	key := groupSetting + enrollment.Key(id)
+	audit := &device.SettingChange{Setting: key, Action: action, Object: "enrollmentGroups/" + enrollment.Key(id), Audit: a}
+	return c.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		groups, err := decodeGroups(values)
+		if err != nil {
+			return nil, err
+		}
+		value, err := change(groups)
+		return []settings.Entry{{Key: key, Value: value, Audit: audit}}, err
+	})
+}
