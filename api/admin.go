@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/api/provisioning"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/api/topicapi"
@@ -71,6 +72,7 @@ type AdminOptions struct {
 	Routing      Routing
 	Sinks        sinkapi.Sinks
 	TopicManager topicapi.Manager
+	Provisioning provisioning.Catalog
 	IPFilters    IPFilters
 	Files        Files
 	Figures      Figures

@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/api/provisioning"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/users"
 )
 
 // mountedRoutes returns the routes of the parts of the admin API that have their own packages.
@@ -16,5 +18,8 @@ func (a *Admin) mountedRoutes() []adminRoute {
 		export.Routes(export.Options{Exporter: a.o.Exports, Endless: a.endless, Logger: a.Log, Now: a.Now}),
 		topicapi.Routes(a.o.TopicManager),
 		sinkapi.Routes(a.o.Sinks, a.o.HubName),
+		provisioning.AdminRoutes(
+			provisioning.Options{Catalog: a.o.Provisioning, Sealer: a.o.Sealer, Hostnames: a.o.Hostnames, Logger: a.Log},
+			func(c *rest.Call, right users.Right) error { return a.permit(c, right) }),
 	))
 }

@@ -51,6 +51,13 @@ func lowestLevel(method, path string) int {
 	switch {
 	case in(path, "session sign-in-codes live openapi.json ca"), method == "GET" && first == "topics":
 		return limitedViewer
+	case in(first, "provisioning enrollments enrollment-groups registrations linked-hubs"):
+		switch {
+		case method == "GET" && !strings.Contains(path, "/keys/"):
+			return viewer
+		case (method == "PUT" || method == "DELETE") && !in(first, "provisioning linked-hubs"):
+			return operator
+		}
 	case method == "GET" && (path == "files" || in(first, "status statistics cluster refusals metrics devices twins jobs configurations indexes pipelines routing ip-filter sinks")),
 		method == "POST" && (in(path, "query routing/test configurations/testQueries") || first == "pipelines" && in(last, "check try")):
 		return viewer

@@ -70,7 +70,7 @@ const (
 
 func (a *Admin) listFiles(ctx context.Context, c *rest.Call) error {
 	q := c.R.URL.Query()
-	most, err := pageSize(q.Get("limit"), filesPage, maxFilesPage)
+	most, err := rest.PageSize(q.Get("limit"), filesPage, maxFilesPage)
 	if err != nil {
 		return err
 	}

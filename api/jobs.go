@@ -129,7 +129,7 @@ func listJobs(ctx context.Context, c *rest.Call, jobs Jobs) error {
 		}
 		return v.Get(parameter)
 	}
-	limit, err := pageSize(first("x-ms-max-item-count", "pageSize"), defaultJobsPage, maxJobsPage)
+	limit, err := rest.PageSize(first("x-ms-max-item-count", "pageSize"), defaultJobsPage, maxJobsPage)
 	if err != nil {
 		return err
 	}

@@ -68,8 +68,8 @@ func followQuery(ctx context.Context, c *rest.Call, live LiveQueries, heartbeat 
 	if live == nil {
 		return fmt.Errorf("%w: this node does not serve live queries", rest.ErrNotYet)
 	}
-	if c.R.Header.Get(headerContinuation) != "" {
-		return fmt.Errorf("%w: a live query cannot be paged; omit either the %s header or Accept: %s", device.ErrArgument, headerContinuation, eventStream)
+	if c.R.Header.Get(rest.HeaderContinuation) != "" {
+		return fmt.Errorf("%w: a live query cannot be paged; omit either the %s header or Accept: %s", device.ErrArgument, rest.HeaderContinuation, eventStream)
 	}
 	after, err := device.ParsePositions(c.R.Header.Get(headerLastID))
 	if err != nil {
@@ -85,7 +85,7 @@ func followQuery(ctx context.Context, c *rest.Call, live LiveQueries, heartbeat 
 	h.Set("Content-Type", eventStream)
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // nginx keeps events back otherwise
-	h.Set(headerItemType, itemType(q))
+	h.Set(rest.HeaderItemType, itemType(q))
 	c.Status = http.StatusOK
 	c.W.WriteHeader(http.StatusOK)
 	beat := time.NewTicker(heartbeat)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/query"
@@ -237,7 +238,7 @@ func TestLiveQueryThatCanNotBeginIsAnError(t *testing.T) {
 		}
 	}
 	wantError(t, ask("SELECT * FROM devices", headerLastID, "x"), 400, "ArgumentInvalid")
-	wantError(t, ask("SELECT * FROM devices", headerContinuation, "x"), 400, "ArgumentInvalid")
+	wantError(t, ask("SELECT * FROM devices", rest.HeaderContinuation, "x"), 400, "ArgumentInvalid")
 	m.fail = fmt.Errorf("full: %w", device.ErrBusy)
 	wantError(t, ask("SELECT * FROM devices"), 429, "ThrottlingException")
 	m.fail = errors.New("boom")

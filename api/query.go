@@ -24,13 +24,10 @@ type Queries interface {
 	Await(ctx context.Context, positions []device.LogPosition) error
 }
 
-// Headers of queries and of log positions.
+// Headers of log positions and of query plans.
 const (
-	headerMaxItems     = "x-ms-max-item-count"
-	headerContinuation = "x-ms-continuation"
-	headerItemType     = "x-ms-item-type"
-	headerAfter        = "x-gemello-after"
-	headerExplain      = "x-gemello-explain"
+	headerAfter   = "x-gemello-after"
+	headerExplain = "x-gemello-explain"
 )
 
 // Limits of a query's request.
@@ -88,14 +85,14 @@ func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *cre
 	if wantsEvents(c.R) {
 		return follow(q)
 	}
-	limit, err := pageSize(c.R.Header.Get(headerMaxItems), defaultPage, maxQueryPage)
+	limit, err := rest.PageSize(c.R.Header.Get(rest.HeaderMaxItems), defaultPage, maxQueryPage)
 	if err != nil {
 		return err
 	}
 	// A continuation is of one query as this version reads it.
 	place := "query continuation\n" + q.String()
 	var from query.Cursor
-	if v := c.R.Header.Get(headerContinuation); v != "" {
+	if v := c.R.Header.Get(rest.HeaderContinuation); v != "" {
 		if from, err = openCursor(sealer, place, v); err != nil {
 			return err
 		}
@@ -105,7 +102,7 @@ func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *cre
 		return err
 	}
 	h := c.W.Header()
-	h.Set(headerItemType, itemType(q))
+	h.Set(rest.HeaderItemType, itemType(q))
 	if c.R.Header.Get(headerExplain) == "true" {
 		h.Set(headerExplain, string(rest.Marshal(page.Plan)))
 	}
@@ -117,7 +114,7 @@ func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *cre
 		if b, err = sealer.Seal(b, place); err != nil {
 			return err
 		}
-		h.Set(headerContinuation, base64.RawURLEncoding.EncodeToString(b))
+		h.Set(rest.HeaderContinuation, base64.RawURLEncoding.EncodeToString(b))
 	}
 	return c.Reply(http.StatusOK, array(page.Rows))
 }

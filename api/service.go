@@ -13,9 +13,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/api/provisioning"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/throttle"
 )
 
 // ServiceOptions says what a Service works with.
@@ -31,7 +33,9 @@ type ServiceOptions struct {
 	Policies       Policies
 	Queries        Queries     // nil: queries are answered with 501
 	Live           LiveQueries // nil: live queries are answered with 501
-	Sealer         *credential.Sealer
+	// Provisioning has the enrollments and registrations. They are answered with 501 when it is nil.
+	Provisioning provisioning.Catalog
+	Sealer       *credential.Sealer
 	// Hostnames are the names of this hub that SAS audiences may carry.
 	Hostnames []string
 	// Skew is how long after its end a token is still accepted; zero: not at all.
@@ -59,6 +63,7 @@ type Service struct {
 	jobs           Jobs
 	blobJobs       BlobJobs
 	configurations Configurations
+	provisioning   *provisioning.Service
 	open           openCalls
 	policies       Policies
 	queries        Queries
@@ -87,6 +92,9 @@ func NewService(o ServiceOptions) (*Service, error) {
 		hub:     o.Hub, methods: o.Methods, commands: o.Commands, files: o.Files, policies: o.Policies, sealer: o.Sealer, skew: o.Skew, queries: o.Queries, live: o.Live, jobs: o.Jobs, blobJobs: o.BlobJobs, configurations: o.Configurations,
 		throttle: o.Throttle, accepts: o.Accepts,
 	}
+	s.provisioning = provisioning.NewService(
+		provisioning.Options{Catalog: o.Provisioning, Sealer: o.Sealer, Hostnames: o.Hostnames, Logger: s.Log},
+		provisioning.Guard{Authorize: s.authorize, Claims: s.claims, Take: func(n int) error { return s.take(throttle.Registry, n) }})
 	for _, h := range o.Hostnames {
 		s.hosts = append(s.hosts, strings.ToLower(h))
 	}
@@ -131,7 +139,7 @@ func errorBody(c *rest.Call, f rest.Failure, message string, at time.Time) []byt
 	switch {
 	case c.Word(0, "twins") && c.Word(len(c.Path)-1, "methods"):
 		return f.Shape2(message, c.RequestID, at)
-	case c.Word(0, "digitaltwins"):
+	case c.Word(0, "digitaltwins"), provisioning.IsServicePath(c):
 		return f.Shape3(message, c.RequestID, at)
 	}
 	return f.Shape1(message, c.RequestID, at)
@@ -217,6 +225,14 @@ func (s *Service) route(c *rest.Call) (operation, error) {
 		}
 	case len(c.Path) == 3 && c.Word(0, "devices") && c.Word(2, "applyConfigurationContent"):
 		allowed = methods{http.MethodPost: {"apply_configuration_content", credential.RegistryWrite, s.applyContent}}
+	case provisioning.IsServicePath(c):
+		allowed = methods{}
+		for method, o := range s.provisioning.Operations(c) {
+			allowed[method] = operation{o.Name, o.Right, o.Handle}
+		}
+		if len(allowed) == 0 {
+			return operation{}, rest.ErrRoute
+		}
 	case c.Word(0, "jobs") && c.Word(1, "v2"):
 		if allowed = s.jobRoutes(c); allowed == nil {
 			return operation{}, rest.ErrRoute
@@ -285,6 +301,16 @@ func (s *Service) authorize(c *rest.Call, right credential.Permission) error {
 	}
 	c.Audit.Actor, c.Audit.Credential = "policy:"+policy.Name, which
 	return nil
+}
+
+// claims reports whether the policy that a request names has a right. It does not verify the token.
+func (s *Service) claims(c *rest.Call, right credential.Permission) bool {
+	token, err := credential.ParseToken(c.R.Header.Get("Authorization"))
+	if err != nil {
+		return false
+	}
+	policy, _ := s.policies.Policy(token.Policy)
+	return policy.Permissions.Has(right)
 }
 
 // refIn reads /devices/{id}[/modules/{mid}…] and its likes under /twins.

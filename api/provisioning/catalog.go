@@ -15,6 +15,8 @@ import (
 type Catalog interface {
 	// IDScope returns the hub's ID scope. It is empty until all nodes of a cluster are upgraded.
 	IDScope() string
+	// CatchUp waits until IDScope reflects the changes that other nodes have made so far.
+	CatchUp(ctx context.Context) error
 	SetIDScope(ctx context.Context, scope string, a device.Audit) error
 
 	Enrollment(ctx context.Context, id string) (enrollment.Enrollment, error)

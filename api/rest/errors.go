@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/windows/pipeline"
@@ -67,6 +68,9 @@ var (
 	ErrTooMany      = fmt.Errorf("a bulk request can contain at most %d devices", MaxBulk)
 	ErrTwice        = errors.New("the request lists the same device twice")
 	ErrHost         = errors.New("the Host header does not match any host name of this node")
+
+	ErrTooManyEnrollments = errors.New("too many enrollments")
+	ErrEnrollmentTwice    = errors.New("the request lists the same ID twice")
 )
 
 // Classify finds the row of an error, and the place that it names.
@@ -130,6 +134,24 @@ func rowOf(err error) Failure {
 		return Failure{Status: 400, Number: 400000, Name: "InvalidConfigurationTargetCondition"}
 	case errors.Is(err, device.ErrMetricQuery):
 		return Failure{Status: 400, Number: 400000, Name: "InvalidConfigurationCustomMetricsQuery"}
+	case errors.Is(err, ErrTooManyEnrollments), errors.Is(err, enrollment.ErrTooManyGroups):
+		return Failure{Status: 400, Number: 400205, Name: "TooManyEnrollments"}
+	case errors.Is(err, ErrEnrollmentTwice):
+		return Failure{Status: 400, Number: 400206, Name: "RegistrationIdDefinedMultipleTimes"}
+	case errors.Is(err, enrollment.ErrNotFound):
+		return Failure{Status: 404, Number: 404201, Name: "EnrollmentNotFound"}
+	case errors.Is(err, enrollment.ErrNoRegistration):
+		return Failure{Status: 404, Number: 404202, Name: "DeviceRegistrationNotFound"}
+	case errors.Is(err, enrollment.ErrGroupNotFound):
+		return Failure{Status: 404, Number: 404204, Name: "EnrollmentGroupNotFound"}
+	case errors.Is(err, enrollment.ErrHubNotFound):
+		return Failure{Status: 404, Number: 404205, Name: "LinkedHubNotFound"}
+	case errors.Is(err, enrollment.ErrExists):
+		return Failure{Status: 409, Number: 409201, Name: "EnrollmentConflict"}
+	case errors.Is(err, enrollment.ErrGroupExists), errors.Is(err, enrollment.ErrCertificateInUse):
+		return Failure{Status: 409, Number: 409202, Name: "EnrollmentGroupConflict"}
+	case errors.Is(err, enrollment.ErrHubExists):
+		return Failure{Status: 409, Number: 409000, Name: "Conflict"}
 	case errors.Is(err, device.ErrScope):
 		return Failure{Status: 400, Number: 400000, Name: "InvalidDeviceScope"}
 	case errors.Is(err, device.ErrFormat):
@@ -246,7 +268,7 @@ func (f Failure) Shape2(message, tracking string, at time.Time) []byte {
 	}{string(inner), ""})
 }
 
-// Shape3 is the body of device twin operations and digital twins.
+// Shape3 is the body of device twin operations, digital twins and the provisioning service.
 func (f Failure) Shape3(message, tracking string, at time.Time) []byte {
 	return Marshal(struct {
 		ErrorCode    int    `json:"errorCode"`

@@ -44,6 +44,18 @@ export type TimeWindow = components["schemas"]["TimeWindow"];
 export type Explanation = components["schemas"]["Explanation"];
 export type PipelineGraph = components["schemas"]["PipelineGraph"];
 export type PipelineStage = components["schemas"]["PipelineStage"];
+export type Provisioning = components["schemas"]["Provisioning"];
+export type Enrollment = components["schemas"]["Enrollment"];
+export type EnrollmentGroup = components["schemas"]["EnrollmentGroup"];
+export type Attestation = components["schemas"]["Attestation"];
+export type EnrolledCertificates = components["schemas"]["EnrolledCertificates"];
+export type EnrolledCertificate = components["schemas"]["EnrolledCertificate"];
+export type InitialTwin = components["schemas"]["InitialTwin"];
+export type ReprovisionPolicy = components["schemas"]["ReprovisionPolicy"];
+export type CustomAllocation = components["schemas"]["CustomAllocation"];
+export type Registration = components["schemas"]["Registration"];
+export type EnrollmentBulkMode = components["schemas"]["EnrollmentBulkMode"];
+export type EnrollmentBulkResult = components["schemas"]["EnrollmentBulkResult"];
 export type DeclaredReferences = components["schemas"]["DeclaredReferences"];
 export type Reference = components["schemas"]["Reference"];
 export type Route = components["schemas"]["Route"];
@@ -901,6 +913,181 @@ export interface components {
                     spilledBytes: number;
                 };
             };
+        };
+        Provisioning: {
+            idScope: string;
+            /** @description The host name at which devices register. */
+            hostName: string;
+        };
+        /** @description Allows one device to register. Lists leave out `registrationState`. */
+        Enrollment: {
+            /** @description In a PUT, it can be left out. */
+            registrationId?: string;
+            /** @description The ID of the device that is created (default: the registration ID). */
+            deviceId?: string;
+            attestation: components["schemas"]["Attestation"];
+            /** @enum {unknown} */
+            provisioningStatus?: "enabled" | "disabled";
+            capabilities?: components["schemas"]["Capabilities"];
+            initialTwin?: components["schemas"]["InitialTwin"];
+            reprovisionPolicy?: components["schemas"]["ReprovisionPolicy"];
+            /** @enum {unknown} */
+            allocationPolicy?: "hashed" | "static" | "geoLatency" | "custom";
+            /** @description The host names of the hubs to choose from (default: all linked hubs). */
+            iotHubs?: string[];
+            /** @description The hub of the `static` allocation policy. */
+            iotHubHostName?: string;
+            customAllocationDefinition?: components["schemas"]["CustomAllocation"];
+            registrationState?: components["schemas"]["Registration"];
+            /** @description Kept for clients; it has no effect. */
+            optionalDeviceInformation?: unknown;
+            /** @description Kept for clients; it has no effect. */
+            credentialPolicy?: unknown;
+            /** @description Read-only. The text includes its quotes. */
+            etag?: string;
+            /** Format: date-time */
+            createdDateTimeUtc?: string;
+            /** Format: date-time */
+            lastUpdatedDateTimeUtc?: string;
+        };
+        /** @description Allows all devices with a derived key, or with a certificate from one CA, to register. */
+        EnrollmentGroup: {
+            /** @description In a PUT, it can be left out. */
+            enrollmentGroupId?: string;
+            attestation: components["schemas"]["Attestation"];
+            /** @enum {unknown} */
+            provisioningStatus?: "enabled" | "disabled";
+            capabilities?: components["schemas"]["Capabilities"];
+            initialTwin?: components["schemas"]["InitialTwin"];
+            reprovisionPolicy?: components["schemas"]["ReprovisionPolicy"];
+            /** @enum {unknown} */
+            allocationPolicy?: "hashed" | "static" | "geoLatency" | "custom";
+            /** @description The host names of the hubs to choose from (default: all linked hubs). */
+            iotHubs?: string[];
+            /** @description The hub of the `static` allocation policy. */
+            iotHubHostName?: string;
+            customAllocationDefinition?: components["schemas"]["CustomAllocation"];
+            /** @description Give the group's credentials to existing devices that the group did not create. An update without this member keeps the stored value. */
+            adoptExisting?: boolean;
+            /** @description Kept for clients; it has no effect. */
+            optionalDeviceInformation?: unknown;
+            /** @description Kept for clients; it has no effect. */
+            credentialPolicy?: unknown;
+            /** @description Read-only. The text includes its quotes. */
+            etag?: string;
+            /** Format: date-time */
+            createdDateTimeUtc?: string;
+            /** Format: date-time */
+            lastUpdatedDateTimeUtc?: string;
+        };
+        Attestation: {
+            /** @enum {unknown} */
+            type: "symmetricKey" | "x509" | "tpm";
+            symmetricKey?: {
+                primaryKey?: string;
+                secondaryKey?: string;
+            };
+            /** @description An individual enrollment has `clientCertificates`, and a group has `signingCertificates`. `caReferences` is refused. */
+            x509?: {
+                clientCertificates?: components["schemas"]["EnrolledCertificates"];
+                signingCertificates?: components["schemas"]["EnrolledCertificates"];
+            };
+            tpm?: {
+                /** @description A TPM2B_PUBLIC in base64. */
+                endorsementKey?: string;
+                storageRootKey?: string;
+            };
+        };
+        EnrolledCertificates: {
+            primary?: components["schemas"]["EnrolledCertificate"];
+            secondary?: components["schemas"]["EnrolledCertificate"];
+        };
+        EnrolledCertificate: {
+            /** @description PEM, base64 of PEM, or base64 of DER. It is returned only with the secrets, as base64 of DER. */
+            certificate?: string;
+            /** @description For an individual enrollment, a thumbprint can replace the certificate. In an update, a thumbprint names the stored certificate to keep. */
+            info?: {
+                subjectName?: string;
+                issuerName?: string;
+                sha1Thumbprint?: string;
+                sha256Thumbprint?: string;
+                serialNumber?: string;
+                /**
+                 * Format: date-time
+                 * @description An unknown date is in the year 1.
+                 */
+                notBeforeUtc?: string;
+                /** Format: date-time */
+                notAfterUtc?: string;
+                version?: number;
+            };
+        };
+        InitialTwin: {
+            tags?: JSONObject;
+            properties?: {
+                desired?: JSONObject;
+            };
+        };
+        ReprovisionPolicy: {
+            /** @description Choose the hub again when the device registers again (default: true). */
+            updateHubAssignment?: boolean;
+            /** @description Keep the twin. If false, the twin is reset to the initial twin (default: true). */
+            migrateDeviceData?: boolean;
+        };
+        CustomAllocation: {
+            /** @description A response without secrets has `****` in place of the URL's secret part. Sending such a URL back keeps the stored URL. */
+            webhookUrl?: string;
+            apiVersion?: string;
+        };
+        /** @description Where a device was assigned, and the result of its latest attempt to register. */
+        Registration: {
+            registrationId: string;
+            /** @description Absent if the device has an individual enrollment. */
+            enrollmentGroupId?: string;
+            /** @enum {unknown} */
+            attestationType?: "symmetricKey" | "x509" | "tpm";
+            /** @enum {unknown} */
+            status: "assigning" | "assigned" | "failed";
+            /** @enum {unknown} */
+            substatus?: "initialAssignment" | "deviceDataMigrated" | "deviceDataReset" | "reprovisionedToInitialAssignment";
+            assignedHub?: string;
+            deviceId?: string;
+            /** @description Why the hub was chosen. */
+            allocationReason?: string;
+            errorCode?: number;
+            errorMessage?: string;
+            /** @description What the allocation webhook returned for the device. */
+            payload?: unknown;
+            /** @description The text includes its quotes. */
+            etag?: string;
+            /** Format: date-time */
+            createdDateTimeUtc?: string;
+            /** Format: date-time */
+            lastUpdatedDateTimeUtc?: string;
+        };
+        /**
+         * @description `create` and `createOrUpdate` skip an object that is already stored with the same content. `updateIfMatchETag` compares each object's `etag`.
+         * @enum {unknown}
+         */
+        EnrollmentBulkMode: "create" | "createOrUpdate" | "update" | "updateIfMatchETag" | "delete";
+        EnrollmentBulkResult: {
+            /** @description True if no object failed. */
+            isSuccessful: boolean;
+            /** @description The number of objects that were already stored with the same content. */
+            unchanged: number;
+            errors: {
+                /** @description The object's place in the request, from 0. */
+                index: number;
+                registrationId?: string;
+                enrollmentGroupId?: string;
+                /** @description The HTTP status that a request for this object alone would have. */
+                status: number;
+                code: string;
+                /** @description The number of the error in Azure. */
+                errorCode: number;
+                /** @description The error message. */
+                errorStatus: string;
+            }[];
         };
         /** @description The reference data that the query may join, by name. */
         DeclaredReferences: {

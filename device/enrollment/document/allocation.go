@@ -56,8 +56,8 @@ func (c Converter) setAllocation(e *enrollment.Enrollment, d *Enrollment) (err e
 			return fmt.Errorf("iotHubHostName: %w", err)
 		}
 	}
-	if len(d.Hubs) > enrollment.MaxLinkedHubs {
-		return fmt.Errorf("%w: iotHubs lists %d hubs; at most %d are allowed", device.ErrArgument, len(d.Hubs), enrollment.MaxLinkedHubs)
+	if len(d.Hubs) > enrollment.MaxLinkedHubs+1 { // and the own hub
+		return fmt.Errorf("%w: iotHubs lists %d hubs; at most %d are allowed", device.ErrArgument, len(d.Hubs), enrollment.MaxLinkedHubs+1)
 	}
 	for _, host := range d.Hubs {
 		if host == "" {

@@ -3,11 +3,11 @@ package document
 import (
 	"encoding/base64"
 	"fmt"
-	"strings"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/enrollment/tpm"
 )
 
 // FromAttestation returns the attestation mechanism of an enrollment.
@@ -40,14 +40,14 @@ func (a *Attestation) kind() (enrollment.Attestation, error) {
 	if a.X509 != nil && !blank(a.X509.CAReferences) {
 		return "", fmt.Errorf("%w: caReferences is not supported; give the CA's certificate in signingCertificates", device.ErrArgument)
 	}
-	switch keys, x509, tpm := a.SymmetricKey != nil, a.X509 != nil, a.TPM != nil; {
+	switch keys, x509, chip := a.SymmetricKey != nil, a.X509 != nil, a.TPM != nil; {
 	case a.Type != "":
 		return oneOf("attestation.type", a.Type, enrollment.SymmetricKey, enrollment.X509, enrollment.TPM)
-	case keys && !x509 && !tpm:
+	case keys && !x509 && !chip:
 		return enrollment.SymmetricKey, nil
-	case x509 && !keys && !tpm:
+	case x509 && !keys && !chip:
 		return enrollment.X509, nil
-	case tpm && !keys && !x509:
+	case chip && !keys && !x509:
 		return enrollment.TPM, nil
 	}
 	return "", fmt.Errorf("%w: attestation.type must be symmetricKey, x509 or tpm", device.ErrNull)
@@ -89,44 +89,52 @@ func optionalKey(member, text string) (credential.Key, error) {
 
 func setCertificates(e *enrollment.Enrollment, x *X509) (err error) {
 	if x == nil {
-		x = &X509{}
+		return nil
 	}
-	owner, member, pair := "an individual enrollment", "clientCertificates", x.Client
+	owner, member, pair, other := "an individual enrollment", "clientCertificates", x.Client, x.Signing
 	if e.Group {
-		owner, member, pair = "an enrollment group", "signingCertificates", x.Signing
+		owner, member, pair, other = "an enrollment group", "signingCertificates", x.Signing, x.Client
 	}
-	if pair != nil {
-		if e.PrimaryCertificate, err = toCertificate(pair.Primary); err != nil {
-			return fmt.Errorf("%s.primary: %w", member, err)
-		}
-		if e.SecondaryCertificate, err = toCertificate(pair.Secondary); err != nil {
-			return fmt.Errorf("%s.secondary: %w", member, err)
-		}
+	if other != nil && (other.Primary != nil || other.Secondary != nil) {
+		return fmt.Errorf("%w: %s must have its certificates in attestation.x509.%s", device.ErrArgument, owner, member)
+	}
+	if pair == nil {
+		return nil
+	}
+	if e.PrimaryCertificate, err = toCertificate(pair.Primary); err != nil {
+		return fmt.Errorf("%s.primary: %w", member, err)
+	}
+	if e.SecondaryCertificate, err = toCertificate(pair.Secondary); err != nil {
+		return fmt.Errorf("%s.secondary: %w", member, err)
 	}
 	if e.PrimaryCertificate == nil {
 		// The Azure CLI can remove the primary certificate, but the SDKs cannot read an enrollment without it.
 		e.PrimaryCertificate, e.SecondaryCertificate = e.SecondaryCertificate, nil
 	}
-	if e.PrimaryCertificate == nil {
-		return fmt.Errorf("%w: %s with X.509 attestation requires a certificate in attestation.x509.%s.primary", device.ErrNull, owner, member)
-	}
 	return nil
 }
 
 func setTPM(e *enrollment.Enrollment, t *TPM) (err error) {
+	if t == nil {
+		return nil
+	}
+	if e.EndorsementKey, err = tpmKey("endorsementKey", t.EndorsementKey); err == nil {
+		e.StorageRootKey, err = tpmKey("storageRootKey", t.StorageRootKey)
+	}
+	return err
+}
+
+// tpmKey decodes a public key of a TPM. Empty text gives nil.
+func tpmKey(member, text string) ([]byte, error) {
+	key, err := decodeBase64(text)
 	switch {
-	case e.Group:
-		return fmt.Errorf("%w: an enrollment group cannot use TPM attestation; create an individual enrollment for each device", device.ErrArgument)
-	case t == nil || strings.TrimSpace(t.EndorsementKey) == "":
-		return fmt.Errorf("%w: TPM attestation requires attestation.tpm.endorsementKey", device.ErrNull)
+	case err != nil:
+		return nil, fmt.Errorf("%w: %s must be base64", device.ErrArgument, member)
+	case len(key) == 0:
+		return nil, nil
 	}
-	if e.EndorsementKey, err = decodeBase64(t.EndorsementKey); err != nil {
-		return fmt.Errorf("%w: endorsementKey must be base64", device.ErrArgument)
+	if err := tpm.CheckKey(key); err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", device.ErrArgument, member, err)
 	}
-	if strings.TrimSpace(t.StorageRootKey) != "" {
-		if e.StorageRootKey, err = decodeBase64(t.StorageRootKey); err != nil {
-			return fmt.Errorf("%w: storageRootKey must be base64", device.ErrArgument)
-		}
-	}
-	return nil
+	return key, nil
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"errors"
@@ -8,11 +8,18 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// pageSize reads how many items of a list a client wants at once. Azure takes another
+// Headers of the requests and responses that page through a list (azure-iot-wire 5.5).
+const (
+	HeaderMaxItems     = "x-ms-max-item-count"
+	HeaderContinuation = "x-ms-continuation"
+	HeaderItemType     = "x-ms-item-type"
+)
+
+// PageSize reads how many items of a list a client wants at once. Azure takes another
 // number for one that it can't use, and so does this: more than the most is lowered to
 // it, since clients ask for all that their user wants and go on with the continuation,
 // and less than one leaves the choice to the hub.
-func pageSize(text string, otherwise, most int) (int, error) {
+func PageSize(text string, otherwise, most int) (int, error) {
 	if text == "" {
 		return otherwise, nil
 	}
