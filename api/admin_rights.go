@@ -100,6 +100,8 @@ func (a *Admin) keyOpener(c *rest.Call) *credential.Sealer {
 //
 // It returns the preconditions for the change, which fail if the device changes in the meantime.
 func (a *Admin) keepCredentials(ctx context.Context, c *rest.Call, ref device.Ref, in *deviceInput, match string, create bool) (string, bool, error) {
+	// The provisioning record says which group may replace the credentials, and which revocations apply.
+	in.Provisioning = nil
 	var current authenticationJSON
 	e, err := a.o.Hub.Identity(ctx, ref)
 	switch {

@@ -27,6 +27,7 @@ type deviceJSON struct {
 	DeviceScope            string             `json:"deviceScope"`
 	ParentScopes           []string           `json:"parentScopes"`
 	Authentication         authenticationJSON `json:"authentication"`
+	Provisioning           *device.Origin     `json:"provisioning,omitempty"` // Azure does not have this member
 }
 
 // deviceInput is what is read of a device or module.
@@ -40,6 +41,9 @@ type deviceInput struct {
 	DeviceScope    string              `json:"deviceScope"`
 	ParentScopes   []string            `json:"parentScopes"`
 	Authentication *authenticationJSON `json:"authentication"`
+	// Provisioning is set by the provisioning service of a hub that has linked this hub, and by
+	// imports. Without it, a device keeps the record that it has.
+	Provisioning *device.Origin `json:"provisioning"`
 }
 
 type capabilitiesJSON struct {
@@ -114,6 +118,7 @@ func deviceOf(s *credential.Sealer, e device.Entry) (deviceJSON, error) {
 		MessageCount:           e.Presence.Queued,
 		Capabilities:           capabilitiesJSON{id.IoTEdge},
 		DeviceScope:            id.DeviceScope, ParentScopes: id.ParentScopes,
+		Provisioning: id.Origin,
 		Authentication: authenticationJSON{
 			Type:           id.Auth.Type.String(),
 			SymmetricKey:   keysJSON{nullable(keys.Primary.Reveal()), nullable(keys.Secondary.Reveal())},
@@ -145,6 +150,7 @@ func (in *deviceInput) change(ref device.Ref, ifMatch string, s *credential.Seal
 	} else {
 		w.StatusReason, w.DeviceScope, w.ParentScopes = in.StatusReason, in.DeviceScope, in.ParentScopes
 		w.IoTEdge = in.Capabilities != nil && in.Capabilities.IoTEdge
+		w.Origin = in.Provisioning
 		if w.Status, err = device.ParseStatus(in.Status); err != nil {
 			return c, err
 		}

@@ -50,6 +50,7 @@ type exportLine struct {
 	Capabilities   capabilitiesJSON   `json:"capabilities"`
 	DeviceScope    string             `json:"deviceScope"`
 	ParentScopes   []string           `json:"parentScopes"`
+	Provisioning   *device.Origin     `json:"provisioning,omitempty"`
 }
 
 type exportProperties struct {
@@ -70,7 +71,7 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool) ([]byte, erro
 		ID: e.DeviceID, ModuleID: d.Identity.ModuleID, ManagedBy: d.Identity.ManagedBy, ETag: e.ETag, Status: e.Status, StatusReason: e.StatusReason,
 		Authentication: e.Authentication, TwinETag: t.ETag(), Tags: t.Tags.AppendDocument(nil),
 		Properties:   exportProperties{t.Desired.AppendDocument(nil), t.Reported.AppendDocument(nil)},
-		Capabilities: e.Capabilities, DeviceScope: e.DeviceScope, ParentScopes: e.ParentScopes,
+		Capabilities: e.Capabilities, DeviceScope: e.DeviceScope, ParentScopes: e.ParentScopes, Provisioning: e.Provisioning,
 	}), nil
 }
 

@@ -47,6 +47,7 @@ func (r *importRun) same(record *importRecord, have *device.Identity) (bool, err
 	if w.ManagedBy != have.ManagedBy || w.Status != have.Status || w.StatusReason != have.StatusReason || w.Auth.Type != have.Auth.Type || w.IoTEdge != have.IoTEdge ||
 		!strings.EqualFold(w.Auth.PrimaryThumbprint, have.Auth.PrimaryThumbprint) ||
 		!strings.EqualFold(w.Auth.SecondaryThumbprint, have.Auth.SecondaryThumbprint) ||
+		w.Origin != nil && !reflect.DeepEqual(w.Origin, have.Origin) ||
 		w.DeviceScope != "" && w.DeviceScope != have.DeviceScope ||
 		(w.IoTEdge || w.DeviceScope == "") && !slices.Equal(w.ParentScopes, have.ParentScopes) {
 		return false, nil
