@@ -3,7 +3,6 @@ package allocation
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,7 +25,6 @@ type Options struct {
 	Links           Links
 	Sealer          *credential.Sealer
 	PrivateWebhooks bool          // routing.private_webhooks
-	TLS             *tls.Config   // for webhooks; nil: the system's CAs
 	Timeout         time.Duration // of a webhook; 0: 5 s
 }
 
@@ -40,8 +38,7 @@ type Allocator struct {
 // New returns an Allocator.
 func New(o Options) *Allocator {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
-	// The poster's own timeout must not end a call before the context does, which names the cause.
-	return &Allocator{o: o, poster: webhook.New(webhook.Options{Private: o.PrivateWebhooks, TLS: o.TLS, Timeout: 2 * o.Timeout})}
+	return &Allocator{o: o, poster: webhook.New(webhook.Options{Private: o.PrivateWebhooks})}
 }
 
 // Close closes the idle connections to webhooks.
