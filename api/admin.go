@@ -73,6 +73,7 @@ type AdminOptions struct {
 	Sinks        sinkapi.Sinks
 	TopicManager topicapi.Manager
 	Provisioning provisioning.Catalog
+	LinkedHubs   provisioning.LinkedHubs
 	IPFilters    IPFilters
 	Files        Files
 	Figures      Figures

@@ -21,5 +21,6 @@ func (a *Admin) mountedRoutes() []adminRoute {
 		provisioning.AdminRoutes(
 			provisioning.Options{Catalog: a.o.Provisioning, Sealer: a.o.Sealer, Hostnames: a.o.Hostnames, Logger: a.Log},
 			func(c *rest.Call, right users.Right) error { return a.permit(c, right) }),
+		provisioning.LinkedHubRoutes(a.o.LinkedHubs),
 	))
 }

@@ -13,6 +13,8 @@ import (
 type LinkedHubs interface {
 	// List returns the own hub, and then the other hubs in the order of their names.
 	List() []enrollment.LinkedHub
+	// HostName returns the host name that clients see for a hub of the list.
+	HostName(name string) string
 	// Add and Update return a warning if they stored a hub that they could not reach.
 	Add(ctx context.Context, c HubChange, a device.Audit) (hub enrollment.LinkedHub, warning string, err error)
 	Update(ctx context.Context, host string, c HubChange, a device.Audit) (hub enrollment.LinkedHub, warning string, err error)

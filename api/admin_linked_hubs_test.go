@@ -1,0 +1,98 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/api/provisioning"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/users"
+)
+
+// fakeLinks has one other hub, and returns that hub with the networks of a change.
+type fakeLinks struct{}
+
+func (fakeLinks) HostName(name string) string { return enrollment.HostName(name, testHost) }
+
+func (fakeLinks) List() []enrollment.LinkedHub {
+	return []enrollment.LinkedHub{
+		{Name: enrollment.OwnHub, Weight: 1},
+		{Name: "b.test", Address: "b.test:8443", Policy: "owner", Key: []byte("sealed"), CA: "PEM"},
+	}
+}
+
+func (l fakeLinks) Add(ctx context.Context, c provisioning.HubChange, a device.Audit) (enrollment.LinkedHub, string, error) {
+	link, _, err := l.Update(ctx, "b.test", c, a)
+	return link, "down", err
+}
+
+func (l fakeLinks) Update(ctx context.Context, host string, c provisioning.HubChange, a device.Audit) (enrollment.LinkedHub, string, error) {
+	link := l.List()[1]
+	if c.Networks != nil {
+		link.Networks = *c.Networks
+	}
+	return link, "", l.Delete(ctx, host, a)
+}
+
+func (fakeLinks) Delete(_ context.Context, host string, _ device.Audit) error {
+	if host != "b.test" {
+		return enrollment.ErrHubNotFound
+	}
+	return nil
+}
+
+func TestAdminManagesLinkedHubs(t *testing.T) {
+	b := newAdminBench(t, func(o *AdminOptions) { o.LinkedHubs = fakeLinks{} })
+	for _, r := range []struct {
+		method, path, body string
+		status             int
+		want               string
+	}{
+		{"GET", "", "", 200, `{"linkedHubs":[{"hostName":"` + testHost + `","own":true,"weight":1,"networks":[],"hasCA":false},` +
+			`{"hostName":"b.test","address":"b.test:8443","own":false,"weight":0,"networks":[],"policy":"owner","hasCA":true}]}`},
+		{"POST", "", `{"connectionString":"x"}`, 201, `"warning":"down"`},
+		{"POST", "", `{"connectionString":"x","wieght":0}`, 400, "wieght"},
+		{"PATCH", "/b.test", `{"networks":["10.0.0.0/8"," ::1"]}`, 200, `"networks":["10.0.0.0/8","::1/128"]`},
+		{"PATCH", "/b.test", `{"networks":["10.0.0.0/33"]}`, 400, "is not a network"},
+		{"PATCH", "/b.test", `{}`, 400, "nothing to change"},
+		{"PATCH", "/c.test", `{"weight":0}`, 404, "linked hub not found"},
+		{"DELETE", "/b.test", "", 204, ""},
+	} {
+		if w := b.call(r.method, "/api/v1/linked-hubs"+r.path, r.body); w.Code != r.status || !strings.Contains(w.Body.String(), r.want) {
+			t.Errorf("%s %s %s: %d %s", r.method, r.path, r.body, w.Code, w.Body)
+		}
+	}
+}
+
+func TestADeviceKeepsItsProvisioningRecord(t *testing.T) {
+	const origin = `"provisioning":{"registrationId":"r","enrollmentGroupId":"g","attestationType":"symmetricKey"}`
+	b := newAdminBench(t, withUsers(&memoryUsers{}))
+	operator := b.createUser("oli", users.Operator)
+	if got := b.call("PUT", "/api/v1/devices/other", `{}`).Body.String(); strings.Contains(got, "provisioning") {
+		t.Errorf("a device that has not registered: %s", got)
+	}
+	for i, got := range []string{
+		b.do("PUT", "/devices/d", `{`+origin+`}`).Body.String(),
+		b.call("PUT", "/api/v1/devices/d", `{"status":"disabled"}`).Body.String(),
+		b.as(operator, "PUT", "devices/d", `{"provisioning":{"registrationId":"mine","attestationType":"x509"}}`).Body.String(),
+	} {
+		if !strings.Contains(got, origin) {
+			t.Errorf("request %d: %s", i+1, got)
+		}
+	}
+	d, err := b.hub.Twin(t.Context(), device.Ref{Device: "d"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	line, err := exportOf(testSealer(t), &d, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	to := newBench(t)
+	to.do("POST", "/devices", `[{"importMode":"create",`+string(line[1:])+`]`)
+	if got := to.do("GET", "/devices/d", "").Body.String(); !strings.Contains(got, origin) {
+		t.Errorf("after an export and an import: %s", got)
+	}
+}
