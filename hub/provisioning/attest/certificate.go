@@ -1,0 +1,106 @@
+package attest
+
+import (
+	"crypto/x509"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/ingest"
+)
+
+// checkCertificate checks a client certificate against an individual enrollment, or against the groups
+// if e is nil. TLS has already checked that the device has the certificate's private key.
+func (t *Attester) checkCertificate(a *ingest.Applicant, e *enrollment.Enrollment, r *enrollment.Registration) (*Proof, error) {
+	chain, leaf, now := a.PeerCertificates, a.PeerCertificates[0], t.Now()
+	switch name := leaf.Subject.CommonName; {
+	case e != nil && e.Attestation != enrollment.X509:
+		return nil, otherKind(e, "a certificate")
+	// Unicode folds some letters that are not ASCII to ASCII letters, so the name must be a valid ID too.
+	case !strings.EqualFold(name, a.ID) || enrollment.ValidID(name) != nil:
+		return nil, refuse(ReasonCertificate, "the certificate's common name is %.140q, but the registration ID is %s; the two must be equal", name, a.ID)
+	case now.Before(leaf.NotBefore) || !now.Before(leaf.NotAfter):
+		return nil, refuse(ReasonExpired, "the certificate has expired or is not valid yet: it is valid from %s until %s; give the device a new certificate",
+			leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
+	}
+	if e == nil {
+		return t.checkChain(chain, r)
+	}
+	p, err := t.certificateProof(leaf, chain[1:])
+	if err != nil {
+		return nil, err
+	}
+	if !enrolled(e.PrimaryCertificate, p.Certificate) && !enrolled(e.SecondaryCertificate, p.Certificate) {
+		return nil, refuse(ReasonCertificate, "the certificate with the SHA-256 thumbprint %s is not in the individual enrollment %s; add it with gemello enrollment update %[2]s --certificate FILE", p.Certificate.SHA256, e.ID)
+	}
+	p.Enrollment = e
+	return p, nil
+}
+
+// enrolled compares by the stronger thumbprint that the enrollment has.
+func enrolled(want, got *enrollment.Certificate) bool {
+	switch {
+	case want == nil:
+		return false
+	case want.SHA256 != "":
+		return strings.EqualFold(want.SHA256, got.SHA256)
+	}
+	return strings.EqualFold(want.SHA1, got.SHA1)
+}
+
+// checkChain finds the groups whose CAs a chain leads to.
+func (t *Attester) checkChain(chain []*x509.Certificate, r *enrollment.Registration) (*Proof, error) {
+	groups, err := t.groupSet()
+	if err != nil {
+		return nil, err
+	}
+	id := chain[0].Subject.CommonName
+	if len(groups.byCA) == 0 {
+		return nil, refuseForSettings(ReasonUnknownID, "unknown registration ID: %s has no individual enrollment, and no group uses certificates; run gemello enrollment create %[1]s --certificate FILE", id)
+	}
+	paths, err := credential.VerifiedPaths(chain, groups.roots, id, t.Now())
+	if err != nil {
+		return nil, refuseForSettings(ReasonCertificate, "%s has no individual enrollment, and no group accepts its certificate: %v; create a group for its CA, and have the device send the intermediate certificates", id, err)
+	}
+	slices.SortStableFunc(paths, func(a, b []*x509.Certificate) int { return len(a) - len(b) })
+	var issuers []*x509.Certificate
+	for _, path := range paths {
+		issuers = append(issuers, path[1:]...)
+	}
+	base, err := t.certificateProof(chain[0], append(issuers, chain[1:]...))
+	if err != nil {
+		return nil, err
+	}
+	var proofs []*Proof
+	for _, path := range paths {
+		for _, g := range groups.byCA[string(path[len(path)-1].Raw)] {
+			p := *base
+			p.Enrollment = g
+			proofs = append(proofs, &p)
+		}
+	}
+	// A disabled group for an intermediate CA blocks its devices, even those that registered through a
+	// group further up.
+	if proofs[0].Enrollment.Disabled {
+		return proofs[0], nil
+	}
+	return choose(proofs, r)
+}
+
+// certificateProof returns a proof without its enrollment, unless a certificate is revoked.
+func (t *Attester) certificateProof(leaf *x509.Certificate, issuers []*x509.Certificate) (*Proof, error) {
+	if revoked := t.Revoked(); revoked.Has([]*x509.Certificate{leaf}) || revoked.Has(issuers) {
+		return nil, refuse(ReasonRevoked, "the certificate, or a CA above it, is revoked in tls.device_revoked; give the device a new certificate")
+	}
+	p := &Proof{Credential: "certificate", Certificate: credential.Describe(leaf)}
+	p.Certificate.DER = leaf.Raw
+	for _, ca := range issuers {
+		if issuer := credential.Issuer(ca); len(p.Issuers) < device.MaxOriginIssuers && !slices.Contains(p.Issuers, issuer) {
+			p.Issuers = append(p.Issuers, issuer)
+		}
+	}
+	return p, nil
+}
