@@ -75,7 +75,7 @@ func (g *Registrar) note(a *ingest.Applicant, result, reason, text string) {
 	g.counted.WithLabelValues(result, reason).Inc()
 	client := "registrations/" + a.ID
 	if enrollment.ValidID(a.ID) != nil {
-		client = "" // the text has the ID in a form that is safe to show
+		client = "registrations/?"
 	}
 	g.o.Refused(ingest.Refusal{Listener: a.Listener, Client: client, Remote: a.Remote, Cause: reason, Err: errors.New(text)})
 }

@@ -57,9 +57,10 @@ type Assigner struct {
 // attempt is one node's work on an open attempt.
 type attempt struct {
 	*Assigner
-	r     enrollment.Registration // as last read or written; r.Attempt is not nil
-	proof *attest.Proof
-	audit device.Audit
+	r       enrollment.Registration // as last read or written; r.Attempt is not nil
+	proof   *attest.Proof
+	audit   device.Audit
+	created *hubs.Device // the disabled target, if this node has created it
 }
 
 // maxRounds bounds how often Finish starts over because someone else changed a device or the registration.
@@ -71,20 +72,29 @@ var errAgain = errors.New("the device or its registration changed during the att
 // Finish carries out the open attempt of r, and returns the registration with the status assigned or
 // failed. After an error other than ErrClosed the attempt is still open, and Finish can be called again.
 func (s *Assigner) Finish(ctx context.Context, r enrollment.Registration, p *attest.Proof, audit device.Audit) (enrollment.Registration, error) {
-	a := &attempt{s, r, p, audit}
+	a := &attempt{Assigner: s, r: r, proof: p, audit: audit}
+	err := a.repeat(ctx)
+	if errors.Is(err, ErrClosed) {
+		a.dropCreated(ctx)
+	}
+	return a.r, err
+}
+
+// repeat runs the steps until one round meets no change by someone else.
+func (a *attempt) repeat(ctx context.Context) error {
 	for range maxRounds {
 		err := a.run(ctx)
 		if failure := a.failureOf(err); failure != nil {
 			err = a.fail(ctx, failure)
 		}
 		if !changedMeanwhile(err) {
-			return a.r, err
+			return err
 		}
 		if err := a.confirm(ctx); err != nil && !errors.Is(err, errAgain) {
-			return a.r, err
+			return err
 		}
 	}
-	return a.r, errAgain
+	return errAgain
 }
 
 func changedMeanwhile(err error) bool {

@@ -40,13 +40,19 @@ func (a *attempt) placeTarget(ctx context.Context, target hubs.Hub, from *depart
 	if err != nil {
 		return hubs.Device{}, err
 	}
-	enabled, err := a.enable(ctx, target, &created, from)
-	if errors.Is(err, ErrClosed) {
-		// This node was late. Nobody has used what it created if the etag is still the same. If the delete
-		// fails, the next attempt on this hub removes the device.
-		_ = target.Delete(ctx, created.DeviceID, created.ETag, a.audit)
+	a.created = &created
+	return a.enable(ctx, target, &created, from)
+}
+
+// dropCreated is for a node that was late. Nobody has used the device that the node created if its etag
+// is still the same. If the delete fails, the next attempt on that hub removes the device.
+func (a *attempt) dropCreated(ctx context.Context) {
+	if a.created == nil {
+		return
 	}
-	return enabled, err
+	if target, err := a.Links.Hub(a.r.Attempt.Hub); err == nil {
+		_ = target.Delete(ctx, a.created.DeviceID, a.created.ETag, a.audit)
+	}
 }
 
 func (a *attempt) newDevice() hubs.Device {

@@ -111,8 +111,9 @@ func (t *Attester) check(ctx context.Context, a *ingest.Applicant) (*Proof, erro
 
 // individual checks the applicant's ID and scope, and returns its individual enrollment or nil.
 func (t *Attester) individual(ctx context.Context, a *ingest.Applicant) (*enrollment.Enrollment, error) {
-	if err := enrollment.ValidID(a.ID); err != nil {
-		return nil, refuse(ReasonInvalidID, "%v; fix the registration ID that the device uses", err)
+	if enrollment.ValidID(a.ID) != nil {
+		// The ID is not shown, because a device that is set up wrongly may send its key there.
+		return nil, refuse(ReasonInvalidID, "invalid registration ID: it must have 1 to %d letters, digits and characters of - . _ : and must end with a letter, a digit or a hyphen", enrollment.MaxID)
 	}
 	switch scope := t.Catalog.IDScope(); {
 	case scope == "":
