@@ -55,6 +55,8 @@ type nodeServers struct {
 	bridges  *bridges.Bridges
 	sinks    *delivery.Manager
 	archive  *archive.Archive
+
+	provisioning *nodeProvisioning
 }
 
 // serve answers on all listeners until ctx ends, the node has drained, or one of them fails.
@@ -98,9 +100,14 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		devicesHub = n.Env.Devices(access)
 	}
 	n.refusals = newRefusedSignIns(n.Env.Clock.Now)
-	gate := mqtt.New(mqtt.Options{Hub: devicesHub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
+	if n.provisioning, err = n.openProvisioning(access); err != nil {
+		return err
+	}
+	defer n.provisioning.close()
+	registrar := n.provisioning.registrar
+	gate := mqtt.New(mqtt.Options{Hub: devicesHub, Registrar: registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note})
-	amqpGate := amqp.New(amqp.Options{Hub: devicesHub, Verify: gateway.Requests{Hub: access}.Verify, VerifyShared: access.VerifyShared,
+	amqpGate := amqp.New(amqp.Options{Hub: devicesHub, Registrar: registrar, Verify: gateway.Requests{Hub: access}.Verify, VerifyShared: access.VerifyShared,
 		Services: gateway.Services{Hub: access, Accepts: filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		Queued: access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
@@ -172,7 +179,8 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		}
 	}
 	g.Add(func() error { n.bridges.Run(ctx); return nil }, func(error) { cancel() })
-	devices := https.New(https.Options{Hub: gateway.Requests{Hub: access, Uploads: n.uploads()}, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now, Refused: n.refusals.note})
+	devices := https.New(https.Options{Hub: gateway.Requests{Hub: access, Uploads: n.uploads()}, Registrar: registrar,
+		Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now, Refused: n.refusals.note})
 	sockets := &websocket.Handler{
 		Protocols: map[string]func(net.Conn){
 			"mqtt":      func(c net.Conn) { gate.ServeConn(c, "mqttws") },
@@ -184,7 +192,8 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	}
 	// A server of HTTP does not end what was upgraded.
 	g.Add(func() error { return n.vacate(s, gate, amqpGate) }, func(error) { stopGate(gate); stopGate(amqpGate) })
-	n.addHTTP(&g, s, "https", sharedPort{files: n.files, devices: devices, service: service, sockets: sockets, ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}})
+	n.addHTTP(&g, s, "https", sharedPort{files: n.files, devices: devices, registrations: http.HandlerFunc(devices.ServeRegistration),
+		service: service, sockets: sockets, ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}})
 	n.addHTTP(&g, s, "admin", admin)
 	defer n.startMonitoring(health)()
 	if err := n.disk.ready(n.Env.Ready, n.Env.Logger); err != nil {
