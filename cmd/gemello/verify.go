@@ -33,18 +33,21 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--sinks tests the sinks instead, on one node or on --nodes. It starts and restarts a temporary PostgreSQL server, so " +
 			"PostgreSQL must be installed. Afterwards, tables and files must equal their topic, and each twin patch and " +
 			"cloud-to-device message must have happened once.\n\n" +
+			"--provisioning tests the provisioning service instead. By default, 10,000 devices register at three nodes over MQTT, " +
+			"AMQP and HTTPS, and a node is killed in each of five rounds. Afterwards, every device must be assigned, exist once " +
+			"and have its initial twin. With --rounds 0, the result shows the rate and duration of registrations without failures.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args: cobra.NoArgs,
 	}
 	o := sim.Options{}
 	var disturb, dir string
-	var keep, twins, sinks bool
+	var keep, twins, sinks, provisioning bool
 	var patches int
 	var cluster clusterFlags
 	fs := cmd.Flags()
 	fs.IntVar(&o.Rounds, "rounds", 20, "number of rounds; each round injects one failure")
-	fs.StringVar(&o.Protocol, "protocol", sim.MQTT, "protocol that the devices use: mqtt or amqp")
+	fs.StringVar(&o.Protocol, "protocol", sim.MQTT, "protocol that the devices use: mqtt or amqp; with --provisioning, also https")
 	fs.Uint64Var(&o.Seed, "seed", 1, "random seed for failures, timing and message values")
 	fs.StringSliceVar(&o.Kafka, "kafka", nil, "addresses of Kafka brokers to use as the log (default: start a \"gemello log\" process, which is never killed)")
 	fs.BoolVar(&o.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
@@ -52,6 +55,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
 		"The --sinks test accepts position, file or action")
 	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
+	fs.BoolVar(&provisioning, "provisioning", false, "test that devices register with the provisioning service while nodes are killed")
 	fs.BoolVar(&twins, "twins", false, "test concurrent twin updates instead of telemetry")
 	fs.IntVar(&patches, "patches", 1000, "with --twins, the total number of patches from devices and the service")
 	fs.BoolVar(&o.Compact, "compact", false, "run log compaction on the checkpoint topic once per second during the test")
@@ -68,6 +72,12 @@ func newVerifyCmd(a *app) *cobra.Command {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		o.Out = a.stdout
+		if provisioning {
+			if err := applyProvisioningFlags(cmd, &o, &cluster.nodes); err != nil {
+				return err
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyProvisioning(ctx, o, cluster.nodes) })
+		}
 		if sinks {
 			if err := checkSinkFlags(cmd, o.Fault); err != nil {
 				return err

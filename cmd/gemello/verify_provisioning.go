@@ -1,0 +1,45 @@
+package main
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/provisioningsim"
+	"github.com/gemello/gemello/internal/sim"
+)
+
+// applyProvisioningFlags rejects the flags that belong to the other tests of gemello verify, and
+// sets the defaults of --provisioning.
+func applyProvisioningFlags(cmd *cobra.Command, o *sim.Options, nodes *int) (err error) {
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && !slices.Contains([]string{"provisioning", "devices", "rounds", "protocol", "seed", "nodes", "kafka", "data", "keep"}, f.Name) {
+			err = config.Usagef("--%s cannot be used with --provisioning", f.Name)
+		}
+	})
+	changed := cmd.Flags().Changed
+	if !changed("devices") {
+		o.Devices = 10_000
+	}
+	if !changed("rounds") {
+		o.Rounds = 5
+	}
+	if !changed("protocol") {
+		o.Protocol = ""
+	}
+	if !changed("nodes") {
+		*nodes = 3
+	}
+	return err
+}
+
+func verifyProvisioning(ctx context.Context, o sim.Options, nodes int) (verdict, error) {
+	v, err := provisioningsim.RunFleet(ctx, o, nodes)
+	if err != nil {
+		return verdict{}, err
+	}
+	return verdict{v.Passed(), v.Findings, v.String()}, nil
+}
