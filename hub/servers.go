@@ -211,7 +211,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 func (n *nodeServers) service(limiter *gateway.Limiter, filters *ipFilters) (*api.Service, error) {
 	return api.NewService(api.ServiceOptions{
 		Hub: n.node, Methods: n.node, Commands: n.node, Files: n.node, Jobs: n.node, BlobJobs: n.blobJobs, Configurations: n.node,
-		Queries: n.node, Live: liveQueries{n.node},
+		Queries: n.node, Live: liveQueries{n.node}, Provisioning: n.provisioning.catalog,
 		Policies: n.policies, Sealer: n.sealer, Hostnames: n.cfg.Hostnames, Skew: gateway.ClockSkew,
 		Throttle: limiter, Accepts: filters.Accepts(ipfilter.Service),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
@@ -227,6 +227,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: newReferencesAdapter(n.node), Sinks: n.sinks, TopicManager: n.topicManager(),
+		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs,
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		Exports:    n.exportAdapter(),
