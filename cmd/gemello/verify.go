@@ -36,14 +36,18 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--provisioning tests the provisioning service instead. By default, 10,000 devices register at three nodes over MQTT, " +
 			"AMQP and HTTPS, and a node is killed in each of five rounds. Afterwards, every device must be assigned, exist once " +
 			"and have its initial twin. With --rounds 0, the result shows the rate and duration of registrations without failures.\n\n" +
+			"--linked-hubs tests provisioning across three hubs with the weights 1, 1 and 2, on Linux. By default, 4,000 devices " +
+			"register, and each hub must get its share. Then 200 devices move to another hub, and the provisioning node is killed at " +
+			"each step of each move, or at --rounds of its steps. Two hubs must never accept the same device, and each device must " +
+			"arrive with its status, tags and desired properties.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args: cobra.NoArgs,
 	}
 	o := sim.Options{}
 	var disturb, dir string
-	var keep, twins, sinks, provisioning bool
-	var patches int
+	var keep, twins, sinks, provisioning, linkedHubs bool
+	var patches, moves int
 	var cluster clusterFlags
 	fs := cmd.Flags()
 	fs.IntVar(&o.Rounds, "rounds", 20, "number of rounds; each round injects one failure")
@@ -56,6 +60,8 @@ func newVerifyCmd(a *app) *cobra.Command {
 		"The --sinks test accepts position, file or action")
 	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
 	fs.BoolVar(&provisioning, "provisioning", false, "test that devices register with the provisioning service while nodes are killed")
+	fs.BoolVar(&linkedHubs, "linked-hubs", false, "test that devices are spread over linked hubs, and move between them while a node is killed")
+	fs.IntVar(&moves, "moves", 200, "with --linked-hubs, the number of devices that move to another hub")
 	fs.BoolVar(&twins, "twins", false, "test concurrent twin updates instead of telemetry")
 	fs.IntVar(&patches, "patches", 1000, "with --twins, the total number of patches from devices and the service")
 	fs.BoolVar(&o.Compact, "compact", false, "run log compaction on the checkpoint topic once per second during the test")
@@ -72,6 +78,15 @@ func newVerifyCmd(a *app) *cobra.Command {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		o.Out = a.stdout
+		if linkedHubs {
+			if err := applyLinkedHubFlags(cmd, &o, &moves); err != nil {
+				return err
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyLinkedHubs(ctx, o, moves) })
+		}
+		if cmd.Flags().Changed("moves") {
+			return config.Usagef("--moves requires --linked-hubs")
+		}
 		if provisioning {
 			if err := applyProvisioningFlags(cmd, &o, &cluster.nodes); err != nil {
 				return err
