@@ -58,7 +58,7 @@ type Limits struct {
 	// sessions of MQTT 3.1.1 don't expire: their owners don't subscribe again.
 	SessionExpiry time.Duration
 	// RegistrationTime is how long the connection of a device that registers may stay open.
-	// Default 15 minutes.
+	// Default 1 hour, because a device polls for as long as its hub is down.
 	RegistrationTime time.Duration
 }
 
@@ -75,7 +75,7 @@ func (l *Limits) ensureDefaults() {
 	def(&l.OutboundBytes, 256<<10)
 	def(&l.OutboundPackets, 4096)
 	def(&l.WriteTime, 30*time.Second)
-	def(&l.RegistrationTime, 15*time.Minute)
+	def(&l.RegistrationTime, time.Hour)
 	def(&l.SessionExpiry, 7*24*time.Hour)
 	l.SessionExpiry = min(l.SessionExpiry, (1<<32-2)*time.Second)
 }

@@ -226,7 +226,7 @@ func (h *testHub) call(ctx context.Context, method, path string, query url.Value
 	err := h.retry(ctx, func(ctx context.Context) (bool, error) {
 		err := h.nodes[0].admin.Call(ctx, method, path, query, nil, body, out)
 		status := client.StatusOf(err)
-		return status == 0 || status == http.StatusTooManyRequests || status >= 500, err
+		return status == 0 || status == http.StatusTooManyRequests || status >= 500 && status != http.StatusNotImplemented, err
 	})
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", method, path, err)
