@@ -93,7 +93,7 @@ func (r *linkedRun) start(ctx context.Context) error {
 	}
 	r.hub = r.hubs[0]
 	for i, h := range r.hubs {
-		c := &http.Client{Transport: &http.Transport{TLSClientConfig: h.tls, MaxIdleConnsPerHost: parallelCalls}, Timeout: timeout}
+		c := &http.Client{Transport: &http.Transport{TLSClientConfig: h.tls, MaxIdleConnsPerHost: 4 * parallelCalls}, Timeout: timeout}
 		r.devices, r.closers = append(r.devices, c), append(r.closers, c.CloseIdleConnections)
 		if i > 0 {
 			if err := r.link(ctx, i); err != nil {

@@ -25,6 +25,7 @@ func (l *Links) check(ctx context.Context, link *enrollment.LinkedHub) (warning 
 		return "", err
 	}
 	defer c.close()
+	c.timeout /= 2 // a user is waiting
 	id := "gemello-link-check-" + rand.Text()
 	var missing credential.Permission
 	for _, probe := range []struct {

@@ -24,7 +24,7 @@ import (
 
 const (
 	apiVersion     = "2021-04-12"
-	defaultTimeout = 5 * time.Second
+	defaultTimeout = 10 * time.Second
 	tokenLifetime  = time.Hour
 	maxResponse    = 1 << 20 // a twin with all its sections and their metadata
 	maxQuoted      = 300     // bytes of a hub's error message that are repeated
@@ -87,7 +87,7 @@ func (r request) String() string { return r.method + " /" + r.collection + "/" +
 
 // call sends a request if the gate admits it, and returns the body of a successful response.
 func (c *client) call(ctx context.Context, r request) ([]byte, error) {
-	pass, err := c.gate.enter(ctx, c.timeout)
+	pass, err := c.gate.enter(ctx)
 	if err != nil {
 		c.metrics.skipped.Inc()
 		return nil, fmt.Errorf("%w: the linked hub %s was not called: %s", device.ErrUnavailable, c.name, err.Error())
@@ -98,13 +98,15 @@ func (c *client) call(ctx context.Context, r request) ([]byte, error) {
 	case !errors.Is(err, device.ErrUnavailable):
 		c.metrics.answered(c.now().Sub(started))
 		if pass.succeeded() {
+			c.metrics.up.Set(1)
 			c.logger.Info("a linked hub is available again", "hub", c.name)
 		}
 	case ctx.Err() != nil: // the caller gave up, which says nothing about the hub
 		pass.abandoned()
 	default:
-		c.metrics.failure()
+		c.metrics.failures.Inc()
 		if pass.failed(err, retryAfter) {
+			c.metrics.up.Set(0)
 			c.logger.Warn("a linked hub is unavailable; its devices wait until it is back", "hub", c.name, "err", err)
 		}
 	}

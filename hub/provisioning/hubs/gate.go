@@ -21,13 +21,17 @@ const (
 // closes the gate: calls then fail at once with that failure. After a pause the gate admits a single
 // call as a probe, and it opens again when a probe succeeds. So a hub that hangs holds many calls only
 // until their first timeout, and one call at a time afterwards.
+//
+// A failure leaves the gate open if the hub has answered another call in the meantime. Such a hub is slow,
+// or has lost one partition, and turning all calls away would only make them start over.
 type gate struct {
 	now   func() time.Time
 	slots chan struct{} // one token for each call in flight
 
 	mu      sync.Mutex
 	waiting int
-	failure error // nil while the gate is open
+	answers uint64 // calls that the hub has answered
+	failure error  // nil while the gate is open
 	until   time.Time
 	probing bool
 }
@@ -40,22 +44,19 @@ func newGate(now func() time.Time) *gate {
 type pass struct {
 	*gate
 	probe bool
+	since uint64 // the gate's answers when the call began
 }
 
-// enter waits for a free slot, but no longer than timeout.
-func (g *gate) enter(ctx context.Context, timeout time.Duration) (pass, error) {
+// enter waits for a free slot.
+func (g *gate) enter(ctx context.Context) (pass, error) {
 	if err := g.queue(); err != nil {
 		return pass{}, err
 	}
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
 	var err error
 	select {
 	case g.slots <- struct{}{}:
-	case <-timer.C:
-		err = fmt.Errorf("it has been busy with %d other requests for %v", maxCalls, timeout)
 	case <-ctx.Done():
-		err = ctx.Err()
+		err = fmt.Errorf("it is busy with %d other requests: %w", maxCalls, ctx.Err())
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -68,7 +69,7 @@ func (g *gate) enter(ctx context.Context, timeout time.Duration) (pass, error) {
 		return pass{}, g.failure
 	}
 	g.probing = g.failure != nil
-	return pass{g, g.probing}, nil
+	return pass{g, g.probing, g.answers}, nil
 }
 
 func (g *gate) queue() error {
@@ -91,6 +92,7 @@ func (g *gate) closed() bool { return g.failure != nil && (g.probing || g.now().
 func (p pass) succeeded() (opened bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.answers++
 	if p.probe {
 		p.failure = nil
 	}
@@ -98,13 +100,16 @@ func (p pass) succeeded() (opened bool) {
 	return p.probe
 }
 
-// failed ends a call that has failed. It reports whether the gate was open until now.
+// failed ends a call that has failed. It reports whether that has closed an open gate.
 func (p pass) failed(err error, retryAfter time.Duration) (first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	defer p.leave()
+	if p.answers != p.since && retryAfter == 0 {
+		return false
+	}
 	first = p.failure == nil
 	p.failure, p.until = err, p.now().Add(min(max(retryAfter, minPause), maxPause))
-	p.leave()
 	return first
 }
 

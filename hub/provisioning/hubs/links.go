@@ -37,7 +37,7 @@ type Options struct {
 	Logger     *slog.Logger          // nil: no log
 	Registerer prometheus.Registerer // nil: no metrics
 	Now        func() time.Time      // nil: time.Now
-	Timeout    time.Duration         // of a request to another hub; 0: 5 s
+	Timeout    time.Duration         // of a request to another hub; 0: 10 s
 	// Dial connects to another hub. If it is nil, a net.Dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }

@@ -25,7 +25,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		}, []string{"hub"}),
 		up: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "gemello_provisioning_linked_hub_up",
-			Help: "0 if this node's latest request to a linked hub failed, otherwise 1.",
+			Help: "0 from the time when a linked hub stops answering this node until it answers again, otherwise 1.",
 		}, []string{"hub"}),
 	}
 	if r != nil {
@@ -63,10 +63,4 @@ func (m *metrics) forget(hub string) {
 func (h *hubMetrics) answered(d time.Duration) {
 	h.answers.Inc()
 	h.duration.Observe(d.Seconds())
-	h.up.Set(1)
-}
-
-func (h *hubMetrics) failure() {
-	h.failures.Inc()
-	h.up.Set(0)
 }

@@ -171,14 +171,18 @@ func TestAHubThatHangsTimesOut(t *testing.T) {
 func TestTheGateLimitsCallsAndProbesWithOne(t *testing.T) {
 	now := time.Unix(0, 0)
 	g := newGate(func() time.Time { return now })
-	enter := func() (pass, error) { return g.enter(t.Context(), time.Hour) }
+	enter := func() (pass, error) { return g.enter(t.Context()) }
+	slow, _ := enter()
+	if fast, _ := enter(); fast.succeeded() || slow.failed(io.EOF, 0) {
+		t.Fatal("the gate closed although the hub answers other calls")
+	}
 	passes := make([]pass, maxCalls)
 	for i := range passes {
 		passes[i], _ = enter()
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := g.enter(gone, time.Hour); err == nil {
+	if _, err := g.enter(gone); err == nil {
 		t.Fatal("one call too many was admitted")
 	}
 	waiter := make(chan error)
