@@ -44,7 +44,11 @@ func (l *Links) check(ctx context.Context, link *enrollment.LinkedHub) (warning 
 		case errors.Is(err, errDenied):
 			missing |= probe.needs
 		case errors.Is(err, device.ErrUnavailable):
-			return fmt.Sprintf("%v; the link is stored unchecked, and devices that are assigned to this hub wait until it responds", err), nil
+			warning = fmt.Sprintf("%v; the link is stored unchecked, and devices that are assigned to this hub wait until it responds", err)
+			if link.Address == "" {
+				warning += "; if the hub's HTTPS port is not 443, update the link with HostName=HOST:PORT in the connection string"
+			}
+			return warning, nil
 		}
 	}
 	const needed = credential.RegistryRead | credential.RegistryWrite | credential.ServiceConnect
