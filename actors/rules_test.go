@@ -11,6 +11,7 @@ import (
 func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true}
 	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true}
+	earlier := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true}
 	flat := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true}
 	sinkless := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true}
 	old := peers.Member{Process: "node-b-01", Node: "node-b", Formats: 1}
@@ -19,13 +20,14 @@ func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 		view       fleetView
 		now, later []string // awaited at once, and after absentFor
 	}{
-		"all are upgraded":         {fleetView{[]peers.Member{a, b}, []string{"a-02", "node-b-02"}, []string{"a-02", "node-b-01"}}, nil, nil},
-		"a member is old":          {fleetView{[]peers.Member{a, old}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
-		"a member does not number": {fleetView{[]peers.Member{a, unnumbered}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
-		"a member has no sinks":    {fleetView{[]peers.Member{a, sinkless}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
-		"a member has no graphs":   {fleetView{[]peers.Member{a, flat}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
-		"an owner is cut off":      {fleetView{[]peers.Member{a}, []string{"node-b-01"}, nil}, []string{"node-b"}, []string{"node-b"}},
-		"a node is down, or moved": {fleetView{[]peers.Member{a}, []string{"a-02"}, []string{"node-b-01"}}, []string{"node-b"}, nil},
+		"all are upgraded":          {fleetView{[]peers.Member{a, b}, []string{"a-02", "node-b-02"}, []string{"a-02", "node-b-01"}}, nil, nil},
+		"a member is old":           {fleetView{[]peers.Member{a, old}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member does not number":  {fleetView{[]peers.Member{a, unnumbered}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member has no sinks":     {fleetView{[]peers.Member{a, sinkless}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member has no graphs":    {fleetView{[]peers.Member{a, flat}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member cannot provision": {fleetView{[]peers.Member{a, earlier}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"an owner is cut off":       {fleetView{[]peers.Member{a}, []string{"node-b-01"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a node is down, or moved":  {fleetView{[]peers.Member{a}, []string{"a-02"}, []string{"node-b-01"}}, []string{"node-b"}, nil},
 	} {
 		var u upgrade
 		start := time.Unix(1000, 0)

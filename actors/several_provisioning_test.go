@@ -1,0 +1,108 @@
+package actors_test
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/hub/provisioning/catalog"
+)
+
+// Nothing about provisioning is written while a node of an earlier build runs. Afterwards every node
+// sees each change at once, and the changes outlive the node that owned their partition.
+func TestProvisioningBeginsAfterARollingUpgrade(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	s := newSeveral(t)
+	s.standbys = 1
+	h, ctx, audit := &harness{t: t, log: s.log}, t.Context(), device.Audit{}
+	sealer, err := credential.NewSealer(make([]byte, credential.HubKeyBytes), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := func(name, dir string) *catalog.Catalog {
+		n := s.start(name, dir)
+		return catalog.New(catalog.Options{Registry: n.Registry, Settings: n.SharedSettings(), Sealer: sealer})
+	}
+	want := func(err, want error) {
+		t.Helper()
+		if !errors.Is(err, want) {
+			t.Fatalf("got the error %v, want %v", err, want)
+		}
+	}
+	registered := func(id string) device.Change {
+		return device.Change{Wanted: device.Identity{DeviceID: id, Auth: device.Auth{Type: device.AuthNone}, Origin: &device.Origin{RegistrationID: id}}}
+	}
+
+	h.putSetting(settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)}) // as a release names a hub
+	dir := t.TempDir()
+	s.announce = func(m *peers.Member) { m.Provisions = false }
+	start("a", dir)
+	s.announce = nil
+	h.waitFor("the old node's address", func() bool { return len(s.nodes["a"].SharedSettings().AdvertisedProcesses(time.Now())) == 1 })
+	b := start("b", t.TempDir())
+	s.put(s.nodes["b"], "plain")
+	want(s.nodes["b"].Reconcile(ctx), nil)
+	for _, group := range []bool{false, true} {
+		_, err = b.Put(ctx, enrollment.Enrollment{ID: "early", Group: group}, "", audit)
+		want(err, enrollment.ErrClusterNotReady)
+	}
+	want(b.SetIDScope(ctx, "0ne1", audit), enrollment.ErrClusterNotReady)
+	_, err = s.nodes["b"].PutIdentity(ctx, registered("early"))
+	want(err, enrollment.ErrClusterNotReady)
+
+	s.stop("a")
+	a := start("a", dir)
+	h.waitFor("the end of the upgrade", func() bool { return a.Ready() && b.Ready() })
+	h.waitFor("partitions on both nodes", func() bool {
+		runs := map[string]int{}
+		for name, n := range s.nodes {
+			for p := range n.Partitions() {
+				if n.Owns(p) && n.Runs(p) {
+					runs[name]++
+				}
+			}
+		}
+		return runs["a"] == 2 && runs["b"] == 2
+	})
+	if a.IDScope() != b.IDScope() {
+		t.Errorf("the nodes have the scopes %q and %q", a.IDScope(), b.IDScope())
+	}
+	_, err = a.Put(ctx, enrollment.Enrollment{ID: "g", Group: true}, "", audit)
+	want(err, nil)
+	_, err = b.Group(ctx, "G")
+	want(err, nil)
+	const count = 8
+	for i := range count {
+		id := fmt.Sprint("r", i)
+		_, err = a.Enrollment(ctx, id)
+		want(err, enrollment.ErrNotFound)
+		made, err := a.Put(ctx, enrollment.Enrollment{ID: id}, "", audit)
+		want(err, nil)
+		_, err = b.Put(ctx, made, "", audit)
+		want(err, enrollment.ErrExists)
+		_, err = b.Put(ctx, made, made.ETag, audit)
+		want(err, nil)
+		want(a.DeleteRegistration(ctx, id, "", audit), enrollment.ErrNoRegistration)
+		_, err = b.PutRegistration(ctx, enrollment.Registration{ID: id, Group: "g"}, "", audit)
+		want(err, nil)
+		if entry, err := s.nodes["a"].PutIdentity(ctx, registered(id)); err != nil || entry.Identity.Origin == nil {
+			t.Fatalf("created %+v, %v", entry.Identity, err)
+		}
+	}
+
+	s.stop("a")
+	h.waitFor("everything on the remaining node", func() bool {
+		enrollments, _ := b.Enrollments(ctx, "", 100)
+		registrations, _ := b.Registrations(ctx, "g", "", 100)
+		return len(enrollments) == count && len(registrations) == count
+	})
+}
