@@ -133,3 +133,10 @@ func TestOperatorsCannotSeeOrChooseTheCredentialsOfEnrollments(t *testing.T) {
 		t.Error("a refused request has changed an enrollment")
 	}
 }
+
+func TestAnAdminCanGetADeviceWithoutItsKeys(t *testing.T) {
+	b := newProvisioningBench(t)
+	b.expect(b.call("PUT", "/api/v1/devices/d", "{}"), 201)
+	b.expect(b.call("GET", "/api/v1/devices/d", ""), 200, `"primaryKey":"`)
+	b.expect(b.call("GET", "/api/v1/devices/d?keys=false", ""), 200, `"primaryKey":null`, `"secondaryKey":null`)
+}

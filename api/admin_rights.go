@@ -86,9 +86,9 @@ func (a *Admin) permitInputs(c *rest.Call, defs ...pipeline.Definition) error {
 }
 
 // keyOpener returns the sealer that opens device keys for a response, or nil if the user must not
-// see keys.
+// see keys or has asked to leave them out.
 func (a *Admin) keyOpener(c *rest.Call) *credential.Sealer {
-	if c.User.May(users.Administer) {
+	if c.User.May(users.Administer) && c.R.URL.Query().Get("keys") != "false" {
 		return a.o.Sealer
 	}
 	return nil

@@ -10,6 +10,7 @@ export type Command = components["schemas"]["Command"];
 export type QueuedCommand = components["schemas"]["QueuedCommand"];
 export type Device = components["schemas"]["Device"];
 export type DeviceInput = components["schemas"]["DeviceInput"];
+export type DeviceOrigin = components["schemas"]["DeviceOrigin"];
 export type Module = components["schemas"]["Module"];
 export type ModuleInput = components["schemas"]["ModuleInput"];
 export type Error = components["schemas"]["Error"];
@@ -25,6 +26,8 @@ export type JobInput = components["schemas"]["JobInput"];
 export type Configuration = components["schemas"]["Configuration"];
 export type ConfigurationInput = components["schemas"]["ConfigurationInput"];
 export type Metrics = components["schemas"]["Metrics"];
+export type LinkedHub = components["schemas"]["LinkedHub"];
+export type LinkedHubChange = components["schemas"]["LinkedHubChange"];
 export type Health = components["schemas"]["Health"];
 export type State = components["schemas"]["State"];
 export type AbsentNode = components["schemas"]["AbsentNode"];
@@ -183,6 +186,7 @@ export interface components {
             capabilities: components["schemas"]["Capabilities"];
             deviceScope: string;
             parentScopes: string[];
+            provisioning?: components["schemas"]["DeviceOrigin"];
         };
         DeviceInput: {
             /** @enum {unknown} */
@@ -192,6 +196,19 @@ export interface components {
             deviceScope?: string;
             parentScopes?: string[];
             authentication?: components["schemas"]["Authentication"];
+            provisioning?: components["schemas"]["DeviceOrigin"];
+        };
+        /** @description How the device registered with the provisioning service. It is absent for other devices. A request without this member keeps the stored value, and so does every request of a user who is not an admin. */
+        DeviceOrigin: {
+            registrationId: string;
+            /** @description Absent for an individual enrollment. */
+            enrollmentGroupId?: string;
+            /** @description `symmetricKey`, `x509` or `tpm`. */
+            attestationType: string;
+            /** @description The SHA-256 thumbprint of the certificate that the device registered with. */
+            thumbprint?: string;
+            /** @description The SHA-256 and SHA-1 thumbprints of each CA above that certificate, joined by a slash. */
+            issuers?: string[];
         };
         Module: {
             deviceId: string;
@@ -374,6 +391,32 @@ export interface components {
             queries: {
                 [key: string]: string;
             };
+        };
+        LinkedHub: {
+            /** @description The host name that devices are sent to. */
+            hostName: string;
+            /** @description The host and port of the hub's service API, if the connection string has a port. */
+            address?: string;
+            /** @description True for this hub. */
+            own: boolean;
+            weight: number;
+            networks: string[];
+            /** @description The shared access policy of the connection string. The key is never returned. */
+            policy?: string;
+            /** @description True if the link has its own CA for the hub's certificate. */
+            hasCA: boolean;
+            /** @description Only in the response to a change: why the hub could not be reached. */
+            warning?: string;
+        };
+        LinkedHubChange: {
+            /** @description The connection string of a policy with the permissions RegistryRead, RegistryWrite and ServiceConnect. `HostName` can include a port. */
+            connectionString?: string;
+            /** @description The hub's share in the `hashed` and `geoLatency` allocation policies, from 0 to 1000 (default: 1). */
+            weight?: number;
+            /** @description Up to 256 networks, such as 10.1.0.0/16, whose devices `geoLatency` sends to this hub. */
+            networks?: string[];
+            /** @description The PEM certificates that verify the hub's certificate. Empty text selects the system's CAs. */
+            ca?: string;
         };
         Health: {
             status: components["schemas"]["State"];
@@ -1602,6 +1645,7 @@ export interface components {
             capabilities?: components["schemas"]["Capabilities"];
             deviceScope?: string;
             parentScopes?: string[];
+            provisioning?: components["schemas"]["DeviceOrigin"];
         };
         ImportReport: {
             imported: number;
