@@ -3,6 +3,7 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -215,4 +216,29 @@ func TestBulkOfTheProvisioningService(t *testing.T) {
 		b.expect(run("createOrUpdate"), 400, "mode must be")
 		b.expect(b.do("POST", "/"+list, `{"mode":"create"}`), 400, list)
 	}
+}
+
+func FuzzProvisioningService(f *testing.F) {
+	f.Add("PUT", "/enrollments/a", "{"+givenKeys+","+secretWebhook+"}", "*")
+	f.Add("POST", "/enrollments", `{"mode":"updateIfMatchETag","enrollments":[{"registrationId":"a","etag":"1",`+generatedKeys+`},null]}`, "")
+	f.Add("POST", "/enrollmentGroups/query", `{"query":"SELECT * FROM enrollmentGroups"}`, "YQ")
+	f.Add("POST", "/registrations/a/query", `"*"`, "")
+	f.Fuzz(func(t *testing.T, method, path, body, header string) {
+		r, err := http.NewRequest(method, "https://hub?api-version=2021-10-01", strings.NewReader(body))
+		if err != nil {
+			return
+		}
+		b := newProvisioningBench(t)
+		b.do("PUT", "/enrollments/a", "{"+generatedKeys+"}")
+		b.do("PUT", "/enrollmentGroups/a", "{"+generatedKeys+"}")
+		r.URL.Path = path
+		r.Header.Set("Authorization", b.token("iothubowner", "", time.Hour))
+		r.Header.Set("If-Match", header)
+		r.Header.Set(rest.HeaderContinuation, header)
+		w := httptest.NewRecorder()
+		b.service.ServeHTTP(w, r)
+		if w.Code == 500 || w.Body.Len() > 0 && !json.Valid(w.Body.Bytes()) {
+			t.Errorf("%s %q: %d %s", method, path, w.Code, w.Body)
+		}
+	})
 }

@@ -103,15 +103,20 @@ func (c Converter) setWebhook(e *enrollment.Enrollment, d *CustomAllocation) err
 // hubName returns the name under which a hub is stored. The error does not repeat the text, which
 // may be a connection string.
 func (c Converter) hubName(host string) (string, error) {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	host = strings.ToLower(strings.TrimRight(host, "."))
+	host = hostOnly(host)
 	if host == "" || len(host) > maxHostName || strings.Trim(host, "abcdefghijklmnopqrstuvwxyz0123456789.-_") != "" && net.ParseIP(host) == nil {
 		return "", fmt.Errorf("%w: a hub must be given by its host name, such as hub.example.org", device.ErrArgument)
 	}
-	if slices.ContainsFunc(c.Hostnames, func(own string) bool { return strings.EqualFold(own, host) }) {
+	if slices.ContainsFunc(c.Hostnames, func(own string) bool { return hostOnly(own) == host }) {
 		return enrollment.OwnHub, nil
 	}
 	return host, nil
+}
+
+// hostOnly returns a host in lower case, without a port, the brackets of an IPv6 address or a final dot.
+func hostOnly(address string) string {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		address = host
+	}
+	return strings.ToLower(strings.Trim(address, "[]."))
 }
