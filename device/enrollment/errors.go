@@ -30,7 +30,6 @@ func (e *kindError) Unwrap() error { return e.kind }
 // the message holds no secret.
 type Failure struct {
 	Code    int
-	Reason  string // labels the failure in the metrics, such as "disabled"
 	Message string
 }
 

@@ -93,7 +93,7 @@ func (a *Allocator) static(e *enrollment.Enrollment) (Choice, error) {
 }
 
 func noHub(format string, args ...any) error {
-	return &enrollment.Failure{Code: enrollment.CodeHubNotLinked, Reason: "no_hub", Message: fmt.Sprintf(format, args...)}
+	return &enrollment.Failure{Code: enrollment.CodeHubNotLinked, Message: fmt.Sprintf(format, args...)}
 }
 
 func contains(hubs []enrollment.LinkedHub, name string) bool {

@@ -82,7 +82,7 @@ func (a *Allocator) ask(ctx context.Context, address string, request []byte) ([]
 }
 
 func webhookFailure(code int, format string, args ...any) error {
-	return &enrollment.Failure{Code: code, Reason: "webhook", Message: "Custom allocation failed: the webhook " + fmt.Sprintf(format, args...)}
+	return &enrollment.Failure{Code: code, Message: "Custom allocation failed: the webhook " + fmt.Sprintf(format, args...)}
 }
 
 // callCounter limits the calls in flight for each host, so that a webhook which hangs does not keep
