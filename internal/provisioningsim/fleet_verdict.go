@@ -97,7 +97,7 @@ func (v *FleetVerdict) judgeTwin(d *storedDevice) {
 	switch {
 	case string(got) != "["+initialTags+","+initialDesired+"]":
 		v.note(&v.Wrong, "%s has the tags and desired properties %s instead of its initial twin", d.DeviceID, got)
-	case version != 1.0:
+	case version != 2.0: // an empty twin has the version 1
 		v.note(&v.Doubled, "the desired properties of %s have the version %v, so the initial twin was written again", d.DeviceID, version)
 	}
 }

@@ -28,14 +28,14 @@ func TestFleetVerdictFindsEachFault(t *testing.T) {
 		"assigning":             func(_ *outcome, s *storedFleet) { s.registrations[0].Status = "assigning" },
 		"derived key":           func(_ *outcome, s *storedFleet) { s.devices[0].Authentication.SymmetricKey.PrimaryKey = key.Reveal() },
 		"instead of its":        func(_ *outcome, s *storedFleet) { s.devices[0].twin.Tags = nil },
-		"written again":         func(_ *outcome, s *storedFleet) { s.devices[0].twin.Properties.Desired["$version"] = 2.0 },
+		"written again":         func(_ *outcome, s *storedFleet) { s.devices[0].twin.Properties.Desired["$version"] = 3.0 },
 	} {
 		d := storedDevice{DeviceID: id}
 		d.Authentication.SymmetricKey.PrimaryKey = key.Derive(id).Reveal()
 		if err := json.Unmarshal([]byte(`{"tags":`+initialTags+`,"properties":{"desired":`+initialDesired+`}}`), &d.twin); err != nil {
 			t.Fatal(err)
 		}
-		d.twin.Properties.Desired["$version"] = 1.0
+		d.twin.Properties.Desired["$version"] = 2.0
 		o := outcome{Result: register.Result{Hub: "hub", DeviceID: id}}
 		s := storedFleet{[]storedRegistration{{id, "assigned", "hub", id}}, []storedDevice{d}}
 		plant(&o, &s)
