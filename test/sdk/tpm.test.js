@@ -1,5 +1,5 @@
 'use strict';
-// Row P4 of azure-iot-wire 13.3: Azure's TPM client for Node registers with swtpm, and then sends
+// Row P4 of docs/reference/sdk.md: Azure's TPM client for Node registers with swtpm, and then sends
 // with the key that only the TPM holds.
 const assert = require('node:assert/strict');
 const { after, before, describe, test } = require('node:test');

@@ -42,7 +42,7 @@ func (h *handler) Mechanism() codec.Symbol { return "TPM" }
 //
 // The SDKs for Node and Java expect the outcome only at the end, and Node never calls back if it comes
 // earlier. So a TPM that gets no challenge from the registrar gets a blob with a random secret, and is
-// refused at the end. It thereby also learns nothing about which IDs are enrolled.
+// refused at the end. The client thereby also cannot tell which IDs are enrolled.
 func (h *handler) Negotiate(x peer.Exchange, response []byte) error {
 	n, endorsementKey, err := parseTPMInit(response)
 	if err != nil {
