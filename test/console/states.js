@@ -76,6 +76,8 @@ export async function suspended(name) {
 export const screens = {
   overview: 'overview', devices: 'devices', device: 'devices/demo-0007', lagging: 'devices/press-7', telemetry: 'telemetry',
   pipelines: 'pipelines', pipeline: 'pipelines/temperature', editor: 'pipelines/temperature?do=edit', suspended: 'pipelines/plant',
+  groups: 'provisioning', 'new-enrollment': 'provisioning/enrollments?do=create', registrations: 'provisioning/registrations',
+  attempts: 'provisioning/refused', 'device-code': 'provisioning/code', 'linked-hubs': 'provisioning/hubs',
   results: 'results', result: 'results/temperature',
   topics: 'topics', topic: 'topics/temperature', jobs: 'jobs', job: 'jobs/reboot-turin', 'new-job': "jobs?do=create&type=twin&where=tags.site = 'turin'",
   routes: 'hub/routes', webhooks: 'hub/webhooks', sinks: 'hub/sinks', 'new-sink': 'hub/sinks?do=create', users: 'hub/users', files: 'hub/files', partitions: 'hub/partitions', access: 'hub/access', audit: 'hub/audit', figures: 'hub/figures', 'dead-letters': 'hub/dead-letters',

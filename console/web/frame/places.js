@@ -10,6 +10,7 @@ import { may } from '../base/rights.js';
 export const places = [
   { name: 'overview', title: 'Overview', key: 'o', needs: 'status' },
   { name: 'devices', title: 'Devices', key: 'd', needs: 'query', one: 'device' },
+  { name: 'provisioning', title: 'Provisioning', key: 'v', needs: 'get_provisioning' },
   { name: 'telemetry', title: 'Telemetry', key: 't', needs: 'status' },
   { name: 'pipelines', title: 'Pipelines', key: 'p', needs: 'list_pipelines', one: 'pipeline' },
   { name: 'results', title: 'Results', key: 'r', needs: 'list_topics', one: 'result' },

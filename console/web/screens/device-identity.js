@@ -9,6 +9,7 @@ import { may } from '../base/rights.js';
 import { pause } from '../base/state.js';
 import { literal } from './devices-fields.js';
 import { connecting } from './device-code.js';
+import { originFacts } from './device-origin.js';
 import { ask } from './jobs-make.js';
 
 /** @param {import('./device.js').Context} ctx */
@@ -104,9 +105,23 @@ export function identity(ctx) {
   }
   parts();
 
+  // The twin does not say how the device registered. A registration gives the identity a new etag.
+  /** @type {import('../api').Device['provisioning']} */
+  let origin;
+  let originOf = '';
+  async function readOrigin() {
+    const etag = ctx.twin?.deviceEtag ?? '';
+    if (ctx.module || etag === originOf) return;
+    originOf = etag;
+    const device = await get(ctx.path('devices'), { query: { keys: false }, signal: ctx.signal }).catch(() => null); // the twin's request reports failures
+    if (!device || etag !== originOf) return;
+    origin = device.provisioning;
+    ctx.redraw();
+  }
+
   const ways = /** @type {Record<string, string>} */ ({ sas: 'Symmetric key', selfSigned: 'X.509 self-signed', certificateAuthority: 'X.509 CA-signed', none: 'None' });
   return {
-    enable, remove, refused,
+    enable, remove, refused, readOrigin,
     show() { open = !open; ctx.redraw(); },
     get newest() { return refusals[0]; },
     actions: () => [
@@ -127,6 +142,7 @@ export function identity(ctx) {
       const fact = (title, value) => (value ? [h('dt', {}, title), h('dd', {}, value)] : null);
       return h('section', { class: 'sheet' }, h('h2', {}, 'Identity'), h('dl', { class: 'facts' },
         fact('Authentication', ways[t?.authenticationType ?? ''] ?? t?.authenticationType),
+        origin && originFacts(origin),
         fact('Identity status', t?.status === 'disabled' ? h('span', { class: 'bad' }, 'Disabled', t.statusReason && `: ${t.statusReason}`) : t?.status && 'Enabled'),
         fact('Last activity', t && time(ctx.lastActivity())),
         fact('Model ID', t?.modelId && h('span', { class: 'm' }, t.modelId)),

@@ -59,6 +59,7 @@ export async function open(page, place, signal) {
       if (ctx.gone !== null) ctx.gone = null;
       missing = false;
       error = null;
+      who.readOrigin();
       ctx.redraw();
     },
     async read() {

@@ -8,6 +8,7 @@ import { h } from '../base/nodes.js';
 import { command, operand } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { hub, silent, unavailable } from '../frame/hub.js';
+import { registrationIdOf } from './device-origin.js';
 import { lag } from './overview-lag.js';
 import { lateness, seconds } from './telemetry-time.js';
 
@@ -71,8 +72,9 @@ function ofRefusals(refusals) {
   const recent = refusals.filter((r, i) => now() - ms(r.time) < RECENT && refusals.findIndex((x) => x.device === r.device) === i); // the newest of each device
   /** @type {Finding[]} */
   const list = recent.slice(0, 3).map((r) => {
-    const id = r.device.split('/')[0];
-    return { tone: 'bad', fact: `The hub rejected ${r.device ? `device ${r.device}` : `a client at ${r.address}`}.`, more: [sentence(r.reason), ` The last attempt was ${seconds(now() - ms(r.time))} ago.`],
+    const id = r.device.split('/')[0], registration = registrationIdOf(r), more = [sentence(r.reason), ` The last attempt was ${seconds(now() - ms(r.time))} ago.`];
+    if (registration !== undefined) return { tone: 'bad', fact: `Device ${registration} could not register.`, more, to: href('provisioning', 'refused'), link: 'View refused attempts', next: ['refusals', r.device] };
+    return { tone: 'bad', fact: `The hub rejected ${r.device ? `device ${r.device}` : `a client at ${r.address}`}.`, more,
       to: id && href('devices', id), link: 'View device', next: ['refusals', ...(id ? [id] : [])] };
   });
   if (recent.length > 3) list.push({ tone: 'bad', fact: `The hub rejected ${counted(recent.length - 3, 'more client')} in the last hour.`, next: ['refusals'] });
