@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// entry is the module that runs first, and also the name under which all of them are served.
+// entry is the module that runs first, and also the name of the script that the page loads.
 const entry = "console.js"
 
 // What modules begin and end with. They are written so that a line has the whole of it: those
@@ -22,29 +22,62 @@ var (
 	leftOver   = regexp.MustCompile(`(?m)^(?:import|export)\b.*`)
 )
 
-// bundle joins all modules into one script, so that a browser asks once and gets what compresses as a
+// onDemand lists the screens that the browser loads only when the user opens them. Most users never
+// do, so these screens should not delay the first page.
+var onDemand = []string{"screens/provisioning.js"}
+
+// loader returns the exports of a screen, and first fetches the screen if it is loaded on demand. Each
+// attempt has its own URL, because a browser remembers that an import has failed. A screen from
+// another version of the console is refused, because it may need exports that this version lacks.
+const loader = `let $attempt=0;
+async function $load(name){
+if($m[name])return $m[name];
+const part=await import('./'+name+'?'+$attempt++).catch(()=>{throw new Error('Cannot load this page, because the node is not responding.')});
+if(part.version!=='%s')throw new Error('The node now has another version of the console. Reload the page.');
+part.add($m);
+return $m[name]}
+`
+
+// bundle joins the modules into few scripts, so that a browser asks once and gets what compresses as a
 // whole: a hundred small files take a third more. Each module becomes a function that returns
 // what it exports; the entry stays as it is, at the end.
 //
 //	const $m = {};
 //	$m['base/nodes.js'] = (() => { const { Shared } = $m['base/state.js']; …; return { h, s }; })();
-func bundle(modules map[string][]byte) ([]byte, error) {
-	b := bundler{modules: modules, state: map[string]int{}}
-	b.out.WriteString("const $m={};\n")
+//
+// Each screen in later gets a script of its own, with the modules that the entry's script lacks. The
+// modules named after such a screen, NAME-PART.js, are in the entry's script only if another screen
+// imports them. bundle returns the scripts by name.
+func bundle(modules map[string][]byte, later []string) (map[string][]byte, error) {
+	first := bundler{modules: modules, state: map[string]int{}}
+	first.out.WriteString("const $m={};\n")
 	for _, name := range slices.Sorted(maps.Keys(modules)) {
-		if name == entry {
+		deferred := slices.ContainsFunc(later, func(screen string) bool {
+			return name == screen || strings.HasPrefix(name, strings.TrimSuffix(screen, ".js")+"-")
+		})
+		if name == entry || deferred {
 			continue
 		}
-		if err := b.add(name); err != nil {
+		if err := first.add(name); err != nil {
 			return nil, err
 		}
 	}
-	text, err := b.body(entry)
+	text, err := first.body(entry)
 	if err != nil {
 		return nil, err
 	}
-	b.out.Write(screenCall.ReplaceAll(text, []byte("$$m[`$1`]")))
-	return b.out.Bytes(), nil
+	version := tagOf(first.out.Bytes())
+	fmt.Fprintf(&first.out, loader, version)
+	first.out.Write(screenCall.ReplaceAll(text, []byte("$$load(`$1`)")))
+	scripts := map[string][]byte{entry: first.out.Bytes()}
+	for _, screen := range later {
+		part := bundler{modules: modules, state: maps.Clone(first.state)}
+		if err := part.add(screen); err != nil {
+			return nil, err
+		}
+		scripts[screen] = fmt.Appendf(nil, "export const version='%s';\nexport function add($m){\n%s}\n", version, &part.out)
+	}
+	return scripts, nil
 }
 
 type bundler struct {

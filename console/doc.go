@@ -1,9 +1,10 @@
 // Package console serves the web console and the manual.
 //
 // The console consists of plain ES modules, style sheets and one HTML page, embedded as they are
-// written. Handler joins the modules into one script. The files contain no data and need no
-// sign-in: everything that the console shows comes from the admin API, so this package imports no
-// other package of the module. web/README.md explains how to write a screen.
+// written. Handler joins the modules into one script, except for rarely used screens, which the
+// browser loads on demand. The files contain no data and need no sign-in: everything that the console
+// shows comes from the admin API, so this package imports no other package of the module.
+// web/README.md explains how to write a screen.
 //
 // Every response, including errors, has a content security policy that allows resources from the
 // node only and forbids inline scripts and styles.

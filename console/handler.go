@@ -25,19 +25,28 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect
 
 // Handler serves the console, and under /docs/ the Markdown files of manual as HTML.
 func Handler(manual fs.FS) http.Handler {
-	rendered := sync.OnceValues(func() (pages, error) { return loadManual(manual) })
+	rendered := once(func() (pages, error) { return loadManual(manual) })
 	if dir := os.Getenv(DirVariable); dir != "" {
-		return handler(func() (pages, error) { return load(os.DirFS(dir), false) }, rendered)
+		return handler(func(name string) (pages, error) { return loadOne(os.DirFS(dir), name) }, rendered)
 	}
 	root, err := fs.Sub(web, "web")
 	if err != nil {
 		panic(err) // the directory is embedded above
 	}
 	// The pages are joined and compressed on the first request, so that a node starts faster.
-	return handler(sync.OnceValues(func() (pages, error) { return load(root, true) }), rendered)
+	return handler(once(func() (pages, error) { return load(root) }), rendered)
 }
 
-func handler(console, manual func() (pages, error)) http.Handler {
+// source returns pages that include the named file, if that file exists.
+type source func(name string) (pages, error)
+
+// once returns a source that loads all its pages at the first call.
+func once(load func() (pages, error)) source {
+	loaded := sync.OnceValues(load)
+	return func(string) (pages, error) { return loaded() }
+}
+
+func handler(console, manual source) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", policy)
@@ -61,7 +70,7 @@ func handler(console, manual func() (pages, error)) http.Handler {
 		} else if name == "" {
 			name = index
 		}
-		all, err := current()
+		all, err := current(name)
 		if err != nil {
 			http.Error(w, "Cannot read the console's files: "+err.Error(), http.StatusInternalServerError)
 			return

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -100,22 +101,35 @@ func TestThePageLinksAllThatItLoads(t *testing.T) {
 			t.Errorf("%s is not linked", name)
 		}
 	}
+	for _, name := range onDemand {
+		if r := ask(h, "GET", "/"+name+"?0"); linked[name] || r.StatusCode != 200 {
+			t.Errorf("%s must be served but not linked: status %d, linked %t", name, r.StatusCode, linked[name])
+		}
+	}
 }
 
-// TestTheConsoleIsSmall holds the console to what it may weigh.
+// TestTheConsoleIsSmall limits what a browser loads for the first page, and for each screen that is
+// loaded on demand.
 func TestTheConsoleIsSmall(t *testing.T) {
-	all, err := load(os.DirFS("web"), true)
+	all, err := load(os.DirFS("web"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	plain, packed := 0, 0
-	for _, f := range all {
-		plain += len(f.plain)
-		packed += len(f.gzipped)
+	for name, f := range all {
+		if !slices.Contains(onDemand, name) {
+			plain += len(f.plain)
+			packed += len(f.gzipped)
+			continue
+		}
+		t.Logf("%s: %d bytes, %d compressed", name, len(f.plain), len(f.gzipped))
+		if len(f.gzipped) > 16_000 {
+			t.Errorf("%s has %d bytes compressed; at most 16,000", name, len(f.gzipped))
+		}
 	}
 	t.Logf("%d bytes, %d compressed", plain, packed)
 	if plain > 520_000 || packed > 160_000 {
-		t.Errorf("the console has %d bytes, %d compressed; at most 520,000 and 160,000", plain, packed)
+		t.Errorf("the first page loads %d bytes, %d compressed; at most 520,000 and 160,000", plain, packed)
 	}
 }
 
@@ -151,5 +165,20 @@ func TestPagesOfADirectoryAreReadAnew(t *testing.T) {
 		if got := ask(h, "GET", "/").text; got != text {
 			t.Errorf("%q in place of %q", got, text)
 		}
+	}
+}
+
+func TestOnlyTheConsolesFilesOfADirectoryAreServed(t *testing.T) {
+	t.Setenv(DirVariable, "web")
+	h := Handler(smallManual)
+	for path, want := range map[string]int{
+		"/base/api.js": 200, "/base/gone.js": 404, "/base": 404, "/README.md": 404, "/../manual.css": 404, "//console.js": 404,
+	} {
+		if r := ask(h, "GET", path); r.StatusCode != want {
+			t.Errorf("%s: %d, not %d", path, r.StatusCode, want)
+		}
+	}
+	if page := ask(h, "GET", "/").text; !strings.Contains(page, `<link rel="modulepreload" href="base/api.js">`) {
+		t.Errorf("the page does not link its modules: %s", page)
 	}
 }

@@ -60,7 +60,7 @@ func TestConsoleLinksLeadToPagesOfTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	web, err := load(os.DirFS("web"), false)
+	web, err := load(os.DirFS("web"))
 	if err != nil {
 		t.Fatal(err)
 	}

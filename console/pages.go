@@ -50,43 +50,70 @@ func tagOf(content []byte) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// load reads the files of a directory and completes the page's head.
-func load(dir fs.FS, compress bool) (pages, error) {
-	all := pages{}
-	err := fs.WalkDir(dir, ".", func(name string, d fs.DirEntry, err error) error {
-		kind := kinds[path.Ext(name)]
-		if err != nil || d.IsDir() || kind == "" {
-			return err
-		}
-		text, err := fs.ReadFile(dir, name)
-		all[name] = &file{kind: kind, plain: text}
-		return err
-	})
+// load reads the files of a directory, and joins and compresses them.
+func load(dir fs.FS) (pages, error) {
+	names, err := list(dir)
 	if err != nil {
 		return nil, err
 	}
-	page := all[index]
-	if page == nil {
-		return nil, fmt.Errorf("%s is missing", index)
-	}
-	if compress {
-		if err := all.join(); err != nil {
+	all := pages{}
+	for _, name := range names {
+		text, err := fs.ReadFile(dir, name)
+		if err != nil {
 			return nil, err
 		}
+		all[name] = &file{kind: kinds[path.Ext(name)], plain: text}
 	}
-	if page.plain, err = complete(page.plain, slices.Sorted(maps.Keys(all))); err != nil {
+	if all[index] == nil {
+		return nil, fmt.Errorf("%s is missing", index)
+	}
+	if err := all.join(); err != nil {
 		return nil, err
 	}
-	for _, f := range all {
-		f.tag = tagOf(f.plain)
-		if compress {
-			f.gzipped = gzipped(f.plain)
-		}
+	for name, f := range all {
+		all[name] = newFile(f.kind, f.plain)
 	}
 	return all, nil
 }
 
-// join makes one script of all modules and one style of all styles, without what only people
+// loadOne reads one file of a directory as it is written, and completes the head if the file is the
+// page. The result is empty if the console has no such file.
+func loadOne(dir fs.FS, name string) (pages, error) {
+	kind := kinds[path.Ext(name)]
+	if kind == "" || !fs.ValidPath(name) {
+		return nil, nil
+	}
+	text, err := fs.ReadFile(dir, name)
+	if errors.Is(err, fs.ErrNotExist) && name != index {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	if name == index {
+		names, err := list(dir)
+		if err != nil {
+			return nil, err
+		}
+		if text, err = complete(text, names); err != nil {
+			return nil, err
+		}
+	}
+	return pages{name: {kind: kind, tag: tagOf(text), plain: text}}, nil
+}
+
+// list returns the sorted names of the console's files in a directory.
+func list(dir fs.FS) (names []string, err error) {
+	err = fs.WalkDir(dir, ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() && kinds[path.Ext(name)] != "" {
+			names = append(names, name)
+		}
+		return err
+	})
+	slices.Sort(names)
+	return names, err
+}
+
+// join makes the scripts of bundle and one style of all styles, without what only people
 // need. A script that the page loads by itself is no module and stays.
 func (p pages) join() error {
 	script, sheet := p[entry], p[style]
@@ -110,10 +137,12 @@ func (p pages) join() error {
 			delete(p, name)
 		}
 	}
-	var err error
-	script.plain, err = bundle(modules)
 	sheet.plain = styles
-	p[entry], p[style] = script, sheet
+	p[style] = sheet
+	scripts, err := bundle(modules, onDemand)
+	for name, text := range scripts {
+		p[name] = &file{kind: script.kind, plain: text}
+	}
 	return err
 }
 

@@ -1,18 +1,29 @@
-// What a binary has embedded: all modules in one script. The other tests load them one by one from this checkout.
+// What a binary has embedded: the modules joined into scripts. The other tests load them one by one from this checkout.
 import { deepEqual, equal } from 'node:assert/strict';
-import { test, visit } from './console.js';
+import { expect, test, visit } from './console.js';
 import { own } from './own.js';
 import { screens, settled } from './states.js';
 
-test('every screen opens from one script, and the browser asks nobody but the node', async (t) => {
+test('every screen opens from one script or on demand, and the browser asks nobody but the node', async (t) => {
   const n = await own(t, { embedded: true }), page = await visit('#/overview', {}, n), asked = /** @type {string[]} */ ([]);
   page.on('request', (r) => asked.push(r.url()));
   await page.reload();
+  await settled(page);
+  const scripts = () => asked.filter((url) => /\.js\b/.test(url)).map((url) => url.slice(n.home.length));
+  deepEqual(scripts(), ['/theme.js', '/console.js']);
+
+  // A screen that is loaded on demand can be loaded again after a failure.
+  expect(/Cannot load this page/);
+  await page.route('**/screens/*', (route) => route.abort(), { times: 1 });
+  await page.getByRole('link', { name: 'Provisioning' }).click();
+  await page.locator('.problem', { hasText: 'Cannot load this page' }).getByRole('button', { name: 'Try again' }).click();
+  await page.locator('main.provisioning h1').waitFor();
+
   for (const place of Object.values(screens)) {
     await page.evaluate((to) => { location.hash = to; }, `#/${place}`);
     await settled(page);
     equal(await page.locator('main h1').count(), 1, place);
   }
   deepEqual(asked.filter((url) => !url.startsWith(`${n.home}/`)), []);
-  deepEqual(asked.filter((url) => /\.js$/.test(url)).map((url) => url.slice(n.home.length)), ['/theme.js', '/console.js']);
+  deepEqual(scripts().slice(2), ['/screens/provisioning.js?0', '/screens/provisioning.js?1']);
 }, 300_000);
