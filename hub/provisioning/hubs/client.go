@@ -70,7 +70,7 @@ func newClient(link *enrollment.LinkedHub, o *Options, m *hubMetrics) (*client, 
 	return &client{
 		name: link.Name, address: cmp.Or(link.Address, link.Name), policy: link.Policy, key: key,
 		http: &http.Client{Transport: transport, CheckRedirect: noRedirects},
-		gate: newGate(o.Now), timeout: o.Timeout, now: o.Now, logger: o.Logger, metrics: m,
+		gate: &gate{now: o.Now}, timeout: o.Timeout, now: o.Now, logger: o.Logger, metrics: m,
 	}, nil
 }
 
@@ -85,9 +85,12 @@ type request struct {
 
 func (r request) String() string { return r.method + " /" + r.collection + "/" + r.id }
 
-// call sends a request if the gate admits it, and returns the body of a successful response.
-func (c *client) call(ctx context.Context, r request) ([]byte, error) {
-	pass, err := c.gate.enter(ctx)
+// call sends a request if the gate admits it, and returns the body of a successful response. later is
+// as in gate.enter.
+func (c *client) call(ctx context.Context, r request, later bool) ([]byte, error) {
+	waiting, cancel := context.WithTimeout(ctx, c.timeout) // leaves the registration time for its other calls
+	pass, err := c.gate.enter(waiting, later)
+	cancel()
 	if err != nil {
 		c.metrics.skipped.Inc()
 		return nil, fmt.Errorf("%w: the linked hub %s was not called: %s", device.ErrUnavailable, c.name, err.Error())

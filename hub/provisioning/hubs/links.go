@@ -95,7 +95,8 @@ func (l *Links) Close() {
 func (l *Links) List() []enrollment.LinkedHub { return l.snapshot().list }
 
 // Hub returns the registry of the hub with the given name. The error wraps enrollment.ErrHubNotFound if
-// the hub is not linked.
+// the hub is not linked. Get a Hub for each registration: on a busy hub, the further calls of a Hub go
+// before the first calls of other Hubs.
 func (l *Links) Hub(name string) (Hub, error) {
 	if name == enrollment.OwnHub {
 		return l.own, nil
@@ -107,7 +108,7 @@ func (l *Links) Hub(name string) (Hub, error) {
 	case r.err != nil:
 		return nil, r.err
 	}
-	return remote{r.client}, nil
+	return &remote{client: r.client}, nil
 }
 
 // Name returns the name under which the hub at a host is stored, whether or not that hub is linked.

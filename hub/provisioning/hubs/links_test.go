@@ -39,7 +39,7 @@ func TestTheOwnHubIsAlwaysLinked(t *testing.T) {
 
 func TestAHubIsAddedUpdatedAndDeleted(t *testing.T) {
 	r := newRig(t)
-	before := r.link()
+	before := r.link().(*remote).client
 	if stored := string(r.settings.values["linked-hub/example.com"]); stored == "" || strings.Contains(stored, policyKey) {
 		t.Errorf("the setting is %q", stored)
 	}
@@ -50,13 +50,13 @@ func TestAHubIsAddedUpdatedAndDeleted(t *testing.T) {
 	if err != nil || link.Weight != 3 || link.Address != "example.com:8443" || link.CA != r.ca || !reflect.DeepEqual(r.List()[1], link) {
 		t.Errorf("after an update: %+v, %v", link, err)
 	}
-	if after, _ := r.Hub(otherHub); after != before {
+	if after, _ := r.Hub(otherHub); after.(*remote).client != before {
 		t.Error("a new weight replaced the hub's client and its connections")
 	}
 	if _, _, err = r.Update(t.Context(), otherHub, change{ConnectionString: connectionString(otherHub)}, device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
-	if after, _ := r.Hub(otherHub); after == before || r.List()[1].Address != "" {
+	if after, _ := r.Hub(otherHub); after.(*remote).client == before || r.List()[1].Address != "" {
 		t.Error("the new connection string is not used")
 	}
 	if err := r.Delete(t.Context(), otherHub, device.Audit{}); err != nil {

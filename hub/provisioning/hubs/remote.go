@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
@@ -11,13 +12,20 @@ import (
 
 // remote is a hub that is reached through its service REST API (azure-iot-wire 5.2, 5.3). The hub
 // records its own audit trail under the name of the policy, so the audit arguments are not used.
-type remote struct{ *client }
+type remote struct {
+	*client
+	called atomic.Bool
+}
 
-func (h remote) Device(ctx context.Context, id string) (Device, error) {
+func (h *remote) call(ctx context.Context, r request) ([]byte, error) {
+	return h.client.call(ctx, r, h.called.Swap(true))
+}
+
+func (h *remote) Device(ctx context.Context, id string) (Device, error) {
 	return h.device(ctx, request{method: http.MethodGet, collection: devices, id: id})
 }
 
-func (h remote) Create(ctx context.Context, d Device, _ enrollment.Twin, _ device.Audit) (Device, bool, error) {
+func (h *remote) Create(ctx context.Context, d Device, _ enrollment.Twin, _ device.Audit) (Device, bool, error) {
 	d.ETag = ""
 	if d.IoTEdge {
 		d.DeviceScope = "" // each hub makes its own scope for a new edge device
@@ -26,14 +34,14 @@ func (h remote) Create(ctx context.Context, d Device, _ enrollment.Twin, _ devic
 	return created, false, err
 }
 
-func (h remote) Update(ctx context.Context, d Device, _ device.Audit) (Device, error) {
+func (h *remote) Update(ctx context.Context, d Device, _ device.Audit) (Device, error) {
 	if d.ETag == "" {
 		return Device{}, errNoETag
 	}
 	return h.put(ctx, &d)
 }
 
-func (h remote) put(ctx context.Context, d *Device) (Device, error) {
+func (h *remote) put(ctx context.Context, d *Device) (Device, error) {
 	body, err := encodeDevice(d)
 	if err != nil {
 		return Device{}, err
@@ -42,7 +50,7 @@ func (h remote) put(ctx context.Context, d *Device) (Device, error) {
 }
 
 // device makes a request whose response is a device.
-func (h remote) device(ctx context.Context, r request) (Device, error) {
+func (h *remote) device(ctx context.Context, r request) (Device, error) {
 	body, err := h.call(ctx, r)
 	if err != nil {
 		return Device{}, err
@@ -54,7 +62,7 @@ func (h remote) device(ctx context.Context, r request) (Device, error) {
 	return d, nil
 }
 
-func (h remote) Delete(ctx context.Context, id, etag string, _ device.Audit) error {
+func (h *remote) Delete(ctx context.Context, id, etag string, _ device.Audit) error {
 	if etag == "" {
 		return errNoETag
 	}
@@ -62,7 +70,7 @@ func (h remote) Delete(ctx context.Context, id, etag string, _ device.Audit) err
 	return err
 }
 
-func (h remote) Twin(ctx context.Context, id string) (enrollment.Twin, string, error) {
+func (h *remote) Twin(ctx context.Context, id string) (enrollment.Twin, string, error) {
 	r := request{method: http.MethodGet, collection: twins, id: id}
 	body, err := h.call(ctx, r)
 	if err != nil {
@@ -75,7 +83,7 @@ func (h remote) Twin(ctx context.Context, id string) (enrollment.Twin, string, e
 	return twin, etag, nil
 }
 
-func (h remote) ReplaceTwin(ctx context.Context, id string, twin enrollment.Twin, etag string, _ device.Audit) error {
+func (h *remote) ReplaceTwin(ctx context.Context, id string, twin enrollment.Twin, etag string, _ device.Audit) error {
 	if etag == "" {
 		return errNoETag
 	}
@@ -84,6 +92,6 @@ func (h remote) ReplaceTwin(ctx context.Context, id string, twin enrollment.Twin
 }
 
 // malformed does not wrap err: a response that cannot be read is no refusal of the request.
-func (h remote) malformed(r request, err error) error {
+func (h *remote) malformed(r request, err error) error {
 	return fmt.Errorf("%w: cannot read the response of the linked hub %s to %s: %s", device.ErrUnavailable, h.name, r, err.Error())
 }

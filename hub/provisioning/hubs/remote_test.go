@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -147,7 +148,7 @@ func TestAHubThatFailsIsLeftAloneForAMoment(t *testing.T) {
 		wantText(t, err, "status 429")
 		r.elapsed.Add(int64(time.Second))
 	}
-	m := h.(remote).metrics
+	m := h.(*remote).metrics
 	if calls.Load() != 1 || testutil.ToFloat64(m.skipped) != 2 || testutil.ToFloat64(m.up) != 0 {
 		t.Errorf("the hub was called %d times, or the metrics are wrong", calls.Load())
 	}
@@ -161,7 +162,7 @@ func TestAHubThatHangsTimesOut(t *testing.T) {
 	r := newRig(t)
 	h := r.link()
 	r.handle(func(_ http.ResponseWriter, req *http.Request) { <-req.Context().Done() })
-	h.(remote).timeout = 50 * time.Millisecond
+	h.(*remote).timeout = 50 * time.Millisecond
 	_, err := h.Device(t.Context(), "d")
 	if wantText(t, err, "the linked hub example.com"); !errors.Is(err, device.ErrUnavailable) {
 		t.Error(err)
@@ -170,8 +171,8 @@ func TestAHubThatHangsTimesOut(t *testing.T) {
 
 func TestTheGateLimitsCallsAndProbesWithOne(t *testing.T) {
 	now := time.Unix(0, 0)
-	g := newGate(func() time.Time { return now })
-	enter := func() (pass, error) { return g.enter(t.Context()) }
+	g := &gate{now: func() time.Time { return now }}
+	enter := func() (pass, error) { return g.enter(t.Context(), false) }
 	slow, _ := enter()
 	if fast, _ := enter(); fast.succeeded() || slow.failed(io.EOF, 0) {
 		t.Fatal("the gate closed although the hub answers other calls")
@@ -182,7 +183,7 @@ func TestTheGateLimitsCallsAndProbesWithOne(t *testing.T) {
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := g.enter(gone); err == nil {
+	if _, err := g.enter(gone, false); err == nil {
 		t.Fatal("one call too many was admitted")
 	}
 	waiter := make(chan error)
@@ -211,6 +212,32 @@ func TestTheGateLimitsCallsAndProbesWithOne(t *testing.T) {
 	for range maxCalls {
 		if _, err := enter(); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+func TestARegistrationThatHasBegunGoesFirst(t *testing.T) {
+	g := &gate{now: time.Now}
+	var p pass
+	for range maxCalls {
+		p, _ = g.enter(t.Context(), false)
+	}
+	admitted := make(chan bool, 2)
+	for i, later := range []bool{false, true} {
+		go func() {
+			if _, err := g.enter(t.Context(), later); err == nil {
+				admitted <- later
+			}
+		}()
+		for waiting := 0; waiting <= i; runtime.Gosched() {
+			g.mu.Lock()
+			waiting = g.first.Len() + g.later.Len()
+			g.mu.Unlock()
+		}
+	}
+	for _, wantLater := range []bool{true, false} {
+		if p.succeeded(); <-admitted != wantLater {
+			t.Fatal("the first call of a registration went before a later call")
 		}
 	}
 }
