@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,7 +28,11 @@ const (
 	fleetGroup      = "fleet"
 	// parallelDevices is how many devices register at a time. Each waits a second before it polls,
 	// so this is also the highest possible rate per second.
-	parallelDevices = 1000
+	parallelDevices = 2000
+	// parallelStarts is how many devices wait for their first response at a time. It adapts the
+	// load to the machine: if all devices started at once, their TLS handshakes would time out on a
+	// slow machine, and the durations would mostly measure the queue.
+	parallelStarts = 32
 
 	initialTags    = `{"line":{"number":7,"plant":"north"}}`
 	initialDesired = `{"interval":30}`
@@ -177,18 +182,23 @@ func (r *fleetRun) round(ctx context.Context, number int, random *rand.Rand) err
 func (r *fleetRun) registerAll(ctx context.Context, from, to int, p *progress) {
 	var g errgroup.Group
 	g.SetLimit(parallelDevices)
+	starting := make(chan struct{}, parallelStarts)
 	for i := from; i < to && ctx.Err() == nil; i++ {
+		starting <- struct{}{}
+		started := sync.OnceFunc(func() { <-starting })
 		g.Go(func() error {
+			defer started()
 			p.inFlight.Add(1)
 			defer p.inFlight.Add(-1)
-			r.outcomes[i] = r.registerOne(ctx, i, p)
+			r.outcomes[i] = r.registerOne(ctx, i, p, started)
 			return nil
 		})
 	}
 	_ = g.Wait() // the errors are in the outcomes
 }
 
-func (r *fleetRun) registerOne(ctx context.Context, index int, p *progress) (o outcome) {
+// registerOne registers a device, and calls started when its first request has ended.
+func (r *fleetRun) registerOne(ctx context.Context, index int, p *progress, started func()) (o outcome) {
 	// Without a limit, a registration that stays "assigning" would hang the test.
 	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
 	defer cancel()
@@ -201,6 +211,7 @@ func (r *fleetRun) registerOne(ctx context.Context, index int, p *progress) (o o
 		Scope: r.scope, Protocol: protocol, TLS: r.hub.tls, RetryFor: timeout,
 		Address: func() (string, error) { return r.hub.address(listener, random.IntN) },
 		Sleep: func(ctx context.Context, d time.Duration) bool {
+			started()
 			defer p.request()
 			return pause.For(ctx, d)
 		},
