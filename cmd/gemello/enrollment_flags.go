@@ -124,6 +124,8 @@ func (e *editFlags) check(command string) error {
 		return config.Usagef("%s: --secondary-certificate requires --certificate", command)
 	case e.cmd.Name() == "create" && e.webhook == "" && strings.EqualFold(e.allocation, string(enrollment.Custom)):
 		return config.Usagef("%s: --allocation custom requires --webhook URL", command)
+	case e.cmd.Name() == "create" && len(trimmed(e.hubs)) == 0 && strings.EqualFold(e.allocation, string(enrollment.Static)):
+		return config.Usagef("%s: --allocation static requires --hubs with the host name of a linked hub", command)
 	}
 	fromInput := slices.DeleteFunc([]string{e.primaryKey, e.secondaryKey, e.webhook, e.tags, e.desired}, func(v string) bool { return !readsInput(v) })
 	if len(fromInput) > 1 {

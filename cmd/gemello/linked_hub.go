@@ -71,12 +71,15 @@ func (f *linkedHubFlags) send(method, path, done string) error {
 		if err := c.Call(ctx, method, path, nil, nil, body, &raw); err != nil {
 			return err
 		}
-		if f.json {
-			return f.printRaw(raw)
-		}
 		var h enrollments.LinkedHub
 		if err := json.Unmarshal(raw, &h); err != nil {
 			return fmt.Errorf("cannot decode the node's response: %w", err)
+		}
+		if h.Warning != "" {
+			fmt.Fprintf(f.app.stderr, "warning: %s\n", config.OneLine(h.Warning))
+		}
+		if f.json {
+			return f.printRaw(raw)
 		}
 		_, err := fmt.Fprintf(f.app.stdout, "%s hub %s with weight %d\n", done, h.HostName, h.Weight)
 		return err

@@ -23,7 +23,7 @@ func newRegistrationCmd(a *app) *cobra.Command {
 func registrationPath(id string) string { return "/registrations/" + url.PathEscape(id) }
 
 func newRegistrationShowCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "show ID", Short: "Show which hub a device was assigned to, or why it was not", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{Use: "show ID", Short: "Show which hub a device was assigned to, or why it was not", Args: idArgs(cobra.ExactArgs(1))}
 	cmd.ValidArgsFunction = a.complete(listedRegistrations)
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -65,9 +65,9 @@ func newRegistrationListCmd(a *app) *cobra.Command {
 }
 
 func newRegistrationDeleteCmd(a *app) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete ID...", Short: "Delete registrations, but not their devices", Args: cobra.MinimumNArgs(1)}
-	cmd.Long = "Delete registrations. Their devices stay in the hub and can still connect. A device that registers again is " +
-		"treated as new, so another enrollment group can then register its ID."
+	cmd := &cobra.Command{Use: "delete ID...", Short: "Delete registrations, but not their devices", Args: idArgs(cobra.MinimumNArgs(1))}
+	cmd.Long = "Delete registrations. Their devices stay in the hub and can still connect. A registration stays with the " +
+		"enrollment group that made it, so delete the registration of a device that changes to another group."
 	cmd.ValidArgsFunction = a.complete(listedRegistrations)
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(_ *cobra.Command, args []string) error {

@@ -1,25 +1,27 @@
 package enrollments
 
 import (
+	"bytes"
 	"crypto/x509"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/device/enrollment/tpm"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
-// ReadCertificates returns the certificates in a file, which has the format PEM, DER or base64 of
-// DER. It returns at least one certificate, and ignores private keys.
+// ReadCertificates returns the certificates in a file, which has the format PEM or DER, or base64 of
+// either. It returns at least one certificate, and ignores private keys.
 func ReadCertificates(file string) ([]*x509.Certificate, error) {
 	b, err := textfile.Read(file)
 	if err != nil {
 		return nil, err
 	}
-	if certs, err := x509.ParseCertificates(unwrap(b)); err == nil && len(certs) > 0 {
+	b = unwrap(b)
+	if certs, err := x509.ParseCertificates(b); err == nil && len(certs) > 0 {
 		return certs, nil
 	}
 	certs, err := textfile.Certificates(b)
@@ -56,23 +58,28 @@ func (k Kind) CertificateWarnings(id string, certs []*x509.Certificate, now time
 // names as FILE or @FILE. The file holds base64 or the key's bytes.
 func ReadEndorsementKey(value string) ([]byte, error) {
 	file, named := strings.CutPrefix(value, "@")
-	if _, err := os.Stat(file); err != nil && !named {
-		// The shortest key, on the curve P-256, has more bytes than this. Shorter text that happens
-		// to be base64, such as keys/ek1, is the name of a missing file.
-		const shortest = 64
-		if key, err := decodeBase64([]byte(value)); err == nil && len(key) >= shortest {
+	key, err := decodeBase64([]byte(value))
+	if err == nil {
+		if err = tpm.CheckKey(key); err == nil {
 			return key, nil
 		}
-		return nil, errors.New("the value is neither a key in base64 nor the name of a file")
+	}
+	// A file name such as keys/ek1 is base64 too, so only the key's content tells the two apart.
+	if _, missing := os.Stat(file); missing != nil && !named {
+		return nil, fmt.Errorf("the value is neither the name of a file nor a key in base64: %w", err)
 	}
 	b, err := textfile.Read(file)
 	if err != nil {
 		return nil, err
 	}
-	if b = unwrap(b); len(b) == 0 {
-		return nil, fmt.Errorf("%s is empty", file)
+	key = unwrap(b)
+	if bytes.Contains(key, []byte("-----BEGIN")) {
+		return nil, fmt.Errorf("%s is a PEM file; specify the key in the TPM's own format, which \"tpm2_createek --public FILE\" writes", file)
 	}
-	return b, nil
+	if err := tpm.CheckKey(key); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return key, nil
 }
 
 // unwrap decodes the content of a file if it is base64, and returns other content as it is.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/enrollment/document"
 )
 
 // webhookAPIVersion is the version of the requests that a new allocation webhook asks for.
@@ -56,7 +57,7 @@ func (e *Edit) apply(k Kind, o object) error {
 		o["adoptExisting"] = *e.AdoptExisting
 	}
 	if e.Reprovision != "" {
-		o["reprovisionPolicy"] = object{"updateHubAssignment": e.Reprovision != enrollment.Never, "migrateDeviceData": e.Reprovision == enrollment.Migrate}
+		o["reprovisionPolicy"] = document.FromReprovision(e.Reprovision)
 	}
 	if e.Hubs != nil {
 		o.setHubs(*e.Hubs)

@@ -36,7 +36,7 @@ func (s Store) Export(ctx context.Context, keys bool, out io.Writer) (n int, err
 		if err := json.Compact(&line, raw); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(named.Hubs(), func(hub string) bool { return strings.EqualFold(hub, hubs.own) }) {
+		if slices.ContainsFunc(named.all(), func(hub string) bool { return strings.EqualFold(hub, hubs.own) }) {
 			line.Truncate(line.Len() - len("}"))
 			fmt.Fprintf(&line, `,"exportedFrom":%q}`, hubs.own)
 		}

@@ -62,7 +62,7 @@ func (im *Import) prepare(e entry) (it item, text []byte, err error) {
 		return hub
 	}
 	if im.Hubs == nil {
-		it.unlinked = slices.DeleteFunc(slices.Clone(m.Hubs()), func(hub string) bool { return im.hubs.has(rename(hub)) })
+		it.unlinked = slices.DeleteFunc(m.all(), func(hub string) bool { return im.hubs.has(rename(hub)) })
 	}
 	if !moved && im.Hubs == nil && len(im.Certificates) == 0 {
 		return it, e.text, nil

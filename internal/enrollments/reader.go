@@ -23,6 +23,9 @@ type entry struct {
 	fault error // why the text cannot be used; the entries after it can
 }
 
+// headBytes is how much of a file decides its form.
+const headBytes = 1024
+
 // spread matches the beginning of a file whose objects can span lines: an array of objects, or an
 // indented object.
 var spread = regexp.MustCompile(`^\s*(\[\s*[{\]]|\{[ \t]*[\r\n]\s*")`)
@@ -40,7 +43,7 @@ func entries(r io.Reader) iter.Seq2[entry, error] {
 			return
 		}
 		// Peek consumes a read error, which must still end the import after the text before it.
-		head, err := in.Peek(1024)
+		head, err := in.Peek(headBytes)
 		read := readLines
 		if spread.Match(head) {
 			read = readSpread

@@ -99,7 +99,7 @@ type LinkedHub struct {
 	Weight   int
 	Networks []string
 	Policy   string
-	HasCA    bool
+	Warning  string // after a change: why the hub could not be checked
 }
 
 // linked holds the host names of the linked hubs, in lower case.

@@ -6,31 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/enrollment/document"
 )
 
-// Summary holds the members of an enrollment that are shown without --json. It has no secrets.
-type Summary struct {
-	RegistrationID, EnrollmentGroupID, DeviceID string
-	ProvisioningStatus                          string
-	Attestation                                 struct {
-		Type string
-		X509 struct{ ClientCertificates, SigningCertificates certificatePair }
-	}
-	Capabilities      struct{ IotEdge bool }
-	AdoptExisting     bool
-	ReprovisionPolicy struct{ UpdateHubAssignment, MigrateDeviceData bool }
-	AllocationPolicy  string
-	hubMembers
-	CustomAllocationDefinition struct{ WebhookURL string }
-	InitialTwin                struct {
-		Tags       json.RawMessage
-		Properties struct{ Desired json.RawMessage }
-	}
-	RegistrationState struct{ Status, AssignedHub string }
-	Updated           string `json:"lastUpdatedDateTimeUtc"`
-	ETag              string
-}
+// Summary is an enrollment of either kind, as it is shown without --json.
+type Summary struct{ document.Enrollment }
+
+// AllHubs returns the hubs that the enrollment names in either of its two members for hubs.
+func (s *Summary) AllHubs() []string { return (&hubMembers{s.Hubs, s.HubName}).all() }
 
 // hubMembers are the two members in which an enrollment names hubs.
 type hubMembers struct {
@@ -38,64 +21,54 @@ type hubMembers struct {
 	IotHubHostName string
 }
 
-// Hubs returns all hubs that the enrollment names.
-func (h *hubMembers) Hubs() []string {
-	if h.IotHubHostName == "" || slices.Contains(h.IotHubs, h.IotHubHostName) {
-		return h.IotHubs
+func (h *hubMembers) all() []string {
+	hubs := slices.Clone(h.IotHubs)
+	if !slices.Contains(hubs, h.IotHubHostName) {
+		hubs = slices.Insert(hubs, 0, h.IotHubHostName)
 	}
-	return append([]string{h.IotHubHostName}, h.IotHubs...)
+	return slices.DeleteFunc(hubs, func(hub string) bool { return hub == "" })
 }
 
-type certificatePair struct{ Primary, Secondary certificate }
-
-type certificate struct {
-	Info struct{ SubjectName, SHA1Thumbprint, SHA256Thumbprint, NotAfterUTC string }
+// Rows returns pairs of a label and a value, without keys. A value is empty if it does not apply.
+func (s *Summary) Rows() [][2]string {
+	x509 := orZero(s.Attestation.X509)
+	certs, twin, state := orZero(cmp.Or(x509.Client, x509.Signing)), orZero(s.InitialTwin), orZero(s.RegistrationState)
+	if state.AssignedHub != "" {
+		state.Status += " (hub " + state.AssignedHub + ")"
+	}
+	yes := map[bool]string{true: "yes"}
+	return [][2]string{
+		{"enrollment", s.RegistrationID}, {"group", s.GroupID}, {"device", s.DeviceID}, {"status", s.ProvisioningStatus},
+		{"attestation", s.Attestation.Type}, {"certificate", describe(certs.Primary)}, {"secondary certificate", describe(certs.Secondary)},
+		{"edge", yes[s.Capabilities.Edge]}, {"adopt existing", yes[orZero(s.AdoptExisting)]},
+		{"tags", nonEmpty(twin.Tags)}, {"desired", nonEmpty(twin.Properties.Desired)},
+		{"reprovision", string(s.ReprovisionPolicy.Policy())}, {"allocation", s.AllocationPolicy},
+		{"hubs", strings.Join(s.AllHubs(), ", ")}, {"webhook", orZero(s.CustomAllocation).WebhookURL},
+		{"registration", state.Status}, {"updated", s.Updated}, {"etag", strings.Trim(s.ETag, `"`)},
+	}
 }
 
-func (c certificate) String() string {
-	parts := []string{c.Info.SubjectName, cmp.Or(c.Info.SHA256Thumbprint, c.Info.SHA1Thumbprint)}
-	if c.Info.NotAfterUTC != "" {
-		parts = append(parts, "expires "+c.Info.NotAfterUTC)
+func orZero[T any](p *T) (value T) {
+	if p != nil {
+		value = *p
+	}
+	return value
+}
+
+func describe(c *document.Certificate) string {
+	info := orZero(orZero(c).Info)
+	parts := []string{info.Subject, cmp.Or(info.SHA256, info.SHA1)}
+	// An imported thumbprint may come without dates, which then have the year 1.
+	if day, _, ok := strings.Cut(info.NotAfter, "T"); ok && !strings.HasPrefix(day, "0001") {
+		parts = append(parts, "valid until "+day)
 	}
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ", ")
 }
 
-// ID returns the registration ID or the group's ID.
-func (s *Summary) ID() string { return cmp.Or(s.RegistrationID, s.EnrollmentGroupID) }
-
-// Reprovision returns the reprovisioning policy as --reprovision spells it.
-func (s *Summary) Reprovision() enrollment.Reprovision {
-	switch p := s.ReprovisionPolicy; {
-	case !p.UpdateHubAssignment:
-		return enrollment.Never
-	case p.MigrateDeviceData:
-		return enrollment.Migrate
-	}
-	return enrollment.Reset
-}
-
-// Rows returns pairs of a label and a value. The value is empty if it does not apply.
-func (s *Summary) Rows() [][2]string {
-	yes := map[bool]string{true: "yes"}
-	certs := cmp.Or(s.Attestation.X509.ClientCertificates, s.Attestation.X509.SigningCertificates)
-	webhook, _, _ := strings.Cut(s.CustomAllocationDefinition.WebhookURL, "?")
-	registration := s.RegistrationState.Status
-	if hub := s.RegistrationState.AssignedHub; hub != "" {
-		registration += " (hub " + hub + ")"
-	}
-	return [][2]string{
-		{"enrollment", s.RegistrationID}, {"group", s.EnrollmentGroupID}, {"device", s.DeviceID}, {"status", s.ProvisioningStatus},
-		{"attestation", s.Attestation.Type}, {"certificate", certs.Primary.String()}, {"secondary certificate", certs.Secondary.String()},
-		{"edge", yes[s.Capabilities.IotEdge]}, {"adopt existing", yes[s.AdoptExisting]},
-		{"tags", nonEmpty(s.InitialTwin.Tags)}, {"desired", nonEmpty(s.InitialTwin.Properties.Desired)},
-		{"reprovision", string(s.Reprovision())}, {"allocation", s.AllocationPolicy}, {"hubs", strings.Join(s.Hubs(), ", ")}, {"webhook", webhook},
-		{"registration", registration}, {"updated", s.Updated}, {"etag", strings.Trim(s.ETag, `"`)},
-	}
-}
-
+// nonEmpty returns a JSON object as text, or empty text if the object has no members.
 func nonEmpty(raw json.RawMessage) string {
-	if text := string(raw); text != "{}" && text != "null" {
-		return text
+	if len(raw) <= len("{}") {
+		return ""
 	}
-	return ""
+	return string(raw)
 }

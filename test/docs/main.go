@@ -23,6 +23,7 @@ var pages = []string{
 	"docs/tutorial.md",
 	"examples/README.md",
 	"docs/guides/connect-a-device.md",
+	"docs/guides/provisioning.md",
 	"docs/guides/write-a-query.md",
 	"docs/guides/test-a-query.md",
 	"docs/guides/use-the-results.md",
