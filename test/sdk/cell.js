@@ -82,4 +82,4 @@ class Cell {
   }
 }
 
-module.exports = { Cell };
+module.exports = { Cell, constructors };

@@ -1,8 +1,8 @@
 'use strict';
-// The compatibility checklist of azure-iot-wire 13.1 and 13.2, row by row: what
+// The compatibility checklist of azure-iot-wire 13.1 to 13.3, row by row: what
 // must be shown, over which transports. M is MQTT and MQTT over a WebSocket, A is
 // AMQP and AMQP over a WebSocket, H is HTTPS. Rows that are not here belong to
-// the edge (D19) or Microsoft's directory (S19).
+// the edge (D19) or Microsoft's directory (S19). tpm.test.js has the row P4.
 //
 //   node checklist.js   prints the tables of docs/reference/sdk.md
 const device = {
@@ -48,18 +48,33 @@ const service = {
   S18: ['SAS tokens instead of connection strings, policy permissions', 'HTTPS'],
 };
 
+const provisioning = {
+  P1: ['register with the key of an individual enrollment', 'M A H'],
+  P2: ['register with a key derived from the key of an enrollment group', 'M A H'],
+  P3: ['register with an X.509 certificate: individual, or in a group', 'M A H'],
+  P5: ['setProvisioningPayload, and the payload that a webhook returns', 'M A H'],
+  P6: ['retry-after, throttling responses', 'M A H'],
+  P7: ['register again: reprovisioning policies, moves between hubs', 'M A H'],
+  P8: ['initial twin', 'M A H'],
+  P9: ['errors for disabled enrollments, invalid credentials and unknown IDs', 'M A H'],
+  P10: ['ProvisioningServiceClient: enrollments, groups, bulk operations, queries, registrations', 'H'],
+  P11: ['connect to assignedHub with the same credential', 'M A H'],
+};
+
 const transports = { M: ['MQTT', 'MQTT-WS'], A: ['AMQP', 'AMQP-WS'], H: ['HTTPS'] };
 const credentials = ['SAS key', 'supplied SAS', 'X.509 self-signed', 'X.509 CA'];
 
 /** The lines of docs/reference/sdk.md about the rows. */
 function lines() {
   const yes = (marks, mark) => (marks.includes(mark) ? 'yes' : '–');
+  const byTransport = (rows) => Object.entries(rows).map(([row, [title, marks]]) => `| ${row} | ${title} | ${yes(marks, 'M')} | ${yes(marks, 'H')} | ${yes(marks, 'A')} |`);
   return {
-    device: Object.entries(device).map(([row, [title, marks]]) => `| ${row} | ${title} | ${yes(marks, 'M')} | ${yes(marks, 'H')} | ${yes(marks, 'A')} |`),
+    device: byTransport(device),
     service: Object.entries(service).map(([row, [title]]) => `| ${row} | ${title} | yes |`),
+    provisioning: byTransport(provisioning),
   };
 }
 
-module.exports = { device, service, transports, credentials, lines };
+module.exports = { device, service, provisioning, transports, credentials, lines };
 
 if (require.main === module) console.log(Object.values(lines()).map((all) => all.join('\n')).join('\n\n'));

@@ -2,7 +2,8 @@
 // What the tests share: the node under test, its commands, and clients of the
 // SDKs for it. Environment: GEMELLO (the binary), GEMELLO_DATA (data directory),
 // GEMELLO_DEVICES (that of the hub's node for devices; absent: the same node),
-// GEMELLO_TIGHT (that of a node with low rates, a hub of its own; absent: there is none).
+// GEMELLO_TIGHT (that of a node with low rates, a hub of its own; absent: there is none),
+// GEMELLO_LINKED (that of one more hub, for provisioning to link; absent: there is none).
 const { execFile, spawn } = require('node:child_process');
 const { createHmac, randomBytes } = require('node:crypto');
 const { readFileSync } = require('node:fs');
@@ -214,5 +215,6 @@ async function rowsOf(query) {
 
 const main = new Hub(process.env.GEMELLO_DATA, process.env.GEMELLO_DEVICES);
 const tight = process.env.GEMELLO_TIGHT ? new Hub(process.env.GEMELLO_TIGHT) : undefined;
+const linked = process.env.GEMELLO_LINKED ? new Hub(process.env.GEMELLO_LINKED) : undefined;
 
-module.exports = { Hub, main, tight, until, fresh, inSeconds, signed, strict, using, report, desired, bag, rowsOf };
+module.exports = { Hub, main, tight, linked, until, fresh, inSeconds, signed, strict, using, report, desired, bag, rowsOf };

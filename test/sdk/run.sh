@@ -7,7 +7,8 @@
 # GEMELLO  the binary; without it bin/gemello of this checkout, built if absent
 # HOST     address of the node for services, an own one of 127.0.0.0/8 where the system
 #          has all; elsewhere it is the only node. A hub with low rates gets the address
-#          after it, and the node for devices the third one after it
+#          after it, the node for devices the third one after it, and a hub for
+#          provisioning to link the fourth
 # GEMELLO_PYTHON_SDK  a Python that has azure-iot-device and azure-eventhub; without it
 #          the one that install.sh makes
 # GEMELLO_JAVA_SDK    0 leaves out the SDKs for Java
@@ -32,10 +33,11 @@ Linux)
 	host=${HOST:-127.43.0.1}
 	tight=${host%.*}.$((${host##*.} + 1))
 	devices=${host%.*}.$((${host##*.} + 3)) # restarts.test.js has the one between
+	linked=${host%.*}.$((${host##*.} + 4))
 	;;
 *)
 	host=${HOST:-127.0.0.1}
-	tight='' devices=''
+	tight='' devices='' linked=''
 	;;
 esac
 
@@ -81,7 +83,7 @@ python_sdk=${GEMELLO_PYTHON_SDK:-} python_hub='' java_sdk=''
 
 dir=$(mktemp -d)
 data=$dir/main
-log_pid='' supervisors=''
+log_pid='' supervisors='' beside=''
 
 stop() { # a process by its id, kindly, then not
 	kill "$1" 2>/dev/null || return 0
@@ -95,6 +97,7 @@ stop() { # a process by its id, kindly, then not
 finish() {
 	status=$?
 	trap - EXIT INT TERM
+	[ -z "$beside" ] || wait "$beside" 2>/dev/null || true
 	for f in "$dir"/*.pid; do
 		[ ! -s "$f" ] || stop "$(cat "$f")"
 	done
@@ -126,13 +129,15 @@ wait_for() { # FILE PATTERN WHAT
 # The CA that the nodes trust for devices; the tests sign with its key.
 mkdir "$dir/ca"
 node pki.js "$dir/ca"
+: >"$dir/ca/revoked.txt"
 
 supervise() { # NAME HOST ARG...
 	name=$1 at=$2
 	shift 2
 	while :; do
 		"$GEMELLO" serve --data "$dir/$name" --hostnames "$at" --listeners.admin "$at:7080" \
-			--tls.device_ca "$dir/ca/ca.pem" "$@" >>"$dir/$name.serve.log" 2>&1 &
+			--tls.device_ca "$dir/ca/ca.pem" --tls.device_revoked "$dir/ca/revoked.txt" \
+			--routing.private_webhooks "$@" >>"$dir/$name.serve.log" 2>&1 &
 		echo $! >"$dir/$name.pid"
 		code=0
 		wait $! || code=$?
@@ -162,19 +167,47 @@ else
 	start main "$host" --kafka "$host:9092" --log.partitions 4
 fi
 [ -z "$tight" ] || start tight "$tight" --log.listen "$tight:9092" --log.partitions 1 \
-	--throttle.device_connections 10/min --throttle.d2c 30/min
+	--throttle.device_connections 10/min --throttle.d2c 30/min --throttle.registrations 4/s
+[ -z "$linked" ] || start linked "$linked" --log.listen "$linked:9092" --log.partitions 1
 wait_for "$data/run.json" '"pid"' "the node"
 cat "$data/pki/ca.pem" >"$dir/trust.pem"
-if [ -n "$tight" ]; then
-	wait_for "$dir/tight/run.json" '"pid"' "the node with low rates"
-	cat "$dir/tight/pki/ca.pem" >>"$dir/trust.pem"
-fi
+for name in ${tight:+tight} ${linked:+linked}; do
+	wait_for "$dir/$name/run.json" '"pid"' "the $name hub"
+	cat "$dir/$name/pki/ca.pem" >>"$dir/trust.pem"
+done
 
 export GEMELLO_PYTHON_SDK="$python_sdk" GEMELLO_PYTHON_HUB="$python_hub" GEMELLO_JAVA_SDK="$java_sdk"
 export GEMELLO_DATA="$data" GEMELLO_DEVICES="${devices:+$dir/devices}" GEMELLO_TIGHT="${tight:+$dir/tight}" GEMELLO_DEVICE_CA="$dir/ca" NODE_EXTRA_CA_CERTS="$dir/trust.pem"
+export GEMELLO_LINKED="${linked:+$dir/linked}"
 [ $# -gt 0 ] || set -- *.test.js
 status=0
+run() { node_test "${LIMIT:-900}" "$1" --test-force-exit ${ONLY:+--test-name-pattern="$ONLY"}; }
+
+# These files spend most of their time waiting, so each runs beside another file. The files of a
+# pair must not kill a node that the other uses, nor count what the other adds to the hub.
+companion() { # FILE
+	case $1 in
+	backends.test.js) echo provisioning.test.js ;;
+	python.test.js) echo tpm.test.js ;;
+	readers.test.js) echo restarts.test.js ;;
+	esac
+}
+files=" $* " paired=' '
 for file; do
-	node_test "${LIMIT:-900}" "$file" --test-force-exit ${ONLY:+--test-name-pattern="$ONLY"} || status=1
+	case $files in *" $(companion "$file") "*) paired="$paired$(companion "$file") " ;; esac
+done
+for file; do
+	case $paired in *" $file "*) continue ;; esac
+	other=$(companion "$file") beside=''
+	case $paired in *" $other "*)
+		run "$other" >"$dir/companion.out" 2>&1 &
+		beside=$!
+		;;
+	esac
+	run "$file" || status=1
+	if [ -n "$beside" ]; then
+		wait "$beside" || status=1
+		cat "$dir/companion.out"
+	fi
 done
 exit $status

@@ -21,6 +21,11 @@
       <artifactId>iot-service-client</artifactId>
       <version>2.1.9</version>
     </dependency>
+    <dependency>
+      <groupId>com.microsoft.azure.sdk.iot.provisioning</groupId>
+      <artifactId>provisioning-device-client</artifactId>
+      <version>2.1.3</version>
+    </dependency>
   </dependencies>
   <build>
     <directory>${project.basedir}/../node_modules/.java</directory>
