@@ -19,6 +19,10 @@ import (
 	"github.com/gemello/gemello/internal/sim"
 )
 
+// spreadAtATime is how many devices register at a time. With more devices, a slow machine would spend its
+// time on their polls.
+const spreadAtATime = 250
+
 // linkedWeights returns the weights of the hubs. The first hub is the one where devices register.
 func linkedWeights() []int { return []int{1, 1, 2} }
 
@@ -114,7 +118,9 @@ func (r *linkedRun) close() {
 // spread registers all devices, and checks that each hub has its share and nothing else.
 func (r *linkedRun) spread(ctx context.Context) error {
 	start := time.Now()
-	r.registerAll(ctx, 0, r.o.Devices, &progress{})
+	for from := 0; from < r.o.Devices; from += spreadAtATime {
+		r.registerAll(ctx, from, min(from+spreadAtATime, r.o.Devices), &progress{})
+	}
 	if err := cmp.Or(ctx.Err(), r.hub.failure()); err != nil {
 		return err
 	}
