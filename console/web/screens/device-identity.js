@@ -114,8 +114,9 @@ export function identity(ctx) {
     if (ctx.module || etag === originOf) return;
     originOf = etag;
     const device = await get(ctx.path('devices'), { query: { keys: false }, signal: ctx.signal }).catch(() => null); // the twin's request reports failures
-    if (!device || etag !== originOf) return;
-    origin = device.provisioning;
+    if (etag !== originOf) return;
+    if (device) origin = device.provisioning;
+    else originOf = ''; // the twin's next update tries again
     ctx.redraw();
   }
 

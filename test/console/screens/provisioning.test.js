@@ -272,7 +272,7 @@ test('a long list is paged and searched, and only an admin gets keys', async () 
   /** Signs in with a role, and returns the buttons of the enrollment's page that do not just copy. */
   async function buttonsOf(role) {
     const { secret } = await node.call('POST', 'users', { name: role, role });
-    await press(page, 'Sign out');
+    await Promise.all([page.waitForEvent('load'), press(page, 'Sign out')]);
     await signIn(page, secret);
     await page.getByText('which an admin can look up').waitFor();
     const names = await page.locator('main button:not([aria-pressed])').allTextContents();
