@@ -56,7 +56,9 @@ func TestRegistrations(t *testing.T) {
 	node.must("PUT", "/provisioning", `{"idScope":"`+registrationScope+`"}`)
 	keys := fmt.Sprintf(`"attestation":{"type":"symmetricKey","symmetricKey":{"primaryKey":%q}}`, node.keys.Primary.Reveal())
 	node.must("PUT", "/enrollment-groups/fleet", `{`+keys+`,"initialTwin":{"tags":{"site":"a"},"properties":{"desired":{"rate":5}}}}`)
-	member := func(t *testing.T, id string) applicant { return applicant{node.as(t), id, node.keys.Primary.Derive(id)} }
+	member := func(t *testing.T, id string) applicant {
+		return applicant{node.as(t), id, node.keys.Primary.Derive(id)}
+	}
 	logged := func(n *wireNode, id string) (count int) {
 		for _, r := range n.records(n.info.Hub + ".device-log") {
 			if strings.Contains(r.Key, id) {
@@ -83,6 +85,23 @@ func TestRegistrations(t *testing.T) {
 			t.Errorf("lookup: %d %s", a.status, a.body)
 		}
 	})
+	t.Run("deleting the registration and changing the spelling leads to the same device", func(t *testing.T) {
+		d := member(t, "meter")
+		d.wantState("deviceId", "meter")
+		for _, again := range []applicant{{d.wireNode, "Meter", d.key}, member(t, "METER")} {
+			d.must("DELETE", "/registrations/meter", "")
+			again.wantState("deviceId", "meter")
+		}
+	})
+	t.Run("a disabled group stores nothing for new IDs", func(t *testing.T) {
+		key := node.keys.Primary.Derive("another key")
+		d := applicant{node.as(t), "leaked", key.Derive("leaked")}
+		d.must("PUT", "/enrollment-groups/old", fmt.Sprintf(`{"provisioningStatus":"disabled","attestation":{"type":"symmetricKey","symmetricKey":{"primaryKey":%q}}}`, key.Reveal()))
+		d.wantState("errorMessage", "the enrollment group old is disabled")
+		if status, body := d.admin("GET", "/registrations/leaked", ""); status != 404 {
+			t.Errorf("the registration is stored: %d %s", status, body)
+		}
+	})
 	t.Run("concurrent requests all end assigned", func(t *testing.T) {
 		var all sync.WaitGroup
 		for range 8 {
@@ -100,7 +119,7 @@ func TestRegistrations(t *testing.T) {
 		if a := d.call("GET", "/operations/unknown", ""); a.status != 404 {
 			t.Errorf("an unknown operation: %d %s", a.status, a.body)
 		}
-		d.key = node.keys.Secondary
+		d.key = node.keys.Primary.Derive("someone else")
 		if a := d.call("PUT", "/register", "{}"); a.status != 401 || a.member(t, "message") != "Unauthorized" {
 			t.Errorf("a wrong key: %d %s", a.status, a.body)
 		}

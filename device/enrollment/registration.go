@@ -44,6 +44,7 @@ type Registration struct {
 
 	Payload        json.RawMessage `json:"payload,omitempty"`        // from the allocation webhook, for the device
 	Certificate    *Certificate    `json:"certificate,omitempty"`    // that the device presented, without DER
+	Issuers        []string        `json:"issuers,omitempty"`        // of that certificate; see device.Origin
 	StorageRootKey []byte          `json:"storageRootKey,omitempty"` // of the device's TPM
 
 	Attempt *Attempt `json:"attempt,omitempty"` // present while the status is Assigning
@@ -57,6 +58,7 @@ type Registration struct {
 type Attempt struct {
 	Hub      string `json:"hub"` // the chosen hub
 	DeviceID string `json:"deviceId"`
+	From     string `json:"from,omitempty"` // the hub that the device leaves; empty unless it moves
 	Why      string `json:"why,omitempty"`
 	Reset    bool   `json:"reset,omitempty"` // the twin is replaced by the initial twin
 	// Twin is the initial twin, if the allocation webhook gave one in place of the enrollment's.

@@ -2,13 +2,11 @@ package provisioning
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/hub/provisioning/allocation"
 	"github.com/gemello/gemello/hub/provisioning/assign"
@@ -17,7 +15,8 @@ import (
 )
 
 // begin returns the registration with the attempt that answers a request: the attempt that is open
-// already, a new open attempt, or an attempt that has failed at once.
+// already, a new open attempt, or an attempt that has failed at once. The error is
+// device.ErrPrecondition if another request has changed the registration since the proof was made.
 func (g *Registrar) begin(ctx context.Context, a *ingest.Applicant, p *attest.Proof, request *request) (enrollment.Registration, error) {
 	old := enrollment.Registration{ID: a.ID}
 	if p.Registration != nil {
@@ -27,16 +26,15 @@ func (g *Registrar) begin(ctx context.Context, a *ingest.Applicant, p *attest.Pr
 	if err != nil {
 		return r, err
 	}
-	if sameOutcome(&old, &r) {
+	switch {
+	case sameOutcome(&old, &r):
 		r = old
-	} else if r, err = g.o.Assigner.Catalog.PutRegistration(ctx, r, old.ETag, audit(a, p)); errors.Is(err, device.ErrPrecondition) {
-		// Another request of the device came first, and its attempt answers this request too.
-		if r, err = g.o.Assigner.Catalog.Registration(ctx, a.ID); errors.Is(err, enrollment.ErrNoRegistration) {
-			err = fmt.Errorf("%w: the registration was deleted during the request", device.ErrUnavailable)
+	case p.Registration == nil && p.Enrollment.Group && p.Enrollment.Disabled:
+		// Nothing is stored. A group is disabled when its key has leaked, and that key proves any ID.
+	default:
+		if r, err = g.o.Assigner.Catalog.PutRegistration(ctx, r, old.ETag, audit(a, p)); err != nil {
+			return r, err
 		}
-		return r, err
-	} else if err != nil {
-		return r, err
 	}
 	if r.Attempt == nil {
 		g.noteOutcome(a, &r)
@@ -66,7 +64,7 @@ func (g *Registrar) next(ctx context.Context, a *ingest.Applicant, p *attest.Pro
 	}
 	r.Operation = assign.NewOperation(a.ID)
 	if r.Hub == "" {
-		r.Group, r.Attestation = p.Group(), p.Enrollment.Attestation
+		r.ID, r.Group, r.Attestation = p.Spelling, p.Group(), p.Enrollment.Attestation
 	}
 	open, err := g.open(ctx, a, p, r, request)
 	if failure := (*enrollment.Failure)(nil); errors.As(err, &failure) {
@@ -81,13 +79,20 @@ func (g *Registrar) open(ctx context.Context, a *ingest.Applicant, p *attest.Pro
 	if e.Disabled {
 		return r, disabled(p)
 	}
-	choice, err := g.choose(ctx, a, p, &r, request)
+	now, err := g.locate(ctx, a, p, &r)
 	if err != nil {
 		return r, err
 	}
-	r.Attempt = &enrollment.Attempt{Hub: choice.Hub, DeviceID: deviceID(e, &r), Why: choice.Why, Reset: e.Reprovision == enrollment.Reset, Twin: choice.Twin}
+	choice, err := g.choose(ctx, a, p, now, request)
+	if err != nil {
+		return r, err
+	}
+	r.Attempt = &enrollment.Attempt{Hub: choice.Hub, DeviceID: now.device, Why: choice.Why, Reset: e.Reprovision == enrollment.Reset, Twin: choice.Twin}
+	if now.hub != choice.Hub {
+		r.Attempt.From = now.hub
+	}
 	r.Status, r.Substatus, r.ErrorCode, r.ErrorMessage = enrollment.Assigning, "", 0, ""
-	r.Payload, r.Certificate = choice.Payload, nil
+	r.Payload, r.Certificate, r.Issuers = choice.Payload, nil, p.Issuers
 	if p.Certificate != nil {
 		certificate := *p.Certificate
 		certificate.DER, r.Certificate = nil, &certificate
@@ -95,42 +100,53 @@ func (g *Registrar) open(ctx context.Context, a *ingest.Applicant, p *attest.Pro
 	return g.o.Assigner.Prepare(ctx, r, p)
 }
 
-func (g *Registrar) choose(ctx context.Context, a *ingest.Applicant, p *attest.Proof, r *enrollment.Registration, request *request) (allocation.Choice, error) {
+// location says which device a registration leads to, and where that device is. hub is empty for a new device.
+type location struct{ hub, device string }
+
+// locate finds the device of a registration. Device IDs are case-sensitive and registration IDs are not,
+// so a device that exists keeps its spelling. An enrollment with a new device ID gets a new device.
+func (g *Registrar) locate(ctx context.Context, a *ingest.Applicant, p *attest.Proof, r *enrollment.Registration) (location, error) {
+	ids, registered := []string{p.Spelling}, strings.EqualFold(r.DeviceID, a.ID)
+	switch e := p.Enrollment; {
+	case e.Group:
+		ids = append(ids, a.ID, enrollment.Key(a.ID))
+	case e.DeviceID != "":
+		ids, registered = []string{e.DeviceID}, r.DeviceID == e.DeviceID
+	}
+	if registered {
+		return location{r.Hub, r.DeviceID}, nil
+	}
+	found, err := g.o.Assigner.FindOnOwnHub(ctx, ids...)
+	if found == "" {
+		return location{device: ids[0]}, err
+	}
+	return location{enrollment.OwnHub, found}, err
+}
+
+func (g *Registrar) choose(ctx context.Context, a *ingest.Applicant, p *attest.Proof, now location, request *request) (allocation.Choice, error) {
 	e := p.Enrollment
-	stays := e.Reprovision == enrollment.Never && r.Hub != ""
+	stays := e.Reprovision == enrollment.Never && now.hub != ""
 	var choice allocation.Choice
 	// The webhook is called even for a device that stays, because the device expects its payload.
 	if !stays || e.Allocation == enrollment.Custom {
+		q := &allocation.Request{ID: a.ID, Enrollment: e, Address: a.Remote.Addr(), Payload: request.Payload, Certificate: p.Certificate}
+		if now.hub != "" {
+			q.CurrentHub, q.CurrentDevice = now.hub, now.device
+		}
 		var err error
-		choice, err = g.o.Choose(ctx, &allocation.Request{
-			ID: a.ID, Enrollment: e, Address: a.Remote.Addr(), Payload: request.Payload, Certificate: p.Certificate,
-			CurrentHub: r.Hub, CurrentDevice: r.DeviceID,
-		})
-		if err != nil {
+		if choice, err = g.o.Choose(ctx, q); err != nil {
 			return choice, err
 		}
 	}
 	if !stays {
 		return choice, nil
 	}
-	choice.Hub, choice.Why = r.Hub, "the device keeps its hub, because the reprovisioning policy is never"
-	if _, err := g.o.Assigner.Links.Hub(r.Hub); errors.Is(err, enrollment.ErrHubNotFound) {
+	choice.Hub, choice.Why = now.hub, "the device keeps its hub, because the reprovisioning policy is never"
+	if _, err := g.o.Assigner.Links.Hub(now.hub); errors.Is(err, enrollment.ErrHubNotFound) {
 		return choice, &enrollment.Failure{Code: enrollment.CodeHubNotLinked,
-			Message: fmt.Sprintf("the device must keep its hub %s, which is no longer linked; link the hub again, or delete the registration", r.Hub)}
+			Message: fmt.Sprintf("the device must keep its hub %s, which is no longer linked; link the hub again, or delete the registration", now.hub)}
 	}
 	return choice, nil
-}
-
-// deviceID returns the ID of an enrollment's device. Device IDs are case-sensitive and registration IDs
-// are not, so the first spelling stays.
-func deviceID(e *enrollment.Enrollment, r *enrollment.Registration) string {
-	switch {
-	case e.DeviceID == "" && strings.EqualFold(r.DeviceID, r.ID):
-		return r.DeviceID
-	case e.Group:
-		return r.ID
-	}
-	return cmp.Or(e.DeviceID, e.ID)
 }
 
 func disabled(p *attest.Proof) *enrollment.Failure {

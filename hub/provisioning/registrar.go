@@ -90,6 +90,15 @@ func (g *Registrar) Register(ctx context.Context, a *ingest.Applicant, body []by
 		return g.errorResponse(a, err)
 	}
 	r, err := g.begin(ctx, a, p, request)
+	if errors.Is(err, device.ErrPrecondition) {
+		// Another request came first, and its attempt answers this request too, unless that request has
+		// bound the registration to another group.
+		if p, err = g.check(ctx, a); err == nil && p.Registration == nil {
+			err = errors.New("the registration was deleted during the request")
+		} else if err == nil {
+			r = *p.Registration
+		}
+	}
 	if err != nil {
 		return g.errorResponse(a, err)
 	}
@@ -113,13 +122,10 @@ func (g *Registrar) Poll(ctx context.Context, a *ingest.Applicant, operation str
 		return assigningResponse(operation) // the Java and .NET SDKs give up at any error
 	case err != nil:
 		return g.errorResponse(a, err)
-	case !known || p.Registration == nil:
+	case !known || p.Registration == nil && !p.Enrollment.Disabled:
 		return g.errorResponse(a, errNoOperation)
 	}
-	r := *p.Registration
-	if p.Enrollment.Disabled {
-		r = assign.Failed(r, disabled(p))
-	}
+	r := current(p)
 	if r.Attempt != nil {
 		wait, cancel := context.WithTimeout(ctx, pollWait)
 		defer cancel()
@@ -144,15 +150,24 @@ func (g *Registrar) Lookup(ctx context.Context, a *ingest.Applicant) ingest.Regi
 	if err != nil {
 		return g.errorResponse(a, err)
 	}
-	r := *p.Registration
-	if p.Enrollment.Disabled {
-		r = assign.Failed(r, disabled(p))
-	}
+	r := current(p)
 	state, err := g.state(a, &r, p)
 	if err != nil {
 		return g.errorResponse(a, err)
 	}
 	return jsonResponse(http.StatusOK, state)
+}
+
+// current returns the registration as its device may see it. Whatever is stored, and also if nothing is,
+// the device of a disabled enrollment has failed.
+func current(p *attest.Proof) (r enrollment.Registration) {
+	if p.Registration != nil {
+		r = *p.Registration
+	}
+	if p.Enrollment.Disabled {
+		return assign.Failed(r, disabled(p))
+	}
+	return r
 }
 
 func (g *Registrar) filter(a *ingest.Applicant) error {

@@ -123,7 +123,7 @@ func (a *attempt) run(ctx context.Context) error {
 		}
 	}
 	var leaving *departure
-	if source != nil {
+	if source != nil && a.r.Attempt.Source != nil {
 		if leaving, err = a.disableSource(ctx, source, target); err != nil {
 			return err
 		}

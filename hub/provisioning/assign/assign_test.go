@@ -176,6 +176,53 @@ func TestUnlinkingTheChosenHubGivesTheDeviceBack(t *testing.T) {
 	w.want(own, device.Enabled, w.proof.Enrollment.Twin)
 }
 
+func TestDeletingTheRegistrationDuringAMoveDoesNotLeaveTheDeviceDisabled(t *testing.T) {
+	for _, status := range []device.Status{device.Enabled, device.Disabled} {
+		for _, next := range []string{own, "b"} {
+			w := newWorld(t, own, "b")
+			w.register(own)
+			want := twin(`{"kept":1}`, `{}`)
+			w.hubs[own].change(want)
+			w.hubs[own].device.Status, w.hubs["b"].twinError = status, device.ErrUnavailable
+			_ = w.finish(context.Background(), w.open("b"))
+			w.hubs["b"].twinError = nil
+			w.registration = &enrollment.Registration{ID: id, Hub: own} // the registrar finds the device on the own hub
+			w.register(next)
+			if next == own {
+				w.hubs["b"].device = nil // the copy that was never enabled
+			}
+			w.want(next, status, want)
+		}
+	}
+}
+
+func TestMoveReplacesTheTwinOfAnOldCopy(t *testing.T) {
+	w := newWorld(t, own, "b")
+	w.register(own)
+	old := *w.hubs[own].device
+	old.Status, old.StatusReason = device.Disabled, leavingMark+NewOperation(id)
+	w.hubs["b"].put(old)
+	w.hubs["b"].change(twin(`{"deleted":1}`, `{}`))
+	w.register("b")
+	w.want("b", device.Enabled, w.proof.Enrollment.Twin)
+}
+
+func TestImportedCopyDoesNotReplaceTheDeviceOnTheChosenHub(t *testing.T) {
+	w := newWorld(t, own, "azure")
+	w.proof.Enrollment.AdoptExisting = true
+	w.hubs[own].put(hubs.Device{Identity: device.Identity{DeviceID: id, Status: device.Disabled}})
+	w.hubs["azure"].put(hubs.Device{Identity: device.Identity{DeviceID: id}})
+	live := twin(`{"live":1}`, `{}`)
+	w.hubs["azure"].change(live)
+	w.open("azure").Attempt.From = own
+	w.poll()
+	if w.hubs[own].device == nil {
+		t.Fatal("the imported copy was deleted")
+	}
+	delete(w.hubs, own)
+	w.want("azure", device.Enabled, live)
+}
+
 func TestOneHubUnderTwoNamesKeepsItsDevice(t *testing.T) {
 	w := newWorld(t, own)
 	w.register(own)

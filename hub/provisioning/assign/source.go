@@ -16,7 +16,7 @@ type departure struct {
 // disableSource disables the device on its old hub. It returns nil if there is nothing to move any more.
 func (a *attempt) disableSource(ctx context.Context, source, target hubs.Hub) (*departure, error) {
 	was := a.r.Attempt.Source
-	if was == nil || was.Absent {
+	if was.Absent {
 		return nil, nil
 	}
 	d, err := a.read(ctx, source)
@@ -37,6 +37,9 @@ func (a *attempt) disableSource(ctx context.Context, source, target hubs.Hub) (*
 		return nil, a.surveySourceAgain(ctx, d)
 	}
 	d.Status, d.StatusReason = device.Disabled, leavingMark+a.r.Operation
+	if was.Disabled {
+		d.StatusReason += wasDisabled
+	}
 	disabled, err := a.update(ctx, source, d)
 	return &departure{disabled, source}, err
 }
@@ -44,11 +47,11 @@ func (a *attempt) disableSource(ctx context.Context, source, target hubs.Hub) (*
 // surveySourceAgain records a change that an operator has made since the survey, such as disabling the
 // device, and makes the attempt start over.
 func (a *attempt) surveySourceAgain(ctx context.Context, d *hubs.Device) error {
-	if err := a.mayTake(d, a.r.Hub); err != nil {
+	if err := a.mayTake(d, a.r.Attempt.From); err != nil {
 		return err
 	}
 	r, at := a.r, *a.r.Attempt
-	at.Source, r.Attempt = seen(d), &at
+	at.Source, r.Attempt = a.seen(d), &at
 	if err := a.record(ctx, r); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/device"
@@ -17,7 +18,7 @@ import (
 // an *enrollment.Failure or temporary.
 func (s *Assigner) Prepare(ctx context.Context, r enrollment.Registration, p *attest.Proof) (enrollment.Registration, error) {
 	a := &attempt{Assigner: s, r: r, proof: p}
-	if r.Attempt.Hub != enrollment.OwnHub || a.moves() {
+	if r.Attempt.Hub != enrollment.OwnHub || r.Attempt.From != "" {
 		return r, nil
 	}
 	target, err := s.Links.Hub(enrollment.OwnHub)
@@ -27,19 +28,32 @@ func (s *Assigner) Prepare(ctx context.Context, r enrollment.Registration, p *at
 	return a.survey(ctx, nil, target)
 }
 
-// moves reports whether the device is on another hub than the chosen one. A device whose enrollment has
-// a new device ID is a new device, and the old device stays.
-func (a *attempt) moves() bool {
-	return a.r.Hub != "" && a.r.Hub != a.r.Attempt.Hub && a.r.DeviceID == a.r.Attempt.DeviceID
+// FindOnOwnHub returns the first of the IDs that the own hub has a device for, or empty text. It finds the
+// devices that have no registration: they were imported, or their registration was deleted. Other hubs are
+// not searched, because one hub that is down would then hold up every new device.
+func (s *Assigner) FindOnOwnHub(ctx context.Context, ids ...string) (string, error) {
+	own, err := s.Links.Hub(enrollment.OwnHub)
+	if err != nil {
+		return "", err
+	}
+	for i, id := range ids {
+		if slices.Contains(ids[:i], id) {
+			continue
+		}
+		if _, err := own.Device(ctx, id); !errors.Is(err, device.ErrNotFound) {
+			return id, err
+		}
+	}
+	return "", nil
 }
 
 // sourceHub returns the hub that the device leaves. It returns nil if the device does not move, or if
 // an operator has unlinked that hub.
 func (a *attempt) sourceHub() (hubs.Hub, error) {
-	if !a.moves() {
+	if a.r.Attempt.From == "" {
 		return nil, nil
 	}
-	h, err := a.Links.Hub(a.r.Hub)
+	h, err := a.Links.Hub(a.r.Attempt.From)
 	if errors.Is(err, enrollment.ErrHubNotFound) {
 		return nil, nil
 	}
@@ -53,8 +67,13 @@ func (a *attempt) survey(ctx context.Context, source, target hubs.Hub) (r enroll
 	if at.Target, err = a.look(ctx, target, at.Hub); err != nil {
 		return r, err
 	}
+	// If no registration says which of two copies is in use, neither may replace the other. The own hub
+	// often has an imported copy of a device that still works with Azure.
+	if at.From != r.Hub && !at.Target.Absent {
+		at.From, source = "", nil
+	}
 	if source != nil {
-		if at.Source, err = a.look(ctx, source, r.Hub); err != nil {
+		if at.Source, err = a.look(ctx, source, at.From); err != nil {
 			return r, err
 		}
 	}
@@ -76,10 +95,13 @@ func (a *attempt) look(ctx context.Context, h hubs.Hub, name string) (*enrollmen
 	case d == nil || a.abandoned(d):
 		return &enrollment.Seen{Absent: true}, nil
 	}
-	return seen(d), a.mayTake(d, name)
+	return a.seen(d), a.mayTake(d, name)
 }
 
-func seen(d *hubs.Device) *enrollment.Seen {
+func (a *attempt) seen(d *hubs.Device) *enrollment.Seen {
+	if a.stranded(d) {
+		return &enrollment.Seen{Generation: d.GenerationID, ETag: d.ETag}
+	}
 	return &enrollment.Seen{Generation: d.GenerationID, ETag: d.ETag, Disabled: d.Status == device.Disabled, StatusReason: d.StatusReason}
 }
 

@@ -69,6 +69,7 @@ func (a *attempt) createDisabled(ctx context.Context, target hubs.Hub, from *dep
 		if err != nil {
 			return d, err
 		}
+		d.Origin = a.proof.Origin(a.r.ID, from.Origin)
 		d.IoTEdge, d.ParentScopes = from.IoTEdge, parents
 		if !d.IoTEdge && len(parents) > 0 {
 			d.DeviceScope = parents[0]
@@ -122,6 +123,9 @@ func (a *attempt) takeOver(ctx context.Context, target hubs.Hub, d *hubs.Device,
 	}
 	next := *d
 	a.giveCredentials(&next)
+	if a.stranded(d) {
+		next.Status, next.StatusReason = device.Enabled, ""
+	}
 	if was := a.r.Attempt.Source; from != nil && was.Disabled {
 		next.Status, next.StatusReason = device.Disabled, was.StatusReason
 	}
@@ -135,11 +139,11 @@ func (a *attempt) takeOver(ctx context.Context, target hubs.Hub, d *hubs.Device,
 
 // live reports whether a device on the chosen hub is past step 3.
 func (a *attempt) live(d *hubs.Device) bool {
-	return !a.arriving(d) && !a.leaving(d) && !a.abandoned(d) && a.hasCredentials(d)
+	return !a.arriving(d) && !a.leaving(d) && !a.abandoned(d) && !a.stranded(d) && a.hasCredentials(d)
 }
 
 func (a *attempt) giveCredentials(d *hubs.Device) {
-	d.Origin, d.Keys, d.Auth = a.proof.Origin(a.r.ID), a.proof.Keys, device.Auth{Type: device.AuthSAS}
+	d.Origin, d.Keys, d.Auth = a.proof.Origin(a.r.ID, d.Origin), a.proof.Keys, device.Auth{Type: device.AuthSAS}
 	if c := a.proof.Certificate; c != nil {
 		d.Auth = device.Auth{Type: device.AuthSelfSigned, PrimaryThumbprint: c.SHA256, SecondaryThumbprint: c.SHA256}
 	}

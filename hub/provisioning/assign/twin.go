@@ -49,7 +49,7 @@ func (a *attempt) fillTwin(ctx context.Context, target hubs.Hub, d *hubs.Device,
 	return target.ReplaceTwin(ctx, d.DeviceID, next, etag, a.audit)
 }
 
-// overwriteTwin resets the twin of a device that the survey found, or copies the source's twin into it. If
+// overwriteTwin resets the twin of a device that the survey found, or replaces it by the source's twin. If
 // the twin has changed since the survey, that was this step or a newer change, and the twin stays.
 func (a *attempt) overwriteTwin(ctx context.Context, target hubs.Hub, d *hubs.Device, from *departure) error {
 	was := a.r.Attempt.Target
@@ -58,15 +58,10 @@ func (a *attempt) overwriteTwin(ctx context.Context, target hubs.Hub, d *hubs.De
 	}
 	next := a.initialTwin()
 	if a.migrates(from) {
-		old, _, err := from.hub.Twin(ctx, from.DeviceID)
-		if err != nil {
+		var err error
+		if next, _, err = from.hub.Twin(ctx, from.DeviceID); err != nil {
 			return err
 		}
-		current, _, err := target.Twin(ctx, d.DeviceID)
-		if err != nil {
-			return err
-		}
-		next = mergeTwins(current, old)
 	}
 	if err := target.ReplaceTwin(ctx, d.DeviceID, next, was.TwinETag, a.audit); !errors.Is(err, device.ErrPrecondition) {
 		return err

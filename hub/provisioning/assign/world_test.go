@@ -81,6 +81,9 @@ func (w *world) open(hub string) enrollment.Registration {
 	}
 	r.Operation, r.Status, r.ErrorCode, r.ETag = NewOperation(id), enrollment.Assigning, 0, w.next()
 	r.Attempt = &enrollment.Attempt{Hub: hub, DeviceID: id, Reset: w.proof.Enrollment.Reprovision == enrollment.Reset}
+	if r.Hub != hub {
+		r.Attempt.From = r.Hub
+	}
 	w.registration = &r
 	return r
 }

@@ -1,6 +1,7 @@
 package attest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,10 @@ type Proof struct {
 	Enrollment *enrollment.Enrollment
 	// Registration is the applicant's registration as of the check, or nil if there is none.
 	Registration *enrollment.Registration
-	Credential   string // for the audit trail: "primary", "secondary", "certificate" or "tpm"
+	// Spelling is the ID as the credential has it: in the certificate, or as the key was derived from it.
+	// An applicant can choose the case of the ID that it sends, but not this.
+	Spelling   string
+	Credential string // for the audit trail: "primary", "secondary", "certificate" or "tpm"
 
 	// The device will connect to its hub with Keys or with Certificate.
 	Keys        credential.Keys
@@ -57,11 +61,15 @@ func (p *Proof) Group() string {
 	return ""
 }
 
-// Origin returns what the device's identity records of this proof.
-func (p *Proof) Origin(registrationID string) *device.Origin {
+// Origin returns what the device's identity records of this proof. old is the origin that the device has
+// now, or nil.
+func (p *Proof) Origin(registrationID string, old *device.Origin) *device.Origin {
 	o := &device.Origin{RegistrationID: registrationID, GroupID: p.Group(), Attestation: string(p.Enrollment.Attestation), Issuers: p.Issuers}
 	if p.Certificate != nil {
 		o.Thumbprint = p.Certificate.SHA256
+		if old != nil && old.Thumbprint == o.Thumbprint {
+			o.Issuers = joinIssuers(old.Issuers, p.Issuers)
+		}
 	}
 	return o
 }
@@ -105,7 +113,7 @@ func (t *Attester) check(ctx context.Context, a *ingest.Applicant) (*Proof, erro
 	if err != nil {
 		return nil, err
 	}
-	p.Registration = registration
+	p.Registration, p.Spelling = registration, cmp.Or(p.Spelling, p.Enrollment.ID)
 	return p, nil
 }
 

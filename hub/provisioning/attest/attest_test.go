@@ -176,6 +176,10 @@ func TestCertificates(t *testing.T) {
 		}
 		r.want(showing("pump", leaf, line), ReasonRevoked)
 	}
+	// The root is revoked, and the device no longer shows anything that leads to it.
+	r.registrations["pump"] = enrollment.Registration{ID: "pump", Certificate: credential.Describe(leaf.Cert), Issuers: []string{credential.Issuer(root.Cert)}}
+	r.want(showing("pump", leaf), ReasonRevoked)
+
 	r.now = own.Cert.NotAfter
 	r.want(showing("meter", own), ReasonExpired)
 }

@@ -29,7 +29,7 @@ func (t *Attester) checkCertificate(a *ingest.Applicant, e *enrollment.Enrollmen
 	if e == nil {
 		return t.checkChain(chain, r)
 	}
-	p, err := t.certificateProof(leaf, chain[1:])
+	p, err := t.certificateProof(leaf, chain[1:], r)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (t *Attester) checkChain(chain []*x509.Certificate, r *enrollment.Registrat
 	for _, path := range paths {
 		issuers = append(issuers, path[1:]...)
 	}
-	base, err := t.certificateProof(chain[0], append(issuers, chain[1:]...))
+	base, err := t.certificateProof(chain[0], append(issuers, chain[1:]...), r)
 	if err != nil {
 		return nil, err
 	}
@@ -90,17 +90,32 @@ func (t *Attester) checkChain(chain []*x509.Certificate, r *enrollment.Registrat
 	return choose(proofs, r)
 }
 
-// certificateProof returns a proof without its enrollment, unless a certificate is revoked.
-func (t *Attester) certificateProof(leaf *x509.Certificate, issuers []*x509.Certificate) (*Proof, error) {
-	if revoked := t.Revoked(); revoked.Has([]*x509.Certificate{leaf}) || revoked.Has(issuers) {
+// certificateProof returns a proof without its enrollment, unless a certificate is revoked. The issuers
+// of the registration count too, so a device cannot escape a revocation by leaving out its chain.
+func (t *Attester) certificateProof(leaf *x509.Certificate, cas []*x509.Certificate, r *enrollment.Registration) (*Proof, error) {
+	p := &Proof{Spelling: leaf.Subject.CommonName, Credential: "certificate", Certificate: credential.Describe(leaf)}
+	p.Certificate.DER = leaf.Raw
+	if r != nil && r.Certificate != nil && r.Certificate.SHA256 == p.Certificate.SHA256 {
+		p.Issuers = r.Issuers
+	}
+	if revoked := t.Revoked(); revoked.Has([]*x509.Certificate{leaf}) || revoked.Has(cas) || revoked.HasIssuer(p.Issuers) {
 		return nil, refuse(ReasonRevoked, "the certificate, or a CA above it, is revoked in tls.device_revoked; give the device a new certificate")
 	}
-	p := &Proof{Credential: "certificate", Certificate: credential.Describe(leaf)}
-	p.Certificate.DER = leaf.Raw
-	for _, ca := range issuers {
-		if issuer := credential.Issuer(ca); len(p.Issuers) < device.MaxOriginIssuers && !slices.Contains(p.Issuers, issuer) {
-			p.Issuers = append(p.Issuers, issuer)
+	var issuers []string
+	for _, ca := range cas {
+		issuers = append(issuers, credential.Issuer(ca))
+	}
+	p.Issuers = joinIssuers(p.Issuers, issuers)
+	return p, nil
+}
+
+// joinIssuers keeps the known issuers first, so that a device cannot push them out with a long chain.
+func joinIssuers(known, more []string) []string {
+	all := slices.Clone(known)
+	for _, issuer := range more {
+		if len(all) < device.MaxOriginIssuers && !slices.Contains(all, issuer) {
+			all = append(all, issuer)
 		}
 	}
-	return p, nil
+	return all
 }

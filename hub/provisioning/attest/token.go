@@ -63,9 +63,9 @@ func (t *Attester) checkGroupToken(id string, token credential.Token, r *enrollm
 				return nil, expired(token)
 			case err != nil:
 			case g.Disabled:
-				disabled = append(disabled, &Proof{Enrollment: g.Enrollment, Credential: which, Keys: keys})
+				disabled = append(disabled, &Proof{Enrollment: g.Enrollment, Spelling: spelling, Credential: which, Keys: keys})
 			default:
-				enabled = append(enabled, &Proof{Enrollment: g.Enrollment, Credential: which, Keys: keys})
+				enabled = append(enabled, &Proof{Enrollment: g.Enrollment, Spelling: spelling, Credential: which, Keys: keys})
 			}
 		}
 		// Firmware that holds the group's key instead of a derived key is a common mistake.
