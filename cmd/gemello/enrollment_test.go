@@ -147,7 +147,7 @@ func TestProvisioningFromAShell(t *testing.T) {
 
 	t.Run("an import from Azure", func(t *testing.T) {
 		const list = `[
-  {"registrationId": "az-1", "attestation": {"type": "symmetricKey", "symmetricKey": null}, "iotHubs": ["h.azure-devices.net"]},
+  {"registrationId": "az-1", "attestation": {"type": "symmetricKey", "symmetricKey": null}, "allocationPolicy": "static", "iotHubs": ["h.azure-devices.net"]},
   {"registrationId": "az 2", "attestation": {"type": "symmetricKey"}},
   {"registrationId": 3}
 ]`
@@ -157,11 +157,12 @@ func TestProvisioningFromAShell(t *testing.T) {
 			t.Errorf("refused.txt: %s (%v)", refused, err)
 		}
 		other.expect(t, exitFailed, list, "enrollment import --update --hubs=", "imported 1 enrollments", "!not linked")
-		other.expect(t, exitDone, "", "enrollment show az-1", "!azure")
+		other.expect(t, exitDone, "", "enrollment show az-1", "allocation hashed", "!azure")
 
 		other.expect(t, exitDone, "", "enrollment-group delete meters sensors", "deleted 2 enrollment groups")
 		group := fmt.Sprintf(`{"enrollmentGroupId":"meters","attestation":{"type":"x509","x509":{"signingCertificates":{"primary":{"info":{"sha256Thumbprint":"%X"}}}}}}`,
 			sha256.Sum256(ca.Cert.Raw))
+		other.expect(t, exitFailed, group, "enrollment-group import", "with --certificate")
 		other.expect(t, exitFailed, group, "enrollment-group import --certificate next-ca.pem", "1 failed")
 		other.expect(t, exitDone, group, "enrollment-group import --certificate next-ca.pem --certificate ca.pem", "imported 1")
 	})

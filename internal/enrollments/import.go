@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 
 	"github.com/gemello/gemello/api/rest"
@@ -137,11 +138,13 @@ func (im *Import) send(ctx context.Context, next int) error {
 			return fmt.Errorf("the node reported an error for object %d of a request with %d objects", e.Index, len(b.items))
 		}
 		it := &b.items[e.Index]
-		if e.Status >= 500 || e.Status == 429 {
+		if e.Status >= http.StatusInternalServerError || e.Status == http.StatusTooManyRequests {
 			// The fault is the node's, so the user should repeat these lines, not correct them.
 			return fmt.Errorf("line %d: %s (%s)", it.line, e.ErrorStatus, e.Code)
 		}
-		it.failed = true
+		if it.failed = true; it.lacksCA && e.Status == http.StatusBadRequest && len(im.Certificates) == 0 {
+			e.ErrorStatus += "; pass the file of the group's CA with --certificate"
+		}
 		r.Refused = append(r.Refused, im.refused(*it, Refused{Status: e.Status, Number: e.ErrorCode, Code: e.Code, Message: e.ErrorStatus}))
 	}
 	slices.SortStableFunc(r.Refused, func(a, b Refused) int { return a.Line - b.Line })

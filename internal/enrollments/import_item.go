@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/enrollment/document"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -20,6 +21,7 @@ type item struct {
 	id       string
 	keyless  bool     // the enrollment uses keys, but the file has none
 	unlinked []string // hubs that the enrollment names and that are not linked
+	lacksCA  bool     // the input has only the thumbprint of the group's CA
 	failed   bool
 }
 
@@ -29,9 +31,10 @@ type importedMembers struct {
 	Attestation                       struct {
 		Type         string
 		SymmetricKey struct{ PrimaryKey string }
+		X509         struct{ SigningCertificates document.Certificates }
 	}
 	hubMembers
-	ExportedFrom string
+	AllocationPolicy, ExportedFrom string
 }
 
 // prepare returns the text to send for an entry. The item is valid even if there is an error.
@@ -52,6 +55,9 @@ func (im *Import) prepare(e entry) (it item, text []byte, err error) {
 		return it, nil, fmt.Errorf("%w: the object has no %s", device.ErrArgument, im.IDMember)
 	}
 	it.keyless = strings.EqualFold(m.Attestation.Type, string(enrollment.SymmetricKey)) && m.Attestation.SymmetricKey.PrimaryKey == ""
+	if ca := m.Attestation.X509.SigningCertificates.Primary; ca != nil {
+		it.lacksCA = ca.Certificate == ""
+	}
 
 	// The importing hub takes the place of the exporting hub, unless that hub is linked here.
 	moved := m.ExportedFrom != "" && !im.hubs.has(m.ExportedFrom)
@@ -73,7 +79,10 @@ func (im *Import) prepare(e entry) (it item, text []byte, err error) {
 		return it, nil, fmt.Errorf("%w: %w", device.ErrFormat, err)
 	}
 	if im.Hubs != nil {
-		o.setHubs(*im.Hubs)
+		// Static allocation needs a hub, so "all linked hubs" also changes the policy.
+		if o.setHubs(*im.Hubs); len(*im.Hubs) == 0 && strings.EqualFold(m.AllocationPolicy, string(enrollment.Static)) {
+			o["allocationPolicy"] = enrollment.Hashed
+		}
 	} else if moved {
 		for i, hub := range m.IotHubs {
 			m.IotHubs[i] = rename(hub)
@@ -96,7 +105,7 @@ func (m *importedMembers) decode(text []byte) error {
 	case !errors.As(err, &wrongType):
 		var syntax *textfile.JSONError
 		if errors.As(textfile.CheckJSON(text), &syntax) {
-			return fmt.Errorf("invalid JSON: %s", syntax.Cause)
+			return errors.New(syntax.Cause)
 		}
 		return err
 	case wrongType.Field == "":
