@@ -37,7 +37,7 @@ func (t *Attester) checkToken(a *ingest.Applicant, e *enrollment.Enrollment, r *
 	case errors.Is(err, credential.ErrExpired):
 		return nil, expired(token)
 	}
-	return nil, refuse(ReasonKey, "wrong key: the SAS token was not signed with a key of the individual enrollment %s; compare the device's key with the output of gemello enrollment show %[1]s", e.ID)
+	return nil, refuse(ReasonKey, "wrong key: the SAS token was not signed with a key of the individual enrollment %s; compare the device's key with the output of gemello enrollment show %[1]s --json", e.ID)
 }
 
 func (t *Attester) checkGroupToken(id string, token credential.Token, r *enrollment.Registration) (*Proof, error) {
