@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -18,6 +19,7 @@ type namedValues struct {
 	state   windows.State
 	changed map[string][]byte   // nil: deleted
 	touched map[string]struct{} // changed since the last take
+	order   changedOrder        // the names in changed
 	bytes   int64               // of the names and values in changed
 }
 
@@ -44,6 +46,8 @@ func (s *namedValues) put(name string, v []byte) {
 func (s *namedValues) change(name string, v []byte) {
 	if old, ok := s.changed[name]; ok {
 		s.bytes -= int64(len(name) + len(old))
+	} else {
+		s.order.add(name)
 	}
 	s.changed[name] = v
 	s.bytes += int64(len(name) + len(v))
@@ -53,18 +57,13 @@ func (s *namedValues) change(name string, v []byte) {
 // until visit returns false or an error. What visit changes is not seen.
 func (s *namedValues) scan(prefix, after string, visit func(name string, v []byte) (bool, error)) error {
 	after = max(after, prefix)
-	var names []string
-	for n := range s.changed {
-		if n > after && strings.HasPrefix(n, prefix) {
-			names = append(names, n)
-		}
-	}
-	slices.Sort(names)
-	more := true
+	names := s.order.above(after)
+	names = names[:sort.Search(len(names), func(i int) bool { return !strings.HasPrefix(names[i], prefix) })]
+	more, passed := true, "" // passed is the last of the changed names so far; it hides the stored value
 	upTo := func(limit string, all bool) error {
 		for more && len(names) > 0 && (all || names[0] <= limit) {
 			name := names[0]
-			names = names[1:]
+			names, passed = names[1:], name
 			if v := s.changed[name]; v != nil {
 				var err error
 				if more, err = visit(name, v); err != nil {
@@ -73,10 +72,6 @@ func (s *namedValues) scan(prefix, after string, visit func(name string, v []byt
 			}
 		}
 		return nil
-	}
-	overlay := map[string]bool{}
-	for _, n := range names {
-		overlay[n] = true
 	}
 	lo, hi := append(valueKey(after), 0), partition.PrefixEnd(valueKey(prefix))
 	err := s.state.Scan(lo, hi, func(k, v []byte) error {
@@ -87,7 +82,7 @@ func (s *namedValues) scan(prefix, after string, visit func(name string, v []byt
 		if !more {
 			return errEnough
 		}
-		if overlay[name] {
+		if name == passed {
 			return nil
 		}
 		var err error
@@ -122,7 +117,7 @@ func (s *namedValues) take(d *Core, e *partition.Effects, topic uint32) {
 
 // save writes what was changed.
 func (s *namedValues) save(b windows.Batch) {
-	for _, name := range slices.Sorted(maps.Keys(s.changed)) {
+	for _, name := range s.order.above("") {
 		k := valueKey(name)
 		if v := s.changed[name]; v != nil {
 			b.Set(k, v)
@@ -130,7 +125,8 @@ func (s *namedValues) save(b windows.Batch) {
 			b.DeleteRange(k, append(slices.Clone(k), 0))
 		}
 	}
-	s.changed, s.bytes = map[string][]byte{}, 0 // a cleared map would keep the size of the largest import
+	// A cleared map would keep the size of the largest import.
+	s.changed, s.order, s.bytes = map[string][]byte{}, changedOrder{}, 0
 }
 
 // restore takes a record of the state topic; it reports false when the key is

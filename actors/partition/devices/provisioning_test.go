@@ -248,3 +248,17 @@ func TestTheOriginOfADeviceSurvivesABackup(t *testing.T) {
 		t.Errorf("restored as %+v, %v", d, err)
 	}
 }
+
+// BenchmarkListUnsavedEnrollments reads one page right after an import. The cost must not grow with
+// the number of enrollments that wait for a save.
+func BenchmarkListUnsavedEnrollments(b *testing.B) {
+	f := newFleet(b)
+	for i := range 30_000 {
+		f.core.values.put(fmt.Sprint(nameEnrollment, "e", i), []byte("{}"))
+	}
+	for b.Loop() {
+		if page, err := f.core.Enrollments("e1", 100); err != nil || len(page.Items) != 100 {
+			b.Fatal(len(page.Items), err)
+		}
+	}
+}
