@@ -38,6 +38,15 @@ func TestProvisioningBeginsAfterARollingUpgrade(t *testing.T) {
 			t.Fatalf("got the error %v, want %v", err, want)
 		}
 	}
+	// A partition refuses reads while it moves, and partitions may move to the restarted node at any time.
+	answered := func(call func() (enrollment.Enrollment, error)) (err error) {
+		t.Helper()
+		h.waitFor("an answer", func() bool {
+			_, err = call()
+			return !errors.Is(err, device.ErrUnavailable)
+		})
+		return err
+	}
 	registered := func(id string) device.Change {
 		return device.Change{Wanted: device.Identity{DeviceID: id, Auth: device.Auth{Type: device.AuthNone}, Origin: &device.Origin{RegistrationID: id}}}
 	}
@@ -73,14 +82,12 @@ func TestProvisioningBeginsAfterARollingUpgrade(t *testing.T) {
 	const count = 8
 	for i := range count {
 		id := fmt.Sprint("r", i)
-		_, err = a.Enrollment(ctx, id)
-		want(err, enrollment.ErrNotFound)
+		want(answered(func() (enrollment.Enrollment, error) { return a.Enrollment(ctx, id) }), enrollment.ErrNotFound)
 		made, err := a.Put(ctx, enrollment.Enrollment{ID: id}, "", audit)
 		want(err, nil)
 		_, err = a.Put(ctx, made, "", audit)
 		want(err, enrollment.ErrExists)
-		_, err = b.Put(ctx, made, made.ETag, audit)
-		want(err, nil)
+		want(answered(func() (enrollment.Enrollment, error) { return b.Put(ctx, made, made.ETag, audit) }), nil)
 		want(a.DeleteRegistration(ctx, id, "", audit), enrollment.ErrNoRegistration)
 		_, err = a.PutRegistration(ctx, enrollment.Registration{ID: id, Group: "g"}, "", audit)
 		want(err, nil)

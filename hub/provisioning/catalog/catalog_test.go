@@ -28,6 +28,10 @@ type fixture struct {
 func TestCatalog(t *testing.T) {
 	node := hubtest.StartNode(t)
 	c := catalog.New(catalog.Options{Registry: node.Registry, Settings: node.SharedSettings(), Sealer: node.Sealer})
+	hubtest.Eventually(t, "an answer from every partition", func() bool {
+		_, err := c.Enrollments(t.Context(), "", 1)
+		return err == nil
+	})
 	for _, test := range []struct {
 		name string
 		run  func(fixture)

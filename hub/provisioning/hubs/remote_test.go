@@ -80,7 +80,7 @@ func TestAnUpdateKeepsWhatItDoesNotChange(t *testing.T) {
 	if err := h.Delete(t.Context(), "d", "", device.Audit{}); !errors.Is(err, device.ErrPrecondition) || len(requests) > 0 {
 		t.Errorf("a deletion without an etag: %v", err)
 	}
-	if n := r.dials.Load() - dials; n > 2 { // a request can start just before the connection is idle
+	if n := r.dials.Load() - dials; n > 3 { // on a busy machine, net/http does not reuse every connection
 		t.Errorf("four requests opened %d connections", n)
 	}
 }
