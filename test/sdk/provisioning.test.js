@@ -10,21 +10,44 @@ const assert = require('node:assert/strict');
 const { readFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { after, before, describe, it, test } = require('node:test');
+const { setTimeout: delay } = require('node:timers/promises');
 const checklist = require('./checklist.js');
 const { linked } = require('./hub.js');
 const allocation = require('./provisioning/allocation.js');
 const certificates = require('./provisioning/certificates.js');
+const { provision } = require('./provisioning/device.js');
+const { sharedCAGroup, sharedKeyGroup } = require('./provisioning/enrollments.js');
 const { rules } = require('./provisioning/existing.js');
 const languages = require('./provisioning/languages.js');
 const moves = require('./provisioning/moves.js');
 const throttling = require('./provisioning/throttling.js');
 
 const TIMEOUT = { timeout: 300e3 };
-const NO_ADDRESS = 'a second hub needs an address of its own';
 
 const quick = ['attestation', 'existing', 'refusals', 'service'].map(
   (name) => require(`./provisioning/${name}.js`).rows,
 );
+
+let lastStart = Promise.resolve();
+
+/**
+ * Declares a test that starts a moment after the test before it. If dozens began their TLS
+ * handshakes together, a slow machine would not finish them within the hub's time limit.
+ * @param {string} name
+ * @param {() => Promise<unknown>} run
+ */
+function paced(name, run) {
+  it(name, TIMEOUT, async () => {
+    await (lastStart = lastStart.then(() => delay(40)));
+    await run();
+  });
+}
+
+/** Prepares what many cases share, so that they do not all wait for it and then start together. */
+async function warmUp() {
+  await sharedCAGroup();
+  await provision(await (await sharedKeyGroup()).member(), 'HTTPS');
+}
 
 /**
  * Declares the tests of some rows.
@@ -38,7 +61,7 @@ function declare(rows, choose = (transports) => transports) {
     const transports = marks.flatMap((mark) => checklist.transports[mark]);
     Object.entries(cases).forEach(([title, run], index) => {
       for (const transport of choose(transports, index)) {
-        it(`${row} ${transport}: ${title}`, TIMEOUT, () => run(transport));
+        paced(`${row} ${transport}: ${title}`, () => run(transport));
       }
     });
   }
@@ -56,10 +79,10 @@ test('docs/reference/sdk.md tells the state of each row', () => {
   assert.deepEqual(rows, checklist.lines().provisioning);
 });
 
-describe('provisioning', { concurrency: true }, () => {
-  describe('expiry and revocation', { concurrency: true }, () => declare(certificates.rows));
+function withOneHub() {
+  describe('expiry and revocation', { concurrency: 8 }, () => declare(certificates.rows));
   describe('custom allocation', { concurrency: 5 }, () => declare(allocation.rows));
-  describe('one hub', { concurrency: 16 }, () => {
+  describe('registrations and the service SDK', { concurrency: 16 }, () => {
     declare(rules, (transports, index) => [transports[index % transports.length]]);
     for (const rows of quick) declare(rows);
   });
@@ -71,20 +94,27 @@ describe('provisioning', { concurrency: true }, () => {
       after(() => program.stop());
       for (const [title, run] of Object.entries(languages.cases)) {
         for (const transport of sdk.transports) {
-          it(`${transport}: ${title}`, TIMEOUT, () => run(program, transport, sdk));
+          paced(`${transport}: ${title}`, () => run(program, transport, sdk));
         }
       }
     });
   }
-});
+}
 
-// These cases come last, because a linked hub gets a share of all new devices.
-describe('provisioning with other hubs', { concurrency: true, skip: !linked && NO_ADDRESS }, () => {
-  describe('low rates', { concurrency: true }, () => declare(throttling.rows));
-  describe('linked hub', { concurrency: 1 }, () => {
-    before(moves.link);
-    after(moves.unlink);
-    describe('moves', { concurrency: true }, () => declare(moves.rows));
-    it('devices wait for a hub that is down, and others do not', TIMEOUT, moves.outage);
+function withLinkedHub() {
+  before(moves.link);
+  after(moves.unlink);
+  describe('moves', { concurrency: 15 }, () => declare(moves.rows));
+  it('devices wait for a hub that is down, and others do not', TIMEOUT, moves.outage);
+}
+
+describe('provisioning', { concurrency: true }, () => {
+  before(warmUp);
+  const skip = !linked && 'a second hub needs an address of its own';
+  describe('main hub', { concurrency: 1 }, () => {
+    describe('alone', { concurrency: true }, withOneHub);
+    // These cases come last, because a linked hub gets a share of all new devices.
+    describe('with a linked hub', { concurrency: 1, skip }, withLinkedHub);
   });
+  describe('hub with low rates', { concurrency: true, skip }, () => declare(throttling.rows));
 });
