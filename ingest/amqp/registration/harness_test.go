@@ -34,7 +34,7 @@ type call struct {
 }
 
 // fakeRegistrar accepts the token "good" and the certificate of pump-1. It is unavailable for the
-// token "busy".
+// token and the certificate "busy".
 type fakeRegistrar struct {
 	calls     chan call
 	responses chan ingest.RegistrationResponse // a request waits for the next of these
@@ -44,7 +44,7 @@ type fakeRegistrar struct {
 
 func (f *fakeRegistrar) Authenticate(_ context.Context, a *ingest.Applicant) error {
 	switch {
-	case a.Token == "busy":
+	case a.Token == "busy", len(a.PeerCertificates) > 0 && a.PeerCertificates[0].Subject.CommonName == "busy":
 		return errors.New("the partition is moving")
 	case a.Token == "good", len(a.PeerCertificates) > 0 && a.PeerCertificates[0].Subject.CommonName == "pump-1":
 		return nil

@@ -60,6 +60,26 @@ func TestACertificateNeedsNoPassword(t *testing.T) {
 	}
 }
 
+// While the registrar cannot check credentials, it answers the poll of any client with 202.
+func TestAnOpenPollDoesNotAuthenticateAConnection(t *testing.T) {
+	r := newRig(t, peer.Limits{})
+	trusted := func() (yes bool) {
+		for h := range r.handlers.Range {
+			yes = h.(*handler).conn.Trusted()
+		}
+		return yes
+	}
+	c := r.attach("busy", nil, address)
+	poll := request(operationPoll, "")
+	poll.ApplicationProperties[propertyOperationID] = "1"
+	if c.exchange(poll, assigning); trusted() {
+		t.Error("the connection is trusted after a poll that proved nothing")
+	}
+	if c.exchange(request(operationRegister, "{}"), assigning); !trusted() {
+		t.Error("the connection is not trusted after its request was accepted")
+	}
+}
+
 // errorCode returns the code in the JSON description of an error.
 func errorCode(t *testing.T, e *amqp.Error) int {
 	t.Helper()

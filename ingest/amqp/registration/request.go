@@ -76,7 +76,7 @@ func (a *applicant) ask(m *codec.Message) ingest.RegistrationResponse {
 	ctx, cancel := context.WithTimeout(a.ctx, requestTimeout)
 	defer cancel()
 	credentials := a.credentials
-	switch operation, _ := codec.Text(m.ApplicationProperties.Get(propertyOperation)); operation {
+	switch operation := operationOf(m); operation {
 	case operationRegister:
 		return a.o.Registrar.Register(ctx, &credentials, bodyOf(m))
 	case operationPoll:
@@ -90,6 +90,11 @@ func (a *applicant) ask(m *codec.Message) ingest.RegistrationResponse {
 	default:
 		return a.badRequest("the application property %s is %.40q; it must be %s, %s or %s", propertyOperation, operation, operationRegister, operationPoll, operationLookup)
 	}
+}
+
+func operationOf(m *codec.Message) string {
+	operation, _ := codec.Text(m.ApplicationProperties.Get(propertyOperation))
+	return operation
 }
 
 // bodyOf returns the body of a request, which is in data sections or in a value.
@@ -110,7 +115,11 @@ func (a *applicant) answer(d peer.Delivery, request *codec.Message, r ingest.Reg
 		d.Settle(codec.State{Outcome: codec.Rejected, Error: e})
 		return
 	}
-	a.conn.Trust() // in case the certificate could not be checked when the first link was attached
+	// The certificate may not have been checked when the first link was attached. A poll's 202 proves
+	// nothing, because the registrar also gives that response when it cannot check the credentials.
+	if r.Status != http.StatusAccepted || operationOf(request) != operationPoll {
+		a.conn.Trust()
+	}
 	d.Settle(codec.State{Outcome: codec.Accepted})
 	response := codec.Message{ApplicationProperties: retryAfter[string](r), Data: [][]byte{r.Body}}
 	if response.Properties.CorrelationID = request.Properties.CorrelationID; response.Properties.CorrelationID == nil {
