@@ -94,8 +94,11 @@ func (c Converter) setWebhook(e *enrollment.Enrollment, d *CustomAllocation) err
 		return nil
 	}
 	// The error of url.Parse would repeat the URL, which usually contains a key.
-	if u, err := url.Parse(d.WebhookURL); err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" {
+	switch u, err := url.Parse(d.WebhookURL); {
+	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
 		return fmt.Errorf("%w: webhookUrl must be an https or http URL", device.ErrArgument)
+	case u.User != nil || u.Fragment != "": // the hub never calls such a URL
+		return fmt.Errorf("%w: webhookUrl must not contain a user name, a password or a fragment (#); put the webhook's key in the query string", device.ErrArgument)
 	}
 	return c.Sealer.SealWebhook(e, d.WebhookURL)
 }

@@ -126,6 +126,8 @@ var refused = map[string]string{
 	`"registrationId":"r","iotHubs":["."],` + withKeys:                                                                  "iotHubs",
 	`"registrationId":"r","iotHubHostName":"HostName=h;SharedAccessKey=SECRET",` + withKeys:                             "iotHubHostName",
 	`"registrationId":"r","customAllocationDefinition":{"webhookUrl":"ftp://h/?code=SECRET"},` + withKeys:               "webhookUrl",
+	`"registrationId":"r","customAllocationDefinition":{"webhookUrl":"https://me:SECRET@h/f"},` + withKeys:              "password",
+	`"registrationId":"r","customAllocationDefinition":{"webhookUrl":"https://h/f#SECRET"},` + withKeys:                 "fragment",
 	`"registrationId":"r","initialTwin":{"tags":{"a.b":1}},` + withKeys:                                                 "initialTwin",
 	`"registrationId":"r","initialTwin":{"properties":{"desired":[1]}},` + withKeys:                                     "initialTwin",
 }
@@ -176,7 +178,6 @@ func TestDetailDecidesWhatIsShown(t *testing.T) {
 	}{
 		{`"attestation":{"symmetricKey":{"primaryKey":"` + someKey + `"}}`, someKey, WithSecrets},
 		{withKeys + `,"customAllocationDefinition":{"webhookUrl":"https://h/f?code=SECRET"}`, "SECRET", WithSecrets},
-		{withKeys + `,"customAllocationDefinition":{"webhookUrl":"https://me:SECRET@h/f"}`, "SECRET", WithSecrets},
 		{withKeys + `,"customAllocationDefinition":{"webhookUrl":"https://h/f?code=SECRET"}`, "https://h/f?", Public},
 		{`"attestation":{"x509":{"signingCertificates":{"primary":{"certificate":"` + ca + `"}}}}`, ca, Whole},
 		{`"attestation":{"x509":{"signingCertificates":{"primary":{"certificate":"` + ca + `"}}}}`, `"subjectName":"CN=root"`, Public},
