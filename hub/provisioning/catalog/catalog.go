@@ -26,8 +26,9 @@ type Options struct {
 // Catalog implements api/provisioning.Catalog, which describes the arguments of its methods. The
 // methods are safe for concurrent use.
 type Catalog struct {
-	o      Options
-	groups groupCache
+	o       Options
+	groups  groupCache
+	catchUp *sharedCall
 }
 
 // New returns a catalog.
@@ -38,15 +39,16 @@ func New(o Options) *Catalog {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Catalog{o: o}
+	return &Catalog{o: o, catchUp: newSharedCall(o.Settings.CatchUp)}
 }
 
 // Ready reports whether all nodes of the hub support provisioning.
 func (c *Catalog) Ready() bool { return c.o.Settings.ProvisioningReady() }
 
 // CatchUp returns when IDScope and KnownGroups reflect all changes that any node made before the call.
+// Anyone can cause a call by sending a wrong key, so concurrent calls share their requests to the log.
 func (c *Catalog) CatchUp(ctx context.Context) error {
-	if err := c.o.Settings.CatchUp(ctx); err != nil {
+	if err := c.catchUp.do(ctx); err != nil {
 		return fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 	}
 	return nil

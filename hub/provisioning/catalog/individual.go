@@ -34,7 +34,7 @@ func (c *Catalog) Enrollments(ctx context.Context, after string, limit int) ([]e
 // concurrent update has just replaced.
 func (c *Catalog) putIndividual(ctx context.Context, e enrollment.Enrollment, ifMatch string, a device.Audit) (enrollment.Enrollment, error) {
 	if ifMatch == "" {
-		return c.replace(ctx, e, nil, a)
+		return c.create(ctx, e, a)
 	}
 	for range updateAttempts {
 		stored, err := c.o.Registry.Enrollment(ctx, e.ID)
@@ -49,6 +49,18 @@ func (c *Catalog) putIndividual(ctx context.Context, e enrollment.Enrollment, if
 		}
 	}
 	return enrollment.Enrollment{}, fmt.Errorf("%w: other clients keep changing the enrollment %s; try again", device.ErrBusy, e.ID)
+}
+
+// create stores a new enrollment. A fetched enrollment lacks its secrets and can be invalid without them,
+// so the conflict with a stored enrollment goes before such an error.
+func (c *Catalog) create(ctx context.Context, e enrollment.Enrollment, a device.Audit) (enrollment.Enrollment, error) {
+	created, err := c.replace(ctx, e, nil, a)
+	if errors.Is(err, device.ErrArgument) {
+		if stored, missing := c.o.Registry.Enrollment(ctx, e.ID); missing == nil {
+			err = fmt.Errorf("%w: %s", enrollment.ErrExists, stored.ID)
+		}
+	}
+	return created, err
 }
 
 // replace stores an enrollment in place of the stored one, or creates it if stored is nil.
