@@ -108,6 +108,17 @@ func TestAnUpdateOfAGroupKeepsWhatAzuresToolsCannotSend(t *testing.T) {
 	b.expect(b.do("PUT", "/enrollmentGroups/g", fetched), 400, "thumbprint is not enough")
 }
 
+func TestAPolicyThatOnlyReadsSeesOnlyTheHostOfAWebhook(t *testing.T) {
+	b := newProvisioningBench(t)
+	b.policies["reader"] = credential.Policy{Name: "reader", Permissions: credential.RegistryRead, Keys: b.policies["service"].Keys}
+	for _, path := range []string{"/enrollments/", "/enrollmentGroups/"} {
+		b.expect(b.do("PUT", path+"e", "{"+generatedKeys+","+secretWebhook+"}"), 200)
+		b.expect(b.do("GET", path+"e", ""), 200, "PATH", "!QUERY")
+		b.expect(b.do("GET", path+"e", "", "Authorization", b.token("reader", "", time.Minute)), 200, "hook.example.org", "!PATH", "!QUERY")
+		b.expect(b.do("POST", path+"query", "", "Authorization", b.token("reader", "", time.Minute)), 200, "hook.example.org", "!PATH", "!QUERY")
+	}
+}
+
 func TestProvisioningOperationsNeedTheirPermission(t *testing.T) {
 	const read, write = credential.RegistryRead, credential.RegistryWrite
 	for _, only := range []credential.Permission{read, write, credential.ServiceConnect | credential.DeviceConnect} {

@@ -108,7 +108,15 @@ func (k serviceCollection) getOne(ctx context.Context, c *rest.Call, id string) 
 	if err != nil {
 		return err
 	}
+	if k.onlyReads(c) {
+		hideWebhook(&d)
+	}
 	return replyEnrollment(c, http.StatusOK, &d)
+}
+
+// onlyReads reports whether the policy of an authorized request cannot change enrollments.
+func (k serviceCollection) onlyReads(c *rest.Call) bool {
+	return !k.guard.Claims(c, credential.RegistryWrite)
 }
 
 // putOne creates an enrollment, or updates it if the request has If-Match.

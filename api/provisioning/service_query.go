@@ -69,6 +69,11 @@ func (k serviceCollection) query(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	if k.onlyReads(c) {
+		for i := range list {
+			hideWebhook(&list[i])
+		}
+	}
 	if k.group {
 		return replyPage(c, "EnrollmentGroup", list, next)
 	}
