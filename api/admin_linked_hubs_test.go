@@ -16,6 +16,8 @@ type fakeLinks struct{}
 
 func (fakeLinks) HostName(name string) string { return enrollment.HostName(name, testHost) }
 
+func (fakeLinks) CatchUp(context.Context) error { return nil }
+
 func (fakeLinks) List() []enrollment.LinkedHub {
 	return []enrollment.LinkedHub{
 		{Name: enrollment.OwnHub, Weight: 1},
@@ -41,6 +43,18 @@ func (fakeLinks) Delete(_ context.Context, host string, _ device.Audit) error {
 		return enrollment.ErrHubNotFound
 	}
 	return nil
+}
+
+// laggingLinks is on a node that cannot learn the changes of other nodes.
+type laggingLinks struct{ fakeLinks }
+
+func (laggingLinks) CatchUp(context.Context) error { return device.ErrUnavailable }
+
+func TestTheListOfLinkedHubsIsNeverStale(t *testing.T) {
+	b := newAdminBench(t, func(o *AdminOptions) { o.LinkedHubs = laggingLinks{} })
+	if w := b.call("GET", "/api/v1/linked-hubs", ""); w.Code != 503 {
+		t.Errorf("status %d: %s", w.Code, w.Body)
+	}
 }
 
 func TestAdminManagesLinkedHubs(t *testing.T) {

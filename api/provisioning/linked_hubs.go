@@ -11,6 +11,8 @@ import (
 // LinkedHubs stores the hubs that devices can be assigned to. A host is any host name of the own hub,
 // or the host name of a linked hub, with or without a port.
 type LinkedHubs interface {
+	// CatchUp waits until List reflects the changes that other nodes have made so far.
+	CatchUp(ctx context.Context) error
 	// List returns the own hub, and then the other hubs in the order of their names.
 	List() []enrollment.LinkedHub
 	// HostName returns the host name that clients see for a hub of the list.

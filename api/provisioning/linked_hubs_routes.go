@@ -51,7 +51,10 @@ func (h linkHandlers) show(link enrollment.LinkedHub, warning string) linkJSON {
 	}
 }
 
-func (h linkHandlers) list(_ context.Context, c *rest.Call) error {
+func (h linkHandlers) list(ctx context.Context, c *rest.Call) error {
+	if err := h.hubs.CatchUp(ctx); err != nil {
+		return err
+	}
 	var out struct {
 		Hubs []linkJSON `json:"linkedHubs"`
 	}

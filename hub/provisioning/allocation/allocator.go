@@ -3,6 +3,7 @@ package allocation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 // Links are the linked hubs, as *hubs.Links provides them.
 type Links interface {
+	CatchUp(ctx context.Context) error
 	List() []enrollment.LinkedHub
 	Name(host string) string
 	HostName(name string) string
@@ -47,6 +49,18 @@ func (a *Allocator) Close() { a.poster.Close() }
 // Choose returns the hub where a device belongs now. An error of type *enrollment.Failure ends the
 // registration as failed. Any other error is temporary.
 func (a *Allocator) Choose(ctx context.Context, r *Request) (Choice, error) {
+	c, err := a.choose(ctx, r)
+	if f, ok := errors.AsType[*enrollment.Failure](err); !ok || f.Code != enrollment.CodeHubNotLinked {
+		return c, err
+	}
+	// A failure is final for the device, so it must not rest on links that another node has changed.
+	if err := a.o.Links.CatchUp(ctx); err != nil {
+		return Choice{}, err
+	}
+	return a.choose(ctx, r)
+}
+
+func (a *Allocator) choose(ctx context.Context, r *Request) (Choice, error) {
 	e := r.Enrollment
 	if e.Allocation == enrollment.Static {
 		return a.static(e)

@@ -2,6 +2,7 @@ package allocation
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -16,6 +17,7 @@ const own = enrollment.OwnHub
 
 type fixedLinks []enrollment.LinkedHub
 
+func (fixedLinks) CatchUp(context.Context) error  { return nil }
 func (l fixedLinks) List() []enrollment.LinkedHub { return l }
 func (fixedLinks) HostName(name string) string    { return enrollment.HostName(name, "own.test") }
 func (fixedLinks) Name(host string) string {
@@ -118,5 +120,22 @@ func TestChoosingTheOnlyHubAllocatesNoMemory(t *testing.T) {
 	})
 	if n > 0 {
 		t.Errorf("%v allocations", n)
+	}
+}
+
+// laggingLinks learns of the hub b.test only when it catches up.
+type laggingLinks struct{ fixedLinks }
+
+func (l *laggingLinks) CatchUp(context.Context) error {
+	l.fixedLinks = append(l.fixedLinks, hub("b.test", 1))
+	return nil
+}
+
+func TestAHubThatAnotherNodeHasJustLinkedIsFound(t *testing.T) {
+	a := New(Options{Links: &laggingLinks{fixedLinks{hub(own, 1)}}})
+	defer a.Close()
+	e := &enrollment.Enrollment{Allocation: enrollment.Static, HubName: "b.test"}
+	if c, err := a.Choose(t.Context(), &Request{ID: "d", Enrollment: e}); err != nil || c.Hub != "b.test" {
+		t.Errorf("got %s", outcome(c, err))
 	}
 }

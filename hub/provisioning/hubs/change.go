@@ -85,6 +85,9 @@ func (l *Links) store(ctx context.Context, action string, c provisioning.HubChan
 	}
 	// The check can take seconds, so it cannot be part of the transaction.
 	if c.ConnectionString != nil || c.CA != nil {
+		if err := l.CatchUp(ctx); err != nil {
+			return enrollment.LinkedHub{}, "", err
+		}
 		values, _ := l.o.Settings.WithPrefix(settingPrefix)
 		if link, err = changed(values); err == nil {
 			warning, err = l.check(ctx, &link)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"maps"
 	"net"
@@ -16,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
 )
@@ -24,6 +26,7 @@ import (
 type Settings interface {
 	Versioned(key string) (value []byte, version uint64)
 	WithPrefix(prefix string) (values map[string][]byte, version uint64)
+	CatchUp(ctx context.Context) error
 	Transact(ctx context.Context, change func(values map[string][]byte) ([]settings.Entry, error)) error
 }
 
@@ -88,6 +91,14 @@ func (l *Links) Close() {
 			r.client.close()
 		}
 	}
+}
+
+// CatchUp returns when List and Hub reflect all changes that any node made before the call.
+func (l *Links) CatchUp(ctx context.Context) error {
+	if err := l.o.Settings.CatchUp(ctx); err != nil {
+		return fmt.Errorf("%w: %w", device.ErrUnavailable, err)
+	}
+	return nil
 }
 
 // List returns the own hub, and then the other hubs in the order of their names. The caller must not

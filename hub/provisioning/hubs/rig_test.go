@@ -52,6 +52,8 @@ func (s *memorySettings) WithPrefix(string) (map[string][]byte, uint64) {
 	return maps.Clone(s.values), s.version
 }
 
+func (*memorySettings) CatchUp(context.Context) error { return nil }
+
 func (s *memorySettings) Transact(_ context.Context, change func(map[string][]byte) ([]settings.Entry, error)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
