@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
 )
@@ -71,7 +69,7 @@ func (s *Server) admitApplicant(ctx context.Context, c *conn, msg *connect, budg
 		return refuseOther
 	}
 	s.metrics.accepted()
-	if oldest := s.applicants.add(a); oldest != nil {
+	if oldest := s.applicants.Add(a.who.ID, a); oldest != nil {
 		oldest.Close(ingest.ReasonTakenOver)
 	}
 	s.wg.Add(1)
@@ -94,7 +92,7 @@ func (a *applicant) run() {
 	defer s.wg.Done()
 	a.announce(0) // sends the CONNACK
 	a.close(asViolation(a.serve()))
-	s.applicants.remove(a)
+	s.applicants.Remove(a.who.ID, a)
 	s.remove(a.conn)
 	a.mu.Lock()
 	cause, about := a.cause, a.detail
@@ -122,41 +120,3 @@ func (a *applicant) explain(cause *violation, about string) string {
 // applicantGrace is how long a drain waits for the answer to a request in flight. Every step of a
 // registration can be repeated, so another node finishes a request that is canceled.
 const applicantGrace = time.Second
-
-// maxApplicantsPerID bounds the connections of one registration ID. A device has one session at
-// most, but applicants do not replace each other, so one key could otherwise fill the node.
-const maxApplicantsPerID = 64
-
-// applicants lists the open connections of each registration ID, the oldest first.
-type applicants struct {
-	mu   sync.Mutex // guards byID
-	byID map[string][]*applicant
-}
-
-// add lists a connection. If the ID has too many, it unlists and returns the oldest connection,
-// which is the most likely to be dead.
-func (l *applicants) add(a *applicant) (oldest *applicant) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.byID == nil {
-		l.byID = map[string][]*applicant{}
-	}
-	key := enrollment.Key(a.who.ID)
-	list := append(l.byID[key], a)
-	if len(list) > maxApplicantsPerID {
-		oldest = list[0]
-		list = slices.Delete(list, 0, 1)
-	}
-	l.byID[key] = list
-	return oldest
-}
-
-func (l *applicants) remove(a *applicant) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	key := enrollment.Key(a.who.ID)
-	l.byID[key] = slices.DeleteFunc(l.byID[key], func(other *applicant) bool { return other == a })
-	if len(l.byID[key]) == 0 {
-		delete(l.byID, key)
-	}
-}

@@ -243,7 +243,7 @@ func TestApplicantsAreBounded(t *testing.T) {
 	}
 
 	var all []*client
-	for range maxApplicantsPerID + 1 {
+	for range ingest.MaxApplicantsPerID + 1 {
 		c, _ := f.connect(applicantHello(level5))
 		all = append(all, c)
 	}

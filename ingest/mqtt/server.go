@@ -33,7 +33,7 @@ type Server struct {
 
 	flapping   flapping
 	wills      wills
-	applicants applicants
+	applicants ingest.Applicants[applicant]
 	failures   *failures
 	shards     [shards]shard
 	coarse     atomic.Int64 // server clock of the last sweep

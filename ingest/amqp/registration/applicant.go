@@ -36,6 +36,7 @@ type applicant struct {
 	ctx      context.Context // ends with the connection
 	cancel   context.CancelFunc
 	requests sync.WaitGroup
+	trusted  sync.Once
 
 	// These are used only by the goroutine that reads the connection.
 	links   int
@@ -63,9 +64,19 @@ func (a *applicant) checkCertificate() {
 	credentials := a.credentials
 	err := a.o.Registrar.Authenticate(ctx, &credentials)
 	if err == nil {
-		a.conn.Trust()
+		a.trust()
 	}
 	a.refused = errors.Is(err, ingest.ErrUnauthorized)
+}
+
+// trust lifts the limits of a handshake from a connection whose credentials are valid.
+func (a *applicant) trust() {
+	a.trusted.Do(func() {
+		a.conn.Trust()
+		if oldest := a.o.applicants.Add(a.credentials.ID, a); oldest != nil {
+			oldest.conn.Close(peer.Errorf(peer.LimitExceeded, "a registration ID can have at most %d connections, and this is the oldest", ingest.MaxApplicantsPerID))
+		}
+	})
 }
 
 func (a *applicant) attach(l *peer.Link) {
@@ -112,4 +123,5 @@ func (a *applicant) watch(now time.Time) {
 func (a *applicant) close() {
 	a.cancel()
 	a.requests.Wait()
+	a.o.applicants.Remove(a.credentials.ID, a)
 }

@@ -17,6 +17,8 @@ type Options struct {
 	// Others makes the handler for a connection that turns out not to be an applicant's.
 	Others func(c *peer.Conn, protocol string) peer.Handler
 	Clock  func() time.Time // nil is time.Now
+
+	applicants *ingest.Applicants[applicant] // set by Handler
 }
 
 // Handler returns a function for peer.Options.Handler. It serves applicants, and passes all other
@@ -25,6 +27,7 @@ func Handler(o Options) func(c *peer.Conn, protocol string) peer.Handler {
 	if o.Clock == nil {
 		o.Clock = time.Now
 	}
+	o.applicants = new(ingest.Applicants[applicant])
 	return func(c *peer.Conn, protocol string) peer.Handler {
 		return &handler{o: &o, conn: c, protocol: protocol, other: o.Others(c, protocol)}
 	}
@@ -68,8 +71,9 @@ func (h *handler) signIn(ctx context.Context, credentials ingest.Applicant) erro
 	if err := h.o.Registrar.Authenticate(ctx, &credentials); err != nil {
 		return signInError(err)
 	}
-	h.conn.Trust()
-	h.applicant.Store(newApplicant(h.o, h.conn, credentials))
+	a := newApplicant(h.o, h.conn, credentials)
+	h.applicant.Store(a)
+	a.trust()
 	return nil
 }
 

@@ -219,6 +219,17 @@ func TestResponsesThatNobodyTakesCloseTheConnection(t *testing.T) {
 	}
 }
 
+func TestOneIDCannotFillTheNode(t *testing.T) {
+	r := newRig(t, peer.Limits{})
+	oldest := r.applicant()
+	for range ingest.MaxApplicantsPerID {
+		r.applicant()
+	}
+	if e := oldest.closedWith(); e.Condition != amqp.ErrCondResourceLimitExceeded {
+		t.Errorf("got %v", e)
+	}
+}
+
 func TestAConnectionEndsWhenItIsIdleOrOld(t *testing.T) {
 	r := newRig(t, peer.Limits{})
 	idle, polling := r.applicant(), r.applicant()

@@ -118,7 +118,7 @@ func (a *applicant) answer(d peer.Delivery, request *codec.Message, r ingest.Reg
 	// The certificate may not have been checked when the first link was attached. A poll's 202 proves
 	// nothing, because the registrar also gives that response when it cannot check the credentials.
 	if r.Status != http.StatusAccepted || operationOf(request) != operationPoll {
-		a.conn.Trust()
+		a.trust()
 	}
 	d.Settle(codec.State{Outcome: codec.Accepted})
 	response := codec.Message{ApplicationProperties: retryAfter[string](r), Data: [][]byte{r.Body}}
