@@ -81,6 +81,10 @@ func (g *Registrar) Register(ctx context.Context, a *ingest.Applicant, body []by
 		}
 		return challengeResponse(blob)
 	}
+	// A group that an operator has just disabled on another node must not create one more device.
+	if err := g.o.Attester.Catalog.CatchUp(ctx); err != nil {
+		return g.errorResponse(a, err)
+	}
 	p, err := g.admit(ctx, a, false)
 	if err == nil && invalid != nil {
 		g.note(a, resultRefused, "invalid_request", invalid.Error())
