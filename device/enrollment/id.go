@@ -20,7 +20,7 @@ func ValidID(id string) error {
 		switch c := id[i]; {
 		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c == '-':
 		case c != '.' && c != '_' && c != ':':
-			return fmt.Errorf("%w: %q may contain only letters, digits and the characters - . _ :", ErrID, id)
+			return fmt.Errorf("%w: %q may contain only letters, digits, hyphens, periods, underscores and colons", ErrID, id)
 		case i == len(id)-1:
 			return fmt.Errorf("%w: %q must end with a letter, a digit or a hyphen", ErrID, id)
 		}
