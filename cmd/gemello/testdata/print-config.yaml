@@ -103,10 +103,12 @@ throttle:
   twin_updates: ""
   jobs: ""
   configurations: ""
+  registrations: ""
   device_messages: 2500/s
   device_requests: 5000/s
   device_connections: 120/min
   device_polls: 5/s
+  device_registrations: 300/min
 ip_filter: []
 logging:
   level: info
