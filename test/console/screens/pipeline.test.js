@@ -88,7 +88,7 @@ test('a pipeline without windows shows records and rows; steps of a script are c
   await page.locator('main table.rows-out td').first().waitFor();
   await page.evaluate((to) => { location.hash = to; }, `#/pipelines/${script}`);
   await page.getByLabel('Query step').selectOption({ label: 'fours' });
-  match(await page.locator('.bar small').first().textContent() ?? '', /^A window closes every 4 seconds\.$/);
+  await page.locator('.bar small', { hasText: /^A window closes every 4 seconds\.$/ }).waitFor();
   ok(page.url().endsWith('step=1'), page.url());
   await Promise.all([flow, script].map((p) => call('DELETE', `pipelines/${p}`)));
 });
