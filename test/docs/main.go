@@ -24,6 +24,7 @@ var pages = []string{
 	"examples/README.md",
 	"docs/guides/connect-a-device.md",
 	"docs/guides/provisioning.md",
+	"docs/guides/several-hubs.md",
 	"docs/guides/write-a-query.md",
 	"docs/guides/test-a-query.md",
 	"docs/guides/use-the-results.md",
