@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/api/profiles"
 	"github.com/gemello/gemello/api/provisioning"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
@@ -169,6 +170,8 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case c.Word(0, "api"):
 		a.Answer(c, a.serve, a.render(c))
+	case profiles.Matches(c):
+		a.Answer(c, a.serveProfile, a.render(c))
 	case a.o.Console != nil:
 		clear(h) // the pages have headers of their own
 		a.o.Console.ServeHTTP(w, r)

@@ -49,7 +49,7 @@ var theAPI = sync.OnceValue(func() *apiDocument {
 // The document has the routes that there are, and no others.
 func TestTheDocumentHasAllRoutes(t *testing.T) {
 	b := newAdminBench(t, func(o *AdminOptions) { o.Metrics = http.NotFoundHandler() })
-	there := map[string]bool{}
+	there := map[string]bool{"GET /debug/pprof/{profile}": true}
 	for path := range b.admin.probes {
 		there["GET /"+path] = true
 	}

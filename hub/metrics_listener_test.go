@@ -47,7 +47,7 @@ func TestTheMetricsListenerServesOnlyMetricsAndHealth(t *testing.T) {
 			return status == http.StatusOK && strings.Contains(body, want)
 		})
 	}
-	for _, path := range []string{"/", "/index.html", "/api/v1/status", "/api/v1/devices", "/metrics/x", "/debug/pprof/"} {
+	for _, path := range []string{"/", "/index.html", "/api/v1/status", "/api/v1/devices", "/metrics/x", "/debug/pprof/", "/debug/pprof/heap"} {
 		if status, body := askAsScraper(t, "GET", address, path, "Authorization", "Bearer "+n.secret); status != http.StatusNotFound {
 			t.Errorf("GET %s: %d %s", path, status, body)
 		}
