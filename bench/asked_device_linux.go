@@ -24,7 +24,7 @@ type askedDevice struct {
 }
 
 func dialAsked(ctx context.Context, node *nodeProcess, c *mqttClient) (*askedDevice, error) {
-	conn, err := dialIdle(ctx, node, c, []string{twinAnswers, methodRequests}, false)
+	conn, err := node.dialIdle(ctx, c, []string{twinAnswers, methodRequests}, false)
 	if err != nil {
 		return nil, fmt.Errorf("cannot connect device %s: %w", c.id, err)
 	}

@@ -50,7 +50,7 @@ func (d *fleetDevice) dial(ctx context.Context) (net.Conn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	return dialIdle(ctx, d.run.node.Load(), &d.client, nil, true)
+	return d.run.node.Load().dialIdle(ctx, &d.client, nil, true)
 }
 
 // publish sends a message each period until the connection fails.

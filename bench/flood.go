@@ -58,7 +58,7 @@ type badDevice struct {
 
 func (b *badDevice) run(ctx context.Context, kind string) {
 	for ctx.Err() == nil {
-		nc, err := dialIdle(ctx, b.node, b.client, nil, false)
+		nc, err := b.node.dialIdle(ctx, b.client, nil, false)
 		if err != nil {
 			// The node refuses it, which is what it has to expect.
 			if b.acts.Add(1); sleep(ctx, time.Millisecond) != nil {

@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"time"
+
+	"github.com/gemello/gemello/api/client"
 )
 
 // Node is a "gemello serve" process with a new data directory, for the workloads in the packages
@@ -73,6 +77,26 @@ func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
 		return 0, fmt.Errorf("cannot read the node's metrics: %w", err)
 	}
 	return sumSamples(text, name)
+}
+
+// CPUProfile records a CPU profile of the node for a duration, and writes the profile to w.
+func (n *Node) CPUProfile(ctx context.Context, d time.Duration, w io.Writer) error {
+	url := fmt.Sprintf("%s/debug/pprof/profile?seconds=%.3f", n.process.info.Admin, d.Seconds())
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Authorization", "Bearer "+n.process.token)
+	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return client.ReadError(resp)
+	}
+	_, err = io.Copy(w, resp.Body)
+	return err
 }
 
 // Failure returns why the node has exited, or nil while the node is running.

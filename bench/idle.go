@@ -59,7 +59,7 @@ func idleOnce(ctx context.Context, o *IdleOptions, secure bool, out io.Writer) e
 	if o.Twins {
 		filters = append(filters, twinAnswers, desiredChanges, methodRequests)
 	}
-	conns, err := connectIdle(ctx, node, clients, filters, secure)
+	conns, err := node.connectIdle(ctx, clients, filters, secure)
 	defer func() {
 		for _, c := range conns {
 			if c != nil {
@@ -88,13 +88,13 @@ func idleOnce(ctx context.Context, o *IdleOptions, secure bool, out io.Writer) e
 	return nil
 }
 
-func connectIdle(ctx context.Context, node *nodeProcess, clients []mqttClient, filters []string, secure bool) ([]net.Conn, error) {
+func (l *mqttListeners) connectIdle(ctx context.Context, clients []mqttClient, filters []string, secure bool) ([]net.Conn, error) {
 	conns := make([]net.Conn, len(clients))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(32)
 	for i := range clients {
 		g.Go(func() (err error) {
-			conns[i], err = dialIdle(ctx, node, &clients[i], filters, secure)
+			conns[i], err = l.dialIdle(ctx, &clients[i], filters, secure)
 			if err != nil {
 				err = fmt.Errorf("cannot connect device %s: %w", clients[i].id, err)
 			}
@@ -105,13 +105,13 @@ func connectIdle(ctx context.Context, node *nodeProcess, clients []mqttClient, f
 }
 
 // dialIdle connects one client with its subscriptions.
-func dialIdle(ctx context.Context, node *nodeProcess, c *mqttClient, filters []string, secure bool) (net.Conn, error) {
+func (l *mqttListeners) dialIdle(ctx context.Context, c *mqttClient, filters []string, secure bool) (net.Conn, error) {
 	var d interface {
 		DialContext(ctx context.Context, network, addr string) (net.Conn, error)
 	} = &net.Dialer{Timeout: 30 * time.Second}
-	addr := node.mqtt
+	addr := l.mqtt
 	if secure {
-		d, addr = &tls.Dialer{Config: node.tls}, node.mqtts
+		d, addr = &tls.Dialer{Config: l.tls}, l.mqtts
 	}
 	nc, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {

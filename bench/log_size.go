@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -267,17 +266,7 @@ func (p *process) peak() int64 {
 // written returns the bytes that the process has given to disks, 0 where the
 // system does not tell.
 func (p *process) written() int64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.PID()))
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(text)) {
-		if rest, ok := strings.CutPrefix(line, "write_bytes:"); ok {
-			n, _ := strconv.ParseInt(strings.TrimSpace(rest), 10, 64)
-			return n
-		}
-	}
-	return 0
+	return procNumber(fmt.Sprintf("/proc/%d/io", p.PID()), "write_bytes:")
 }
 
 // dirBytes returns the size of the files in a directory that is in use.

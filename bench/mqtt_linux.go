@@ -26,7 +26,7 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 	}
 	targets := []target{{name: "gemello", addr: node.mqtt, process: node.process, clients: clients}}
 	if o.Peer {
-		peer, addr, err := startMosquitto(ctx, dir)
+		peer, addr, err := startMosquitto(ctx, dir, o.Host, "")
 		if err != nil {
 			return err
 		}

@@ -25,13 +25,18 @@ import (
 // nodeProcess is a gemello serve of its own with a new data directory.
 type nodeProcess struct {
 	*process
-	info        *hub.RunInfo
+	mqttListeners
+	info     *hub.RunInfo
+	hostname string
+	token    string
+	admin    *client.Client
+	timeout  time.Duration // of each call
+}
+
+// mqttListeners say how clients reach a broker.
+type mqttListeners struct {
 	mqtt, mqtts string // addresses
-	hostname    string
-	token       string
 	tls         *tls.Config
-	admin       *client.Client
-	timeout     time.Duration // of each call
 }
 
 // freshNode starts a node on a new directory under parent, the system's temporary

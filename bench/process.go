@@ -51,8 +51,19 @@ func (p *process) resident() int64 {
 	return statusField(fmt.Sprintf("/proc/%d/status", p.PID()), "VmRSS:")
 }
 
-// startMosquitto starts a broker that keeps nothing, like test/mosquitto.sh.
-func startMosquitto(ctx context.Context, dir string) (p *process, addr string, err error) {
+// wakeUps returns how often the threads of the process have gone to sleep, 0 where the system does
+// not tell. Threads that have exited are not included.
+func (p *process) wakeUps() (n int64) {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", p.PID())) // the pattern is valid
+	for _, file := range threads {
+		n += procNumber(file, "voluntary_ctxt_switches:")
+	}
+	return n
+}
+
+// startMosquitto starts a broker that keeps nothing, like test/mosquitto.sh, on a free port of
+// host. settings are further lines of the listener's configuration.
+func startMosquitto(ctx context.Context, dir, host, settings string) (p *process, addr string, err error) {
 	path, err := exec.LookPath("mosquitto")
 	for _, d := range []string{"/usr/sbin", "/usr/local/sbin"} {
 		if err != nil {
@@ -62,17 +73,17 @@ func startMosquitto(ctx context.Context, dir string) (p *process, addr string, e
 	if err != nil {
 		return nil, "", fmt.Errorf("mosquitto is not installed; install it, or run with --peer=false: %w", err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	if err != nil {
 		return nil, "", err
 	}
 	addr = l.Addr().String()
-	host, port, _ := net.SplitHostPort(addr)
+	_, port, _ := net.SplitHostPort(addr)
 	l.Close()
 	conf := fmt.Sprintf("user %s\npersistence false\nlog_dest none\nmax_queued_messages 0\nmax_inflight_messages 0\nset_tcp_nodelay true\nlistener %s %s\nallow_anonymous true\n",
 		userName(), port, host)
 	file := filepath.Join(dir, "mosquitto.conf")
-	if err := os.WriteFile(file, []byte(conf), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(conf+settings), 0o600); err != nil {
 		return nil, "", err
 	}
 	started, err := child.Start(child.Options{}, path, "-c", file)

@@ -51,6 +51,18 @@ func (l *latencies) merge(o *latencies) {
 	l.n += o.n
 }
 
+// Latencies is a histogram for the workloads in the packages below this one. The zero value is empty.
+type Latencies struct{ l latencies }
+
+// Add counts a duration. A negative duration counts as 0.
+func (l *Latencies) Add(d time.Duration) { l.l.add(d) }
+
+// Quantile returns a quantile to within 2 percent, or 0 if the histogram is empty.
+func (l *Latencies) Quantile(q float64) time.Duration { return l.l.quantile(q) }
+
+// Median returns the middle value, the upper of two, or 0 if there are no values.
+func Median(v []float64) float64 { return median(v) }
+
 // times are so few that each is kept.
 type times []time.Duration
 

@@ -26,21 +26,25 @@ func peakRSS() int64 { return statusField("/proc/self/status", "VmHWM:") }
 func residentNow() int64 { return statusField("/proc/self/status", "VmRSS:") }
 
 // statusField returns a size in bytes from a status file of /proc.
-func statusField(file, name string) int64 {
+func statusField(file, name string) int64 { return procNumber(file, name) << 10 }
+
+// procNumber returns the number after a name in a file of /proc, or 0 if there is none.
+func procNumber(file, name string) int64 {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return 0
 	}
 	for line := range strings.Lines(string(text)) {
 		if rest, ok := strings.CutPrefix(line, name); ok {
-			kb, err := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(rest), "kB")), 10, 64)
-			if err == nil {
-				return kb << 10
-			}
+			n, _ := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(rest), "kB")), 10, 64)
+			return n
 		}
 	}
 	return 0
 }
+
+// Report prints one Go benchmark line for the workloads in the packages below this one.
+func Report(w io.Writer, name string, n int64, metrics ...any) { report(w, name, n, metrics...) }
 
 // report prints one Go benchmark line: name, operations, and pairs of value and
 // unit.

@@ -16,10 +16,20 @@ type nodeOptions struct {
 // onNode makes cmd run such a workload and adds the flags of the node.
 func onNode(cmd *cobra.Command, o nodeOptions, run func(context.Context) error) {
 	var profile string
+	cmd.Flags().StringVar(&profile, "profile", "", "write a CPU profile of the node to this file")
+	onUnprofiledNode(cmd, o, func(ctx context.Context) error {
+		if profile != "" {
+			*o.serveArgs = append(*o.serveArgs, "--cpuprofile", profile)
+		}
+		return run(ctx)
+	})
+}
+
+// onUnprofiledNode is onNode without the flag --profile, for a workload that takes its own profiles.
+func onUnprofiledNode(cmd *cobra.Command, o nodeOptions, run func(context.Context) error) {
 	f := cmd.Flags()
 	f.StringVar(o.dir, "dir", "", "directory for the node's data (default: the system's temporary directory)")
 	f.StringVar(o.host, "host", "127.0.0.1", "loopback address for the node")
-	f.StringVar(&profile, "profile", "", "write a CPU profile of the node to this file")
 	f.StringArrayVar(o.serveArgs, "serve-arg", nil, "extra argument for \"gemello serve\", such as --serve-arg=--log.partitions=4; can be repeated")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
@@ -27,9 +37,6 @@ func onNode(cmd *cobra.Command, o nodeOptions, run func(context.Context) error) 
 		defer stop()
 		if *o.binary, err = os.Executable(); err != nil {
 			return err
-		}
-		if profile != "" {
-			*o.serveArgs = append(*o.serveArgs, "--cpuprofile", profile)
 		}
 		return run(ctx)
 	}
