@@ -1,2 +1,3 @@
-// Package pause provides waits that end early when their context is canceled.
+// Package pause provides waits that end early when their context is canceled, and the ticks that
+// the periodic jobs of a node share.
 package pause
