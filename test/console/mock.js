@@ -70,3 +70,17 @@ export async function until(f, what) {
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }
+
+/** Repeats assertions until they pass, and fails with their last error after 30 s. The console draws
+ * a change in the next animation frame, so a page that is read once after an action may be stale.
+ * @template T @param {() => T | Promise<T>} assertions @returns {Promise<T>} */
+export async function eventually(assertions) {
+  for (const end = Date.now() + 30_000; ;) {
+    try {
+      return await assertions();
+    } catch (e) {
+      if (Date.now() > end) throw e;
+    }
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+}

@@ -12,11 +12,15 @@ import { isTime } from './telemetry-time.js';
 
 /** @typedef {import('../api').Record} LogRecord */
 const SHOWN = 12;
+/** The pauses, in ms, before each attempt to read the rows of a window. */
+const ATTEMPTS = [0, 1000, 2000, 4000, 8000];
 
 /** @param {{ signal: AbortSignal, changed: () => void, news: () => void }} o news: of rows that came by themselves */
 export function outcome({ signal, changed, news }) {
   const state = {
     topic: '', rows: /** @type {LogRecord[]} */ ([]), of: NaN, ofWindow: /** @type {LogRecord[] | null} */ (null), failed: '',
+    /** How many rows the chosen window has produced, if the node has reported that. */
+    produced: Infinity,
   };
   let tail = new AbortController(), asked = new AbortController();
 
@@ -39,8 +43,9 @@ export function outcome({ signal, changed, news }) {
     Object.assign(state, { of: end, ofWindow: null });
     if (!isFinite(end) || !column) return;
     const mine = AbortSignal.any([signal, asked.signal]), instant = new Date(end).toISOString().replace('Z', '0000Z');
-    // A window is shown as closed before its rows are committed, so the rows are read a second time.
-    for (const wait of [0, 2000]) {
+    // A window is shown as closed before its rows are committed, and each partition commits
+    // separately, so the rows are read again until the table is complete.
+    for (const wait of ATTEMPTS) {
       /** @type {LogRecord[]} */
       const found = [];
       try {
@@ -50,7 +55,7 @@ export function outcome({ signal, changed, news }) {
       if (mine.aborted) return;
       state.ofWindow = found;
       changed();
-      if (found.length >= SHOWN) return;
+      if (found.length >= Math.min(SHOWN, state.produced)) return;
     }
   }
 
@@ -58,7 +63,8 @@ export function outcome({ signal, changed, news }) {
   function rows(p, shown, end) {
     const into = p.into ?? [], closed = isFinite(end) && shown !== null && end <= shown.mark, column = endColumn(p.query);
     if (into.length && !into.includes(state.topic)) queueMicrotask(() => output(into[0]));
-    const wanted = closed && column ? end : NaN;
+    const wanted = closed && column ? end : NaN, chosen = shown?.step?.windows.get(end);
+    state.produced = (chosen?.closed ? chosen.rows : undefined) ?? Infinity;
     if (!Object.is(wanted, state.of)) queueMicrotask(() => { if (!Object.is(wanted, state.of)) ofWindow(wanted, column); });
     const list = (isFinite(wanted) && state.ofWindow) || state.rows;
     return h('section', { class: 'sheet' },

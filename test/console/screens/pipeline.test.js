@@ -1,10 +1,13 @@
 // A pipeline in event time: windows that close, why one is open, and what is said of those that don’t run.
-import { equal, match, ok } from 'node:assert/strict';
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { accessible, call, home, stranger, test, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { eventually, mock, until } from '../mock.js';
 
 /** @typedef {import('playwright-core').Page} Page */
 const HOPS = 'SELECT deviceId, COUNT(*) AS n, System.Timestamp() AS windowEnd INTO hops FROM devices TIMESTAMP BY time GROUP BY deviceId, HoppingWindow(second, 10, 2)';
+/** The number of rows in the table of results. */
+const SHOWN = 12;
+const DAY = 86_400_000;
 const name = `hops-${Date.now()}`;
 /** A pipeline of the real node with a time of their own for its records. */
 const hops = () => call('PUT', `pipelines/${name}`, { query: HOPS, late: '5s', outOfOrder: '1s' });
@@ -14,23 +17,25 @@ const facts = (page) => page.evaluate(() => Object.fromEntries([...document.quer
 
 test('a window fills, closes and gives its rows; the clocks add up to the watermark', async () => {
   await hops();
-  // The first window may have seen only a few devices.
-  await until(async () => (await call('GET', 'topics')).topics.some((/** @type {any} */ t) => t.topic === 'hops' && t.records > 0), 'the first rows');
+  // The first windows may have seen only a few devices. All windows after a full one are full.
+  await until(async () => (await call('GET', `pipelines/${name}/time`).catch(() => null))?.windows.some((/** @type {any} */ w) => w.closed && w.rows >= SHOWN), 'a window with enough rows');
   const page = await visit(`#/pipelines/${name}`), picture = page.getByRole('slider', { name: 'Window' });
-  await picture.waitFor();
-  await until(async () => (await facts(page)).Watermark, 'the clocks');
-  const f = await facts(page);
-  match(f['Slowest partition'], /^\d+$/);
-  const [from, less] = f['Newest event time'] ? [f['Newest event time'], -1000] : [f['Latest arrival time'], -5000];
-  equal(ms(from) + less, ms(f.Watermark));
+  // For a moment after a window has closed, its counts are shown in place of the clocks.
+  await eventually(async () => {
+    const f = await facts(page);
+    match(f['Slowest partition'], /^\d+$/);
+    const [from, tolerance] = f['Newest event time'] ? [f['Newest event time'], 1000] : [f['Latest arrival time'], 5000];
+    equal((ms(from) - ms(f.Watermark) + DAY) % DAY, tolerance);
+  });
 
-  // The end of the window in the rows is one that the picture had as open.
+  // A window that the picture had as open closes. The window before the open one has its rows.
   const next = await until(async () => /^ending at (\d\d:\d\d:\d\d), (open|closing)$/.exec(await picture.getAttribute('aria-valuetext') ?? '')?.[1], 'an open window');
-  await page.waitForFunction((end) => [...document.querySelectorAll('.picture tr')].some((tr) => tr.textContent?.includes(`${end}closed`)), next);
+  await page.locator('.picture tr', { hasText: `${next}closed` }).waitFor({ state: 'attached' });
   await picture.press('ArrowUp');
-  const closed = (await page.locator('main aside h2').first().textContent())?.slice('Window ending at '.length);
-  await page.locator('.bar small', { hasText: `Window ending at ${closed}` }).waitFor();
-  await page.waitForFunction((end) => { const ends = [...document.querySelectorAll('.rows-out td time')]; return ends.length > 9 && ends.every((t) => t.textContent === end); }, closed);
+  const end = await until(() => new URLSearchParams(page.url().split('?')[1]).get('at'), 'the window in the address');
+  await page.locator('main aside h2', { hasText: `Window ending at ${end.slice(11, 19)}` }).waitFor();
+  await page.locator('.bar small', { hasText: `Window ending at ${end.slice(11, 19)}` }).waitFor();
+  await eventually(async () => deepEqual(await page.$$eval('.rows-out td time', (all) => all.map((t) => t.getAttribute('datetime'))), Array(SHOWN).fill(end)));
   await accessible(page);
 });
 
@@ -46,14 +51,14 @@ test('a press and the arrow keys ask why, and the address has the answer’s pla
   await page.waitForTimeout(300);
   await page.mouse.up();
   const end = new URL((await asked).url()).searchParams.get('end') ?? '';
-  match(await heading.textContent() ?? '', new RegExp(`^Window ending at ${end.slice(11, 19)}`));
-  ok(page.url().includes(encodeURIComponent(end)), page.url());
+  await heading.getByText(end.slice(11, 19)).waitFor();
+  await page.waitForURL((url) => url.hash.includes(encodeURIComponent(end)));
   await picture.press('ArrowDown');
   const after = new Date(Date.parse(end) + 2000).toISOString().slice(11, 19);
   await page.waitForFunction((t) => document.querySelector('main aside h2')?.textContent?.startsWith(`Window ending at ${t}`), after);
   await page.waitForFunction((t) => document.querySelector('main .command code')?.textContent?.includes(t), after);
   await page.keyboard.press('.');
-  ok(!page.url().includes('at='));
+  await page.waitForURL((url) => !url.hash.includes('at='));
 });
 
 test('with reduced motion the picture takes one step a second, and space stops it', async () => {
@@ -74,8 +79,9 @@ test('with reduced motion the picture takes one step a second, and space stops i
     ok(still ? moved <= 5 : moved > Math.min(5, frames / 4), `${moved} pictures in ${frames} frames`);
     if (still) continue;
     await page.keyboard.press(' ');
-    await page.waitForTimeout(500);
-    equal((await pictures()).moved, 1);
+    await page.getByRole('button', { name: 'Resume', pressed: true }).waitFor();
+    // A window that has just closed still finishes changing its colour.
+    await eventually(async () => equal((await pictures()).moved, 1));
   }
 });
 
@@ -89,7 +95,7 @@ test('a pipeline without windows shows records and rows; steps of a script are c
   await page.evaluate((to) => { location.hash = to; }, `#/pipelines/${script}`);
   await page.getByLabel('Query step').selectOption({ label: 'fours' });
   await page.locator('.bar small', { hasText: /^A window closes every 4 seconds\.$/ }).waitFor();
-  ok(page.url().endsWith('step=1'), page.url());
+  await page.waitForURL(/step=1$/);
   await Promise.all([flow, script].map((p) => call('DELETE', `pipelines/${p}`)));
 });
 
@@ -135,10 +141,11 @@ test('late records fall aside with their reason, and hostile keys are text', asy
   const stream = await until(() => node.streams.find((s) => Object.keys(s.follow).some((n) => n.startsWith('time'))), 'the stream'), now = new Date(), late = new Date(now.getTime() - 8000);
   const sample = [{ event: late, arrival: now, key: hostile, partition: 0, offset: 1, ruling: 'adjusted', reason: 'late' }, { event: late, arrival: now, key: 'd2', partition: 0, offset: 2, ruling: 'side_output', reason: 'late' }];
   stream.send('time', { now, policies: { late: '5s' }, partitions: [{ partition: 0, arrival: now, newest: now, watermark: now, lag: 0, in: 10, out: 0, adjusted: 1, dropped: 1 }], windows: [], sample });
-  await page.getByText('8.0 s late').first().waitFor();
-  const text = await page.locator('main').textContent() ?? '';
-  ok(text.includes('<img src=x onerror=alert(1)>‹U+202E›__proto__'));
-  match(text, /d28\.0 s lateside_output/);
+  await eventually(async () => {
+    const text = await page.locator('main').textContent() ?? '';
+    ok(text.includes('<img src=x onerror=alert(1)>‹U+202E›__proto__'));
+    match(text, /d28\.0 s lateside_output/);
+  });
   equal(await page.locator('main img').count(), 0);
   await node.close();
 });
@@ -175,4 +182,22 @@ test('a window is not called open once some of its rows exist', async (t) => {
   await open.waitFor();
   stream.send('rows', { topic: 'o', partition: 0, offset: 0, timestamp: at(0), key: 'd1', value: { deviceId: 'd1', windowEnd: at(0) } });
   await closing.waitFor();
+});
+
+test('the rows of a closed window are read until all partitions have committed theirs', async (t) => {
+  const query = 'SELECT deviceId, System.Timestamp() AS windowEnd INTO o FROM devices GROUP BY deviceId, TumblingWindow(second, 10)';
+  const now = new Date(), end = new Date(Math.floor(now.getTime() / 10_000 - 1) * 10_000).toISOString();
+  const rows = ['d1', 'd2', 'd3'].map((key, partition) => JSON.stringify({ topic: 'o', partition, offset: 0, timestamp: end, key, value: { deviceId: key, windowEnd: end } }));
+  let committed = 0;
+  const { node, page } = await mocked({
+    'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(pipeline({ query })),
+    'GET topics/o/records': (/** @type {any} */ _, /** @type {any} */ a) => { a.status(200); a.raw.end(`${rows.slice(0, ++committed).join('\n')}\n`); },
+  }, `#/pipelines/p?at=${end}`);
+  t.after(node.close);
+  const stream = await until(() => node.streams.find((s) => ['time', 'rows'].every((name) => Object.keys(s.follow).some((n) => n.startsWith(name)))), 'the stream');
+  stream.send('time', {
+    now, size: '10s', hop: '10s', policies: {}, windows: [{ start: new Date(Date.parse(end) - 10_000), end, closed: true, records: 9, rows: 3 }], sample: [],
+    partitions: [{ partition: 0, arrival: now, newest: now, watermark: now, lag: 0, in: 9, out: 3, adjusted: 0, dropped: 0 }],
+  });
+  await page.locator('.rows-out').getByText('d3').waitFor();
 });
