@@ -16,7 +16,7 @@ type Batch struct {
 	Topic     string
 	Partition int32
 	// Records in offset order, without control records unless they were asked for.
-	// They share memory with the fetch they came in. None with ReaderOptions.Packed.
+	// They share memory with the fetch they came in. With ReaderOptions.Packed, use Take instead.
 	Records []*Record
 	// First is the position before this batch and Next the one after it:
 	// control records and gaps count, so Next may grow with no Records.
@@ -102,6 +102,9 @@ type packedRecords struct {
 	left    int              // records, those to be left out included
 	cursor  batch.Cursor
 	attrs   kgo.RecordAttrs // of the cursor's batch
+
+	// decompressor is set where producers choose the compression. It keeps its decoders between batches.
+	decompressor kgo.Decompressor
 }
 
 // maxUnpacked bounds the records of a compressed batch.
@@ -118,10 +121,12 @@ func (p *packedRecords) take(into *Piece, of *Batch, n int) ([]*Record, error) {
 	into.used = max(into.used, n)
 	records, pointers := into.records[:n], into.pointers[:n]
 	into.headers = into.headers[:0]
+	var r batch.Record
+	name := into.name
 	for i := 0; i < n; {
 		before := len(into.headers)
 		into.at = 0
-		r, headers, ok, err := batch.Next(&p.cursor, into.headers, into.name)
+		headers, ok, err := batch.Next(&p.cursor, &r, into.headers, name)
 		if err != nil {
 			return nil, err
 		}
@@ -137,12 +142,11 @@ func (p *packedRecords) take(into *Piece, of *Batch, n int) ([]*Record, error) {
 			continue
 		}
 		rec := &records[i]
-		*rec = Record{
-			Key: r.Key, Value: r.Value, Timestamp: time.UnixMilli(r.Timestamp),
-			Topic: of.Topic, Partition: of.Partition, Attrs: p.attrs,
-			ProducerEpoch: p.cursor.Epoch, ProducerID: p.cursor.ProducerID, LeaderEpoch: p.cursor.LeaderEpoch,
-			Offset: r.Offset + p.first,
-		}
+		// A composite literal would be built on the stack and then copied.
+		rec.Key, rec.Value, rec.Headers = r.Key, r.Value, nil
+		rec.Offset, rec.Timestamp = r.Offset+p.first, time.UnixMilli(r.Timestamp)
+		rec.Topic, rec.Partition, rec.Attrs = of.Topic, of.Partition, p.attrs
+		rec.ProducerEpoch, rec.ProducerID, rec.LeaderEpoch = p.cursor.Epoch, p.cursor.ProducerID, p.cursor.LeaderEpoch
 		if len(headers) > before {
 			rec.Headers = headers[before:len(headers):len(headers)]
 		}
@@ -188,7 +192,7 @@ func (p *packedRecords) begin() (more bool, err error) {
 			p.left -= int(h.Count)
 			continue
 		}
-		if err := p.cursor.Begin(one, maxUnpacked); err != nil {
+		if err := p.open(&h, one); err != nil {
 			return false, err
 		}
 		o := kgo.RecordAttrsOpts{Codec: kgo.CompressionCodecType(h.Codec()), Transactional: h.Transactional(), Control: h.Control()}
@@ -199,6 +203,19 @@ func (p *packedRecords) begin() (more bool, err error) {
 		return true, nil
 	}
 	return false, nil
+}
+
+// open moves the cursor to the first record of a batch.
+func (p *packedRecords) open(h *batch.Header, one []byte) error {
+	if p.decompressor == nil {
+		return p.cursor.Begin(one, maxUnpacked)
+	}
+	block, err := p.decompressor.Decompress(one[batch.HeaderBytes:], kgo.CompressionCodecType(h.Codec()))
+	if err != nil {
+		return fmt.Errorf("cannot decompress the %s batch at offset %d: %w", h.Codec(), h.Base+p.first, err)
+	}
+	p.cursor.BeginBlock(*h, block)
+	return nil
 }
 
 // leaveOut reports whether the records of a batch are not wanted.

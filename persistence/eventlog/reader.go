@@ -26,8 +26,12 @@ type ReaderOptions struct {
 	ReadUncommitted bool
 
 	// Packed leaves records as the log keeps them until Batch.Take asks for them, where
-	// that is possible: in a log of this process.
+	// that is possible: in a log of this process, or with Backlog.
 	Packed bool
+	// Backlog says that the reader is for partitions that have much to read. With Packed, such a
+	// reader uses less CPU and memory for each record of a log in another process, but more for
+	// each fetch that brings nothing.
+	Backlog bool
 
 	// Budgeted reads through cursors, within the memory that all cursors of the log share:
 	// it is for readers of which there may be many, or that may stall. MaxBytes then bounds
@@ -108,6 +112,11 @@ func (l *Log) newReader(o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
 		return nil, err
 	}
 	r.source = client
+	if o.Packed && o.Backlog {
+		if r.source, err = l.newBacklogSource(o, client); err != nil {
+			return nil, err
+		}
+	}
 	return r, nil
 }
 

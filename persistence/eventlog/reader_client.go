@@ -17,7 +17,17 @@ type clientSource struct {
 	control  bool                        // hand out control records
 	position map[topicPartition]progress // of the assigned partitions
 	missing  map[topicPartition]int      // how often in a row the topic did not exist
+	topicIDs map[topicPartition][16]byte // of partitions whose earlier records were read elsewhere
 }
+
+// origin is where the records before a position came from. It lets the consumer detect that
+// the position has lost its meaning.
+type origin struct {
+	topicID [16]byte // zeros: unknown
+	epoch   int32    // of the leader that wrote the last record
+}
+
+const noEpoch = -1
 
 func (l *Log) newClientSource(o ReaderOptions, more ...kgo.Opt) (*clientSource, error) {
 	level := kgo.ReadCommitted()
@@ -43,6 +53,7 @@ func (l *Log) newClientSource(o ReaderOptions, more ...kgo.Opt) (*clientSource, 
 	return &clientSource{
 		cl: cl, log: l, control: o.control,
 		position: make(map[topicPartition]progress), missing: make(map[topicPartition]int),
+		topicIDs: make(map[topicPartition][16]byte),
 	}, nil
 }
 
@@ -56,17 +67,11 @@ func (r *clientSource) apply(c assignmentChange) {
 	one := map[string][]int32{c.tp.topic: {c.tp.partition}}
 	switch c.kind {
 	case changeAssign:
-		if _, ok := r.position[c.tp]; ok {
-			r.cl.RemoveConsumePartitions(one)
-		}
-		r.cl.ResumeFetchPartitions(one)
-		r.position[c.tp] = progress{c.offset, c.id}
-		r.cl.AddConsumePartitions(map[string]map[int32]kgo.Offset{
-			c.tp.topic: {c.tp.partition: kgo.NoResetOffset().At(r.log.ownOffset(c.tp.topic, c.offset))},
-		})
+		r.assign(c.tp, progress{c.offset, c.id}, origin{epoch: noEpoch})
 	case changeUnassign:
 		delete(r.position, c.tp)
 		delete(r.missing, c.tp)
+		delete(r.topicIDs, c.tp)
 		r.cl.RemoveConsumePartitions(one)
 		r.cl.ResumeFetchPartitions(one)
 	case changePause:
@@ -76,10 +81,39 @@ func (r *clientSource) apply(c assignmentChange) {
 	}
 }
 
+func (r *clientSource) assign(tp topicPartition, at progress, from origin) {
+	one := map[string][]int32{tp.topic: {tp.partition}}
+	if _, ok := r.position[tp]; ok {
+		r.cl.RemoveConsumePartitions(one)
+	}
+	r.cl.ResumeFetchPartitions(one)
+	r.position[tp], r.topicIDs[tp] = at, from.topicID
+	r.cl.AddConsumePartitions(map[string]map[int32]kgo.Offset{
+		tp.topic: {tp.partition: kgo.NoResetOffset().At(r.log.ownOffset(tp.topic, at.next)).WithEpoch(from.epoch)},
+	})
+}
+
+// replaced reports whether records come from a new topic that has the name of the partition's.
+func (r *clientSource) replaced(tp topicPartition, id [16]byte) bool {
+	want, none := r.topicIDs[tp], [16]byte{}
+	return id != want && id != none && want != none
+}
+
+// eachPartition is [kgo.Fetches.EachPartition] with the ID of the topic.
+func eachPartition(fetches kgo.Fetches, visit func(p kgo.FetchTopicPartition, topicID [16]byte)) {
+	for _, f := range fetches {
+		for _, t := range f.Topics {
+			for _, p := range t.Partitions {
+				visit(kgo.FetchTopicPartition{Topic: t.Topic, FetchPartition: p}, t.TopicID)
+			}
+		}
+	}
+}
+
 // batches turns fetches into batches. An error that is not about a topic is
 // returned.
 func (r *clientSource) batches(fetches kgo.Fetches) (batches []Batch, err error) {
-	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+	eachPartition(fetches, func(p kgo.FetchTopicPartition, topicID [16]byte) {
 		if p.Err != nil {
 			switch {
 			case errors.Is(p.Err, context.Canceled), errors.Is(p.Err, context.DeadlineExceeded):
@@ -99,6 +133,10 @@ func (r *clientSource) batches(fetches kgo.Fetches) (batches []Batch, err error)
 		at, ok := r.position[tp]
 		if !ok {
 			return // unassigned meanwhile
+		}
+		if r.replaced(tp, topicID) {
+			batches = r.failed(batches, tp, ErrNoTopic)
+			return
 		}
 		first := r.log.first(p.Topic)
 		if n := len(p.Records); n > 0 {

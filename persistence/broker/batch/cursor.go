@@ -1,9 +1,6 @@
 package batch
 
-import (
-	"encoding/binary"
-	"fmt"
-)
+import "fmt"
 
 // Cursor walks over the records of batches, one at a time. The zero value is at the end.
 type Cursor struct {
@@ -26,46 +23,83 @@ func (c *Cursor) Begin(b []byte, limit int) (err error) {
 			return err
 		}
 	}
-	*c = Cursor{h, block, h.Count}
+	c.BeginBlock(h, block)
 	return nil
 }
 
-// Next decodes the next record and appends its headers to dst; ok is false after the last one.
+// BeginBlock goes to the first record of a batch whose block the caller has decompressed.
+func (c *Cursor) BeginBlock(h Header, block []byte) { *c = Cursor{h, block, h.Count} }
+
+// Next decodes the next record into r and appends its headers to dst; ok is false after the last one.
 // Raw and Headers of the record are not set. Names of headers are what name makes of their
 // bytes. What a header is called in Go is the caller's choice, so that none has to be copied.
 func Next[H ~struct {
 	Key   string
 	Value []byte
-}](c *Cursor, dst []H, name func([]byte) string) (r Record, headers []H, ok bool, err error) {
+}](c *Cursor, r *Record, dst []H, name func([]byte) string) (headers []H, ok bool, err error) {
 	if c.left == 0 {
 		if len(c.block) != 0 {
-			return r, dst, false, fmt.Errorf("%w: %d unexpected bytes after the last record", ErrRecords, len(c.block))
+			return dst, false, fmt.Errorf("%w: %d unexpected bytes after the last record", ErrRecords, len(c.block))
 		}
-		return r, dst, false, nil
+		return dst, false, nil
 	}
-	size, n := binary.Varint(c.block)
-	if n <= 0 || size < 0 || size > int64(len(c.block)-n) {
-		return r, dst, false, fmt.Errorf("%w: a record has an invalid length", ErrRecords)
+	size, at := varintAt(c.block, 0)
+	if size < 0 || size > int64(len(c.block)-at) {
+		return dst, false, fmt.Errorf("%w: a record has an invalid length", ErrRecords)
 	}
-	end := n + int(size)
-	p := parser{b: c.block[n:end]}
-	p.skip(1) // attributes, unused
-	ts := p.varint()
-	delta := p.varint()
-	r.Key = p.bytes()
-	r.Value = p.bytes()
-	for range p.count() {
-		key := p.bytes()
-		if key == nil {
-			p.bad = true // a header's key may not be null
+	b := c.block[:at+int(size)]
+	ts, at := varintAt(b, at+1) // after the attributes, which are unused
+	delta, at := varintAt(b, at)
+	size, at = varintAt(b, at)
+	r.Key, at = bytesAt(b, at, size)
+	size, at = varintAt(b, at)
+	r.Value, at = bytesAt(b, at, size)
+	count, at := varintAt(b, at)
+	for ; count > 0 && at < len(b); count-- {
+		var key, value []byte
+		size, at = varintAt(b, at)
+		if key, at = bytesAt(b, at, size); key == nil {
+			break // a header's key may not be null
 		}
-		dst = append(dst, H{name(key), p.bytes()})
+		size, at = varintAt(b, at)
+		value, at = bytesAt(b, at, size)
+		dst = append(dst, H{name(key), value})
 	}
-	if p.bad || len(p.b) != 0 || delta < 0 || delta > int64(c.LastDelta) {
-		return r, dst, false, fmt.Errorf("%w: cannot decode the fields of a record", ErrRecords)
+	if at != len(b) || count != 0 || delta < 0 || delta > int64(c.LastDelta) {
+		return dst, false, fmt.Errorf("%w: cannot decode the fields of a record", ErrRecords)
 	}
-	r.Offset, r.Timestamp = c.Base+delta, c.timeOf(ts)
-	c.block = c.block[end:]
+	r.Offset, r.Timestamp = c.Base+delta, c.FirstTimestamp+ts
+	if c.Attributes&appendTimeBit != 0 {
+		r.Timestamp = c.MaxTimestamp
+	}
+	c.block = c.block[len(b):]
 	c.left--
-	return r, dst, true, nil
+	return dst, true, nil
+}
+
+// varintAt returns the varint at b[at:] and the position after it. After a fault, that position is
+// beyond the end of b, so all later reads fail too. Unlike the methods of parser, varintAt and
+// bytesAt are inlined and keep their state in registers.
+func varintAt(b []byte, at int) (v int64, next int) {
+	var u uint64
+	for shift := uint(0); uint(at) < uint(len(b)) && (shift < 63 || b[at] < 2); shift += 7 {
+		c := b[at]
+		at++
+		if u |= uint64(c&0x7f) << (shift & 63); c < 0x80 {
+			return int64(u>>1) ^ -int64(u&1), at
+		}
+	}
+	return 0, len(b) + 1
+}
+
+// bytesAt returns a field of a size, nil for the size -1, and the position after the field.
+func bytesAt(b []byte, at int, size int64) (field []byte, next int) {
+	switch {
+	case size == -1:
+		return nil, at
+	case size < 0 || size > int64(len(b)-at):
+		return nil, len(b) + 1
+	}
+	next = at + int(size)
+	return b[at:next:next], next
 }

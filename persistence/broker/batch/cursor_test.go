@@ -15,7 +15,8 @@ func walk(b []byte) (found []string, err error) {
 	}
 	var headers []Field
 	for {
-		r, h, ok, err := Next(&c, headers[:0], func(b []byte) string { return string(b) })
+		var r Record
+		h, ok, err := Next(&c, &r, headers[:0], func(b []byte) string { return string(b) })
 		if err != nil || !ok {
 			return found, err
 		}
@@ -48,7 +49,8 @@ func TestACursorFindsWhatWasBuilt(t *testing.T) {
 	}
 }
 
-// FuzzCursor has a cursor accept the batches that Check accepts, with as many records.
+// FuzzCursor has a cursor accept the batches that Check accepts, with as many records, and
+// reject those that Records rejects.
 func FuzzCursor(f *testing.F) {
 	var w Builder
 	w.Add(1000, []byte("a"), []byte("1"), []Field{{"kind", []byte("x")}})
@@ -69,6 +71,14 @@ func FuzzCursor(f *testing.F) {
 		found, walked := walk(b)
 		if err == nil && (walked != nil || len(found) != int(c.Count)) {
 			t.Errorf("%d records, %v; Check says %+v", len(found), walked, c)
+		}
+		if h, err := Peek(b); err == nil && h.Count >= 0 {
+			var iterated error
+			for _, iterated = range Records(b, 1<<20) {
+			}
+			if (walked == nil) != (iterated == nil) {
+				t.Errorf("the cursor says %v, Records says %v", walked, iterated)
+			}
 		}
 		if walked != nil && !errors.Is(walked, ErrRecords) && !errors.Is(walked, ErrTruncated) && !errors.Is(walked, ErrMagic) && !errors.Is(walked, ErrTooLarge) {
 			t.Errorf("error %v", walked)
