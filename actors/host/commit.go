@@ -14,12 +14,12 @@ import (
 //
 // # When one begins
 //
-//   - CommitEvery after the last, if there is anything to commit (loop);
+//   - every CommitEvery, if there is anything to commit (commitRegular);
 //   - at once when the effects fill the core's share of memory (afterApply);
-//   - sooner than regular at the end of a burst (commitSoon);
+//   - early for rare rows, and at the end of a burst (commitEarly);
 //   - before the store is written, and on both sides of a change of plans: there the
 //     core waits for it (flush, change);
-//   - without anything to commit every Heartbeat, as a sign of life (maybeCommit).
+//   - without anything to commit every Heartbeat, as a sign of life (commitDue).
 //
 // # Who has it
 //

@@ -282,6 +282,6 @@ func (w *warm) promote(ctx context.Context) (err error) {
 	w.core.Suppress(false)
 	now := w.group.Clocks()
 	w.arrival.resume(windows.Tick(r.Checkpoint.Arrival), w.core.Arrival(), w.down(r.Checkpoint, now), w.moment(now))
-	w.lastFlush, w.lastCommit = now.At, now.At.Add(w.phase()-w.group.CommitEvery)
+	w.lastFlush, w.lastCommit = now.At, now.At.Add(-w.group.CommitEvery)
 	return nil
 }

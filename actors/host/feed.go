@@ -129,7 +129,7 @@ func (f *Feed) Run(ctx context.Context) error {
 	var others sync.WaitGroup
 	others.Go(func() { f.poll(ctx, f.behind) })
 	others.Go(func() {
-		for pause.For(ctx, caughtUp) {
+		for pause.Tick(ctx, caughtUp) {
 			f.part(time.Now())
 		}
 	})
@@ -171,8 +171,12 @@ func (f *Feed) part(now time.Time) {
 
 // Watch asks the log for the ends of all topics that are read, until ctx ends: a
 // core is idle only by the log's own word.
+//
+// The log stamps a record before it syncs the record, so an answer may lack records with slightly
+// earlier timestamps. The answer therefore counts for half a tick before the question.
 func (f *Feed) Watch(ctx context.Context) error {
-	for pause.For(ctx, f.group.IdleTick) {
+	margin := f.group.IdleTick / 2
+	for pause.Tick(ctx, f.group.IdleTick) {
 		for _, topic := range f.topics() {
 			asked := f.group.Clocks()
 			stable, err := f.group.Log.Stable(ctx, topic)
@@ -180,7 +184,7 @@ func (f *Feed) Watch(ctx context.Context) error {
 				f.group.Logger.Debug("cannot get the end offset of a topic", "topic", topic, "err", err)
 				continue
 			}
-			f.known(topic, stable, asked)
+			f.known(topic, stable, Reading{asked.At.Add(-margin), asked.Stamp.Add(-margin)})
 		}
 	}
 	return nil
@@ -202,6 +206,7 @@ func (f *Feed) known(topic string, stable map[int32]int64, asked Reading) {
 	for p, at := range stable {
 		if a := f.assigned[topicPartition{topic, p}]; a != nil {
 			a.queue.known(at, asked)
+			signal(a.queue.answered)
 		}
 	}
 }

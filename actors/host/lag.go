@@ -2,23 +2,25 @@ package host
 
 import (
 	"context"
+	"maps"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
-// lagEvery is how often offsets go to the consumer group of the hub's name.
-const lagEvery = 5 * time.Second
+const (
+	// lagEvery is how often offsets go to the consumer group of the hub's name.
+	lagEvery = 5 * time.Second
+	// republishEvery is the same for offsets that have not changed, which the log would let expire.
+	republishEvery = 10 * time.Minute
+)
 
 // PublishOffsets commits the cores' offsets to a consumer group, for the ecosystem's lag
 // tools, until ctx ends. They are never read back, so errors are ignored (design 4).
 func (g *Group) PublishOffsets(ctx context.Context, name string) error {
-	t := time.NewTicker(lagEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-t.C:
-		}
+	var published map[string]map[int32]int64
+	var publishedAt time.Time
+	for pause.Tick(ctx, lagEvery) {
 		offsets := map[string]map[int32]int64{}
 		for _, s := range g.Statuses() {
 			if s.Committed == 0 {
@@ -34,10 +36,14 @@ func (g *Group) PublishOffsets(ctx context.Context, name string) error {
 			}
 		}
 		g.checkRetention(ctx)
-		if len(offsets) > 0 {
-			if err := g.Log.CommitGroupOffsets(ctx, name, offsets); err != nil {
-				g.Logger.Debug("cannot commit offsets to the hub's consumer group", "group", name, "err", err)
-			}
+		if len(offsets) == 0 || maps.EqualFunc(offsets, published, maps.Equal) && time.Since(publishedAt) < republishEvery {
+			continue
 		}
+		if err := g.Log.CommitGroupOffsets(ctx, name, offsets); err != nil {
+			g.Logger.Debug("cannot commit offsets to the hub's consumer group", "group", name, "err", err)
+			continue
+		}
+		published, publishedAt = offsets, time.Now()
 	}
+	return nil
 }

@@ -16,25 +16,14 @@ import (
 // input that it depends on can expire.
 const flushEvery = 10 * time.Minute
 
-// burst is how many records a core that has caught up does not hold back until
-// the next regular commit: the end of a backlog or a burst is committed at once,
-// a trickle pays for no further transactions.
-const burst = 4096
-
 // loop feeds the core until an error or the end of ctx. Whatever reaches the core comes
 // by one of its cases, so that nothing in the core needs a lock, and a barrier is a case
 // that takes longer.
 func (t *term) loop(ctx context.Context) error {
-	o := t.group
-	commit := time.NewTicker(t.phase())
-	defer commit.Stop()
-	idle := time.NewTicker(o.IdleTick)
-	defer idle.Stop()
-	t.soon = time.NewTimer(time.Hour)
-	defer t.soon.Stop()
+	defer t.startSchedule()()
 	t.openLanes(ctx)
 	defer t.closeLanes()
-	for resting := false; ; {
+	for {
 		t.feedLanes()
 		select {
 		case <-ctx.Done():
@@ -43,6 +32,8 @@ func (t *term) loop(ctx context.Context) error {
 			if err := t.drain(ctx); err != nil {
 				return err
 			}
+		case <-t.queue.answered:
+			t.tickDue = true
 		case due := <-t.lanes.ready:
 			if err := t.stepLane(ctx, due); err != nil {
 				return err
@@ -63,61 +54,21 @@ func (t *term) loop(ctx context.Context) error {
 			if err := t.endCommit(c); err != nil {
 				return err
 			}
-			t.commitSoon()
-		case <-idle.C:
-			if err := t.tick(ctx); err != nil {
+		case <-t.schedule.early.C:
+			if err := t.commitEarly(ctx); err != nil {
 				return err
 			}
-		case <-t.soon.C:
-			if err := t.maybeCommit(ctx); err != nil {
+		case <-t.schedule.regular.C:
+			if err := t.commitRegular(ctx); err != nil {
 				return err
 			}
-		case <-commit.C:
-			// A core that has nothing to commit looks half as often. What comes
-			// first after a rest is committed at once.
-			if resting = t.atRest(); resting {
-				commit.Reset(2 * t.commitPeriod())
-			} else {
-				commit.Reset(t.commitPeriod())
-			}
-			if err := t.maybeCommit(ctx); err != nil {
-				return err
-			}
-			t.report()
 		}
-		if resting && !t.atRest() {
-			resting = false
-			commit.Reset(t.phase())
+		if err := t.tick(); err != nil {
+			return err
 		}
+		t.endRest()
+		t.planEarly()
 	}
-}
-
-// heartbeat is how often the core commits without anything to commit; 0: never. Among
-// several processes the devices core speaks for all cores of its partition.
-func (t *term) heartbeat() time.Duration {
-	if t.group.Owners != nil && t.Kind != KindDevices {
-		return 0
-	}
-	return t.group.Heartbeat
-}
-
-// commitPeriod is how often the core looks for something to commit. Heartbeats must not
-// wait for rare commits.
-func (t *term) commitPeriod() time.Duration {
-	if beat := t.heartbeat(); t.group.Owners != nil && beat > 0 {
-		return min(t.group.CommitEvery, beat/4)
-	}
-	return t.group.CommitEvery
-}
-
-// atRest reports whether there is nothing to commit or to wait for.
-func (t *term) atRest() bool { return !t.dirty && t.inflight == nil && t.core.Effects().Empty() }
-
-// phase is when in the period of commits this core's turn comes: if all committed
-// at the same moment, devices would wait for their answers meanwhile.
-func (t *term) phase() time.Duration {
-	n := time.Duration(t.group.Partitions)
-	return t.group.CommitEvery * (time.Duration(t.Partition)%n + 1) / n
 }
 
 // drain applies one batch, in pieces: a commit need not wait for the end of a large
@@ -164,7 +115,6 @@ func (t *term) drain(ctx context.Context) error {
 		t.core.Skip(b.Next)
 		t.Hooks.Noted(t.core)
 	}
-	t.commitSoon()
 	return nil
 }
 
@@ -239,13 +189,6 @@ func (t *term) applyInSteps(ctx context.Context, rec *eventlog.Record) error {
 	return err
 }
 
-// commitSoon has a burst committed soon when there is no more of it.
-func (t *term) commitSoon() {
-	if t.uncommitted >= burst && t.queue.lag(t.core.Position()) == 0 {
-		t.soon.Reset(t.group.CommitEvery/10 - t.group.Now().Sub(t.lastCommit))
-	}
-}
-
 // touch tells the core which keys come next.
 func (t *term) touch(recs []*eventlog.Record) {
 	t.keys = t.keys[:0]
@@ -262,7 +205,7 @@ func (t *term) afterApply(ctx context.Context) error {
 	t.Hooks.Applied(e)
 	t.Hooks.Noted(t.core)
 	full := e.Bytes() >= t.group.commitShare()
-	if !full && t.group.Now().Sub(t.lastCommit) < t.group.CommitEvery {
+	if !full && !t.overdue() {
 		return nil
 	}
 	if t.inflight != nil {
@@ -279,6 +222,7 @@ func (t *term) afterApply(ctx context.Context) error {
 // stamp tells the core what the clocks say.
 func (t *term) stamp() {
 	now := t.moment(t.group.Clocks())
+	t.timeRows(now)
 	t.core.Stamp(t.arrival.estimate(now), now.wall)
 }
 
@@ -299,14 +243,19 @@ func (t *term) moment(r Reading) moment {
 	return moment{windows.TickOf(r.Stamp), r.At.Sub(t.start)}
 }
 
-// tick advances an idle partition's clock; a partition that has not caught up
-// never consults the wall clock.
-func (t *term) tick(ctx context.Context) error {
+// tick advances an idle partition's clock, once for each answer that [Feed.Watch] gets from the log.
+// A partition that has not caught up never consults the wall clock.
+func (t *term) tick() error {
+	if !t.tickDue {
+		return nil
+	}
 	asked, idle := t.queue.idleSince(t.core.Position())
 	if !idle || !t.tryRows() {
 		return nil
 	}
 	defer t.giveRows()
+	t.tickDue = false
+	t.timeRows(t.moment(t.group.Clocks()))
 	at := t.moment(asked)
 	if err := t.core.Tick(t.arrival.idle(at), at.wall); err != nil {
 		return err
@@ -315,20 +264,7 @@ func (t *term) tick(ctx context.Context) error {
 		t.dirty = true
 		t.Hooks.Applied(e)
 	}
-	return t.maybeFlush(ctx)
-}
-
-// maybeCommit begins a commit when there is something to commit and none is
-// under way; a heartbeat commits an unchanged checkpoint so that others see a
-// live owner.
-func (t *term) maybeCommit(ctx context.Context) error {
-	beat := t.heartbeat()
-	due := t.dirty || !t.core.Effects().Empty() || beat > 0 && t.group.Now().Sub(t.lastCommit) >= beat
-	if t.inflight != nil || !due {
-		return nil
-	}
-	t.beginCommit(ctx, false)
-	return t.maybeFlush(ctx)
+	return nil
 }
 
 // report updates the figures that need the core.

@@ -17,8 +17,9 @@ const (
 // it when the host has drained the queue to a third. Pausing a partition throws
 // away what the client has buffered for it, so the two are far apart.
 type queue struct {
-	ready chan struct{} // holds one token while batches wait
-	high  int
+	ready    chan struct{} // holds one token while batches wait
+	answered chan struct{} // holds one token after Feed.Watch has asked the log
+	high     int
 
 	mu      sync.Mutex // guards the following; nothing is called while it is held
 	batches []eventlog.Batch
@@ -30,7 +31,7 @@ type queue struct {
 
 // newQueue returns a queue for a share of a node's input in memory.
 func newQueue(share int) *queue {
-	return &queue{ready: make(chan struct{}, 1), high: max(queueLeast, min(queueMost, share))}
+	return &queue{ready: make(chan struct{}, 1), answered: make(chan struct{}, 1), high: max(queueLeast, min(queueMost, share))}
 }
 
 // push appends a batch and reports whether the partition must be paused now.
@@ -43,10 +44,7 @@ func (q *queue) push(b eventlog.Batch) (pause bool) {
 		q.paused, pause = true, true
 	}
 	q.mu.Unlock()
-	select {
-	case q.ready <- struct{}{}:
-	default:
-	}
+	signal(q.ready)
 	return pause
 }
 
@@ -65,12 +63,17 @@ func (q *queue) pop() (b eventlog.Batch, ok, resume bool) {
 		q.paused, resume = false, true
 	}
 	if len(q.batches) > 0 {
-		select {
-		case q.ready <- struct{}{}:
-		default:
-		}
+		signal(q.ready)
 	}
 	return b, true, resume
+}
+
+// signal puts a token into a channel that holds one, unless the channel has its token already.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
 }
 
 // full reports whether the feed holds the partition back.

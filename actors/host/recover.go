@@ -41,7 +41,7 @@ func (t *term) restore(ctx context.Context, r Restoring) error {
 		return fmt.Errorf("cannot restore the state of %s: %w", t.Name, err)
 	}
 	t.core = c
-	t.lastFlush, t.lastCommit = g.Now(), g.Now().Add(t.phase()-g.CommitEvery)
+	t.lastFlush, t.lastCommit = g.Now(), g.Now().Add(-g.CommitEvery)
 	t.Host.flushed.Store(from)
 	if r.Checkpoint == nil {
 		return nil

@@ -88,10 +88,7 @@ func (g *Group) Floor(topic string, partition int32) (offset int64, ok bool) {
 func (g *Group) RaiseFloor(topic string, partition int32, offset int64) {
 	for _, h := range g.All() {
 		if h.Source == topic && h.Partition == partition && h.flushed.Load() < offset {
-			select {
-			case h.saveNow <- struct{}{}:
-			default:
-			}
+			signal(h.saveNow)
 		}
 	}
 }

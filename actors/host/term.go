@@ -78,7 +78,7 @@ type term struct {
 	uncommitted int         // records applied since then
 	lastCommit  time.Time
 	lastFlush   time.Time
-	soon        *time.Timer // to the commit of a burst
+	schedule    schedule
 
 	numbers eventNumbers // as of the newest commit
 
@@ -90,6 +90,7 @@ type term struct {
 	// Clocks.
 	start   time.Time
 	arrival arrivalClock
+	tickDue bool // the log has said where the input ends, and the idle clock has not moved since
 
 	sourceID [16]byte // of the input topic; known of pipelines
 

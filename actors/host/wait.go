@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -68,9 +67,10 @@ func (t *term) serveWhileWaiting(ctx context.Context, wait <-chan struct{}) erro
 		return err
 	}
 	t.giveRows()
-	commit := time.NewTimer(t.group.CommitEvery - t.group.Now().Sub(t.lastCommit))
-	defer commit.Stop()
+	t.schedule.follows = true
 	for waiting := true; waiting || t.lanes.held != nil; {
+		t.endRest()
+		t.planEarly()
 		t.feedLanes()
 		var err error
 		select {
@@ -90,10 +90,10 @@ func (t *term) serveWhileWaiting(ctx context.Context, wait <-chan struct{}) erro
 			t.answer(r)
 		case c := <-t.committed:
 			err = t.endCommit(c)
-		case <-commit.C:
-			commit.Reset(t.group.CommitEvery)
-			err = t.maybeCommit(ctx)
-			t.report()
+		case <-t.schedule.early.C:
+			err = t.commitEarly(ctx)
+		case <-t.schedule.regular.C:
+			err = t.commitRegular(ctx)
 		}
 		if err != nil {
 			return err

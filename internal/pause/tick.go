@@ -6,9 +6,9 @@ import (
 )
 
 // tickOffset is how long after a whole second the ticks fall. Windows end at whole seconds, and the
-// clock of an idle partition trails the wall clock by the time that a record takes to be read. With
-// this offset, the first tick after the end of a window closes the window.
-const tickOffset = 100 * time.Millisecond
+// clock of an idle partition trails the wall clock by a little over half a second. With this offset,
+// the first tick after the end of a window closes the window.
+const tickOffset = 600 * time.Millisecond
 
 // UntilTick returns the time until the next tick of a periodic job, which is above 0 and at most period.
 //

@@ -16,7 +16,7 @@ func TestJobsTickTogetherWheneverTheyStart(t *testing.T) {
 			if wait := first.Sub(start); wait <= max(0, period-time.Second) || wait > period {
 				t.Errorf("the first wait for a period of %v took %v", period, wait)
 			}
-			if at := time.Duration(first.Nanosecond()); at%min(period, time.Second) != tickOffset {
+			if at := time.Duration(first.Nanosecond()); (at-tickOffset)%min(period, time.Second) != 0 {
 				t.Errorf("a period of %v ticks %v after a whole second", period, at)
 			}
 			For(t.Context(), 7*time.Millisecond) // the job's work

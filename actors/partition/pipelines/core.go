@@ -84,6 +84,7 @@ type Core struct {
 	event        partition.Record // of several in a record
 	shuffled     shuffled         // scratch of merge
 	sharing      sharing
+	rare         rareRows
 	twins        twinState
 	references   references
 	watches      []*watch     // nil: nobody looks at a pipeline
@@ -171,6 +172,7 @@ func (c *Core) rescan() {
 	for i, r := range others {
 		r.env = c.scanner.Env(len(c.pipes) + i)
 	}
+	c.listSenders()
 	c.planTwins()
 	c.bindReferences()
 	for _, p := range c.pipes {
@@ -216,7 +218,7 @@ func (c *Core) Take(next *partition.Effects) *partition.Effects {
 		l.tell()
 	}
 	e := c.effects
-	c.effects = next
+	c.effects, c.rare.found = next, false
 	return e
 }
 

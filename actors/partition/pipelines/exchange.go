@@ -66,6 +66,7 @@ func (p *pipeline) sendRow(row *stage.Row) {
 			"the row has %d bytes, and at most %d can be sent to another partition; select fewer or shorter columns", size, c.o.MaxRow))
 		return
 	}
+	p.wrote()
 	if from == 0 || row.Time > b.newest {
 		b.newest = row.Time
 	}

@@ -3,6 +3,7 @@ package pipelines
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
@@ -88,6 +89,8 @@ type pipeline struct {
 
 	into   uint32             // number of the result topic
 	intoOf *partition.Effects // where into holds
+
+	rareFrom time.Duration // from when its next row is rare: see rareRows
 
 	handed int64 // rows that went from one node to a stage or to another partition
 

@@ -45,6 +45,7 @@ func (p *pipeline) project(r *partition.Record) error {
 	p.noteRecordInput(r)
 	e.Done(topic, b, from, mid)
 	p.figures.Out++
+	p.wrote()
 	return nil
 }
 
@@ -99,6 +100,7 @@ func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error 
 		p.windowError(q, env, res, p.core.tooLarge(len(b)-from))
 		return nil
 	}
+	p.wrote()
 	if res.Kind != windows.Final || res.Revision > 0 {
 		e.WithHeaders(
 			partition.Header{Key: "kind", Value: []byte(res.Kind.String())},

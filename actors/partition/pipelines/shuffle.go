@@ -128,6 +128,7 @@ func (p *pipeline) send(res *windows.Result) error {
 	s := p.shuffled(shufflePartial, res.Last)
 	s.partial = res.Partial
 	e.Done(topic, s.append(b), from, mid)
+	p.wrote()
 	return nil
 }
 
