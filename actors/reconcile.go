@@ -11,8 +11,6 @@ import (
 // reconcileLoop makes routing and the running pipelines those of the settings: after each
 // change, and every few seconds, since a topic that was missing may have come.
 func (n *Node) reconcileLoop(ctx context.Context) error {
-	t := time.NewTicker(3 * time.Second)
-	defer t.Stop()
 	var u upgrade
 	for {
 		_, version := n.settings.Versioned("")
@@ -25,7 +23,7 @@ func (n *Node) reconcileLoop(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-n.settings.Changed:
-		case <-t.C:
+		case <-pause.NextTick(3 * time.Second):
 		}
 	}
 }

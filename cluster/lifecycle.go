@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // maxEvicted is how many actors are asked to end when a message finds MaxActivations reached.
@@ -86,11 +88,9 @@ func (c *Cluster) passivate(a *activation, ctx actor.ReceiverContext, p idleProb
 
 func (c *Cluster) sweepEvery(d time.Duration) {
 	defer close(c.swept)
-	t := time.NewTicker(d)
-	defer t.Stop()
 	for {
 		select {
-		case <-t.C:
+		case <-pause.NextTick(d):
 			c.sweep()
 		case <-c.quit:
 			return

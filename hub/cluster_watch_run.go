@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// watchEvery is how often the clusterWatch gets the node's outlook.
+	// watchEvery is how often the clusterWatch of a cluster member gets the node's outlook.
 	watchEvery = 250 * time.Millisecond
-	// A node that has a Kafka for itself asks it every probeEvery, and waits for probeWithin.
+	// A single node gets its outlook every probeEvery. If it uses Kafka, it also asks Kafka then, and
+	// waits for probeWithin.
 	probeEvery  = time.Second
 	probeWithin = 5 * time.Second
 	// resignWithin bounds how long a stop waits for the log to record that it is a clean one.
@@ -27,7 +28,7 @@ func (n *nodeServers) watchCluster(ctx context.Context) {
 	// Only a member of a cluster follows the log all the time. The embedded log needs no probe: it
 	// is part of this process, and the disk component reports what is wrong with it.
 	probe, every := len(n.cfg.Log.Kafka) > 0 && n.cfg.Cluster.Listen == "", watchEvery
-	if probe {
+	if n.cfg.Cluster.Listen == "" {
 		every = probeEvery
 	}
 	for {
@@ -39,7 +40,7 @@ func (n *nodeServers) watchCluster(ctx context.Context) {
 			return
 		}
 		n.watch.observe(&o, n.Env.Clock.Now())
-		pause.For(ctx, every)
+		pause.Tick(ctx, every)
 	}
 }
 

@@ -4,9 +4,12 @@ import (
 	"context"
 	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // gcPercent lets the collector run less often than Go's default while the heap
@@ -14,7 +17,7 @@ import (
 // batches of records, and collecting them early is a tenth of its CPU time.
 const gcPercent = 200
 
-// memoryLook is how often it is looked what is in use; a node can grow by some
+// memoryLook is how often a busy node checks what is in use. The node can grow by some
 // megabytes meanwhile.
 const memoryLook = 100 * time.Millisecond
 
@@ -24,18 +27,50 @@ const memoryLook = 100 * time.Millisecond
 // time would free nothing. What a user set in GOGC and GOMEMLIMIT stands.
 func LimitMemory(ctx context.Context, bytes int64) {
 	l := newCollectorLimit(bytes, math.MaxInt64)
-	go func() {
-		tick := time.NewTicker(memoryLook)
-		defer tick.Stop()
-		for {
+	go watchMemory(ctx, func() bool {
+		l.follow(memoryInUse())
+		return false
+	})
+}
+
+// watchMemory calls look until ctx ends: every memoryLook while the collector runs or look asks for
+// more, and otherwise once a second. Apart from stacks, only a collection changes what is known to be
+// in use, so an idle process need not wake up for it.
+func watchMemory(ctx context.Context, look func() (more bool)) {
+	const looksAfterCollection = 10
+	collected := make(chan struct{}, 1)
+	notifyCollections(ctx, collected)
+	for left := 0; ctx.Err() == nil; {
+		if left > 0 {
+			left--
+			pause.Tick(ctx, memoryLook)
+		} else {
 			select {
 			case <-ctx.Done():
-				return
-			case <-tick.C:
-				l.follow(memoryInUse())
+			case <-collected:
+				left = looksAfterCollection
+			case <-pause.NextTick(time.Second):
 			}
 		}
-	}()
+		if look() {
+			left = max(left, 1)
+		}
+	}
+}
+
+// notifyCollections puts a token into a channel after collections, until ctx ends.
+func notifyCollections(ctx context.Context, collected chan<- struct{}) {
+	// The object has a pointer, because the runtime may keep small objects without one alive together.
+	runtime.AddCleanup(new(*byte), func(struct{}) {
+		if ctx.Err() != nil {
+			return
+		}
+		notifyCollections(ctx, collected)
+		select {
+		case collected <- struct{}{}:
+		default:
+		}
+	}, struct{}{})
 }
 
 // collectorLimit is the limit at which the collector runs more often. It follows what is

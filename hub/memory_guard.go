@@ -48,16 +48,10 @@ func (g *MemoryGuard) isShort() bool { return g.Since.Load() != 0 }
 
 // run looks until ctx ends.
 func (g *MemoryGuard) run(ctx context.Context) {
-	tick := time.NewTicker(memoryLook)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-tick.C:
-			g.look(now)
-		}
-	}
+	watchMemory(ctx, func() bool {
+		g.look(time.Now())
+		return g.isShort()
+	})
 }
 
 // look compares what is in use with the budget. Sources go on when an eighth of

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/disk"
 )
@@ -147,12 +148,10 @@ func (d *nodeDisk) watch(log *broker.Server, logger *slog.Logger) (stop func()) 
 	end, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
-		tick := time.NewTicker(diskLook)
-		defer tick.Stop()
 		var said time.Time // zero: there is nothing wrong
 		for {
 			select {
-			case <-tick.C:
+			case <-pause.NextTick(diskLook):
 			case <-end:
 				return
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -140,7 +141,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	var g run.Group
 	g.Add(func() error { return Run(ctx, cfg, env) }, stop)
 	g.Add(func() error {
-		ticker := time.NewTicker(certificateCheck)
+		ticker := pause.NewTicker(ctx, certificateCheck)
 		defer ticker.Stop()
 		env.Identity.Watch(ctx, ticker.C)
 		return nil

@@ -30,6 +30,7 @@ import (
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/ingest/mqtt"
 	"github.com/gemello/gemello/ingest/websocket"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/transfer"
 )
@@ -154,7 +155,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	g.Add(func() error { n.files.Run(ctx); return nil }, func(error) { cancel() })
 	g.Add(func() error { return n.blobJobs.Run(ctx) }, func(error) { cancel() })
 	g.Add(func() error {
-		ticker := time.NewTicker(certificateCheck)
+		ticker := pause.NewTicker(ctx, certificateCheck)
 		defer ticker.Stop()
 		cas.Watch(ctx, ticker.C)
 		return nil

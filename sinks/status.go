@@ -150,7 +150,7 @@ func (w *Worker) reportFailing() {
 
 // measureRegularly keeps the metrics current until ctx ends. It sends no request for an idle sink.
 func (w *Worker) measureRegularly(ctx context.Context) {
-	for pause.For(ctx, measureInterval) {
+	for pause.Tick(ctx, measureInterval) {
 		w.mu.Lock()
 		behind := w.status.Lag > 0
 		for _, p := range w.partitions {

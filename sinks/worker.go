@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -123,8 +124,6 @@ func (w *Worker) wakeUp() {
 func (w *Worker) Run(ctx context.Context) {
 	var measuring sync.WaitGroup
 	measuring.Go(func() { w.measureRegularly(ctx) })
-	ticker := time.NewTicker(tickInterval)
-	defer ticker.Stop()
 	w.sync(ctx, 0)
 	close(w.synced)
 	for tick := 1; ctx.Err() == nil; tick++ {
@@ -133,7 +132,7 @@ func (w *Worker) Run(ctx context.Context) {
 			continue
 		case <-w.wake:
 			tick = 0
-		case <-ticker.C:
+		case <-pause.NextTick(tickInterval):
 		}
 		w.sync(ctx, tick)
 	}

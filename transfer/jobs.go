@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Registry is the hub's devices as lines of text; *api.Mover is one.
@@ -129,8 +130,6 @@ func (js *Jobs) signal() {
 
 // Run runs the hub's jobs while they are this process's to run, until ctx ends.
 func (js *Jobs) Run(ctx context.Context) error {
-	tick := time.NewTicker(js.poll)
-	defer tick.Stop()
 	for {
 		if r, err := js.due(); err != nil {
 			js.Logger.Warn("cannot check for pending import and export jobs", "err", err)
@@ -141,7 +140,7 @@ func (js *Jobs) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-js.wake:
-		case <-tick.C:
+		case <-pause.NextTick(js.poll):
 		}
 	}
 }
@@ -164,8 +163,6 @@ func (js *Jobs) due() (*record, error) {
 // watch ends a run when the job is cancelled, or is another process's. It returns when ctx
 // ends.
 func (js *Jobs) watch(ctx context.Context, id string, stop context.CancelCauseFunc) {
-	tick := time.NewTicker(js.poll)
-	defer tick.Stop()
 	for {
 		if r, err := js.due(); err == nil && (r == nil || r.ID != id) {
 			stop(errOutrun)
@@ -175,7 +172,7 @@ func (js *Jobs) watch(ctx context.Context, id string, stop context.CancelCauseFu
 		case <-ctx.Done():
 			return
 		case <-js.wake:
-		case <-tick.C:
+		case <-pause.NextTick(js.poll):
 		}
 	}
 }

@@ -12,13 +12,12 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Run reconciles the configurations of the partitions of this process with the settings,
 // and has the devices and modules evaluated after a change, until ctx ends.
 func (cf *Configurator) Run(ctx context.Context) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
 	for {
 		for p := range cf.registry.Partitions() {
 			if !cf.registry.Owns(p) {
@@ -32,7 +31,7 @@ func (cf *Configurator) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-cf.wake:
-		case <-tick.C:
+		case <-pause.NextTick(pollInterval):
 		}
 	}
 }

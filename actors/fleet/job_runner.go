@@ -14,6 +14,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Bounds of the work on jobs.
@@ -82,8 +83,6 @@ func (js *JobRunner) signal() {
 // that has the partition of its own record.
 func (js *JobRunner) Run(ctx context.Context) error {
 	defer js.group.Wait()
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
 	for {
 		if err := js.begin(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
 			js.Logger.Warn("cannot check for pending jobs", "err", err)
@@ -92,7 +91,7 @@ func (js *JobRunner) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-js.wake:
-		case <-tick.C:
+		case <-pause.NextTick(pollInterval):
 		}
 	}
 }

@@ -70,7 +70,7 @@ type stored struct {
 func (s *Store) Run(ctx context.Context, hub Hub) error {
 	k := s.newKeeper(hub)
 	var last string
-	for pause.For(ctx, keepEvery) {
+	for pause.Tick(ctx, keepEvery) {
 		err := k.step(ctx)
 		if err == nil {
 			last = ""

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // pendingRequests are the requests whose control record was appended and that wait for the
@@ -130,16 +130,10 @@ func (p *pendingRequests) answer(replies []partition.Reply) {
 // longer than RequestTimeout. One ticker serves all requests, which are tens of thousands a
 // second.
 func (p *pendingRequests) runExpiry(ctx context.Context) error {
-	t := time.NewTicker(RequestTimeout / 2)
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-			p.expire()
-		case <-ctx.Done():
-			return nil
-		}
+	for pause.Tick(ctx, RequestTimeout/2) {
+		p.expire()
 	}
+	return nil
 }
 
 // expire fails the requests without a deadline that were pending at its last call already.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/users"
 )
 
@@ -136,15 +137,8 @@ func (g *Gate) Run(ctx context.Context) {
 }
 
 func every(ctx context.Context, d time.Duration, f func()) {
-	t := time.NewTicker(d)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-			f()
-		}
+	for pause.Tick(ctx, d) {
+		f()
 	}
 }
 

@@ -181,7 +181,7 @@ func (w *Watch) CheckWrite() error {
 
 // Run checks the other nodes and logs each change of the result until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
-	for w.look(ctx); pause.For(ctx, lookEvery); {
+	for w.look(ctx); pause.Tick(ctx, lookEvery); {
 		w.look(ctx)
 	}
 }

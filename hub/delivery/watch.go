@@ -65,7 +65,7 @@ func (a *alarmMetrics) update(before, now []sinkapi.Status) {
 // and scrapes read its results, so they never wait for the log or for another node.
 func (m *Manager) watch(ctx context.Context) {
 	var lossesStored time.Time
-	for pause.For(ctx, watchInterval) {
+	for pause.Tick(ctx, watchInterval) {
 		round, cancel := context.WithTimeout(ctx, watchTimeout)
 		list := m.look(round)
 		if now := m.o.Now(); now.Sub(lossesStored) >= lossInterval && m.storeLosses(round) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/users"
@@ -73,8 +74,6 @@ func (l *Log) Close() error {
 
 // follow applies changes of the settings until ctx ends.
 func (l *Log) follow(ctx context.Context) {
-	ticker := time.NewTicker(lookEvery)
-	defer ticker.Stop()
 	failing := false
 	for {
 		var written <-chan struct{}
@@ -93,7 +92,7 @@ func (l *Log) follow(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-written:
-		case <-ticker.C:
+		case <-pause.NextTick(lookEvery):
 		}
 	}
 }

@@ -31,3 +31,10 @@ func NextTick(period time.Duration) <-chan time.Time { return time.After(UntilTi
 
 // Tick waits for the next tick of a periodic job, see [UntilTick], and reports whether ctx is still alive.
 func Tick(ctx context.Context, period time.Duration) bool { return For(ctx, UntilTick(period)) }
+
+// NewTicker waits for the next tick of a second, or for the end of ctx. It returns a ticker that starts
+// then, for a caller that needs a channel and a period of whole seconds.
+func NewTicker(ctx context.Context, period time.Duration) *time.Ticker {
+	Tick(ctx, time.Second)
+	return time.NewTicker(period)
+}

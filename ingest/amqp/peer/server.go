@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/codec"
 	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // ErrServerClosed is what Serve returns after Shutdown.
@@ -153,11 +154,9 @@ func (s *Server) each(f func(*Conn)) {
 const sweepInterval = time.Second
 
 func (s *Server) sweepAll() {
-	t := time.NewTicker(sweepInterval)
-	defer t.Stop()
 	for {
 		select {
-		case <-t.C:
+		case <-pause.NextTick(sweepInterval):
 			s.sweep()
 		case <-s.gone:
 			return

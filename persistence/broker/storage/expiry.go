@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // txnInterval is how often time-outs of transactions are looked at.
@@ -15,18 +17,17 @@ func (l *Log) housekeepingLoop() {
 		return
 	}
 	ctx := context.Background()
-	txns := time.NewTicker(txnInterval)
-	defer txns.Stop()
-	rounds := time.NewTicker(l.opts.Housekeeping)
-	defer rounds.Stop()
+	txns, rounds := pause.NextTick(txnInterval), pause.NextTick(l.opts.Housekeeping)
 	for {
 		var err error
 		select {
 		case <-l.stop:
 			return
-		case <-txns.C:
+		case <-txns:
+			txns = pause.NextTick(txnInterval)
 			err = l.expireTxns(ctx)
-		case <-rounds.C:
+		case <-rounds:
+			rounds = pause.NextTick(l.opts.Housekeeping)
 			err = l.housekeep(ctx)
 		}
 		if err != nil && !errors.Is(err, ErrClosed) && !errors.Is(err, errStorage) {

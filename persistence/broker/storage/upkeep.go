@@ -3,7 +3,8 @@ package storage
 import (
 	"errors"
 	"sync"
-	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // upkeep is what retention, compaction and DeleteRecords have in common.
@@ -27,13 +28,11 @@ func (l *Log) upkeepLoop() {
 	if l.opts.Housekeeping < 0 {
 		return
 	}
-	rounds := time.NewTicker(l.opts.Housekeeping)
-	defer rounds.Stop()
 	for {
 		select {
 		case <-l.stop:
 			return
-		case <-rounds.C:
+		case <-pause.NextTick(l.opts.Housekeeping):
 		}
 		err := l.keepUp(l.now())
 		if err != nil && !errors.Is(err, ErrClosed) && !errors.Is(err, errStorage) && !errors.Is(err, errNoDatabase) {
