@@ -59,7 +59,7 @@ func (g *Group) NewFeed() (*Feed, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.MaxWait = 20 * time.Millisecond
+	o.MaxWait, o.Backlog = 20*time.Millisecond, true
 	behind, err := g.Log.NewReader(o)
 	if err != nil {
 		quiet.Close()
