@@ -278,5 +278,6 @@ func (b *build) put(p *partition, raw []byte, next, maxTime int64) {
 		b.set(keyMark(p.uid, p.open.first), p.open.encode())
 		p.open = noMark
 	}
+	b.appended = append(b.appended, newBatch{p, base, next, raw})
 	b.touch(p)
 }

@@ -24,6 +24,7 @@ type build struct {
 	ops                  []*op
 	bytes                int
 	records, recordBytes int64
+	appended             []newBatch
 	parts                []*partition
 	producers            []dirtyProducer
 	txns                 []*txn

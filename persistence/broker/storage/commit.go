@@ -54,6 +54,7 @@ func (l *Log) commit(b *build) result {
 		l.metrics.commit(b, r.took)
 	}
 	b.recycle()
+	l.tail.add(b.appended)
 	if b.directory != nil {
 		l.directory.Store(b.directory)
 	}

@@ -46,6 +46,10 @@ func open(t testing.TB, o Options) *Log {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// With a tail cache this small, tests read both from the cache and from the database.
+	l.tail.mu.Lock()
+	defer l.tail.mu.Unlock()
+	l.tail.ring = l.tail.ring[:500]
 	return l
 }
 

@@ -17,6 +17,7 @@ type Log struct {
 	opts    Options
 	engine  *engine
 	queue   *queue
+	tail    tailCache
 	space   *space
 	down    atomic.Pointer[error] // why nothing can be written; nil: it can
 	metrics *metrics
@@ -57,6 +58,7 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 		opts: o, queue: newQueue(),
 		commits: make(chan *build), committed: make(chan result, 1), stop: make(chan struct{}),
 	}
+	l.tail.ring = make([]byte, o.CacheBytes/tailShare)
 	if l.engine, err = newEngine(o); err != nil {
 		return nil, err
 	}

@@ -21,6 +21,7 @@ type partition struct {
 
 	published atomic.Pointer[positions] // read by anyone
 	conf      atomic.Pointer[config]    // read by anyone
+	tail      []cachedBatch             // guarded by tailCache.mu
 
 	watchMu sync.Mutex    // guards watch
 	watch   chan struct{} // nil: nobody waits

@@ -12,7 +12,8 @@ import (
 )
 
 // Read returns whole batches from an offset on, appended to buf. It never waits
-// for the sequencer. Each batch is verified: damage is CorruptMessage and a line
+// for the sequencer. The newest batches come from memory. Each batch that comes
+// from the database is verified: damage is CorruptMessage and a line
 // in the log, unless good batches come before it, which are returned first.
 // Errors: UnknownTopicOrPartition; OffsetOutOfRange, with the positions filled
 // in; CorruptMessage; KafkaStorageError.
@@ -34,6 +35,10 @@ func (l *Log) Read(r Read, buf []byte) Fetched {
 			end = pos.stable
 		}
 		if r.Offset >= end {
+			return nil
+		}
+		var cached bool
+		if f.Batches, cached = l.tail.read(p, r, end, buf); cached {
 			return nil
 		}
 		var src pebble.Reader = db

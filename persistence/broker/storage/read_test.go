@@ -84,6 +84,7 @@ func TestDamageIsToldAndNeverGivenOut(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+	l.tail.add([]newBatch{{p: l.directory.Load().partition(tp)}}) // empties the cache
 	f := l.Read(Read{TopicPartition: tp, MaxBytes: 1 << 20}, nil)
 	if h, err := batch.Peek(f.Batches); f.Err != nil || err != nil || h.Size() != len(f.Batches) || h.Base != 0 {
 		t.Errorf("what is good before it comes first: %+v", f)

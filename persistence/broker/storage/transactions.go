@@ -366,6 +366,7 @@ func (b *build) mark(p *partition, id int64, epoch int16, commit bool) {
 	if first >= 0 && !commit {
 		v := abortedValue{producer: id, first: first, stable: p.stable()}
 		b.set(keyAborted(p.uid, at), v.encode())
+		b.appended = append(b.appended, newBatch{p: p})
 	}
 }
 
