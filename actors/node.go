@@ -102,7 +102,7 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 		return nil, err
 	}
 	n.options.Partitions = info.Partitions
-	o.Appender.Compress = o.Compress
+	o.Appender.Compress, o.Appender.CanWait = o.Compress, registry.IsTelemetry
 	if n.appender, err = n.log.NewAppender(o.Appender); err != nil {
 		return nil, err
 	}

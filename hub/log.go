@@ -67,6 +67,7 @@ func logOptions(cfg *config.Config, env *Env) eventlog.Options {
 	return eventlog.Options{
 		Seeds: cfg.Log.Kafka, ClientID: "gemello", Logger: env.Logger,
 		Replication: int16(cfg.Log.Replication), MinInsync: int16(cfg.Log.MinInsync), Clock: env.Clock,
+		SyncWait: time.Duration(cfg.Log.SyncWait),
 	}
 }
 

@@ -82,6 +82,17 @@ func (reg *Registry) append(ctx context.Context, r *eventlog.Record, done func(e
 	})
 }
 
+// IsTelemetry reports whether a record of the device log holds telemetry. Only these records may
+// wait for a shared sync, because a caller is waiting for the reply to most other records.
+func IsTelemetry(r *eventlog.Record) bool {
+	for _, h := range r.Headers {
+		if h.Key == device.HeaderKind {
+			return string(h.Value) == device.KindTelemetry
+		}
+	}
+	return false
+}
+
 // clockHeader returns the header with the wall clock of this node, and the time that stands for
 // the log's until that sets the timestamp.
 func (reg *Registry) clockHeader() (eventlog.Header, time.Time) {

@@ -114,6 +114,9 @@ func (c *Config) validateLog() error {
 	if l.RetentionBytes < minBytes {
 		return c.Bad("log.retention_bytes", l.RetentionBytes.String(), "a size of at least 1MiB", "")
 	}
+	if d := time.Duration(l.SyncWait); d < 0 || d > time.Second {
+		return c.Bad("log.sync_wait", l.SyncWait.String(), "a duration of at most 1s, or 0 to turn the wait off", "")
+	}
 	if d := time.Duration(l.MaxTransaction); d < time.Second || d > MaxTransaction {
 		return c.Bad("log.max_transaction", l.MaxTransaction.String(), "a duration from 1s to "+Duration(MaxTransaction).String(), "")
 	}

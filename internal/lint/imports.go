@@ -19,7 +19,7 @@ type direction struct {
 // persistence keeps log and stores; actors own one partition each; the cluster
 // says where; api and console show it; cmd connects.
 var directions = []direction{
-	{from: []string{"device", "windows", "windows/graph", "console", "internal/duration", "internal/invariants", "persistence", "persistence/pace"}, not: []string{"..."},
+	{from: []string{"device", "windows", "windows/graph", "console", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/geo", "windows/graph", "windows/timezone", "internal/spelling"},
 		why: "text to plan is a pure function"},

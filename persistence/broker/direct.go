@@ -19,32 +19,27 @@ type (
 	Read     = storage.Read
 	Fetched  = storage.Fetched
 	Aborted  = storage.Aborted
+
+	WriteOptions = storage.WriteOptions
 )
 
 // ErrClosed is what direct appends get after Close.
 var ErrClosed = storage.ErrClosed
 
-// Append writes record batches, all durable in one sync, and calls done once, after
-// it; see storage.Log.
-func (s *Server) Append(batches []Append, done func([]Appended)) {
-	s.count(batches)
-	s.log.Append(batches, done)
-}
-
-// Commit is Append for the last batches of a transaction, which it commits.
-func (s *Server) Commit(batches []Append, done func([]Appended)) {
-	s.count(batches)
-	s.log.Commit(batches, done)
-}
-
-func (s *Server) count(batches []Append) {
+// Write writes record batches, all durable in one sync, and calls done once, after
+// the sync; see storage.Log.
+func (s *Server) Write(batches []Append, o WriteOptions, done func([]Appended)) {
 	bytes := 0
 	for i := range batches {
 		bytes += len(batches[i].Batch)
 	}
 	s.metrics.appended.Add(float64(bytes))
 	s.metrics.appends.Add(float64(len(batches)))
+	s.log.Write(batches, o, done)
 }
+
+// Sync starts the writes that were left for later.
+func (s *Server) Sync() { s.log.Sync() }
 
 // Read returns what is in a partition from an offset on, in memory of its own; likely is how
 // many bytes that probably has. See storage.

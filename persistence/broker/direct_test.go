@@ -27,7 +27,7 @@ func TestBatchesOfTheSameProcessAreReadByClients(t *testing.T) {
 	entry.Topic, entry.Partition = "events", 1
 	for range 2 { // the second time it is a repetition
 		done := make(chan []Appended, 1)
-		s.Append([]Append{entry}, func(r []Appended) { done <- r })
+		s.Write([]Append{entry}, WriteOptions{}, func(r []Appended) { done <- r })
 		if r := <-done; r[0].Err != nil || r[0].Base != 0 {
 			t.Fatalf("%+v", r[0])
 		}

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/persistence/syncwait"
 )
 
 // AppenderOptions bound an appender.
@@ -32,6 +31,9 @@ type AppenderOptions struct {
 	// Compress compresses large batches, if the log is in this process: its disk has much less
 	// to write then.
 	Compress bool
+	// CanWait selects the records that may wait for a shared sync (Options.SyncWait). If it is nil,
+	// no record waits.
+	CanWait func(*Record) bool
 }
 
 // Appender writes records outside transactions: idempotent, acks=all, ordered
@@ -44,6 +46,8 @@ type Appender struct {
 	minWeight int64               // of a record, so that budget bounds their number as well
 	clock     *nodetime.Clock
 	log       *Log
+	canWait   func(*Record) bool
+	leave     func() // removes the producer from the log's scheduler
 }
 
 // producer sends the records of an appender: in the order of the calls within a partition,
@@ -51,10 +55,11 @@ type Appender struct {
 type producer interface {
 	// produce takes a record whose key, value and headers have size bytes. It
 	// sets its partition and, before done, its offset.
-	produce(r *Record, size int, done func(*Record, error))
+	produce(r *Record, size int, p patience, done func(*Record, error))
 	// produceAll takes records of one topic and key. done gets an error unless the log has
 	// acknowledged all.
-	produceAll(all []Record, done func(error))
+	produceAll(all []Record, size int, p patience, done func(*Record, error))
+	syncwait.Writer
 	flush(ctx context.Context) error
 	close()
 }
@@ -84,6 +89,8 @@ func (l *Log) NewAppender(o AppenderOptions) (*Appender, error) {
 		metrics:   l.metrics,
 		clock:     l.opts.Clock,
 		log:       l,
+		canWait:   o.CanWait,
+		leave:     l.syncs.Add(out),
 		budget:    semaphore.NewWeighted(int64(o.MaxBytes)),
 		maxBytes:  int64(o.MaxBytes),
 		minWeight: int64(max(1, o.MaxBytes/o.MaxRecords)),
@@ -111,7 +118,9 @@ func (a *Appender) Append(ctx context.Context, r *Record, done func(*Record, err
 	if r.Timestamp.IsZero() {
 		r.Timestamp = a.clock.Stamp()
 	}
-	a.producer.produce(r, size, func(r *Record, err error) {
+	p := a.patienceOf(r)
+	a.producer.produce(r, size, p, func(r *Record, err error) {
+		p.acknowledged()
 		if err = a.finish(r.Topic, weight, 1, size, err); err == nil {
 			r.Offset += a.log.first(r.Topic)
 		}
@@ -128,21 +137,52 @@ func (a *Appender) AppendAll(ctx context.Context, all []Record, done func(error)
 		done(nil)
 		return
 	}
-	topic, size, weight := all[0].Topic, 0, int64(0)
-	for i := range all {
-		one := recordSize(&all[i])
-		size += one
-		weight += max(int64(one), a.minWeight)
-		if all[i].Timestamp.IsZero() {
-			all[i].Timestamp = a.clock.Stamp()
-		}
-	}
-	weight, err := a.admit(ctx, topic, weight)
+	size, weight := a.weigh(all)
+	weight, err := a.admit(ctx, all[0].Topic, weight)
 	if err != nil {
 		done(err)
 		return
 	}
-	a.producer.produceAll(all, func(err error) { done(a.finish(topic, weight, len(all), size, err)) })
+	a.produceAll(all, size, weight, done)
+}
+
+// TryAppendAll is AppendAll for a caller that must not wait. If the appender is over its limits,
+// TryAppendAll returns false, takes no record and does not call done.
+func (a *Appender) TryAppendAll(all []Record, done func(error)) bool {
+	if len(all) == 0 {
+		done(nil)
+		return true
+	}
+	size, weight := a.weigh(all)
+	if !a.budget.TryAcquire(weight) {
+		return false
+	}
+	a.produceAll(all, size, weight, done)
+	return true
+}
+
+// weigh returns the bytes of records, and how much of the budget they take.
+func (a *Appender) weigh(all []Record) (size int, weight int64) {
+	for i := range all {
+		one := recordSize(&all[i])
+		size += one
+		weight += max(int64(one), a.minWeight)
+	}
+	return size, min(weight, a.maxBytes)
+}
+
+// produceAll passes on records that were admitted with a weight.
+func (a *Appender) produceAll(all []Record, size int, weight int64, done func(error)) {
+	for i := range all {
+		if all[i].Timestamp.IsZero() {
+			all[i].Timestamp = a.clock.Stamp()
+		}
+	}
+	topic, n, p := all[0].Topic, len(all), a.patienceOf(&all[0])
+	a.producer.produceAll(all, size, p, func(_ *Record, err error) {
+		p.acknowledged()
+		done(a.finish(topic, weight, n, size, err))
+	})
 }
 
 func recordSize(r *Record) int {
@@ -190,56 +230,21 @@ func (a *Appender) Flush(ctx context.Context) error {
 
 // Close fails what is not acknowledged yet, with ErrClosed; it may still
 // arrive. Call Flush first to avoid that.
-func (a *Appender) Close() { a.producer.close() }
-
-// clientProducer is a producer for any log. It uses the Kafka client.
-type clientProducer struct {
-	cl        *kgo.Client
-	deadlines deliveryDeadlines
-}
-
-func (l *Log) newClientProducer(o AppenderOptions) (*clientProducer, error) {
-	cl, err := l.client(
-		kgo.RecordPartitioner(kgo.BasicConsistentPartitioner(func(string) func(*Record, int) int {
-			return func(r *Record, n int) int { return int(Partition(r.Key, int32(n))) }
-		})),
-		kgo.RequiredAcks(kgo.AllISRAcks()),
-		kgo.ProducerLinger(o.Linger),
-		kgo.ProducerBatchMaxBytes(o.MaxBatchBytes),
-		kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.UnknownTopicRetries(unknownTopicRetries),
-		// Room is counted by the appender, so the client's own limit must not be
-		// met first.
-		kgo.MaxBufferedRecords(o.MaxRecords+1),
-	)
-	if err != nil {
-		return nil, err
-	}
-	return &clientProducer{cl, deliveryDeadlines{timeout: o.DeliveryTimeout}}, nil
-}
-
-func (p *clientProducer) produce(r *Record, _ int, done func(*Record, error)) {
-	p.cl.Produce(p.deadlines.context(), r, done)
-}
-
-func (p *clientProducer) produceAll(all []Record, done func(error)) {
-	one := whenAll(len(all), done)
-	all = slices.Clone(all)
-	for i := range all {
-		all[i].Headers = slices.Clone(all[i].Headers)
-	}
-	for i := range all {
-		p.produce(&all[i], 0, func(_ *Record, err error) { one(err) })
-	}
+func (a *Appender) Close() {
+	a.leave()
+	a.producer.close()
 }
 
 // whenAll returns what is to be called n times, the last of which calls done, with the first error
 // that there was.
-func whenAll(n int, done func(error)) func(error) {
+func whenAll(n int, done func(*Record, error)) func(*Record, error) {
+	if n == 1 {
+		return done
+	}
 	var left atomic.Int32
 	var failed atomic.Pointer[error]
 	left.Store(int32(n))
-	return func(err error) {
+	return func(_ *Record, err error) {
 		if err != nil {
 			failed.CompareAndSwap(nil, &err)
 		}
@@ -247,12 +252,9 @@ func whenAll(n int, done func(error)) func(error) {
 			return
 		}
 		if first := failed.Load(); first != nil {
-			done(*first)
+			done(nil, *first)
 			return
 		}
-		done(nil)
+		done(nil, nil)
 	}
 }
-
-func (p *clientProducer) flush(ctx context.Context) error { return p.cl.Flush(ctx) }
-func (p *clientProducer) close()                          { p.cl.Close() }

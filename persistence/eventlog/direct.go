@@ -15,7 +15,8 @@ import (
 //
 // Records are put into batches where they arrive. One goroutine gives the log a
 // request with the first batch of each partition, and the next request when that is
-// durable.
+// durable. Records that wait for a shared sync do not wake that goroutine: the scheduler's
+// goroutine sends them, unless a record that cannot wait takes them along earlier.
 type directProducer struct {
 	log       *broker.Server
 	linger    time.Duration
@@ -26,12 +27,14 @@ type directProducer struct {
 
 	wake    chan struct{}          // holds a token when there may be something to send
 	results chan []broker.Appended // of the request that was sent
+	sender  *directSender
 	cancel  context.CancelFunc
 	stopped chan struct{} // closed when the goroutine has ended
 
 	mu         sync.Mutex // guards the following; not held while the log or a sender is called
 	partitions map[topicPartition]*partition
 	queued     []*partition  // those with batches that were not sent
+	due        bool          // the queued batches are not waiting for a shared sync
 	flushing   int           // calls of flush, during which no batch lingers
 	unacked    int           // deliveries whose done was not called
 	drained    chan struct{} // closed when unacked is 0; nil: nobody waits for it
@@ -42,12 +45,12 @@ type directProducer struct {
 // partition has the batches for one partition. It is guarded by directProducer.mu.
 type partition struct {
 	topicPartition
-	sequence int32          // of the next record; owned by run's goroutine
+	sequence int32          // of the next record; guarded by directSender.sending
 	batches  []*recordBatch // those that were not sent; the last one takes records
 }
 
 // recordBatch is a batch with the callbacks of its records. It is guarded by
-// directProducer.mu until it is sent, and then owned by run's goroutine.
+// directProducer.mu until it is sent, and then by directSender.sending.
 type recordBatch struct {
 	partition *partition
 	since     time.Time // when the first record came
@@ -80,12 +83,13 @@ func newDirectProducer(log *broker.Server, o AppenderOptions, p *packers) *direc
 		wake:      make(chan struct{}, 1), results: make(chan []broker.Appended, 1),
 		cancel: cancel, stopped: make(chan struct{}), partitions: map[topicPartition]*partition{},
 	}
-	go d.run(ctx)
+	d.sender = &directSender{directProducer: d, ctx: ctx, timer: time.NewTimer(time.Hour), id: -1}
+	go d.sender.run()
 	return d
 }
 
 // produce takes a record, which takes at most size bytes in a batch, for its partition.
-func (d *directProducer) produce(r *Record, size int, done func(*Record, error)) {
+func (d *directProducer) produce(r *Record, size int, p patience, done func(*Record, error)) {
 	d.mu.Lock()
 	if d.closed {
 		d.mu.Unlock()
@@ -97,20 +101,19 @@ func (d *directProducer) produce(r *Record, size int, done func(*Record, error))
 	c.batch.AddPacked(r.Timestamp.UnixMilli(), r.Key, r.Value, d.packed)
 	c.records = append(c.records, delivery{r, 1, done})
 	d.unacked++
-	d.mu.Unlock()
-	d.signal()
+	d.unlockAndSend(p, size)
 }
 
 // produceAll takes records for one partition, all or none.
-func (d *directProducer) produceAll(all []Record, at topicPartition, done func(error)) {
+func (d *directProducer) produceAll(all []Record, at topicPartition, size int, p patience, done func(*Record, error)) {
 	d.mu.Lock()
 	if d.closed {
 		d.mu.Unlock()
-		done(ErrClosed)
+		done(nil, ErrClosed)
 		return
 	}
 	// The callbacks are set last: how many batches there are is known then.
-	var batches []*recordBatch
+	batches := make([]*recordBatch, 0, 2)
 	for i := range all {
 		r := &all[i]
 		c := d.batchFor(at, encodedSize(r, recordSize(r)))
@@ -126,11 +129,21 @@ func (d *directProducer) produceAll(all []Record, at topicPartition, done func(e
 	}
 	one := whenAll(len(batches), done)
 	for _, c := range batches {
-		c.records[len(c.records)-1].done = func(_ *Record, err error) { one(err) }
+		c.records[len(c.records)-1].done = one
 	}
 	d.unacked += len(batches)
+	d.unlockAndSend(p, size)
+}
+
+// unlockAndSend releases mu after records were added, and has the records sent unless they wait
+// for a shared sync.
+func (d *directProducer) unlockAndSend(p patience, size int) {
+	held := p.holds(size)
+	d.due = d.due || !held
 	d.mu.Unlock()
-	d.signal()
+	if !held {
+		d.signal()
+	}
 }
 
 // encodedSize is the most that a record takes in a batch; fields are the bytes of its key, value and headers.
@@ -181,6 +194,7 @@ func (d *directProducer) flush(ctx context.Context) error {
 	}
 	empty := d.drained
 	d.flushing++
+	d.due = true
 	d.mu.Unlock()
 	defer func() {
 		d.mu.Lock()

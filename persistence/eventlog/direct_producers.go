@@ -33,7 +33,7 @@ func (d *directProducers) of(partition int32) *directProducer {
 	return d.senders[partition%directSenders]
 }
 
-func (d *directProducers) produce(r *Record, size int, done func(*Record, error)) {
+func (d *directProducers) produce(r *Record, size int, p patience, done func(*Record, error)) {
 	topic, err := d.log.Writable(r.Topic)
 	if size = encodedSize(r, size); err == nil && size+batch.HeaderBytes > d.maxBatch {
 		err = kerr.MessageTooLarge
@@ -43,10 +43,10 @@ func (d *directProducers) produce(r *Record, size int, done func(*Record, error)
 		return
 	}
 	r.Partition = Partition(r.Key, topic.Partitions)
-	d.of(r.Partition).produce(r, size, done)
+	d.of(r.Partition).produce(r, size, p, done)
 }
 
-func (d *directProducers) produceAll(all []Record, done func(error)) {
+func (d *directProducers) produceAll(all []Record, size int, p patience, done func(*Record, error)) {
 	topic, err := d.log.Writable(all[0].Topic)
 	for i := range all {
 		if err == nil && encodedSize(&all[i], recordSize(&all[i]))+batch.HeaderBytes > d.maxBatch {
@@ -54,11 +54,18 @@ func (d *directProducers) produceAll(all []Record, done func(error)) {
 		}
 	}
 	if err != nil {
-		done(err)
+		done(nil, err)
 		return
 	}
 	at := topicPartition{all[0].Topic, Partition(all[0].Key, topic.Partitions)}
-	d.of(at.partition).produceAll(all, at, done)
+	d.of(at.partition).produceAll(all, at, size, p, done)
+}
+
+// Release implements syncwait.Writer.
+func (d *directProducers) Release() {
+	for _, s := range d.senders {
+		s.sender.release()
+	}
 }
 
 func (d *directProducers) flush(ctx context.Context) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,10 +20,13 @@ const busyBatch = 4 << 10
 // retryDelay is the time between attempts to write to a log whose disk fails.
 const retryDelay = 100 * time.Millisecond
 
-// directSender is the state of run's goroutine, which owns it: the batches in flight, and
-// the producer id by which the log recognises a batch that is sent again.
+// directSender has the batches in flight, and the producer id by which the log recognises a batch
+// that is sent again.
 type directSender struct {
 	*directProducer
+	ctx context.Context // ends when the producer is closed
+
+	sending  sync.Mutex     // guards the following; it is taken before directProducer.mu
 	batches  []*recordBatch // in flight
 	retrying bool           // batches wait for another attempt
 	timer    *time.Timer
@@ -34,37 +38,66 @@ type directSender struct {
 	sequenceUnknown bool
 }
 
-func (d *directProducer) run(ctx context.Context) {
-	defer close(d.stopped)
-	q := &directSender{directProducer: d, timer: time.NewTimer(time.Hour), id: -1}
-	defer q.timer.Stop()
+func (s *directSender) run() {
+	defer close(s.stopped)
+	defer s.timer.Stop()
 	for {
-		var finished []*recordBatch
+		var results []broker.Appended
+		var late bool
 		select {
-		case <-ctx.Done():
-			q.abandon()
+		case <-s.ctx.Done():
+			s.abandon()
 			return
-		case <-d.wake:
-		case <-q.timer.C:
-			if q.retrying {
-				q.send(ctx)
-			}
-		case results := <-d.results:
-			finished = q.handleResults(results, time.Now())
-		}
-		if len(q.batches) == 0 && q.takeBatches(time.Now()) {
-			q.send(ctx)
+		case <-s.wake:
+		case <-s.timer.C:
+			late = true
+		case results = <-s.results:
 		}
 		// The log writes the next batches during the callbacks.
-		d.deliver(finished)
+		s.deliver(s.step(results, late))
 	}
 }
 
-// takeBatches takes the first batch of each partition, unless they linger.
+// step handles the results of a request or the timer, and sends the next request. It returns the
+// batches that are finished.
+func (s *directSender) step(results []broker.Appended, timer bool) (finished []*recordBatch) {
+	s.sending.Lock()
+	defer s.sending.Unlock()
+	now := time.Now()
+	if results != nil {
+		finished = s.handleResults(results, now)
+	}
+	if timer && s.retrying || len(s.batches) == 0 && s.takeBatches(now) {
+		s.send(broker.WriteOptions{})
+	}
+	return finished
+}
+
+// release queues the batches that waited for a shared sync, which the scheduler starts afterwards.
+// If a request is under way, the batches follow as soon as that request is finished.
+func (s *directSender) release() {
+	s.mu.Lock()
+	due := len(s.queued) > 0
+	s.due = due
+	s.mu.Unlock()
+	if !due {
+		return
+	}
+	s.sending.Lock()
+	defer s.sending.Unlock()
+	if len(s.batches) == 0 && s.takeBatches(time.Now()) {
+		s.send(broker.WriteOptions{Later: true})
+	}
+}
+
+// takeBatches takes the first batch of each partition, unless they linger or wait for a shared sync.
 func (s *directSender) takeBatches(now time.Time) bool {
 	d := s.directProducer
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if !d.due {
+		return false
+	}
 	if wait := d.lingerLeft(now); wait > 0 {
 		s.timer.Reset(wait)
 		return false
@@ -78,7 +111,7 @@ func (s *directSender) takeBatches(now time.Time) bool {
 		}
 	}
 	clear(d.queued[more:])
-	d.queued = d.queued[:more]
+	d.queued, d.due = d.queued[:more], more > 0
 	return len(s.batches) > 0
 }
 
@@ -98,13 +131,13 @@ func (d *directProducer) lingerLeft(now time.Time) time.Duration {
 }
 
 // send gives the batches to the log.
-func (s *directSender) send(ctx context.Context) {
+func (s *directSender) send(o broker.WriteOptions) {
 	s.retrying = false
 	if s.id < 0 {
 		var err error
-		if s.id, s.epoch, err = s.log.NewProducer(ctx); err != nil {
+		if s.id, s.epoch, err = s.log.NewProducer(s.ctx); err != nil {
 			s.id = -1
-			if ctx.Err() != nil {
+			if s.ctx.Err() != nil {
 				return // nobody waits for results any more
 			}
 			results := make([]broker.Appended, len(s.batches))
@@ -125,7 +158,7 @@ func (s *directSender) send(ctx context.Context) {
 		checked := c.batch.Checked()
 		batches[i].Checked = &checked
 	}
-	s.log.Append(batches, func(results []broker.Appended) { s.results <- results })
+	s.log.Write(batches, o, func(results []broker.Appended) { s.results <- results })
 }
 
 // handleResults returns the batches that were written or refused, or that have timed out.
@@ -194,6 +227,7 @@ func (d *directProducer) deliver(finished []*recordBatch) {
 // so its memory is not used again.
 func (s *directSender) abandon() {
 	d := s.directProducer
+	s.sending.Lock()
 	left := s.batches
 	d.mu.Lock()
 	d.closed = true
@@ -202,6 +236,7 @@ func (s *directSender) abandon() {
 	}
 	d.queued = nil
 	d.mu.Unlock()
+	s.sending.Unlock()
 	for _, c := range left {
 		for _, r := range c.records {
 			r.done(r.record, ErrClosed)

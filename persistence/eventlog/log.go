@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/gemello/gemello/persistence/syncwait"
 )
 
 const (
@@ -46,6 +48,7 @@ type Log struct {
 
 	reads *readBudget
 	ends  endWatch
+	syncs *syncwait.Scheduler // nil if Options.SyncWait is 0
 }
 
 // Open connects to the log. It returns once a broker has answered with these
@@ -64,6 +67,7 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 		return nil, fmt.Errorf("cannot create a Kafka client for the log %s: %w", strings.Join(o.Seeds, ","), err)
 	}
 	l := &Log{opts: o, cl: cl, adm: kadm.NewClient(cl), reads: newReadBudget(o.ReadBytes, o.Clock.Now)}
+	l.syncs = syncwait.New(o.SyncWait, l.startSync)
 	if err := l.awaitBroker(ctx); err != nil {
 		cl.Close()
 		return nil, err

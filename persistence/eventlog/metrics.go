@@ -4,7 +4,7 @@ import "github.com/prometheus/client_golang/prometheus"
 
 type metrics struct {
 	appendRecords, appendBytes, appendErrors, appendBlocked, appendRefused prometheus.Counter
-	readRecords, readErrors                                                prometheus.Counter
+	appendHeld, readRecords, readErrors                                    prometheus.Counter
 	terms, commitRecords                                                   prometheus.Counter
 	commitErrors                                                           *prometheus.CounterVec
 	commitSeconds                                                          prometheus.Histogram
@@ -20,6 +20,7 @@ func newMetrics(reg prometheus.Registerer, reads *readBudget, dialer *dialer) (*
 		appendErrors:  counter("append_errors_total", "Records that the log rejected or did not acknowledge in time."),
 		appendBlocked: counter("append_blocked_total", "Writes to the log that had to wait because the write buffer (limits.append_bytes) was full."),
 		appendRefused: counter("append_refused_total", "Writes to the log that were canceled while they waited for space in the write buffer."),
+		appendHeld:    counter("append_held_total", "Messages that waited for other messages to share a disk sync or a Kafka request (log.sync_wait)."),
 		readRecords:   counter("read_records_total", "Records that the node read from the log."),
 		readErrors:    counter("read_errors_total", "Times that the node stopped reading a partition of the log because of an error."),
 		terms:         counter("terms_total", "Times that the node started a transactional producer to write to the log."),
@@ -38,7 +39,7 @@ func newMetrics(reg prometheus.Registerer, reads *readBudget, dialer *dialer) (*
 		return m, nil
 	}
 	for _, c := range []prometheus.Collector{
-		m.appendRecords, m.appendBytes, m.appendErrors, m.appendBlocked, m.appendRefused,
+		m.appendRecords, m.appendBytes, m.appendErrors, m.appendBlocked, m.appendRefused, m.appendHeld,
 		m.readRecords, m.readErrors, m.terms, m.commitRecords, m.commitErrors, m.commitSeconds,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "gemello_eventlog_read_ahead_bytes", Help: "Memory used by records that were prefetched for readers that are catching up.",

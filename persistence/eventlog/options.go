@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -51,6 +52,9 @@ type Options struct {
 	// ReadBytes is the memory that all cursors share for the records that they have fetched
 	// ahead; 0 is 32 MiB.
 	ReadBytes int64
+	// SyncWait is the longest time that a write waits for other writes under a steady load; 0
+	// means that no write waits. See package syncwait.
+	SyncWait time.Duration
 
 	// mechanism is that of SASL. All clients of a log share it, and so the tokens that it
 	// fetches; nil is none.

@@ -10,23 +10,25 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/syncwait"
 )
 
 // directTransactions are those of a term on a log in this process. The end of a transaction
 // is one step with its last batches, and takes one sync.
 type directTransactions struct {
 	log      *broker.Server
+	syncs    *syncwait.Scheduler
 	id       string
 	producer int64
 	epoch    int16
 }
 
-func newDirectTransactions(ctx context.Context, log *broker.Server, id string, timeout time.Duration) (*directTransactions, error) {
+func newDirectTransactions(ctx context.Context, log *broker.Server, syncs *syncwait.Scheduler, id string, timeout time.Duration) (*directTransactions, error) {
 	producer, epoch, err := log.NewOwner(ctx, id, timeout)
 	if err != nil {
 		return nil, err
 	}
-	return &directTransactions{log, id, producer, epoch}, nil
+	return &directTransactions{log, syncs, id, producer, epoch}, nil
 }
 
 func (d *directTransactions) topic(_ context.Context, name string) (TopicInfo, error) {
@@ -58,11 +60,11 @@ func (d *directTransactions) attempt(ctx context.Context, batches []*termBatch, 
 		e.Checked, e.TxnID, e.Implicit = &checked, d.id, true
 	}
 	written := make(chan []broker.Appended, 1)
-	done := func(results []broker.Appended) { written <- results }
-	if last {
-		d.log.Commit(entries, done)
-	} else {
-		d.log.Append(entries, done)
+	// Batches before the last ones belong to a large commit, which should not wait.
+	o := broker.WriteOptions{Commit: last, Later: last && sharesSync(ctx, d.syncs)}
+	d.log.Write(entries, o, func(results []broker.Appended) { written <- results })
+	if o.Later {
+		d.syncs.HoldCommit()
 	}
 	var results []broker.Appended
 	select {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/syncwait"
 )
 
 // remoteTransactions are those of a term on a log that speaks Kafka's protocol. The client
@@ -31,6 +32,7 @@ import (
 // log has to be told of each partition before the first batch for it.
 type remoteTransactions struct {
 	cl       *kgo.Client
+	syncs    *syncwait.Scheduler
 	id       string
 	producer int64
 	epoch    int16
@@ -57,7 +59,7 @@ const (
 
 // newRemoteTransactions begins them; implicit tells that the log knows transactions as in Kafka 4.
 func (l *Log) newRemoteTransactions(ctx context.Context, id string, timeout time.Duration, implicit bool) (*remoteTransactions, error) {
-	r := &remoteTransactions{id: id, implicit: implicit, topics: make(map[string]*remoteTopic), added: make(map[*termPartition]bool)}
+	r := &remoteTransactions{id: id, syncs: l.syncs, implicit: implicit, topics: make(map[string]*remoteTopic), added: make(map[*termPartition]bool)}
 	var limits []kgo.Opt
 	if !implicit {
 		v := kversion.Stable()
@@ -180,6 +182,13 @@ func (r *remoteTransactions) describe(ctx context.Context, name string) (*remote
 }
 
 func (r *remoteTransactions) write(ctx context.Context, batches []*termBatch, last bool) error {
+	if last && sharesSync(ctx, r.syncs) {
+		select {
+		case <-r.syncs.HoldCommit():
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	left := make([]*sending, len(batches))
 	for i, b := range batches {
 		left[i] = &sending{termBatch: b, raw: b.seal(r.producer, r.epoch)}

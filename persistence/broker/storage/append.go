@@ -28,20 +28,35 @@ type appending struct {
 // InvalidRecord, InvalidTimestamp, MessageTooLarge, UnknownTopicOrPartition,
 // OutOfOrderSequenceNumber, InvalidProducerEpoch, InvalidProducerIDMapping,
 // InvalidTxnState, KafkaStorageError, and ErrClosed.
-func (l *Log) Append(entries []Append, done func([]Appended)) { l.append(entries, false, done) }
+func (l *Log) Append(entries []Append, done func([]Appended)) { l.Write(entries, WriteOptions{}, done) }
 
 // Commit is Append for the last batches of a transaction, at least one, and commits it with
 // them: readers see all of it from then on, and one sync is enough. If an entry fails, the
 // transaction stays open. A repetition of a call that was carried out gives the same answer.
-func (l *Log) Commit(entries []Append, done func([]Appended)) { l.append(entries, true, done) }
+func (l *Log) Commit(entries []Append, done func([]Appended)) {
+	l.Write(entries, WriteOptions{Commit: true}, done)
+}
 
-func (l *Log) append(entries []Append, commits bool, done func([]Appended)) {
+// WriteOptions select the variant of [Log.Write].
+type WriteOptions struct {
+	// Commit makes the call a [Log.Commit].
+	Commit bool
+	// Later lets the request wait in the queue, so that it shares a sync with requests that follow.
+	// The caller must call [Log.Sync] afterwards.
+	Later bool
+}
+
+// Sync starts to write the requests that were queued with [WriteOptions.Later]. It does not wait.
+func (l *Log) Sync() { l.queue.signal() }
+
+// Write is Append or Commit with options.
+func (l *Log) Write(entries []Append, w WriteOptions, done func([]Appended)) {
 	a := &appending{
-		entries: entries, commits: commits, done: done,
+		entries: entries, commits: w.Commit, done: done,
 		checked: make([]batch.Checked, len(entries)),
 		results: make([]Appended, len(entries)),
 	}
-	o := &op{writes: true, grows: true, run: a.run, done: a.answer}
+	o := &op{writes: true, grows: true, later: w.Later, run: a.run, done: a.answer}
 	d := l.directory.Load()
 	for i, e := range entries {
 		a.results[i] = Appended{Base: -1, AppendTime: -1, LogStart: -1}
@@ -263,6 +278,7 @@ func (b *build) put(p *partition, raw []byte, next, maxTime int64) {
 	copy(d.Value, raw)
 	b.check(d.Finish())
 	b.bytes += numberedBytes + len(raw)
+	b.appended = append(b.appended, newBatch{p, base, next, raw})
 	b.records++
 	b.recordBytes += int64(len(raw))
 	p.next = next
@@ -278,6 +294,5 @@ func (b *build) put(p *partition, raw []byte, next, maxTime int64) {
 		b.set(keyMark(p.uid, p.open.first), p.open.encode())
 		p.open = noMark
 	}
-	b.appended = append(b.appended, newBatch{p, base, next, raw})
 	b.touch(p)
 }

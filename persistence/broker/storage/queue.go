@@ -26,8 +26,11 @@ type op struct {
 	// writes tells that run may change something, grows that it needs room on the
 	// disk that can wait for better times.
 	writes, grows bool
-	bytes         int
-	err           error
+	// later means that the request does not wake the sequencer. It runs with the next request
+	// that does.
+	later bool
+	bytes int
+	err   error
 }
 
 // queue holds requests in the order of their arrival.
@@ -52,6 +55,7 @@ func (q *queue) put(o *op) bool {
 	o.bytes += opBytes
 	q.mu.Lock()
 	for !q.closed && len(q.ops) > 0 && (q.bytes+o.bytes > maxQueuedBytes || len(q.ops) >= maxQueued) {
+		q.signal() // the queue may hold only requests for later
 		q.room.Wait()
 	}
 	if q.closed {
@@ -60,8 +64,11 @@ func (q *queue) put(o *op) bool {
 	}
 	q.ops = append(q.ops, o)
 	q.bytes += o.bytes
+	later := o.later
 	q.mu.Unlock()
-	q.signal()
+	if !later {
+		q.signal()
+	}
 	return true
 }
 
