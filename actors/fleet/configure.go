@@ -19,11 +19,21 @@ import (
 // and has the devices and modules evaluated after a change, until ctx ends.
 func (cf *Configurator) Run(ctx context.Context) error {
 	for {
+		changed, period := cf.settings.NextChange(), pollInterval
+		if wanted, err := cf.settings.Configurations(); err == nil && len(wanted) == 0 {
+			period = idleInterval
+		} else {
+			changed = nil // the next poll comes soon enough
+		}
 		for p := range cf.registry.Partitions() {
 			if !cf.registry.Owns(p) {
 				continue
 			}
-			if err := cf.configure(ctx, p); err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
+			err := cf.configure(ctx, p)
+			if err != nil {
+				period = pollInterval
+			}
+			if err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
 				cf.logger.Warn("cannot apply automatic device configurations to a partition", "partition", p, "err", err)
 			}
 		}
@@ -31,7 +41,8 @@ func (cf *Configurator) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-cf.wake:
-		case <-pause.NextTick(pollInterval):
+		case <-changed:
+		case <-pause.NextTick(period):
 		}
 	}
 }

@@ -19,12 +19,13 @@ import (
 
 // Bounds of the work on jobs.
 const (
-	maxRunningJobs  = 10          // of a process at a time; others wait in the order of their creation
-	pollInterval    = time.Second // between searches for jobs that are due
-	maxTwinSteps    = 1024        // in flight for one job
-	maxMethodCalls  = 512         // in flight for one job; after a crash their results are unknown
-	partConcurrency = 16          // partitions that a job works on at a time
-	jobRowsPage     = 500         // rows of a job that are read in one request
+	maxRunningJobs  = 10               // of a process at a time; others wait in the order of their creation
+	pollInterval    = time.Second      // between searches for jobs that are due
+	idleInterval    = 10 * time.Second // replaces pollInterval while there is nothing to look after
+	maxTwinSteps    = 1024             // in flight for one job
+	maxMethodCalls  = 512              // in flight for one job; after a crash their results are unknown
+	partConcurrency = 16               // partitions that a job works on at a time
+	jobRowsPage     = 500              // rows of a job that are read in one request
 	retryDelay      = 2 * time.Second
 	maxBackoff      = 5 * time.Second
 )
@@ -84,25 +85,30 @@ func (js *JobRunner) signal() {
 func (js *JobRunner) Run(ctx context.Context) error {
 	defer js.group.Wait()
 	for {
-		if err := js.begin(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
+		period := pollInterval
+		jobs, err := js.begin(ctx)
+		if err == nil && jobs == 0 && js.Registry.Alone() { // only this process creates jobs, and that wakes it
+			period = idleInterval
+		}
+		if err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
 			js.Logger.Warn("cannot check for pending jobs", "err", err)
 		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-js.wake:
-		case <-pause.NextTick(pollInterval):
+		case <-pause.NextTick(period):
 		}
 	}
 }
 
 // begin starts the jobs that are due and interrupts those that were cancelled, or whose
-// partition has moved to another process.
-func (js *JobRunner) begin(ctx context.Context) error {
+// partition has moved to another process. It returns the number of this process's jobs.
+func (js *JobRunner) begin(ctx context.Context) (jobs int, err error) {
 	js.leaveMoved()
 	all, err := js.jobsOf(ctx, js.Registry.Owns)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	slices.SortFunc(all, func(a, b device.Job) int {
 		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.ID, b.ID))
@@ -129,7 +135,7 @@ func (js *JobRunner) begin(ctx context.Context) error {
 		within, r.leave = context.WithCancel(ctx)
 		js.group.Go(func() { js.run(within, r, over) })
 	}
-	return nil
+	return len(all), nil
 }
 
 // leaveMoved ends the work on jobs of other processes as a crash would. Their new owners go

@@ -9,11 +9,13 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Pauses of Indexer.Run.
 const (
 	indexPollInterval = time.Second            // partitions may have moved here meanwhile
+	indexIdleInterval = 10 * time.Second       // the same while no index is wanted
 	indexFlushDelay   = 100 * time.Millisecond // for a core to flush what was built
 )
 
@@ -22,8 +24,11 @@ const (
 func (x *Indexer) Run(ctx context.Context) error {
 	for {
 		moved := x.Settings.NextChange()
-		building := false
 		x.addAutoIndexes(ctx)
+		period := indexPollInterval
+		if wanted, err := x.wantedIndexes(); err == nil && len(wanted) == 0 {
+			period = indexIdleInterval
+		}
 		for p := range x.Registry.Partitions() {
 			if !x.Registry.Owns(p) {
 				continue
@@ -32,22 +37,19 @@ func (x *Indexer) Run(ctx context.Context) error {
 			if err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
 				x.Logger.Warn("cannot build device query indexes on a partition", "partition", p, "err", err)
 			}
-			building = building || more
+			if more {
+				period = indexFlushDelay
+			} else if err != nil {
+				period = min(period, indexPollInterval)
+			}
 		}
-		wait := indexPollInterval
-		if building {
-			wait = indexFlushDelay
-		}
-		t := time.NewTimer(wait)
 		select {
 		case <-ctx.Done():
-			t.Stop()
 			return nil
 		case <-moved:
 		case <-x.wake:
-		case <-t.C:
+		case <-pause.NextTick(period):
 		}
-		t.Stop()
 	}
 }
 

@@ -70,7 +70,7 @@ type stored struct {
 func (s *Store) Run(ctx context.Context, hub Hub) error {
 	k := s.newKeeper(hub)
 	var last string
-	for pause.Tick(ctx, keepEvery) {
+	for pause.Tick(ctx, k.period()) {
 		err := k.step(ctx)
 		if err == nil {
 			last = ""
@@ -80,6 +80,14 @@ func (s *Store) Run(ctx context.Context, hub Hub) error {
 		}
 	}
 	return nil
+}
+
+// period returns the time between two steps. It is longer while no topic is followed.
+func (k *keeper) period() time.Duration {
+	if len(k.followed) == 0 {
+		return 2 * keepEvery
+	}
+	return keepEvery
 }
 
 func (s *Store) newKeeper(hub Hub) *keeper {

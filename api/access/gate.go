@@ -84,6 +84,8 @@ type Gate struct {
 	writes  limiter[string]       // sign-ins and links, by user
 	begun   *prometheus.CounterVec
 
+	admitted chan struct{} // holds one token after a request was added to running
+
 	mu      sync.Mutex // guards running
 	running map[*request]struct{}
 }
@@ -112,7 +114,7 @@ func New(o Options) (*Gate, error) {
 	id := sha256.Sum256([]byte("credential ID\n" + o.Token))
 	g := &Gate{
 		Surface: o.Surface, o: o, token: sha256.Sum256([]byte(o.Token)), tokenID: hex.EncodeToString(id[:16]),
-		signIns: newTable(o.Store, o.Surface.Now), running: map[*request]struct{}{},
+		signIns: newTable(o.Store, o.Surface.Now), running: map[*request]struct{}{}, admitted: make(chan struct{}, 1),
 		guesses: limiter[netip.Prefix]{most: maxGuesses}, writes: limiter[string]{most: maxWrites},
 		begun: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code, token or secret.",
@@ -131,14 +133,24 @@ func New(o Options) (*Gate, error) {
 func (g *Gate) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	// A slow log must not delay a revocation, so the two jobs have separate goroutines.
-	wg.Go(func() { every(ctx, reviewEvery, g.review) })
-	every(ctx, storeTimeout, func() { _ = g.signIns.flush(ctx) }) // the next round tries again
+	wg.Go(func() { g.keepReviewing(ctx) })
+	for pause.Tick(ctx, storeTimeout) {
+		_ = g.signIns.flush(ctx) // the next round tries again
+	}
 	wg.Wait()
 }
 
-func every(ctx context.Context, d time.Duration, f func()) {
-	for pause.Tick(ctx, d) {
-		f()
+// keepReviewing reviews the running requests until ctx ends. It sleeps while no request runs.
+func (g *Gate) keepReviewing(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-g.admitted:
+		}
+		for more := true; more && pause.Tick(ctx, reviewEvery); {
+			more = g.review() > 0
+		}
 	}
 }
 
@@ -169,6 +181,10 @@ func (g *Gate) Admit(ctx context.Context, c *rest.Call) (_ context.Context, leav
 	}}
 	g.mu.Lock()
 	g.running[r] = struct{}{}
+	select {
+	case g.admitted <- struct{}{}:
+	default:
+	}
 	g.mu.Unlock()
 	g.signIns.use(id.session)
 	return ctx, func() {
@@ -182,8 +198,9 @@ func (g *Gate) Admit(ctx context.Context, c *rest.Call) (_ context.Context, leav
 }
 
 // review revokes the running requests whose credential or session is no longer valid. A session
-// with a running request, such as an open stream, counts as being in use.
-func (g *Gate) review() {
+// with a running request, such as an open stream, counts as being in use. It returns the number of
+// running requests.
+func (g *Gate) review() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for r := range g.running {
@@ -199,6 +216,7 @@ func (g *Gate) review() {
 			_ = r.control.SetReadDeadline(time.Now())
 		}
 	}
+	return len(g.running)
 }
 
 // whyInvalid returns why a running request must end, or nil.

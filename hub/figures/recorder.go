@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Options say where figures come from. Those that are nil are gaps.
@@ -61,20 +62,17 @@ func (r *Recorder) Run(ctx context.Context) {
 	began := r.o.Now()
 	for {
 		r.Take(ctx)
-		next := time.NewTimer(pause(began, r.o.Now()))
-		select {
-		case <-ctx.Done():
-			next.Stop()
+		// Rounding selects the tick that is nearest to the planned time.
+		if !pause.Tick(ctx, max(time.Second, untilNext(began, r.o.Now()).Round(time.Second))) {
 			return
-		case <-next.C:
 		}
 	}
 }
 
-// pause is how long to wait for the next figures: until the middle of the next step, so that a timer
+// untilNext is how long to wait for the next figures: until the middle of the next step, so that a timer
 // that is a little early or late neither leaves one out nor meets one twice. At first they are taken
 // each second, as a rate needs two readings and whoever has just started a node looks at it.
-func pause(began, now time.Time) time.Duration {
+func untilNext(began, now time.Time) time.Duration {
 	if d := now.Sub(began); d >= 0 && d < step {
 		return time.Second
 	}

@@ -57,7 +57,7 @@ func TestANodeThatHasJustStartedIsReadEachSecond(t *testing.T) {
 		-time.Hour:        step/2 + 4*time.Second, // the clock was set back
 		100 * time.Minute: step/2 + 4*time.Second,
 	} {
-		if got := pause(began, began.Add(after)); got != want {
+		if got := untilNext(began, began.Add(after)); got != want {
 			t.Errorf("after %v: %v, want %v", after, got, want)
 		}
 	}

@@ -77,11 +77,12 @@ func (l *Log) follow(ctx context.Context) {
 	failing := false
 	for {
 		var written <-chan struct{}
+		period := lookEvery
 		l.turn <- struct{}{} // A login holds the turn for a few seconds at most.
 		topic := eventlog.HubTopic(l.hub, eventlog.TopicSettings)
 		<-l.turn
 		if _, ok := l.Topic(topic); ok && !failing {
-			written = l.Watch(topic, 0)
+			written, period = l.Watch(topic, 0), 2*lookEvery // changes need no look
 		}
 		err := l.refresh(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
@@ -92,7 +93,7 @@ func (l *Log) follow(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-written:
-		case <-pause.NextTick(lookEvery):
+		case <-pause.NextTick(period):
 		}
 	}
 }
