@@ -19,7 +19,8 @@ type directSource struct {
 	log     *Log
 	options ReaderOptions
 	parts   []*directPartition
-	turn    int // which of parts is read first
+	turn    int                  // which of parts is read first
+	wakes   []reflect.SelectCase // memory for wait
 }
 
 type directPartition struct {
@@ -29,6 +30,8 @@ type directPartition struct {
 	known  bool     // id is
 	paused bool
 	bytes  int // that the last read brought
+	// moved is closed when the partition changes. It is nil unless the last read reached the end.
+	moved <-chan struct{}
 }
 
 func newDirectSource(l *Log, o ReaderOptions) *directSource { return &directSource{log: l, options: o} }
@@ -54,34 +57,45 @@ func (d *directSource) apply(c assignmentChange) {
 
 func (d *directSource) poll(ctx context.Context) ([]Batch, error) {
 	for {
-		if batches, _ := d.look(); len(batches) > 0 || ctx.Err() != nil {
-			return batches, nil
-		}
-		wakes := d.watch(ctx)
-		// Again, lest what came before the watch is missed.
 		batches, busy := d.look()
-		if len(batches) > 0 {
+		if len(batches) > 0 || ctx.Err() != nil {
 			return batches, nil
 		}
-		if busy {
-			retry := time.NewTimer(retryDelay)
-			wakes = append(wakes, reflect.SelectCase{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(retry.C)})
-		}
-		reflect.Select(wakes)
+		d.wait(ctx, busy)
 	}
 }
 
-// watch returns what a poll that has found nothing wakes for.
-func (d *directSource) watch(ctx context.Context) []reflect.SelectCase {
-	cases := make([]reflect.SelectCase, 0, 2+len(d.parts))
-	cases = append(cases, reflect.SelectCase{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(ctx.Done())})
+// wait returns when there may be something to read.
+func (d *directSource) wait(ctx context.Context, busy bool) {
+	d.wakes = append(d.wakes[:0], receive(ctx.Done()))
+	if busy {
+		retry := time.NewTimer(retryDelay)
+		defer retry.Stop()
+		d.wakes = append(d.wakes, receive(retry.C))
+	}
 	for _, p := range d.parts {
-		if !p.paused {
-			moved := d.log.opts.Broker.Watch(p.topic, p.partition)
-			cases = append(cases, reflect.SelectCase{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(moved)})
+		if !p.paused && p.moved != nil {
+			d.wakes = append(d.wakes, receive(p.moved))
 		}
 	}
-	return cases
+	reflect.Select(d.wakes)
+}
+
+func receive[T any](c <-chan T) reflect.SelectCase {
+	return reflect.SelectCase{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(c)}
+}
+
+// atEnd reports whether the partition has not changed since it was read to its end.
+func (p *directPartition) atEnd() bool {
+	if p.moved == nil {
+		return false
+	}
+	select {
+	case <-p.moved:
+		return false
+	default:
+		return true
+	}
 }
 
 // look reads what is there of all partitions. busy reports that the log can't be read for the
@@ -91,7 +105,7 @@ func (d *directSource) look() (batches []Batch, busy bool) {
 	d.turn++
 	for i := range d.parts {
 		p := d.parts[(d.turn+i)%len(d.parts)]
-		if p.paused || room <= 0 {
+		if p.paused || room <= 0 || p.atEnd() {
 			continue
 		}
 		b, n, err := d.read(p, room)
@@ -117,6 +131,9 @@ func (d *directSource) look() (batches []Batch, busy bool) {
 // read returns what comes next of a partition, and how many bytes that takes.
 func (d *directSource) read(p *directPartition, room int) (b Batch, n int, err error) {
 	log := d.log.opts.Broker
+	// The watch begins before the read, so that no change in between is missed.
+	moved := log.Watch(p.topic, p.partition)
+	p.moved = nil
 	topic, ok := log.Topic(p.topic)
 	if !ok || p.known && topic.ID != p.id {
 		return b, 0, kerr.UnknownTopicOrPartition
@@ -148,7 +165,13 @@ func (d *directSource) read(p *directPartition, room int) (b Batch, n int, err e
 		b.Next = h.Next() + first
 		b.packed.left += int(h.Count)
 	}
-	p.bytes = len(got.Batches)
+	end := b.Stable
+	if d.options.ReadUncommitted {
+		end = b.High
+	}
+	if p.bytes = len(got.Batches); p.bytes == 0 || b.Next >= end {
+		p.moved = moved
+	}
 	if !d.options.Packed && p.bytes > 0 {
 		records, err := b.Take(new(Piece), b.packed.left)
 		if err != nil {
