@@ -5,9 +5,9 @@
 //   - broker is the embedded log, which implements the Kafka protocol.
 //   - store keeps the state of each partition in Pebble.
 //
-// Three more subpackages support them. Package backup defines the backup file format, package
-// disk monitors free disk space, and package pace keeps background database work from delaying
-// requests.
+// Four more subpackages support them. Package backup defines the backup file format, package
+// disk monitors free disk space, package pace keeps background database work from delaying
+// requests, and package syncwait lets writes share a disk sync.
 //
 // # Terms
 //

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/syncwait"
 )
 
 // ReaderOptions bound a reader.
@@ -32,6 +35,9 @@ type ReaderOptions struct {
 	// reader uses less CPU and memory for each record of a log in another process, but more for
 	// each fetch that brings nothing.
 	Backlog bool
+	// Patient lets a reader at the end of the log wait for up to Options.SyncWait when records
+	// arrive steadily, so that one fetch brings many of them.
+	Patient bool
 
 	// Budgeted reads through cursors, within the memory that all cursors of the log share:
 	// it is for readers of which there may be many, or that may stall. MaxBytes then bounds
@@ -74,6 +80,7 @@ const (
 type Reader struct {
 	source  source
 	metrics *metrics
+	pace    syncwait.Reads // owned by the goroutine that polls
 
 	mu      sync.Mutex // guards what follows; never held during I/O
 	changes []assignmentChange
@@ -99,6 +106,9 @@ func (l *Log) newReader(o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
 	o.MaxPartitionBytes = cmp.Or(o.MaxPartitionBytes, 2<<20)
 	o.MaxWait = cmp.Or(o.MaxWait, fetchMaxWait)
 	r := &Reader{metrics: l.metrics}
+	if o.Patient {
+		r.pace.Wait = l.opts.SyncWait
+	}
 	if o.Budgeted {
 		r.source = &budgetedSource{log: l, maxBytes: int(o.MaxBytes)}
 		return r, nil
@@ -188,7 +198,7 @@ func (r *Reader) Poll(ctx context.Context) ([]Batch, error) {
 		if err != nil {
 			return nil, err
 		}
-		batches, err := r.source.poll(pollCtx)
+		batches, err := r.pollPaced(pollCtx)
 		if err := r.end(); err != nil {
 			return nil, err
 		}
@@ -197,6 +207,21 @@ func (r *Reader) Poll(ctx context.Context) ([]Batch, error) {
 			return batches, err
 		}
 	}
+}
+
+func (r *Reader) pollPaced(ctx context.Context) ([]Batch, error) {
+	if r.pace.Wait == 0 {
+		return r.source.poll(ctx)
+	}
+	if d := r.pace.Delay(time.Now()); d > 0 && !pause.For(ctx, d) {
+		return nil, nil
+	}
+	batches, err := r.source.poll(ctx)
+	if len(batches) > 0 {
+		behind := slices.ContainsFunc(batches, func(b Batch) bool { return b.Next < b.Stable })
+		r.pace.Done(!behind, time.Now())
+	}
+	return batches, err
 }
 
 // begin applies what was asked for and opens a wait that wake ends.
