@@ -1,6 +1,9 @@
 package sql
 
 import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/windows"
@@ -18,6 +21,57 @@ func BenchmarkScan(b *testing.B) {
 		if err := s.Scan(data, e); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+// BenchmarkScanPayloads scans streams whose values and layouts vary from record to record.
+func BenchmarkScanPayloads(b *testing.B) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	reading := func(format string) string {
+		return fmt.Sprintf(format, rng.IntN(100000), 1700000000000+rng.Int64N(1e6), 5+rng.Float64()*30, 30+rng.Float64()*40, rng.IntN(2000))
+	}
+	for _, c := range []struct {
+		name    string
+		payload func() string
+	}{
+		{"compact", func() string {
+			return reading(`{"deviceId":"device-%06d","ts":%d,"temperature":%.2f,"humidity":%.1f,"status":"ok","seq":%d}`)
+		}},
+		{"spaced", func() string {
+			return reading(`{"deviceId": "device-%06d", "ts": %d, "temperature": %v, "relativeHumidityPercent": %v, "ok": true, "seq": %d}`)
+		}},
+		{"nested", func() string {
+			return reading(`{"deviceId":"device-%06d","ts":%d,"temperature":%.2f,"radio":{"rssi":%.1f,"cell":{"id":%d,"band":"B20"}},"axes":[1,-2,30]}`)
+		}},
+		{"text", func() string {
+			return reading(`{"deviceId":"device-%06d","ts":%d,"temperature":%.2f,"humidity":%.1f,"seq":%d,"note":"`) + strings.Repeat("x", 50+rng.IntN(400)) + `"}`
+		}},
+		{"optional", func() string {
+			text := reading(`{"deviceId":"device-%06d","ts":%d,"temperature":%.2f,"humidity":%.1f,"seq":%d`)
+			for i := range 12 {
+				if rng.IntN(2) == 0 {
+					text += fmt.Sprintf(`,"sensor%d":%d`, i, rng.IntN(1000))
+				}
+			}
+			return text + "}"
+		}},
+		{"unique", func() string {
+			return reading(`{"deviceId":"device-%06d","t%d":1,"temperature":%.2f,"h%f":2,"n%d":3}`)
+		}},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			var payloads [4096][]byte
+			for i := range payloads {
+				payloads[i] = []byte(c.payload())
+			}
+			s, e := NewScanner(compileOne(b, hoppingQuery)), &Envelope{}
+			b.ReportAllocs()
+			for i := 0; b.Loop(); i++ {
+				if err := s.Scan(payloads[i%len(payloads)], e); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }
 

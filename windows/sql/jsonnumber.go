@@ -1,8 +1,8 @@
 package sql
 
 import (
-	"encoding/binary"
 	"math"
+	"math/bits"
 	"strconv"
 	"unsafe"
 
@@ -16,8 +16,8 @@ func (t *jsonText) skipNumber(i int) int {
 		i++
 	}
 	begin := i
-	for i < len(data) && data[i]-'0' <= 9 {
-		i++
+	for n := 8; n == 8; i += n {
+		n = leadingDigits(wordAt(data, i))
 	}
 	if i == begin {
 		return t.unexpected(i, "a digit")
@@ -28,8 +28,8 @@ func (t *jsonText) skipNumber(i int) int {
 	if i < len(data) && data[i] == '.' {
 		i++
 		begin = i
-		for i < len(data) && data[i]-'0' <= 9 {
-			i++
+		for n := 8; n == 8; i += n {
+			n = leadingDigits(wordAt(data, i))
 		}
 		if i == begin {
 			return t.unexpected(i, "a digit")
@@ -54,9 +54,12 @@ func (t *jsonText) skipNumber(i int) int {
 var pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
 	1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
 
+var pow10Int = [...]uint64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
+	1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19}
+
 // number reads the number at i. Integers are read from their digits, never
 // through a float; a fraction with a short significand is one exact division,
-// everything else is left to strconv (semantics 6.2).
+// a longer one is a division of integers, and the rest is left to strconv (semantics 6.2).
 func (t *jsonText) number(i int, v *windows.Value) int {
 	data := t.data
 	begin := i
@@ -65,19 +68,13 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 		i++
 	}
 	var m uint64
-	n := 0 // significant digits
 	lead := i
-	if i+8 <= len(data) {
-		if w := binary.LittleEndian.Uint64(data[i:]); eightDigits(w) {
-			m = valueOfEight(w)
-			i += 8
-		}
+	for k := 8; k == 8; i += k {
+		w := wordAt(data, i)
+		k = leadingDigits(w)
+		m = m*pow10Int[k] + valueOfDigits(w, k)
 	}
-	for i < len(data) && data[i]-'0' <= 9 {
-		m = m*10 + uint64(data[i]-'0')
-		i++
-	}
-	n = i - lead
+	n := i - lead // digits in m
 	if n == 0 {
 		return t.unexpected(i, "a digit")
 	}
@@ -103,13 +100,12 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 	if data[i] == '.' {
 		i++
 		first := i
-		for i < len(data) && data[i]-'0' <= 9 {
-			m = m*10 + uint64(data[i]-'0')
-			if n > 0 || m != 0 { // n > 0: m may have wrapped to 0
-				n++
-			}
-			i++
+		for k := 8; k == 8; i += k {
+			w := wordAt(data, i)
+			k = leadingDigits(w)
+			m = m*pow10Int[k] + valueOfDigits(w, k)
 		}
+		n += i - first
 		if i == first {
 			return t.unexpected(i, "a digit")
 		}
@@ -137,33 +133,46 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 	}
 	// Up to 19 digits m did not wrap; below 2^53 it is an exact float, as are
 	// the powers up to 10^22, so that one operation rounds once.
-	if n <= 19 && m < 1<<53 && -22 <= exp && exp <= 22 {
-		f := float64(m)
-		if exp < 0 {
-			f /= pow10[-exp]
-		} else {
-			f *= pow10[exp]
-		}
-		if negative {
-			f = -f
-		}
-		*v = windows.FloatOf(f)
+	var f float64
+	switch short := n <= 19 && m < 1<<53; {
+	case short && -22 <= exp && exp < 0:
+		f = float64(int64(m)) / pow10[-exp]
+	case short && 0 <= exp && exp <= 22:
+		f = float64(int64(m)) * pow10[exp]
+	case n <= 19 && -19 <= exp && exp <= 0:
+		f = quotient(m, pow10Int[-exp])
+	default:
+		t.slowFloat(begin, i, v)
 		return i
 	}
-	t.slowFloat(begin, i, v)
+	if negative {
+		f = -f
+	}
+	*v = windows.FloatOf(f)
 	return i
 }
 
-// eightDigits reports whether the eight characters of w are digits: adding 6
-// carries out of the low half of a byte that is 10 or more.
-func eightDigits(w uint64) bool {
-	return (w&0xf0f0f0f0f0f0f0f0)|((w+0x0606060606060606)&0xf0f0f0f0f0f0f0f0)>>4 == 0x3333333333333333
+// quotient returns the float nearest to a/b. Neither may be zero. The integer quotient has at least
+// 62 bits, and its lowest bit is set if there is a remainder, so the conversion to 53 bits rounds as
+// the exact quotient would.
+func quotient(a, b uint64) float64 {
+	za, zb := bits.LeadingZeros64(a), bits.LeadingZeros64(b)
+	a, b = a<<za, b<<zb
+	q, rest := bits.Div64(a>>2, a<<62, b)
+	return float64(int64(q|min(rest, 1))) * math.Float64frombits(uint64(1023-62+zb-za)<<52)
 }
 
-// valueOfEight reads eight digits, the first in the lowest byte, adding up
+// leadingDigits returns how many digits the eight characters of w begin with. Unlike a loop over
+// the characters, it has no branch that the processor could mispredict when the lengths of numbers vary.
+func leadingDigits(w uint64) int { return bits.TrailingZeros64(notDigit(w)) >> 3 }
+
+// notDigit marks the first character of w that is no digit, as notPlain does.
+func notDigit(w uint64) uint64 { return ((w + (0x7f-'9')*ones) | (w - '0'*ones)) & highs }
+
+// valueOfDigits reads the first n characters of w, which are digits, by adding up
 // neighbours: digits to pairs, pairs to fours, fours to the number.
-func valueOfEight(w uint64) uint64 {
-	w -= '0' * ones
+func valueOfDigits(w uint64, n int) uint64 {
+	w = (w ^ '0'*ones) << uint(64-8*n)
 	w = w*10 + w>>8
 	return (w&0x000000ff000000ff*(100+1000000<<32) + w>>16&0x000000ff000000ff*(1+10000<<32)) >> 32
 }

@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"encoding/binary"
 	"math/bits"
 	"strconv"
 	"unicode/utf16"
@@ -13,11 +12,6 @@ import (
 
 // MaxDepth is the deepest nesting of objects and arrays in a payload.
 const MaxDepth = 64
-
-const (
-	ones  = 0x0101010101010101
-	highs = 0x8080808080808080
-)
 
 // jsonText reads one JSON text. Its methods take the place to read at and return
 // the place after what they read, or -1 with the fault noted.
@@ -62,17 +56,15 @@ func (t *jsonText) stringEnd(i int) (end int, escaped bool) {
 	begin := i
 	wide := false
 	for {
-		if i+8 <= len(data) {
-			w := binary.LittleEndian.Uint64(data[i:])
-			q := w ^ '"'*ones
-			b := w ^ '\\'*ones
-			m := ((q-ones)&^q | (b-ones)&^b | (w-' '*ones)&^w | w) & highs
-			if m == 0 {
-				i += 8
-				continue
-			}
+		// Most strings end within two words, for which vector instructions do not pay.
+		if m := notPlain(wordAt(data, i)); m != 0 {
 			i += bits.TrailingZeros64(m) >> 3
-		} else if i >= len(data) {
+		} else if m := notPlain(wordAt(data, i+8)); m != 0 {
+			i += 8 + bits.TrailingZeros64(m)>>3
+		} else {
+			i += 16 + plainPrefix(data[i+16:])
+		}
+		if i >= len(data) {
 			return t.fail(i, "the JSON ends inside a string"), false
 		}
 		switch c := data[i]; {
@@ -89,8 +81,9 @@ func (t *jsonText) stringEnd(i int) (end int, escaped bool) {
 				return i, false
 			}
 		default:
-			wide = wide || c >= utf8.RuneSelf
-			i++
+			for wide = true; i < len(data) && data[i] >= utf8.RuneSelf; {
+				i++
+			}
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"bytes"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -46,9 +45,9 @@ type Scanner struct {
 	builtins []builtinSlot
 	twins    []twinSlot
 	envs     []*Env
-	spare    shapeEntry // of members beyond maxShape
-	events   [][]byte   // that Events found
-	device   int32      // slot of the payload's deviceId, -1 where no query hides it
+	events   [][]byte // that Events found
+	device   int32    // slot of the payload's deviceId, -1 where no query hides it
+	padded   padded   // the payload, if it is shorter than maxPadded
 }
 
 type builtinSlot struct {
@@ -65,9 +64,7 @@ type node struct {
 	groups   []group
 	// match says how the member was found in the record so far.
 	match match
-	// shape remembers the names of the members as they last came: devices send
-	// the same layout again and again, and comparing is faster than reading.
-	shape []shapeEntry
+	shape *shape // nil for a leaf
 }
 
 type match uint8
@@ -85,19 +82,6 @@ type group struct {
 	ascii bool
 	nodes []*node
 }
-
-type shapeEntry struct {
-	raw   []byte // from the opening quote to the colon
-	group int32  // of the node's groups, -1 for a member that nobody needs
-	node  *node  // of the group if it is one
-	name  string // in the record's spelling, of a group of several
-	exact bool
-}
-
-const (
-	maxShape    = 64
-	maxShapeRaw = 64
-)
 
 // NewScanner makes the scanner of queries that read the same source.
 func NewScanner(queries ...*Query) *Scanner {
@@ -129,7 +113,9 @@ func NewScanner(queries ...*Query) *Scanner {
 		env.values = s.values
 	}
 	for _, n := range s.nodes {
-		n.group()
+		if n.group(); n == s.root || len(n.children) > 0 {
+			n.shape = new(shape)
+		}
 	}
 	return s
 }
@@ -217,7 +203,9 @@ func (s *Scanner) Scan(payload []byte, e *Envelope) error {
 // Read is Scan without a look at the environments, of which there may be thousands: the caller
 // resets those that it uses.
 func (s *Scanner) Read(payload []byte, e *Envelope) error {
-	clear(s.values)
+	for i := 0; i < len(s.values); i++ { // for a few values, this is faster than a call of clear
+		s.values[i] = windows.Value{}
+	}
 	for _, n := range s.nodes {
 		n.match = unseen
 	}
@@ -264,6 +252,9 @@ func (s *Scanner) payload() int {
 			s.assign(s.root, v)
 		}
 	} else {
+		if len(s.data) < maxPadded {
+			s.padded.set(s.data)
+		}
 		i = s.object(i, s.root, 1)
 	}
 	if i < 0 {
@@ -281,96 +272,74 @@ func (s *Scanner) object(i int, n *node, depth int) int {
 		return -1
 	}
 	data := s.data
-	i = s.space(i + 1)
-	if i < len(data) && data[i] == '}' {
-		return i + 1
-	}
-	for m, more := 0, true; more; m++ {
-		var e *shapeEntry
-		if m < len(n.shape) {
-			if e = &n.shape[m]; bytes.HasPrefix(data[i:], e.raw) {
-				i += len(e.raw)
-			} else if i = s.name(i, n, e); i < 0 {
-				return i
-			}
-		} else {
-			if m < maxShape {
-				n.shape = append(n.shape, shapeEntry{})
-				e = &n.shape[m]
-			} else {
-				e = &s.spare
-			}
-			if i = s.name(i, n, e); i < 0 {
-				return i
-			}
+	for prev := &n.shape.start; ; {
+		if len(data) < maxPadded {
+			i, prev = s.simpleMembers(i, prev)
 		}
-		if i < len(data) && data[i] <= ' ' {
-			i = s.space(i)
+		if i < len(data) && data[i] == '}' {
+			return i + 1
 		}
-		if e.group < 0 {
+		h := prev.expected(data[i:])
+		if h != nil {
+			i = s.space(i + len(h.text))
+		} else if h, i = s.head(i, n, prev); h == nil {
+			return i
+		}
+		if h.group < 0 {
 			i = s.skip(i, depth)
 		} else {
-			i = s.member(i, n, e, depth)
+			i = s.member(i, n, &h.meaning, depth)
 		}
 		if i < 0 {
 			return i
 		}
-		if i+1 < len(data) && data[i] == ',' && data[i+1] == '"' {
-			i++
-		} else if i, more = s.next(i, '}'); i < 0 {
-			return i
-		}
+		prev = h
 	}
-	return i
 }
 
-// name reads a member's name and colon into e.
-func (s *Scanner) name(i int, n *node, e *shapeEntry) int {
-	begin := i
-	e.raw = append(e.raw[:0], 0xff) // matches nothing until the name is known
+// head reads the text from the opening brace, or from the end of the value of prev, up to the next
+// value. It returns nil at the end of the object, and after a fault.
+func (s *Scanner) head(i int, n *node, prev *head) (h *head, at int) {
+	begin, more := i, true
+	if prev != &n.shape.start {
+		i, more = s.next(i, '}')
+	} else if i = s.space(i + 1); i < len(s.data) && s.data[i] == '}' {
+		i, more = i+1, false
+	}
+	if !more {
+		return nil, i
+	}
 	if i >= len(s.data) || s.data[i] != '"' {
-		return s.unexpected(i, "a field name in double quotes")
+		return nil, s.unexpected(i, "a field name in double quotes")
 	}
 	end, escaped := s.stringEnd(i + 1)
 	if end < 0 {
-		return end
+		return nil, end
 	}
 	name := s.content(i+1, end, escaped)
 	if i = s.colon(end + 1); i < 0 {
-		return i
+		return nil, i
 	}
-	e.group = n.find(name)
-	if e.group >= 0 {
-		g := &n.groups[e.group]
-		e.exact = name == g.name
-		if e.node = g.nodes[0]; len(g.nodes) > 1 {
-			e.node, e.name = nil, strings.Clone(name)
-		}
-	}
-	if i-begin <= maxShapeRaw {
-		e.raw = append(e.raw[:0], s.data[begin:i]...)
-	}
-	return i
+	i = s.space(i)
+	return n.learn(prev, s.data[begin:i], name), i
 }
 
 // member reads the value at i of a member that is needed.
-func (s *Scanner) member(i int, n *node, e *shapeEntry, depth int) int {
-	c := e.node
+func (s *Scanner) member(i int, n *node, m *meaning, depth int) int {
+	c := m.node
 	if c == nil {
 		var v windows.Value
 		if i = s.value(i, depth, &v); i >= 0 {
-			for _, c := range n.groups[e.group].nodes {
-				s.offer(c, e.name, v)
+			for _, c := range n.groups[m.group].nodes {
+				s.offer(c, m.name, v)
 			}
 		}
 		return i
 	}
-	if c.match != unseen && !s.again(c, e.exact) {
+	if c.match != unseen && !s.again(c, m.match == exact) {
 		return s.skip(i, depth)
 	}
-	if c.match = folded; e.exact {
-		c.match = exact
-	}
+	c.match = m.match
 	if i < len(s.data) && s.data[i] == '{' {
 		if c.slot < 0 {
 			return s.object(i, c, depth+1)
