@@ -54,12 +54,13 @@ type Env struct {
 	joins    []joined        // by APPLY, if one of them joins reference data
 	tuple    []byte          // scratch of joinKey
 	fixed    []fixed         // by output
-	stars    []starValue     // that the row being written has so far
-	work     int             // done for the current record or result: see limits.go
-	memo     []memo          // values of the columns of steps
-	turn     uint64          // memo holds values of this turn only
-	regex    *recordRegex    // the last pattern that came from a record
-	call     UserCall        // scratch
+	template template
+	stars    []starValue  // that the row being written has so far
+	work     int          // done for the current record or result: see limits.go
+	memo     []memo       // values of the columns of steps
+	turn     uint64       // memo holds values of this turn only
+	regex    *recordRegex // the last pattern that came from a record
+	call     UserCall     // scratch
 	scratch  scratch
 }
 

@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"math"
 	"strconv"
 	"unicode/utf8"
 
@@ -14,7 +13,7 @@ import (
 func appendJSON(dst []byte, v *windows.Value) []byte {
 	switch v.Kind() {
 	case windows.Bigint:
-		return strconv.AppendInt(dst, v.Bigint(), 10)
+		return appendInt(dst, v.Bigint())
 	case windows.Float:
 		return appendFloat(dst, v.Float())
 	case windows.String:
@@ -52,74 +51,33 @@ func appendJSON(dst []byte, v *windows.Value) []byte {
 	return append(dst, "null"...)
 }
 
-// appendFloat writes the shortest form that reads back the same. JSON has no
-// NaN and no infinity: they are null. -0.0 is 0 (semantics 6.5).
-func appendFloat(dst []byte, f float64) []byte {
-	abs := math.Abs(f)
-	if abs < 1e15 {
-		if i := int64(f); float64(i) == f {
-			return strconv.AppendInt(dst, i, 10)
-		}
-		if out, ok := appendDecimal(dst, f, abs); ok {
-			return out
-		}
-	} else if !(abs <= math.MaxFloat64) {
-		return append(dst, "null"...)
-	}
-	if abs < 1e-6 || abs >= 1e21 {
-		return strconv.AppendFloat(dst, f, 'e', -1, 64)
-	}
-	return strconv.AppendFloat(dst, f, 'f', -1, 64)
-}
-
-// appendDecimal writes a float that is a number of up to 15 digits with up to 6
-// decimals, as readings of sensors are. Up to 15 digits every decimal has a
-// float of its own, so that the one found is the shortest form; the division
-// of two exact integers rounds as reading the decimal does.
-func appendDecimal(dst []byte, f, abs float64) ([]byte, bool) {
-	k := 6
-	if abs >= 1e9 {
-		if k = 3; abs >= 1e12 {
-			return dst, false
-		}
-	}
-	m := abs * pow10[k]
-	n := uint64(m + 0.5)
-	if r := float64(n); math.Abs(m-r) > m*0x1p-51 || r/pow10[k] != abs {
-		return dst, false
-	}
-	if n%10000 == 0 && k == 6 {
-		n, k = n/10000, 2
-	}
-	for n%10 == 0 {
-		n, k = n/10, k-1
-	}
-	var text [20]byte // a sign, a point and 16 digits at most
-	i := len(text)
-	for ; k > 0; n, k = n/10, k-1 {
-		i--
-		text[i] = byte('0' + n%10)
-	}
-	i--
-	text[i] = '.'
-	for first := true; first || n > 0; n, first = n/10, false {
-		i--
-		text[i] = byte('0' + n%10)
-	}
-	if f < 0 {
-		i--
-		text[i] = '-'
-	}
-	return append(dst, text[i:]...), true
-}
-
 const hexDigits = "0123456789abcdef"
+
+// plainPrefix returns the length of a prefix of s that has only ASCII characters without an
+// escape sequence. It tests eight bytes at a time, so the prefix need not be the longest one.
+func plainPrefix(s string) int {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	for i := 0; len(s) >= 8; i += 8 {
+		at := min(i, len(s)-8) // the last word overlaps the word before
+		b := s[at : at+8]
+		w := uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 |
+			uint64(b[4])<<32 | uint64(b[5])<<40 | uint64(b[6])<<48 | uint64(b[7])<<56
+		// Subtracting sets the high bit of a byte that is lower than what is subtracted.
+		if (w|(w-ones*' ')|((w^ones*'"')-ones)|((w^ones*'\\')-ones))&highs != 0 {
+			return i
+		}
+		if at+8 == len(s) {
+			return len(s)
+		}
+	}
+	return 0
+}
 
 // appendQuoted writes a JSON string. Bytes that are no UTF-8 become U+FFFD.
 func appendQuoted(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	from := 0
-	for i := 0; i < len(s); {
+	for i := plainPrefix(s); i < len(s); {
 		c := s[i]
 		if c >= utf8.RuneSelf {
 			r, n := utf8.DecodeRuneInString(s[i:])

@@ -66,6 +66,9 @@ func (q *Query) NewEnv() *Env { return &Env{query: q, applied: make([]windows.Va
 // call is no result.
 func (q *Query) AppendRow(dst []byte, env *Env) []byte {
 	env.forget()
+	if q.Window != nil && env.template.ready(q, env) {
+		return env.template.appendRow(dst, env)
+	}
 	from := len(dst)
 	dst = append(dst, '{')
 	comma := false
@@ -91,21 +94,24 @@ func (q *Query) AppendRow(dst []byte, env *Env) []byte {
 			dst = env.appendFixed(dst, out, i)
 			continue
 		}
-		dst = append(dst, out.prefix...)
-		switch x := out.expr; { // most columns are there already, and need no copy
-		case x.result > 0:
-			dst = appendJSON(dst, &env.results[x.result-1])
-		case x.key > 0:
-			dst = appendJSON(dst, &env.keys[x.key-1])
-		default:
-			v := x.eval(env)
-			dst = appendJSON(dst, &v)
-		}
+		dst = env.appendColumn(append(dst, out.prefix...), out.expr)
 	}
 	if len(q.applies) > 0 {
 		env.spend(len(dst) - from) // also for the rows that fail, which no output limit counts
 	}
 	return append(dst, '}')
+}
+
+// appendColumn appends the value of a column as JSON.
+func (e *Env) appendColumn(dst []byte, x *Expr) []byte {
+	switch { // most values are there already, and need no copy
+	case x.result > 0:
+		return appendJSON(dst, &e.results[x.result-1])
+	case x.key > 0:
+		return appendJSON(dst, &e.keys[x.key-1])
+	}
+	v := x.eval(e)
+	return appendJSON(dst, &v)
 }
 
 // fixed is the text of a column that is the same in all rows of a window.
@@ -114,12 +120,17 @@ type fixed struct {
 	text       []byte
 }
 
+// holds reports whether the text is that of a column in the window that e shows.
+func (f *fixed) holds(e *Env, out *output) bool {
+	return len(f.text) > 0 && (out.expr.constant() || f.start == e.Start && f.end == e.Timestamp)
+}
+
 func (e *Env) appendFixed(dst []byte, out *output, i int) []byte {
 	if e.fixed == nil {
 		e.fixed = make([]fixed, len(e.query.outputs))
 	}
 	f := &e.fixed[i]
-	if len(f.text) > 0 && (out.expr.constant() || f.start == e.Start && f.end == e.Timestamp) {
+	if f.holds(e, out) {
 		return append(dst, f.text...)
 	}
 	failed, counts := len(e.Errors), e.Counts
