@@ -109,6 +109,8 @@ func BenchmarkFire(b *testing.B) {
 	}{
 		{"tumbling60", 60, 60, 100, false},
 		{"hopping60by5", 60, 5, 100, false},
+		{"hopping60by5fill40", 60, 5, 40, false},
+		{"hopping60by5fill6", 60, 5, 6, false},
 		{"hopping60by1fill11", 60, 1, 11, false},
 		{"hopping10by5", 10, 5, 100, false},
 		{"partials5", 5, 5, 100, true},

@@ -195,8 +195,32 @@ func joinModes(a, b mode) mode {
 func f64(w uint64) float64 { return math.Float64frombits(w) }
 func u64(f float64) uint64 { return math.Float64bits(f) }
 
-// addFloat adds to a row in mode float. NaN, which JSON can't bring, wins
-// MIN and MAX; of equal values the first stays.
+// lowerFloat and higherFloat take and return the bits of floats. NaN, which JSON can't bring,
+// wins MIN and MAX; of equal values the first stays. The conditions are separate so that they
+// compile to conditional moves: the processor cannot predict which reading is lower.
+func lowerFloat(first, second uint64) uint64 {
+	x := f64(second)
+	if x < f64(first) {
+		first = second
+	}
+	if x != x {
+		first = second
+	}
+	return first
+}
+
+func higherFloat(first, second uint64) uint64 {
+	x := f64(second)
+	if x > f64(first) {
+		first = second
+	}
+	if x != x {
+		first = second
+	}
+	return first
+}
+
+// addFloat adds to a row in mode float.
 func (c *column) addFloat(w []uint64, x float64) {
 	n := w[0] + 1
 	w[0] = n
@@ -206,14 +230,18 @@ func (c *column) addFloat(w []uint64, x float64) {
 		p[0], p[1] = u64(s), u64(e)
 	}
 	if c.parts&partMin != 0 {
-		if m := &w[c.narrow.min]; n == 1 || x < f64(*m) || x != x {
-			*m = u64(x)
+		m := w[c.narrow.min]
+		if n == 1 {
+			m = u64(x)
 		}
+		w[c.narrow.min] = lowerFloat(m, u64(x))
 	}
 	if c.parts&partMax != 0 {
-		if m := &w[c.narrow.max]; n == 1 || x > f64(*m) || x != x {
-			*m = u64(x)
+		m := w[c.narrow.max]
+		if n == 1 {
+			m = u64(x)
 		}
+		w[c.narrow.max] = higherFloat(m, u64(x))
 	}
 	if c.parts&partMoments != 0 {
 		addMoments(w[c.narrow.moments:], n, x)

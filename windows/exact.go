@@ -91,13 +91,14 @@ func roundLimbs(x2, x1, x0 uint64, sticky bool, exp int) float64 {
 
 // addTo is one step of Neumaier's summation of the pair (s, c).
 func addTo(s, c, x float64) (float64, float64) {
-	t := s + x
-	if math.Abs(s) >= math.Abs(x) {
-		c += (s - t) + x
-	} else {
-		c += (x - t) + s
+	// Swapping the bits compiles to conditional moves. Shifted past the sign, the bits of
+	// numbers compare as their magnitudes do.
+	larger, smaller := math.Float64bits(s), math.Float64bits(x)
+	if larger<<1 < smaller<<1 {
+		larger, smaller = smaller, larger
 	}
-	return t, c
+	t := s + x
+	return t, c + ((math.Float64frombits(larger) - t) + math.Float64frombits(smaller))
 }
 
 // moments is Welford's running mean and sum of squared deviations.

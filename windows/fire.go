@@ -1,5 +1,7 @@
 package windows
 
+import "unsafe"
+
 // Fire moves the watermark (with a timeline a key: the floor) to w and emits a
 // row for each group of each window whose last instant lies before it, by end,
 // then by group key (semantics 2.1, 5.2). It costs one comparison when nothing is
@@ -97,7 +99,7 @@ func (o *Operator) members(last Tick) []*slice {
 //     and some were emitted before;
 //   - fireSingle: one slice is the whole window, as with tumbling ones;
 //   - fireStreams: some slices are not in memory, and are read block by block;
-//   - fireStacks: there are so many slices that merges are kept for the next windows;
+//   - fireStacks: each group is in so many slices that merges are kept for the next windows;
 //   - fireDirect: else.
 func (o *Operator) fireWindow(last Tick, emit func(*Result) error) error {
 	ws := o.members(last)
@@ -136,7 +138,7 @@ func (o *Operator) emit(last Tick, key string, l *layout, w []uint64, t *texts, 
 	if r.Last != last {
 		r.Last, r.End, r.Start = last, last+o.edges.after, o.edges.before(last)+o.edges.after
 	}
-	r.Key = append(r.Key[:0], key...)
+	r.Key = unsafe.Slice(unsafe.StringData(key), len(key))
 	r.Kind, r.Revision, r.Records = k, rev, recordsOf(w[0])
 	r.KeyFloats.bits = uint32(w[0] >> countBits)
 	if o.opt.Partials {

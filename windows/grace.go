@@ -101,7 +101,7 @@ func (o *Operator) revise(w *lateWindow, ln *line, emit func(*Result) error) err
 	l := o.layoutOf(ws)
 	o.ranks.clear(len(o.keys.order))
 	for n, r := range w.rows {
-		if r.dirty && (ln == nil || o.keys.lines[n] == ln) {
+		if r.dirty && (ln == nil || o.keys.lineOf(n) == ln) {
 			o.ranks.add(o.keys.rank[n])
 		}
 	}

@@ -23,7 +23,7 @@ type keyTable struct {
 	short []shortName       // names by number, if they fit
 	long  map[uint32]string // the others
 	refs  []uint32          // rows of live slices that have the key
-	lines []*line           // with a timeline a key: whose group it is
+	lines []*line           // with a timeline a key: whose group it is; see lineOf
 	rank  []uint32          // place in order, valid for keys in it
 	order []uint32          // ranked keys by name
 	fresh []uint32          // keys not ranked yet
@@ -32,8 +32,7 @@ type keyTable struct {
 	peak  int // of live, lately
 	text  int // bytes of long names
 
-	merged []uint32 // scratch
-	warmed uint32   // what read has read, so that the compiler does not leave it out
+	warmed uint32 // what read has read, so that the compiler does not leave it out
 }
 
 // shortName is a name of at most 31 bytes in half a cache line, so that
@@ -96,6 +95,32 @@ func (t *keyTable) read(keys []uint32) {
 		sum += uint32(t.short[k].size) + t.rank[k]
 	}
 	t.warmed = sum
+}
+
+// readSome is read for those of up to 64 keys whose bits are set.
+func (t *keyTable) readSome(keys []uint32, set uint64) {
+	sum := uint32(0)
+	for ; set != 0; set &= set - 1 {
+		sum += uint32(t.short[keys[bits.TrailingZeros64(set)]].size)
+	}
+	t.warmed = sum
+}
+
+// lineOf returns the timeline that a key belongs to, or nil.
+func (t *keyTable) lineOf(n uint32) *line {
+	if int(n) < len(t.lines) {
+		return t.lines[n]
+	}
+	return nil
+}
+
+// setLine assigns a key to a timeline. Queries with one timeline never call it, and so have no
+// pointer per key for the collector to scan.
+func (t *keyTable) setLine(n uint32, l *line) {
+	if missing := int(n) + 1 - len(t.lines); missing > 0 {
+		t.lines = append(t.lines, make([]*line, missing)...)
+	}
+	t.lines[n] = l
 }
 
 // numbers is how many numbers were ever given.
@@ -184,7 +209,6 @@ func (t *keyTable) intern(key []byte) uint32 {
 		n = uint32(len(t.short))
 		t.short = append(t.short, shortName{})
 		t.refs = append(t.refs, 0)
-		t.lines = append(t.lines, nil)
 		t.rank = append(t.rank, 0)
 	}
 	t.setName(n, key)
@@ -202,7 +226,7 @@ func (t *keyTable) take(n uint32) {
 func (t *keyTable) release(n uint32) {
 	if t.refs[n]--; t.refs[n] == 0 {
 		t.live--
-		if l := t.lines[n]; l != nil {
+		if l := t.lineOf(n); l != nil {
 			l.leave(n)
 		}
 	}
@@ -215,19 +239,19 @@ func (t *keyTable) rankAll() {
 		return
 	}
 	slices.SortFunc(t.fresh, t.compare)
-	out := t.merged[:0]
+	// The ranked keys move to the end, and the merge fills the order from its start.
+	t.order = slices.Insert(t.order, 0, t.fresh...)
+	out, old := t.order[:0], t.order[len(t.fresh):]
 	i := 0
 	for _, f := range t.fresh {
 		name := t.name(f)
-		for i < len(t.order) && t.name(t.order[i]) < name {
-			out = append(out, t.order[i])
+		for i < len(old) && t.name(old[i]) < name {
+			out = append(out, old[i])
 			i++
-			t.warm(t.order, i)
+			t.warm(old, i)
 		}
 		out = append(out, f)
 	}
-	out = append(out, t.order[i:]...)
-	t.order, t.merged = out, t.order
 	t.fresh = t.fresh[:0]
 	t.renumber()
 }
@@ -248,7 +272,10 @@ func (t *keyTable) sweep() {
 			return false
 		}
 		t.dropName(n)
-		t.lines[n], t.refs[n] = nil, dropped
+		if t.lineOf(n) != nil {
+			t.lines[n] = nil
+		}
+		t.refs[n] = dropped
 		t.free = append(t.free, n)
 		t.count--
 		return true
@@ -274,7 +301,7 @@ func (t *keyTable) shrink() {
 
 func (t *keyTable) bytes() int64 {
 	return int64(t.text + len(t.slots)*8 + len(t.long)*48 + cap(t.short)*32 + cap(t.refs)*4 + cap(t.lines)*8 +
-		(cap(t.rank)+cap(t.order)+cap(t.fresh)+cap(t.free)+cap(t.merged))*4)
+		(cap(t.rank)+cap(t.order)+cap(t.fresh)+cap(t.free))*4)
 }
 
 // rankSet is a set of keys that is walked in rank order.

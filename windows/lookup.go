@@ -19,7 +19,7 @@ func (l *line) join(t *keyTable, n uint32) {
 		return strings.Compare(t.name(g), name)
 	})
 	l.groups = slices.Insert(l.groups, i, n)
-	t.lines[n] = l
+	t.setLine(n, l)
 }
 
 func (l *line) leave(n uint32) {
@@ -269,7 +269,7 @@ func (o *Operator) fireLookup(last Tick, ws []*slice, emit func(*Result) error) 
 			if s.rows.row(i)[0] == 0 {
 				continue
 			}
-			if ln := o.keys.lines[n]; ln == nil || ln.watermark <= last {
+			if ln := o.keys.lineOf(n); ln == nil || ln.watermark <= last {
 				o.ranks.add(o.keys.rank[n])
 			}
 		}

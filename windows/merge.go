@@ -1,7 +1,7 @@
 package windows
 
-// mergeRow writes a ⊕ b to dst, which is neither: a is the earlier one, whose
-// minimum and maximum stay on equality. All three have the layout l.
+// mergeRow writes a ⊕ b to dst: a is the earlier one, whose minimum and maximum stay on
+// equality. All three have the layout l. Unless l is wide, dst may be a or b.
 func (sh *shape) mergeRow(l *layout, dst []uint64, dt *texts, a []uint64, at *texts, b []uint64, bt *texts) {
 	dst[0] = joinCounts(a[0], b[0])
 	for i := range sh.cols {
@@ -43,7 +43,7 @@ func (c *column) shareTexts(w []uint64, dt, st *texts) {
 	}
 }
 
-// The target d may be a.
+// The target d may be a or b.
 func (c *column) mergeFloat(d, a, b []uint64) {
 	an, bn := a[0], b[0]
 	if bn == 0 {
@@ -65,17 +65,11 @@ func (c *column) mergeFloat(d, a, b []uint64) {
 	}
 	if c.parts&partMin != 0 {
 		o := c.narrow.min
-		d[o] = a[o]
-		if x := f64(b[o]); x < f64(a[o]) || x != x {
-			d[o] = b[o]
-		}
+		d[o] = lowerFloat(a[o], b[o])
 	}
 	if c.parts&partMax != 0 {
 		o := c.narrow.max
-		d[o] = a[o]
-		if x := f64(b[o]); x > f64(a[o]) || x != x {
-			d[o] = b[o]
-		}
+		d[o] = higherFloat(a[o], b[o])
 	}
 }
 
@@ -89,7 +83,7 @@ func mergeInt(d, a, b []uint64, o int) {
 	d[o], d[o+1] = s.lo, s.hi
 }
 
-// The target d may be a.
+// The target d may be a or b.
 func (c *column) mergeBigint(d, a, b []uint64) {
 	an, bn := a[0], b[0]
 	if bn == 0 {

@@ -112,7 +112,7 @@ func (c *counter) perKey(last Tick, ws []*slice) (records, keys int64) {
 		c.left -= len(s.rows.keys)
 		for i, k := range s.rows.keys {
 			n := s.rows.row(i)[0] & countMask
-			if ln := c.o.keys.lines[k]; n == 0 || ln != nil && ln.watermark > last {
+			if ln := c.o.keys.lineOf(k); n == 0 || ln != nil && ln.watermark > last {
 				continue
 			}
 			records += int64(n)

@@ -84,6 +84,7 @@ type Operator struct {
 	ranks     rankSet
 	parts     []partial
 	folds     [4]fold
+	tile      tile
 	cursors   []cursor
 	takingOut []uint32
 	result    Result

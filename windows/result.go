@@ -41,7 +41,7 @@ type Result struct {
 	// Last is the last instant that the window holds: End, or with inclusive
 	// starts the tick before it.
 	Last      Tick
-	Key       []byte    // tuple
+	Key       []byte    // tuple; must not be changed
 	KeyFloats KeyFloats // the types that the tuple has lost
 	Kind      ResultKind
 	Revision  int

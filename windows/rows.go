@@ -9,6 +9,7 @@ type layout struct {
 	modes  []mode
 	at     []int // of each column in a row
 	stride int
+	wide   bool // a column has modeWide
 	texts  bool // rows may refer to strings or multisets
 }
 
@@ -51,6 +52,7 @@ func (sh *shape) layout(modes []mode) *layout {
 	for i, m := range modes {
 		l.at[i] = l.stride
 		l.stride += sh.cols[i].width(m)
+		l.wide = l.wide || m == modeWide
 		l.texts = l.texts || m == modeWide && sh.cols[i].parts&(partMin|partMax|partValues) != 0
 	}
 	if len(sh.layouts) < maxLayouts {

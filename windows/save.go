@@ -323,8 +323,8 @@ func (o *Operator) loaded() error {
 		ln.next = max(ln.watermark, o.watermark) // not later than the true one
 	}
 	if o.opt.PerKey {
-		for n, ln := range o.keys.lines {
-			if ln == nil && o.keys.refs[n] > 0 {
+		for n, refs := range o.keys.refs {
+			if refs > 0 && o.keys.lineOf(uint32(n)) == nil {
 				return o.fail(fmt.Errorf("a GROUP BY group in the saved window state has no watermark: %w", ErrState))
 			}
 		}

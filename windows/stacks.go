@@ -33,8 +33,19 @@ type level struct {
 	owned bool
 }
 
-// stackSlices is the number of slices from which stacks beat a direct merge.
-const stackSlices = 4
+// stackRows is the average number of slices per key above which stacks beat a direct merge.
+// With fewer, they would also take many times the memory of the slices, because each level has a
+// row for every key of all later slices.
+const stackRows = 3
+
+// worthStacks reports whether stacks would merge a window faster than fireDirect.
+func (o *Operator) worthStacks(ws []*slice) bool {
+	rows := 0
+	for _, s := range ws {
+		rows += len(s.rows.keys)
+	}
+	return rows > stackRows*o.keys.live
+}
 
 // prepare brings the stacks to the window that ends with last, whose slices
 // are ws. It reports false when the window is to be merged directly.
@@ -44,7 +55,7 @@ func (st *stacks) prepare(o *Operator, last Tick, ws []*slice) bool {
 		st.reset(o)
 	}
 	if !st.valid {
-		if len(ws) < stackSlices || st.denied == flip || !st.fits(o, flip, ws) {
+		if st.denied == flip || !o.worthStacks(ws) || !st.fits(o, flip, ws) {
 			return false
 		}
 		st.build(o, flip, ws)
