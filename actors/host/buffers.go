@@ -12,6 +12,7 @@ import (
 // burst left behind.
 type buffers struct {
 	effectsPool, slabPool, piecePool sync.Pool
+	chunks                           chunkPool
 }
 
 // piece returns memory for records that are applied.
@@ -31,20 +32,28 @@ func (b *buffers) effects() *partition.Effects {
 	if e, ok := b.effectsPool.Get().(*partition.Effects); ok {
 		return e
 	}
-	return &partition.Effects{}
+	return &partition.Effects{Pool: &b.chunks}
 }
 
-// giveEffects takes back effects that were committed. Those of more than so many
-// bytes are left to the collector: the next core to get them would hold the buffers
-// of a burst for as long as it has nothing to commit.
-func (b *buffers) giveEffects(e *partition.Effects, most int) {
-	if e.Bytes() > most {
-		*e = partition.Effects{} // a core may still remember the address
-		return
-	}
+// giveEffects takes back effects that were committed.
+func (b *buffers) giveEffects(e *partition.Effects) {
+	e.Pool = &b.chunks // a core makes its first effects itself
 	e.Reset()
 	b.effectsPool.Put(e)
 }
+
+// chunkPool lends the memory for the bytes of outputs, piece by piece. If effects kept that
+// memory, every core would soon hold enough for two bursts of rows, however few rows it has.
+type chunkPool struct{ pool sync.Pool }
+
+func (p *chunkPool) Get() []byte {
+	if c, ok := p.pool.Get().(*[]byte); ok {
+		return *c
+	}
+	return nil
+}
+
+func (p *chunkPool) Put(c []byte) { p.pool.Put(&c) }
 
 // slab is memory for the rows that a commit hands over at a time, and for their headers.
 type slab struct {

@@ -3,6 +3,7 @@ package host
 import (
 	"testing"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -31,8 +32,21 @@ func TestTheEffectsOfABurstHoldNothingAfterTheirCommit(t *testing.T) {
 	var b buffers
 	e := b.effects()
 	e.Entry(e.Topic("t"), "k", make([]byte, 4<<20))
-	b.giveEffects(e, 1<<20)
+	b.giveEffects(e)
 	if e.Len() > 0 || cap(e.Room()) > 1<<20 {
 		t.Errorf("the effects still have %d outputs, and a buffer of %d bytes", e.Len(), cap(e.Room()))
+	}
+}
+
+// A core makes its first effects itself, without the pool.
+func TestCommittedEffectsKeepNoChunks(t *testing.T) {
+	var b buffers
+	e := &partition.Effects{}
+	e.Entry(e.Topic("t"), "k", []byte("v"))
+	chunk := e.Room()
+	b.giveEffects(e)
+	e.Pool = nil
+	if again := e.Room(); &again[:1][0] == &chunk[0] {
+		t.Error("the effects still have their chunk")
 	}
 }

@@ -137,7 +137,7 @@ func (t *term) endCommit(c commit) error {
 	}
 	t.group.metrics.commitSeconds.WithLabelValues(t.Kind).Observe(t.group.Now().Sub(c.started.At).Seconds())
 	t.group.metrics.rowsOut.WithLabelValues(t.Kind).Add(float64(c.effects.Len()))
-	t.group.buffers.giveEffects(c.effects, t.group.keptEffects())
+	t.group.buffers.giveEffects(c.effects)
 	st := *t.status.Load()
 	st.Committed, st.Position, st.Lag = c.checkpoint.Offset, t.core.Position(), t.queue.lag(t.core.Position())
 	t.status.Store(&st)

@@ -220,7 +220,7 @@ func (w *warm) reach(ctx context.Context, c *eventlog.Checkpoint, entries []part
 	if err := upTo(c.Offset); err != nil {
 		return false, err
 	}
-	w.group.buffers.giveEffects(w.core.Take(w.group.buffers.effects()), w.group.keptEffects())
+	w.group.buffers.giveEffects(w.core.Take(w.group.buffers.effects()))
 	if err := w.core.Check(c); err != nil {
 		return false, fmt.Errorf("the standby copy does not match the partition owner's checkpoint at offset %d: %w", c.Offset, err)
 	}

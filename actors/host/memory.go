@@ -24,9 +24,6 @@ func (o *MemoryOptions) EnsureDefaults() {
 // inputShare is a core's part of the input that waits in memory.
 func (g *Group) inputShare() int { return g.Memory.InputBytes / max(1, int(g.running.Load())) }
 
-// keptEffects is the size up to which a core's buffers of effects are used again.
-func (g *Group) keptEffects() int { return 2 * g.CommitBytes / max(1, int(g.running.Load())) }
-
 // readable tells that batches wait, nil while memory is short or a lane is about to join: the
 // core goes on with requests, commits and changes, and the feed pauses when its queue is full.
 func (t *term) readable() <-chan struct{} {

@@ -2,8 +2,10 @@ package host
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -79,10 +81,14 @@ func (p *parts) next() []eventlog.Row {
 		return nil
 	}
 	e, t, numbers := p.commit.effects, p.term, &p.commit.numbers
-	part, headers := p.slab.rows[:0], p.slab.headers[:0]
-	for range min(e.Len()-p.row, partRows) {
-		o := e.Output(p.row)
-		r := eventlog.Row{Topic: o.Topic, Partition: -1, Key: o.Key, Value: o.Value, Timestamp: p.commit.started.Stamp}
+	n := min(e.Len()-p.row, partRows)
+	part, headers := slices.Grow(p.slab.rows[:0], n)[:n], p.slab.headers[:0]
+	var o partition.Output
+	for i := range part {
+		// Rows and outputs are filled in place, because copying them costs more than the rest.
+		r := &part[i]
+		e.ReadOutput(p.row, &o)
+		r.Topic, r.Partition, r.Key, r.Value, r.Headers, r.Timestamp = o.Topic, -1, o.Key, o.Value, nil, p.commit.started.Stamp
 		if o.Alongside || o.Topic == t.group.Topics.State {
 			r.Partition = t.Partition // also what has more in its key than the device id
 		}
@@ -102,7 +108,6 @@ func (p *parts) next() []eventlog.Row {
 		if len(headers) > from {
 			r.Headers = headers[from:len(headers):len(headers)]
 		}
-		part = append(part, r)
 		p.row++
 	}
 	if p.row == e.Len() {

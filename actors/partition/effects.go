@@ -12,6 +12,16 @@ import (
 // a row rarely needs one of its own, small enough to be reused by any core.
 const chunkSize = 256 << 10
 
+// maxKeptOutputs is the number of outputs up to which Reset keeps the list of outputs.
+const maxKeptOutputs = 1 << 17
+
+// ChunkPool lends the chunks that hold the bytes of outputs.
+type ChunkPool interface {
+	// Get returns an empty chunk, or nil if the pool has none.
+	Get() []byte
+	Put(chunk []byte)
+}
+
 // Effects are what a core wants done, in order. The zero value is ready to use.
 // The host takes them with the core's Take, puts outputs and journal into one
 // transaction and gives the value back with Reset, so that its buffers serve
@@ -23,6 +33,10 @@ type Effects struct {
 	bytes   int
 	places  map[int]int32 // partitions of the outputs that are placed
 	inputs  []inputTime
+
+	// Pool, if set, lends the chunks, and Reset returns them. Without a pool, the effects keep
+	// their chunks, and so hold as much memory as their largest commit needed.
+	Pool ChunkPool
 
 	// Replies answer requests whose record has been applied; they depend on the
 	// log prefix alone and may be sent at once.
@@ -159,6 +173,9 @@ func (e *Effects) Room() []byte {
 		} else {
 			e.chunks = append(e.chunks, nil)
 		}
+		if cap(e.chunks[n]) == 0 && e.Pool != nil {
+			e.chunks[n] = e.Pool.Get()
+		}
 		if cap(e.chunks[n]) == 0 {
 			e.chunks[n] = make([]byte, 0, chunkSize)
 		}
@@ -176,10 +193,11 @@ func (e *Effects) Done(topic uint32, b []byte, from, mid int) {
 func (e *Effects) DoneWithHeaders(topic uint32, b []byte, from, mid, end int) {
 	n := len(e.chunks) - 1
 	e.chunks[n] = b
-	e.outputs = append(e.outputs, output{
-		topic: uint16(topic), chunk: uint32(n),
-		key: uint32(from), value: uint32(mid), end: uint32(end), tail: uint32(len(b)),
-	})
+	// Setting the fields in place avoids a copy that would have to wait for them to be stored.
+	e.outputs = append(e.outputs, output{})
+	o := &e.outputs[len(e.outputs)-1]
+	o.topic, o.chunk = uint16(topic), uint32(n)
+	o.key, o.value, o.end, o.tail = uint32(from), uint32(mid), uint32(end), uint32(len(b))
 	e.bytes += len(b) - from
 }
 
@@ -235,17 +253,23 @@ func (e *Effects) Drop() {
 
 // Output returns the i-th output but for its headers; its slices are valid until
 // Reset.
-func (e *Effects) Output(i int) Output {
-	o := e.outputs[i]
+func (e *Effects) Output(i int) (out Output) {
+	e.ReadOutput(i, &out)
+	return out
+}
+
+// ReadOutput is Output without a copy of the result.
+func (e *Effects) ReadOutput(i int, out *Output) {
+	o := &e.outputs[i]
 	c := e.chunks[o.chunk]
-	out := Output{Topic: e.topics[o.topic], Key: c[o.key:o.value:o.value], Alongside: o.alongside, Placed: o.placed, Hidden: o.hidden}
+	out.Topic, out.Key, out.Value, out.Partition = e.topics[o.topic], c[o.key:o.value:o.value], nil, 0
+	out.Alongside, out.Placed, out.Hidden = o.alongside, o.placed, o.hidden
 	if o.placed {
 		out.Partition = e.places[i]
 	}
 	if !o.tombstone {
 		out.Value = c[o.value:o.end:o.end]
 	}
-	return out
 }
 
 // Headers yields the headers of the i-th output, which are valid until Reset.
@@ -267,7 +291,10 @@ func (e *Effects) Headers(i int) iter.Seq[Header] {
 // and each name and value behind its length, all as zigzag varints. Without headers it appends
 // nothing.
 func (e *Effects) AppendHeaders(dst []byte, i int) []byte {
-	o := e.outputs[i]
+	o := &e.outputs[i]
+	if o.end == o.tail {
+		return dst
+	}
 	return packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], 0)
 }
 
@@ -281,9 +308,21 @@ func (e *Effects) AppendHeadersWith(dst []byte, i int, more ...Header) []byte {
 	return dst
 }
 
-// Reset empties the effects and keeps their buffers.
+// Reset empties the effects. It keeps their buffers or returns them to the pool, unless a burst
+// of rows or one long row has made a buffer unusually large.
 func (e *Effects) Reset() {
-	e.outputs = e.outputs[:0]
+	if e.outputs = e.outputs[:0]; cap(e.outputs) > maxKeptOutputs {
+		e.outputs = nil
+	}
+	for i, c := range e.chunks {
+		switch {
+		case cap(c) > 2*chunkSize:
+			e.chunks[i] = nil
+		case e.Pool != nil:
+			e.Pool.Put(c[:0])
+			e.chunks[i] = nil
+		}
+	}
 	e.chunks = e.chunks[:0]
 	e.bytes = 0
 	clear(e.places)
