@@ -53,9 +53,9 @@ func appendJSON(dst []byte, v *windows.Value) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// plainPrefix returns the length of a prefix of s that has only ASCII characters without an
+// unescapedPrefix returns the length of a prefix of s that has only ASCII characters without an
 // escape sequence. It tests eight bytes at a time, so the prefix need not be the longest one.
-func plainPrefix(s string) int {
+func unescapedPrefix(s string) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for i := 0; len(s) >= 8; i += 8 {
 		at := min(i, len(s)-8) // the last word overlaps the word before
@@ -77,7 +77,7 @@ func plainPrefix(s string) int {
 func appendQuoted(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	from := 0
-	for i := plainPrefix(s); i < len(s); {
+	for i := unescapedPrefix(s); i < len(s); {
 		c := s[i]
 		if c >= utf8.RuneSelf {
 			r, n := utf8.DecodeRuneInString(s[i:])
