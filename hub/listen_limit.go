@@ -92,3 +92,6 @@ func (c *limitedConn) Close() error {
 	c.once.Do(func() { <-c.limit.slots })
 	return err
 }
+
+// Unwrap lets a poller take the connection over.
+func (c *limitedConn) Unwrap() net.Conn { return c.Conn }

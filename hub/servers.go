@@ -107,7 +107,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	defer n.provisioning.close()
 	registrar := n.provisioning.registrar
 	gate := mqtt.New(mqtt.Options{Hub: devicesHub, Registrar: registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
-		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note})
+		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil})
 	amqpGate := amqp.New(amqp.Options{Hub: devicesHub, Registrar: registrar, Verify: gateway.Requests{Hub: access}.Verify, VerifyShared: access.VerifyShared,
 		Services: gateway.Services{Hub: access, Accepts: filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		Queued: access.QueuedCommands, Hostname: n.cfg.Hostnames[0],

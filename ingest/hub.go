@@ -170,3 +170,10 @@ type Link interface {
 	// Will publishes a will that was to wait. Close came before.
 	Will(m Message)
 }
+
+// TryPublisher is a Link that can take telemetry from a goroutine that must not block.
+type TryPublisher interface {
+	// TryPublish is PublishAll that never waits. If a rate limit or a full buffer would delay the
+	// messages, it takes none, does not call done and returns false. It does not keep the slice.
+	TryPublish(all []Message, done func(error)) bool
+}

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
@@ -51,6 +52,16 @@ type Content struct {
 // PublishAll appends telemetry of one device in its order. m has what all messages share. done
 // runs once: after the log has acknowledged all, or with an error, and then some of it may be in the log.
 func (reg *Registry) PublishAll(ctx context.Context, m Telemetry, contents []Content, done func(error)) {
+	reg.publishAll(ctx, m, contents, true, done)
+}
+
+// TryPublishAll is PublishAll that never blocks. If the appender is full, it appends nothing, does
+// not call done and returns false.
+func (reg *Registry) TryPublishAll(ctx context.Context, m Telemetry, contents []Content, done func(error)) bool {
+	return reg.publishAll(ctx, m, contents, false, done)
+}
+
+func (reg *Registry) publishAll(ctx context.Context, m Telemetry, contents []Content, wait bool, done func(error)) bool {
 	clock, stamp := reg.clockHeader()
 	m.Bag = ""
 	shared := append(appendHeaders(make([]eventlog.Header, 0, telemetryHeaders), &m), clock)
@@ -69,16 +80,26 @@ func (reg *Registry) PublishAll(ctx context.Context, m Telemetry, contents []Con
 		}
 		records = append(records, eventlog.Record{Topic: reg.topics.DeviceLog, Key: key, Value: c.Body, Headers: own, Timestamp: stamp})
 	}
-	reg.appender.AppendAll(ctx, records, func(err error) {
+	noted := func(err error) {
 		reg.noteAppend(ctx, err)
 		done(err)
-	})
+	}
+	taken := true
+	if wait {
+		reg.appender.AppendAll(ctx, records, noted)
+	} else {
+		taken = reg.appender.TryAppendAll(records, noted)
+	}
 	clear(records)
 	clear(headers)
 	if s.records, s.headers = records, headers; len(records) <= maxKeptRecords {
 		reg.batches.Put(s)
 	}
+	return taken
 }
+
+// HeldUntil returns the time until which telemetry is held back for a shared sync, or the zero time.
+func (reg *Registry) HeldUntil() time.Time { return reg.appender.HeldUntil() }
 
 // recordSlices are those of a batch, which the next one uses again: they are most of the memory that
 // it takes.

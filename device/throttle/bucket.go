@@ -23,6 +23,11 @@ func (b *Bucket) Reserve(r Rate, at time.Duration, n int) time.Duration {
 	return b.take(r, at, n, true)
 }
 
+// Allows reports whether Reserve would let n events happen at once. It takes nothing.
+func (b *Bucket) Allows(r Rate, at time.Duration, n int) bool {
+	return r.N == 0 || max(0, time.Duration(b.until.Load())-at) <= r.each()*time.Duration(r.N-n)
+}
+
 func (b *Bucket) take(r Rate, at time.Duration, n int, always bool) time.Duration {
 	if r.N == 0 || n <= 0 {
 		return 0

@@ -109,3 +109,9 @@ func (l *Limits) Reserve(c Class, at time.Duration, n int) time.Duration {
 	}
 	return 0
 }
+
+// Allows is Bucket.Allows for a class.
+func (l *Limits) Allows(c Class, at time.Duration, n int) bool {
+	b := l.buckets[c]
+	return b == nil || b.Allows((*l.rates.Load())[c], at, n)
+}

@@ -26,6 +26,15 @@ func (l *link) PublishAll(all []ingest.Message, done func(error)) {
 	parts.Finish(err)
 }
 
+var _ ingest.TryPublisher = (*link)(nil)
+
+// TryPublish implements ingest.TryPublisher.
+func (l *link) TryPublish(all []ingest.Message, done func(error)) bool {
+	return l.Limiter.tryMessages(&l.usage, len(all), func() bool {
+		return l.node.TryPublishAll(l.ctx, l.telemetry(), contentsOf(all), func(err error) { done(IngestError(err)) })
+	})
+}
+
 func contentsOf(all []ingest.Message) []registry.Content {
 	contents := make([]registry.Content, len(all))
 	for i, m := range all {

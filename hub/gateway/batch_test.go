@@ -63,3 +63,27 @@ func TestBatchesOverHTTPSCountInFull(t *testing.T) {
 		t.Errorf("the second batch of 1,000 at 100/s: %v, want a wait of 10s", err)
 	}
 }
+
+func TestTryPublishTakesOnlyWhatTheRatesAllowAtOnce(t *testing.T) {
+	for _, c := range []config.ThrottleConfig{{Units: 1, DeviceMessages: "100/s"}, {Units: 1, D2C: "100/s"}} {
+		l, _, slept := throttledLink(t, c)
+		for _, step := range []struct {
+			messages int
+			taken    bool
+		}{{101, false}, {60, true}, {41, false}, {40, true}, {1, false}} {
+			done := make(chan error, 1)
+			taken := l.(ingest.TryPublisher).TryPublish(make([]ingest.Message, step.messages), func(err error) { done <- err })
+			if taken != step.taken {
+				t.Fatalf("%+v: TryPublish of %d messages returned %v", c, step.messages, taken)
+			}
+			if taken {
+				if err := <-done; err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		if *slept != 0 {
+			t.Errorf("TryPublish waited %v", *slept)
+		}
+	}
+}

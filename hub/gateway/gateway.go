@@ -347,6 +347,9 @@ func (l *link) Will(m ingest.Message) {
 
 // IngestError maps the node's errors to those of ingest.
 func IngestError(err error) error {
+	if err == nil {
+		return nil
+	}
 	for _, m := range [...]struct{ from, to error }{
 		{device.ErrNotFound, ingest.ErrNotFound}, {device.ErrModuleNotFound, ingest.ErrNotFound}, {device.ErrTooLarge, ingest.ErrTooLarge},
 		{device.ErrArgument, ingest.ErrInvalid}, {device.ErrFormat, ingest.ErrInvalid}, {device.ErrPrecondition, ingest.ErrPrecondition},

@@ -130,6 +130,18 @@ func (l *Limiter) Messages(ctx context.Context, u *Usage, n int) {
 	}
 }
 
+// tryMessages calls publish if the rates allow n messages at once, and counts the messages if publish
+// has taken them. It reports whether they were published.
+func (l *Limiter) tryMessages(u *Usage, n int, publish func() bool) bool {
+	at := l.Elapsed()
+	if !u.messages.Allows(l.messages, at, n) || !l.hub.Allows(throttle.D2C, at, n) || !publish() {
+		return false
+	}
+	u.messages.Reserve(l.messages, at, n)
+	l.hub.Reserve(throttle.D2C, at, n)
+	return true
+}
+
 // partSize returns how many messages of a batch are counted and published together: no
 // more than the rates allow in one burst. If a whole batch were counted at once, a device
 // could leave before its wait is over, and all other devices would wait for messages

@@ -54,7 +54,6 @@ func (s *Server) admitApplicant(ctx context.Context, c *conn, msg *connect, budg
 	}
 	c.applicant = a
 	c.release()
-	c.pooledBuf.Store(false)
 
 	budget.Lift()
 	c.nc.SetDeadline(time.Time{})

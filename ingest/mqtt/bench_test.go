@@ -26,6 +26,7 @@ func (ackLink) ID() string                                               { retur
 func (ackLink) Renew(context.Context, string) error                      { return nil }
 func (ackLink) Expires() time.Time                                       { return time.Time{} }
 func (ackLink) Publish(_ ingest.Message, done func(error))               { done(nil) }
+func (ackLink) TryPublish(_ []ingest.Message, done func(error)) bool     { done(nil); return true }
 func (ackLink) PublishAll(_ []ingest.Message, done func(error))          { done(nil) }
 func (ackLink) Twin(done func([]byte, error))                            { done(nil, nil) }
 func (ackLink) PatchReported(_ []byte, _ int64, done func(int64, error)) { done(1, nil) }
@@ -66,7 +67,10 @@ type groupLink struct {
 	h groupHub
 }
 
-func (l groupLink) Publish(_ ingest.Message, done func(error)) { l.h.dones <- done }
+func (l groupLink) TryPublish(_ []ingest.Message, done func(error)) bool {
+	l.h.dones <- done
+	return true
+}
 
 // BenchmarkPublish sends QoS 1 telemetry of 200 bytes over loopback; the
 // clients share the machine. window is how many messages a client has

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/poller"
 )
 
 // conn is one connection. The fields before those of the reader are set by the handshake and
@@ -14,8 +15,10 @@ import (
 type conn struct {
 	s                *Server
 	nc               net.Conn
-	link             ingest.Link // nil for an applicant
-	applicant        *applicant  // nil unless the client registers
+	socket           *poller.Socket // below nc; nil if the poller cannot take the connection
+	polled           bool           // the poller has taken the connection
+	link             ingest.Link    // nil for an applicant
+	applicant        *applicant     // nil unless the client registers
 	clientID         string
 	listener         string // name of the listener that accepted the connection
 	id               identity
@@ -28,12 +31,15 @@ type conn struct {
 	will             *ingest.Message
 	java             bool // the client is the SDK for Java
 	shard            int
-	index            int // in shard, guarded by the shard's lock
+	index            int   // in shard, guarded by the shard's lock
+	nextWrite        *conn // in Server.writes, guarded by that queue's lock
 
-	// Owned by the reader's goroutine.
-	buf              []byte
-	r, w             int // buf[r:w] is unread
-	skip             int // bytes of a refused packet still to come
+	// Owned by the reader.
+	buf              []byte // nil while a polled connection has nothing unread
+	gathered         *gathered
+	finished         bool // finish has been called
+	r, w             int  // buf[r:w] is unread
+	skip             int  // bytes of a refused packet still to come
 	bag              string
 	bagSize          int
 	expiry           uint32 // seconds that the session lives on, as granted

@@ -23,8 +23,9 @@
 //     server stops reading from the connection.
 //   - A connection has at most Limits.OutboundBytes of unsent data. At that limit, the server
 //     closes the connection.
-//   - An idle connection costs one goroutine and a 512-byte read buffer. A writer goroutine
-//     exists only while there is data to write.
+//   - On Linux, an idle TCP or TLS connection has neither a goroutine nor a buffer (see poll.go).
+//     Any other idle connection costs one goroutine and a 512-byte read buffer.
+//   - A connection that waits for the hub or for its client holds up no other connection.
 //   - Invalid input from a client can close only that client's connection.
 //
 // The package does not verify credentials, holds no state except its connections, and never

@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/internal/connlimit"
 )
 
-// handshake leads a connection from accept to CONNACK. Then a goroutine of its
-// own, with a small stack, reads on.
+// handshake leads a connection from accept to CONNACK. Then the poller takes it over,
+// or a new goroutine with a small stack reads on.
 func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, protocol string) {
 	defer s.wg.Done()
 	c.listener = listenerOf(cfg, protocol)
@@ -178,10 +178,15 @@ func (s *Server) register(c *conn, msg *connect) error {
 		return refuseOther
 	}
 	s.metrics.accepted()
+	c.attach()
 	c.resolveWill()
 	c.announce(0)
 	s.wg.Add(1)
-	go c.run()
+	if c.polled {
+		c.socket.Start()
+	} else {
+		go c.run()
+	}
 	return nil
 }
 

@@ -245,10 +245,7 @@ func startWith(t *testing.T, o Options) *fixture {
 	f.hub.clock = f.clock.now
 	o.Hub, o.Logger, o.Registerer, o.Clock = f.hub, slog.New(slog.NewTextHandler(f.log, nil)), f.reg, f.clock.now
 	f.s = New(o)
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	ln := listen(t)
 	f.addr = ln.Addr().String()
 	served := make(chan error, 1)
 	go func() { served <- f.s.Serve(ln) }()

@@ -22,6 +22,9 @@ type Options struct {
 	// Refused, if not nil, receives each failed sign-in (unless the client only fell silent
 	// or left) and each disconnect that a client's mistake caused. It must not block.
 	Refused func(ingest.Refusal)
+	// HeldUntil, if not nil, returns the time until which the hub holds back the sync that would
+	// acknowledge a new message, or the zero time. Until then, the server reads in batches.
+	HeldUntil func() time.Time
 }
 
 // Limits bound what clients can make the server hold. A zero field means its

@@ -95,7 +95,9 @@ func TestUnknownPubackIsCountedOnly(t *testing.T) {
 	}
 }
 
-func TestPacketsMayComeInAnyPieces(t *testing.T) {
+func TestPacketsMayComeInAnyPieces(t *testing.T) { bothWays(t, packetsMayComeInAnyPieces) }
+
+func packetsMayComeInAnyPieces(t *testing.T) {
 	f := start(t, Limits{})
 	c := f.dial()
 	all := hello{}.packet()
@@ -118,7 +120,9 @@ func TestPacketsMayComeInAnyPieces(t *testing.T) {
 	}
 }
 
-func TestPacketsBehindConnectNeedNotWait(t *testing.T) {
+func TestPacketsBehindConnectNeedNotWait(t *testing.T) { bothWays(t, packetsBehindConnectNeedNotWait) }
+
+func packetsBehindConnectNeedNotWait(t *testing.T) {
 	f := start(t, Limits{})
 	c := f.dial()
 	c.write(hello{}.packet(), c.publishPacket(2, events, 1, nil, "early"), []byte{0xe0, 0})

@@ -61,10 +61,13 @@ func (c *conn) handlePublish(flags byte, b []byte) error {
 	case topicTelemetry:
 		return c.telemetry(t.arg, p)
 	case topicTwinGet:
+		c.mayWait()
 		return c.twinGet(string(t.arg), p)
 	case topicTwinPatch:
+		c.mayWait()
 		return c.twinPatch(string(t.arg), t.version, p)
 	case topicMethod:
+		c.mayWait()
 		return c.methodResponse(string(t.arg), t.status, p)
 	default:
 		return c.publishOther(t.kind, p)
@@ -113,16 +116,14 @@ func (c *conn) store(bag string, size int, p publication) error {
 	if size+len(p.body) > ingest.MaxMessage {
 		return c.refuse(errMessageSize, p)
 	}
-	seq, err := c.push(entry{id: p.id, qos: p.qos, dup: p.dup})
-	if err != nil {
+	// The copy is the message's own memory, so that the hub may keep it.
+	msg := ingest.Message{Body: append(make([]byte, 0, len(p.body)), p.body...), Bag: bag}
+	if err := c.gather(entry{id: p.id, qos: p.qos, dup: p.dup}, msg); err != nil {
 		return err
 	}
 	m := c.s.metrics
 	m.received[p.qos].Inc()
 	m.bytes.Add(float64(len(p.body)))
-	// The copy is the message's own memory, so that the hub may keep it.
-	msg := ingest.Message{Body: append(make([]byte, 0, len(p.body)), p.body...), Bag: bag}
-	c.link.Publish(msg, func(err error) { c.complete(seq, err) })
 	return nil
 }
 
@@ -134,6 +135,11 @@ const maxCachedBag = 256
 func (c *conn) push(e entry) (uint64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.queue.n >= c.s.limits.InFlight {
+		c.mu.Unlock()
+		c.mayWait()
+		c.mu.Lock()
+	}
 	for c.queue.n >= c.s.limits.InFlight && !c.closing {
 		c.space.Wait()
 	}
@@ -146,31 +152,34 @@ func (c *conn) push(e entry) (uint64, error) {
 		}
 		c.qos1++
 	}
-	e.start = c.s.now()
+	if e.start == 0 {
+		e.start = c.s.now()
+	}
 	return c.queue.push(e), nil
 }
 
-// complete is the hub's answer to a message. PUBACKs leave in the order of the
-// messages [MQTT-4.6.0-2].
-func (c *conn) complete(seq uint64, err error) {
-	c.mu.Lock()
-	e := c.queue.at(seq)
-	if e == nil || e.done {
-		c.mu.Unlock()
-		return
-	}
-	e.done = true
-	start := e.start
+// complete takes the hub's answer to n messages, beginning with the sequence number first. PUBACKs
+// leave in the order of the messages [MQTT-4.6.0-2].
+func (c *conn) complete(first uint64, n int, err error) {
+	now := c.s.now()
 	var refused *violation
-	if err != nil && !c.closing {
-		refused = c.failLocked(e, err)
+	c.mu.Lock()
+	for i := range uint64(n) {
+		e := c.queue.at(first + i)
+		if e == nil || e.done {
+			continue
+		}
+		e.done = true
+		c.s.metrics.ack.Observe((now - e.start).Seconds())
+		if err != nil && !c.closing {
+			refused = c.failLocked(e, err)
+		}
 	}
 	c.ackLocked()
 	c.mu.Unlock()
 	if refused != nil {
 		c.logRefusal("mqtt message rejected", refused, err.Error())
 	}
-	c.s.metrics.ack.Observe((c.s.now() - start).Seconds())
 }
 
 // failLocked decides what becomes of a message that the hub refused. It returns the
@@ -228,6 +237,7 @@ func (c *conn) acknowledge(p publication, code byte) error {
 	if p.id == 0 {
 		return nil
 	}
+	c.submit()
 	if _, err := c.push(entry{id: p.id, qos: p.qos, done: true, code: code}); err != nil {
 		return err
 	}
@@ -243,6 +253,7 @@ func (c *conn) acknowledge(p publication, code byte) error {
 // again, marked as a duplicate, and some would do so for ever, so the
 // duplicate is acknowledged and dropped. The counter refused_total has both.
 func (c *conn) refuse(b *violation, p publication) error {
+	c.mayWait()
 	if !c.mayAnswer(p.id, p.dup) {
 		return c.withDetail(b, p.topic)
 	}

@@ -119,7 +119,9 @@ func TestQoS0IsTakenWithoutAnswer(t *testing.T) {
 	c.ping()
 }
 
-func TestLargestMessageGoesThrough(t *testing.T) {
+func TestLargestMessageGoesThrough(t *testing.T) { bothWays(t, largestMessageGoesThrough) }
+
+func largestMessageGoesThrough(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	l := f.link()
@@ -223,6 +225,10 @@ func TestRefusedForGood(t *testing.T) {
 }
 
 func TestConnectionIsNotReadWhileTooManyWait(t *testing.T) {
+	bothWays(t, connectionIsNotReadWhileTooManyWait)
+}
+
+func connectionIsNotReadWhileTooManyWait(t *testing.T) {
 	f := start(t, Limits{InFlight: 4, ReceiveMaximum: 4})
 	f.hub.hold.Store(true)
 	c, _ := f.connect(hello{})

@@ -9,9 +9,10 @@ import (
 	"github.com/gemello/gemello/ingest"
 )
 
-// Read buffers: an idle connection has a small one of its own; a busy one has
-// one of the pool, until the sweep finds it idle; a packet that does not fit
-// gets a buffer that grows with what has come of it.
+// Read buffers: a busy connection has a buffer of the pool, and a packet that does not fit gets a
+// buffer that grows with what has come of it. A polled connection returns its buffer as soon as it
+// has handled all packets. Any other connection needs a buffer to wait with, and gets a small one
+// when the sweep finds it idle.
 const (
 	idleBufferSize   = 512
 	pooledBufferSize = 16 << 10
@@ -24,7 +25,7 @@ var (
 	errStopped          = &violation{ingest.ReasonShutdown, codeShuttingDown, string(ingest.ReasonShutdown)}
 )
 
-// run is the reader's goroutine: from CONNACK to the end of the connection.
+// run is the reader of a connection that is not polled, from CONNACK to the end of the connection.
 func (c *conn) run() {
 	defer c.s.wg.Done()
 	b := c.serve()
@@ -63,6 +64,7 @@ func (c *conn) serve() *violation {
 
 // consume handles all packets that are complete and makes room for more.
 func (c *conn) consume() error {
+	defer c.submit()
 	full := c.w == len(c.buf)
 	for c.r < c.w {
 		if c.skip > 0 {
@@ -84,6 +86,7 @@ func (c *conn) consume() error {
 			limit = maxPacket
 		}
 		if h.length > limit {
+			c.mayWait()
 			if ok, err = c.skipOversized(h, c.buf[c.r+h.size:c.w]); err != nil {
 				return err
 			} else if !ok {
@@ -157,15 +160,13 @@ func (c *conn) shrink() {
 	copy(c.buf, old[:c.w])
 	c.s.putReadBuffer(old)
 	c.pooledBuf.Store(false)
-	c.mu.Lock()
-	c.queue.shrink()
-	c.mu.Unlock()
 }
 
 // release ends the use of the read buffer.
 func (c *conn) release() {
 	c.s.putReadBuffer(c.buf)
 	c.buf = nil
+	c.pooledBuf.Store(false)
 }
 
 func (s *Server) takeReadBuffer() []byte {
@@ -183,6 +184,13 @@ func (s *Server) putReadBuffer(b []byte) {
 
 // handle acts on one packet. An error ends the connection.
 func (c *conn) handle(h header, b []byte) error {
+	switch h.kind {
+	case typePublish:
+	case typePingreq, typePubrel:
+		c.submit()
+	default:
+		c.mayWait()
+	}
 	switch h.kind {
 	case typePublish:
 		return c.handlePublish(h.flags, b)

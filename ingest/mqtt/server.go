@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/poller"
 )
 
 // ErrServerClosed is what Serve returns after Shutdown.
@@ -21,15 +23,17 @@ var ErrServerClosed = errors.New("mqtt: server is closed")
 // Server accepts MQTT connections for a hub.
 type Server struct {
 	// Set by New.
-	hub       ingest.Hub
-	registrar ingest.Registrar // nil: devices cannot register
-	log       *slog.Logger
-	clock     func() time.Time
-	limits    Limits
-	generic   bool
-	metrics   *metrics
-	refused   func(ingest.Refusal) // nil: nobody is told
-	started   time.Time
+	hub        ingest.Hub
+	registrar  ingest.Registrar // nil: devices cannot register
+	log        *slog.Logger
+	clock      func() time.Time
+	limits     Limits
+	generic    bool
+	metrics    *metrics
+	refused    func(ingest.Refusal) // nil: nobody is told
+	heldUntil  func() time.Time     // may be nil
+	started    time.Time
+	maxWriters int
 
 	flapping   flapping
 	wills      wills
@@ -45,6 +49,8 @@ type Server struct {
 	flushes          chan *conn         // to an idle flusher
 	outPool          sync.Pool          // *[outBuffer]byte
 	readPool         sync.Pool          // *[pooledBufferSize]byte
+	gatherPool       sync.Pool          // *gathered
+	writes           writeQueue
 
 	flushers atomic.Int32   // that are idle
 	conns    sync.WaitGroup // admitted connections
@@ -53,6 +59,7 @@ type Server struct {
 	mu        sync.Mutex // guards the following; shard locks come after it
 	closed    bool
 	sweeping  bool
+	poller    *poller.Poller // set with sweeping; nil if the system has none
 	listeners map[net.Listener]struct{}
 	pending   map[*conn]net.Conn // in their handshake
 }
@@ -70,6 +77,8 @@ func New(o Options) *Server {
 		generic:          o.Generic,
 		metrics:          newMetrics(o.Registerer),
 		refused:          o.Refused,
+		heldUntil:        o.HeldUntil,
+		maxWriters:       runtime.GOMAXPROCS(0),
 		failures:         newFailures(o.Limits.Failures, o.Limits.FailureDelay),
 		handshakeLimiter: connlimit.New(o.Limits.Handshakes, nil),
 		delays:           make(chan struct{}, o.Limits.Handshakes),
@@ -133,6 +142,10 @@ func (s *Server) ServeConn(nc net.Conn, protocol string) { s.begin(nc, nil, prot
 // begin starts a handshake once it has a place, for which a silent one may have to
 // go.
 func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
+	socket := poller.Wrap(nc)
+	if socket != nil {
+		nc = socket
+	}
 	place := s.handshakeLimiter.Enter(nc, s.stop)
 	if place == nil {
 		return
@@ -145,10 +158,14 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 	}
 	if !s.sweeping {
 		s.sweeping = true
+		s.startPoller()
 		s.wg.Add(1)
 		go s.sweepAll()
 	}
 	c := newConn(s, nc)
+	if s.poller != nil {
+		c.socket = socket
+	}
 	s.pending[c] = nc
 	s.wg.Add(1)
 	s.mu.Unlock()
@@ -183,6 +200,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	done := make(chan struct{})
 	go func() {
 		s.wg.Wait()
+		if s.poller != nil {
+			s.poller.Close()
+		}
 		publishWills(s.wills.takeDue(forever))
 		close(done)
 	}()
@@ -198,6 +218,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 func (c *conn) startDrain() {
 	c.draining.Store(true)
 	c.nc.SetReadDeadline(time.Unix(1, 0))
+	if c.socket != nil {
+		c.socket.Wake()
+	}
 	if c.applicant != nil {
 		time.AfterFunc(applicantGrace, c.applicant.cancel)
 	}

@@ -17,7 +17,9 @@ import (
 	"github.com/gemello/gemello/ingest"
 )
 
-func TestShutdownLetsPubacksOut(t *testing.T) {
+func TestShutdownLetsPubacksOut(t *testing.T) { bothWays(t, shutdownLetsPubacksOut) }
+
+func shutdownLetsPubacksOut(t *testing.T) {
 	f := start(t, Limits{})
 	f.hub.hold.Store(true)
 	c, _ := f.connect(hello{level: 5})
@@ -57,7 +59,9 @@ func TestShutdownLetsPubacksOut(t *testing.T) {
 	}
 }
 
-func TestShutdownEndsWithItsContext(t *testing.T) {
+func TestShutdownEndsWithItsContext(t *testing.T) { bothWays(t, shutdownEndsWithItsContext) }
+
+func shutdownEndsWithItsContext(t *testing.T) {
 	f := start(t, Limits{})
 	f.hub.hold.Store(true)
 	c, _ := f.connect(hello{})
@@ -129,10 +133,7 @@ func certificate(t testing.TB, name string) tls.Certificate {
 
 func serveTLS(t *testing.T, f *fixture) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := listen(t)
 	done := make(chan error, 1)
 	go func() {
 		done <- f.s.ServeTLS(l, &tls.Config{Certificates: []tls.Certificate{certificate(t, "hub")}, ClientAuth: tls.RequestClientCert})

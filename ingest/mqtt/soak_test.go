@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -45,6 +46,22 @@ func (l *laterLink) Publish(m ingest.Message, done func(error)) {
 		done(nil)
 	}
 }
+func (l *laterLink) TryPublish(all []ingest.Message, done func(error)) bool {
+	all = slices.Clone(all)
+	select {
+	case l.h.work <- func() {
+		l.h.mu.Lock()
+		for _, m := range all {
+			l.h.acked[string(m.Body)] = true
+		}
+		l.h.mu.Unlock()
+		done(nil)
+	}:
+		return true
+	default:
+		return false
+	}
+}
 func (l *laterLink) PublishAll([]ingest.Message, func(error)) { panic("MQTT has no batches") }
 func (l *laterLink) Twin(done func([]byte, error))            { l.h.work <- func() { done([]byte("{}"), nil) } }
 func (l *laterLink) PatchReported(_ []byte, _ int64, done func(int64, error)) {
@@ -65,7 +82,9 @@ func (l *laterLink) Will(ingest.Message)                        {}
 // Under take-overs, lost connections and a Shutdown in the middle, every PUBACK
 // that a client saw is for a message that the hub has acknowledged, PUBACKs are
 // in order, and each Link is closed once.
-func TestNoPubackWithoutTheHub(t *testing.T) {
+func TestNoPubackWithoutTheHub(t *testing.T) { bothWays(t, noPubackWithoutTheHub) }
+
+func noPubackWithoutTheHub(t *testing.T) {
 	h := &laterHub{work: make(chan func(), 256), acked: make(map[string]bool)}
 	stop := make(chan struct{})
 	var workers sync.WaitGroup
@@ -98,10 +117,7 @@ func TestNoPubackWithoutTheHub(t *testing.T) {
 		}
 	})
 	s := New(Options{Hub: h})
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	ln := listen(t)
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(ln) }()
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // shards of the list of connections, so that connects don't queue behind the
@@ -26,11 +27,9 @@ const idleBuffer = 2 * time.Second
 
 func (s *Server) sweepAll() {
 	defer s.wg.Done()
-	t := time.NewTicker(sweepInterval)
-	defer t.Stop()
 	for n := 0; ; n++ {
 		select {
-		case <-t.C:
+		case <-pause.NextTick(sweepInterval):
 		case <-s.quit:
 			return
 		}
@@ -66,13 +65,21 @@ func (c *conn) check(wall int64, now time.Duration) {
 	if c.busy.Load() {
 		return
 	}
-	pause := now - time.Duration(c.lastSeen.Load())
-	if pause > c.keepAliveTimeout {
+	silence := now - time.Duration(c.lastSeen.Load())
+	if silence > c.keepAliveTimeout {
 		c.close(errKeepAlive)
 		return
 	}
-	if pause >= idleBuffer && c.pooledBuf.Load() {
+	if silence < idleBuffer {
+		return
+	}
+	if c.pooledBuf.Load() && !c.polled {
 		c.nc.SetReadDeadline(time.Unix(1, 0))
+	}
+	if silence < 2*idleBuffer { // later sweeps would take the lock in vain
+		c.mu.Lock()
+		c.queue.shrink()
+		c.mu.Unlock()
 	}
 }
 

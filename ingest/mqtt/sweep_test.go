@@ -8,6 +8,10 @@ import (
 )
 
 func TestSilenceOfOneAndAHalfKeepAlivesCloses(t *testing.T) {
+	bothWays(t, silenceOfOneAndAHalfKeepAlivesCloses)
+}
+
+func silenceOfOneAndAHalfKeepAlivesCloses(t *testing.T) {
 	tests := []struct {
 		rule string
 		keep uint16
@@ -96,7 +100,9 @@ func TestExpiredTokenCloses(t *testing.T) {
 	}
 }
 
-func TestIdleConnectionsGiveTheirBufferBack(t *testing.T) {
+func TestIdleConnectionsGiveTheirBufferBack(t *testing.T) { t.Run(unpolled, giveBufferBack) }
+
+func giveBufferBack(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	c.publish(2, events, 1, string(make([]byte, 4*idleBufferSize)))
@@ -116,7 +122,9 @@ func TestIdleConnectionsGiveTheirBufferBack(t *testing.T) {
 	c.acked(2)
 }
 
-func TestWhoDoesNotReadIsClosed(t *testing.T) {
+func TestWhoDoesNotReadIsClosed(t *testing.T) { bothWays(t, whoDoesNotReadIsClosed) }
+
+func whoDoesNotReadIsClosed(t *testing.T) {
 	for _, tt := range []struct {
 		rule string
 		l    Limits

@@ -69,7 +69,7 @@ func (c *conn) twinPatch(rid string, version []byte, p publication) error {
 		} else {
 			c.answerTwin(rid, "204", "&$version="+strconv.FormatInt(version, 10), nil)
 		}
-		c.complete(seq, nil)
+		c.complete(seq, 1, nil)
 	})
 	return nil
 }

@@ -54,48 +54,65 @@ func (c *conn) flushLocked() {
 		return
 	}
 	c.writing = true
-	c.s.startFlush(c)
+	if c.polled {
+		c.s.queueWrite(c)
+	} else {
+		c.s.startFlush(c)
+	}
 }
 
 // flush writes until there is nothing left or the rest is held. Packets that are
 // queued during a write leave together with the next one.
 func (c *conn) flush() {
-	for {
-		c.mu.Lock()
-		if c.outHeld {
-			c.writing, c.inWrite = false, 0
-			c.mu.Unlock()
-			return
-		}
-		buf := c.out
-		c.out, c.outItems, c.inWrite = nil, 0, len(buf)
-		c.space.Signal()
-		if len(buf) == 0 {
-			c.writing = false
-			c.closed = c.closing
-			closed := c.closed
-			c.mu.Unlock()
-			c.s.putOut(buf)
-			if closed {
-				c.nc.Close()
-			}
-			return
-		}
-		c.mu.Unlock()
-		c.writeSince.Store(c.s.coarse.Load())
+	for buf := c.beginWrite(); buf != nil; buf = c.beginWrite() {
 		_, err := c.nc.Write(buf)
-		c.writeSince.Store(0)
 		c.s.putOut(buf)
-		if err != nil {
-			c.mu.Lock()
-			c.closeLocked(errLost)
-			c.out, c.outItems, c.inWrite = nil, 0, 0
-			c.writing, c.closed = false, true
-			c.mu.Unlock()
-			c.nc.Close()
+		if !c.endWrite(err) {
 			return
 		}
 	}
+}
+
+// beginWrite takes the queued packets. It returns nil if the flusher's work is done, and then closes
+// the socket of a connection that is closing.
+func (c *conn) beginWrite() []byte {
+	c.mu.Lock()
+	if c.outHeld {
+		c.writing, c.inWrite = false, 0
+		c.mu.Unlock()
+		return nil
+	}
+	buf := c.out
+	c.out, c.outItems, c.inWrite = nil, 0, len(buf)
+	c.space.Signal()
+	if len(buf) > 0 {
+		c.mu.Unlock()
+		c.writeSince.Store(c.s.coarse.Load())
+		return buf
+	}
+	c.writing, c.closed = false, c.closing
+	closed := c.closed
+	c.mu.Unlock()
+	c.s.putOut(buf)
+	if closed {
+		c.nc.Close()
+	}
+	return nil
+}
+
+// endWrite closes the connection if a write has failed. It reports whether the write succeeded.
+func (c *conn) endWrite(err error) bool {
+	c.writeSince.Store(0)
+	if err == nil {
+		return true
+	}
+	c.mu.Lock()
+	c.closeLocked(errLost)
+	c.out, c.outItems, c.inWrite = nil, 0, 0
+	c.writing, c.closed = false, true
+	c.mu.Unlock()
+	c.nc.Close()
+	return false
 }
 
 // outBuffer is the size of the write buffers that are lent to connections with
@@ -115,7 +132,7 @@ func (s *Server) putOut(b []byte) {
 	}
 }
 
-// startFlush hands c to a flusher that waits for work, else to a new one. A
+// startFlush hands c, which is not polled, to a flusher that waits for work, else to a new one. A
 // write can block, so each has its own goroutine; a few stay for the next
 // connection, which spares most starts under load.
 func (s *Server) startFlush(c *conn) {

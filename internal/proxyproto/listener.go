@@ -175,3 +175,6 @@ type Conn struct {
 
 // RemoteAddr is the client's address, as the balancer tells it.
 func (c *Conn) RemoteAddr() net.Addr { return c.source }
+
+// Unwrap returns the connection to the balancer, whose next byte is the client's next byte.
+func (c *Conn) Unwrap() net.Conn { return c.Conn }
