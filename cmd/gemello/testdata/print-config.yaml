@@ -16,6 +16,7 @@ log:
   compression: lz4
   retention: 36h
   retention_bytes: 10GiB
+  sync_wait: 20ms
   max_transaction: 1h
   tls:
     enabled: false
