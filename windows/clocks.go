@@ -14,8 +14,15 @@ type Clocks struct {
 }
 
 // Clocks returns where the timeline stands.
-func (t *Timeline) Clocks() Clocks {
-	return Clocks{t.arrival, t.clock.newest, t.clock.watermark, t.guard}
+func (t *Timeline) Clocks() (c Clocks) {
+	t.ReadClocks(&c)
+	return c
+}
+
+// ReadClocks is Clocks for the path of every record. Clocks do not fit into registers, and a copy
+// of them has to wait for the stores that have just made them.
+func (t *Timeline) ReadClocks(c *Clocks) {
+	c.Arrival, c.Newest, c.Watermark, c.Guard = t.arrival, t.clock.newest, t.clock.watermark, t.guard
 }
 
 // Reset sets the clocks and forgets all keys: a replay begins there.

@@ -45,6 +45,17 @@ func AppendTuple(dst []byte, vals ...Value) []byte {
 	return dst
 }
 
+// AppendStringTuple is AppendTuple for one string, which is the usual group key.
+func AppendStringTuple(dst []byte, s string) []byte {
+	return appendStringKey(append(dst, tagString), s)
+}
+
+// AppendTouchKey is AppendStringTuple without the search for zero bytes. The tuple of a string that has
+// zero bytes is wrong, so the result is good only for [Operator.Touch].
+func AppendTouchKey(dst, text []byte) []byte {
+	return append(append(append(dst, tagString), text...), tagEnd)
+}
+
 // appendKey appends one value. With floats, a float without a fraction is written like one with
 // a fraction, so that it comes back as a float.
 func appendKey(dst []byte, v *Value, floats bool) []byte {

@@ -245,11 +245,15 @@ func (q *Query) appendTuple(dst []byte, keys []*Expr, env *Env) []byte {
 	env.forget()
 	from := len(dst)
 	for _, k := range keys {
-		v := k.eval(env)
-		if v.Kind() != windows.String && !env.Legacy {
-			env.KeyFloats.Note(&v)
+		if v := k.eval(env); v.Kind() == windows.String {
+			dst = windows.AppendStringTuple(dst, v.Str())
+		} else {
+			if !env.Legacy {
+				env.KeyFloats.Note(&v)
+			}
+			dst = windows.AppendTuple(dst, v)
 		}
-		if dst = windows.AppendTuple(dst, v); len(dst)-from > maxKey && env.Bounded() {
+		if len(dst)-from > maxKey && env.Bounded() {
 			break
 		}
 	}

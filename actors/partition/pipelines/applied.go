@@ -54,7 +54,7 @@ func (a *applied) lateAlready() bool {
 }
 
 // takeEach takes each row that the APPLYs of the query make of a record.
-func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
+func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.Tick, before *windows.Clocks) error {
 	c, a := p.core, &p.core.applied
 	if p.writes && c.suppressed {
 		return nil

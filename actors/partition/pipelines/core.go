@@ -296,7 +296,9 @@ func (c *Core) applyRecord(r *partition.Record) error {
 // pipeline's or was refused. Either way its arrival counts.
 func (c *Core) describe(r *partition.Record) bool {
 	e := &c.envelope
-	*e = sql.Envelope{Enqueued: r.Arrival, Processed: r.Arrival, Partition: c.o.Partition, Key: r.Key, Offset: r.Offset, Property: c.property, Properties: c.properties, System: c.system}
+	*e = sql.Envelope{} // filled in place: a composite literal would be built elsewhere and copied
+	e.Enqueued, e.Processed, e.Partition, e.Key, e.Offset = r.Arrival, r.Arrival, c.o.Partition, r.Key, r.Offset
+	e.Property, e.Properties, e.System = c.property, c.properties, c.system
 	c.headers = r
 	if !c.o.FromDevices {
 		c.inputAge = inputAgeOf(r)

@@ -164,9 +164,9 @@ func (c *Core) pass(r *partition.Record) error {
 }
 
 // begun returns the clocks before the record that an event belongs to.
-func (p *pipeline) begun(r *partition.Record) windows.Clocks {
+func (p *pipeline) begun(r *partition.Record) *windows.Clocks {
 	if r.Event <= 1 {
-		p.before = p.clocks()
+		p.readClocks(&p.before)
 	}
-	return p.before
+	return &p.before
 }

@@ -144,7 +144,7 @@ func (p *pipeline) apply(r *partition.Record) error {
 		return p.fire(over)
 	}
 	if p.horizon != nil {
-		p.horizon.note(p, r.Offset, ts, before)
+		p.horizon.note(p, r.Offset, ts, *before)
 	}
 	err := p.takeRecord(r, over, event, ts, before)
 	if err == nil && p.others != nil {
@@ -166,7 +166,7 @@ func (p *pipeline) untimed(r *partition.Record) {
 
 // take gives a record, or a row of it, to the windows, an operator or the output. One that has not the
 // types of CREATE TABLE is refused.
-func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
+func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick, before *windows.Clocks) error {
 	if accepted := p.query.Fits(p.env) && p.query.Accept(p.env); !p.valid(r) || !accepted {
 		return nil
 	}
@@ -181,7 +181,7 @@ func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick
 	return nil
 }
 
-func (p *pipeline) add(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
+func (p *pipeline) add(r *partition.Record, over []byte, event, ts windows.Tick, before *windows.Clocks) error {
 	if c := p.core; p.evaluate(r) {
 		p.put(r, over, event, ts, before, c.groupKey, p.env.KeyFloats, c.args)
 	}
@@ -209,7 +209,7 @@ func (p *pipeline) evaluate(r *partition.Record) bool {
 }
 
 // put adds a group key and its arguments to the windows.
-func (p *pipeline) put(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks, key []byte, floats windows.KeyFloats, args []windows.Value) {
+func (p *pipeline) put(r *partition.Record, over []byte, event, ts windows.Tick, before *windows.Clocks, key []byte, floats windows.KeyFloats, args []windows.Value) {
 	var out windows.Outcome
 	switch {
 	case floats.Any():
@@ -220,7 +220,7 @@ func (p *pipeline) put(r *partition.Record, over []byte, event, ts windows.Tick,
 		out = p.op.Add(r.Offset, ts, key, args)
 	}
 	if out.NewSlice {
-		p.rewind.mark(r.Offset, before)
+		p.rewind.mark(r.Offset, *before)
 	}
 	switch {
 	case out.NoWindow:
@@ -288,15 +288,14 @@ func (p *pipeline) arrival(r *partition.Record) windows.Tick {
 	return max(p.timeline.ArrivalOf(r.Arrival, r.ByLog), windows.MinTick)
 }
 
-// clocks are those before the record at hand, for a rebuild that starts with it.
+// readClocks sets c to the clocks before the current record, for a rebuild that starts with that record.
 // Its stamp may have been journaled further back, and is the first thing to
 // count.
-func (p *pipeline) clocks() windows.Clocks {
-	c := p.timeline.Clocks()
+func (p *pipeline) readClocks(c *windows.Clocks) {
+	p.timeline.ReadClocks(c)
 	if p.stamped() {
 		c.Arrival = max(c.Arrival, p.core.stamp)
 	}
-	return c
 }
 
 // oldest is the smallest offset that the state of the stages depends on.

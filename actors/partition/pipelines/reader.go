@@ -27,7 +27,7 @@ func (p *pipeline) newReader(n *node) reader {
 }
 
 // takeRecord gives a record that has its time to the leaf whose reader is in place.
-func (p *pipeline) takeRecord(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) error {
+func (p *pipeline) takeRecord(r *partition.Record, over []byte, event, ts windows.Tick, before *windows.Clocks) error {
 	p.env.Timestamp = ts
 	if p.query.Applies() {
 		return p.takeEach(r, over, event, ts, before)
@@ -36,7 +36,7 @@ func (p *pipeline) takeRecord(r *partition.Record, over []byte, event, ts window
 }
 
 // takeOthers gives a record to the leaves after the first.
-func (p *pipeline) takeOthers(r *partition.Record, over []byte, event, ts windows.Tick, before windows.Clocks) (err error) {
+func (p *pipeline) takeOthers(r *partition.Record, over []byte, event, ts windows.Tick, before *windows.Clocks) (err error) {
 	first := p.reader
 	for i := 0; i < len(p.others) && err == nil; i++ {
 		p.reader = p.others[i]

@@ -22,10 +22,10 @@ type rewindMark struct {
 const trailMarks = 512
 
 // trail notes the clocks before the record at offset if the trail is due.
-func (r *rewinder) trail(offset int64, c windows.Clocks) {
+func (r *rewinder) trail(offset int64, c *windows.Clocks) {
 	n := len(r.marks)
 	if r.back > 0 && (n == 0 || c.Arrival >= r.marks[n-1].clocks.Arrival+max(windows.Second, r.back/trailMarks)) {
-		r.marks = append(r.marks, rewindMark{offset, c})
+		r.marks = append(r.marks, rewindMark{offset, *c})
 	}
 }
 

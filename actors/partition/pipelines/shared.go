@@ -137,7 +137,7 @@ func (s *shared) pass(r *partition.Record) {
 // begin notes the clocks before a record.
 func (s *shared) begin(r *partition.Record) {
 	if r.Event <= 1 {
-		s.before = s.lead.clocks()
+		s.lead.readClocks(&s.before)
 	}
 }
 
@@ -185,11 +185,11 @@ func (p *pipeline) follow(r *partition.Record, accepted bool) error {
 		case accepted && p.op == nil:
 			err = p.project(r)
 		case accepted:
-			err = p.add(r, nil, s.event, s.ts, s.before)
+			err = p.add(r, nil, s.event, s.ts, &s.before)
 		case p.query.Applies():
-			err = p.takeEach(r, nil, s.event, s.ts, s.before)
+			err = p.takeEach(r, nil, s.event, s.ts, &s.before)
 		default:
-			err = p.take(r, nil, s.event, s.ts, s.before)
+			err = p.take(r, nil, s.event, s.ts, &s.before)
 		}
 	}
 	if err == nil {
