@@ -57,7 +57,9 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 					}
 				}
 			}
-			hub.LimitMemory(ctx, int64(limit))
+			if !o.Floor {
+				hub.LimitMemory(ctx, int64(limit))
+			}
 			return bench.Hopping(ctx, o, a.stdout)
 		},
 	}
@@ -79,7 +81,9 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 	f.StringVar(&profile, "profile", "", "write a CPU profile to this file")
 	f.TextVar(&limit, "memory", limit, "soft memory limit, like a node's limits.memory")
 	f.StringVar(&heap, "heap-profile", "", "write a heap profile to this file halfway through the input")
+	f.BoolVar(&o.Floor, "floor", false, "only read and scan the input with a plain Kafka client, as a baseline")
 	cmd.MarkFlagsOneRequired("kafka", "nodes")
+	cmd.MarkFlagsMutuallyExclusive("floor", "nodes")
 	return cmd
 }
 
