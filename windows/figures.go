@@ -54,7 +54,7 @@ func (o *Operator) OpenKeys() int { return o.keys.live }
 
 // StateBytes is about what the operator holds in memory.
 func (o *Operator) StateBytes() int64 {
-	b := o.keys.bytes() + o.stacks.bytes() + o.tile.bytes()
+	b := o.keys.bytes() + o.stacks.bytes() + o.tile.bytes() + int64(cap(o.ordered)*4)
 	for _, s := range o.slices {
 		b += sliceBytes + int64(cap(s.index.slots)*4)
 		if s.rows != nil {

@@ -159,8 +159,10 @@ func (o *Operator) emit(last Tick, key string, l *layout, w []uint64, t *texts, 
 // fireSingle emits an open slice that is the whole window.
 func (o *Operator) fireSingle(last Tick, s *slice, emit func(*Result) error) error {
 	r := s.rows
-	for i := range o.inOrder(s) {
-		if err := o.emit(last, o.keys.name(r.keys[i]), r.lay, r.row(i), &r.texts, Final, 0, emit); err != nil {
+	list := o.inOrder(s)
+	for at, i := range list {
+		o.warmRows(r, list, at)
+		if err := o.emit(last, o.keys.name(r.keys[i]), r.lay, r.row(int(i)), &r.texts, Final, 0, emit); err != nil {
 			return err
 		}
 	}
@@ -206,7 +208,7 @@ func (o *Operator) drop(s *slice) {
 	}
 	o.hint = len(s.rows.keys)
 	for i, k := range s.rows.keys {
-		if s.rows.row(i)[0] != 0 {
+		if s.complete() || s.rows.row(i)[0] != 0 {
 			o.keys.release(k)
 		}
 	}

@@ -82,6 +82,7 @@ type Operator struct {
 
 	// Buffers that are used again.
 	ranks     rankSet
+	ordered   []uint32
 	parts     []partial
 	folds     [4]fold
 	tile      tile

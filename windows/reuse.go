@@ -6,7 +6,8 @@ func (o *Operator) Rest() {
 	if len(o.slices) > 0 || o.keys.short == nil && o.freeRows == nil {
 		return
 	}
-	o.freeRows, o.freeIndex, o.blocks, o.tile = nil, nil, blockWriter{}, tile{}
+	o.freeRows, o.freeIndex, o.ordered = nil, nil, nil
+	o.blocks, o.tile = blockWriter{}, tile{}
 	if len(o.late) == 0 {
 		o.keys.shrink()
 	}

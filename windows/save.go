@@ -120,8 +120,10 @@ func (o *Operator) writeSlice(s *slice, set func(key, value []byte)) error {
 		set(append(prefix, last...), block)
 		return nil
 	}
-	for i := range o.inOrder(s) {
-		if err := bw.add(o.keys.name(s.rows.keys[i]), s.rows.row(i), &s.rows.texts); err != nil {
+	list := o.inOrder(s)
+	for at, i := range list {
+		o.warmRows(s.rows, list, at)
+		if err := bw.add(o.keys.name(s.rows.keys[i]), s.rows.row(int(i)), &s.rows.texts); err != nil {
 			return err
 		}
 	}

@@ -1,8 +1,8 @@
 package windows
 
 import (
-	"iter"
 	"math/bits"
+	"slices"
 )
 
 // slice holds the partials of the records in (lo, hi]. It is open while
@@ -34,38 +34,61 @@ const (
 	inScratch
 )
 
-// inOrder yields the rows of a slice in memory in the order of their keys,
-// which all are ranked.
-func (o *Operator) inOrder(s *slice) iter.Seq[int] {
-	return func(yield func(row int) bool) {
-		r := s.rows
-		switch {
-		case s.sorted:
-			for i := range r.keys {
-				if !yield(i) {
-					return
-				}
-			}
-		case 8*len(r.keys) >= len(o.keys.order):
-			for _, n := range o.keys.order {
-				if i := s.index.find(r.keys, n); i >= 0 && r.row(i)[0] != 0 && !yield(i) {
-					return
-				}
-			}
-		default:
-			o.ranks.clear(len(o.keys.order))
-			for i, k := range r.keys {
-				if r.row(i)[0] != 0 {
-					o.ranks.add(o.keys.rank[k])
-				}
-			}
-			for rank := range o.ranks.all {
-				if !yield(s.index.find(r.keys, o.keys.order[rank])) {
-					return
-				}
+// inOrder returns the rows of a slice in memory in the order of their keys, which must all be
+// ranked. The list is valid until the next call.
+//
+// Rows and their index lie anywhere in memory. Listing the rows first, in a loop that does nothing
+// else, lets the processor wait for many of them at once.
+func (o *Operator) inOrder(s *slice) []uint32 {
+	r := s.rows
+	list := slices.Grow(o.ordered[:0], len(r.keys)+1)
+	switch {
+	case s.sorted:
+		for i := range r.keys {
+			list = append(list, uint32(i))
+		}
+	case s.index.direct && 8*len(r.keys) >= len(o.keys.order):
+		n, slots := 0, s.index.slots
+		list = list[:len(r.keys)+1]
+		for _, k := range o.keys.order {
+			if int(k) < len(slots) {
+				list[n] = slots[k] - 1
+				n += bit(slots[k] != 0) // without a branch, which would be unpredictable
 			}
 		}
+		list = list[:n]
+	default:
+		o.ranks.clear(len(o.keys.order))
+		for i, k := range r.keys {
+			if s.complete() || r.row(i)[0] != 0 { // the key of a row that was taken out may have no rank
+				o.ranks.add(o.keys.rank[k])
+			}
+		}
+		for rank := range o.ranks.all {
+			list = append(list, uint32(s.index.find(r.keys, o.keys.order[rank])))
+		}
 	}
+	if !s.complete() {
+		list = slices.DeleteFunc(list, func(i uint32) bool { return r.row(int(i))[0] == 0 })
+	}
+	o.ordered = list
+	return list
+}
+
+// complete reports whether no row of a slice in memory was taken out.
+func (s *slice) complete() bool { return s.live == len(s.rows.keys) }
+
+// warmRows is keyTable.warm for a list of rows: it reads their words and their keys' names.
+func (o *Operator) warmRows(r *rows, list []uint32, i int) {
+	if i%warmKeys != 0 {
+		return
+	}
+	seen := uint8(0)
+	for _, row := range list[i:min(i+warmKeys, len(list))] {
+		w := r.row(int(row))
+		seen += uint8(w[0]+w[len(w)-1]) + o.keys.short[r.keys[row]].size
+	}
+	o.touched = seen
 }
 
 // sort closes a slice: its rows go into rank order and its index is freed.
@@ -76,8 +99,8 @@ func (o *Operator) sort(s *slice) {
 	r := s.rows
 	to := o.newRows(r.lay)
 	to.reserve(len(r.keys))
-	for i := range o.inOrder(s) {
-		copy(to.push(r.keys[i]), r.row(i))
+	for _, i := range o.inOrder(s) {
+		copy(to.push(r.keys[i]), r.row(int(i)))
 	}
 	to.texts, r.texts = r.texts, to.texts
 	o.hint = len(r.keys)

@@ -26,13 +26,29 @@ func (o *Operator) Touch(keys [][]byte) {
 	seen := uint8(0)
 	for i := range n {
 		if e := at[i]; e != 0 {
-			seen += t.short[e-1].size
+			seen += t.short[e-1].size + uint8(t.refs[e-1])
 		}
 	}
 	o.touched += seen // the loads are of use to nobody else
-	s := o.cur
-	if s == nil || !s.index.direct || s.rows == nil {
-		return
+	if o.cur != nil {
+		o.touched += o.cur.touch(at, n)
+	}
+	// Records that are out of order alternate between the slices that the watermark has not passed.
+	for _, s := range o.slices[max(0, len(o.slices)-touchSlices):] {
+		if s != o.cur && s.hi >= o.watermark {
+			o.touched += s.touch(at, n)
+		}
+	}
+}
+
+// touchSlices is how many of the newest slices Touch reads.
+const touchSlices = 2
+
+// touch reads the rows of the first n keys, which are key numbers plus one, or zero. What it
+// returns has no meaning.
+func (s *slice) touch(at [TouchKeys]uint32, n int) uint8 {
+	if !s.index.direct || s.rows == nil {
+		return 0
 	}
 	slots, rows := s.index.slots, s.rows
 	for i := range n {
@@ -48,5 +64,5 @@ func (o *Operator) Touch(keys [][]byte) {
 			count += rows.row(int(row) - 1)[0]
 		}
 	}
-	o.touched += uint8(count)
+	return uint8(count)
 }

@@ -3,6 +3,7 @@ package sql
 import (
 	"strconv"
 	"unicode/utf8"
+	"unsafe"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -53,31 +54,11 @@ func appendJSON(dst []byte, v *windows.Value) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// unescapedPrefix returns the length of a prefix of s that has only ASCII characters without an
-// escape sequence. It tests eight bytes at a time, so the prefix need not be the longest one.
-func unescapedPrefix(s string) int {
-	const ones, highs = 0x0101010101010101, 0x8080808080808080
-	for i := 0; len(s) >= 8; i += 8 {
-		at := min(i, len(s)-8) // the last word overlaps the word before
-		b := s[at : at+8]
-		w := uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 |
-			uint64(b[4])<<32 | uint64(b[5])<<40 | uint64(b[6])<<48 | uint64(b[7])<<56
-		// Subtracting sets the high bit of a byte that is lower than what is subtracted.
-		if (w|(w-ones*' ')|((w^ones*'"')-ones)|((w^ones*'\\')-ones))&highs != 0 {
-			return i
-		}
-		if at+8 == len(s) {
-			return len(s)
-		}
-	}
-	return 0
-}
-
 // appendQuoted writes a JSON string. Bytes that are no UTF-8 become U+FFFD.
 func appendQuoted(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	from := 0
-	for i := unescapedPrefix(s); i < len(s); {
+	for i := plainPrefix(unsafe.Slice(unsafe.StringData(s), len(s))); i < len(s); {
 		c := s[i]
 		if c >= utf8.RuneSelf {
 			r, n := utf8.DecodeRuneInString(s[i:])
