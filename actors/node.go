@@ -163,9 +163,9 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		}
 	}
 	n.group = host.NewGroup(groupOptions)
-	var feeding [2]*host.Feed // cores of devices, of pipelines
-	for i := range feeding {
-		if feeding[i], err = n.group.NewFeed(); err != nil {
+	var feeding [2]*host.Feed
+	for i, kind := range []string{host.KindDevices, host.KindPipelines} {
+		if feeding[i], err = n.group.NewFeed(kind); err != nil {
 			return err
 		}
 		n.work.Go(func() error { return feeding[i].Run(feeds) })

@@ -50,16 +50,17 @@ type topicPartition struct {
 	partition int32
 }
 
-// NewFeed opens a feed, whose two readers share the bounds of one.
-func (g *Group) NewFeed() (*Feed, error) {
+// NewFeed opens a feed for the cores of a kind. Its two readers share the bounds of one.
+func (g *Group) NewFeed(kind string) (*Feed, error) {
 	o := g.Reader
 	o.MaxBytes /= 2
 	o.Packed = true
+	o.Patient = kind == KindPipelines // requests wait for devices cores
 	quiet, err := g.Log.NewReader(o)
 	if err != nil {
 		return nil, err
 	}
-	o.MaxWait, o.Backlog = 20*time.Millisecond, true
+	o.MaxWait, o.Backlog, o.Patient = 20*time.Millisecond, true, false
 	behind, err := g.Log.NewReader(o)
 	if err != nil {
 		quiet.Close()
@@ -173,18 +174,24 @@ func (f *Feed) part(now time.Time) {
 // core is idle only by the log's own word.
 //
 // The log stamps a record before it syncs the record, so an answer may lack records with slightly
-// earlier timestamps. The answer therefore counts for half a tick before the question.
+// earlier timestamps. The answer therefore counts for half a tick before the question, or for the
+// tick before if the clock has moved less than that.
 func (f *Feed) Watch(ctx context.Context) error {
-	margin := f.group.IdleTick / 2
+	margin, last := f.group.IdleTick/2, f.group.Clocks()
 	for pause.Tick(ctx, f.group.IdleTick) {
+		now := f.group.Clocks()
+		asked := Reading{now.At.Add(-margin), now.Stamp.Add(-margin)}
+		if last.At.After(asked.At) && !last.At.After(now.At) {
+			asked = last
+		}
+		last = now
 		for _, topic := range f.topics() {
-			asked := f.group.Clocks()
 			stable, err := f.group.Log.Stable(ctx, topic)
 			if err != nil {
 				f.group.Logger.Debug("cannot get the end offset of a topic", "topic", topic, "err", err)
 				continue
 			}
-			f.known(topic, stable, Reading{asked.At.Add(-margin), asked.Stamp.Add(-margin)})
+			f.known(topic, stable, asked)
 		}
 	}
 	return nil

@@ -71,7 +71,7 @@ func TestABacklogDoesNotWaitForQuietPartitions(t *testing.T) {
 func openFeed(t *testing.T, log *eventlog.Log) *Feed {
 	t.Helper()
 	g := &Group{GroupOptions: GroupOptions{Log: log, Reader: eventlog.ReaderOptions{MaxBytes: 8 << 20}, Logger: slog.New(slog.DiscardHandler)}}
-	f, err := g.NewFeed()
+	f, err := g.NewFeed(KindDevices)
 	if err != nil {
 		t.Fatal(err)
 	}

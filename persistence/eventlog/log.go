@@ -244,6 +244,9 @@ func (l *Log) OffsetsSince(ctx context.Context, topic string, t time.Time) (map[
 // Stable returns the last stable offset of each partition of a topic: all that
 // was committed when it was asked for lies below.
 func (l *Log) Stable(ctx context.Context, topic string) (map[int32]int64, error) {
+	if stable, ok := l.directStable(topic); ok {
+		return stable, nil
+	}
 	listed, err := l.adm.ListCommittedOffsets(ctx, topic)
 	if err == nil {
 		err = listed.Error()
@@ -254,6 +257,21 @@ func (l *Log) Stable(ctx context.Context, topic string) (map[int32]int64, error)
 	stable := map[int32]int64{}
 	listed.Each(func(o kadm.ListedOffset) { stable[o.Partition] = o.Offset + l.first(topic) })
 	return stable, nil
+}
+
+// directStable is Stable without a request, which would be a large part of the work of an idle node.
+// It reports false if the log is in another process, or lacks the topic.
+func (l *Log) directStable(topic string) (stable map[int32]int64, ok bool) {
+	if l.opts.Broker == nil {
+		return nil, false
+	}
+	t, ok := l.opts.Broker.Topic(topic)
+	stable = make(map[int32]int64, t.Partitions)
+	for p := range t.Partitions {
+		_, end, err := l.opts.Broker.Stable(topic, p)
+		stable[p], ok = end+l.first(topic), ok && err == nil
+	}
+	return stable, ok
 }
 
 // CommitGroupOffsets writes offsets (next to read) to a consumer group, for
