@@ -47,12 +47,12 @@ func TestAScriptWithGroupsOverSeveralPartitions(t *testing.T) {
 	h.produce("tele", records[50:]...)
 	h.rows("big", 2)
 	sum := func(topic, column string) (sum float64) {
-		for _, r := range h.rows(topic, 1) {
+		for _, r := range h.committedRows(topic) {
 			sum += r[column].(float64)
 		}
 		return sum
 	}
-	// A reading may end before the newest rows.
+	// The rows may arrive in several commits.
 	h.eventually("100 records in all groups", func() bool { return sum("sites", "n") == 100 && sum("total", "n") == 100 })
 	h.eventually("their sum", func() bool { return sum("sites", "s") == 4950 })
 

@@ -33,7 +33,7 @@ func runWithChildBinary(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	binary := filepath.Join(dir, "gemello")
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "invariants", "-o", binary, ".")
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-tags", "invariants", "-o", binary, ".")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "build the binary for child processes: %v\n%s", err, out)

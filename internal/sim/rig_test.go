@@ -16,7 +16,7 @@ func buildAndStartLog(t *testing.T, ctx context.Context) (o *Options, address st
 		t.Skip("slow: runs in make test-all")
 	}
 	o = &Options{Dir: t.TempDir(), Binary: filepath.Join(t.TempDir(), "gemello")}
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-o", o.Binary, "github.com/gemello/gemello/cmd/gemello")
+	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", o.Binary, "github.com/gemello/gemello/cmd/gemello")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

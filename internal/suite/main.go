@@ -53,6 +53,9 @@ func run(stdout, stderr io.Writer, strict bool, timeout string, patterns []strin
 	if err != nil {
 		return err
 	}
+	// The packages without goroutines have small heaps and allocate a lot. With the default GOGC,
+	// their property tests spend a third of their time on garbage collection.
+	plainEnv := []string{"CGO_ENABLED=0", "GOGC=400"}
 	// A process that the race detector watches sleeps for a second at exit unless told not to.
 	raceEnv := []string{"CGO_ENABLED=1", fmt.Sprintf("GORACE=atexit_sleep_ms=0 suppressions=%q", suppressions)}
 
@@ -60,9 +63,13 @@ func run(stdout, stderr io.Writer, strict bool, timeout string, patterns []strin
 	r := &report{out: stdout}
 	flags := []string{"-trimpath", "-vet=off", "-count=1", "-timeout", timeout, "-tags", "invariants"}
 	err = errors.Join(
-		goTest(r, stderr, []string{"CGO_ENABLED=0"}, flags, plain),
+		goTest(r, stderr, plainEnv, flags, plain),
 		goTest(r, stderr, raceEnv, append(flags, "-race"), raced))
 
+	if name := os.Getenv("FAILURES_FILE"); name != "" {
+		err = errors.Join(err, r.appendFailures(name))
+	}
+	r.printSlowest()
 	unlisted := allowed.unlisted(r.skips)
 	for _, s := range unlisted {
 		fmt.Fprintf(stdout, "SKIP %s %s: %s\n", strings.TrimPrefix(s.pkg, module+"/"), s.test, s.reason)

@@ -2,10 +2,12 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 )
@@ -13,6 +15,7 @@ import (
 // event is a line of go test -json; see go doc test2json.
 type event struct {
 	Action, Package, Test, Output string
+	Elapsed                       float64 // in seconds
 }
 
 // skip is a test that was skipped.
@@ -27,6 +30,8 @@ type report struct {
 	out            io.Writer
 	passed, failed int
 	skips          []skip
+	ended          []event  // the last event of each top-level test
+	failures       []string // the end of the output of each package that failed
 
 	// pending holds, for each package that is running, the output of the package itself and
 	// of its tests that have neither passed nor been skipped. A test that panics or times
@@ -70,6 +75,9 @@ func (r *report) add(e event) {
 }
 
 func (r *report) endTest(e event) {
+	if !strings.Contains(e.Test, "/") {
+		r.ended = append(r.ended, e)
+	}
 	switch e.Action {
 	case "fail":
 		r.failed++
@@ -96,5 +104,33 @@ func (r *report) endPackage(e event) {
 	}
 	for _, line := range lines {
 		fmt.Fprint(r.out, line.Output)
+	}
+	if e.Action == "fail" {
+		for _, line := range lines[max(0, len(lines)-failureLines):] {
+			r.failures = append(r.failures, line.Output)
+		}
+	}
+}
+
+// failureLines is how many lines of a failed package are repeated at the end of make test-all.
+const failureLines = 20
+
+// appendFailures appends the failures to an existing file.
+func (r *report) appendFailures(name string) error {
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(strings.Join(r.failures, ""))
+	return errors.Join(err, file.Close())
+}
+
+// printSlowest lists the tests to look at first when the suite takes too long.
+func (r *report) printSlowest() {
+	slices.SortStableFunc(r.ended, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
+	for _, e := range r.ended[:min(len(r.ended), 20)] {
+		if e.Elapsed >= 5 {
+			fmt.Fprintf(r.out, "slow %4.0f s  %s %s\n", e.Elapsed, strings.TrimPrefix(e.Package, module+"/"), e.Test)
+		}
 	}
 }

@@ -46,7 +46,7 @@ func TestTheReportShowsResultsAndFailuresAndFindsUnlistedSkips(t *testing.T) {
 {"Action":"output","Package":"m/b","Test":"TestBad","Output":"=== RUN   TestBad\n"}
 {"Action":"output","Package":"m/b","Test":"TestBad","Output":"    got 1, want 2\n"}
 {"Action":"pass","Package":"m/a","Test":"TestGood"}
-{"Action":"fail","Package":"m/b","Test":"TestBad"}
+{"Action":"fail","Package":"m/b","Test":"TestBad","Elapsed":7}
 {"Action":"skip","Package":"m/a","Test":"TestListed"}
 {"Action":"output","Package":"m/a","Test":"TestListed/sub","Output":"    needs a tool\n"}
 {"Action":"output","Package":"m/a","Test":"TestListed/sub","Output":"--- SKIP: TestListed/sub (0.00s)\n"}
@@ -70,6 +70,14 @@ not an event`
 	want := "c.go:1: undefined: x\nok  \tm/a\t0.1s\n    got 1, want 2\npanic: test timed out\nFAIL\tm/b\t9.0s\n?   \tm/d\t[no test files]\nnot an event"
 	if out.String() != want || r.passed != 2 || r.failed != 1 {
 		t.Errorf("%d passed, %d failed, output:\n%s\nwant 2, 1 and:\n%s", r.passed, r.failed, &out, want)
+	}
+	if got, want := strings.Join(r.failures, ""), "    got 1, want 2\npanic: test timed out\nFAIL\tm/b\t9.0s\n"; got != want {
+		t.Errorf("failures:\n%s\nwant:\n%s", got, want)
+	}
+	out.Reset()
+	r.printSlowest()
+	if want := "slow    7 s  m/b TestBad\n"; out.String() != want {
+		t.Errorf("slowest tests: %q, want %q", &out, want)
 	}
 
 	allowed, err := parseAllowedSkips("m", "# comment\n\na TestListed run by hand\nb TestListed/sub another package\n")

@@ -44,7 +44,7 @@ func newGemelloLog(t *testing.T, dir string, extra []string) *gemelloLog {
 	b := &gemelloLog{binary: *binary, dir: dir, extra: extra}
 	if b.binary == "" {
 		b.binary = filepath.Join(t.TempDir(), "gemello")
-		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", b.binary, "github.com/gemello/gemello/cmd/gemello")
+		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", b.binary, "github.com/gemello/gemello/cmd/gemello")
 		build.Env = append(os.Environ(), "CGO_ENABLED=0") // as make build, whose compiled packages it reuses
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("build: %v: %s", err, out)

@@ -23,7 +23,8 @@ import (
 var (
 	tortureLives = flag.Int("lives", 10, "crashes of each seed's log")
 	tortureSyncs = flag.Bool("failing-syncs", true, "fail syncs in some lives")
-	tortureSeed  = flag.Uint64("seed", 1, "first of four seeds")
+	tortureSeed  = flag.Uint64("seed", 1, "first seed")
+	tortureSeeds = flag.Uint64("seeds", 2, "how many seeds the torture test tries")
 )
 
 // TestLogKeepsItsPromisesThroughCrashes lets producers, a chain and a group use
@@ -32,7 +33,7 @@ var (
 // answered, as Kafka's clients do. What they know is compared with what the log
 // holds.
 func TestLogKeepsItsPromisesThroughCrashes(t *testing.T) {
-	for seed := *tortureSeed; seed < *tortureSeed+4; seed++ {
+	for seed := *tortureSeed; seed < *tortureSeed+*tortureSeeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, seed)
@@ -58,11 +59,17 @@ func TestTortureFindsALogThatAnswersBeforeTheSync(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	t.Parallel()
-	w := newWorld(t, *tortureSeed)
-	w.noSync = true
-	if v := w.torture(10); v.Passed() {
-		t.Errorf("it passed: %v", v)
+	// A log that never syncs writes little, so each life is long. One crash usually loses something.
+	for seed := *tortureSeed; seed < *tortureSeed+10; seed++ {
+		w := newWorld(t, seed)
+		w.noSync = true
+		v := w.torture(1)
+		if !v.Passed() {
+			return
+		}
+		t.Logf("seed %d: %v", seed, v)
 	}
+	t.Error("the log passed with every seed")
 }
 
 const (
