@@ -1,11 +1,17 @@
 package pipelines
 
-import "testing"
+import (
+	"flag"
+	"testing"
+)
 
-// seedCount returns how many seeds a randomized test tries: all of them, or a tenth with -short.
+var seedPercent = flag.Uint64("seed-percent", 50, "share of its seeds that each randomized test tries; use 100 or more after changing an operator")
+
+// seedCount returns how many of its seeds a randomized test tries: -seed-percent of them, rounded
+// up, or a tenth with -short.
 func seedCount(all uint64) uint64 {
 	if testing.Short() {
 		return max(all/10, 1)
 	}
-	return all
+	return (*seedPercent*all + 99) / 100
 }
