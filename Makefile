@@ -33,11 +33,13 @@ test: ## the quick suite, which needs only Go: every package, without the slow t
 	CGO_ENABLED=0 $(GO) test -short -trimpath -vet=off -tags $(TAGS) -timeout $(LIMIT) ./...
 
 # One part at a time, also with -j, because they need the same ports and the same cores. A part
-# that fails does not hide what the next one finds.
-test-all: ## all tests: test-go, test-sdk, test-console and test-docs; with STRICT=1 a missing tool or an unlisted skip fails
-	@failed=; for part in test-go test-sdk test-console test-docs; do \
+# that fails does not hide what the next one finds. The tests append their failures to
+# FAILURES_FILE, which is printed last, because CI systems often show only the end of the output.
+# The build comes first, or else the Go tests that need the binary would compile it side by side.
+test-all: build ## all tests: test-go, test-sdk, test-console and test-docs; with STRICT=1 a missing tool or an unlisted skip fails
+	@failed=; FAILURES_FILE=$$(mktemp); export FAILURES_FILE; for part in test-go test-sdk test-console test-docs; do \
 	  $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; \
-	done; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
+	done; head -n 200 "$$FAILURES_FILE"; rm -f "$$FAILURES_FILE"; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
 
 test-go: ## all Go tests, under the race detector where there are goroutines; PACKAGES=./hub for some
 	test/go.sh -timeout $(LIMIT) $(PACKAGES)
@@ -46,7 +48,7 @@ test-sdk: build ## Azure's unmodified SDKs against bin/gemello (needs node and n
 	test/sdk/run.sh
 
 test-console: build ## the console's pages in headless Chromium against a node (needs node, npm and chromium)
-	test/console/run.sh
+	EMBEDDED=1 test/console/run.sh
 
 test-docs: build ## run the README, tutorial, guides and examples as printed (needs Python, node, npm, mosquitto, kcat and PostgreSQL); PAGES=docs/tutorial.md for some
 	test/docs/run.sh $(PAGES)

@@ -48,10 +48,10 @@ node_test() { # SECONDS FILE [OPTION...]
 	result=0
 	SKIPS_FILE=$skips $bound node --test "$@" \
 		--test-reporter=spec --test-reporter-destination=stdout \
-		--test-reporter="$root/test/skips.mjs" --test-reporter-destination=stderr \
+		--test-reporter="$root/test/report.mjs" --test-reporter-destination=stderr \
 		"$test_file" || result=$?
 	if [ $result != 0 ]; then
-		echo "FAIL $test_file: exit code $result" >&2
+		echo "FAIL $test_file: exit code $result" | tee -a "${FAILURES_FILE:-/dev/null}" >&2
 	elif [ "${STRICT:-}" = 1 ] && [ -s "$skips" ]; then
 		echo "FAIL $test_file skipped tests:" >&2
 		cat "$skips" >&2

@@ -1,8 +1,8 @@
 // Every screen for all users: WCAG 2.2 A and AA in both themes, full, empty and failed, and no wider than a narrow screen.
 import { equal } from 'node:assert/strict';
 import { after, before } from 'node:test';
-import { accessible, call, stranger, test, visit } from './console.js';
-import { mock } from './mock.js';
+import { accessible, call, go, stranger, test, visit } from './console.js';
+import { eventually, mock } from './mock.js';
 import { own } from './own.js';
 import { refused, screens, settled } from './states.js';
 
@@ -11,14 +11,14 @@ import { refused, screens, settled } from './states.js';
 /** Goes to a place and looks at it from all sides. @param {Page} page @param {string} place */
 async function look(page, place) {
   await page.setViewportSize({ width: 1440, height: 900 });
-  await page.evaluate((to) => { location.hash = to; }, `#/${place}`);
+  await go(page, `#/${place}`);
   await settled(page);
   await page.emulateMedia({ colorScheme: 'light' });
   await accessible(page);
   await page.emulateMedia({ colorScheme: 'dark' });
   await accessible(page, ['color-contrast']); // the other rules don't depend on the theme
   await page.setViewportSize({ width: 390, height: 844 });
-  equal(await page.evaluate('document.documentElement.scrollWidth'), 390, `${place} is wider than a narrow screen`);
+  await eventually(async () => equal(await page.evaluate('document.documentElement.scrollWidth'), 390, `${place} is wider than a narrow screen`));
 }
 
 /** Fails once with all that is wrong, for what one screen lacks the next one may lack too. @param {Page} page @param {Record<string, string>} places */

@@ -1,7 +1,7 @@
 // What goes wrong outside of the console, against a real node: the page says which, keeps what was typed, and goes on by itself.
 import { equal, match, ok } from 'node:assert/strict';
-import { accessible, call, home, stranger, test, visit } from './console.js';
-import { mock } from './mock.js';
+import { accessible, call, go, home, stranger, test, visit } from './console.js';
+import { eventually, mock } from './mock.js';
 import { own } from './own.js';
 import { send, settled } from './states.js';
 
@@ -36,8 +36,10 @@ test('a computer whose clock is wrong by an hour', async () => {
   });
   await page.goto(`${home}/#${(await call('POST', 'sign-in-codes')).code}`);
   await page.locator('.notice', { hasText: 'clock is 1 h 0 min ahead of the node’s' }).or(page.locator('.notice', { hasText: /clock is (1 h|60 min|59 min).* ahead of the node’s/ })).first().waitFor();
-  const shown = Date.parse(`${new Date().toISOString().slice(0, 11)}${await page.locator('header .node').textContent()}Z`);
-  ok(Math.abs(shown - Date.now()) < 60_000, `the header has ${new Date(shown).toISOString()}`);
+  await eventually(async () => {
+    const shown = Date.parse(`${new Date().toISOString().slice(0, 11)}${await page.locator('header .node').textContent()}Z`);
+    ok(Math.abs(shown - Date.now()) < 60_000, `the header has ${new Date(shown).toISOString()}`);
+  });
   await page.locator('.windows tbody tr').first().waitFor();
   await accessible(page);
 });
@@ -74,7 +76,7 @@ test('ids, keys, values and errors that hold anything are text on every screen',
   const page = await visit();
   page.on('dialog', (d) => { throw new Error(`a script ran: ${d.message()}`); });
   for (const place of ['overview', 'devices', `devices/${id}`, `telemetry?where=deviceId = '${id}'`, 'pipelines', `pipelines/${pipeline}`, 'topics', `topics/evil.${process.pid}`, 'topics/gemello.dead-letter', 'hub/dead-letters', 'hub/audit', `topics/${encodeURIComponent(evil)}`, `devices/${encodeURIComponent(evil)}`, encodeURIComponent(evil)]) {
-    await page.evaluate((to) => { location.hash = to; }, `#/${place}`);
+    await go(page, `#/${place}`);
     await settled(page);
     await page.waitForTimeout(300); // live rows
     equal(await page.evaluate('document.querySelectorAll("main img, main script, main b b").length'), 0, place);
@@ -107,7 +109,7 @@ test('a thousand pipelines, fields and partitions still make a page', async (t) 
   t.after(m.close);
   const page = await stranger('#code', { from: m.url });
   for (const place of ['overview', 'devices', 'devices/d1', 'pipelines', 'pipelines/p0', 'hub/partitions']) {
-    await page.evaluate((to) => { location.hash = to; }, `#/${place}`);
+    await go(page, `#/${place}`);
     await settled(page);
     const nodes = await page.evaluate('document.querySelectorAll("main *").length');
     ok(nodes < 30_000, `${place} has ${nodes} nodes`);

@@ -15,10 +15,12 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { after, test as nodeTest } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
 /** @typedef {import('playwright-core').Page} Page */
 
+const web = fileURLToPath(new URL('../../console/web', import.meta.url));
 const data = process.env.CONSOLE_DATA;
 export const node = data ? JSON.parse(readFileSync(join(data, 'run.json'), 'utf8')) : { admin: '' };
 /** The address of the node's pages. @type {string} */
@@ -86,6 +88,8 @@ export async function blank(o) {
   const page = await stranger('mark.svg', o), from = o?.from ?? home;
   const headers = Object.fromEntries([...(await fetch(`${from}/`)).headers].filter(([name]) => !/^(content-(length|encoding)|etag|transfer-encoding)$/.test(name)));
   await page.route(`${from}/blank`, (route) => route.fulfill({ headers, body: '<!doctype html><html lang="en"><head><title>blank</title><link rel="stylesheet" href="/console.css"></head><body><main></main></body></html>' }));
+  // A node may serve the modules joined into one script, so they come from this checkout.
+  await page.route(/\/(base|frame|screens)\/[\w-]+\.js$/, (route) => route.fulfill({ path: join(web, new URL(route.request().url()).pathname) }));
   await page.goto(`${from}/blank`);
   return page;
 }
@@ -109,10 +113,21 @@ export async function visit(place = '#/overview', o, at = { home, token }) {
   const { code } = await call('POST', 'sign-in-codes', undefined, at);
   const page = await stranger(`#${code}`, { from: at.home, ...o });
   await page.waitForSelector('header.frame');
-  if (place !== '#/overview') await page.evaluate((to) => { location.hash = to; }, place);
-  await page.waitForFunction((to) => location.hash === to, place);
+  await go(page, place);
   return page;
 }
+
+/** Changes the address, and waits until the previous screen has left the page.
+ * @param {Page} page @param {string} place such as `#/devices` */
+export const go = (page, place) => page.evaluate(async (to) => {
+  const before = location.href;
+  location.hash = to;
+  if (location.href !== before) await new Promise((resolve) => addEventListener('hashchange', resolve, { once: true }));
+}, place);
+
+/** Waits until an element has the focus, which screens give in a later frame.
+ * @param {import('playwright-core').Locator} element */
+export const focused = (element) => element.and(element.page().locator(':focus')).waitFor();
 
 /** @param {string} name @param {(t: import('node:test').Test) => unknown} f @param {number} [timeout] in ms */
 export const test = (name, f, timeout = 120_000) => nodeTest(name, { timeout }, async (t) => {

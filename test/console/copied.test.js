@@ -2,7 +2,8 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
-import { test, visit } from './console.js';
+import { go, test, visit } from './console.js';
+import { until } from './mock.js';
 import { own } from './own.js';
 import { screens, settled } from './states.js';
 
@@ -14,12 +15,15 @@ test('copied commands reach their node, although its directory needs quoting', a
   const page = await visit('#/overview', {}, n);
   const run = async (/** @type {string} */ words) => {
     const command = page.locator('.command', { hasText: words }).filter({ hasText: '--data' });
+    await page.evaluate('navigator.clipboard.writeText("")');
     await command.getByRole('button').first().click();
-    return shell(await page.evaluate('navigator.clipboard.readText()'));
+    return shell(
+      await until(() => page.evaluate('navigator.clipboard.readText()'), 'the copied command'),
+    );
   };
   await run('device create mine');
   equal((await n.call('GET', 'devices/mine')).deviceId, 'mine');
-  await page.evaluate("location.hash = '#/devices/mine'");
+  await go(page, '#/devices/mine');
   match(await run('device show mine'), /mine/);
 });
 
@@ -28,7 +32,7 @@ test('the CLI accepts the flags of every command on every screen', async () => {
   await page.locator('.command', { hasText: '--data' }).first().waitFor();
   const lines = new Set();
   for (const place of Object.values(screens)) {
-    await page.evaluate((to) => (location.hash = to), `#/${place}`);
+    await go(page, `#/${place}`);
     await settled(page);
     for (const line of await page.locator('main .command code').allTextContents()) lines.add(line);
   }

@@ -1,6 +1,6 @@
-// What a binary has embedded: the modules joined into scripts. The other tests load them one by one from this checkout.
+// What a binary has embedded: the modules joined into scripts. Without EMBEDDED=1, the other tests load them one by one.
 import { deepEqual, equal } from 'node:assert/strict';
-import { expect, test, visit } from './console.js';
+import { expect, go, test, visit } from './console.js';
 import { own } from './own.js';
 import { screens, settled } from './states.js';
 
@@ -20,7 +20,7 @@ test('every screen opens from one script or on demand, and the browser asks nobo
   await page.locator('main.provisioning h1').waitFor();
 
   for (const place of Object.values(screens)) {
-    await page.evaluate((to) => { location.hash = to; }, `#/${place}`);
+    await go(page, `#/${place}`);
     await settled(page);
     equal(await page.locator('main h1').count(), 1, place);
   }

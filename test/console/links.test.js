@@ -1,7 +1,7 @@
 // Every screen must look the same whether the user clicks through to it, opens a link, or reloads.
 import { deepEqual, doesNotMatch, equal, ok } from 'node:assert/strict';
-import { call, home, stranger, test, visit } from './console.js';
-import { mock, until } from './mock.js';
+import { call, go, home, stranger, test, visit } from './console.js';
+import { eventually, mock, until } from './mock.js';
 import { screens, settled } from './states.js';
 
 /** What identifies a screen, and the errors that it shows. @param {import('playwright-core').Page} page */
@@ -41,16 +41,14 @@ test('every screen and tab opens by direct link and by reload', async (t) => {
   const direct = await page.context().newPage();
   for (const place of places) {
     await page.bringToFront();
-    const before = await page.locator('main').elementHandle();
-    await page.evaluate((to) => (location.hash = to), `#/${place}`);
-    await page.waitForFunction((old) => !old.isConnected, before);
+    await go(page, `#/${place}`);
     const want = await summary(page);
     equal(want.errors, 0, place);
     await direct.goto('about:blank');
     await direct.goto(`${home}/#/${place}`);
-    deepEqual(await summary(direct), want, `link to ${place}`);
+    await eventually(async () => deepEqual(await summary(direct), want, `link to ${place}`));
     await direct.reload();
-    deepEqual(await summary(direct), want, `reload of ${place}`);
+    await eventually(async () => deepEqual(await summary(direct), want, `reload of ${place}`));
   }
 }, 600_000);
 
@@ -75,7 +73,7 @@ test('only the removal of the device itself counts as its deletion', async (t) =
   t.after(m.close);
   const page = await stranger('#code', { from: m.url });
   await page.waitForSelector('header.frame');
-  await page.evaluate("location.hash = '#/devices/d1'");
+  await go(page, '#/devices/d1');
   await page.getByRole('heading', { name: 'Device twin' }).waitFor();
   const follows = (s) => Object.keys(s.follow).some((name) => name.startsWith('twin'));
   const stream = await until(() => m.streams.find(follows), 'the stream of the twin');

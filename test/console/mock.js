@@ -9,6 +9,8 @@ import { call, home } from './console.js';
 export async function mock(routes = {}, port = 0) {
   /** Streams that are open, newest last. @type {{ follow: Record<string, any>, after: string, send(name: string, data: unknown, id?: string): void, end(): void }[]} */
   const streams = [];
+  /** The last `hub` event. Each new stream begins with it, as on a real node. @type {unknown} */
+  let hub;
   const session = await call('GET', 'session');
   /** @type {string[]} */
   const calls = [];
@@ -22,6 +24,12 @@ export async function mock(routes = {}, port = 0) {
       const stream = {
         follow: body.follow, after: r.headers['last-event-id'] ?? '',
         send: (/** @type {string} */ name, /** @type {unknown} */ data, /** @type {string} */ id = '') => {
+          if (name === 'hub') {
+            hub = data;
+            // The page replaces its stream whenever it follows something else.
+            const newest = streams.at(-1);
+            if (newest && newest !== stream) { newest.send(name, data, id); return; }
+          }
           const own = Object.keys(body.follow).find((n) => n.replace(/-\d+$/, '') === name) ?? name;
           a.raw.write(`event: ${own}\ndata: ${JSON.stringify(data)}\n${id && `id: ${id}\n`}\n`);
         },
@@ -30,6 +38,7 @@ export async function mock(routes = {}, port = 0) {
       const gone = () => { if (streams.includes(stream)) streams.splice(streams.indexOf(stream), 1); };
       streams.push(stream);
       a.raw.on('close', gone);
+      if (hub) stream.send('hub', hub);
     },
     ...routes,
   };

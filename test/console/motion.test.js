@@ -1,13 +1,13 @@
 // With reduced motion nothing drifts: what moves with time takes a step a second, and nothing fades or slides.
 import { equal, ok } from 'node:assert/strict';
-import { test, visit } from './console.js';
+import { go, test, visit } from './console.js';
 
 const places = { overview: '.tide canvas', 'pipelines/temperature': '.tide canvas', telemetry: '.chart canvas', 'devices/demo-0007': '.chart canvas' };
 
 test('with reduced motion nothing drifts', async () => {
   const page = await visit('#/overview', { still: true });
   for (const [place, moves] of Object.entries(places)) {
-    await page.evaluate((to) => { location.hash = to; }, `#/${place}`);
+    await go(page, `#/${place}`);
     await page.locator(moves).first().waitFor();
     const seen = await page.evaluate(async (selector) => {
       const it = /** @type {Element} */ (document.querySelector(selector)), pictures = new Set(), began = performance.now();

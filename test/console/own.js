@@ -8,12 +8,8 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { call } from './console.js';
 import { until } from './mock.js';
-
-/** Its pages are those of this checkout, whatever the binary has. */
-const env = { ...process.env, GEMELLO_CONSOLE: fileURLToPath(new URL('../../console/web', import.meta.url)) };
 
 /** @param {{ after(f: () => unknown): void }} t when it ends, so does the node @param {{ embedded?: boolean, directory?: string, args?: string[] }} [o] embedded: with the pages of the binary; directory: the name of its data directory; args: further flags of serve */
 export async function own(t, { embedded = false, directory = 'data', args = [] } = {}) {
@@ -26,7 +22,7 @@ export async function own(t, { embedded = false, directory = 'data', args = [] }
     /** The node's run.json. @type {any} */
     info: null,
     async start() {
-      const child = running = spawn(process.env.GEMELLO ?? 'gemello', ['serve', '--data', data, '--listeners.admin', admin, '--listeners.mqtts', '127.0.0.1:0', '--listeners.https', '127.0.0.1:0', '--log.listen', '127.0.0.1:0', '--logging.level', 'error', ...args], { stdio: 'ignore', env: embedded ? { ...env, GEMELLO_CONSOLE: '' } : env });
+      const child = running = spawn(process.env.GEMELLO ?? 'gemello', ['serve', '--data', data, '--listeners.admin', admin, '--listeners.mqtts', '127.0.0.1:0', '--listeners.https', '127.0.0.1:0', '--log.listen', '127.0.0.1:0', '--logging.level', 'error', ...args], { stdio: 'ignore', env: { ...process.env, ...(embedded && { GEMELLO_CONSOLE: '' }) } });
       const info = await until(() => {
         try {
           const found = JSON.parse(readFileSync(join(data, 'run.json'), 'utf8'));

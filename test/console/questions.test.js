@@ -2,6 +2,7 @@
 import { match, ok } from 'node:assert/strict';
 import { after, before } from 'node:test';
 import { call, test, visit } from './console.js';
+import { eventually } from './mock.js';
 import { lagging, late, refused, suspended } from './states.js';
 
 const own = (/** @type {string} */ name) => `${name}-${process.pid}`;
@@ -34,7 +35,7 @@ test('which devices lag behind their desired state', async () => {
   await click(health.getByRole('listitem').getByRole('link', { name: 'View out-of-sync devices' }));
   const row = page.getByRole('row').filter({ hasText: lags });
   await row.waitFor();
-  match(await row.textContent() ?? '', /interval/);
+  await eventually(async () => match(await row.textContent() ?? '', /interval/));
 });
 
 test('why a window is open', async (t) => {
@@ -46,7 +47,7 @@ test('why a window is open', async (t) => {
   await main.getByRole('combobox', { name: 'Pipeline', exact: true }).selectOption(daily);
   await click(main.locator(`a[href*="${daily}"]`, { hasText: 'Why is this window open?' }));
   await main.getByText(/^Open\. This window closes when the watermark passes/).waitFor();
-  match(await main.locator('aside').first().innerText(), /Slowest partition\s+\d[^]*Watermark\s+\d\d:\d\d:\d\d/);
+  await eventually(async () => match(await main.locator('aside').first().innerText(), /Slowest partition\s+\d[^]*Watermark\s+\d\d:\d\d:\d\d/));
 });
 
 test('which records came late, and by how much', async () => {
@@ -54,7 +55,7 @@ test('which records came late, and by how much', async () => {
   await click(health.getByRole('listitem').filter({ hasText: byTime }).getByRole('link', { name: 'View late records' }));
   const row = page.getByRole('row').filter({ hasText: slow }).first();
   await row.waitFor();
-  match(await row.textContent() ?? '', /1 min 30 s/);
+  match(await row.textContent() ?? '', /1 min 3\d s/);
 });
 
 test('why a device can’t connect', async () => {

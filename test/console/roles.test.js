@@ -1,7 +1,7 @@
 // The console shows each user only what the user's role allows.
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
-import { call, test, visit } from './console.js';
+import { call, go, test, visit } from './console.js';
 import { until } from './mock.js';
 import { lagging, screens, settled, suspended } from './states.js';
 import { createUser, signIn, visitAs } from './users.js';
@@ -49,8 +49,7 @@ const HARMLESS = new RegExp(
 
 /** Returns the names of the controls on the screen, and the descriptions of its shortcuts. */
 function controls(page) {
-  return page.evaluate(async () => {
-    const { allKeys } = await import('/base/keys.js');
+  return page.evaluate(() => {
     const all = document.querySelectorAll(
       ':is(main, dialog) :is(button, input, select, textarea, a.button, a[href*="do="])',
     );
@@ -58,20 +57,19 @@ function controls(page) {
     const named = [...all].filter((e) => !e.matches('[aria-pressed], .groups .list input'));
     const nameOf = (e) =>
       e.ariaLabel ?? (e.title.startsWith('Show') ? e.title : (e.labels?.[0] ?? e).textContent);
-    return [...named.map((e) => nameOf(e).trim()), ...allKeys().map((k) => `key: ${k.what}`)];
+    document.querySelector('header .shortcuts').click();
+    const help = document.querySelector('dialog[aria-label="Keyboard shortcuts"]');
+    const keys = [...help.querySelectorAll('dd')].map((what) => `key: ${what.textContent}`);
+    help.close();
+    help.remove();
+    return [...named.map((e) => nameOf(e).trim()), ...keys];
   });
 }
 
 /** Opens a screen, and returns its controls that may change something. */
 async function changing(page, place) {
-  await page.evaluate(
-    (to) =>
-      new Promise((resolve) => {
-        addEventListener('hashchange', () => requestAnimationFrame(resolve), { once: true });
-        location.hash = to;
-      }),
-    `#/${place}`,
-  );
+  await go(page, `#/${place}`);
+  await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(resolve)));
   await settled(page);
   return [...new Set((await controls(page)).filter((name) => !HARMLESS.test(name)))];
 }

@@ -6,9 +6,12 @@
 #   test/console/run.sh --screenshots DIR [SCREEN ...]     saves screens as PNG files
 #
 # GEMELLO   the binary; without it bin/gemello of this checkout, built if absent
-# HOST      address of the node, an own one of 127.0.0.0/8 where the system has all
+# HOST      address of the node, an own one of 127.0.0.0/8 where the system has all; a run
+#           of all files on Linux also uses the next address
 # CHROMIUM  the browser; without it chromium-headless-shell, which opens pages much
 #           faster, or else chromium or google-chrome on PATH
+# EMBEDDED  1 tests the pages that the binary has embedded, which load much faster; without
+#           it the nodes serve the files of this checkout, so an edit needs no build
 # LIMIT     seconds for each file (600)
 # STRICT    1 makes a missing tool or a skipped test a failure
 set -eu
@@ -35,10 +38,29 @@ if [ "${1:-}" = --bench ]; then
 	exec $cores node bench.js "$@"
 fi
 
+export GEMELLO_CONSOLE="$root/console/web"
+[ "${EMBEDDED:-}" != 1 ] || GEMELLO_CONSOLE=
 case $(uname) in
 Linux) host=${HOST:-127.44.0.1} ;;
 *) host=${HOST:-127.0.0.1} ;;
 esac
+
+# The tests often wait for a window to close or for a message. So all files run as two halves side
+# by side, each with its own node. The second node gets the address after the first.
+files() { find "$@" -name node_modules -prune -o -name '*.test.js' -print | sort; }
+if [ $# = 0 ] && [ "$(uname)" = Linux ]; then
+	output=$(mktemp)
+	trap 'rm -f "$output"' EXIT
+	HOST=${host%.*}.$((${host##*.} + 1)) ./run.sh $(files ./screens) >"$output" 2>&1 &
+	beside=$!
+	trap 'kill $beside; exit 130' INT TERM
+	status=0
+	./run.sh $(files . -name screens -prune -o) || status=1
+	wait $beside || status=1
+	cat "$output"
+	exit $status
+fi
+
 dir=$(mktemp -d)
 pid=''
 finish() {
@@ -55,8 +77,7 @@ finish() {
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-# The pages are those of this checkout, whatever the binary has.
-GEMELLO_CONSOLE=$root/console/web "$GEMELLO" serve --demo --data "$dir/data" --hostnames "$host" \
+"$GEMELLO" serve --demo --data "$dir/data" --hostnames "$host" \
 	--listeners.admin "$host:7080" --listeners.mqtts "$host:8883" --listeners.https "$host:8443" --log.listen "$host:9092" \
 	>"$dir/node.out" 2>"$dir/node.log" &
 pid=$!
@@ -76,7 +97,7 @@ if [ "${1:-}" = --screenshots ]; then
 	exit
 fi
 
-[ $# -gt 0 ] || set -- $(find . -name node_modules -prune -o -name '*.test.js' -print | sort)
+[ $# -gt 0 ] || set -- $(files .)
 status=0
 for file; do
 	node_test "${LIMIT:-600}" "$file" || status=1

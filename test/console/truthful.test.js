@@ -1,9 +1,9 @@
 // The console must not state anything false, and numbers that describe the same thing must agree.
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { cluster } from './cluster.js';
-import { test, visit } from './console.js';
+import { inPage, test, visit } from './console.js';
 import { connectDevice } from './device.js';
-import { until } from './mock.js';
+import { eventually, until } from './mock.js';
 import { own } from './own.js';
 
 test('the overview counts the whole cluster, and keeps a dead node visible', async (t) => {
@@ -29,8 +29,10 @@ test('the overview counts the whole cluster, and keeps a dead node visible', asy
   const check = async () => {
     await nodes.filter({ hasText: dead }).getByText('Offline').waitFor();
     await health.getByText(`Node ${dead} is unavailable.`).waitFor();
-    match((await health.getByRole('heading').textContent()) ?? '', /needs? attention/);
-    equal(await nodes.count(), 3);
+    await eventually(async () =>
+      match((await health.getByRole('heading').textContent()) ?? '', /needs? attention/),
+    );
+    await eventually(async () => equal(await nodes.count(), 3));
   };
   await check();
 
@@ -109,15 +111,15 @@ test('a time range reads further back than the latest messages', async (t) => {
   const page = await visit('#/devices/d1', {}, n);
   const names = () => page.locator('.charts p span:first-child').allTextContents();
   await page.locator('.charts canvas').waitFor();
-  deepEqual(await names(), ['temperature']);
+  await eventually(async () => deepEqual(await names(), ['temperature']));
   await page.getByLabel('Time range').selectOption('Last hour');
   await until(async () => (await names()).includes('early'), 'the first message');
   await page.reload();
   equal(await page.getByLabel('Time range').inputValue(), '1h');
   await until(async () => (await names()).includes('early'), 'the first message after a reload');
 
-  const kept = await page.evaluate(async () => {
-    const { downsample } = await import('/screens/device-charts.js');
+  const kept = await inPage(async (load) => {
+    const { downsample } = await load('screens/device-charts.js');
     const points = [5, 9, 6, 1, 5, 4, 4, 4].map((value, time) => [time, value]);
     return downsample(points, 5).map(([, value]) => value);
   });

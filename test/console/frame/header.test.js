@@ -1,5 +1,6 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { accessible, call, test, visit } from '../console.js';
+import { eventually } from '../mock.js';
 
 test('times are local, and the switch to UTC is remembered', async (t) => {
   const id = `zone-${process.pid}`;
@@ -30,7 +31,9 @@ test('the documentation is one click away and comes from the node', async () => 
   match((await docs.locator('main h1').textContent()) ?? '', /console/i);
   await accessible(docs);
   await docs.setViewportSize({ width: 390, height: 844 });
-  equal(await docs.evaluate('document.documentElement.scrollWidth'), 390);
+  await eventually(async () =>
+    equal(await docs.evaluate('document.documentElement.scrollWidth'), 390),
+  );
 });
 
 test('signing out takes one click, also on a phone', async () => {

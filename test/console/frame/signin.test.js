@@ -1,6 +1,6 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { accessible, call, home, stranger, test, token, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { eventually, mock, until } from '../mock.js';
 
 const link = async () => `#${(await call('POST', 'sign-in-codes')).code}`;
 
@@ -37,7 +37,7 @@ test('who is not signed in is told how, and a wrong token is refused in words', 
   await page.fill('dialog input', token);
   await page.keyboard.press('Enter');
   await page.waitForSelector('main.devices .body [role=row]');
-  equal(await page.locator('dialog').count(), 0);
+  await eventually(async () => equal(await page.locator('dialog').count(), 0));
 });
 
 test('a session that ends keeps what was typed, and one sign-in serves all tabs', async () => {

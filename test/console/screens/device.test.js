@@ -3,8 +3,8 @@ import assert, { deepEqual, equal, match } from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { request } from 'node:https';
 import { after } from 'node:test';
-import { accessible, call, node, test, visit } from '../console.js';
-import { until } from '../mock.js';
+import { accessible, call, go, node, test, visit } from '../console.js';
+import { eventually, until } from '../mock.js';
 
 let made = 0;
 after(async () => { for (; made > 0; made--) await call('DELETE', `devices/twin-${process.pid}-${made}`).catch(() => {}); });
@@ -26,7 +26,7 @@ async function type(page, name, text) {
 test('an edit is shown as the patch before it is sent', async () => {
   const id = await device(), page = await visit(at(id));
   await type(page, 'interval', '2');
-  match(await page.getByLabel('Twin patch', { exact: true }).innerText(), /"desired":\{"interval":2\}/);
+  await eventually(async () => match(await page.getByLabel('Twin patch', { exact: true }).innerText(), /"desired":\{"interval":2\}/));
   equal((await call('GET', `twins/${id}`)).properties.desired.interval, 5);
   await page.getByText(` twin patch ${id} '{"properties":{"desired":{"interval":2}}}' --if-match`).waitFor();
   await page.getByRole('button', { name: 'Save changes' }).click();
@@ -56,7 +56,7 @@ test('a device that is deleted while it is edited keeps what was typed', async (
   await page.getByLabel('Message body').fill('half a command');
   await call('DELETE', `devices/${id}`);
   await page.getByText(`${id} was deleted`).waitFor();
-  match(await page.getByLabel('Twin patch', { exact: true }).innerText(), /"rate":9/);
+  await eventually(async () => match(await page.getByLabel('Twin patch', { exact: true }).innerText(), /"rate":9/));
   equal(await page.getByLabel('Message body').inputValue(), 'half a command');
   assert(await page.getByRole('button', { name: 'Save changes' }).isDisabled());
   await call('PUT', `devices/${id}`, {});
@@ -73,7 +73,7 @@ test('the past shows the twin as it was, who changed it, and when', async () => 
   const row = page.getByRole('row', { name: /^interval/ });
   await row.getByText('Current value: 6').waitFor();
   match(await row.innerText(), /interval\s+5/);
-  match(page.url(), /[?&]at=2/);
+  await eventually(() => match(page.url(), /[?&]at=2/));
   const link = await visit(new URL(page.url()).hash);
   await link.getByRole('row', { name: /^interval/ }).getByText('Current value: 6').waitFor();
   await page.keyboard.press('.');
@@ -100,7 +100,7 @@ test('keys appear after a click, are copied without being shown, and replaced af
   await act.click();
   const after = await until(async () => { const k = await key(); return k.primaryKey !== before.primaryKey && k; }, 'another key');
   equal(after.secondaryKey, before.secondaryKey);
-  equal((await page.content()).includes(before.primaryKey), false);
+  await eventually(async () => equal((await page.content()).includes(before.primaryKey), false));
 });
 
 test('a method is answered, and a command says what became of it', async () => {
@@ -121,7 +121,7 @@ test('a method is answered, and a command says what became of it', async () => {
   await away.getByLabel('Message body').fill('{"led":"on"}');
   await away.getByRole('button', { name: 'Send message' }).click();
   await away.getByText('Queued', { exact: true }).last().waitFor();
-  equal((await call('GET', `devices/${id}/commands`)).commands.length, 1);
+  await eventually(async () => equal((await call('GET', `devices/${id}/commands`)).commands.length, 1));
 });
 
 /** A request of a device over HTTPS, with a token of its key or a wrong one. @param {string} id @param {string} method @param {string} path @param {string} [key] @returns {Promise<{ status: number, headers: any }>} */
@@ -203,13 +203,13 @@ for (const theme of /** @type {const} */ (['light', 'dark'])) {
     const id = await device(), page = await visit(at('demo-0002'), { theme });
     await page.locator('.charts canvas').first().waitFor();
     await accessible(page);
-    await page.evaluate((to) => { location.hash = to; }, at(id));
+    await go(page, at(id));
     await type(page, 'interval', '2');
     await call('PATCH', `twins/${id}`, { properties: { desired: { interval: 7 } } });
     await page.getByText('Keep my value').waitFor();
     await page.getByRole('button', { name: 'Connection string' }).click();
     await accessible(page);
-    await page.evaluate(() => { location.hash = '#/devices/nobody'; });
+    await go(page, '#/devices/nobody');
     await page.getByText('This hub has no device with the ID nobody').waitFor();
     await accessible(page);
   });

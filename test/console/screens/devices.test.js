@@ -1,8 +1,8 @@
 // All devices: found by condition and id, live, of any number, and changed together.
 import assert, { deepEqual, equal, match } from 'node:assert/strict';
 import { after } from 'node:test';
-import { accessible, call, home, inPage, test, visit } from '../console.js';
-import { until } from '../mock.js';
+import { accessible, call, go, home, inPage, test, visit } from '../console.js';
+import { eventually, until } from '../mock.js';
 
 const own = `list-${process.pid}`;
 /** @param {any[]} records as the import takes them */
@@ -59,7 +59,7 @@ test('rows are live, and tell whether a device is as desired', async () => {
   await page.getByText('12 devices').waitFor();
   await page.getByRole('button', { name: 'Only out-of-sync devices' }).click();
   await page.getByText('3 devices').waitFor();
-  match(page.url(), /lag=1/);
+  await eventually(() => match(page.url(), /lag=1/));
 });
 
 test('an id is found while it is typed, and Enter opens it', async () => {
@@ -100,14 +100,15 @@ test('columns and counts come from tags and properties', async () => {
   match(decodeURIComponent(page.url()), /columns=[^&]*properties\.desired\.rate/);
   await page.getByRole('button', { name: '2 4' }).click();
   await page.getByText('4 devices').waitFor();
-  match(await bar(page).inputValue(), /tags\.line = 2$/);
+  await eventually(async () => match(await bar(page).inputValue(), /tags\.line = 2$/));
 });
 
 test('a list of any length is reached at any place, and is live there', async () => {
   await seed(1200, 'long');
   const page = await visit(where(`tags.ring = 'long' AND STARTSWITH(deviceId, '${own}')`)), rows = page.getByRole('grid', { name: 'Devices' });
   await page.getByText('1,200 devices').waitFor();
-  await rows.evaluate((node) => { node.scrollTop = 700 * 28; });
+  // The list gets its height one frame after the count.
+  await until(() => rows.evaluate((node) => { node.scrollTop = 700 * 28; return node.scrollTop === 700 * 28; }), 'the list to scroll');
   const row = page.getByRole('row', { name: `${own}-long-0705` });
   await row.getByText('Offline').waitFor();
   assert(await page.locator('.rows .body > *').count() < 100);
@@ -155,7 +156,7 @@ test('a SELECT has the columns that it names', async () => {
   await bar(page).fill(`SELECT tags.line AS line, COUNT() AS n FROM devices WHERE STARTSWITH(deviceId, '${own}-a') GROUP BY tags.line`);
   await bar(page).press('Enter');
   await page.getByText('3 rows').waitFor();
-  equal((await page.getByRole('columnheader').allInnerTexts()).join(), 'line,n');
+  await eventually(async () => equal((await page.getByRole('columnheader').allInnerTexts()).join(), 'line,n'));
   await bar(page).fill(`SELECT deviceId, tags.line AS line FROM devices WHERE STARTSWITH(deviceId, '${own}-a-0000')`);
   await bar(page).press('Enter');
   await page.getByText('1 row, updated live').waitFor();
@@ -172,7 +173,7 @@ for (const theme of /** @type {const} */ (['light', 'dark'])) {
     await page.getByRole('button', { name: 'Columns' }).click();
     await page.getByLabel(`Select ${own}-a-0001`).check();
     await accessible(page);
-    await page.evaluate(() => { location.hash = '#/devices?where=nothing%20%3D%201'; });
+    await go(page, '#/devices?where=nothing%20%3D%201');
     await page.getByText('No device matches this filter').waitFor();
     await accessible(page);
   });

@@ -1,7 +1,7 @@
 // Hub > Webhooks: creating, editing and deleting a webhook, and its delivery state.
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { accessible, call, stranger, test, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { eventually, mock, until } from '../mock.js';
 
 /** No route uses this webhook, so the node never connects to it. */
 const URL = 'https://hooks.example.invalid/secret-path';
@@ -25,7 +25,7 @@ test('a webhook is created, edited after a reload, and deleted', async () => {
   await accessible(page);
   await create(URL);
   await page.getByText('with Authorization header').waitFor();
-  equal((await page.content()).includes('secret-'), false);
+  await eventually(async () => equal((await page.content()).includes('secret-'), false));
 
   await page.getByRole('button', { name: 'New webhook' }).click();
   await create('https://other.example.invalid/');
@@ -46,7 +46,7 @@ test('a webhook is created, edited after a reload, and deleted', async () => {
 
   await linked.getByRole('link', { name: 'Create a route to this webhook' }).click();
   const endpoints = linked.getByLabel('Route', { exact: true }).getByLabel('Endpoints');
-  equal(await endpoints.inputValue(), 'webhook:pager');
+  await eventually(async () => equal(await endpoints.inputValue(), 'webhook:pager'));
 
   await page.getByRole('button', { name: 'pager', exact: true }).click();
   await form.getByRole('button', { name: 'Delete' }).click();

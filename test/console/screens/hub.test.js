@@ -1,8 +1,8 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { isMessage, testOf } from '../../../console/web/screens/hub-message.js';
 import { bodyHints, hasJSONBody, propertyFlags } from '../../../console/web/screens/hub-route-hints.js';
-import { accessible, call, stranger, test, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { accessible, call, go, stranger, test, visit } from '../console.js';
+import { eventually, mock, until } from '../mock.js';
 
 /** @typedef {import('../mock.js').Handler} Handler */
 
@@ -12,7 +12,7 @@ async function mocked(t, place, routes) {
   t.after(node.close);
   const page = await stranger('#0123456789abcdef', { from: node.url });
   await page.waitForSelector('header.frame');
-  await page.evaluate((to) => { location.hash = to; }, place);
+  await go(page, place);
   return { node, page };
 }
 
@@ -101,7 +101,7 @@ test('keys show when asked for, and leave with the page', async () => {
   await page.keyboard.type('shown');
   await page.keyboard.press('Enter');
   await page.getByText('shown has a new primary key').waitFor();
-  equal(await page.getByText(before).count(), 0);
+  await eventually(async () => equal(await page.getByText(before).count(), 0));
   equal((await call('GET', 'connection-string?policy=shown')).connectionString === before, false);
   await call('DELETE', 'policies/shown');
 });
@@ -139,7 +139,7 @@ test('figures go back two days, and one can be looked at alone', async () => {
   await page.getByRole('button', { name: '2 days' }).click();
   await page.getByText('one value per minute').waitFor();
   await page.getByRole('button', { name: 'Memory' }).click();
-  match(page.url(), /span=48h&figure=memory/);
+  await eventually(() => match(page.url(), /span=48h&figure=memory/));
   await page.getByText('gemello metrics memory --since 48h').waitFor();
   await accessible(page);
 });
@@ -202,7 +202,7 @@ test('a route condition without $body gets a hint that fixes it', async () => {
   await condition.fill('temperature > -300');
   await form.getByText('Matches 0 of the last 20 messages').waitFor();
   await form.getByRole('button', { name: 'Use $body.temperature' }).click();
-  equal(await condition.inputValue(), '$body.temperature > -300');
+  await eventually(async () => equal(await condition.inputValue(), '$body.temperature > -300'));
   await form.getByText('Matches 20 of the last 20 messages').waitFor();
   await form.locator('.marks li').waitFor({ state: 'detached' });
 });

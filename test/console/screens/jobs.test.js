@@ -2,8 +2,8 @@ import { deepEqual, equal, match } from 'node:assert/strict';
 import { halt } from '../../../console/web/screens/jobs-bar.js';
 import { quoted } from '../../../console/web/base/format.js';
 import { changes, commandOf, queryOf } from '../../../console/web/screens/jobs-make.js';
-import { accessible, call, stranger, test, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { accessible, call, focused, go, stranger, test, visit } from '../console.js';
+import { eventually, mock, until } from '../mock.js';
 
 /** @param {string} id @param {Record<string, unknown>} [more] @param {Record<string, number>} [counts] @returns {any} */
 const job = (id, more = {}, counts = {}) => ({
@@ -44,7 +44,7 @@ test('a job is made by keyboard, after it was shown what it would touch', async 
   const page = await visit('#/jobs');
   await page.getByRole('button', { name: 'New job' }).waitFor();
   await page.keyboard.press('n');
-  await page.getByLabel('Target condition').waitFor();
+  await focused(page.getByLabel('Target condition'));
   await page.keyboard.type("deviceId IN ['job-a', 'job-b'");
   await page.getByText('The target condition has an error.').waitFor();
   await page.keyboard.type(']');
@@ -74,7 +74,7 @@ test('the list fills by itself, and its filter is in the address', async () => {
   await call('PUT', 'jobs/from-elsewhere', { type: 'scheduleUpdateTwin', updateTwin: { etag: '*', tags: { a: 1 } }, queryCondition: "deviceId = 'nobody'" });
   await page.getByRole('link', { name: 'from-elsewhere' }).waitFor();
   await page.getByRole('button', { name: /^Completed/ }).click();
-  match(page.url(), /status=completed/);
+  await eventually(() => match(page.url(), /status=completed/));
   await accessible(page);
 });
 
@@ -99,7 +99,7 @@ test('failures stand by their reason with their devices, and a job is cancelled 
   t.after(node.close);
   const page = await stranger('#0123456789abcdef', { from: node.url });
   await page.waitForSelector('header.frame');
-  await page.evaluate(() => { location.hash = '#/jobs/big'; });
+  await go(page, '#/jobs/big');
   const failures = page.getByLabel('Failures by reason');
   await failures.getByText('the device was offline').waitFor();
   equal(await failures.getByRole('link').count(), 4);
@@ -133,10 +133,10 @@ test('more than 100 devices need their number typed, and what isn’t there says
   t.after(node.close);
   const page = await stranger('#0123456789abcdef', { from: node.url });
   await page.waitForSelector('header.frame');
-  await page.evaluate(() => { location.hash = '#/jobs'; });
+  await go(page, '#/jobs');
   await page.getByText('This hub does not support this feature: jobs').waitFor();
   await accessible(page);
-  await page.evaluate(() => { location.hash = '#/jobs?do=create&where=*&method=reboot&type=method'; });
+  await go(page, '#/jobs?do=create&where=*&method=reboot&type=method');
   await page.getByLabel('Job ID').fill('wide');
   await page.getByRole('button', { name: 'Invoke on 1,234 devices' }).click();
   await page.getByRole('dialog').waitFor();

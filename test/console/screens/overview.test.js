@@ -3,16 +3,18 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { connect as dial } from 'node:tls';
 import { accessible, call, home, node, stranger, test, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { eventually, mock, until } from '../mock.js';
 import { lagging } from '../states.js';
 
 test('a window closes and its rows appear', async () => {
   const page = await visit('#/overview'), rows = page.locator('.windows tbody tr');
   await rows.first().waitFor();
-  const heading = page.locator('.windows .rows-of'), before = await heading.textContent(), began = Date.now();
+  const heading = page.locator('.windows .rows-of'), before = await heading.textContent();
   await page.waitForFunction((old) => document.querySelector('.windows .rows-of')?.textContent?.slice(0, 40) !== old?.slice(0, 40), before);
-  match(await heading.textContent() ?? '', /^Results of the window ending at \d\d:\d\d:\d\d/);
-  ok(await rows.count() > 0, `no rows ${Date.now() - began} ms after the last ones`);
+  await eventually(async () => {
+    match(await heading.textContent() ?? '', /^Results of the window ending at \d\d:\d\d:\d\d/);
+    ok(await rows.count() > 0, 'the new window has no rows');
+  });
   for (const [stop, to] of [['Devices', '#/devices'], ['Messages', '#/telemetry'], ['Pipelines', '#/pipelines'], ['Results', '#/results']]) {
     ok((await page.locator(`.way li:has(.name:text-is("${stop}")) a`).getAttribute('href'))?.startsWith(to), stop);
   }
@@ -44,7 +46,7 @@ test('a device of one’s own is ticked off, from made to counted in a window', 
   await page.getByLabel('Device ID').fill(id);
   await page.keyboard.press('Enter');
   await page.waitForFunction(() => document.querySelector('.connect .steps'));
-  match(await steps.nth(0).textContent() ?? '', /^done: Device created/);
+  await eventually(async () => match(await steps.nth(0).textContent() ?? '', /^done: Device created/));
   equal(new URL(page.url()).hash, `#/overview?connect=${id}`);
 
   // The key is copied without being shown.
@@ -53,8 +55,11 @@ test('a device of one’s own is ticked off, from made to counted in a window', 
     await page.getByRole('button', { name, exact: true }).click();
     ok(!(await page.content()).includes(key), `${name}: the key is on the page`);
     await page.getByRole('button', { name: /^Copy device/ }).click();
-    const copied = await until(async () => { const text = await page.evaluate(() => navigator.clipboard.readText()); return text.includes(connectionString) && text; }, `${name}: the connection string in the copied program`);
-    match(copied, name === 'Node.js' ? /fromConnectionString/ : /create_from_connection_string/);
+    await eventually(async () => {
+      const copied = await page.evaluate(() => navigator.clipboard.readText());
+      ok(copied.includes(connectionString), `${name}: the copied program lacks the connection string`);
+      match(copied, name === 'Node.js' ? /fromConnectionString/ : /create_from_connection_string/);
+    });
   }
   await page.getByRole('button', { name: 'Show key' }).click();
   await page.waitForFunction((k) => document.querySelector('.connect .code')?.textContent?.includes(k), key);
@@ -106,7 +111,7 @@ test('what isn’t well says the fact, what follows and what to do; without data
     match(await bad.textContent() ?? '', /Pipeline p1 is unavailable\.Topic <img.*No results\..*Create the topic.*gemello pipeline apply/s);
     equal(await bad.getByRole('link').getAttribute('href'), '#/pipelines/p1');
     await page.locator('.health li', { hasText: 'signature is wrong' }).waitFor();
-    match(await page.locator('.windows').textContent() ?? '', /There are no pipelines yet.*Create a pipeline/s);
+    await eventually(async () => match(await page.locator('.windows').textContent() ?? '', /There are no pipelines yet.*Create a pipeline/s));
     equal(await page.locator('main img').count(), 0);
     await accessible(page);
   } finally {

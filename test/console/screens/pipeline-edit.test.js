@@ -1,7 +1,7 @@
 // The query of a pipeline: written, mended, tried, applied and deleted by keyboard alone.
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
-import { accessible, call, stranger, test, visit } from '../console.js';
-import { mock } from '../mock.js';
+import { accessible, call, focused, go, stranger, test, visit } from '../console.js';
+import { eventually, mock, until } from '../mock.js';
 
 test('the payload format is chosen in the editor, and it and the functions survive the next edit', async () => {
   const name = `meters-${Date.now()}`;
@@ -50,7 +50,7 @@ test('a query with a mistake is mended, tried and applied by keyboard', async ()
   await page.locator('.editor .wrong', { hasText: 'FORM' }).waitFor();
   const mark = page.locator('.marks li').first();
   match(await mark.innerText(), /^Line 3, column 1 Unexpected 'FORM'\. Expected FROM\.$/);
-  ok(await page.getByRole('button', { name: 'Apply', exact: true }).isDisabled());
+  await eventually(async () => ok(await page.getByRole('button', { name: 'Apply', exact: true }).isDisabled()));
   await accessible(page);
   await mark.getByRole('button').press('Enter');
   for (let i = 0; i < 4; i++) await keyboard.press('Delete');
@@ -81,7 +81,7 @@ test('a query with a mistake is mended, tried and applied by keyboard', async ()
   await page.getByRole('slider', { name: 'Window' }).waitFor();
   await page.locator('h1').click();
   await keyboard.press('e');
-  await query.waitFor();
+  await focused(query);
   await keyboard.press('Control+End');
   await keyboard.type('00');
   await page.getByText('recomputes the open windows from the log').waitFor();
@@ -119,7 +119,7 @@ test('what one types stays when another changes the pipeline, and when applying 
   });
   const page = await stranger('#code', { from: node.url });
   await page.waitForSelector('header.frame');
-  await page.evaluate(() => { location.hash = '#/pipelines/p?do=edit'; });
+  await go(page, '#/pipelines/p?do=edit');
   const query = page.getByRole('textbox', { name: 'Query' }), mine = 'SELECT deviceId INTO o FROM devices';
   await query.fill(mine);
   await page.getByText('Records have no key.').waitFor();
@@ -130,13 +130,13 @@ test('what one types stays when another changes the pipeline, and when applying 
 
   const theirs = { ...p, query: 'SELECT 1 AS one INTO o FROM devices' };
   node.routes['GET pipelines/p'] = (_, a) => a.json(theirs);
-  node.streams.find((s) => Object.keys(s.follow).some((n) => n.startsWith('hub')))?.send('hub', { pipelines: [theirs] });
+  (await until(() => node.streams.at(-1), 'the stream')).send('hub', { pipelines: [theirs] });
   await page.getByText('Someone else changed this pipeline').waitFor();
   ok(await apply.isDisabled());
   equal(await query.inputValue(), mine);
   await page.reload(); // a draft outlives the page
   await page.waitForFunction((text) => document.querySelector('.editor textarea') instanceof HTMLTextAreaElement && /** @type {any} */ (document.querySelector('.editor textarea')).value === text, mine);
-  ok(await apply.isDisabled());
+  await eventually(async () => ok(await apply.isDisabled()));
   await page.getByRole('button', { name: 'Keep my draft' }).click();
   await apply.click();
   await page.getByText('Applied pipeline p').waitFor();

@@ -1,7 +1,7 @@
 // The graph of a pipeline's stages, and what the page says of queries that keep rows.
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { accessible, call, test, visit } from '../console.js';
-import { until } from '../mock.js';
+import { eventually, until } from '../mock.js';
 
 const name = `graph-${Date.now()}`;
 const query = `SELECT a.deviceId, b.windowEnd INTO paired FROM devices a LEFT JOIN temperature b
@@ -48,9 +48,11 @@ test('a join of two sources is drawn with its rates and its state, wide and narr
     equal(await left(0), await left(6));
     ok((await left(3)) > (await left(0)), 'the right side has a lane of its own');
 
-    const text = (await page.locator('main').textContent()) ?? '';
-    match(text, /Reads device messages and temperature and writes/);
-    ok(!/written immediately|for each record that matches/.test(text), text);
+    await eventually(async () => {
+      const text = (await page.locator('main').textContent()) ?? '';
+      match(text, /Reads device messages and temperature and writes/);
+      ok(!/written immediately|for each record that matches/.test(text), text);
+    });
 
     for (const [width, colorScheme] of /** @type {const} */ ([
       [1280, 'light'],
@@ -59,8 +61,10 @@ test('a join of two sources is drawn with its rates and its state, wide and narr
       await page.setViewportSize({ width, height: 900 });
       await page.emulateMedia({ colorScheme });
       await accessible(page);
-      const box = await join.locator('td').last().boundingBox();
-      ok(box && box.x + box.width <= width, `the state size is in view at ${width} px`);
+      await eventually(async () => {
+        const box = await join.locator('td').last().boundingBox();
+        ok(box && box.x + box.width <= width, `the state size is in view at ${width} px`);
+      });
     }
   } finally {
     await call('DELETE', `pipelines/${name}`);

@@ -1,6 +1,6 @@
 // A pipeline in event time: windows that close, why one is open, and what is said of those that don’t run.
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
-import { accessible, call, home, stranger, test, visit } from '../console.js';
+import { accessible, call, go, home, stranger, test, visit } from '../console.js';
 import { eventually, mock, until } from '../mock.js';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -92,7 +92,7 @@ test('a pipeline without windows shows records and rows; steps of a script are c
   const page = await visit(`#/pipelines/${flow}`);
   await page.getByRole('img', { name: 'Input records and result rows per second' }).waitFor();
   await page.locator('main table.rows-out td').first().waitFor();
-  await page.evaluate((to) => { location.hash = to; }, `#/pipelines/${script}`);
+  await go(page, `#/pipelines/${script}`);
   await page.getByLabel('Query step').selectOption({ label: 'fours' });
   await page.locator('.bar small', { hasText: /^A window closes every 4 seconds\.$/ }).waitFor();
   await page.waitForURL(/step=1$/);
@@ -109,7 +109,7 @@ const pipeline = (more) => ({
 async function mocked(routes, place, o) {
   const node = await mock(routes), page = await stranger('#code', { from: node.url, ...o });
   await page.waitForSelector('header.frame');
-  await page.evaluate((to) => { location.hash = to; }, place);
+  await go(page, place);
   return { node, page };
 }
 

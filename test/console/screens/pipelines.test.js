@@ -1,7 +1,7 @@
 // The list of pipelines.
 import { equal, match, ok } from 'node:assert/strict';
-import { accessible, inPage, stranger, test, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { accessible, go, inPage, stranger, test, visit } from '../console.js';
+import { eventually, mock, until } from '../mock.js';
 
 test('the list says what runs, how much goes through, and how far event time is behind', async () => {
   const page = await visit('#/pipelines'), row = page.getByRole('row', { name: /^temperature running/ });
@@ -14,12 +14,12 @@ test('the list says what runs, how much goes through, and how far event time is 
 test('a thousand pipelines make a page; those that need a look come first', async () => {
   const node = await mock({ 'GET metrics': (_, a) => a.json({ from: '', step: '5s', series: [] }) }), page = await stranger('#code', { from: node.url, theme: 'dark' });
   await page.waitForSelector('header.frame');
-  await page.evaluate(() => { location.hash = '#/pipelines'; });
+  await go(page, '#/pipelines');
   const hub = await until(() => node.streams.find((s) => Object.keys(s.follow).some((n) => n.startsWith('rates'))), 'the stream');
   const pipelines = Array.from({ length: 1000 }, (_, i) => ({ name: `p${i}`, query: '', state: i === 777 ? 'suspended' : 'running', cause: i === 777 ? 'topic <b>o</b> is gone' : undefined, into: [`o${i}`], partitions: [] }));
   hub.send('hub', { pipelines });
   await page.getByText('999 running, 1 not running').waitFor();
-  match(await page.getByRole('row').nth(1).textContent() ?? '', /^p777suspended.*topic <b>o<\/b> is gone$/);
+  await eventually(async () => match(await page.getByRole('row').nth(1).textContent() ?? '', /^p777suspended.*topic <b>o<\/b> is gone$/));
   ok(await page.getByRole('row').count() < 60);
   await accessible(page);
   await page.getByRole('searchbox').fill('o55');
@@ -27,7 +27,7 @@ test('a thousand pipelines make a page; those that need a look come first', asyn
   ok(page.url().endsWith('find=o55'));
   hub.send('hub', { pipelines: [] });
   await page.getByText('There are no pipelines yet').waitFor();
-  equal(await page.getByRole('grid').count(), 0);
+  await eventually(async () => equal(await page.getByRole('grid').count(), 0));
   await node.close();
 });
 

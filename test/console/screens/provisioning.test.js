@@ -5,8 +5,8 @@ import { request } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { after } from 'node:test';
 import pki from '../../sdk/pki.js';
-import { accessible, test, visit } from '../console.js';
-import { until } from '../mock.js';
+import { accessible, go, test, visit } from '../console.js';
+import { eventually, until } from '../mock.js';
 import { own } from '../own.js';
 import { settled } from '../states.js';
 import { signIn } from '../users.js';
@@ -47,9 +47,7 @@ async function register(id, key) {
 }
 
 async function open(page, place) {
-  const before = await page.locator('main').elementHandle();
-  await page.evaluate((to) => (location.hash = to), `#/${place}`);
-  await page.waitForFunction((old) => !old.isConnected, before);
+  await go(page, `#/${place}`);
   await settled(page);
 }
 
@@ -75,7 +73,9 @@ async function usable(page) {
   await accessible(page, ['color-contrast']);
   await page.emulateMedia({ colorScheme: 'light' });
   await page.setViewportSize({ width: 390, height: 844 });
-  equal(await page.evaluate('document.documentElement.scrollWidth'), 390, page.url());
+  await eventually(async () =>
+    equal(await page.evaluate('document.documentElement.scrollWidth'), 390, page.url()),
+  );
   await page.setViewportSize({ width: 1440, height: 900 });
 }
 
@@ -137,7 +137,7 @@ test('a new group lets a device register, and shows why other devices cannot', a
   await open(page, 'devices/sensor-1');
   ok(!(await (await identity).text()).includes(key));
   await page.getByRole('row', { name: /site.*turin/ }).waitFor();
-  equal(await fact(page, 'Enrollment').innerText(), 'Group Sensors');
+  await eventually(async () => equal(await fact(page, 'Enrollment').innerText(), 'Group Sensors'));
   await fact(page, 'Registered as').getByRole('link').click();
   equal(await fact(page, 'Why this hub').innerText(), assigned.allocationReason);
   await press(page, 'Delete registration');

@@ -2,7 +2,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after } from 'node:test';
 import { accessible, call, stranger, test, visit } from '../console.js';
-import { until } from '../mock.js';
+import { eventually, until } from '../mock.js';
 import { send } from '../states.js';
 import { createUser, visitAs } from '../users.js';
 
@@ -71,8 +71,10 @@ test('a viewer signs in, charts a result and downloads it', async () => {
 
   await page.getByRole('button', { name: 'Show only sité-9' }).click();
   await note(page, 'the chosen group');
-  await page.locator('.area').press('End');
-  match(await page.textContent('.tip'), /10 rows.*sité-992\.5Range2\.5 – 92\.5/);
+  await eventually(async () => {
+    await page.locator('.area').press('End');
+    match(await page.textContent('.tip'), /10 rows.*sité-992\.5Range2\.5 – 92\.5/);
+  });
 
   await page.getByRole('button', { name: 'Fixed' }).click();
   await page.getByLabel('From (UTC)').fill(at(1).slice(0, 16));
@@ -122,7 +124,7 @@ test('the address holds the whole view, and survives a sign-in', async () => {
   ];
   const colleague = await visitAs(secret, shared);
   await colleague.waitForSelector('svg .line');
-  deepEqual(await seen(colleague), await seen(page));
+  await eventually(async () => deepEqual(await seen(colleague), await seen(page)));
   deepEqual(
     await legend(colleague),
     [2, 3, 4, 5, 6, 7, 8, 9].map((n) => `sité-${n}`),
@@ -136,7 +138,7 @@ test('the address holds the whole view, and survives a sign-in', async () => {
     (await call('POST', 'sign-in-codes')).code,
   );
   await linked.waitForSelector('svg .line');
-  equal(new URL(linked.url()).hash, shared);
+  await eventually(() => equal(new URL(linked.url()).hash, shared));
 });
 
 test('a live range gets new rows, and says which rows the chart leaves out', async () => {
@@ -152,7 +154,9 @@ test('a live range gets new rows, and says which rows the chart leaves out', asy
   await note(page, 'The chart leaves out 1 row without a number in watts.');
   await note(page, '3 rows in this range');
   ok(!/NaN|Infinity/.test(await page.innerHTML('.area')));
-  ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+  await eventually(async () =>
+    ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth)),
+  );
 
   await page.getByRole('button', { name: 'Change retention' }).click();
   await page.getByLabel('Keep rows for').fill('3d');

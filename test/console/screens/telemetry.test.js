@@ -1,8 +1,8 @@
 // The records of all devices and of one topic: the condition, the moment, one record with its way,
 // and what must not freeze the page.
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
-import { accessible, call, stranger, test, visit } from '../console.js';
-import { mock, until } from '../mock.js';
+import { accessible, call, go, stranger, test, visit } from '../console.js';
+import { eventually, mock, until } from '../mock.js';
 
 /** @typedef {import('playwright-core').Page} Page */
 const rows = '.rows .body [role=row]';
@@ -16,7 +16,7 @@ test('records come, the node evaluates the condition, and an error is marked at 
   await page.keyboard.press('Enter');
   await page.waitForFunction((r) => { const all = [...document.querySelectorAll(r)]; return all.length > 0 && all.every((row) => row.textContent?.includes('demo-0007')); }, rows);
   equal(query(page).get('where'), "deviceId = 'demo-0007'");
-  match(await page.locator('.command code').first().textContent() ?? '', /gemello tail gemello\.device-log --where "deviceId = 'demo-0007'" --last 1000/);
+  await eventually(async () => match(await page.locator('.command code').first().textContent() ?? '', /gemello tail gemello\.device-log --where "deviceId = 'demo-0007'" --last 1000/));
   await field.fill('temperature >');
   await page.keyboard.press('Enter');
   await page.locator('.editor .marks li', { hasText: 'Column 14' }).waitFor();
@@ -24,7 +24,7 @@ test('records come, the node evaluates the condition, and an error is marked at 
   await field.fill('');
   await page.keyboard.press('Enter');
   await page.locator(rows).nth(5).waitFor();
-  equal(await page.locator('.editor .marks li').count(), 0);
+  await eventually(async () => equal(await page.locator('.editor .marks li').count(), 0));
 });
 
 test('space pauses, a link shows a colleague the same records, and . goes to now', async () => {
@@ -63,14 +63,14 @@ test('a record shows its value, its headers and its way, and has an address', as
     const way = page.locator('.went');
     await way.getByText('route warm').waitFor();
     await way.getByText(/The record belongs to 12 windows\. Show the open window/).first().waitFor();
-    match(await way.textContent() ?? '', /Stored in the log .* after it arrived.*route warm, which delivers to events.*Pipeline temperature received this record on time/s);
+    await eventually(async () => match(await way.textContent() ?? '', /Stored in the log .* after it arrived.*route warm, which delivers to events.*Pipeline temperature received this record on time/s));
     const text = await page.locator('.opened').textContent() ?? '';
     match(text, /contentType.*application\/json/s);
     const id = query(page).get('record') ?? '';
     match(id, /^\d+:\d+$/);
     const other = await visit(`#/telemetry?record=${id}`);
     await other.locator('.went li').first().waitFor();
-    equal(await other.locator('.opened h2').first().textContent(), await page.locator('.opened h2').first().textContent());
+    await eventually(async () => equal(await other.locator('.opened h2').first().textContent(), await page.locator('.opened h2').first().textContent()));
   } finally {
     await call('DELETE', 'routing/routes/warm');
   }
@@ -82,7 +82,7 @@ async function open(place, routes, o) {
   const m = await mock({ 'GET topics': (_, a) => a.json({ topics: [] }), ...routes });
   const page = await stranger('#code', { ...o, from: m.url });
   await page.waitForSelector('header.frame');
-  await page.evaluate((to) => { location.hash = to; }, place);
+  await go(page, place);
   // Each new stream begins with what the node says of itself.
   const stream = (/** @type {string} */ name) => until(() => {
     m.streams.at(-1)?.send('hub', { status, pipelines: [], statistics: { devices: 1, enabled: 1, disabled: 0, connected: 1 } });
@@ -111,9 +111,9 @@ test('hostile and huge values are text, cut with their size, and freeze nothing'
       await page.locator(rows).nth(i).dispatchEvent('pointerdown');
       await page.waitForFunction((n) => document.querySelector('.opened h2 small')?.textContent?.endsWith(`offset ${n}`), offset);
     }
-    await page.evaluate(() => { location.hash = '#/telemetry?record=0:2'; });
+    await go(page, '#/telemetry?record=0:2');
     await page.locator('.opened', { hasText: '1,048,5' }).waitFor();
-    await page.evaluate(() => { location.hash = '#/telemetry?record=0:3'; });
+    await go(page, '#/telemetry?record=0:3');
     await page.locator('.opened .payload', { hasText: '…' }).waitFor();
     ok((await page.locator('.opened').textContent() ?? '').length < 50_000);
     equal(await page.locator('main img').count(), 0);
@@ -160,8 +160,8 @@ test('a topic that is deleted while it is read says so, keeps what came, and goe
     const again = await until(() => m.streams.findLast((x) => x !== s && Object.keys(x.follow).some((n) => n.startsWith('records-'))), 'followed again');
     again.send('records', { ...record(0, { n: 2 }, 'after'), topic: 'results' });
     await page.locator(rows, { hasText: 'after' }).waitFor();
-    equal(await page.locator(rows).count(), 1);
-    equal(await page.getByText('was deleted').count(), 0);
+    await eventually(async () => equal(await page.locator(rows).count(), 1));
+    await eventually(async () => equal(await page.getByText('was deleted').count(), 0));
   } finally {
     await m.close();
   }
@@ -191,14 +191,14 @@ test('only late records show a delay, and fields are columns', async (t) => {
   for (const [offset, delay] of [699, 8000].entries()) s.send('records', { ...record(offset, { time: new Date(arrival - delay).toISOString(), temperature: 21.5 + offset }), timestamp: new Date(arrival).toISOString() });
   s.send('records', { end: true });
   await page.locator(rows).nth(1).waitFor();
-  deepEqual(await page.getByRole('columnheader').allTextContents(), ['Event time', 'Late by', 'Device', 'temperature']);
+  await eventually(async () => deepEqual(await page.getByRole('columnheader').allTextContents(), ['Event time', 'Late by', 'Device', 'temperature']));
   const cells = async (/** @type {number} */ i) => (await page.locator(rows).nth(i).getByRole('gridcell').allTextContents()).slice(1);
-  deepEqual([await cells(0), await cells(1)], [['8.0 s', 'd1', '22.5'], ['', 'd1', '21.5']]);
+  await eventually(async () => deepEqual([await cells(0), await cells(1)], [['8.0 s', 'd1', '22.5'], ['', 'd1', '21.5']]));
 });
 
 test('the start time is typed and shown in the browser’s time zone', async () => {
   const page = await visit('#/telemetry?at=2026-01-02T15%3A04%3A05Z', { zone: 'America/New_York' }), input = page.getByLabel(/^Start time/);
-  equal(await input.inputValue(), '2026-01-02T10:04:05');
+  await eventually(async () => equal(await input.inputValue(), '2026-01-02T10:04:05'));
   await input.fill('2026-01-02T11:00:01');
   await until(() => query(page).get('at') === '2026-01-02T16:00:01Z', 'the time in the address');
 });

@@ -1,12 +1,12 @@
 // The list of topics: live, found by name, opened by keyboard, and quick with thousands of them.
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
-import { accessible, stranger, test, visit } from '../console.js';
-import { mock } from '../mock.js';
+import { accessible, go, stranger, test, visit } from '../console.js';
+import { eventually, mock } from '../mock.js';
 
 test('topics say what they hold and who writes them; Enter opens one', async () => {
   const page = await visit('#/topics'), row = page.locator('.rows .body [role=row]', { hasText: /pipeline temperature$/ });
   await row.waitFor();
-  match(await row.textContent() ?? '', /^temperature[\d,]+.*iB8\d\d:\d\d:\d\dpipeline temperature$/);
+  await eventually(async () => match(await row.textContent() ?? '', /^temperature[\d,]+.*iB8\d\d:\d\d:\d\dpipeline temperature$/));
   await page.getByLabel('Filter by name').fill('TEMPER');
   await page.waitForFunction(() => document.querySelectorAll('.rows .body [role=row]').length === 2); // and temperature-by-site
   equal(new URL(page.url()).hash, '#/topics?name=TEMPER');
@@ -23,7 +23,7 @@ test('ten thousand topics still make a page', async () => {
   const m = await mock({ 'GET topics': (_, a) => a.json({ topics }) });
   try {
     const page = await stranger('#code', { from: m.url });
-    await page.evaluate(() => { location.hash = '#/topics'; });
+    await go(page, '#/topics');
     await page.locator('.rows .body [role=row]').nth(5).waitFor();
     ok(await page.locator('.rows .body [role=row]').count() < 100);
     await page.locator('.rows').focus();
@@ -38,7 +38,7 @@ test('ten thousand topics still make a page', async () => {
 test('offsets are not called records, and result rows have columns and are never late', async () => {
   const page = await visit('#/topics');
   await page.getByText('transaction markers also use offsets').waitFor();
-  deepEqual((await page.getByRole('columnheader').allTextContents()).slice(1, 3), ['Offsets', 'Offsets per second']);
+  await eventually(async () => deepEqual((await page.getByRole('columnheader').allTextContents()).slice(1, 3), ['Offsets', 'Offsets per second']));
   await page.getByRole('link', { name: 'temperature', exact: true }).click();
   for (const reload of [false, true]) {
     if (reload) await page.reload();
