@@ -48,8 +48,13 @@ func (g *MemoryGuard) isShort() bool { return g.Since.Load() != 0 }
 
 // run looks until ctx ends.
 func (g *MemoryGuard) run(ctx context.Context) {
+	var burst burstEnd
 	watchMemory(ctx, func() bool {
-		g.look(time.Now())
+		now := time.Now()
+		g.look(now)
+		if burst.reached(now, allocatedBytes(), g.inUse()) {
+			releaseMemory()
+		}
 		return g.isShort()
 	})
 }

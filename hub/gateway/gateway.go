@@ -65,7 +65,7 @@ func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 	}
 	l := &link{Hub: g, session: s, credentials: c, ref: device.Ref{Device: c.DeviceID, Module: c.ModuleID}, id: g.node.NewSession(c.Silence)}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	v, err := g.verifier(ctx, c)
+	v, err := g.verifier(ctx, &l.credentials)
 	if err != nil {
 		return nil, err
 	}
@@ -80,10 +80,10 @@ func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 				return err
 			}
 			if l.admitted.Load() == nil {
-				if err := g.Limiter.Connection(c.DeviceID); err != nil {
+				if err := g.Limiter.Connection(l.ref.Device); err != nil {
 					return err
 				}
-				got.audit = device.Audit{Actor: "device:" + l.ref.String(), Credential: got.credential, Address: c.Remote.String(), RequestID: l.id}
+				got.audit = device.Audit{Actor: "device:" + l.ref.String(), Credential: got.credential, Address: l.credentials.Remote.String(), RequestID: l.id}
 				l.admitted.Store(&got)
 			} else if l.admitted.Load().generation != got.generation {
 				return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
@@ -108,7 +108,7 @@ func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 // verifier holds what of a credential does not depend on the identity.
 type verifier struct {
 	gateway *Hub
-	c       ingest.Credentials
+	c       *ingest.Credentials
 	token   *credential.Token
 }
 
@@ -123,7 +123,7 @@ type admitted struct {
 	audit      device.Audit // of a session
 }
 
-func (g *Hub) verifier(ctx context.Context, c ingest.Credentials) (*verifier, error) {
+func (g *Hub) verifier(ctx context.Context, c *ingest.Credentials) (*verifier, error) {
 	v := &verifier{gateway: g, c: c}
 	ref := device.Ref{Device: c.DeviceID, Module: c.ModuleID}
 	if err := ref.Valid(); err != nil {

@@ -24,7 +24,7 @@ func (g Requests) Admit(ctx context.Context, c ingest.Credentials) (https.Device
 	if !g.Accepts(c.Remote.Addr()) {
 		return nil, fmt.Errorf("%w: %w %s", ingest.ErrUnauthorized, errFiltered, c.Remote.Addr())
 	}
-	v, err := g.verifier(ctx, c)
+	v, err := g.verifier(ctx, &c)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 func (l *link) Renew(ctx context.Context, token string) error {
 	c := l.credentials
 	c.Token, c.Key, c.PeerCertificates = token, "", nil
-	v, err := l.Hub.verifier(ctx, c)
+	v, err := l.Hub.verifier(ctx, &c)
 	if err != nil {
 		return err
 	}
