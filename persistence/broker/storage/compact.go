@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -126,7 +127,7 @@ func (l *Log) planPass(p *partition, conf *config, now int64) (*pass, bool, erro
 		if err != nil || dirty == 0 {
 			return err
 		}
-		if float64(dirty) >= conf.minDirty*float64(state.bytes) || conf.maxLag != forever && now-oldest > conf.maxLag.Milliseconds() {
+		if float64(dirty) >= conf.minDirty*float64(state.bytes) && !l.tooLittle(conf, dirty, now-oldest) || conf.maxLag != forever && now-oldest > conf.maxLag.Milliseconds() {
 			needed = true
 		}
 		return nil
@@ -140,6 +141,21 @@ func (l *Log) planPass(p *partition, conf *config, now int64) (*pass, bool, erro
 		return err
 	})
 	return c, true, err
+}
+
+const (
+	defaultHousekeeping = 10 * time.Second
+	// A pass takes several syncs, however little it removes. So fewer than smallDirty bytes wait
+	// until they are as old as smallDirtyAge.
+	smallDirty    = 256 << 10
+	smallDirtyAge = 5 * time.Minute
+)
+
+// tooLittle reports whether dirty bytes with an age in ms are not worth a pass yet. Without this
+// rule, the few checkpoints of each partition would get a pass in every round. The rule does not
+// apply if the topic or the log is configured to compact sooner than by default.
+func (l *Log) tooLittle(conf *config, dirty, age int64) bool {
+	return conf.minDirty >= 0.5 && l.opts.Housekeeping >= defaultHousekeeping && dirty < smallDirty && age < smallDirtyAge.Milliseconds()
 }
 
 // settledBefore returns the base offset of the first batch in [from, to) whose

@@ -264,6 +264,25 @@ func TestCompactionNeverPassesItsBounds(t *testing.T) {
 	}
 }
 
+func TestAFewBytesWaitForTheirCompaction(t *testing.T) {
+	c := newClock()
+	o := c.options(vfs.NewMem())
+	o.Housekeeping = time.Hour
+	l := open(t, o)
+	defer l.Close()
+	tp := at("t", 0)
+	mustCreate(t, l, "t", 1, "cleanup.policy", "compact")
+	put(t, l, tp, keyed{}, "", kv{key: "a", value: "1", ms: c.ms.Load()})
+	put(t, l, tp, keyed{}, "", kv{key: "a", value: "2", ms: c.ms.Load()})
+	for _, want := range []string{"0:a=1 1:a=2", "1:a=2"} {
+		mustKeepUp(t, l)
+		if got, _ := follow(t, l, tp, 0); shown(got) != want {
+			t.Errorf("got %s, want %s", shown(got), want)
+		}
+		c.move(smallDirtyAge)
+	}
+}
+
 func TestTombstonesStayForTheirRetention(t *testing.T) {
 	c := newClock()
 	l := open(t, c.options(vfs.NewMem()))

@@ -93,7 +93,7 @@ func (o Options) withDefaults() (Options, error) {
 	defaultTo(&o.TransactionalIDExpiry, 7*day)
 	defaultTo(&o.ProducerIDExpiry, day)
 	defaultTo(&o.MaxTransactionTimeout, time.Hour)
-	defaultTo(&o.Housekeeping, 10*time.Second)
+	defaultTo(&o.Housekeeping, defaultHousekeeping)
 	if o.HeldBack == nil {
 		o.HeldBack = func(string, int32, int64) {}
 	}
