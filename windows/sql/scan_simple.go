@@ -31,8 +31,8 @@ func (p *padded) at(i int) byte { return p[i&(maxPadded-1)] }
 //
 // A member is simple if the shape expects its head, it has not occurred in this object before, and
 // its value is a short plain string or a number of at most 18 characters without an exponent. All other
-// members, and all faults, are left to Scanner.object, so this function changes no result. It takes
-// half the time because it makes no calls, and therefore keeps its variables in registers.
+// members, and all faults, are left to Scanner.object, so this function changes no result. It is
+// faster because it makes no calls, and therefore keeps its variables in registers.
 func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 	text := &s.padded
 	for {
