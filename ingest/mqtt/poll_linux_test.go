@@ -83,7 +83,7 @@ func TestTLSRecordsMayComeInPiecesOrTogether(t *testing.T) {
 		}
 		under.piece = 1 << 20
 		c.write([]byte{0xe0, 0})
-		nc.(*net.TCPConn).CloseWrite() //nolint:errcheck // the server may have closed already
+		_ = nc.(*net.TCPConn).CloseWrite() // the server may have closed already
 		for id := uint16(1); id <= together; id++ {
 			if m := take(f, l.published, "message"); string(m.Body) != body(id) {
 				t.Fatalf("message %d is %.10q", id, m.Body)

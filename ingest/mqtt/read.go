@@ -185,7 +185,7 @@ func (s *Server) putReadBuffer(b []byte) {
 // handle acts on one packet. An error ends the connection.
 func (c *conn) handle(h header, b []byte) error {
 	switch h.kind {
-	case typePublish:
+	case typePublish: // handlePublish knows from the topic whether it may have to wait
 	case typePingreq, typePubrel:
 		c.submit()
 	default:

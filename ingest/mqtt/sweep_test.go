@@ -147,12 +147,16 @@ func whoDoesNotReadIsClosed(t *testing.T) {
 				}
 			}
 			if tt.time > 0 {
-				f.eventually("write", func() (blocked bool) {
-					f.s.each(func(c *conn) { blocked = c.writeSince.Load() != 0 })
-					return blocked
+				// The write that is seen first may still succeed.
+				f.eventually("timeout of a write", func() bool {
+					writing := false
+					f.s.each(func(c *conn) { writing = c.writeSince.Load() != 0 })
+					if writing {
+						f.clock.advance(tt.time)
+						f.s.sweep(false)
+					}
+					return len(l.ended) > 0
 				})
-				f.clock.advance(tt.time)
-				f.s.sweep(false)
 			}
 			if e := take(f, l.ended, "end"); e.reason != ingest.ReasonSlow {
 				t.Errorf("ended %v", e.reason)

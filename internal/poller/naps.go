@@ -17,9 +17,9 @@ const (
 type naps struct {
 	heldUntil func() time.Time // nil: never nap
 
-	since  time.Time // start of the current window
-	events int       // in the current window
-	gap    time.Duration
+	since  time.Time     // start of the current window
+	events int           // in the current window
+	gap    time.Duration // mean time between the events of the previous window
 }
 
 func (n *naps) count(events int) { n.events += events }

@@ -241,7 +241,7 @@ func TestWritesToASlowPeer(t *testing.T) {
 		_, _ = e.socket.Write(piece)
 	}
 	go func() { flushed <- e.socket.Flush() }()
-	e.socket.SetWriteDeadline(time.Now())
+	_ = e.socket.SetWriteDeadline(time.Now())
 	if err := <-flushed; !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("Flush returned %v at its deadline", err)
 	}
