@@ -6,35 +6,51 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// waiting returns the same log with a short wait for shared syncs.
-func (u *underTest) waiting(t *testing.T, direct bool) *underTest {
-	o := eventlog.Options{Seeds: []string{u.seed}, SyncWait: 5 * time.Millisecond}
-	if direct {
-		o.Broker = u.server
-	}
-	return &underTest{Log: u.connect(t, o), seed: u.seed, prefix: u.prefix, server: u.server}
-}
-
-func everyWaitingLog(t *testing.T, test func(*testing.T, *underTest)) {
-	t.Run("client", func(t *testing.T) { test(t, newLog(t).waiting(t, false)) })
-	if kafka == "" {
-		t.Run("direct", func(t *testing.T) { test(t, newLog(t).waiting(t, true)) })
+// everyWaitingLog runs a test with logs that have a short wait for shared syncs. held returns the
+// number of records that were held so far.
+func everyWaitingLog(t *testing.T, test func(t *testing.T, u *underTest, held func() float64)) {
+	for _, kind := range []string{"client", "direct"} {
+		if kind == "direct" && kafka != "" {
+			continue
+		}
+		t.Run(kind, func(t *testing.T) {
+			u, metrics := newLog(t), prometheus.NewRegistry()
+			o := eventlog.Options{Seeds: []string{u.seed}, SyncWait: 5 * time.Millisecond, Registerer: metrics}
+			if kind == "direct" {
+				o.Broker = u.server
+			}
+			u.Log = u.connect(t, o)
+			test(t, u, func() float64 {
+				families, err := metrics.Gather()
+				for _, f := range families {
+					if f.GetName() == "gemello_eventlog_append_held_total" {
+						return f.GetMetric()[0].GetCounter().GetValue()
+					}
+				}
+				t.Fatalf("the metric is missing: %v", err)
+				return 0
+			})
+		})
 	}
 }
 
 // Records that are held for a shared sync are written without any further call, and a record that
 // cannot wait does not overtake them.
 func TestHeldRecordsAreWrittenInOrder(t *testing.T) {
-	everyWaitingLog(t, func(t *testing.T, u *underTest) {
+	everyWaitingLog(t, func(t *testing.T, u *underTest, held func() float64) {
 		topic := u.topic(t, "in", eventlog.TopicSpec{Partitions: 4})
 		a := u.appender(t, eventlog.AppenderOptions{CanWait: func(r *eventlog.Record) bool { return len(r.Value) > 0 }})
 		ctx := within(t)
-		var devices int
-		send := func(done *sync.WaitGroup, key, value string) *eventlog.Record {
-			r := &eventlog.Record{Topic: topic, Key: []byte(key), Value: []byte(value)}
+		var sent []*eventlog.Record
+		var done sync.WaitGroup
+		send := func(device int, value string) {
+			r := &eventlog.Record{Topic: topic, Key: fmt.Append(nil, device), Value: []byte(value)}
+			sent = append(sent, r)
 			done.Add(1)
 			a.Append(ctx, r, func(_ *eventlog.Record, err error) {
 				if err != nil {
@@ -42,36 +58,31 @@ func TestHeldRecordsAreWrittenInOrder(t *testing.T) {
 				}
 				done.Done()
 			})
-			return r
 		}
-		for held := 0; held < 6; {
+		// The devices send without waiting for acknowledgements, until the last record is a held one.
+		for device, count := 0, 0.0; count < 50; device++ {
 			if ctx.Err() != nil {
-				t.Fatalf("records were held only %d times", held)
+				t.Fatalf("only %v records were held", count)
 			}
-			var done sync.WaitGroup
-			// Each record has a new key, so that no sender seems to wait for its acknowledgements.
-			for range 20 {
-				devices++
-				send(&done, fmt.Sprint(devices), "message")
+			before := count
+			send(device, "message")
+			if count = held(); count > before && int(count)%10 == 5 {
+				send(device, "")
 			}
-			first := send(&done, fmt.Sprint(devices), "message")
-			if !a.HeldUntil().IsZero() {
-				held++
+		}
+		done.Wait()
+		next := map[int32]int64{}
+		for i, r := range sent {
+			if r.Offset != next[r.Partition] {
+				t.Fatalf("record %d has the offset %d in partition %d, want %d", i, r.Offset, r.Partition, next[r.Partition])
 			}
-			if held%2 == 0 {
-				done.Wait()
-				continue
-			}
-			second := send(&done, fmt.Sprint(devices), "")
-			if done.Wait(); second.Offset != first.Offset+1 {
-				t.Fatalf("the urgent record has the offset %d, and the record before it %d", second.Offset, first.Offset)
-			}
+			next[r.Partition]++
 		}
 	})
 }
 
 func TestACommitThatSharesASyncNeedsNoOtherWrite(t *testing.T) {
-	everyWaitingLog(t, func(t *testing.T, u *underTest) {
+	everyWaitingLog(t, func(t *testing.T, u *underTest, _ func() float64) {
 		topic := u.topic(t, "out", eventlog.TopicSpec{})
 		term := u.term(t, "a")
 		for _, value := range []string{"1", "2"} {
