@@ -250,7 +250,12 @@ func (t *term) tick() error {
 		return nil
 	}
 	asked, idle := t.queue.idleSince(t.core.Position())
-	if !idle || !t.tryRows() {
+	if !idle {
+		return nil
+	}
+	if !t.tryRows() {
+		// All cores tick at the same moment. Any timer of the loop leads to another attempt.
+		t.schedule.early.Reset(rareDistance)
 		return nil
 	}
 	defer t.giveRows()

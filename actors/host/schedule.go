@@ -111,8 +111,12 @@ func (t *term) earlyAfter() (distance time.Duration, ok bool) {
 	return t.group.CommitEvery / 10, t.uncommitted >= burst && t.queue.lag(t.core.Position()) == 0
 }
 
-// planEarly sets the timer of early commits if there is a reason for one.
+// planEarly sets the timer of early commits if there is a reason for one. A timer for a commit that
+// cannot begin would fire again and again.
 func (t *term) planEarly() {
+	if t.inflight != nil || t.atRest() {
+		return
+	}
 	if distance, ok := t.earlyAfter(); ok {
 		t.schedule.early.Reset(distance - t.group.Now().Sub(t.lastCommit))
 	}

@@ -25,6 +25,7 @@ type scheduled struct {
 	rare     bool
 	sent     int64
 	commits  chan time.Time
+	disk     time.Duration // how long a commit takes
 }
 
 type noHooks struct{ Hooks }
@@ -54,8 +55,9 @@ func (s *scheduled) Checkpoint(*eventlog.Checkpoint) {}
 func (s *scheduled) Unsaved() int64                  { return 0 }
 func (s *scheduled) Close()                          {}
 
-func (s *scheduled) CommitParts(context.Context, func() []eventlog.Row) error {
+func (s *scheduled) CommitParts(ctx context.Context, _ func() []eventlog.Row) error {
 	s.commits <- time.Now()
+	pause.For(ctx, s.disk)
 	return nil
 }
 
@@ -127,6 +129,20 @@ func TestRareRowsLeaveAtOnceButKeepTheirDistance(t *testing.T) {
 		}
 		if least, most := int(time.Second/rareDistance), int(time.Second/rareDistance+time.Second/testInterval+1); len(at) < least || len(at) > most {
 			t.Errorf("%d commits in a second, want %d to %d", len(at), least, most)
+		}
+	})
+}
+
+// A loop that spins never lets the simulated time pass, so this test would not end.
+func TestARareRowWaitsForASlowCommitWithoutSpinning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := runScheduled(t, "devices", 0, 0)
+		synctest.Wait()
+		s.disk = 5 * rareDistance
+		s.send(t, "alarm", 2*rareDistance, 4*rareDistance)
+		pause.For(t.Context(), 2*s.disk)
+		if at := s.committed(); len(at) != 2 || at[1].Sub(at[0]) != s.disk {
+			t.Errorf("commits at %v, want two that are %v apart", at, s.disk)
 		}
 	})
 }
