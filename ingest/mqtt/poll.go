@@ -11,6 +11,10 @@ import (
 // reader only while they have data: the poller calls Readable on one of its workers. A worker handles
 // telemetry and pings itself. For everything that may wait, the reader first calls mayWait.
 
+// maxWorkerReads bounds how long one connection keeps a worker. The size of the buffer is no bound,
+// because a TLS record with one byte of data can be padded, or follow expensive key updates.
+const maxWorkerReads = 32
+
 // startPoller creates the server's poller where the system has one. Server.mu must be held.
 func (s *Server) startPoller() {
 	p, err := poller.New(poller.Options{HeldUntil: s.heldUntil})
@@ -80,7 +84,10 @@ func (c *conn) readAvailable() (got, more bool, end *violation) {
 	}
 	var err error
 	draining := c.draining.Load()
-	for err == nil && c.w < len(c.buf) && !draining { // TLS returns one record at a time
+	for reads := 0; err == nil && c.w < len(c.buf) && !draining; reads++ { // TLS returns one record at a time
+		if reads == maxWorkerReads {
+			c.leaveWorker()
+		}
 		var n int
 		n, err = c.nc.Read(c.buf[c.w:])
 		c.w += n
