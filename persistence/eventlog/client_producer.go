@@ -37,8 +37,9 @@ func (l *Log) newClientProducer(o AppenderOptions) (*clientProducer, error) {
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.UnknownTopicRetries(unknownTopicRetries),
 		// Room is counted by the appender, so the client's own limit must not be
-		// met first.
-		kgo.MaxBufferedRecords(o.MaxRecords+1),
+		// met first: the client would block a caller that must not wait. The appender
+		// rounds a record's share down, so it may admit more than MaxRecords, but never twice as many.
+		kgo.MaxBufferedRecords(2*o.MaxRecords+1),
 	)
 	if err != nil {
 		return nil, err
