@@ -62,11 +62,13 @@ func (h *harness) eventRecords(n int) map[int32][]eventRecord {
 }
 
 // numberedFromZero checks that the events topic has n records, which each partition numbers from 0.
+// If a cut has aborted the first transaction of a partition, the numbers begin at the offset of the
+// first committed record instead.
 func (h *harness) numberedFromZero(n int) {
 	h.t.Helper()
 	for p, records := range h.eventRecords(n) {
 		for i, e := range records {
-			if e.number != int64(i) {
+			if e.number != records[0].offset+int64(i) {
 				h.t.Fatalf("record %d of partition %d has the sequence number %d: %v", i, p, e.number, records)
 			}
 		}
