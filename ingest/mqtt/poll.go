@@ -7,7 +7,7 @@ import (
 )
 
 // The reader of a connection is whichever goroutine handles its packets. A connection that the poller
-// cannot take, such as a WebSocket, has a goroutine of its own (run in read.go). All others have a
+// cannot take, such as a WebSocket, has a dedicated goroutine (run in read.go). All others have a
 // reader only while they have data: the poller calls Readable on one of its workers. A worker handles
 // telemetry and pings itself. For everything that may wait, the reader first calls mayWait.
 

@@ -14,7 +14,7 @@
 //   - Only one goroutine at a time runs the handler of a socket.
 //   - A handler that calls [Socket.MayBlock] before it waits holds up no other socket.
 //   - A worker calls a handler once, and then serves the other sockets. A socket that has more to
-//     read continues on a goroutine of its own.
+//     read continues on a separate goroutine.
 //   - A descriptor is never used after its socket is closed.
 //
 // The package knows no protocol and keeps no read buffers.

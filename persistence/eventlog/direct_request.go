@@ -74,7 +74,7 @@ func (s *directSender) step(results []broker.Appended, timer bool) (finished []*
 }
 
 // release queues the batches that waited for a shared sync, which the scheduler starts afterwards.
-// If a request is under way, the batches follow as soon as that request is finished.
+// If a request is in flight, the batches follow as soon as that request is finished.
 func (s *directSender) release() {
 	s.mu.Lock()
 	due := len(s.queued) > 0

@@ -7,7 +7,7 @@ import "time"
 const freeReads = 3
 
 // Reads paces a reader that follows the end of the log. If other programs write single records at
-// a steady pace, each record would otherwise cost a fetch request and a wake-up of its own. A reader
+// a steady pace, each record would otherwise cost one fetch request and one wake-up. A reader
 // that is behind, or that reads rarely, never waits.
 type Reads struct {
 	Wait time.Duration // the longest delay; 0 means none

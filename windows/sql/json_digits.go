@@ -44,7 +44,7 @@ func appendInt(dst []byte, n int64) []byte {
 // they are null. -0.0 is 0 (semantics 6.5).
 //
 // Readings of sensors have a few decimals, so appendFloat first tries whether the float is a whole
-// number of millionths. Up to 15 digits, every decimal has a float of its own, so that decimal is
+// number of millionths. Up to 15 digits, no two decimals share a float, so that decimal is
 // the shortest form. The division of two exact integers rounds as reading the decimal does.
 func appendFloat(dst []byte, f float64) []byte {
 	abs := math.Abs(f)

@@ -49,7 +49,7 @@ type WriteOptions struct {
 // Sync starts to write the requests that were queued with [WriteOptions.Later]. It does not wait.
 func (l *Log) Sync() { l.queue.signal() }
 
-// Write is Append or Commit with options.
+// Write works like Append, or like Commit if w.Commit is set.
 func (l *Log) Write(entries []Append, w WriteOptions, done func([]Appended)) {
 	a := &appending{
 		entries: entries, commits: w.Commit, done: done,
