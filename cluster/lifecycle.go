@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -132,12 +133,26 @@ func (c *Cluster) probeLocked(a *activation) {
 // level Info for each recovered panic and dead letter, with the whole message.
 func newSystem(log *slog.Logger) *actor.ActorSystem {
 	quiet := slog.New(warnings{log.Handler()}).With("lib", "protoactor")
-	return actor.NewActorSystem(
+	system := actor.NewActorSystem(
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return quiet }),
 		actor.WithDeadLetterRequestLogging(false),
 		// The throttle of the dead-letter log keeps a goroutine for this long.
 		actor.WithDeadLetterThrottleInterval(time.Millisecond),
 	)
+	shrinkRegistry(system.ProcessRegistry.LocalPIDs)
+	return system
+}
+
+// shrinkRegistry reduces the number of buckets in the registry of a system that is not yet in use.
+// The library has 1,024 buckets of 32 maps each. The empty maps take 3 MB, and almost each of the
+// first 32,768 actors would allocate the storage of another map.
+func shrinkRegistry(pids *actor.SliceMap) {
+	const buckets = 4 // divides 1,024, so the entries of the first buckets are in the right place
+	all := pids.LocalPIDs
+	pids.LocalPIDs = slices.Clone(all[:buckets])
+	for _, bucket := range all[buckets:] {
+		bucket.IterCb(func(id string, process any) { pids.GetBucket(id).Set(id, process) })
+	}
 }
 
 // warnings passes on what is at least a warning.

@@ -24,6 +24,9 @@ func (c *connLimit) isShort() bool {
 	return short != nil && (*short)()
 }
 
+// taken returns the number of slots in use.
+func (c *connLimit) taken() int { return len(c.slots) }
+
 func newConnLimit(n int) *connLimit {
 	return &connLimit{slots: make(chan struct{}, n), Files: fileLimit{most: openFiles(), Connections: n}}
 }

@@ -46,14 +46,17 @@ func newMemoryGuard(s memoryShares, logger *slog.Logger, r prometheus.Registerer
 // isShort reports whether sources have to wait.
 func (g *MemoryGuard) isShort() bool { return g.Since.Load() != 0 }
 
-// run looks until ctx ends.
-func (g *MemoryGuard) run(ctx context.Context) {
+// run looks until ctx ends. connections returns the number of open device connections.
+func (g *MemoryGuard) run(ctx context.Context, connections func() int) {
 	var burst burstEnd
+	var fleet fleetGrowth
 	watchMemory(ctx, func() bool {
 		now := time.Now()
 		g.look(now)
 		if burst.reached(now, allocatedBytes(), g.inUse()) {
 			releaseMemory()
+		} else if fleet.reached(connections()) {
+			g.collect()
 		}
 		return g.isShort()
 	})

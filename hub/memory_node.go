@@ -17,7 +17,7 @@ import (
 
 // budgetMemory divides the memory of a node, sets the collector's limit, and watches
 // both until ctx ends.
-func budgetMemory(ctx context.Context, c *config.Config, logger *slog.Logger, r prometheus.Registerer) *MemoryGuard {
+func budgetMemory(ctx context.Context, c *config.Config, connections func() int, logger *slog.Logger, r prometheus.Registerer) *MemoryGuard {
 	total, from := int64(c.Limits.TotalMemory), "limits.total_memory"
 	if total == 0 {
 		total, from = systemMemory(os.DirFS("/"))
@@ -37,7 +37,7 @@ func budgetMemory(ctx context.Context, c *config.Config, logger *slog.Logger, r 
 	if g.misfit = s.fits(); g.misfit != nil {
 		logger.Warn("memory", "err", g.misfit)
 	}
-	go g.run(ctx)
+	go g.run(ctx, connections)
 	return g
 }
 

@@ -43,6 +43,28 @@ func (b *burstEnd) reached(now time.Time, allocated, inUse int64) bool {
 	return true
 }
 
+// fleetGrowth detects that a node has gained many connections since its last collection.
+//
+// A sign-in allocates about four times as much as its connection keeps. The collector does not move
+// objects, so if thousands of devices connect between two collections, the objects that stay are
+// spread over pages that are mostly empty, and none of those pages can be returned to the system.
+// After a collection, the next connections fill the gaps. The step grows with the number of
+// connections, so the cost per connection stays constant.
+type fleetGrowth struct {
+	base int // lowest number of connections since the last collection
+}
+
+// reached takes the number of open connections, and reports whether the caller should collect now.
+func (f *fleetGrowth) reached(connections int) bool {
+	const leastStep = 500
+	if connections < f.base+max(leastStep, f.base/16) {
+		f.base = min(f.base, connections)
+		return false
+	}
+	f.base = connections
+	return true
+}
+
 func allocatedBytes() int64 {
 	s := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	metrics.Read(s)

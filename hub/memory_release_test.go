@@ -30,3 +30,25 @@ func TestMemoryIsReleasedOnceAfterABurst(t *testing.T) {
 		}
 	}
 }
+
+func TestCollectionsFollowAGrowingFleet(t *testing.T) {
+	var f fleetGrowth
+	for _, step := range []struct {
+		rule        string
+		connections int
+		want        bool
+	}{
+		{"a small fleet", 499, false},
+		{"the first step", 500, true},
+		{"a stable fleet", 500, false},
+		{"a large fleet", 32_000, true},
+		{"the step has grown", 33_999, false},
+		{"one sixteenth more", 34_000, true},
+		{"the fleet disconnects", 100, false},
+		{"the fleet returns", 600, true},
+	} {
+		if got := f.reached(step.connections); got != step.want {
+			t.Errorf("%s: reached returned %v", step.rule, got)
+		}
+	}
+}

@@ -36,7 +36,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	defer free()
 	registry := figures.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	guard := budgetMemory(memory, cfg, env.Logger, registry)
+	guard := budgetMemory(memory, cfg, env.Listeners.Devices.taken, env.Logger, registry)
 	env.Listeners.Devices.waitWhile(guard.isShort)
 	sealer, err := credential.NewSealer(env.HubKey, rand.Reader)
 	if err != nil {
