@@ -53,9 +53,9 @@ func (g *MemoryGuard) run(ctx context.Context, connections func() int) {
 	watchMemory(ctx, func() bool {
 		now := time.Now()
 		g.look(now)
-		if burst.reached(now, allocatedBytes(), g.inUse()) {
+		if allocated := allocatedBytes(); burst.reached(now, allocated, g.inUse()) {
 			releaseMemory()
-		} else if fleet.reached(connections()) {
+		} else if fleet.reached(connections(), allocated) {
 			g.collect()
 		}
 		return g.isShort()

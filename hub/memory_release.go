@@ -45,23 +45,30 @@ func (b *burstEnd) reached(now time.Time, allocated, inUse int64) bool {
 
 // fleetGrowth detects that a node has gained many connections since its last collection.
 //
-// A sign-in allocates about four times as much as its connection keeps. The collector does not move
+// A sign-in allocates four to eight times as much as its connection keeps. The collector does not move
 // objects, so if thousands of devices connect between two collections, the objects that stay are
 // spread over pages that are mostly empty, and none of those pages can be returned to the system.
 // After a collection, the next connections fill the gaps. The step grows with the number of
 // connections, so the cost per connection stays constant.
 type fleetGrowth struct {
-	base int // lowest number of connections since the last collection
+	base      int   // lowest number of connections since the last collection
+	allocated int64 // total allocated bytes at the last collection
 }
 
-// reached takes the number of open connections, and reports whether the caller should collect now.
-func (f *fleetGrowth) reached(connections int) bool {
-	const leastStep = 500
-	if connections < f.base+max(leastStep, f.base/16) {
+// A collection is worth its cost after this many new connections that left this much garbage.
+const (
+	leastGrowth  = 200
+	leastGarbage = 16 << 20
+)
+
+// reached takes the number of open connections and the total bytes that the process has allocated.
+// It reports whether the caller should collect now.
+func (f *fleetGrowth) reached(connections int, allocated int64) bool {
+	if connections < f.base+max(leastGrowth, f.base/32) || allocated-f.allocated < leastGarbage {
 		f.base = min(f.base, connections)
 		return false
 	}
-	f.base = connections
+	f.base, f.allocated = connections, allocated
 	return true
 }
 

@@ -33,21 +33,25 @@ func TestMemoryIsReleasedOnceAfterABurst(t *testing.T) {
 
 func TestCollectionsFollowAGrowingFleet(t *testing.T) {
 	var f fleetGrowth
+	var allocated int64
 	for _, step := range []struct {
 		rule        string
 		connections int
+		allocates   int64
 		want        bool
 	}{
-		{"a small fleet", 499, false},
-		{"the first step", 500, true},
-		{"a stable fleet", 500, false},
-		{"a large fleet", 32_000, true},
-		{"the step has grown", 33_999, false},
-		{"one sixteenth more", 34_000, true},
-		{"the fleet disconnects", 100, false},
-		{"the fleet returns", 600, true},
+		{"a small fleet", leastGrowth - 1, leastGarbage, false},
+		{"the first step", leastGrowth, 0, true},
+		{"little garbage", 2 * leastGrowth, leastGarbage - 1, false},
+		{"a large fleet", 32_000, 1, true},
+		{"a stable fleet", 32_000, 10 * leastGarbage, false},
+		{"the step has grown", 32_999, 0, false},
+		{"the larger step", 33_000, 0, true},
+		{"the fleet disconnects", 100, leastGarbage, false},
+		{"the fleet returns", 100 + leastGrowth, 0, true},
 	} {
-		if got := f.reached(step.connections); got != step.want {
+		allocated += step.allocates
+		if got := f.reached(step.connections, allocated); got != step.want {
 			t.Errorf("%s: reached returned %v", step.rule, got)
 		}
 	}
