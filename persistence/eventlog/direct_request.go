@@ -13,9 +13,10 @@ import (
 	"github.com/gemello/gemello/persistence/broker/batch"
 )
 
-// busyBatch is the size from which on batches are compressed. A log with little to do has no use
-// for it.
-const busyBatch = 4 << 10
+// busyBatch is the size from which batches are compressed: about three small messages. Records of
+// one batch repeat their headers and member names, and each saved byte is saved again by every flush
+// and compaction. A single small record does not shrink.
+const busyBatch = 384
 
 // retryDelay is the time between attempts to write to a log whose disk fails.
 const retryDelay = 100 * time.Millisecond
