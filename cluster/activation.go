@@ -102,8 +102,10 @@ func (c *Cluster) deliverLocked(a *activation, m heldMessage) {
 func (c *Cluster) forget(r *reply) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if r.activation != nil {
-		delete(r.activation.waiting, r)
+	if a := r.activation; a != nil {
+		if delete(a.waiting, r); len(a.waiting) == 0 {
+			a.waiting = nil // an empty map keeps its storage, and most actors are idle
+		}
 	}
 }
 
