@@ -1,0 +1,98 @@
+package workload
+
+import (
+	"bufio"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	maxRequestBytes = 32 << 10 // header and body
+	requestTimeout  = 30 * time.Second
+)
+
+// serve answers one request and closes the connection. It does not use http.Server, which rejects
+// the requests of the Java SDK: their Host header is the path of the socket.
+func (s *Server) serve(ctx context.Context, conn net.Conn, module string) {
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
+	code, answer := s.answer(ctx, conn, module)
+	s.requests.WithLabelValues(strconv.Itoa(code)).Inc()
+	body, _ := json.Marshal(answer) // strings and bytes always encode
+	fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s",
+		code, http.StatusText(code), len(body), body)
+}
+
+// answer reads a request of the module, and returns the status code and the body of the response.
+func (s *Server) answer(ctx context.Context, from io.Reader, module string) (int, any) {
+	limited := &io.LimitedReader{R: from, N: maxRequestBytes}
+	r, err := http.ReadRequest(bufio.NewReader(limited))
+	var body []byte
+	if err == nil {
+		body, err = io.ReadAll(r.Body)
+	}
+	switch {
+	case err != nil && limited.N == 0:
+		return failure(http.StatusRequestEntityTooLarge, "a request may have at most %d bytes", maxRequestBytes)
+	case err != nil:
+		return failure(http.StatusBadRequest, "the request is not valid HTTP")
+	}
+	path := strings.Split(strings.Trim(r.URL.EscapedPath(), "/"), "/")
+	for i := range path {
+		path[i], _ = url.PathUnescape(path[i]) // EscapedPath returns a valid encoding
+	}
+	switch {
+	case r.Method == http.MethodGet && len(path) == 1 && path[0] == "trust-bundle":
+		return http.StatusOK, map[string]string{"certificate": string(s.o.TrustBundle())}
+	case r.Method == http.MethodPost && len(path) == 5 && path[0] == "modules" && path[2] == "genid" && path[4] == "sign":
+		if path[1] != module {
+			return failure(http.StatusForbidden, "this socket signs only for module %s", module)
+		}
+		return s.sign(ctx, module, path[3], body)
+	}
+	return failure(http.StatusNotFound, "the workload API has only GET /trust-bundle and POST /modules/MODULE/genid/GENERATION/sign")
+}
+
+func (s *Server) sign(ctx context.Context, module, generation string, body []byte) (int, any) {
+	var request struct {
+		KeyID string `json:"keyId"`
+		Algo  string `json:"algo"`
+		Data  []byte `json:"data"`
+	}
+	switch err := json.Unmarshal(body, &request); {
+	case err != nil || request.Data == nil:
+		return failure(http.StatusBadRequest, "the body must be a JSON object with keyId, algo, and data in base64")
+	case request.KeyID != "" && !strings.EqualFold(request.KeyID, "primary"):
+		return failure(http.StatusBadRequest, "keyId must be primary")
+	case request.Algo != "" && !strings.EqualFold(request.Algo, "HMACSHA256"):
+		return failure(http.StatusBadRequest, "algo must be HMACSHA256")
+	}
+	current, key, err := s.o.Key(ctx, module)
+	if err != nil {
+		s.o.Logger.Debug("cannot sign for a module", "module", module, "error", err)
+		return failure(http.StatusServiceUnavailable, "the key of module %s is not available; try again later", module)
+	}
+	if generation != current {
+		return failure(http.StatusForbidden, "module %s has another generation ID; use the value of IOTEDGE_MODULEGENERATIONID", module)
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write(request.Data)
+	return http.StatusOK, map[string][]byte{"digest": mac.Sum(nil)}
+}
+
+func failure(code int, format string, args ...any) (int, any) {
+	return code, map[string]string{"message": fmt.Sprintf(format, args...)}
+}
