@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -50,6 +51,9 @@ type Options struct {
 	Weight   int
 	Zone     string
 	Standbys int
+
+	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.
+	Sealer *credential.Sealer
 
 	Hub  string // prefix of topics and transactional ids
 	Data string // directory of the stores

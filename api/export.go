@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/password"
 )
 
 // Moves is what exports and imports need of the hub beside Hub. Its methods may
@@ -67,10 +68,14 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool) ([]byte, erro
 		e.Authentication.SymmetricKey = keysJSON{}
 	}
 	t := &d.Twin
+	desired := t.Desired.AppendDocument(nil)
+	if keys && d.Identity.ModuleID == password.Module { // another hub could not open the sealed form
+		desired = password.Open(s, desired)
+	}
 	return rest.Marshal(exportLine{
 		ID: e.DeviceID, ModuleID: d.Identity.ModuleID, ManagedBy: d.Identity.ManagedBy, ETag: e.ETag, Status: e.Status, StatusReason: e.StatusReason,
 		Authentication: e.Authentication, TwinETag: t.ETag(), Tags: t.Tags.AppendDocument(nil),
-		Properties:   exportProperties{t.Desired.AppendDocument(nil), t.Reported.AppendDocument(nil)},
+		Properties:   exportProperties{desired, t.Reported.AppendDocument(nil)},
 		Capabilities: e.Capabilities, DeviceScope: e.DeviceScope, ParentScopes: e.ParentScopes, Provisioning: e.Provisioning,
 	}), nil
 }

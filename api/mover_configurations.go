@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/password"
 )
 
 // Devices is how many devices there are, modules not counted.
@@ -22,8 +23,9 @@ func (m *Mover) Devices(ctx context.Context) (int64, error) {
 	return s.Total, err
 }
 
-// ExportConfigurations passes all configurations to line, as the service API shows them.
-func (m *Mover) ExportConfigurations(ctx context.Context, line func([]byte) error) error {
+// ExportConfigurations passes all configurations to line, as the service API shows them. With keys,
+// the registry passwords are in plain text, so that another hub can use them.
+func (m *Mover) ExportConfigurations(ctx context.Context, keys bool, line func([]byte) error) error {
 	if m.o.Configurations == nil {
 		return errNoConfigurations
 	}
@@ -33,6 +35,9 @@ func (m *Mover) ExportConfigurations(ctx context.Context, line func([]byte) erro
 		return err
 	})
 	for i := range all {
+		if keys {
+			all[i].Content = password.Open(m.o.Sealer, all[i].Content)
+		}
 		if err = line(rest.Marshal(configurationOf(&all[i]))); err != nil {
 			return err
 		}
@@ -75,7 +80,7 @@ func (m *Mover) ImportConfiguration(ctx context.Context, line []byte, a device.A
 			return err
 		}
 		there, e := m.o.Configurations.Configuration(ctx, c.ID)
-		if e == nil && sameConfiguration(&c, &there.Configuration) {
+		if e == nil && m.sameConfiguration(&c, &there.Configuration) {
 			return nil
 		}
 		if match != "" {
@@ -85,9 +90,10 @@ func (m *Mover) ImportConfiguration(ctx context.Context, line []byte, a device.A
 	})
 }
 
-func sameConfiguration(x, y *device.Configuration) bool {
+func (m *Mover) sameConfiguration(x, y *device.Configuration) bool {
 	return x.Condition == y.Condition && x.Priority == y.Priority && maps.Equal(x.Queries, y.Queries) &&
-		bytes.Equal(filled(x.Content), filled(y.Content)) && bytes.Equal(filled(x.Labels), filled(y.Labels))
+		bytes.Equal(password.Open(m.o.Sealer, filled(x.Content)), password.Open(m.o.Sealer, filled(y.Content))) &&
+		bytes.Equal(filled(x.Labels), filled(y.Labels))
 }
 
 // filled is a section as it is shown: one that is absent is empty.

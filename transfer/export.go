@@ -31,7 +31,7 @@ func (w *run) export(ctx context.Context) error {
 		return err
 	}
 	return w.stream(ctx, w.record.ConfigurationsBlob, func(line func([]byte) error) error {
-		return w.Registry.ExportConfigurations(ctx, line)
+		return w.Registry.ExportConfigurations(ctx, !w.record.WithoutKeys, line)
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 type Registry interface {
 	Export(ctx context.Context, keys bool, line func([]byte) error) error
 	Import(ctx context.Context, in io.Reader, o api.ImportOptions) (api.ImportReport, error)
-	ExportConfigurations(ctx context.Context, line func([]byte) error) error
+	ExportConfigurations(ctx context.Context, keys bool, line func([]byte) error) error
 	ImportConfiguration(ctx context.Context, line []byte, a device.Audit) (id string, err error)
 	// Devices is how many there are, modules not counted.
 	Devices(ctx context.Context) (int64, error)

@@ -59,6 +59,9 @@ func (cf *Configurator) PutConfiguration(ctx context.Context, c device.Configura
 			return v, false, fmt.Errorf("%w: %s: %w", device.ErrMetricQuery, name, err)
 		}
 	}
+	if c.Content, err = cf.registry.SealPasswords(c.Content); err != nil {
+		return v, false, err
+	}
 	all, err := cf.settings.Configurations()
 	if err != nil {
 		return v, false, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -96,71 +95,5 @@ func (cf *Configurator) configRecord(ctx context.Context, p int32, id, action st
 		{Key: device.HeaderConfig, Value: []byte(id)}, {Key: device.HeaderAction, Value: []byte(action)},
 	}
 	_, err := cf.registry.Call(ctx, device.KindConfig, cf.registry.KeyIn("/configurations", p), body, h)
-	return err
-}
-
-// ApplyContent applies a configuration's content to one device, once:
-// deviceContent is merged into the desired properties of the device and
-// modulesContent into those of its modules; those that it lacks are made.
-func (cf *Configurator) ApplyContent(ctx context.Context, id string, content []byte, a device.Audit) error {
-	var in struct {
-		Device  map[string]json.RawMessage            `json:"deviceContent"`
-		Modules map[string]map[string]json.RawMessage `json:"modulesContent"`
-	}
-	if err := json.Unmarshal(content, &in); err != nil {
-		return fmt.Errorf("%w: %w", device.ErrConfigurationContent, err)
-	}
-	ref := device.Ref{Device: id}
-	if _, err := cf.registry.Identity(ctx, ref); err != nil {
-		return err
-	}
-	patches := map[device.Ref]map[string]any{}
-	var err error
-	if patches[ref], err = device.DesiredOf(in.Device); err != nil {
-		return err
-	}
-	for _, m := range slices.Sorted(maps.Keys(in.Modules)) {
-		module := device.Ref{Device: id, Module: m}
-		if err := module.Valid(); err != nil {
-			return err
-		}
-		if patches[module], err = device.DesiredOf(in.Modules[m]); err != nil {
-			return err
-		}
-	}
-	for ref, patch := range patches {
-		if patch == nil {
-			continue
-		}
-		body, err := json.Marshal(map[string]any{"properties": map[string]any{"desired": patch}})
-		if err != nil {
-			return err
-		}
-		if ref.Module != "" {
-			if err := cf.ensureModule(ctx, ref, a); err != nil {
-				return err
-			}
-		}
-		c := device.TwinChange{DeviceID: ref.Device, ModuleID: ref.Module, Body: body, IfMatch: "*", Audit: a}
-		if _, err := cf.registry.PatchTwin(ctx, c); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// ensureModule makes a module that can't connect by itself until it gets
-// credentials.
-func (cf *Configurator) ensureModule(ctx context.Context, ref device.Ref, a device.Audit) error {
-	_, err := cf.registry.Identity(ctx, ref)
-	if !errors.Is(err, device.ErrModuleNotFound) {
-		return err
-	}
-	_, err = cf.registry.PutIdentity(ctx, device.Change{Wanted: device.Identity{
-		DeviceID: ref.Device, ModuleID: ref.Module, Auth: device.Auth{Type: device.AuthNone},
-	}, Audit: a})
-	if errors.Is(err, device.ErrModuleExists) {
-		return nil
-	}
 	return err
 }

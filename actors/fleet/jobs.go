@@ -42,6 +42,9 @@ func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit
 	if active >= device.MaxActiveJobs {
 		return device.JobView{}, fmt.Errorf("%w: %d jobs are still active; wait for one to finish or cancel one", device.ErrJobQuota, active)
 	}
+	if j.Twin, err = js.Registry.SealPasswords(j.Twin); err != nil {
+		return device.JobView{}, err
+	}
 	body, err := json.Marshal(&j)
 	if err != nil {
 		return device.JobView{}, err

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -41,6 +42,8 @@ type Options struct {
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 	// ProvisioningReady reports whether all nodes can read a device's origin and initial twin; nil: they can.
 	ProvisioningReady func() bool
+	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.
+	Sealer *credential.Sealer
 }
 
 // Router says where messages of devices go.

@@ -71,7 +71,7 @@ func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 	}
 	l.verifier.Store(v)
 	err = g.node.Attach(ctx, l.ref, actors.Attachment{
-		ID: l.id, Session: actorSession{s}, Expiry: c.SessionExpiry, Clean: c.CleanStart, Commands: c.Commands,
+		ID: l.id, Session: actorSession{g.openingPasswords(l.ref, s)}, Expiry: c.SessionExpiry, Clean: c.CleanStart, Commands: c.Commands,
 		Begin:  func(b actors.Beginning) { l.begun = b },
 		Record: l.record,
 		Check: func(id *device.Identity) error {
@@ -301,7 +301,7 @@ func (l *link) Twin(done func([]byte, error)) {
 			done(nil, IngestError(err))
 			return
 		}
-		done(doc.Twin.AppendDeviceView(nil), nil)
+		done(l.openPasswords(l.ref, doc.Twin.AppendDeviceView(nil)), nil)
 	}()
 }
 
