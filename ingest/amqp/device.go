@@ -26,6 +26,9 @@ type deviceSession struct {
 	desired bool                // the device wants to hear of desired properties
 	queues  [places]*peer.Queue // of the links by which commands, calls and twins leave
 	reason  ingest.Reason       // of a close that came before begin
+
+	inputs      *peer.Link    // on which a module receives its inputs
+	inputsReady func(on bool) // see ingest.InputSession; nil: the hub has no inputs
 }
 
 var _ ingest.Session = (*deviceSession)(nil)
@@ -106,7 +109,7 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 	case receives && (p == devicebound || p == methods || p == twin):
 		d.give(l, p, closed)
 	case receives && p == events && d.id.module != "":
-		l.Give(peer.Outbound{Ready: func() {}, Closed: closed}) // inputs of a module, which the edge alone feeds
+		d.giveInputs(l, closed)
 	default:
 		closed()
 		l.Refuse(peer.Errorf(peer.NotAllowed, "the address %s does not support links in this direction", addressOf(l.Attach)))

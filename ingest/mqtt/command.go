@@ -48,7 +48,7 @@ func (c *conn) sendCommand(m *ingest.Command, props []ingest.Property) (sent, se
 		// connection only [MQTT-4.4.0-1].
 		c.commands[m.Packet] = m.Lock
 		return true, false
-	case len(c.commands) >= c.window:
+	case c.unackedLocked() >= c.window, c.inputs != nil && c.inputs.unacked[m.Packet] != nil:
 		return false, false
 	}
 	if c.commands == nil {
@@ -91,6 +91,7 @@ func (c *conn) takeCommand(id uint16) (lock string, ok bool) {
 	defer c.mu.Unlock()
 	if lock, ok = c.commands[id]; ok {
 		delete(c.commands, id)
+		c.unblockInputsLocked()
 	} else if c.resumed && len(c.acked) < maxUnacked {
 		if c.acked == nil {
 			c.acked = map[uint16]bool{}
@@ -100,9 +101,7 @@ func (c *conn) takeCommand(id uint16) (lock string, ok bool) {
 	return lock, ok
 }
 
-// appendCommandBag writes a command's properties for a topic: system properties
-// first and encoded, as Java reads the bag from the first %24 on. A pair without a
-// value costs a client of Java's its connection and is left out there.
+// appendCommandBag writes a command's properties for a topic.
 func appendCommandBag(dst []byte, id identity, props []ingest.Property, java bool) []byte {
 	to := "/devices/" + id.device
 	if id.module != "" {
@@ -110,6 +109,13 @@ func appendCommandBag(dst []byte, id identity, props []ingest.Property, java boo
 	}
 	to += "/messages/deviceBound"
 	bag := ingest.AppendBag(nil, ingest.Property{Key: "$.to", Value: to})
+	return append(dst, appendSystemFirst(bag, props, java)...)
+}
+
+// appendSystemFirst appends properties other than $.to to a bag. System properties come first,
+// because the SDK for Java reads the bag from the first %24 on. A property without a value makes
+// that SDK disconnect, so it does not get such a property.
+func appendSystemFirst(bag []byte, props []ingest.Property, java bool) []byte {
 	for _, system := range []bool{true, false} {
 		for _, p := range props {
 			if _, is := ingest.SystemName(p.Key); is != system || p.Key == "$.to" || java && p.Value == "" {
@@ -118,7 +124,7 @@ func appendCommandBag(dst []byte, id identity, props []ingest.Property, java boo
 			bag = ingest.AppendBag(bag, p)
 		}
 	}
-	return append(dst, bag...)
+	return bag
 }
 
 // isJava recognises the SDK for Java by its agent (azure-iot-wire 14).

@@ -79,6 +79,7 @@ type conn struct {
 	earlyPatches []desired         // patches that came before CONNACK
 	commands     map[uint16]string // locks of the commands that wait for a PUBACK, by packet id
 	acked        map[uint16]bool   // packet ids of a resumed session that were acknowledged before they came again
+	inputs       *inputs           // nil unless the client is a module on an edge gateway
 }
 
 // desired is a patch of desired properties for the client.
@@ -184,6 +185,7 @@ func (c *conn) finish(b *violation) {
 	reason, cause, about := c.reason, c.cause, c.detail
 	c.subs, c.earlyPatches, c.methods, c.commands, c.acked = subscriptions{}, nil, nil, nil, nil
 	c.mu.Unlock()
+	c.switchInputs()
 	switch reason {
 	case ingest.ReasonProtocol, ingest.ReasonForbidden, ingest.ReasonTooLarge, ingest.ReasonSlow, ingest.ReasonBusy:
 		s.metrics.refuse(cause.label)

@@ -181,6 +181,7 @@ func (s *Server) register(c *conn, msg *connect) error {
 	c.attach()
 	c.resolveWill()
 	c.announce(0)
+	c.resumeInputs()
 	s.wg.Add(1)
 	if c.polled {
 		c.socket.Start()

@@ -240,7 +240,7 @@ func (c *conn) decodeAck(b []byte) (uint16, error) {
 	return id, nil
 }
 
-// handlePuback takes the acknowledgement of a command that was sent with QoS 1,
+// handlePuback takes the acknowledgement of a command or an input that was sent with QoS 1,
 // which completes it. An unknown id is no reason to close, see takeCommand.
 func (c *conn) handlePuback(flags byte, b []byte) error {
 	if flags != 0 {
@@ -249,6 +249,9 @@ func (c *conn) handlePuback(flags byte, b []byte) error {
 	id, err := c.decodeAck(b)
 	if err != nil {
 		return err
+	}
+	if c.ackInput(id) {
+		return nil
 	}
 	if lock, ok := c.takeCommand(id); ok {
 		c.link.Settle(lock, device.OutcomeComplete, func(error) {})

@@ -42,6 +42,7 @@ func (c *conn) handleSubscribe(flags byte, b []byte) error {
 	var first *violation // of those refused; a packet is one line in the log
 	about, refused := "", 0
 	next := c.subs.clone()
+	var asked subscriptions // by this packet alone
 	for len(d.b) > 0 {
 		filter := string(d.text())
 		opts := d.u8()
@@ -49,6 +50,9 @@ func (c *conn) handleSubscribe(flags byte, b []byte) error {
 			return c.withDetail(errMalformed, []byte(filter))
 		}
 		b := c.subscribe(&next, filter, min(opts&3, 1))
+		if c.id.module != "" {
+			_ = c.subscribe(&asked, filter, 0) // refuses what the call above has refused
+		}
 		switch {
 		case b == nil:
 			codes = append(codes, min(opts&3, 1))
@@ -65,6 +69,9 @@ func (c *conn) handleSubscribe(flags byte, b []byte) error {
 	}
 	if refused > 0 {
 		c.logRefusal("mqtt subscription rejected", first, about, "filters", refused)
+	}
+	if asked.has(filterInputs) || asked.has(filterModule) {
+		defer c.switchInputs()
 	}
 	return c.applySubscriptions(next, typeSuback, id, codes)
 }
@@ -129,6 +136,9 @@ func (c *conn) handleUnsubscribe(flags byte, b []byte) error {
 	}
 	if c.level != level5 {
 		codes = nil
+	}
+	if !next.has(filterInputs) && !next.has(filterModule) {
+		defer c.switchInputs()
 	}
 	return c.applySubscriptions(next, typeUnsuback, id, codes)
 }

@@ -41,7 +41,11 @@ func (c *conn) ensureOutLocked() {
 func (c *conn) limitOutLocked() {
 	c.outItems++
 	l := &c.s.limits
-	if c.outItems > l.OutboundPackets || len(c.out)+c.inWrite > l.OutboundBytes {
+	most := l.OutboundBytes
+	if c.inputs != nil {
+		most += maxInput
+	}
+	if c.outItems > l.OutboundPackets || len(c.out)+c.inWrite > most {
 		c.closeLocked(errSlow)
 		return
 	}
@@ -91,6 +95,7 @@ func (c *conn) beginWrite() []byte {
 		return buf
 	}
 	c.writing, c.closed = false, c.closing
+	c.unblockInputsLocked()
 	closed := c.closed
 	c.mu.Unlock()
 	c.s.putOut(buf)

@@ -80,5 +80,6 @@ func (c *conn) endPolledWrite(err error) {
 	defer c.mu.Unlock()
 	c.writing, c.inWrite = false, 0
 	c.space.Signal()
+	c.unblockInputsLocked()
 	c.flushLocked()
 }
