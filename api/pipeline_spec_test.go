@@ -34,7 +34,7 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 		Format:     pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
 	}
 	for i, v := 0, reflect.ValueOf(d); i < v.NumField(); i++ {
-		if v.Field(i).IsZero() && v.Type().Field(i).Tag.Get("json") != "-" {
+		if v.Field(i).IsZero() && v.Type().Field(i).Tag.Get("json") != "-" && v.Type().Field(i).Name != "Messages" { // only a gateway sets Messages
 			t.Fatalf("%s is not tried", v.Type().Field(i).Name)
 		}
 	}

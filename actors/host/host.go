@@ -25,7 +25,10 @@ type Options struct {
 	// Current has requests wait until the core has applied what the log held when
 	// its term began.
 	Current bool
-	Hooks   Hooks
+	// BoundedInput says that the input must not outgrow a limit. Group.Floor then protects only the
+	// records that a restart replays, and not those from which a lost store would be rebuilt.
+	BoundedInput bool
+	Hooks        Hooks
 	// Left is called on the host's goroutine when this process has stopped running the core because
 	// it no longer owns the partition. It may be nil.
 	Left func()

@@ -68,7 +68,7 @@ func (g *Group) Floor(topic string, partition int32) (offset int64, ok bool) {
 			continue
 		}
 		need := h.flushed.Load()
-		if r := h.rewind.Load(); r >= 0 {
+		if r := h.rewind.Load(); r >= 0 && !h.BoundedInput {
 			need = min(need, r)
 			// A suspended pipeline does not hold retention back: it could fill the disk.
 			if c := h.Committed(); c != nil {

@@ -50,6 +50,8 @@ type PipelineFigures struct {
 	StateBytes  int64
 	Work        int64 // records that it has looked at itself: what the core's time is shared out by, with Out
 	Suspended   bool
+
+	GatewayAdjusted int64 `json:",omitempty"` // of Adjusted: messages that an edge gateway has forwarded
 }
 
 // RoutingFigures count messages by what became of them.

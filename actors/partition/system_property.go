@@ -35,6 +35,9 @@ func SystemProperty(header, auth string, bag device.Bag) string {
 		}
 	case HeaderNames[HeaderSource]:
 		return "Telemetry"
+	case HeaderNames[HeaderCreated]:
+		created, _ := bag.Property("$.ctime")
+		return created
 	case HeaderNames[HeaderSubject]:
 		component, _ := bag.Property("$.sub")
 		return component

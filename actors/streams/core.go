@@ -168,7 +168,7 @@ const (
 func (rn *Runner) pipelinesHost(s *source, p, partitions int32) host.Options {
 	return host.Options{
 		Name: fmt.Sprintf("%s.p.%s.%d", rn.Hub, s.topic, p), Kind: host.KindPipelines,
-		Source: s.topic, Partition: p, Feed: rn.Feed,
+		Source: s.topic, Partition: p, Feed: rn.Feed, BoundedInput: s.messages,
 		Hooks: &pipelinesHooks{runner: rn, source: s, partition: p, partitions: partitions},
 		Left:  func() { rn.metrics.leave(p) },
 	}
@@ -293,7 +293,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 	producerTime := s.topic != rn.topics.DeviceLog && s.topic != rn.topics.Shuffle
 	c := &pipelinesCore{runner: rn, source: s, partition: p, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
-		FromDevices: s.topic == rn.topics.DeviceLog, ProducerTime: producerTime, LogTime: s.logTime,
+		FromDevices: s.topic == rn.topics.DeviceLog, Messages: s.messages, ProducerTime: producerTime, LogTime: s.logTime,
 		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
 		State:     r.Store, Scratch: scratch, Budget: rn.budget,
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,

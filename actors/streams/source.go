@@ -16,11 +16,12 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// source is an input topic with the hosts of its cores. topic, logTime and hosts never change.
+// source is an input topic with the hosts of its cores. topic, logTime, messages and hosts never change.
 type source struct {
 	topic    string
 	hosts    []*host.Host
 	logTime  bool // the topic has the log set its timestamps
+	messages bool // the topic is an input of a pipeline module
 	plan     atomic.Pointer[sourcePlan]
 	progress progress
 
@@ -119,6 +120,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		return err
 	}
 	s = &source{topic: topic, refused: map[refusedTopic]refusal{}}
+	s.messages = topic != rn.topics.Shuffle && slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool { return d.Messages })
 	if topic != rn.topics.DeviceLog && topic != rn.topics.Shuffle {
 		// If the log does not tell, each core learns it from its first record.
 		s.logTime, _ = rn.log.StampsRecords(ctx, topic)

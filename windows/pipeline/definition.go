@@ -41,6 +41,10 @@ type Definition struct {
 	// it in the query.
 	Grace windows.Tick `json:"grace,omitempty"`
 
+	// Messages says that the source topics hold the messages of devices in the form of the device
+	// log. Only an edge gateway sets it, for the inputs of a pipeline module.
+	Messages bool `json:"messages,omitempty"`
+
 	// Run tells apart the runs of a pipeline that was edited or started in the past. Two runs never
 	// share state. The hub sets it for its cores only.
 	Run uint64 `json:"-"`

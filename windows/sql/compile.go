@@ -30,6 +30,9 @@ type Options struct {
 	// topics. Through an input that is bound to the devices a script reads as it did in
 	// Azure: members of the payload go before the hub's columns.
 	Inputs, Outputs map[string]string
+	// Messages says that the topics hold the messages of devices, as the inputs of a module on an
+	// edge gateway do. Every source then has the built-in columns of the devices, but no $twin.
+	Messages bool
 	// UnixOrigin counts window edges from 1970 instead of 0001; it moves those
 	// of windows that do not divide a day, such as weeks.
 	UnixOrigin bool
@@ -110,6 +113,8 @@ type compilation struct {
 	work       int
 	tooComplex *Error
 	newFeature string // see Query.NewFeature
+
+	creationTime bool // see Query.ReadsCreationTime
 
 	references   map[string]bool // names of reference data, in lower case
 	tableColumns map[expr]bool   // expressions of steps over reference data that have been checked
@@ -225,7 +230,7 @@ func (u *compilation) finish(queries []*Query) {
 		} else if size > shortPlan {
 			planText -= size
 		}
-		q.NewFeature = u.newFeature
+		q.NewFeature, q.ReadsCreationTime = u.newFeature, u.creationTime
 		for _, in := range q.Nodes() {
 			in.limits.shares = (len(queries) + fullShares - 1) / fullShares
 			in.hash = sync.OnceValue(func() string { return hashOfPlans(in) })

@@ -46,11 +46,14 @@ func (c *compiler) query(s *selectStmt) {
 	q, o, before := c.q, c.o, c.work
 	defer func() { q.limits.row = (c.work - before + 1) * nodeWork }()
 	q.Source, c.bound = boundTo(o.Inputs, s.from.name)
-	q.bound = c.bound
-	c.devices = equalNames(q.Source, DevicesSource)
-	if q.FromDevices = c.devices; c.devices {
+	if q.FromDevices = equalNames(q.Source, DevicesSource); q.FromDevices {
 		q.Source = DevicesSource
 	}
+	if o.Messages && equalNames(s.from.name, DevicesSource) {
+		c.bound = false // an input of that name reads like the hub's own source
+	}
+	c.devices = o.holdsMessages(q.Source)
+	q.bound, q.messages = c.bound, c.devices
 	if s.into != nil {
 		q.Into, _ = boundTo(o.Outputs, s.into.name)
 	} else {
@@ -97,6 +100,11 @@ func (c *compiler) query(s *selectStmt) {
 		}
 		q.Having = c.compileCondition(s.having)
 	}
+}
+
+// holdsMessages reports whether the records of a source are the messages of devices.
+func (o *Options) holdsMessages(topic string) bool {
+	return o.Messages || equalNames(topic, DevicesSource)
 }
 
 // boundTo returns the topic of a name in the text, and whether the options say it.

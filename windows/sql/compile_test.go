@@ -74,7 +74,7 @@ func TestCompileErrors(t *testing.T) {
 		{`SELECT REGEXMATCH(a, '(x)\1') FROM s`, `line 1, column 22: REGEXMATCH does not support the back-reference \1; expected a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND`},
 		// columns
 		{"SELECT deviceId.x FROM devices", "line 1, column 8: the built-in column deviceId has no fields; to read the payload field of that name, write payload.deviceId"},
-		{"SELECT IoTHub.x FROM devices", "line 1, column 8: IoTHub has no field x; expected MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, EnqueuedTime or StreamId"},
+		{"SELECT IoTHub.x FROM devices", "line 1, column 8: IoTHub has no field x; expected MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, CreationTimeUtc, EnqueuedTime or StreamId"},
 		{"SELECT a" + strings.Repeat(".a", 70) + " FROM s", "line 1, column 8: the column is nested more than 64 levels deep"},
 		// what comes later
 		{"SELECT TOP 5 a FROM s", "line 1, column 12: not supported yet: TOP; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)"},

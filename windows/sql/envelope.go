@@ -44,6 +44,9 @@ type Envelope struct {
 	Share float64
 }
 
+// createdHeader is the system property with the time at which a message was created.
+const createdHeader = "iothub-creation-time-utc"
+
 // builtin is a column that comes from the Envelope.
 type builtin uint8
 
@@ -61,6 +64,9 @@ const (
 	builtinHubMessage
 	builtinHubCorrelation
 	builtinHubStream
+	// builtinHubCreated is not a member of the whole IoTHub record, because the rows of existing
+	// queries with SELECT * must stay the same.
+	builtinHubCreated
 )
 
 var builtinNames = map[builtin]string{
@@ -76,6 +82,7 @@ var builtinNames = map[builtin]string{
 	builtinHubMessage:     "MessageId",
 	builtinHubCorrelation: "CorrelationId",
 	builtinHubStream:      "StreamId",
+	builtinHubCreated:     "CreationTimeUtc",
 }
 
 // Builtin is a column that the hub supplies beside the fields of the payload.
@@ -88,7 +95,7 @@ type Builtin struct {
 func Builtins(devices bool) (list []Builtin) {
 	first, last := builtinEnqueued, builtinPartition
 	if devices {
-		first, last = builtinDevice, builtinHubStream
+		first, last = builtinDevice, builtinHubCreated
 	}
 	for b := first; b <= last; b++ {
 		path := []string{builtinNames[b]}
@@ -140,6 +147,12 @@ func (e *Envelope) column(b builtin) windows.Value {
 		return textOrNull(e.CorrelationID)
 	case builtinHubStream:
 		return textOrNull(e.StreamID)
+	case builtinHubCreated:
+		if e.System != nil {
+			if t, ok := windows.ParseTime(e.System(createdHeader)); ok {
+				return windows.DatetimeOf(t)
+			}
+		}
 	case builtinHub:
 		o := &windows.Object{}
 		for _, m := range [...]builtin{builtinHubMessage, builtinHubCorrelation, builtinHubDevice,

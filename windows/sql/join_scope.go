@@ -76,7 +76,7 @@ func (s *joinScope) enterItem(item *sourceItem, stream bool) *joinSource {
 	source := &joinSource{name: cmp.Or(item.alias, item.name), pos: item.pos, stream: stream}
 	if stream {
 		topic, _ := boundTo(s.o.Inputs, item.name)
-		source.step, source.devices = s.find(item.name), equalNames(topic, DevicesSource)
+		source.step, source.devices = s.find(item.name), s.o.holdsMessages(topic)
 	}
 	return s.enter(source)
 }

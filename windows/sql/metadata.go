@@ -88,7 +88,8 @@ func (c *compiler) metadata(x *call) (code, error) {
 		if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
 			return varying(hubMetadata[i].value), nil
 		}
-		b = builtinAmong(rest, builtinHubDevice, builtinHubStream)
+		b = builtinAmong(rest, builtinHubDevice, builtinHubCreated)
+		c.creationTime = c.creationTime || b == builtinHubCreated
 	case !dotted:
 		b = builtinOf(name, true)
 	}

@@ -45,6 +45,9 @@ func (q *Query) OutputColumns() []OutputColumn {
 
 // kind returns the type of a built-in column.
 func (b builtin) kind() windows.Kind {
+	if b == builtinHubCreated {
+		return windows.Datetime
+	}
 	v := (&Envelope{}).column(b)
 	if v.IsNull() { // an empty text
 		return windows.String

@@ -92,6 +92,9 @@ type Query struct {
 	// NewFeature names a construct of the script that the previous release cannot compile, such as
 	// "JOIN", and is "" if there is none. A cluster refuses the script until all nodes are upgraded.
 	NewFeature string
+	// ReadsCreationTime says that the script uses IoTHub.CreationTimeUtc, which only nodes that
+	// support edge gateways can compile.
+	ReadsCreationTime bool
 
 	partitionKey    string
 	keyOutput       string  // of a projection over records: the column that has the partition key
@@ -101,6 +104,7 @@ type Query struct {
 	applies         []apply
 	equality        equality
 	bound           bool // the source is bound by the options
+	messages        bool // the source has the built-in columns of the devices
 	fields          []field
 	uses            []fieldUse
 	readsProperties bool // of the message, with GetMetadataPropertyValue

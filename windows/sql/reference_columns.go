@@ -156,7 +156,7 @@ func (o *owners) candidates(x *columnRef, among []owner) []owner {
 			alias = o.q.from.name
 		}
 		topic, _ := boundTo(o.u.o.Inputs, o.q.from.name)
-		ofStream := equalNames(name, o.u.o.PartitionKey) || builtinOf(name, equalNames(topic, DevicesSource)) != noBuiltin
+		ofStream := equalNames(name, o.u.o.PartitionKey) || builtinOf(name, o.u.o.holdsMessages(topic)) != noBuiltin
 		if s.apply == nil && ofStream || o.columns[strings.ToLower(alias)][strings.ToLower(name)] {
 			return []owner{s}
 		}

@@ -37,10 +37,11 @@ func (c *compiler) resolve(x *columnRef) (field, error) {
 	case len(path) == 1:
 		return field{path: path, builtin: b}, nil
 	case b == builtinHub && len(path) == 2:
-		if m := builtinAmong(path[1], builtinHubDevice, builtinHubStream); m != noBuiltin {
+		if m := builtinAmong(path[1], builtinHubDevice, builtinHubCreated); m != noBuiltin {
+			c.creationTime = c.creationTime || m == builtinHubCreated
 			return field{builtin: m}, nil
 		}
-		return field{}, errorAt(x.Pos, "MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, EnqueuedTime or StreamId",
+		return field{}, errorAt(x.Pos, "MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, CreationTimeUtc, EnqueuedTime or StreamId",
 			"IoTHub has no field %s", clip(path[1]))
 	case c.devices:
 		return field{}, errorAt(x.Pos, "", "the built-in column %s has no fields; to read the payload field of that name, write payload.%s", builtinNames[b], path[0])

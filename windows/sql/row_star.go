@@ -98,7 +98,7 @@ func (q *Query) starred(env *Env, name string) bool {
 
 // hides reports whether a built-in column stands in place of a member of the payload.
 func (q *Query) hides(member string) bool {
-	return q.FromDevices && !q.bound && builtinOf(member, true) != noBuiltin
+	return (q.FromDevices || q.messages) && !q.bound && builtinOf(member, true) != noBuiltin
 }
 
 func hasMember(v *windows.Value, name string) bool {

@@ -42,6 +42,9 @@ func (c *compiler) twinField(x *columnRef, path []string) (field, error) {
 	if !c.devices {
 		return field{}, errorAt(x.Pos, "", "$twin is only available in a query that reads FROM devices; to read a payload field of that name, write [$twin]")
 	}
+	if c.o.Messages {
+		return field{}, errorAt(x.Pos, "", "$twin is not available in a pipeline module; join reference data instead")
+	}
 	path = slices.Clone(path)
 	section := func(i int, names ...string) bool {
 		if i >= len(path) {

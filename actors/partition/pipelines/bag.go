@@ -1,8 +1,11 @@
 package pipelines
 
 import (
+	"strconv"
+
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
 )
 
 // propertyOf finds an application property of a message: of devices in the bag, else among the
@@ -29,9 +32,20 @@ func eachProperty(r *partition.Record, fromDevices bool, yield func(name, value 
 }
 
 // systemProperty returns a system property by the name of its header in the events topic.
-func systemProperty(r *partition.Record, fromDevices bool, header string) string {
-	if !fromDevices {
+func (c *Core) systemProperty(header string) string {
+	r := c.headers
+	if !c.readsMessages() {
 		return string(r.Header(header))
 	}
-	return partition.SystemProperty(header, string(r.Header(device.HeaderAuth)), device.Bag(r.Header(device.HeaderBag)))
+	value := partition.SystemProperty(header, string(r.Header(device.HeaderAuth)), device.Bag(r.Header(device.HeaderBag)))
+	if value == "" && c.o.Messages && header == partition.HeaderNames[partition.HeaderCreated] {
+		// The hub gets this time as $.ctime, so a query reads the same value in both places.
+		if ms, err := strconv.ParseInt(partition.Text(r.Header("accepted")), 10, 64); err == nil {
+			return (windows.Tick(ms) * windows.Millisecond).String()
+		}
+	}
+	return value
 }
+
+// readsMessages reports whether the records have the headers of the device log.
+func (c *Core) readsMessages() bool { return c.o.FromDevices || c.o.Messages }

@@ -21,6 +21,7 @@ type Options struct {
 	Partition       int32
 	SinglePartition bool // the source has no other
 	FromDevices     bool // the source is the hub's device log
+	Messages        bool // the source is the input of a pipeline module, whose records are like those of the device log
 	ProducerTime    bool // timestamps may come from producers: see guard.go
 	LogTime         bool // but the topic has the log set them, as far as the host knows
 
@@ -137,9 +138,9 @@ func New(o Options, position int64) *Core {
 	c := &Core{o: o, position: position, effects: &partition.Effects{}, stamp: windows.Unset, quiet: windows.Unset, quietRead: windows.Unset}
 	c.rules, c.barriers = partition.NewestRules, []Barrier{{Rules: partition.NewestRules}}
 	c.byLog, c.recorded = o.LogTime, windows.Unset
-	c.property = func(name string) (string, bool) { return propertyOf(c.headers, c.o.FromDevices, name) }
-	c.system = func(header string) string { return systemProperty(c.headers, c.o.FromDevices, header) }
-	c.properties = func(yield func(name, value string) bool) { eachProperty(c.headers, c.o.FromDevices, yield) }
+	c.property = func(name string) (string, bool) { return propertyOf(c.headers, c.readsMessages(), name) }
+	c.system = c.systemProperty
+	c.properties = func(yield func(name, value string) bool) { eachProperty(c.headers, c.readsMessages(), yield) }
 	c.rescan()
 	return c
 }
@@ -300,7 +301,7 @@ func (c *Core) describe(r *partition.Record) bool {
 	e.Enqueued, e.Processed, e.Partition, e.Key, e.Offset = r.Arrival, r.Arrival, c.o.Partition, r.Key, r.Offset
 	e.Property, e.Properties, e.System = c.property, c.properties, c.system
 	c.headers = r
-	if !c.o.FromDevices {
+	if !c.readsMessages() {
 		c.inputAge = inputAgeOf(r)
 	} else {
 		if kind := r.Header(device.HeaderKind); len(kind) > 0 && string(kind) != device.KindTelemetry {

@@ -23,7 +23,7 @@ const maxCause = 300
 // causeOf returns the request ID of the twin change that a record reports or was computed from, or
 // nil. An action sink uses it to recognize a loop.
 func (c *Core) causeOf(r *partition.Record) (cause []byte) {
-	if c.o.FromDevices {
+	if c.readsMessages() {
 		return nil
 	}
 	switch string(r.Header(partition.EventSource)) {
