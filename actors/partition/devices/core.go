@@ -55,6 +55,7 @@ type Core struct {
 	unsaved    int64
 	router     *router
 	sweep      markSweep
+	mirror     mirrorState
 	refused    error // of the newest reply, even if the reply was not sent
 }
 
@@ -169,6 +170,9 @@ func (d *Core) apply(r *partition.Record) error {
 		}
 	}
 	kind := r.Header(device.HeaderKind)
+	if refused, err := d.refuseOnGateway(partition.Text(kind), r); refused || err != nil {
+		return err
+	}
 	if isAction(partition.Text(kind), r) {
 		return d.action(string(kind), r)
 	}
@@ -188,6 +192,8 @@ func (d *Core) apply(r *partition.Record) error {
 		return d.reported(r)
 	case device.KindTwin:
 		return d.twin(r)
+	case device.KindMirror:
+		return d.mirrorRecord(r)
 	case device.KindConnected:
 		return d.presence(r, true)
 	case device.KindDisconnected:
@@ -357,7 +363,7 @@ func (d *Core) change(r *partition.Record, fn func(*Device) (partition.Reply, er
 }
 
 func (d *Core) reported(r *partition.Record) error {
-	return d.change(r, func(n *Device) (partition.Reply, error) {
+	err := d.change(r, func(n *Device) (partition.Reply, error) {
 		if err := n.Twin.MatchReported(r.Header(device.HeaderIfMatch)); err != nil {
 			return partition.Reply{}, err
 		}
@@ -369,6 +375,10 @@ func (d *Core) reported(r *partition.Record) error {
 		d.twinEvent(r, n, false, &delta)
 		return partition.Reply{Version: version}, nil
 	})
+	if err != nil || d.refused != nil {
+		return err
+	}
+	return d.markUnsent(r)
 }
 
 func (d *Core) twin(r *partition.Record) error {
@@ -434,7 +444,7 @@ func (d *Core) refuse(r *partition.Record, reason string) {
 	}
 	payload := r.Value
 	switch string(r.Header(device.HeaderKind)) {
-	case device.KindIdentity, enrollment.KindEnrollment, enrollment.KindRegistration:
+	case device.KindIdentity, device.KindMirror, enrollment.KindEnrollment, enrollment.KindRegistration:
 		payload = nil // it may hold secrets, and analysts read the topic
 	}
 	partition.DeadLetter(d.effects, d.o.DeadLetter, partition.Refusal{
@@ -561,7 +571,7 @@ func (d *Core) Save(b windows.Batch) error {
 func (d *Core) Restore(key string, value []byte) error {
 	if d.values.restore(key, value) {
 		d.unsaved++
-		d.configs.loaded, d.sweep.loaded = false, false
+		d.configs.loaded, d.sweep.loaded, d.mirror.loaded = false, false, false
 		return nil
 	}
 	if ok, err := d.restoreQueues(key, value); ok {
