@@ -40,6 +40,8 @@ const (
 	HeaderRow        = "row"      // actions: the row's offset
 	HeaderDeadline   = "deadline" // actions: Unix milliseconds after which the action is refused
 	HeaderCaller     = "caller"   // method: who is about to invoke the method
+	HeaderGateway    = "gateway"  // telemetry and batch records: id of the edge gateway that forwarded the message; absent if none did
+	HeaderBatch      = "batch"    // with HeaderGateway: the gateway's batch, and the message's place in it
 )
 
 // Kinds of device-log records.
@@ -67,4 +69,5 @@ const (
 	KindDisconnected = "disconnected" // body: empty
 	KindRestored     = "restored"     // body: the device or module as of the state topic; before the log of a restored hub there was another
 	KindSetting      = "setting"      // key: "/" and the setting; body: {"action":…,"object":…}, for the audit trail alone
+	KindBatch        = "batch"        // key: "/batches/" and a number that selects the partition; about an edge gateway's batch, by the action
 )
