@@ -35,6 +35,7 @@ type Hub struct {
 	shared   sharedSessions
 	open     openLinks
 	cas      *DeviceCAs // nil: no CA is trusted for devices
+	onEdge   bool       // see ActAsEdge
 	Limiter  *Limiter
 	Accepts  func(netip.Addr) bool // addresses of devices
 }
@@ -206,6 +207,8 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 			return admitted{}, err
 		}
 		a.auth = "hub;sas"
+	} else if ofDevice, ok := v.deviceKeysOf(id); ok {
+		keys, a.auth = ofDevice, scope+";sas"
 	} else {
 		if id.Auth.Type != device.AuthSAS {
 			return refuse("%s %w", id.Ref(), errNoKeys)
