@@ -1,0 +1,69 @@
+package allow
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// The kinds of options that edge.allow can permit.
+const (
+	Privileged     = "privileged"      // privileged mode, and options that weaken the confinement
+	Binds          = "binds"           // files of the host; includes Volumes
+	Volumes        = "volumes"         // named volumes
+	Devices        = "devices"         // device nodes and GPUs
+	Capabilities   = "capabilities"    // added capabilities
+	HostNetwork    = "host-network"    // the host's network, or a named network
+	HostNamespaces = "host-namespaces" // any namespace of the host or of another container; includes HostNetwork
+	OtherOptions   = "other-options"   // options that the gateway does not know to be harmless
+)
+
+var (
+	kinds = []string{Privileged, Binds, Volumes, Devices, Capabilities, HostNetwork, HostNamespaces, OtherOptions}
+	// narrow are the kinds that can be limited to one item, as in "devices:/dev/ttyUSB0".
+	narrow = []string{Binds, Volumes, Devices, Capabilities}
+)
+
+// List is the value of edge.allow.
+type List []string
+
+// Check reports the first value that has no meaning.
+func (l List) Check() error {
+	for _, value := range l {
+		kind, item, limited := strings.Cut(value, ":")
+		switch {
+		case !slices.Contains(kinds, kind):
+			return fmt.Errorf("unknown value %q; use %s", value, strings.Join(kinds, ", "))
+		case limited && (item == "" || !slices.Contains(narrow, kind)):
+			return fmt.Errorf("invalid value %q; write %s alone", value, kind)
+		case limited && (kind == Binds || kind == Devices) && !path.IsAbs(item):
+			return fmt.Errorf("invalid value %q; an absolute path must follow the colon", value)
+		}
+	}
+	return nil
+}
+
+// Permits reports whether the list permits a kind of option, either in general or for the item. An
+// empty item needs the general permission.
+//
+// A path permits only itself, and nothing below it. A module could otherwise put a symbolic link
+// into the directory, and the next deployment could bind the link's target.
+func (l List) Permits(kind, item string) bool {
+	if slices.Contains(l, kind) || kind == Volumes && slices.Contains(l, Binds) || kind == HostNetwork && slices.Contains(l, HostNamespaces) {
+		return true
+	}
+	return item != "" && slices.ContainsFunc(l, func(value string) bool {
+		permitted, ok := strings.CutPrefix(value, kind+":")
+		return ok && normal(kind, permitted) == normal(kind, item)
+	})
+}
+
+// normal removes differences that the engine ignores. It leaves ".." alone, whose meaning depends
+// on symbolic links.
+func normal(kind, item string) string {
+	if kind == Capabilities {
+		return strings.TrimPrefix(strings.ToUpper(item), "CAP_")
+	}
+	return strings.TrimSuffix(item, "/")
+}
