@@ -124,6 +124,11 @@ const webhookRetention = 7 * 24 * time.Hour
 func (rt *Router) routingSetting() (*devices.RoutingPlan, error) {
 	v, version := rt.Settings.Versioned(Setting)
 	p := &devices.RoutingPlan{Version: version}
+	if g := rt.Settings.Get(GatewaySetting); g != nil {
+		if err := json.Unmarshal(g, &p.Gateway); err != nil {
+			return nil, fmt.Errorf("cannot parse the stored setting %s: %w", GatewaySetting, err)
+		}
+	}
 	if v == nil {
 		return p, nil
 	}
@@ -225,10 +230,16 @@ func (rt *Router) Refused(err *eventlog.SinkError) bool {
 	case slices.Contains(p.Routing.Topics(), err.Topic):
 		endpoint = "topic:" + err.Topic
 	case strings.HasPrefix(err.Topic, rt.webhookPrefix()):
-		if err.Gone() && rt.recreateTopic(err.Topic) {
+		if err.Gone() && rt.recreateTopic(webhookTopic(err.Topic)) {
 			return false
 		}
 		endpoint = "webhook:" + strings.TrimPrefix(err.Topic, rt.webhookPrefix())
+	case strings.HasPrefix(err.Topic, eventlog.EdgeStorePrefix(rt.Hub)):
+		// A suspension would lose messages that the gateway has acknowledged, so the core tries again.
+		if err.Gone() {
+			rt.recreateTopic(eventlog.EdgeStoreTopic(err.Topic))
+		}
+		return false
 	default:
 		return false
 	}
@@ -244,11 +255,10 @@ func (rt *Router) Refused(err *eventlog.SinkError) bool {
 	return true
 }
 
-// recreateTopic makes the topic of a webhook again.
-func (rt *Router) recreateTopic(topic string) bool {
+// recreateTopic creates one of the node's topics again, and reports whether that succeeded.
+func (rt *Router) recreateTopic(spec eventlog.TopicSpec) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	spec := webhookTopic(topic)
 	spec.Partitions = rt.Registry.Partitions()
 	return rt.Log.EnsureTopics(ctx, spec) == nil
 }

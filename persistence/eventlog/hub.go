@@ -47,11 +47,19 @@ func NamesOf(hub string) TopicNames {
 // WebhookPrefix begins the names of the topics that webhooks are posted from.
 func WebhookPrefix(hub string) string { return HubTopic(hub, "webhook.") }
 
-// OwnTopic reports whether only the hub may write a topic: it is one of
-// AllHubTopics or of a webhook. What else begins with the hub's name is free, for
-// programs use such names.
+// EdgeStorePrefix begins the names of the topics in which an edge gateway stores messages.
+func EdgeStorePrefix(hub string) string { return HubTopic(hub, "edge-store.") }
+
+// EdgeStoreTopic returns what a topic of an edge gateway's store must be. Retention deletes nothing
+// from such a topic: its reader deletes the records that it has delivered or dropped.
+func EdgeStoreTopic(name string) TopicSpec {
+	return TopicSpec{Name: name, Partitions: 1, Retention: -1, RetentionBytes: -1, LogAppendTime: true}
+}
+
+// OwnTopic reports whether only the hub may write a topic: it is one of AllHubTopics, of a webhook
+// or of a gateway's store. What else begins with the hub's name is free, for programs use such names.
 func OwnTopic(hub, name string) bool {
-	return strings.HasPrefix(name, WebhookPrefix(hub)) ||
+	return strings.HasPrefix(name, WebhookPrefix(hub)) || strings.HasPrefix(name, EdgeStorePrefix(hub)) ||
 		slices.ContainsFunc(AllHubTopics(hub, 1, HubTopicOptions{}), func(t TopicSpec) bool { return t.Name == name })
 }
 

@@ -67,6 +67,9 @@ func (d *Core) admit(r *partition.Record, from *origin, sender summary) (bool, e
 		return true, nil
 	}
 	d.router.figures.Refused++
+	if d.router.plan.gateway != nil {
+		d.noteDropped(from.Device, from.Module, DroppedRefused)
+	}
 	partition.DeadLetter(d.effects, d.o.DeadLetter, partition.Refusal{
 		Reason: reason, Detail: detail, Source: d.o.Source, Partition: d.o.Partition, Offset: r.Offset,
 		Key: r.Key, Payload: r.Value, Arrival: r.Arrival,

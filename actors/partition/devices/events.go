@@ -30,10 +30,12 @@ const (
 	operationGone      = "deviceDisconnected"
 )
 
+func (d *Core) emitsEvents() bool { return !d.suppressed && d.o.Routing.Events != "" }
+
 // event routes one event (azure-iot-wire 9.5). Of a change of the twin, routes see
 // the twin as it was before.
 func (d *Core) event(r *partition.Record, ref device.Ref, source, schema, operation string, body func([]byte) []byte) {
-	if d.suppressed || d.o.Routing.Events == "" {
+	if !d.emitsEvents() {
 		return
 	}
 	rt := d.router
@@ -97,6 +99,9 @@ func (d *Core) twinEvent(r *partition.Record, doc *Device, replaced bool, delta 
 		return // nothing was touched
 	}
 	d.event(r, ref, sourceTwin, schemaTwin, operationUpdate, func(b []byte) []byte { return doc.Twin.AppendDelta(b, delta) })
+	if rt := d.router; rt.plan.gateway != nil && delta.Reported != nil && d.emitsEvents() && rt.err == nil {
+		rt.err = d.storeTwinChange(doc)
+	}
 }
 
 // connectionEvent tells that an entity connected or disconnected. The sequence

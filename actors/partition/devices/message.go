@@ -25,6 +25,7 @@ type message struct {
 	arrival           windows.Tick
 	offset            int64 // in the device log
 	body              []byte
+	bag               string // of telemetry: the properties as the device log has them
 	props             []property
 	size              int // as azure-iot-wire 2.6 counts it
 	arena             []byte
@@ -59,7 +60,7 @@ const MaxMessage = 256 << 10
 // readBag decodes a canonical property bag (azure-iot-wire 2.3) into props and
 // counts what it adds to the message's size.
 func (m *message) readBag(bag string) {
-	m.props = m.props[:0]
+	m.bag, m.props = bag, m.props[:0]
 	m.size = len(m.body)
 	if bag == "" {
 		return

@@ -37,6 +37,10 @@ func (r *router) system(name string) (string, bool) {
 		code = partition.HeaderGeneration
 	case "creation-time-utc", "creationtimeutc":
 		code = partition.HeaderCreated
+	case "outputname":
+		if r.plan.gateway != nil { // only IoT Edge has this name
+			code = partition.HeaderOutput
+		}
 	default:
 		for i := 1; i < partition.HeaderPosition && code == 0; i++ {
 			if strings.EqualFold(partition.HeaderNames[i], name) {

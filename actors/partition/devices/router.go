@@ -137,7 +137,7 @@ func (d *Core) telemetry(r *partition.Record) error {
 		return err
 	}
 	rt := d.router
-	if rt.plan.fallback == 0 && len(rt.plan.bySource[0]) == 0 {
+	if rt.plan.fallback == 0 && len(rt.plan.bySource[0]) == 0 && rt.plan.gateway == nil {
 		rt.figures.Unmatched++
 		return nil
 	}
@@ -174,7 +174,13 @@ func (m *message) fill(r *partition.Record) {
 func (d *Core) route() error {
 	rt := d.router
 	m := &rt.message
-	to, hidden := uint64(0), false
+	to, hidden, stored := uint64(0), false, false
+	if rt.plan.gateway != nil && m.source == 0 {
+		var err error
+		if stored, err = d.storeTelemetry(); err != nil {
+			return err
+		}
+	}
 	if routes := rt.plan.bySource[m.source]; len(routes) > 0 {
 		if err := d.ask(); err != nil {
 			return err
@@ -187,7 +193,7 @@ func (d *Core) route() error {
 		}
 	}
 	switch {
-	case to != 0:
+	case to != 0 || stored:
 		rt.figures.Routed++
 	case m.source == 0:
 		if to = rt.plan.fallback; to != 0 {
@@ -196,7 +202,7 @@ func (d *Core) route() error {
 	case !rt.plan.named[m.source]:
 		to, hidden = rt.plan.builtin, rt.plan.hide
 	}
-	if to == 0 {
+	if to == 0 && !stored {
 		rt.figures.Unmatched++
 		return nil
 	}
@@ -213,11 +219,14 @@ func (d *Core) route() error {
 }
 
 // ask prepares what conditions see of the message.
-func (d *Core) ask() error {
+func (d *Core) ask() error { return d.askWith(d.router.plan.twins) }
+
+// askWith is ask that reads the sender's twin only if twin is true.
+func (d *Core) askWith(twin bool) error {
 	rt := d.router
 	rt.asked.Body = rt.message.json()
 	rt.asked.Twin = nil
-	if !rt.plan.twins {
+	if !twin {
 		return nil
 	}
 	doc, err := d.sender()

@@ -274,7 +274,8 @@ func (r *Routing) endpointsOf(prefix string) []string {
 type RoutingPlan struct {
 	Routing   Routing
 	Version   uint64
-	Suspended []string // endpoints, sorted
+	Suspended []string        // endpoints, sorted
+	Gateway   *GatewayRouting `json:",omitempty"` // nil unless the node is an edge gateway
 }
 
 // Hash identifies what a plan does; the default's is zero.
@@ -285,8 +286,9 @@ func (p *RoutingPlan) Hash() [32]byte {
 	}
 	b, err := json.Marshal(struct {
 		Routing
-		Suspended []string `json:"suspended,omitempty"`
-	}{r, p.Suspended})
+		Suspended []string        `json:"suspended,omitempty"`
+		Gateway   *GatewayRouting `json:"gateway,omitempty"`
+	}{r, p.Suspended, p.Gateway})
 	if err != nil {
 		panic(err) // a struct of strings
 	}
@@ -310,10 +312,11 @@ type compiledRoutes struct {
 	bySource  [6][]compiledRoute // by place in sources; disabled ones left out
 	named     [6]bool            // a route names the source
 	endpoints []compiledEndpoint
-	fallback  uint64 // endpoints of telemetry that no route matches
-	builtin   uint64 // the bit of EndpointEvents
-	hide      bool   // Routing.HideSystemEvents
-	twins     bool   // a condition may look at the twin
+	fallback  uint64         // endpoints of telemetry that no route matches
+	builtin   uint64         // the bit of EndpointEvents
+	hide      bool           // Routing.HideSystemEvents
+	twins     bool           // a condition may look at the twin
+	gateway   *gatewayRouter // nil unless the node is an edge gateway
 }
 
 type compiledRoute struct {
@@ -350,7 +353,12 @@ func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
 		return 1 << i
 	}
 	c.builtin = bit(EndpointEvents)
-	if !p.Routing.NoFallback {
+	if p.Gateway != nil {
+		var err error
+		if c.gateway, err = compileGateway(p.Gateway); err != nil {
+			return nil, err
+		}
+	} else if !p.Routing.NoFallback {
 		c.fallback = c.builtin
 	}
 	for i := range p.Routing.Routes {
