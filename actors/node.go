@@ -59,6 +59,7 @@ type Node struct {
 	readers     sharedReaders
 	flows       actionFlowsCache
 	reporter    atomic.Pointer[Reporter]
+	endUplinks  atomic.Pointer[EndUplinks]
 
 	methodBase  uint64        // a random start for the ids of method calls
 	methodSeq   atomic.Uint64 // calls so far

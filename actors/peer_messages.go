@@ -49,5 +49,7 @@ func peerMessages() []wire.Type {
 		wire.Of[*eventReaders]("peer.event-readers"),
 		wire.Of[*getReport]("peer.get-report"),
 		wire.Of[*report]("peer.report"),
+		wire.Of[*endUplinks]("peer.end-uplinks"),
+		wire.Of[*uplinksEnded]("peer.uplinks-ended"),
 	}
 }

@@ -123,6 +123,8 @@ func (n *Node) answerPeer(ctx context.Context, in *peers.Incoming, m any) (any, 
 		return n.ownReport(m)
 	case *eventReaders:
 		return n.readers.meet(m), nil
+	case *endUplinks:
+		return n.endUplinksHere(ctx, m), nil
 	}
 	if !n.owners.Here(in.Partition) {
 		return nil, errNotOwner

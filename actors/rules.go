@@ -9,7 +9,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/placement"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/cluster/peers"
 )
 
@@ -32,48 +31,22 @@ func (n *Node) startRules(ctx context.Context) error {
 	return n.completeUpgrade(ctx, partition.Rules(version))
 }
 
-// completeUpgrade turns on what the hub may use only when all of its nodes run this build: sequence
-// numbers for events, actions, the new features of pipelines, provisioning, and the newest rules if the
-// hub follows older ones.
+// completeUpgrade turns on what the hub may use only when all of its nodes run this build: the features
+// behind the gates, and the newest rules if the hub follows older ones.
 func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error {
-	if !n.settings.NumbersEvents() {
-		if err := n.settings.Put(ctx, settings.EventNumbersEntry()); err != nil {
-			return fmt.Errorf("cannot upgrade the hub to consecutive sequence numbers for events: %w", err)
+	for _, g := range gates() {
+		if g.isOpen(n.settings) {
+			continue
 		}
-		n.logger.Info("all nodes are upgraded; new events now have consecutive sequence numbers")
-	}
-	if !n.settings.SinksReady() {
-		if err := n.settings.Put(ctx, settings.SinksReadyEntry()); err != nil {
-			return fmt.Errorf("cannot record that all nodes support sinks: %w", err)
+		if err := g.open(ctx, n.settings); err != nil {
+			return fmt.Errorf("cannot record that all nodes support %s: %w", g.feature, err)
 		}
-		n.logger.Info("all nodes are upgraded; sinks can now apply actions to devices")
-	}
-	if !n.settings.GraphsReady() {
-		if err := n.settings.Put(ctx, settings.GraphsReadyEntry()); err != nil {
-			return fmt.Errorf("cannot record that all nodes support the new features of pipelines: %w", err)
-		}
-		n.logger.Info("all nodes are upgraded; pipelines can now use joins, functions, reference data, twins and backfills")
-	}
-	if !n.settings.ProvisioningReady() {
-		if err := n.createIDScope(ctx); err != nil {
-			return fmt.Errorf("cannot create the ID scope for provisioning: %w", err)
-		}
-		n.logger.Info("all nodes are upgraded; devices can now register", "idScope", n.settings.IDScope())
+		n.logger.Info("all nodes are upgraded; " + g.opened)
 	}
 	if rules >= partition.NewestRules {
 		return nil
 	}
 	return n.raiseRules(ctx)
-}
-
-// createIDScope gives the hub an ID scope, unless another node has just done so.
-func (n *Node) createIDScope(ctx context.Context) error {
-	return n.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		if values[settings.IDScope] != nil {
-			return nil, nil
-		}
-		return []settings.Entry{settings.NewIDScopeEntry()}, nil
-	})
 }
 
 func (n *Node) raiseRules(ctx context.Context) error {
@@ -85,9 +58,8 @@ func (n *Node) raiseRules(ctx context.Context) error {
 }
 
 // upgrade raises the hub's rules when all of its nodes know the newest version. Nodes announce
-// the version that they know as [peers.Member.Formats]; f558cfa9 announces 1. Sequence numbers for
-// events wait in the same way, for [peers.Member.Numbers], actions for [peers.Member.Sinks], the new
-// features of pipelines for [peers.Member.Graphs], and provisioning for [peers.Member.Provisions].
+// the version that they know as [peers.Member.Formats]; f558cfa9 announces 1. Each [gate] waits in
+// the same way for a flag of the members.
 //
 // The members alone would not do: a node that has just started, or that is cut off, sees only
 // itself. So the rules also wait for what the log says of other nodes:
@@ -119,10 +91,6 @@ func (v *fleetView) older(rules partition.Rules) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-func hasSinks(m peers.Member) bool   { return m.Sinks }
-func hasGraphs(m peers.Member) bool  { return m.Graphs }
-func provisions(m peers.Member) bool { return m.Provisions }
-
 // without returns the names of the members that lack a feature, sorted.
 func (v *fleetView) without(has func(peers.Member) bool) (nodes []string) {
 	for _, m := range v.members {
@@ -137,10 +105,8 @@ func (v *fleetView) without(has func(peers.Member) bool) (nodes []string) {
 // awaited returns the names of the nodes that may lack the newest rules or a feature, sorted.
 func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	nodes := v.older(partition.NewestRules)
-	for _, m := range v.members {
-		if !m.Numbers || !m.Sinks || !m.Graphs || !m.Provisions {
-			nodes = append(nodes, m.Node)
-		}
+	for _, g := range gates() {
+		nodes = append(nodes, v.without(g.has)...)
 	}
 	for _, process := range v.owners {
 		if !slices.ContainsFunc(v.members, func(m peers.Member) bool { return m.Process == process }) {
@@ -177,32 +143,13 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 		return err
 	}
 	v := n.fleetView()
-	var notice string
-	concernsPipelines := true
 	rules := partition.Rules(version)
-	hasPipelines := rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() && n.settings.GraphsReady()
-	if hasPipelines && n.settings.ProvisioningReady() {
-		if nodes := v.older(rules); len(nodes) > 0 {
-			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
-		} else if nodes := v.without(hasSinks); len(nodes) > 0 {
-			notice = "some nodes run a build that is too old for sinks and may repeat actions; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
-		} else if nodes := v.without(hasGraphs); len(nodes) > 0 {
-			notice = "some nodes run a build that is too old for this hub's pipelines; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
-		} else if nodes := v.without(provisions); len(nodes) > 0 {
-			notice = "some nodes run a build that is too old for provisioning and cannot read registered devices; upgrade or stop these nodes: " + strings.Join(nodes, ", ")
-			concernsPipelines = false
-		}
-	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 && hasPipelines {
-		notice = "provisioning cannot be used until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
-		concernsPipelines = false
-	} else if len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() && n.settings.SinksReady() {
-		notice = "pipelines cannot use joins, functions, reference data, twins or backfills until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
-	} else if len(nodes) > 0 && rules >= partition.NewestRules && n.settings.NumbersEvents() {
-		notice = "action sinks cannot be used until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
-	} else if len(nodes) > 0 && rules >= partition.NewestRules {
-		notice = "the sequence numbers of events have gaps until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
-	} else if len(nodes) > 0 {
-		notice = "pipelines use the previous build's processing rules until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
+	var notice string
+	lacking, concernsPipelines := n.lacking(rules)
+	if lacking == "" {
+		notice, concernsPipelines = v.tooOld(rules)
+	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 {
+		notice = lacking + " until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
 	} else if err := n.completeUpgrade(ctx, rules); err != nil {
 		return err
 	}
@@ -216,6 +163,35 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	}
 	u.logged = notice
 	return nil
+}
+
+// lacking describes the oldest feature that the hub does not use yet, and reports whether the feature
+// concerns pipelines. The description is empty if the upgrade is complete.
+func (n *Node) lacking(rules partition.Rules) (description string, pipelines bool) {
+	if rules < partition.NewestRules {
+		return "pipelines use the previous build's processing rules", true
+	}
+	for _, g := range gates() {
+		if !g.isOpen(n.settings) {
+			return g.closed, g.pipelines
+		}
+	}
+	return "", false
+}
+
+// tooOld returns a notice about the members that lack what an upgraded hub uses, if there are any, and
+// reports whether the notice concerns pipelines.
+func (v *fleetView) tooOld(rules partition.Rules) (notice string, pipelines bool) {
+	const format = "some nodes run a build that is too old for %s; upgrade or stop these nodes: %s"
+	if nodes := v.older(rules); len(nodes) > 0 {
+		return fmt.Sprintf(format, "this hub's pipelines", strings.Join(nodes, ", ")), true
+	}
+	for _, g := range gates() {
+		if nodes := v.without(g.has); len(nodes) > 0 && g.tooOld != "" {
+			return fmt.Sprintf(format, g.tooOld, strings.Join(nodes, ", ")), g.pipelines
+		}
+	}
+	return "", false
 }
 
 func (n *Node) fleetView() *fleetView {

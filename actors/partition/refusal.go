@@ -20,6 +20,7 @@ const (
 	ReasonCommand    = "command"         // a command that ended without being completed
 	ReasonDisabled   = "device_disabled" // telemetry of a device that was disabled before it in the log
 	ReasonDeleted    = "device_deleted"  // the same of an identity that was deleted
+	ReasonForeign    = "device_foreign"  // a gateway forwarded a message of a device that is not its child
 	ReasonLate       = "late"            // before arrival − late tolerance
 	ReasonOutOfOrder = "out_of_order"    // before the watermark
 	ReasonEarly      = "early"           // after arrival + early tolerance

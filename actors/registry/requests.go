@@ -25,6 +25,8 @@ func Requests() []RequestType {
 		RequestOf[getEnrollments]("registry.enrollments"),
 		RequestOf[getRegistration]("registry.registration"),
 		RequestOf[getRegistrations]("registry.registrations"),
+		RequestOf[getSenders]("registry.senders"),
+		RequestOf[getLatestBatches]("registry.latest-batches"),
 		RequestOf[getMirrored]("registry.mirrored"),
 		RequestOf[getMirrorState]("registry.mirror-state"),
 	}

@@ -27,6 +27,7 @@ type Member struct {
 	Sinks      bool // it runs sinks, and drops repeated actions
 	Graphs     bool // it runs pipelines as graphs of stages, and backfills them
 	Provisions bool // it reads enrollments, registrations and the origins of devices
+	Edge       bool // it remembers the batches of edge gateways
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -53,8 +54,9 @@ func (m Member) check() error {
 
 // Metadata that travels with a member, in version 1: the version, a byte of
 // flags, then as uvarints the port of the links, the weight and the formats, then
-// node and zone, each after its length. What follows is of a later version that
-// this one can do without, and is skipped.
+// node and zone, each after its length, then a second byte of flags, which earlier
+// builds leave out. What follows is of a later version that this one can do
+// without, and is skipped.
 const metaVersion = 1
 
 const (
@@ -65,7 +67,12 @@ const (
 	metaNumbers
 	metaSinks
 	metaGraphs
-	metaProvisions // the last bit of the flags
+	metaProvisions // the last bit of the first flags
+)
+
+// The second flags.
+const (
+	metaEdge = 1 << iota
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -102,7 +109,11 @@ func (m Member) meta(linksPort int) []byte {
 		b = binary.AppendUvarint(b, uint64(len(s)))
 		b = append(b, s...)
 	}
-	return b
+	var more byte
+	if m.Edge {
+		more |= metaEdge
+	}
+	return append(b, more)
 }
 
 // memberOf reads what the gossip knows of a process.
@@ -117,6 +128,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 	if r.err != nil {
 		return Member{}, fmt.Errorf("cannot decode a cluster member's metadata: %w", r.err)
 	}
+	more := r.byte() // zero if it is missing
 	m := Member{
 		Process:    n.Name,
 		Node:       node,
@@ -133,6 +145,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Sinks:      flags&metaSinks != 0,
 		Graphs:     flags&metaGraphs != 0,
 		Provisions: flags&metaProvisions != 0,
+		Edge:       more&metaEdge != 0,
 	}
 	return m, m.check()
 }

@@ -16,7 +16,7 @@ func TestMetadataFitsAndReadsBack(t *testing.T) {
 	long := Member{
 		Process: "p", Node: strings.Repeat("n", maxNode), Zone: strings.Repeat("z", maxZone),
 		Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535",
-		Weight: maxNumber, Formats: maxNumber, Leaving: true, Full: true, Reports: true, NoLog: true, Provisions: true,
+		Weight: maxNumber, Formats: maxNumber, Leaving: true, Full: true, Reports: true, NoLog: true, Provisions: true, Edge: true,
 	}
 	for _, m := range []Member{long, {Process: "p", Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535"}} {
 		meta := m.meta(65535)
@@ -29,6 +29,16 @@ func TestMetadataFitsAndReadsBack(t *testing.T) {
 				t.Errorf("wrote %+v, read %+v, %v", m, got, err)
 			}
 		}
+	}
+}
+
+func TestMetadataWithoutTheSecondFlags(t *testing.T) {
+	const earlier = "\x01\x80\x01\x02\x03\x01n\x01z"
+	if m, err := memberOf(nodeOf("p", []byte(earlier))); err != nil || !m.Provisions || m.Edge {
+		t.Errorf("read %+v, %v", m, err)
+	}
+	if got := (Member{Node: "n", Zone: "z", Weight: 2, Formats: 3, Provisions: true, Edge: true}).meta(1); string(got) != earlier+"\x01" {
+		t.Errorf("wrote %q", got)
 	}
 }
 

@@ -181,7 +181,12 @@ func (d *Core) apply(r *partition.Record) error {
 	}
 	switch string(kind) {
 	case device.KindTelemetry, "":
+		if err := d.rememberForwarded(r); err != nil {
+			return err
+		}
 		return d.telemetry(r)
+	case device.KindBatch:
+		return d.batchRecord(r)
 	case device.KindSetting, device.KindRestored:
 		return nil
 	case device.KindIdentity:

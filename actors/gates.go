@@ -1,0 +1,70 @@
+package actors
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/cluster/peers"
+)
+
+// gate keeps a feature off during a rolling upgrade, until all nodes announce that they have it.
+type gate struct {
+	feature   string
+	has       func(peers.Member) bool
+	isOpen    func(*settings.Settings) bool
+	open      func(context.Context, *settings.Settings) error
+	pipelines bool   // the status of pipelines shows the gate's notices
+	closed    string // what the hub lacks while the gate is closed
+	opened    string
+	tooOld    string // what a node that joins later without the feature is too old for; empty: it does no harm
+}
+
+// gates returns the gates, the oldest first.
+func gates() []gate {
+	return []gate{{
+		feature: "consecutive sequence numbers for events", has: func(m peers.Member) bool { return m.Numbers },
+		isOpen: (*settings.Settings).NumbersEvents, open: putSetting(settings.EventNumbersEntry()), pipelines: true,
+		closed: "the sequence numbers of events have gaps",
+		opened: "new events now have consecutive sequence numbers",
+	}, {
+		feature: "action sinks", has: hasSinks,
+		isOpen: (*settings.Settings).SinksReady, open: putSetting(settings.SinksReadyEntry()), pipelines: true,
+		closed: "action sinks cannot be used",
+		opened: "sinks can now apply actions to devices",
+		tooOld: "sinks and may repeat actions",
+	}, {
+		feature: "the new features of pipelines", has: func(m peers.Member) bool { return m.Graphs },
+		isOpen: (*settings.Settings).GraphsReady, open: putSetting(settings.GraphsReadyEntry()), pipelines: true,
+		closed: "pipelines cannot use joins, functions, reference data, twins or backfills",
+		opened: "pipelines can now use joins, functions, reference data, twins and backfills",
+		tooOld: "this hub's pipelines",
+	}, {
+		feature: "provisioning", has: func(m peers.Member) bool { return m.Provisions },
+		isOpen: (*settings.Settings).ProvisioningReady, open: createIDScope,
+		closed: "provisioning cannot be used",
+		opened: "devices can now register",
+		tooOld: "provisioning and cannot read registered devices",
+	}, {
+		feature: "edge gateways", has: func(m peers.Member) bool { return m.Edge },
+		isOpen: (*settings.Settings).EdgeReady, open: putSetting(settings.EdgeReadyEntry()),
+		closed: "edge gateways cannot forward messages",
+		opened: "edge gateways can now forward messages",
+		tooOld: "edge gateways and may store their messages twice",
+	}}
+}
+
+func hasSinks(m peers.Member) bool { return m.Sinks }
+
+func putSetting(e settings.Entry) func(context.Context, *settings.Settings) error {
+	return func(ctx context.Context, s *settings.Settings) error { return s.Put(ctx, e) }
+}
+
+// createIDScope gives the hub an ID scope, unless another node has just done so.
+func createIDScope(ctx context.Context, s *settings.Settings) error {
+	return s.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		if values[settings.IDScope] != nil {
+			return nil, nil
+		}
+		return []settings.Entry{settings.NewIDScopeEntry()}, nil
+	})
+}
