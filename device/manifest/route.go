@@ -55,7 +55,7 @@ func (s Sink) String() string {
 // The condition is matched greedily, so it may contain the word INTO in a string.
 var (
 	routePattern = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?is)^\s*(?:SELECT\s*\*\s*)?FROM\s*(/\S*)\s+(?:WHERE\b(.*)\b)?INTO\b\s*(.*?)[\s;]*$`)
+		return regexp.MustCompile(`(?is)^\s*(?:SELECT\s*\*\s*)?FROM\s*(/\S*)\s+(?:WHERE\b(.*)\b)?INTO(?:\s+|\b)(\$.*?|\b\w.*?)[\s;]*$`)
 	})
 	sinkPattern = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)^BrokeredEndpoint\s*\(\s*["']\s*/?modules/([^/"'\s]+)/inputs/([^/"'\x00-\x1f]*[^/"'\x00-\x20])/?\s*["']\s*\)$`)

@@ -1,0 +1,333 @@
+package agent
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/device/password"
+	"github.com/gemello/gemello/edge/agent/driver"
+	"github.com/gemello/gemello/edge/agent/lifecycle"
+	"github.com/gemello/gemello/edge/workload"
+	"github.com/gemello/gemello/internal/pause"
+)
+
+const (
+	startTimeout = 2 * time.Minute
+	// A module has stopGrace to exit before it is killed, and shutdownGrace when the gateway stops.
+	stopGrace     = 10 * time.Second
+	shutdownGrace = 5 * time.Second
+	// killTimeout is how much longer than the grace period a driver may take to stop a module.
+	killTimeout = 15 * time.Second
+	// lostExitCode stands for the exit code of a module that its driver has lost track of.
+	lostExitCode = -1
+)
+
+// supervisor carries out the effects of a lifecycle.Machine. Each instance has a goroutine that
+// starts it, waits for it and stops it, so a driver that hangs for one module delays no restart of
+// another module.
+type supervisor struct {
+	o       *Options
+	events  *events
+	metrics *metrics
+	changed *signal // fires after every change of the machine
+
+	instances sync.WaitGroup
+
+	mu         sync.Mutex // guards the following
+	machine    lifecycle.Machine
+	registries manifest.Registries
+	runs       map[string]*run // the latest instance of each module, kept after its exit for the logs
+}
+
+type run struct {
+	kind     manifest.Type
+	instance driver.Instance
+	stop     context.CancelFunc
+}
+
+// update applies an event to the machine.
+func (s *supervisor) update(event func(now time.Time)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	event(s.o.Now())
+	s.changed.fire()
+}
+
+// run carries out effects until ctx ends, and then waits until the instances have stopped.
+func (s *supervisor) run(ctx context.Context) {
+	defer s.instances.Wait()
+	for ctx.Err() == nil {
+		s.mu.Lock()
+		now := s.o.Now()
+		effects, wake := s.machine.Next(now)
+		for _, e := range effects {
+			if e.Start {
+				s.instances.Go(func() { s.start(ctx, e) })
+			} else {
+				s.runs[e.Module.Name].stop()
+			}
+		}
+		s.metrics.count(s.machine.States())
+		changed := s.changed.next()
+		s.mu.Unlock()
+
+		var due <-chan time.Time
+		if !wake.IsZero() {
+			due = time.After(wake.Sub(now))
+		}
+		select {
+		case <-changed:
+		case <-due:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// deploy switches to the modules of a deployment and waits until that is done. It returns the first
+// start that failed: at once if failFast is set, and otherwise after all starts.
+func (s *supervisor) deploy(ctx context.Context, a manifest.Agent, failFast bool) error {
+	s.update(func(time.Time) {
+		s.machine.Deploy(a.Modules)
+		s.registries = a.Registries
+	})
+	var failure error
+	if err := pause.Until(ctx, func() (done bool, changed <-chan struct{}) {
+		changed = s.changed.next()
+		done, failure = s.outcome()
+		return done || failFast && failure != nil, changed
+	}); err != nil {
+		return err
+	}
+	return failure
+}
+
+func (s *supervisor) outcome() (done bool, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.machine.Outcome()
+}
+
+func (s *supervisor) states() []lifecycle.State {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.machine.States()
+}
+
+// recover takes over the modules of the last good deployment. It must precede run.
+func (s *supervisor) recover(ctx context.Context, a manifest.Agent) {
+	s.update(func(time.Time) {
+		s.machine.Deploy(a.Modules)
+		s.registries = a.Registries
+	})
+	for _, kind := range slices.Sorted(maps.Keys(s.o.Drivers)) {
+		err := within(ctx, func(step context.Context) error {
+			var specs []driver.Spec
+			for _, m := range a.Modules {
+				if m.Type != kind {
+					continue
+				}
+				spec, err := s.spec(step, m)
+				if err != nil {
+					// Without a fingerprint the module is stopped but not removed. Its start reports the cause.
+					spec = driver.Spec{Module: m}
+				}
+				specs = append(specs, spec)
+			}
+			adopted, err := s.o.Drivers[kind].Recover(step, specs)
+			for name, instance := range adopted {
+				s.update(func(now time.Time) {
+					s.machine.Adopt(now, name)
+					s.watch(ctx, name, kind, instance)
+				})
+			}
+			return err
+		})
+		if err != nil && ctx.Err() == nil {
+			s.events.add(slog.LevelWarn, manifest.AgentID, "cannot look for modules that an earlier run left", "type", kind, "err", err)
+		}
+	}
+}
+
+func (s *supervisor) check(m manifest.Module) error {
+	d := s.o.Drivers[m.Type]
+	if d == nil {
+		return fmt.Errorf("this gateway cannot run modules of type %s", m.Type)
+	}
+	return d.Check(m)
+}
+
+// prepare fetches what a module needs. The module must have passed check.
+func (s *supervisor) prepare(ctx context.Context, m manifest.Module, registries manifest.Registries) error {
+	ctx, cancel := context.WithTimeout(ctx, pullTimeout)
+	defer cancel()
+	usable := slices.DeleteFunc(slices.Clone(registries), func(r manifest.Registry) bool { return password.IsSealed(r.Password) })
+	err := s.o.Drivers[m.Type].Prepare(ctx, m, usable)
+	if r, ok := registries.For(m.Image); err != nil && m.Type == manifest.Docker && ok && password.IsSealed(r.Password) {
+		return fmt.Errorf("the password for %s was sealed by another hub, so deploy the password again: %w", r.Address, err)
+	}
+	return err
+}
+
+// remove deletes what is left of a module that has stopped.
+func (s *supervisor) remove(ctx context.Context, m manifest.Module) error {
+	s.mu.Lock()
+	if r := s.runs[m.Name]; r != nil && r.kind == m.Type {
+		delete(s.runs, m.Name)
+	}
+	s.mu.Unlock()
+	s.metrics.exits.DeleteLabelValues(m.Name)
+	if d := s.o.Drivers[m.Type]; d != nil {
+		return d.Remove(ctx, m.Name)
+	}
+	return nil
+}
+
+// start carries out a start effect.
+func (s *supervisor) start(ctx context.Context, e lifecycle.Effect) {
+	name := e.Module.Name
+	instance, err := s.launch(ctx, e)
+	if err != nil && ctx.Err() != nil {
+		return
+	}
+	s.update(func(now time.Time) {
+		if err != nil {
+			err = &manifest.Error{Code: manifest.Code(err), Cause: describe(err.Error(), s.registries, maxOutcomeText)}
+		} else {
+			s.watch(ctx, name, e.Module.Type, instance)
+		}
+		s.machine.Started(now, name, err)
+	})
+	if err != nil {
+		s.metrics.exits.WithLabelValues(name).Inc()
+		s.events.add(slog.LevelWarn, manifest.AgentID, "cannot start a module", "module", name, "err", err)
+		return
+	}
+	s.events.add(slog.LevelInfo, manifest.AgentID, "module started", "module", name)
+}
+
+func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Instance, error) {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	if e.Retry && s.check(e.Module) == nil {
+		// The image or the identity may have been deleted since the deployment. If the repair
+		// fails, as it does offline, the start may succeed all the same.
+		s.mu.Lock()
+		registries, states := s.registries, s.machine.States()
+		s.mu.Unlock()
+		repair, cancel := context.WithTimeout(ctx, startTimeout/2)
+		defer cancel()
+		_ = s.prepare(repair, e.Module, registries)
+		if _, err := s.o.Identities.Generation(repair, e.Module.Name); err != nil {
+			var names []string
+			for _, state := range states {
+				names = append(names, state.Module.Name)
+			}
+			_ = s.o.Identities.Ensure(repair, names)
+		}
+	}
+	spec, err := s.spec(ctx, e.Module)
+	if err != nil {
+		return nil, err
+	}
+	return s.o.Drivers[e.Module.Type].Start(ctx, spec)
+}
+
+// spec gives a module its identity, socket and variables. It checks the module each time, so that
+// a restored module cannot keep a privilege that the gateway's configuration has withdrawn.
+func (s *supervisor) spec(ctx context.Context, m manifest.Module) (driver.Spec, error) {
+	spec := driver.Spec{Module: m, GatewayHostname: s.o.GatewayHostname}
+	err := s.check(m)
+	if err != nil {
+		return spec, err
+	}
+	if spec.GenerationID, err = s.o.Identities.Generation(ctx, m.Name); err != nil {
+		return spec, fmt.Errorf("cannot read the module's identity: %w", err)
+	}
+	given := []string{
+		"IOTEDGE_APIVERSION=" + workload.APIVersion,
+		"IOTEDGE_AUTHSCHEME=sasToken",
+		"IOTEDGE_DEVICEID=" + s.o.DeviceID,
+		"IOTEDGE_GATEWAYHOSTNAME=" + s.o.GatewayHostname,
+		"IOTEDGE_IOTHUBHOSTNAME=" + s.o.HubHostname,
+		"IOTEDGE_MODULEGENERATIONID=" + spec.GenerationID,
+		"IOTEDGE_MODULEID=" + m.Name,
+	}
+	if m.Type != manifest.Pipeline {
+		if spec.WorkloadSocket, err = s.o.Sockets.Open(m.Name); err != nil {
+			return spec, fmt.Errorf("cannot open the module's workload socket: %w", err)
+		}
+		given = append(given, "IOTEDGE_WORKLOADURI=unix://"+spec.WorkloadSocket)
+	}
+	for _, v := range m.Env {
+		if !slices.ContainsFunc(given, func(own string) bool { return strings.HasPrefix(own, v.Name+"=") }) {
+			spec.Env = append(spec.Env, v.Name+"="+v.Value)
+		}
+	}
+	spec.Env = append(spec.Env, given...)
+	sum := sha256.Sum256([]byte(m.Fingerprint() + strings.Join(given, "\x00")))
+	spec.Fingerprint = hex.EncodeToString(sum[:16])
+	return spec, nil
+}
+
+// watch starts the goroutine that waits for an instance and stops it. The lock must be held.
+func (s *supervisor) watch(ctx context.Context, name string, kind manifest.Type, instance driver.Instance) {
+	wanted, stop := context.WithCancel(ctx)
+	s.runs[name] = &run{kind: kind, instance: instance, stop: stop}
+	s.instances.Go(func() {
+		defer stop()
+		exit, err := instance.Wait(wanted)
+		told := wanted.Err() != nil
+		if err != nil {
+			grace := stopGrace
+			if ctx.Err() != nil {
+				if kind == manifest.Pipeline {
+					return // a pipeline stops and resumes with the node
+				}
+				grace = shutdownGrace
+			}
+			exit = end(context.WithoutCancel(ctx), instance, grace, told, err)
+		}
+		s.update(func(now time.Time) {
+			exit.Description = describe(exit.Description, s.registries, maxModuleText)
+			s.machine.Exited(now, name, exit.Code, exit.Description)
+		})
+		level, message, details := slog.LevelInfo, "module stopped", []any{"module", name, "code", exit.Code}
+		if !told {
+			s.metrics.exits.WithLabelValues(name).Inc()
+			message = "module exited"
+		}
+		if exit.Description != "" {
+			details = append(details, "cause", exit.Description)
+		}
+		if exit.Code == lostExitCode || !told && exit.Code != 0 {
+			level = slog.LevelWarn
+		}
+		s.events.add(level, manifest.AgentID, message, details...)
+	})
+}
+
+// end stops an instance whose Wait has failed with err, either because the instance was told to
+// stop or because its driver has lost track of it. It returns how the instance ended.
+func end(ctx context.Context, instance driver.Instance, grace time.Duration, told bool, err error) driver.Exit {
+	ctx, cancel := context.WithTimeout(ctx, grace+killTimeout)
+	defer cancel()
+	stopErr := instance.Stop(ctx, grace)
+	if told {
+		if err = stopErr; err == nil {
+			var exit driver.Exit
+			if exit, err = instance.Wait(ctx); err == nil {
+				return exit
+			}
+		}
+	}
+	return driver.Exit{Code: lostExitCode, Description: err.Error()}
+}
