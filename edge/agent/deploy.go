@@ -249,16 +249,16 @@ func (a *Agent) tidy(ctx context.Context) {
 func (a *Agent) restore(ctx context.Context) {
 	d, err := load(a.o.File, a.o.Sealer)
 	if err != nil {
-		// The twins will most likely bring the same deployment back. Until then the stored routes
-		// and what the drivers have kept are better than nothing.
+		// The twins will most likely bring the same deployment back. Until then the stored routes stay.
 		a.events.add(slog.LevelError, manifest.AgentID, "cannot restore the last good deployment; waiting for the twins", "err", err)
-		return
 	}
 	a.mu.Lock()
 	a.current = d
 	a.mu.Unlock()
 	a.saved = d.documents
-	a.restoreRoutes(ctx)
+	if err == nil {
+		a.restoreRoutes(ctx)
+	}
 	a.supervisor.recover(ctx, d.agent)
 	if d.Agent != nil {
 		a.tidy(ctx)
