@@ -12,7 +12,7 @@ import (
 func (l *link) PublishAll(all []ingest.Message, done func(error)) {
 	parts := ingest.NewParts(func(err error) { done(IngestError(err)) })
 	var err error
-	for part := range slices.Chunk(all, l.Limiter.partSize()) {
+	for part := range slices.Chunk(all, l.Limiter.PartSize()) {
 		l.Limiter.Messages(l.ctx, &l.usage, len(part))
 		if l.ctx.Err() != nil {
 			err = ingest.ErrClosed

@@ -142,11 +142,11 @@ func (l *Limiter) tryMessages(u *Usage, n int, publish func() bool) bool {
 	return true
 }
 
-// partSize returns how many messages of a batch are counted and published together: no
+// PartSize returns how many messages of a batch are counted and published together: no
 // more than the rates allow in one burst. If a whole batch were counted at once, a device
 // could leave before its wait is over, and all other devices would wait for messages
 // that were never sent.
-func (l *Limiter) partSize() int {
+func (l *Limiter) PartSize() int {
 	size := ingest.MaxPart
 	for _, burst := range [...]int{l.messages.N, l.hubBurst} {
 		if burst > 0 {
