@@ -29,14 +29,12 @@ type Hub interface {
 	DesiredVersion(ctx context.Context, module string) (int64, error)
 }
 
-// Identities are the identities of the gateway's modules.
+// Identities keeps the identities of the gateway's modules. *children.Hub implements it.
 type Identities interface {
-	// Ensure creates the identities that are missing, on the hub and on the gateway.
-	Ensure(ctx context.Context, modules []string) error
-	// Keep lets only the given modules sign in. It works offline.
-	Keep(ctx context.Context, modules []string) error
-	// Generation returns the generation ID of a module's identity. It works offline.
-	Generation(ctx context.Context, module string) (string, error)
+	// EnsureModules names all modules that need an identity, and creates the identities that are
+	// missing on the hub and on the gateway. It needs the hub only if an identity is missing.
+	EnsureModules(ctx context.Context, ids []string) error
+	ModuleKey(ctx context.Context, id string) (generationID string, key credential.Key, err error)
 }
 
 // Sockets serves the workload API to modules. *workload.Server implements it.
@@ -62,13 +60,14 @@ type Options struct {
 	Identities Identities
 	Sockets    Sockets
 	Drivers    map[manifest.Type]driver.Driver
-	// CompileRoutes checks routes without side effects, and returns a function that switches to them.
-	CompileRoutes func(manifest.Hub) (apply func(context.Context) error, err error)
+	// CompileRoutes checks routes without side effects, and returns a function that switches to
+	// them. nil stands for the routes of a gateway without a deployment.
+	CompileRoutes func(*manifest.Hub) (apply func(context.Context) error, err error)
 
-	// Connections lists the gateway's clients, and Store describes the messages for the hub. Both
-	// are polled, so they must be cheap.
-	Connections func() []Connection
-	Store       func() Store
+	// Connections lists the gateway's clients, and Store describes the messages for the hub. Each
+	// also returns a channel that is closed at the next change.
+	Connections func() ([]Connection, <-chan struct{})
+	Store       func() (Store, <-chan struct{})
 
 	Now     func() time.Time      // nil: time.Now
 	Logger  *slog.Logger          // nil discards
@@ -115,7 +114,7 @@ func New(o Options) *Agent {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	a := &Agent{o: o, started: o.Now(), current: noDeployment(), readsLogs: make(chan struct{}, 1), metrics: newMetrics(o.Metrics)}
+	a := &Agent{o: o, started: o.Now(), readsLogs: make(chan struct{}, 1), metrics: newMetrics(o.Metrics)}
 	a.events = &events{logger: o.Logger, now: o.Now}
 	a.supervisor = &supervisor{o: &a.o, events: a.events, metrics: a.metrics, changed: &a.statusChanged, runs: map[string]*run{}}
 	a.agent = &half{id: manifest.AgentID, client: o.Connect(manifest.AgentID, a.method)}
@@ -135,8 +134,8 @@ func (a *Agent) Run(ctx context.Context) {
 	// Reports wait for the restore, or they would first claim that there are no modules.
 	a.restore(ctx)
 	all.Go(func() { a.supervisor.run(ctx) })
-	all.Go(func() { a.report(ctx, a.agent, a.agentDocument, 0) })
-	all.Go(func() { a.report(ctx, a.hub, a.hubDocument, pollEvery) })
+	all.Go(func() { a.report(ctx, a.agent, a.agentDocument) })
+	all.Go(func() { a.report(ctx, a.hub, a.hubDocument) })
 	a.deployAll(ctx)
 }
 

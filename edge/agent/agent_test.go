@@ -44,7 +44,7 @@ func TestFirstDeploymentIsAppliedAndReported(t *testing.T) {
 		}
 
 		s.deploy("one", "b=b:1", "c=c:1")
-		s.expectSteps("pull c:1, identities [a b c], stop a:1, start c:1, remove a")
+		s.expectSteps("pull c:1, identities [c], stop a:1, start c:1, remove a")
 		s.expectReported(agentID, "modules.a", "<nil>", "modules.c.runtimeStatus", "running")
 	})
 }
@@ -108,7 +108,7 @@ func TestHalfADeploymentWaitsForTheOtherHalf(t *testing.T) {
 		s.change(func() { s.offline = false })
 		s.setDesired(agentID, agentDoc("a=a:2"))
 		s.pass(2 * time.Second)
-		s.expectSteps("pull a:2, identities [a], routes two, stop a:1, start a:2")
+		s.expectSteps("pull a:2, routes two, stop a:1, start a:2")
 
 		s.setDesired(hubID, hubDoc("three")) // this time the routes are all that changes
 		s.pass(2 * time.Second)
@@ -138,7 +138,7 @@ func TestPullIsRetriedAndCanBeSuperseded(t *testing.T) {
 		s.instance("a").exit(1) // the restart does not wait for the pull
 		s.pass(time.Minute)
 		s.deploy("three", "a=a:3")
-		s.expectSteps("pull a:2, start a:1, pull a:3, identities [a], routes three, stop a:1, start a:3")
+		s.expectSteps("pull a:2, start a:1, pull a:3, routes three, stop a:1, start a:3")
 	})
 }
 
@@ -148,11 +148,11 @@ func TestModuleThatCannotStartRollsTheDeploymentBack(t *testing.T) {
 		s.takeSteps()
 		s.breaks("x:1", "start")
 		s.deploy("two", "keep=keep:1", "x=x:1")
-		attempt := "pull x:1, identities [a keep x], routes two, stop a:1, start x:1, routes one, start a:1, remove x"
-		s.expectSteps(attempt)
+		attempt := "routes two, stop a:1, start x:1, routes one, start a:1, remove x"
+		s.expectSteps("pull x:1, identities [x], " + attempt)
 		s.expectOutcome(agentID, 500, `module "x": cannot start: the port is taken`)
 		s.pass(time.Hour)
-		s.expectSteps(attempt + ", " + attempt)
+		s.expectSteps("pull x:1, " + attempt + ", pull x:1, " + attempt)
 		s.expectOutcome(agentID, 500, "gave up")
 		s.expectReported(agentID, "modules.a.runtimeStatus", "running", "modules.x", "<nil>")
 	})
@@ -198,7 +198,7 @@ func TestReportsFitTheTwinAndAreLimitedInRate(t *testing.T) {
 			for i := range 600 * (round / 299) {
 				connections = append(connections, Connection{ID: fmt.Sprint("sensor.", i), Connected: true, LastConnected: time.Now(), LastDisconnected: time.Now()})
 			}
-			s.with(func() {
+			s.change(func() {
 				s.connections, s.store = connections, Store{Messages: round, Dropped: map[string]int64{"expired": 7}}
 			})
 			s.pass(time.Second)
@@ -206,7 +206,7 @@ func TestReportsFitTheTwinAndAreLimitedInRate(t *testing.T) {
 				s.expectReported(hubID, "clients.a%2Eb%24c%25.status", "Disconnected")
 			}
 		}
-		s.pass(reportEvery + pollEvery)
+		s.pass(reportEvery + sampleAfter)
 		s.expectReported(hubID, "clients.gw/filter.status", "Connected", "clients.sensor%2E0.status", "Connected", "clients.a%2Eb%24c%25", "<nil>",
 			"clientCount.known", "602", "clientCount.connected", "601", "storeAndForward.backlog.messages", "299", "storeAndForward.dropped.expired", "7")
 		if n := s.patchCount(hubID); n > reportBurst+22 {
@@ -247,6 +247,6 @@ func TestDeploymentFileFormat(t *testing.T) {
 			s.t.Fatal(err)
 		}
 		s.start()
-		s.expectSteps("pull a:1, identities [a], start a:1")
+		s.expectSteps("pull a:1, start a:1")
 	})
 }

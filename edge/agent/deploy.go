@@ -177,7 +177,7 @@ func (a *Agent) prepare(ctx context.Context, docs documents) (next deployment, a
 		defer cancel()
 		both := slices.Concat(a.current.names(), next.names())
 		slices.Sort(both)
-		if err := a.o.Identities.Ensure(ctx, slices.Compact(both)); err != nil {
+		if err := a.o.Identities.EnsureModules(ctx, slices.Compact(both)); err != nil {
 			return next, nil, fmt.Errorf("cannot create the identities of the modules: %w", err)
 		}
 	}
@@ -221,7 +221,7 @@ func (a *Agent) commit(ctx context.Context) error {
 	return nil
 }
 
-// tidy deletes what the current deployment does not use: containers, sockets and keys. A failure is
+// tidy deletes what the current deployment does not use: containers and sockets. A failure is
 // only logged, because the next start of the gateway cleans up again.
 func (a *Agent) tidy(ctx context.Context) {
 	if ctx.Err() != nil {
@@ -239,7 +239,7 @@ func (a *Agent) tidy(ctx context.Context) {
 	}
 	a.unused = nil
 	names := a.current.names()
-	errs = append(errs, a.o.Sockets.Keep(names), within(ctx, func(ctx context.Context) error { return a.o.Identities.Keep(ctx, names) }))
+	errs = append(errs, a.o.Sockets.Keep(names), within(ctx, func(ctx context.Context) error { return a.o.Identities.EnsureModules(ctx, names) }))
 	if err := errors.Join(errs...); err != nil && ctx.Err() == nil {
 		a.events.add(slog.LevelWarn, manifest.AgentID, "cannot delete what is left of a dropped module", "err", err)
 	}

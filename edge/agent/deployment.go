@@ -25,19 +25,12 @@ func (d documents) equal(other documents) bool {
 	return bytes.Equal(d.Agent, other.Agent) && bytes.Equal(d.Hub, other.Hub)
 }
 
-// deployment is a pair of documents that have been parsed. A document is nil if that half has
-// never been deployed.
+// deployment is a pair of documents that have been parsed. A half that has never been deployed is
+// zero, and so the zero value is what a new gateway runs.
 type deployment struct {
 	documents
 	agent manifest.Agent
-	hub   manifest.Hub
-}
-
-// noDeployment is what a new gateway runs: no modules, and all telemetry goes to the hub.
-func noDeployment() deployment {
-	return deployment{hub: manifest.Hub{Routes: []manifest.Route{{
-		Name: "default", Source: manifest.Source{Devices: true, Modules: true}, Priority: manifest.DefaultPriority,
-	}}}}
+	hub   *manifest.Hub
 }
 
 // with returns the deployment that results from new documents. A document that holds no deployment
@@ -52,7 +45,7 @@ func (d deployment) with(docs documents) (deployment, error) {
 	}
 	switch hub, err := manifest.ParseHub(docs.Hub); manifest.Code(err) {
 	case manifest.CodeApplied:
-		d.Hub, d.hub = docs.Hub, hub
+		d.Hub, d.hub = docs.Hub, &hub
 	case manifest.CodeEmpty:
 	default:
 		return d, err
@@ -98,9 +91,9 @@ func save(file string, sealer *credential.Sealer, docs documents) error {
 	return wholefile.Write(file, slices.Concat([]byte{fileVersion}, sealed), 0o600)
 }
 
-// load returns the deployment in the file, or noDeployment if there is no file or an error.
+// load returns the deployment in the file, or the zero deployment if there is no file or an error.
 func load(file string, sealer *credential.Sealer) (deployment, error) {
-	none := noDeployment()
+	var none deployment
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return none, nil

@@ -20,8 +20,9 @@ const (
 	reportEvery = 15 * time.Second
 	// gatherFor lets changes that belong together share a report.
 	gatherFor = 100 * time.Millisecond
-	// pollEvery is how often the clients and the store are compared with the last report.
-	pollEvery = 2 * time.Second
+	// sampleAfter is the same for the clients and the store. It is long enough for a message to
+	// leave, so a gateway that keeps up with a slow sender does not report a backlog of one.
+	sampleAfter = 2 * time.Second
 
 	timeMember = "reportedTimeUtc"
 )
@@ -29,12 +30,15 @@ const (
 // object is a JSON object. Once it has passed through normalize, objects can be compared.
 type object = map[string]any
 
-// report keeps the reported properties of a system module equal to document. It looks again after
-// each change of the agent's state and, unless poll is 0, at that interval.
+// sources has channels that are closed when something outside the agent changes a document.
+type sources struct{ connections, store <-chan struct{} }
+
+// report keeps the reported properties of a system module equal to document. It sleeps until the
+// agent's state or one of the document's sources changes.
 //
 // Each patch is the difference from the twin, not from the previous report. So a restart reports
 // only what has changed, and members that an earlier run reported are removed.
-func (a *Agent) report(ctx context.Context, h *half, document func() object, poll time.Duration) {
+func (a *Agent) report(ctx context.Context, h *half, document func() (object, sources)) {
 	var (
 		sent     object
 		outcome  Outcome   // in sent
@@ -49,14 +53,13 @@ func (a *Agent) report(ctx context.Context, h *half, document func() object, pol
 		a.mu.Unlock()
 		urgent, known, newTwin := nextOutcome != outcome, nextDesired != nil, !bytes.Equal(nextDesired, desired)
 
-		var due <-chan time.Time
-		if poll > 0 {
-			due = pause.NextTick(poll)
-		}
 		now := a.o.Now()
 		if wait := paidOff.Sub(now) - (reportBurst-1)*reportEvery; wait > 0 && !urgent {
-			due = time.After(wait)
-		} else if doc := document(); known && (newTwin || !reflect.DeepEqual(doc, sent)) {
+			waitFor(ctx, changed, wait)
+			continue
+		}
+		doc, from := document()
+		if known && (newTwin || !reflect.DeepEqual(doc, sent)) {
 			patched, err := patchReported(ctx, h.client, doc, now)
 			if err != nil {
 				if ctx.Err() == nil {
@@ -68,20 +71,27 @@ func (a *Agent) report(ctx context.Context, h *half, document func() object, pol
 			}
 			sent, outcome, desired, failures = doc, nextOutcome, nextDesired, 0
 			if patched {
-				if paidOff.Before(now) {
-					paidOff = now
-				}
-				if paidOff.Sub(now) < reportBurst*reportEvery {
-					paidOff = paidOff.Add(reportEvery)
-				}
+				paidOff = now.Add(min(max(paidOff.Sub(now), 0)+reportEvery, reportBurst*reportEvery))
 			}
 		}
 		select {
 		case <-changed:
 			pause.For(ctx, gatherFor)
-		case <-due:
+		case <-from.connections:
+			waitFor(ctx, changed, sampleAfter)
+		case <-from.store:
+			waitFor(ctx, changed, sampleAfter)
 		case <-ctx.Done():
 		}
+	}
+}
+
+// waitFor returns after d, or earlier if changed is closed or ctx ends.
+func waitFor(ctx context.Context, changed <-chan struct{}, d time.Duration) {
+	select {
+	case <-changed:
+	case <-time.After(d):
+	case <-ctx.Done():
 	}
 }
 

@@ -29,7 +29,6 @@ type Connection struct {
 // Store describes the messages that are meant for the hub.
 type Store struct {
 	Messages, Bytes int64            // the backlog
-	Oldest          time.Time        // when the oldest message of the backlog was accepted, if known
 	Dropped         map[string]int64 // by reason
 }
 
@@ -44,7 +43,7 @@ func (a *Agent) common(schema string, o Outcome) object {
 }
 
 // agentDocument returns the reported properties of $edgeAgent.
-func (a *Agent) agentDocument() object {
+func (a *Agent) agentDocument() (object, sources) {
 	// The outcome is read before the modules, so a report of success never shows older modules.
 	a.mu.Lock()
 	outcome, d := a.agent.outcome, a.current.agent
@@ -63,7 +62,7 @@ func (a *Agent) agentDocument() object {
 	// through, so details go first, and whole modules last.
 	for _, member := range []string{"lastRestartTimeUtc", "imagePullPolicy", "statusDescription", "lastExitTimeUtc", "lastStartTimeUtc", "version"} {
 		if size(doc) <= maxReport {
-			return doc
+			break
 		}
 		for _, m := range modules {
 			delete(m.(object), member)
@@ -74,7 +73,7 @@ func (a *Agent) agentDocument() object {
 			delete(modules, s.Module.Name)
 		}
 	}
-	return doc
+	return doc, sources{}
 }
 
 func (a *Agent) systemDocument(m manifest.SystemModule) object {
@@ -124,20 +123,21 @@ func setTime(doc object, name string, t time.Time) {
 }
 
 // hubDocument returns the reported properties of $edgeHub.
-func (a *Agent) hubDocument() object {
+func (a *Agent) hubDocument() (object, sources) {
 	a.mu.Lock()
-	doc := a.common(a.current.hub.SchemaVersion, a.hub.outcome)
+	outcome, hub := a.hub.outcome, cmp.Or(a.current.hub, &manifest.Hub{})
 	a.mu.Unlock()
-	doc["clients"], doc["clientCount"] = clientsDocument(a.o.Connections())
+	connections, connectionsChanged := a.o.Connections()
+	store, storeChanged := a.o.Store()
 
-	store := a.o.Store()
+	doc := a.common(hub.SchemaVersion, outcome)
+	doc["clients"], doc["clientCount"] = clientsDocument(connections)
 	backlog, dropped := object{"messages": store.Messages, "bytes": store.Bytes}, object{}
-	setTime(backlog, "oldestTimeUtc", store.Oldest)
 	for reason, n := range store.Dropped {
 		dropped[twinKey(reason)] = n
 	}
 	doc["storeAndForward"] = object{"backlog": backlog, "dropped": dropped}
-	return doc
+	return doc, sources{connectionsChanged, storeChanged}
 }
 
 // clientsDocument lists as many clients as fit, and counts all of them. Connected modules come

@@ -40,6 +40,7 @@ type site struct {
 	patches     map[string]int
 	steps       []string // what the agent has done
 	routes      string
+	identities  []string
 	instances   map[string]*instance
 	broken      map[string]string // by image: the step that fails
 	connections []Connection
@@ -69,8 +70,14 @@ func (s *site) start() {
 		Connect: func(module string, _ builtin.Handler) Client { return client{s, module} },
 		Hub:     s, Identities: s, Sockets: sockets{}, Drivers: map[manifest.Type]driver.Driver{manifest.Docker: s},
 		CompileRoutes: s.compile,
-		Connections:   func() (c []Connection) { s.with(func() { c = s.connections }); return c },
-		Store:         func() (store Store) { s.with(func() { store = s.store }); return store },
+		Connections: func() (c []Connection, changed <-chan struct{}) {
+			s.with(func() { c, changed = s.connections, s.changed.next() })
+			return c, changed
+		},
+		Store: func() (store Store, changed <-chan struct{}) {
+			s.with(func() { store, changed = s.store, s.changed.next() })
+			return store, changed
+		},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -234,19 +241,21 @@ func (s *site) DesiredVersion(ctx context.Context, module string) (version int64
 	return version, err
 }
 
-func (s *site) Ensure(_ context.Context, modules []string) (err error) {
-	s.step("identities %v", modules)
+func (s *site) EnsureModules(_ context.Context, modules []string) (err error) {
 	s.with(func() {
-		if s.offline {
+		missing := slices.DeleteFunc(slices.Clone(modules), func(m string) bool { return slices.Contains(s.identities, m) })
+		if len(missing) > 0 && s.offline {
 			err = errors.New("offline")
+		} else if len(missing) > 0 {
+			s.identities, s.steps = append(s.identities, missing...), append(s.steps, fmt.Sprint("identities ", missing))
 		}
 	})
 	return err
 }
 
-func (*site) Keep(context.Context, []string) error { return nil }
-
-func (*site) Generation(context.Context, string) (string, error) { return "42", nil }
+func (*site) ModuleKey(context.Context, string) (string, credential.Key, error) {
+	return "42", credential.Key{}, nil
+}
 
 type sockets struct{}
 
@@ -254,8 +263,11 @@ func (sockets) Open(module string) (string, error) { return "/run/" + module + "
 
 func (sockets) Keep([]string) error { return nil }
 
-func (s *site) compile(h manifest.Hub) (func(context.Context) error, error) {
-	name := h.Routes[0].Name
+func (s *site) compile(h *manifest.Hub) (func(context.Context) error, error) {
+	name := "default"
+	if h != nil {
+		name = h.Routes[0].Name
+	}
 	if name == "bad" {
 		return nil, errors.New(`route "bad": unknown function`)
 	}

@@ -218,21 +218,14 @@ func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Ins
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if e.Retry && s.check(e.Module) == nil {
-		// The image or the identity may have been deleted since the deployment. If the repair
-		// fails, as it does offline, the start may succeed all the same.
+		// The image may have been deleted since the deployment. If it cannot be fetched, the start
+		// reports what is missing.
 		s.mu.Lock()
-		registries, states := s.registries, s.machine.States()
+		registries := s.registries
 		s.mu.Unlock()
 		repair, cancel := context.WithTimeout(ctx, startTimeout/2)
 		defer cancel()
 		_ = s.prepare(repair, e.Module, registries)
-		if _, err := s.o.Identities.Generation(repair, e.Module.Name); err != nil {
-			var names []string
-			for _, state := range states {
-				names = append(names, state.Module.Name)
-			}
-			_ = s.o.Identities.Ensure(repair, names)
-		}
 	}
 	spec, err := s.spec(ctx, e.Module)
 	if err != nil {
@@ -249,7 +242,7 @@ func (s *supervisor) spec(ctx context.Context, m manifest.Module) (driver.Spec, 
 	if err != nil {
 		return spec, err
 	}
-	if spec.GenerationID, err = s.o.Identities.Generation(ctx, m.Name); err != nil {
+	if spec.GenerationID, _, err = s.o.Identities.ModuleKey(ctx, m.Name); err != nil {
 		return spec, fmt.Errorf("cannot read the module's identity: %w", err)
 	}
 	given := []string{
