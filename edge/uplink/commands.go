@@ -1,0 +1,107 @@
+package uplink
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/Azure/go-amqp"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/ingest"
+)
+
+const commandsResource = "messages/devicebound"
+
+// Command is a cloud-to-device message, which stays locked at the hub until it is settled.
+type Command struct {
+	Bag        string // canonical
+	Body       []byte
+	Sequence   int64 // rises with each command of a device
+	Enqueued   time.Time
+	Deliveries int // including this delivery
+
+	session  *Session
+	receiver *amqp.Receiver
+	message  *amqp.Message
+}
+
+// ReceiveCommands passes the identity's cloud-to-device messages to handle. The hub sends the next
+// command after the previous one is settled or its lock has expired. A nil handle stops the commands,
+// and the hub puts an unsettled command back into the queue. ReceiveCommands returns when the hub
+// has attached or detached the link.
+func (s *Session) ReceiveCommands(ctx context.Context, handle func(*Command)) error {
+	if handle == nil {
+		return s.subscribe(ctx, &s.commands, commandsResource, 0, nil)
+	}
+	// An unsettled command holds one credit. The rest lets the hub deliver again after a lock expires.
+	return s.subscribe(ctx, &s.commands, commandsResource, 64, func(r *amqp.Receiver, m *amqp.Message) {
+		enqueued, _ := m.Annotations["iothub-enqueuedtime"].(time.Time)
+		handle(&Command{
+			Bag: bagOf(m), Body: m.GetData(), Sequence: integer(m.Annotations["x-opt-sequence-number"]), Enqueued: enqueued.UTC(),
+			Deliveries: int(integer(m.Annotations["iothub-deliverycount"])), session: s, receiver: r, message: m,
+		})
+	})
+}
+
+// Settle sends the outcome of the command to the hub. Call it once for each command. The hub does
+// not confirm the outcome; if the outcome is lost, the command is delivered again.
+func (c *Command) Settle(ctx context.Context, o device.Outcome) error {
+	n := c.session.conn
+	return n.do(ctx, func() (err error) {
+		switch o {
+		case device.OutcomeComplete:
+			err = c.receiver.AcceptMessage(n.ctx, c.message)
+		case device.OutcomeReject:
+			err = c.receiver.RejectMessage(n.ctx, c.message, nil)
+		default:
+			err = c.receiver.ReleaseMessage(n.ctx, c.message)
+		}
+		if err != nil {
+			return n.failure(err)
+		}
+		return nil
+	})
+}
+
+// bagOf restores the property bag from which the hub built the message.
+func bagOf(m *amqp.Message) string {
+	var bag []byte
+	add := func(key string, value any) {
+		if p, ok := value.(*string); ok && p != nil {
+			value = *p
+		}
+		if text, ok := value.(string); ok {
+			bag = ingest.AppendBag(bag, ingest.Property{Key: key, Value: text})
+		}
+	}
+	if p := m.Properties; p != nil {
+		add("$.mid", p.MessageID)
+		add("$.to", p.To)
+		add("$.cid", p.CorrelationID)
+		if len(p.UserID) > 0 {
+			add("$.uid", string(p.UserID))
+		}
+		if p.AbsoluteExpiryTime != nil {
+			add("$.exp", p.AbsoluteExpiryTime.UTC().Format("2006-01-02T15:04:05.000Z"))
+		}
+		add("$.ct", p.ContentType)
+		add("$.ce", p.ContentEncoding)
+	}
+	for _, key := range []string{"$.on", "$.sub", "$.ifid", "$.cdid", "$.cmid", "$.diagid", "$.diagctx"} {
+		name, _ := ingest.SystemName(key)
+		add(key, m.Annotations[name])
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.ApplicationProperties)) {
+		key := name
+		switch name {
+		case "iothub-creation-time-utc":
+			key = "$.ctime"
+		case "iothub-message-schema":
+			key = "$.schema"
+		}
+		add(key, m.ApplicationProperties[name])
+	}
+	return string(bag)
+}
