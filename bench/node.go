@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/client"
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/nodelist"
 	"github.com/gemello/gemello/internal/textfile"
@@ -26,7 +26,7 @@ import (
 type nodeProcess struct {
 	*process
 	mqttListeners
-	info     *hub.RunInfo
+	info     *datadir.RunInfo
 	hostname string
 	token    string
 	admin    *client.Client

@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/windows/pipeline"
@@ -33,7 +34,7 @@ const appliedFile = "applied.json"
 // with an old file would undo what was changed since. It applies a section only when that
 // differs from the one it applied last, and else what the hub lacks of it.
 type sections struct {
-	data   *DataDir
+	data   *datadir.Dir
 	key    []byte // of the sums: sections hold secrets
 	alone  bool
 	logger *slog.Logger

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -20,8 +21,8 @@ var _ api.Backups = backupAdapter{}
 func (b backupAdapter) Backup(ctx context.Context, w io.Writer, withKey bool) error {
 	var files []actors.BackupFile
 	if withKey {
-		files = append(files, actors.BackupFile{Name: HubKeyFile, Value: b.n.Env.HubKey})
-		entries, err := os.ReadDir(b.n.Env.Data.Join(PkiDir))
+		files = append(files, actors.BackupFile{Name: datadir.HubKeyFile, Value: b.n.Env.HubKey})
+		entries, err := os.ReadDir(b.n.Env.Data.Join(datadir.PkiDir))
 		if err != nil && !os.IsNotExist(err) {
 			return fmt.Errorf("cannot write the backup: %w", err)
 		}
@@ -29,11 +30,11 @@ func (b backupAdapter) Backup(ctx context.Context, w io.Writer, withKey bool) er
 			if !e.Type().IsRegular() {
 				continue
 			}
-			v, err := textfile.Read(b.n.Env.Data.Join(PkiDir, e.Name()))
+			v, err := textfile.Read(b.n.Env.Data.Join(datadir.PkiDir, e.Name()))
 			if err != nil {
 				return fmt.Errorf("cannot write the backup: %w", err)
 			}
-			files = append(files, actors.BackupFile{Name: path.Join(PkiDir, e.Name()), Value: v})
+			files = append(files, actors.BackupFile{Name: path.Join(datadir.PkiDir, e.Name()), Value: v})
 		}
 	}
 	_, err := b.n.node.Backup(ctx, w, files, withKey, b.n.Env.HubKey)

@@ -2,6 +2,7 @@ package hub
 
 import (
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pki"
 )
 
@@ -12,7 +13,7 @@ func (e *Env) openCredentials(cfg *config.Config) (err error) {
 		return err
 	}
 	e.Identity, err = pki.Open(pki.Options{
-		Dir: e.Data.Join(PkiDir), Names: cfg.Hostnames, Now: e.Clock.Now,
+		Dir: e.Data.Join(datadir.PkiDir), Names: cfg.Hostnames, Now: e.Clock.Now,
 		Cert: cfg.TLS.Cert, Key: cfg.TLS.Key, CA: cfg.TLS.CA, LegacySuites: cfg.TLS.LegacySuites, Logger: e.Logger,
 	})
 	if err != nil {

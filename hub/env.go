@@ -7,6 +7,8 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/cutnet"
@@ -23,13 +25,13 @@ const certificateCheck = 10 * time.Second
 // with a machine or a configuration has been found before Run is called.
 type Env struct {
 	Logger     *slog.Logger
-	Data       *DataDir
+	Data       *datadir.Dir
 	Node       string // the name that the directory keeps
 	HubKey     []byte // 32 bytes
 	AdminToken string
 	Identity   *pki.Identity
 	TLS        *tls.Config // for mqtts, https, and admin off loopback; clone before changing
-	Listeners  *BoundListeners
+	Listeners  *listen.Listeners
 	Monitor    *monitor.Endpoint // the handler of the metrics listener
 	Clock      *nodetime.Clock
 	Drain      *Drain

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
@@ -32,9 +33,9 @@ func ExampleServe() {
 	c.Pipelines = []pipeline.Definition{p}
 
 	ctx, stop := context.WithCancel(context.Background())
-	ready, ended := make(chan *hub.RunInfo, 1), make(chan error, 1)
+	ready, ended := make(chan *datadir.RunInfo, 1), make(chan error, 1)
 	go func() {
-		ended <- hub.Serve(ctx, hub.Options{Config: c, Ready: func(i *hub.RunInfo) { ready <- i }})
+		ended <- hub.Serve(ctx, hub.Options{Config: c, Ready: func(i *datadir.RunInfo) { ready <- i }})
 	}()
 	node := <-ready
 	token, err := textfile.Secret(node.TokenFile)

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/files/sas"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -85,7 +86,7 @@ func TestAClusterAcceptsUploadsOnlyIntoASharedDirectory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	log, keyFile, shared := sharedLog(t), filepath.Join(t.TempDir(), HubKeyFile), t.TempDir()
+	log, keyFile, shared := sharedLog(t), filepath.Join(t.TempDir(), datadir.HubKeyFile), t.TempDir()
 	if err := os.WriteFile(keyFile, []byte(strings.Repeat("k", config.HubKeyBytes)), 0o600); err != nil {
 		t.Fatal(err)
 	}

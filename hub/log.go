@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/logusers"
+	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/broker/access"
@@ -19,7 +20,7 @@ import (
 
 // openLog starts the embedded log when no Kafka is configured and returns how
 // to reach the log.
-func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, shares memoryShares, registry prometheus.Registerer, floor *retentionFloor) (eventlog.Options, func() error, error) {
+func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, shares memory.Shares, registry prometheus.Registerer, floor *retentionFloor) (eventlog.Options, func() error, error) {
 	if len(cfg.Log.Kafka) > 0 {
 		o, err := remoteLog(cfg, env)
 		o.Registerer, o.ReadBytes = registry, shares.Readers

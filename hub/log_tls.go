@@ -7,21 +7,18 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/persistence/broker"
 )
 
-const (
-	// kafkaTLSListener is the name of the listener that log.listen_tls configures.
-	kafkaTLSListener = "kafka-tls"
-	// kafkaStrangers limits the connections to that listener that have not signed in, so that
-	// they cannot take the connections that the node itself needs from its log.
-	kafkaStrangers = 256
-)
+// kafkaStrangers limits the connections to log.listen_tls that have not signed in, so that they
+// cannot take the connections that the node itself needs from its log.
+const kafkaStrangers = 256
 
 // kafkaTLSEndpoints returns the embedded log's sockets with TLS, or nil if there are none.
 func kafkaTLSEndpoints(cfg *config.Config, env *Env) []broker.Endpoint {
-	l := env.Listeners.Named(kafkaTLSListener)
+	l := env.Listeners.Named(listen.KafkaTLS)
 	if l == nil {
 		return nil
 	}
@@ -42,8 +39,8 @@ func kafkaTLSEndpoints(cfg *config.Config, env *Env) []broker.Endpoint {
 
 // kafkaTLSAddress returns the address of the Kafka port with TLS, or "" if there is no such port.
 // The host is one of the certificate's names, and one that leads to the port if that can be known.
-func kafkaTLSAddress(cfg *config.Config, ports *BoundListeners) string {
-	l := ports.Named(kafkaTLSListener)
+func kafkaTLSAddress(cfg *config.Config, ports *listen.Listeners) string {
+	l := ports.Named(listen.KafkaTLS)
 	if l == nil || cfg.Log.AdvertiseTLS != "" {
 		return cfg.Log.AdvertiseTLS
 	}

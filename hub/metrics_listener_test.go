@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
 )
@@ -58,7 +59,7 @@ func TestTheMetricsListenerServesOnlyMetricsAndHealth(t *testing.T) {
 	if testing.Short() {
 		return // an idle connection is replaced only after a grace period
 	}
-	for range metricsConnections {
+	for range listen.MetricsConnections {
 		idle, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)

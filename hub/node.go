@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/webhook"
 )
@@ -32,12 +33,12 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	if err != nil {
 		return err
 	}
-	memory, free := context.WithCancel(context.WithoutCancel(ctx)) // a node that drains outlives ctx
+	watching, free := context.WithCancel(context.WithoutCancel(ctx)) // a node that drains outlives ctx
 	defer free()
 	registry := figures.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	guard := budgetMemory(memory, cfg, env.Listeners.Devices.taken, env.Logger, registry)
-	env.Listeners.Devices.waitWhile(guard.isShort)
+	guard := memory.Budget(watching, cfg, env.Listeners.Devices.Taken, env.Logger, registry)
+	env.Listeners.Devices.WaitWhile(guard.IsShort)
 	sealer, err := credential.NewSealer(env.HubKey, rand.Reader)
 	if err != nil {
 		return config.Usagef("secrets: %v", err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/disk"
@@ -39,13 +40,13 @@ type nodeDisk struct {
 }
 
 // newNodeDisk looks at a directory whose lock is held. Steer is the file of a trial.
-func newNodeDisk(data *DataDir, steer string) (*nodeDisk, error) {
+func newNodeDisk(data *datadir.Dir, steer string) (*nodeDisk, error) {
 	d := &nodeDisk{dir: data.Path, since: time.Now()}
 	if steer != "" {
 		d.quota = disk.Steered(steer)
 	}
 	var err error
-	if d.home, err = disk.NewHome(nil, data.Path, data.Join(lockFile)); err != nil {
+	if d.home, err = disk.NewHome(nil, data.Path, data.Join(datadir.LockFile)); err != nil {
 		return nil, config.Usagef("data: %v", err)
 	}
 	return d, nil

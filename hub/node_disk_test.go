@@ -18,6 +18,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/persistence/disk"
 )
@@ -110,7 +111,7 @@ func TestTheOtherNodesKnowOfAFullDisk(t *testing.T) {
 
 func TestANodeAmongOthersTakesClientsOnAFullDisk(t *testing.T) {
 	steer := filepath.Join(t.TempDir(), "free")
-	data, err := openDataDir(t.TempDir())
+	data, err := datadir.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -220,7 +221,7 @@ func TestANodeDoesNotWaitForDamagedSettings(t *testing.T) {
 
 // The log is elsewhere then, and its server answers for its own disk.
 func TestANodeWithoutALogLooksAtItsOwnDisk(t *testing.T) {
-	data, err := openDataDir(filepath.Join(t.TempDir(), "data"))
+	data, err := datadir.Open(filepath.Join(t.TempDir(), "data"))
 	if err != nil {
 		t.Fatal(err)
 	}

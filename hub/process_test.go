@@ -14,37 +14,19 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
-// These make the test binary hold a data directory or run a node instead of tests: locks
-// are between processes, and limits and crashes are those of one.
-const (
-	holdEnv = "GEMELLO_TEST_HOLD_DATA"
-	nodeEnv = "GEMELLO_TEST_RUN_NODE"
-)
+// nodeEnv makes the test binary run a node instead of tests, because limits and crashes affect a
+// whole process.
+const nodeEnv = "GEMELLO_TEST_RUN_NODE"
 
 func TestMain(m *testing.M) {
-	if dir := os.Getenv(holdEnv); dir != "" {
-		os.Exit(holdDataDir(dir))
-	}
 	if dir := os.Getenv(nodeEnv); dir != "" {
 		os.Exit(runNode(dir))
 	}
 	goleak.VerifyTestMain(m)
-}
-
-// holdDataDir is another process: it holds the directory until its standard input ends.
-func holdDataDir(dir string) int {
-	d, err := openDataDir(dir)
-	if err != nil {
-		fmt.Println(err)
-		return 1
-	}
-	defer d.Close()
-	fmt.Println("held")
-	_, _ = io.Copy(io.Discard, os.Stdin)
-	return 0
 }
 
 // runNode is another process: it runs a node until its standard input ends. It logs to
@@ -57,7 +39,7 @@ func runNode(dir string) int {
 	}()
 	c := testConfig(dir)
 	c.Commit.Interval = config.Duration(50 * time.Millisecond)
-	err := Serve(ctx, Options{Config: c, Logger: NewLogger(c.Logging, os.Stderr), Ready: func(*RunInfo) { fmt.Println("ready") }})
+	err := Serve(ctx, Options{Config: c, Logger: NewLogger(c.Logging, os.Stderr), Ready: func(*datadir.RunInfo) { fmt.Println("ready") }})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1

@@ -4,6 +4,8 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 // program returns the word that starts this binary in a shell: "gemello" if PATH leads to this
@@ -14,7 +16,7 @@ var program = sync.OnceValue(func() string {
 	if err != nil {
 		return name
 	}
-	if found, err := exec.LookPath(name); err == nil && isSameFile(found, self) {
+	if found, err := exec.LookPath(name); err == nil && datadir.IsSameFile(found, self) {
 		return name
 	}
 	return self

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -32,7 +33,7 @@ func NoteRetention(dir string, retention config.Duration) error {
 	return wholefile.Write(filepath.Join(dir, retentionFile), fmt.Appendf(nil, "%d\n", time.Duration(retention).Milliseconds()), 0o600)
 }
 
-func retentionChangeOf(cfg *config.Config, data *DataDir) (retentionChange, error) {
+func retentionChangeOf(cfg *config.Config, data *datadir.Dir) (retentionChange, error) {
 	last, err := textfile.Read(data.Join(retentionFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/broker/access"
@@ -140,7 +141,7 @@ func TestAChangeOfRetentionReachesExistingTopics(t *testing.T) {
 		}
 		startTestNode(t, Options{Config: cfg, Adopt: true, Logger: said.logger()}).stop()
 		if i == 0 {
-			if err := os.Rename(filepath.Join(cfg.Data, HubKeyFile), key); err != nil {
+			if err := os.Rename(filepath.Join(cfg.Data, datadir.HubKeyFile), key); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -184,7 +185,7 @@ func TestANodeRefusesTopicsThatWouldLoseState(t *testing.T) {
 		if tc.topic == "state" {
 			cfg.Cluster.Listen = "127.0.0.1:0"
 		}
-		err := Serve(t.Context(), Options{Config: cfg, Ready: func(*RunInfo) { panic("the node has started on " + tc.topic) }})
+		err := Serve(t.Context(), Options{Config: cfg, Ready: func(*datadir.RunInfo) { panic("the node has started on " + tc.topic) }})
 		remedy := fmt.Sprintf("--topic gemello.%s --add-config cleanup.policy=%s", tc.topic, tc.right)
 		if _, usage := errors.AsType[*config.UsageError](err); !usage || !strings.Contains(err.Error(), "cleanup.policy="+tc.wrong) || !strings.Contains(err.Error(), remedy) {
 			t.Errorf("%s with %s: %v", tc.topic, tc.wrong, err)

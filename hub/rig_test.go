@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/internal/textfile"
 )
@@ -22,7 +23,7 @@ import (
 // testNode is a whole node in this process, on free ports of 127.0.0.1.
 type testNode struct {
 	t      *testing.T
-	info   *RunInfo
+	info   *datadir.RunInfo
 	stop   func()
 	secret string // of the admin interface
 	roots  *x509.CertPool
@@ -40,8 +41,8 @@ func testConfig(data string) *config.Config {
 func startTestNode(t *testing.T, o Options) *testNode {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	ready, ended := make(chan *RunInfo, 1), make(chan error, 1)
-	o.Ready = func(info *RunInfo) { ready <- info }
+	ready, ended := make(chan *datadir.RunInfo, 1), make(chan error, 1)
+	o.Ready = func(info *datadir.RunInfo) { ready <- info }
 	go func() { ended <- Serve(ctx, o) }()
 	n := &testNode{t: t, client: new(http.Client)}
 	select {

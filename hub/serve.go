@@ -14,6 +14,8 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/cutnet"
@@ -39,7 +41,7 @@ type Options struct {
 	// Drain takes the node out of service; nil: it stops when ctx ends.
 	Drain *Drain
 	// Ready is called once every listener is served.
-	Ready func(*RunInfo)
+	Ready func(*datadir.RunInfo)
 
 	// SyncDelay and the following are for measurements and trials.
 	SyncDelay time.Duration
@@ -68,7 +70,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	if o.Drain == nil {
 		o.Drain = NewDrain()
 	}
-	data, err := openDataDir(cfg.Data)
+	data, err := datadir.Open(cfg.Data)
 	if err != nil {
 		return err
 	}
@@ -80,13 +82,13 @@ func Serve(ctx context.Context, o Options) (err error) {
 	if env.HubKey, err = data.HubKey(cfg); err != nil {
 		return err
 	}
-	if env.Node, err = data.nameNode(cfg.Node.Name, logger); err != nil {
+	if env.Node, err = data.NameNode(cfg.Node.Name, logger); err != nil {
 		return err
 	}
-	warnLooseFiles(logger, secretFiles(cfg, data.Path))
-	binder := NewBinder(o.FreePorts)
+	datadir.WarnLooseFiles(logger, datadir.SecretFiles(cfg, data.Path))
+	binder := listen.NewBinder(o.FreePorts)
 	env.Monitor = monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: cfg.Hub, Node: env.Node})
-	metrics, stopMetrics, err := binder.serveMetrics(cfg, env.Monitor)
+	metrics, stopMetrics, err := binder.ServeMetrics(cfg, env.Monitor)
 	if err != nil {
 		return err
 	}
@@ -107,7 +109,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	if metrics != nil {
 		ports.All = append(ports.All, metrics)
 	}
-	ports.Balancers.logger = logger
+	ports.Balancers.Logger = logger
 	for _, m := range ports.Missing {
 		protocol := map[string]string{"https": "HTTPS", "amqps": "AMQP"}[m.Name]
 		logger.Warn(fmt.Sprintf("the %s listener is off, so %s; set --listeners.%s= to turn it off without this warning", protocol, m.Impact(), m.Name), "err", m.Err)
@@ -131,7 +133,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 		return nil
 	}
 	defer func() {
-		if e := data.removeRunInfo(); err == nil {
+		if e := data.RemoveRunInfo(); err == nil {
 			err = e
 		}
 	}()
@@ -150,12 +152,12 @@ func Serve(ctx context.Context, o Options) (err error) {
 }
 
 // newRunInfo says where a node with these ports is found.
-func newRunInfo(version string, cfg *config.Config, data *DataDir, identity *pki.Identity, ports *BoundListeners) *RunInfo {
-	info := &RunInfo{
+func newRunInfo(version string, cfg *config.Config, data *datadir.Dir, identity *pki.Identity, ports *listen.Listeners) *datadir.RunInfo {
+	info := &datadir.RunInfo{
 		PID: os.Getpid(), Version: version, Hub: cfg.Hub, StartedAt: time.Now().UTC(),
-		TokenFile: data.Join(TokenFile), Hostnames: cfg.Hostnames,
+		TokenFile: data.Join(datadir.TokenFile), Hostnames: cfg.Hostnames,
 		Ports: make(map[string]int), Listen: make(map[string][]string),
-		Kafka: cfg.Log.Kafka, KafkaTLS: kafkaTLSAddress(cfg, ports), CA: Absolute(identity.CAFile()),
+		Kafka: cfg.Log.Kafka, KafkaTLS: kafkaTLSAddress(cfg, ports), CA: datadir.Absolute(identity.CAFile()),
 	}
 	for i, s := range ports.Log {
 		at := s.Addr().String()

@@ -8,21 +8,23 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/internal/pki"
 )
 
 func TestRunInfoLeadsToTheNode(t *testing.T) {
-	data, err := openDataDir(t.TempDir())
+	data, err := datadir.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer data.Close()
 	cfg := configtest.Node("127.0.0.1")
-	identity, err := pki.Open(pki.Options{Dir: data.Join(PkiDir), Names: cfg.Hostnames})
+	identity, err := pki.Open(pki.Options{Dir: data.Join(datadir.PkiDir), Names: cfg.Hostnames})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ports, err := NewBinder(false).Bind(cfg)
+	ports, err := listen.NewBinder(false).Bind(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +33,7 @@ func TestRunInfoLeadsToTheNode(t *testing.T) {
 	if err := data.WriteRunInfo(info); err != nil {
 		t.Fatal(err)
 	}
-	read, err := ReadRunInfo(data.Path)
+	read, err := datadir.ReadRunInfo(data.Path)
 	if err != nil || !reflect.DeepEqual(read, info) {
 		t.Errorf("read %+v, %v, wrote %+v", read, err, info)
 	}
@@ -40,7 +42,7 @@ func TestRunInfoLeadsToTheNode(t *testing.T) {
 		t.Errorf("admin %s, want %s", info.Admin, want)
 	}
 	if info.PID != os.Getpid() || info.Ports["mqtts"] != ports.Named("mqtts").Port || len(info.Kafka) != 1 ||
-		info.CA != filepath.Join(data.Path, PkiDir, "ca.pem") || info.TokenFile != filepath.Join(data.Path, TokenFile) {
+		info.CA != filepath.Join(data.Path, datadir.PkiDir, "ca.pem") || info.TokenFile != filepath.Join(data.Path, datadir.TokenFile) {
 		t.Errorf("run.json %+v", info)
 	}
 

@@ -24,6 +24,8 @@ import (
 	"github.com/gemello/gemello/hub/delivery"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/hub/listen"
+	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/amqp/peer"
@@ -45,7 +47,7 @@ type nodeServers struct {
 	registry *figures.Registry
 	sealer   *credential.Sealer
 	policies *gateway.Policies
-	memory   *MemoryGuard
+	memory   *memory.Guard
 	cas      *gateway.DeviceCAs
 	started  time.Time
 	watch    *clusterWatch
@@ -93,7 +95,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err := n.registry.Register(legacyHandshakes(n.Env.Identity)); err != nil {
 		return err
 	}
-	if err := n.registry.Register(n.Env.Listeners.Balancers.metric()); err != nil {
+	if err := n.registry.Register(n.Env.Listeners.Balancers.Metric()); err != nil {
 		return err
 	}
 	var devicesHub ingest.Hub = access
@@ -269,14 +271,14 @@ func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Ha
 		return
 	}
 	t := n.tlsOf(name)
-	patience, refused := BodyPatience, n.refusals.noteHandshake
+	patience, refused := listen.BodyPatience, n.refusals.noteHandshake
 	if name == "admin" {
-		patience, refused = adminBodyPatience, nil
+		patience, refused = listen.AdminBodyPatience, nil
 	}
 	for _, socket := range l.Sockets {
 		server := &http.Server{
-			Handler: GuardHTTP(h, patience), ConnContext: WithPlace, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
-			ErrorLog: DiscardLog,
+			Handler: listen.GuardHTTP(h, patience), ConnContext: listen.WithPlace, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
+			ErrorLog: listen.DiscardLog,
 		}
 		stop := func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -292,7 +294,7 @@ func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Ha
 			if t != nil {
 				config := t.Clone()
 				config.NextProtos = []string{"http/1.1"}
-				return s.outlive(serveLenient(server, socket, config, refused))
+				return s.outlive(listen.ServeLenient(server, socket, config, refused))
 			}
 			return s.outlive(server.Serve(socket))
 		}, func(error) { stop() })

@@ -3,11 +3,13 @@ package hub
 import (
 	"crypto/tls"
 	"testing"
+
+	"github.com/gemello/gemello/hub/listen"
 )
 
 func TestAdminSpeaksTLSOffLoopback(t *testing.T) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
-	n := &nodeServers{Env: &Env{TLS: c, Listeners: &BoundListeners{All: []*BoundListener{{Name: "admin", Loopback: true}, {Name: "https", Loopback: true}}}}}
+	n := &nodeServers{Env: &Env{TLS: c, Listeners: &listen.Listeners{All: []*listen.Listener{{Name: "admin", Loopback: true}, {Name: "https", Loopback: true}}}}}
 	if n.tlsOf("admin") != nil || n.tlsOf("https") != c {
 		t.Error("on loopback")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/wholefile"
@@ -82,8 +83,8 @@ func (e *Env) openSharedCredentials(ctx context.Context, cfg *config.Config) err
 	if err := gateway.CheckHubKey(sealer, c.settings.Get(settings.Policies)); err != nil {
 		return c.unsealed(err)
 	}
-	_, ran := os.Stat(e.Data.Join(hubIDFile))
-	_, token := os.Stat(e.Data.Join(TokenFile))
+	_, ran := os.Stat(e.Data.Join(datadir.HubIDFile))
+	_, token := os.Stat(e.Data.Join(datadir.TokenFile))
 	c.renewToken = ran == nil && errors.Is(token, fs.ErrNotExist)
 	for range shareAttempts {
 		if err := c.take(); err != nil {
@@ -110,7 +111,7 @@ func (c *sharedCredentials) take() error {
 		if err != nil {
 			return c.unsealed(err)
 		}
-		err = pki.Import(c.env.Data.Join(PkiDir), all, c.cfg.Hostnames)
+		err = pki.Import(c.env.Data.Join(datadir.PkiDir), all, c.cfg.Hostnames)
 		if errors.Is(err, pki.ErrNames) {
 			return config.Usagef("hostnames: %v; start this node with the same hostnames as the other nodes, or first add the new names to an existing node and restart that node", err)
 		}
@@ -123,7 +124,7 @@ func (c *sharedCredentials) take() error {
 		if err != nil {
 			return c.unsealed(err)
 		}
-		return wholefile.Write(c.env.Data.Join(TokenFile), append(token, '\n'), 0o600)
+		return wholefile.Write(c.env.Data.Join(datadir.TokenFile), append(token, '\n'), 0o600)
 	}
 	return nil
 }
@@ -133,7 +134,7 @@ func (c *sharedCredentials) take() error {
 func (c *sharedCredentials) give(ctx context.Context) (first bool, err error) {
 	own := map[string][]byte{settings.AdminToken: []byte(c.env.AdminToken)}
 	if c.cfg.TLS.Cert == "" {
-		if own[settings.ServerCA], err = pki.Export(c.env.Data.Join(PkiDir)); err != nil {
+		if own[settings.ServerCA], err = pki.Export(c.env.Data.Join(datadir.PkiDir)); err != nil {
 			return false, err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker"
@@ -51,7 +52,7 @@ func newMember(t *testing.T, log string, key byte) *member {
 // open begins a start of the node.
 func (m *member) open(t *testing.T, key byte) {
 	t.Helper()
-	data, err := openDataDir(m.cfg.Data)
+	data, err := datadir.Open(m.cfg.Data)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +66,7 @@ func (m *member) join(t *testing.T) error { return m.env.openSharedCredentials(t
 // ran leaves what a first start that came to its end leaves.
 func (m *member) ran(t *testing.T, id string) {
 	t.Helper()
-	if err := os.WriteFile(m.env.Data.Join(hubIDFile), []byte(id+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(m.env.Data.Join(datadir.HubIDFile), []byte(id+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -73,7 +74,7 @@ func (m *member) ran(t *testing.T, id string) {
 // credentials are the token and the CAs in the node's directory.
 func (m *member) credentials(t *testing.T) string {
 	t.Helper()
-	token, err := textfile.Secret(m.env.Data.Join(TokenFile))
+	token, err := textfile.Secret(m.env.Data.Join(datadir.TokenFile))
 	if err != nil || token != m.env.AdminToken {
 		t.Errorf("the node asks for the token %q, its file has %q (%v)", m.env.AdminToken, token, err)
 	}
@@ -152,7 +153,7 @@ func TestADeletedTokenIsReplacedOnAllNodes(t *testing.T) {
 	for _, m := range []*member{first, second} {
 		m.ran(t, "h1")
 	}
-	if err := os.Remove(first.env.Data.Join(TokenFile)); err != nil {
+	if err := os.Remove(first.env.Data.Join(datadir.TokenFile)); err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range []*member{first, second} {
@@ -192,7 +193,7 @@ func TestANodeThatDoesNotBelongToTheHubIsRefused(t *testing.T) {
 			putSetting(t, log, settings.Hub, `{"id":"h1"}`)
 		}
 		configtest.WantUsage(t, m.join(t), tc.parts...)
-		if left, _ := filepath.Glob(m.env.Data.Join(PkiDir, "*")); len(left) > 0 {
+		if left, _ := filepath.Glob(m.env.Data.Join(datadir.PkiDir, "*")); len(left) > 0 {
 			t.Errorf("%s: the node has files of the hub: %v", tc.name, left)
 		}
 	}

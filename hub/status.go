@@ -33,12 +33,12 @@ func (h healthAdapter) Components() []api.Component {
 	}
 	report := h.n.watch.report()
 	list = append(list, report.components()...)
-	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.component(h.n.started))
+	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.Component(h.n.started))
 	list = append(list, h.cores(report)...)
 	list = append(list, h.n.bridges.Components()...)
 	list = append(list, h.n.sinks.Components()...)
 	for _, m := range h.n.Env.Listeners.Missing {
-		list = append(list, m.component())
+		list = append(list, m.Component())
 	}
 	list = append(list, h.n.uploadsComponents()...)
 	list = append(list, clockComponent(h.n.Env.Clock))

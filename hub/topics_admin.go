@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker/access"
@@ -31,7 +32,7 @@ func kafkaPort(cfg *config.Config, env *Env) (topicapi.Port, error) {
 	if len(cfg.Log.Kafka) > 0 {
 		return remoteKafkaPort(&cfg.Log)
 	}
-	if l := env.Listeners.Named(kafkaTLSListener); l != nil {
+	if l := env.Listeners.Named(listen.KafkaTLS); l != nil {
 		certs, err := env.Identity.CACertificates()
 		return topicapi.Port{
 			Bootstrap: []string{kafkaTLSAddress(cfg, env.Listeners)}, TLS: true, CA: encodeCertificates(certs),

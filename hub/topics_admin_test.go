@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/sinks/rows"
 )
@@ -71,7 +72,7 @@ func TestTopicsAndTheirReaders(t *testing.T) {
 		if err != nil || !slices.Equal(md.Topics.Names(), []string{"orders"}) {
 			t.Fatalf("topics %v, %v", md.Topics.Names(), err)
 		}
-		if _, port, _ := net.SplitHostPort(n.info.KafkaTLS); port != n.info.Port(kafkaTLSListener) || int(md.Brokers[0].Port) != n.info.Ports[kafkaTLSListener] {
+		if _, port, _ := net.SplitHostPort(n.info.KafkaTLS); port != n.info.Port(listen.KafkaTLS) || int(md.Brokers[0].Port) != n.info.Ports[listen.KafkaTLS] {
 			t.Errorf("the TLS port advertises %+v", md.Brokers)
 		}
 		if err := kafkaClientAt(t, n.info.KafkaTLS, secure).Ping(ctx); err == nil {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -32,7 +33,7 @@ func (s *survivor) start(n *testNode) {
 	n.t.Helper()
 	s.process = startProcess(n.t, s.data, "")
 	var err error
-	if n.info, err = ReadRunInfo(s.data); err != nil {
+	if n.info, err = datadir.ReadRunInfo(s.data); err != nil {
 		n.t.Fatal(err)
 	}
 	n.meet()

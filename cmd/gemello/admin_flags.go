@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/client"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/textfile"
 )
@@ -69,14 +69,14 @@ func (f *adminFlags) defaultData() string {
 type adminClient struct {
 	*client.Client
 	// run is set if the node was found through its data directory.
-	run *hub.RunInfo
+	run *datadir.RunInfo
 }
 
 // client finds the node and reads its token.
 func (f *adminFlags) client() (*adminClient, error) {
 	opts := client.Options{URL: f.admin, TokenHint: "check --token-file", OnRequest: f.positions.ask, OnResponse: f.positions.note}
 	tokenFile, ca := f.tokenFile, f.ca
-	var run *hub.RunInfo
+	var run *datadir.RunInfo
 	if opts.URL == "" {
 		var err error
 		if run, err = f.findNode(); err != nil {

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 const testToken = "0123456789abcdefghij"
@@ -120,12 +120,12 @@ func newFakeAdmin(t *testing.T) *fakeAdmin {
 		mux.ServeHTTP(w, r)
 	}))
 	t.Cleanup(f.Close)
-	d := &hub.DataDir{Path: f.data}
-	token := d.Join(hub.TokenFile)
+	d := &datadir.Dir{Path: f.data}
+	token := d.Join(datadir.TokenFile)
 	if err := os.WriteFile(token, []byte(testToken+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.WriteRunInfo(&hub.RunInfo{PID: 4711, Admin: f.URL, TokenFile: token}); err != nil {
+	if err := d.WriteRunInfo(&datadir.RunInfo{PID: 4711, Admin: f.URL, TokenFile: token}); err != nil {
 		t.Fatal(err)
 	}
 	return f
@@ -204,7 +204,7 @@ func (f *fakeAdmin) called(t *testing.T, call string) http.Header {
 
 func TestCommandsFindTheNode(t *testing.T) {
 	f := newFakeAdmin(t)
-	token := filepath.Join(f.data, hub.TokenFile)
+	token := filepath.Join(f.data, datadir.TokenFile)
 	for name, tc := range map[string]struct {
 		env  map[string]string
 		args []string
@@ -237,7 +237,7 @@ func TestRefusalsAreOneLineAndExit1(t *testing.T) {
 		"unknown device": {f.data, []string{"device", "show", "d/1"}, []string{"no device d/1", "DeviceNotFound"}},
 		"two-line text":  {f.data, []string{"connection-string", "--policy", "nobody"}, []string{"no policy nobody", "there are"}},
 		"wrong token":    {f.data, []string{"device", "list", "--json", "--admin", f.URL, "--token-file", wrong}, []string{"wrong token", "check --token-file"}},
-		"no such route":  {f.data, []string{"pipeline", "explain", "a/b/c", "--admin", f.URL + "/elsewhere", "--token-file", filepath.Join(f.data, hub.TokenFile)}, []string{"HTTP 404"}},
+		"no such route":  {f.data, []string{"pipeline", "explain", "a/b/c", "--admin", f.URL + "/elsewhere", "--token-file", filepath.Join(f.data, datadir.TokenFile)}, []string{"HTTP 404"}},
 		"node is gone":   {gone.data, []string{"twin", "get", "d1"}, []string{"process 4711", "cannot reach the node", "still running"}},
 		"unknown topic":  {f.data, []string{"tail", "none"}, []string{"no topic none"}},
 		"node ends tail": {f.data, []string{"tail", "t", "--limit", "9"}, nil},

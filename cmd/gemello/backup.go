@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/backup"
 )
@@ -37,7 +37,7 @@ func newBackupCmd(a *app) *cobra.Command {
 				return err
 			}
 			var r *backup.Reader
-			err := hub.WriteNewFile("backup", args[0], func(w io.Writer) (err error) {
+			err := datadir.WriteNewFile("backup", args[0], func(w io.Writer) (err error) {
 				r, err = c.backup(ctx, a.progress.writer(w), *withKey)
 				return err
 			})
@@ -141,8 +141,8 @@ func drain(r *backup.Reader) error {
 // anybody, and a file such as admin.token would open the restored hub to him.
 func checkBackupFile(h *backup.Header, name string) error {
 	dir, file := path.Split(name)
-	tls := dir == hub.PkiDir+"/" && file != "" && file != ".." && file != "." && !strings.ContainsAny(file, `\:`)
-	if name != hub.HubKeyFile && !tls || !h.WithKey {
+	tls := dir == datadir.PkiDir+"/" && file != "" && file != ".." && file != "." && !strings.ContainsAny(file, `\:`)
+	if name != datadir.HubKeyFile && !tls || !h.WithKey {
 		return fmt.Errorf("%w: it contains the unexpected file %.100q and may have been tampered with", backup.ErrCorrupt, name)
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 type backedTwin struct {
@@ -143,7 +143,7 @@ func TestABackupThatWasCutShortIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, err := os.ReadFile(filepath.Join(n.data, hub.HubKeyFile))
+	key, err := os.ReadFile(filepath.Join(n.data, datadir.HubKeyFile))
 	if err != nil || strings.Contains(string(b), string(key)) {
 		t.Errorf("the key is in a backup without it (%v)", err)
 	}
@@ -157,7 +157,7 @@ func TestABackupThatWasCutShortIsRefused(t *testing.T) {
 		t.Errorf("a directory was made of a partial backup: %v", err)
 	}
 	// Without its key a hub needs it from elsewhere.
-	code, _, stderr := shell{}.run(t, "restore", file, "--data", filepath.Join(dir, "to"), "--key-file", filepath.Join(n.data, hub.HubKeyFile))
+	code, _, stderr := shell{}.run(t, "restore", file, "--data", filepath.Join(dir, "to"), "--key-file", filepath.Join(n.data, datadir.HubKeyFile))
 	if code != exitDone {
 		t.Fatal(stderr)
 	}

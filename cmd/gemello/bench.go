@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/memory"
 )
 
 // newBenchCmd runs a workload of package bench; each prints Go benchmark lines.
@@ -58,7 +59,7 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 				}
 			}
 			if !o.Floor {
-				hub.LimitMemory(ctx, int64(limit))
+				memory.Limit(ctx, int64(limit))
 			}
 			return bench.Hopping(ctx, o, a.stdout)
 		},

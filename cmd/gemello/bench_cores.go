@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/memory"
 )
 
 // benchCommand makes a workload without arguments, interruptible, with a node's
@@ -27,7 +28,7 @@ func (a *app) benchCommand(use, short string, run func(context.Context, io.Write
 				}
 				defer end()
 			}
-			hub.LimitMemory(ctx, int64(config.Default().Limits.Memory))
+			memory.Limit(ctx, int64(config.Default().Limits.Memory))
 			return run(ctx, a.stdout)
 		},
 	}

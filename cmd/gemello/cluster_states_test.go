@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
 )
@@ -74,7 +74,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 		p := startProgram(t, filepath.Join(dir, name), append([]string{"serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "2",
 			"--listeners.mqtts=", "--listeners.amqps=", "--listeners.https=", "--listeners.mqtt", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0"}, args...)...)
 		awaitNode(t, p.data)
-		text, err := os.ReadFile(filepath.Join(p.data, hub.NodeNameFile))
+		text, err := os.ReadFile(filepath.Join(p.data, datadir.NodeNameFile))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func newConsoleCmd(a *app) *cobra.Command {
@@ -58,7 +58,7 @@ func (c *adminClient) consoleLink(ctx context.Context) (*consoleLink, error) {
 
 // printConsoleLink tells a person who has started a node how to see it. The node is there
 // without a link, too.
-func printConsoleLink(ctx context.Context, w io.Writer, info *hub.RunInfo, logger *slog.Logger) {
+func printConsoleLink(ctx context.Context, w io.Writer, info *datadir.RunInfo, logger *slog.Logger) {
 	if info.Admin == "" {
 		return
 	}

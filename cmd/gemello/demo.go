@@ -17,8 +17,8 @@ import (
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/bench/devices"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
@@ -84,7 +84,7 @@ func demoConfig(c *config.Config, window string) error {
 
 // runDemo prints what to type next, sends telemetry and shows results until ctx
 // ends. It is a client of the node like any other.
-func runDemo(ctx context.Context, info *hub.RunInfo, stdout io.Writer, logger *slog.Logger) error {
+func runDemo(ctx context.Context, info *datadir.RunInfo, stdout io.Writer, logger *slog.Logger) error {
 	if info.Admin == "" {
 		return config.Usagef("listeners.admin: the demo needs the admin listener; remove the empty setting or set an address")
 	}
@@ -123,7 +123,7 @@ func selfCommand() string {
 }
 
 // printDemo prints what the user can try next.
-func printDemo(w io.Writer, info *hub.RunInfo, self string) {
+func printDemo(w io.Writer, info *datadir.RunInfo, self string) {
 	fmt.Fprintf(w, `gemello is running with %d simulated devices at %d sites. Try these commands in another terminal:
 %sMetrics are at %s, and Kafka clients read results at %s.
 MQTT is on port %s and HTTPS on port %s. Press Ctrl-C to stop the demo.
@@ -133,7 +133,7 @@ MQTT is on port %s and HTTPS on port %s. Press Ctrl-C to stop the demo.
 
 // metricsURL returns where a demo node serves its metrics: on the metrics listener if that is on,
 // and otherwise on the admin listener.
-func metricsURL(info *hub.RunInfo) string {
+func metricsURL(info *datadir.RunInfo) string {
 	if addrs := info.Listen["metrics"]; len(addrs) > 0 {
 		return "http://" + addrs[0] + "/metrics"
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/bench/devices"
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 const (
@@ -19,7 +19,7 @@ func demoSites() []string { return []string{"milan", "turin", "rome", "naples", 
 
 // simulateDemo creates the demo's devices through one node and runs them until ctx ends. They
 // connect to the addresses that through returns, or to the same node if through is nil.
-func simulateDemo(ctx context.Context, c *adminClient, info *hub.RunInfo, through func() []string, logger *slog.Logger) error {
+func simulateDemo(ctx context.Context, c *adminClient, info *datadir.RunInfo, through func() []string, logger *slog.Logger) error {
 	o := devices.Options{
 		Devices: demoDevices, Rate: demoRate, Prefix: "demo", Sites: demoSites(), Thermostats: true,
 		Registry: c.devicesOf, Through: through, Logger: logger,

@@ -18,8 +18,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/wholefile"
@@ -98,9 +98,9 @@ func (d *demoHub) prepare(nodes int) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return config.Usagef("data: %v; choose another directory with --data", err)
 	}
-	key := filepath.Join(d.dir, hub.HubKeyFile)
-	known := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == hub.HubKeyFile }) &&
-		!slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == hub.FormatFile })
+	key := filepath.Join(d.dir, datadir.HubKeyFile)
+	known := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == datadir.HubKeyFile }) &&
+		!slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == datadir.FormatFile })
 	if len(entries) > 0 && !known {
 		return config.Usagef("data: %q contains files that do not belong to a demo with --nodes; choose an empty or new directory with --data", d.dir)
 	}
@@ -111,7 +111,7 @@ func (d *demoHub) prepare(nodes int) error {
 		if err := os.MkdirAll(n.data, 0o700); err != nil {
 			return config.Usagef("data: %v; choose another directory with --data", err)
 		}
-		for file, text := range map[string]string{hub.FormatFile: strconv.Itoa(hub.DataFormat), hub.NodeNameFile: name} {
+		for file, text := range map[string]string{datadir.FormatFile: strconv.Itoa(datadir.Format), datadir.NodeNameFile: name} {
 			if err := wholefile.Write(filepath.Join(n.data, file), []byte(text+"\n"), 0o600); err != nil {
 				return err
 			}
@@ -214,7 +214,7 @@ func (d *demoHub) simulate(ctx context.Context) error {
 	}
 }
 
-func (d *demoHub) simulateBy(ctx context.Context, info *hub.RunInfo, through func() []string) error {
+func (d *demoHub) simulateBy(ctx context.Context, info *datadir.RunInfo, through func() []string) error {
 	f := &adminFlags{app: &app{}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA}
 	c, err := f.client()
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -113,7 +113,7 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 
 func TestADemoWithNodesChoosesItsAddresses(t *testing.T) {
 	of, strange := t.TempDir(), t.TempDir()
-	for dir, name := range map[string]string{of: hub.FormatFile, strange: "x"} {
+	for dir, name := range map[string]string{of: datadir.FormatFile, strange: "x"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("1\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}

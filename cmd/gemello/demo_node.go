@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/pause"
@@ -23,8 +23,8 @@ type demoNode struct {
 	ready chan struct{} // closed when it was ready for the first time
 
 	// Guarded by the hub's mu.
-	info  *hub.RunInfo   // of the process that is ready; nil: none is
-	ports map[string]int // of the last one
+	info  *datadir.RunInfo // of the process that is ready; nil: none is
+	ports map[string]int   // of the last one
 }
 
 // demoStarts bounds how often a node is started that was never ready: a port may have been
@@ -61,7 +61,7 @@ func (d *demoHub) keepRunning(ctx context.Context, n *demoNode) error {
 
 // runOnce runs one process of a node until that or ctx ends. It returns nil and an error if
 // the process was never ready.
-func (d *demoHub) runOnce(ctx context.Context, n *demoNode) (*hub.RunInfo, error) {
+func (d *demoHub) runOnce(ctx context.Context, n *demoNode) (*datadir.RunInfo, error) {
 	args, err := d.nodeArgs(n)
 	if err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (d *demoHub) nodeArgs(n *demoNode) ([]string, error) {
 		return nil, err
 	}
 	args := append([]string{"serve", "--demo", "--" + parentFlagName}, d.args...)
-	args = append(args, "--data", n.data, "--log.kafka", d.seed, "--cluster.listen", gossip, "--secrets.key_file", filepath.Join(d.dir, hub.HubKeyFile))
+	args = append(args, "--data", n.data, "--log.kafka", d.seed, "--cluster.listen", gossip, "--secrets.key_file", filepath.Join(d.dir, datadir.HubKeyFile))
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, name := range []string{"mqtts", "amqps", "https"} {
@@ -131,14 +131,14 @@ func metricsAddress(first string, index, lastPort int) string {
 }
 
 // infoOf returns where a node is; nil: nowhere for now.
-func (d *demoHub) infoOf(n *demoNode) *hub.RunInfo {
+func (d *demoHub) infoOf(n *demoNode) *datadir.RunInfo {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return n.info
 }
 
 // infos returns where nodes are that are ready.
-func (d *demoHub) infos() (all []*hub.RunInfo) {
+func (d *demoHub) infos() (all []*datadir.RunInfo) {
 	for _, n := range d.nodes {
 		if info := d.infoOf(n); info != nil {
 			all = append(all, info)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -50,7 +50,7 @@ func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 
 func TestDemoSaysWhatToTypeWithRealPortsAndPaths(t *testing.T) {
 	var out bytes.Buffer
-	printDemo(&out, &hub.RunInfo{
+	printDemo(&out, &datadir.RunInfo{
 		Admin: "http://127.0.0.1:17080", TokenFile: "/tmp/my demo/admin.token",
 		Kafka: []string{"127.0.0.1:19092"}, Ports: map[string]int{"mqtts": 18883, "https": 1443},
 	}, "gemello")

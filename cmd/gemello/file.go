@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func newFileCmd(a *app) *cobra.Command {
@@ -114,7 +114,7 @@ func newFileGetCmd(a *app) *cobra.Command {
 				return err
 			}
 			var n int64
-			err := hub.WriteNewFile("file get", to, func(w io.Writer) (err error) {
+			err := datadir.WriteNewFile("file get", to, func(w io.Writer) (err error) {
 				n, err = c.fetchFile(ctx, args[0], a.progress.writer(w))
 				return err
 			})

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/nodelist"
 )
 
@@ -43,8 +43,8 @@ func isReadOnly(cmd *cobra.Command) bool { return slices.Contains(readOnlyComman
 // the node in --data, GEMELLO_DATA or ./data, or else, for a read-only command, the
 // user's only running node. It keeps that choice in f.data, so a command that
 // reconnects stays with its node.
-func (f *adminFlags) findNode() (*hub.RunInfo, error) {
-	run, err := hub.ReadRunInfo(f.data)
+func (f *adminFlags) findNode() (*datadir.RunInfo, error) {
+	run, err := datadir.ReadRunInfo(f.data)
 	if err == nil || f.namesData() {
 		return run, err
 	}
@@ -69,7 +69,7 @@ func (f *adminFlags) findNode() (*hub.RunInfo, error) {
 		if !f.quiet {
 			fmt.Fprintf(f.app.stderr, "gemello: using %s (--data %s)\n", what, shellQuote(f.data))
 		}
-		return hub.ReadRunInfo(f.data)
+		return datadir.ReadRunInfo(f.data)
 	}
 	return nil, config.Usagef("%s; add %s", why, dataFlags(nodes))
 }
@@ -86,7 +86,7 @@ func (f *adminFlags) namesData() bool {
 // runningNodes returns the listed nodes whose data directory still leads to them.
 func (a *app) runningNodes() []nodelist.Node {
 	return slices.DeleteFunc(nodelist.List(nodelist.Dir(a.lookupEnv)), func(n nodelist.Node) bool {
-		run, err := hub.ReadRunInfo(n.Data)
+		run, err := datadir.ReadRunInfo(n.Data)
 		return err != nil || run.PID != n.PID
 	})
 }
@@ -118,11 +118,11 @@ func (s *server) list(cfg *config.Config, logger *slog.Logger) (remove func()) {
 	if dir == "" {
 		return func() {}
 	}
-	n := nodelist.Node{Data: hub.Absolute(cfg.Data), PID: os.Getpid(), Hub: cfg.Hub}
+	n := nodelist.Node{Data: datadir.Absolute(cfg.Data), PID: os.Getpid(), Hub: cfg.Hub}
 	if s.demo && bool(s.parent) {
 		n.Demo = filepath.Dir(n.Data)
 	}
-	remove, err := nodelist.Add(hub.Absolute(dir), n)
+	remove, err := nodelist.Add(datadir.Absolute(dir), n)
 	if err != nil {
 		logger.Debug("cannot add this node to the list of running nodes; commands need --data to find it", "err", err)
 		return func() {}

@@ -23,7 +23,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 // testWithin bounds what a test waits for: a machine may be slow.
@@ -38,7 +38,7 @@ type killedHub struct {
 
 	mu    sync.Mutex // guards the following
 	cmd   *exec.Cmd
-	info  *hub.RunInfo
+	info  *datadir.RunInfo
 	token string
 }
 
@@ -63,7 +63,7 @@ func startKilledHubOf(t *testing.T, exe, data string) *killedHub {
 
 func (h *killedHub) start() {
 	h.t.Helper()
-	if err := os.Remove(filepath.Join(h.data, hub.RunFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(h.data, datadir.RunFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		h.t.Fatal(err)
 	}
 	log, err := os.OpenFile(h.data+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -102,7 +102,7 @@ func (h *killedHub) kill() {
 	}
 }
 
-func (h *killedHub) at() (*hub.RunInfo, string) {
+func (h *killedHub) at() (*datadir.RunInfo, string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.info, h.token

@@ -16,7 +16,9 @@ import (
 
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/logusers"
+	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker"
@@ -115,7 +117,7 @@ func (f *logFlags) run(cmd *cobra.Command) error {
 	if o.Clock, err = f.clock.open(ctx, logger); err != nil {
 		return err
 	}
-	hub.LimitMemory(ctx, logMemory)
+	memory.Limit(ctx, logMemory)
 	if f.cpuProfile != "" {
 		end, err := startCPUProfile(f.cpuProfile)
 		if err != nil {
@@ -129,7 +131,7 @@ func (f *logFlags) run(cmd *cobra.Command) error {
 	}
 	defer stopMetrics()
 	// The log itself would say that a port is taken, this says by whom.
-	sockets, err := hub.NewBinder(false).BindLog(&config.Config{}, "--listen", f.addresses.Listen)
+	sockets, err := listen.NewBinder(false).BindLog(&config.Config{}, "--listen", f.addresses.Listen)
 	if err != nil {
 		return err
 	}
@@ -166,8 +168,8 @@ func (f *logFlags) serveMetrics(o *broker.Options) (stop func(), err error) {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	server := &http.Server{
-		Handler: hub.GuardHTTP(mux, hub.BodyPatience), ConnContext: hub.WithPlace, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
-		ErrorLog: hub.DiscardLog,
+		Handler: listen.GuardHTTP(mux, listen.BodyPatience), ConnContext: listen.WithPlace, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
+		ErrorLog: listen.DiscardLog,
 	}
 	ended := make(chan struct{})
 	go func() {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func newNodeCmd(a *app) *cobra.Command {
@@ -86,7 +86,7 @@ func (f *adminFlags) awaitEnd(ctx context.Context, c *adminClient) error {
 	defer cancel()
 	for {
 		if c.run != nil {
-			if r, err := hub.ReadRunInfo(f.data); err != nil || r.PID != c.run.PID {
+			if r, err := datadir.ReadRunInfo(f.data); err != nil || r.PID != c.run.PID {
 				return nil
 			}
 		} else if resp, err := c.Probe(ctx, "/livez"); err == nil {

@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
 // testNode runs a node in this process until the test ends.
 type testNode struct {
 	data string
-	info *hub.RunInfo
+	info *datadir.RunInfo
 	stop func()
 }
 
@@ -110,13 +110,13 @@ func (n *testNode) request(t *testing.T, token []string, method, target, body st
 }
 
 // awaitNode waits until a node has written its run.json.
-func awaitNode(t testing.TB, data string) *hub.RunInfo {
+func awaitNode(t testing.TB, data string) *datadir.RunInfo {
 	t.Helper()
 	deadline := time.After(30 * time.Second)
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		info, err := hub.ReadRunInfo(data)
+		info, err := datadir.ReadRunInfo(data)
 		if err == nil {
 			return info
 		}

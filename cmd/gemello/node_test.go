@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func TestADrainedNodeEndsWithCode0(t *testing.T) {
@@ -13,7 +13,7 @@ func TestADrainedNodeEndsWithCode0(t *testing.T) {
 	if out := n.must(t, "node", "drain"); !strings.HasPrefix(out, "the node stopped after ") {
 		t.Errorf("it prints %q", out)
 	}
-	if _, err := hub.ReadRunInfo(n.data); err == nil {
+	if _, err := datadir.ReadRunInfo(n.data); err == nil {
 		t.Error("the command returned before the node had ended")
 	}
 	n.stop() // tells the exit code

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/client"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 // pagedList is what the commands share that print a list which the node returns page by page.
@@ -108,7 +108,7 @@ func (f *adminFlags) export(args []string, nouns string, write func(context.Cont
 			return err
 		}
 		n := 0
-		err := hub.WriteNewFile(commandName(f.cmd), args[0], func(w io.Writer) (err error) {
+		err := datadir.WriteNewFile(commandName(f.cmd), args[0], func(w io.Writer) (err error) {
 			n, err = write(ctx, c, f.app.progress.writer(w))
 			return err
 		})

@@ -17,7 +17,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 // releaseEnv names the binary of a release, and releaseCommit its commit, for
@@ -130,7 +130,7 @@ webhooks:
 	cli("backup", filepath.Join("testdata", "released", commit+".backup"), "--with-key")
 	h.kill()
 	writeUnreadReadings(t, exe, h.data)
-	if err := os.Remove(filepath.Join(h.data, hub.RunFile)); err != nil {
+	if err := os.Remove(filepath.Join(h.data, datadir.RunFile)); err != nil {
 		t.Fatal(err)
 	}
 	if err := packDir(h.data, filepath.Join("testdata", "released", commit+".tar.gz")); err != nil {

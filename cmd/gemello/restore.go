@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/broker"
@@ -95,7 +96,7 @@ func newRestoreCmd(a *app) *cobra.Command {
 			return err
 		}
 		flags := fmt.Sprintf("--data %s --hub %s --log.partitions %d", shellQuote(*dir), shellQuote(h.Hub), h.Partitions)
-		if _, err := os.Stat(filepath.Join(*dir, hub.HubKeyFile)); err != nil {
+		if _, err := os.Stat(filepath.Join(*dir, datadir.HubKeyFile)); err != nil {
 			flags += " --secrets.key_file KEY"
 		}
 		_, err = fmt.Fprintf(a.stdout, "restored; to start the hub, run: gemello serve %s\n", flags)
@@ -128,14 +129,14 @@ func (t *restoreTarget) prepare(key []byte) error {
 		return config.Usagef("restore: %v; choose another directory with --data", err)
 	}
 	for _, e := range entries {
-		if !hub.MadeByFileSystem(e.Name()) {
+		if !datadir.MadeByFileSystem(e.Name()) {
 			return config.Usagef("restore: the directory %q is not empty; specify an empty or new directory with --data", t.dir)
 		}
 	}
 	if key == nil {
 		return nil
 	}
-	return wholefile.Write(filepath.Join(t.dir, hub.HubKeyFile), key, 0o600)
+	return wholefile.Write(filepath.Join(t.dir, datadir.HubKeyFile), key, 0o600)
 }
 
 // restore fills the log, and then what the directory has besides.
@@ -166,7 +167,7 @@ func (t *restoreTarget) restore(ctx context.Context, name string) (done *backup.
 	if err := hub.NoteRetention(t.dir, t.config().Log.Retention); err != nil {
 		return nil, err
 	}
-	return in, wholefile.Write(filepath.Join(t.dir, hub.FormatFile), []byte(strconv.Itoa(hub.DataFormat)+"\n"), 0o600)
+	return in, wholefile.Write(filepath.Join(t.dir, datadir.FormatFile), []byte(strconv.Itoa(datadir.Format)+"\n"), 0o600)
 }
 
 // config returns the configuration that the hub's topics are created for.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -115,7 +116,7 @@ func (s *kafkaSource) startNodes(c *config.Config, h *backup.Header, dir string,
 	var b strings.Builder
 	key := "KEY"
 	if dir != "" && hasKey {
-		key = shellQuote(dir + "/" + hub.HubKeyFile)
+		key = shellQuote(dir + "/" + datadir.HubKeyFile)
 	}
 	common := fmt.Sprintf("--hub %s --log.partitions %d", shellQuote(h.Hub), h.Partitions)
 	for _, arg := range s.args() {

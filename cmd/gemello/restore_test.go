@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/persistence/backup"
 )
@@ -40,8 +40,8 @@ func TestARestoreWritesOnlyTheFilesThatBackupsHave(t *testing.T) {
 		withKey bool
 		ok      bool
 	}{
-		{hub.HubKeyFile, true, true}, {"pki/ca.pem", true, true}, {"pki/server.key", true, true},
-		{hub.HubKeyFile, false, false}, {"pki/ca.pem", false, false},
+		{datadir.HubKeyFile, true, true}, {"pki/ca.pem", true, true}, {"pki/server.key", true, true},
+		{datadir.HubKeyFile, false, false}, {"pki/ca.pem", false, false},
 		{"admin.token", true, false}, {"admin.token", false, false}, {"hub.id", true, false}, {"log/x", true, false},
 		{"../hub.key", true, false}, {"pki/../admin.token", true, false}, {"pki/..", true, false}, {"pki/", true, false},
 		{"pki/a/b", true, false}, {`pki/..\admin.token`, true, false}, {"/etc/x", true, false}, {"", true, false},
@@ -80,7 +80,7 @@ func TestABackupIsCheckedAgainstTheHubsKey(t *testing.T) {
 	own, with := filepath.Join(dir, "own"), filepath.Join(dir, "with")
 	n.must(t, "backup", own)
 	n.must(t, "backup", with, "--with-key")
-	key := filepath.Join(n.data, hub.HubKeyFile)
+	key := filepath.Join(n.data, datadir.HubKeyFile)
 	other := configtest.File(t, "other.key", strings.Repeat("ab", 32))
 	first := configtest.File(t, "first", "")
 	b, err := os.ReadFile(own)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/nodelist"
 )
 
@@ -125,11 +126,11 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	ready := make(chan *hub.RunInfo, 1)
+	ready := make(chan *datadir.RunInfo, 1)
 	var g run.Group
 	o := hub.Options{
 		Config: cfg, Logger: logger, Version: versionText(), FreePorts: s.demo, Adopt: s.adopt, Clock: clock, Drain: s.drain,
-		Ready:     func(info *hub.RunInfo) { ready <- info },
+		Ready:     func(info *datadir.RunInfo) { ready <- info },
 		SyncDelay: s.syncDelay, FlushRecords: s.trial.flushRecords, FreeFile: s.trial.disk, Net: network,
 	}
 	fault(s.trial.fault).plant(&o)

@@ -19,8 +19,8 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/bench/devices"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 // simulatePolicy may create devices and connect them.
@@ -94,7 +94,7 @@ func newSimulateCmd(a *app) *cobra.Command {
 // ports and its CA to a connection string that names one of its host names.
 func (f *adminFlags) simulateTarget(ctx context.Context, target string, o *devices.Options) error {
 	ca := f.ca
-	var run *hub.RunInfo
+	var run *datadir.RunInfo
 	if target == "" {
 		c, err := f.client()
 		if err != nil {
@@ -111,7 +111,7 @@ func (f *adminFlags) simulateTarget(ctx context.Context, target string, o *devic
 		}
 		o.Registry = c.devicesOf
 		run = c.run
-	} else if r, err := hub.ReadRunInfo(f.data); err == nil {
+	} else if r, err := datadir.ReadRunInfo(f.data); err == nil {
 		run = r
 	}
 	cs, err := credential.ParseConnectionString(target)
@@ -153,7 +153,7 @@ func (c *adminClient) devicesOf(ctx context.Context, method, id string, body []b
 }
 
 // lendPorts takes the addresses of a node on this machine where none is given.
-func lendPorts(run *hub.RunInfo, o *devices.Options) {
+func lendPorts(run *datadir.RunInfo, o *devices.Options) {
 	for _, p := range []struct {
 		name string
 		addr *string

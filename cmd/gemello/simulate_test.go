@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/bench/devices"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 const testCS = "HostName=localhost;SharedAccessKeyName=iothubowner;SharedAccessKey=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
@@ -17,7 +17,7 @@ const testCS = "HostName=localhost;SharedAccessKeyName=iothubowner;SharedAccessK
 func TestSimulateTarget(t *testing.T) {
 	dir := t.TempDir()
 	ca := configtest.File(t, "ca.pem", "not a certificate")
-	if err := (&hub.DataDir{Path: dir}).WriteRunInfo(&hub.RunInfo{
+	if err := (&datadir.Dir{Path: dir}).WriteRunInfo(&datadir.RunInfo{
 		Hostnames: []string{"localhost"}, CA: ca,
 		Listen: map[string][]string{"mqtts": {"[::]:18883", "x"}, "https": {"127.0.0.21:1443"}},
 	}); err != nil {

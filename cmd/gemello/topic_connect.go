@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/topicapi"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 var connectClients = []string{"kcat", "python", "kafka-python", "java"}
@@ -37,7 +37,7 @@ func newTopicConnectCmd(a *app) *cobra.Command {
 			return &config.Error{Key: "--client", Value: *only, Allowed: "one of " + strings.Join(connectClients, ", ")}
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			caFile := hub.Absolute(*saveCA)
+			caFile := datadir.Absolute(*saveCA)
 			if caFile == "" && c.run != nil && c.run.KafkaTLS != "" {
 				caFile = c.run.CA
 			}

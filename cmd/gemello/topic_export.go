@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/export"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/encode"
 )
@@ -56,7 +56,7 @@ func newTopicExportCmd(a *app) *cobra.Command {
 			if e.output == "-" {
 				return download(stdout)
 			}
-			if err := hub.WriteNewFile("topic export", e.output, download); err != nil {
+			if err := datadir.WriteNewFile("topic export", e.output, download); err != nil {
 				return err
 			}
 			if f.json {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func newTrustCmd(a *app) *cobra.Command {
@@ -35,7 +35,7 @@ func newTrustCmd(a *app) *cobra.Command {
 			_, err := fmt.Fprintln(a.stdout, "This hub uses the certificate set in tls.cert, and tls.ca is not set. If a public CA issued that certificate, clients need no setup.")
 			return err
 		}
-		ca = hub.Absolute(ca)
+		ca = datadir.Absolute(ca)
 		if _, err := os.Stat(ca); err != nil {
 			return config.Usagef("cannot find the CA certificate: %v; set --ca to a PEM file", err)
 		}

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func TestTrustNamesEverySDKAndSystemWithTheRealPath(t *testing.T) {
@@ -29,7 +29,7 @@ func TestTrustNamesEverySDKAndSystemWithTheRealPath(t *testing.T) {
 func TestTrustAsJSONAndByRunFile(t *testing.T) {
 	ca := configtest.File(t, "ca.pem", "x")
 	dir := t.TempDir()
-	if err := (&hub.DataDir{Path: dir}).WriteRunInfo(&hub.RunInfo{CA: ca, Hostnames: []string{"h"}}); err != nil {
+	if err := (&datadir.Dir{Path: dir}).WriteRunInfo(&datadir.RunInfo{CA: ca, Hostnames: []string{"h"}}); err != nil {
 		t.Fatal(err)
 	}
 	code, stdout, stderr := shell{}.run(t, "trust", "--json", "--data", dir)
@@ -41,7 +41,7 @@ func TestTrustAsJSONAndByRunFile(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &out); err != nil || code != exitDone || out.CA != ca || len(out.Hostnames) != 1 || len(out.Steps) < 10 {
 		t.Errorf("code %d, stderr %q, %v, %+v", code, stderr, err, out)
 	}
-	if err := (&hub.DataDir{Path: dir}).WriteRunInfo(&hub.RunInfo{}); err != nil {
+	if err := (&datadir.Dir{Path: dir}).WriteRunInfo(&datadir.RunInfo{}); err != nil {
 		t.Fatal(err)
 	}
 	if code, stdout, _ := (shell{}).run(t, "trust", "--data", dir); code != exitDone || !strings.Contains(stdout, "If a public CA issued") {

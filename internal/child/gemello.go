@@ -8,16 +8,16 @@ import (
 	"os"
 	"strings"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 // AwaitNode waits until a `gemello serve` process is ready, and returns the run.json that it
 // wrote to its data directory. A run.json that a killed node left behind is ignored.
-func (p *Process) AwaitNode(ctx context.Context, data string) (*hub.RunInfo, error) {
-	var info *hub.RunInfo
+func (p *Process) AwaitNode(ctx context.Context, data string) (*datadir.RunInfo, error) {
+	var info *datadir.RunInfo
 	err := p.Await(ctx, func() bool {
 		var err error
-		info, err = hub.ReadRunInfo(data)
+		info, err = datadir.ReadRunInfo(data)
 		return err == nil && info.PID == p.PID()
 	})
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func script(t *testing.T, o Options, text string) *Process {
@@ -39,10 +39,10 @@ func TestAFailureQuotesTheOutput(t *testing.T) {
 
 func TestTheRunFileOfAnotherProcessIsIgnored(t *testing.T) {
 	data := t.TempDir()
-	if err := os.WriteFile(filepath.Join(data, hub.RunFile), []byte(`{"pid":1}`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(data, datadir.RunFile), []byte(`{"pid":1}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o := Options{HoldStdin: true, Env: append(os.Environ(), "RUN="+filepath.Join(data, hub.RunFile))}
+	o := Options{HoldStdin: true, Env: append(os.Environ(), "RUN="+filepath.Join(data, datadir.RunFile))}
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := script(t, o, "read _").AwaitNode(cancelled, data); !errors.Is(err, context.Canceled) {

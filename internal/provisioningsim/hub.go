@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/api/client"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/pause"
@@ -54,8 +54,8 @@ type node struct {
 	process    *child.Process // nil while the node is meant to be down
 	admin      *client.Client
 
-	mu   sync.Mutex   // guards info, which devices read while the node is killed and started
-	info *hub.RunInfo // nil unless the node is ready
+	mu   sync.Mutex       // guards info, which devices read while the node is killed and started
+	info *datadir.RunInfo // nil unless the node is ready
 }
 
 // start starts the hub with a number of nodes, and waits until its partitions have settled.
@@ -149,14 +149,14 @@ func (n *node) kill() {
 	n.setInfo(nil)
 }
 
-func (n *node) setInfo(info *hub.RunInfo) {
+func (n *node) setInfo(info *datadir.RunInfo) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.info = info
 }
 
 // ready returns the node's addresses, or nil while the node is down or starting.
-func (n *node) ready() *hub.RunInfo {
+func (n *node) ready() *datadir.RunInfo {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.info

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 )
 
@@ -101,7 +101,7 @@ func (n *node) ready(ctx context.Context) (*endpoint, error) {
 	return n.endpoint(info)
 }
 
-func (n *node) endpoint(info *hub.RunInfo) (*endpoint, error) {
+func (n *node) endpoint(info *datadir.RunInfo) (*endpoint, error) {
 	e := &endpoint{node: n.name, protocol: n.o.Protocol}
 	listeners := []string{"mqtt", "mqtts"}
 	if e.protocol == AMQP {

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/api/client"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/sim"
@@ -36,7 +36,7 @@ type node struct {
 	name, data string
 	args       []string
 	process    *child.Process // nil while the node is meant to be down
-	info       *hub.RunInfo
+	info       *datadir.RunInfo
 }
 
 func (h *testHub) archive() string { return filepath.Join(h.o.Dir, "archive") }

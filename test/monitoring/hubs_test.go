@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/nodelist"
 )
@@ -36,7 +36,7 @@ func (p *program) options() child.Options { return child.Options{Env: p.env, Hol
 type node struct {
 	*child.Process // nil for a node of the demo
 	data           string
-	info           *hub.RunInfo
+	info           *datadir.RunInfo
 }
 
 func metricsAddresses(nodes ...*node) (all []string) {
@@ -97,7 +97,7 @@ func (p *program) startDemo(t *testing.T) (nodes []*node) {
 			if !demo.Running() {
 				t.Fatal(demo.Failure())
 			}
-			n.info, err = hub.ReadRunInfo(n.data)
+			n.info, err = datadir.ReadRunInfo(n.data)
 			return err
 		})
 		nodes = append(nodes, n)

@@ -1,0 +1,220 @@
+package datadir
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/internal/wholefile"
+)
+
+// Format is the version of the directory's layout; a number is never used
+// again for another layout.
+const Format = 1
+
+// Files of a data directory.
+const (
+	LockFile   = "lock"
+	FormatFile = "format"
+	RunFile    = "run.json"
+	TokenFile  = "admin.token"
+	HubKeyFile = "hub.key"
+	PkiDir     = "pki"
+)
+
+// Dir is a node's directory, held by this process until Close.
+type Dir struct {
+	Path string // absolute
+	lock *os.File
+}
+
+// Open makes the directory when there is none, locks it and checks its
+// format. What it cannot use is a usage error that names the remedy.
+func Open(path string) (*Dir, error) {
+	abs, err := filepath.Abs(path)
+	if err != nil {
+		return nil, config.Usagef("data: cannot use the data directory %q: %v; choose another directory with --data", path, err)
+	}
+	fail := func(err error) error {
+		if errors.Is(err, fs.ErrPermission) {
+			return config.Usagef("data: cannot use the data directory %q: %v; use --data to choose a directory that this user can write to", path, err)
+		}
+		return config.Usagef("data: cannot use the data directory %q: %v; choose another directory with --data", path, err)
+	}
+	if err := os.MkdirAll(abs, 0o700); err != nil {
+		return nil, fail(err)
+	}
+	entries, err := os.ReadDir(abs)
+	if err != nil {
+		return nil, fail(err)
+	}
+	ours, err := checkFormat(abs, path, entries)
+	if err != nil {
+		return nil, err
+	}
+	makePrivate(abs, entries)
+	lock, err := lockDataDir(filepath.Join(abs, LockFile))
+	if held := (*lockHeldError)(nil); errors.As(err, &held) {
+		return nil, config.Usagef("data: %q is in use by process %s; stop that process, or choose another directory with --data", path, held.pid)
+	}
+	if err != nil {
+		return nil, fail(err)
+	}
+	d := &Dir{Path: abs, lock: lock}
+	if !ours {
+		if err := wholefile.Write(d.Join(FormatFile), []byte(strconv.Itoa(Format)+"\n"), 0o600); err != nil {
+			d.Close()
+			return nil, fail(err)
+		}
+	}
+	// A file left by a process that was killed names addresses of nobody.
+	if err := os.Remove(d.Join(RunFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		d.Close()
+		return nil, fail(err)
+	}
+	return d, nil
+}
+
+// checkFormat reports whether the directory carries our stamp. One without a
+// stamp must be empty: its mode will change and files appear in it.
+func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error) {
+	b, err := textfile.Read(filepath.Join(abs, FormatFile))
+	switch {
+	case err == nil:
+		n, err := strconv.Atoi(strings.TrimSpace(string(b)))
+		if err != nil || n != Format {
+			return false, config.Usagef("data: %q has data format %s, but this version of gemello reads format %d; use the version that wrote the directory, or choose another directory with --data",
+				shown, config.QuoteValue(strings.TrimSpace(string(b))), Format)
+		}
+		return true, nil
+	case !errors.Is(err, fs.ErrNotExist):
+		return false, config.Usagef("data: cannot read %q: %v; give this user read permission", shown, err)
+	}
+	if cutShort(entries) {
+		return false, config.Usagef("data: a restore into %q was interrupted; remove the directory and run gemello restore again", shown)
+	}
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !allowedWhenNew(e.Name()) }) {
+		return false, config.Usagef("data: %q contains files that do not belong to gemello; choose an empty or a new directory with --data", shown)
+	}
+	return false, nil
+}
+
+// allowedWhenNew reports whether a directory that has no format stamp yet may contain the entry.
+// The lock file remains from a first start that was interrupted.
+func allowedWhenNew(name string) bool {
+	return MadeByFileSystem(name) || name == LockFile || name == NodeNameFile
+}
+
+// cutShort reports whether a directory without a stamp is one that gemello restore
+// was filling: it sets the stamp at the end.
+func cutShort(entries []fs.DirEntry) bool {
+	some := false
+	for _, e := range entries {
+		switch e.Name() {
+		case "log", HubIDFile, HubKeyFile, PkiDir:
+			some = true
+		default:
+			if !allowedWhenNew(e.Name()) {
+				return false
+			}
+		}
+	}
+	return some
+}
+
+func (d *Dir) Join(elem ...string) string {
+	return filepath.Join(append([]string{d.Path}, elem...)...)
+}
+
+// Close gives the directory up. The lock file stays: removing it could take
+// away the lock of a process that has just come.
+func (d *Dir) Close() error { return d.lock.Close() }
+
+// AdminToken returns the bearer token of the admin API, made on first use.
+func (d *Dir) AdminToken() (string, error) {
+	b, err := d.secretFile(TokenFile, func() ([]byte, error) {
+		var raw [32]byte
+		rand.Read(raw[:])
+		return []byte(base64.RawURLEncoding.EncodeToString(raw[:]) + "\n"), nil
+	})
+	if err != nil {
+		return "", err
+	}
+	token := strings.TrimSpace(string(b))
+	if len(token) < 20 {
+		return "", config.Usagef("data: the admin token in %s must have at least 20 characters; remove the file, and the node will create a new token", d.Join(TokenFile))
+	}
+	return token, nil
+}
+
+// HubKey returns the key that seals secrets: the configured one, else the
+// directory's own, made on first use.
+func (d *Dir) HubKey(c *config.Config) ([]byte, error) {
+	if c.Secrets.Key != "" {
+		return config.ParseHubKey([]byte(c.Secrets.Key))
+	}
+	file := c.Secrets.KeyFile
+	var b []byte
+	var err error
+	if file != "" {
+		b, err = textfile.Read(file)
+	} else {
+		file = d.Join(HubKeyFile)
+		b, err = d.secretFile(HubKeyFile, func() ([]byte, error) {
+			key := make([]byte, config.HubKeyBytes)
+			rand.Read(key)
+			return key, nil
+		})
+	}
+	if err != nil {
+		return nil, c.Bad("secrets.key_file", file, "a readable key file", err.Error())
+	}
+	key, err := config.ParseHubKey(b)
+	if err != nil {
+		return nil, c.Bad("secrets.key_file", file, err.Error(), "restore the hub key that encrypted this hub's secrets")
+	}
+	return key, nil
+}
+
+// secretFile reads a file of the directory, or makes it with mode 0600.
+func (d *Dir) secretFile(name string, make func() ([]byte, error)) ([]byte, error) {
+	b, err := textfile.Read(d.Join(name))
+	if !errors.Is(err, fs.ErrNotExist) {
+		return b, err
+	}
+	if b, err = make(); err != nil {
+		return nil, err
+	}
+	return b, wholefile.Write(d.Join(name), b, 0o600)
+}
+
+// lockHeldError says that another process has the lock.
+type lockHeldError struct{ pid string }
+
+func (e *lockHeldError) Error() string { return "locked by process " + e.pid }
+
+// writePid notes the holder in its lock file, for the message that others show.
+func writePid(f *os.File) error {
+	if err := f.Truncate(0); err != nil {
+		return err
+	}
+	_, err := f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
+	return err
+}
+
+func readPid(f *os.File) string {
+	var b [32]byte
+	n, _ := f.ReadAt(b[:], 0)
+	if pid := strings.TrimSpace(string(b[:n])); pid != "" {
+		return pid
+	}
+	return "(unknown)"
+}

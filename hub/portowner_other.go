@@ -1,6 +1,0 @@
-//go:build !linux
-
-package hub
-
-// findPortOwner needs tools of the system's here; portOwner names them.
-func findPortOwner(string, int) (pid int, name string) { return 0, "" }
