@@ -48,8 +48,8 @@ func (b *burstEnd) reached(now time.Time, allocated, inUse int64) bool {
 // A sign-in allocates four to eight times as much as its connection keeps. The collector does not move
 // objects, so if thousands of devices connect between two collections, the objects that stay are
 // spread over pages that are mostly empty, and none of those pages can be returned to the system.
-// After a collection, the next connections fill the gaps. The step grows with the number of
-// connections, so the cost per connection stays constant.
+// After a collection, the next connections fill the gaps. In a large fleet, the step grows with the
+// number of connections, so the cost per connection stays constant.
 type fleetGrowth struct {
 	base      int   // lowest number of connections since the last collection
 	allocated int64 // total allocated bytes at the last collection
@@ -61,10 +61,13 @@ const (
 	leastGarbage = 16 << 20
 )
 
+// smallFleet is the number of connections up to which a collection is cheap.
+const smallFleet = 10_000
+
 // reached takes the number of open connections and the total bytes that the process has allocated.
 // It reports whether the caller should collect now.
 func (f *fleetGrowth) reached(connections int, allocated int64) bool {
-	if connections < f.base+max(leastGrowth, f.base/32) || allocated-f.allocated < leastGarbage {
+	if connections < f.base+max(leastGrowth, (f.base-smallFleet)/16) || allocated-f.allocated < leastGarbage {
 		f.base = min(f.base, connections)
 		return false
 	}
