@@ -35,6 +35,7 @@ type Env struct {
 	Monitor    *monitor.Endpoint // the handler of the metrics listener
 	Clock      *nodetime.Clock
 	Drain      *Drain
+	Extension  Extension
 	Adopt      bool
 	Version    string        // of the binary
 	SyncDelay  time.Duration // of the node's own log, to measure as on a slower disk

@@ -63,7 +63,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	if err := checkAlone(ctx, log, cfg, env.Adopt); err != nil {
 		return err
 	}
-	node, err := actors.Start(ctx, guard.Cores(actors.Options{
+	cores := guard.Cores(actors.Options{
 		Log: log, Cluster: startActors, Peers: joinHub(cfg, env, registry), Weight: cfg.Cluster.Weight, Zone: cfg.Cluster.Zone, Standbys: cfg.Cluster.Standbys,
 		Hub: cfg.Hub, Node: env.Node, Data: env.Data.Join(), Partitions: int32(cfg.Log.Partitions),
 		CommitEvery: time.Duration(cfg.Commit.Interval),
@@ -72,7 +72,11 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: webhookSender{poster, sealer}},
 		Logger: env.Logger, Registerer: registry,
 		FlushRecords: env.FlushRecords, NewTerm: env.NewTerm,
-	}), env.Adopt)
+	})
+	if env.Extension.Cores != nil {
+		env.Extension.Cores(&cores)
+	}
+	node, err := actors.Start(ctx, cores, env.Adopt)
 	if err != nil {
 		return startError(disk.because(err))
 	}

@@ -43,6 +43,9 @@ type Options struct {
 	// Ready is called once every listener is served.
 	Ready func(*datadir.RunInfo)
 
+	// Extension turns the node into an edge gateway.
+	Extension Extension
+
 	// SyncDelay and the following are for measurements and trials.
 	SyncDelay time.Duration
 	// Devices takes the place of what devices connect to, NewTerm that of how a core's
@@ -75,8 +78,11 @@ func Serve(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	defer data.Close()
+	if err := data.ClaimRole(o.Extension.Open != nil); err != nil {
+		return err
+	}
 	env := &Env{
-		Logger: logger, Data: data, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version,
+		Logger: logger, Data: data, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version, Extension: o.Extension,
 		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, Sink: o.Sink, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Net: o.Net,
 	}
 	if env.HubKey, err = data.HubKey(cfg); err != nil {

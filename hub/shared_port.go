@@ -13,14 +13,14 @@ import (
 type sharedPort struct {
 	devices, service, sockets, ready http.Handler
 	registrations                    http.Handler // of devices, to the provisioning service; may be nil
-	files                            *files.Files
+	files                            *files.Files // may be nil
 }
 
 func (p sharedPort) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.URL.Path == "/readyz":
 		p.ready.ServeHTTP(w, r)
-	case p.files.Handles(r):
+	case p.files != nil && p.files.Handles(r):
 		p.files.ServeHTTP(w, r)
 	case websocket.Handles(r):
 		p.sockets.ServeHTTP(w, r)

@@ -1,0 +1,52 @@
+package hub
+
+import (
+	"context"
+
+	actor "github.com/oklog/run"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/bridges"
+	"github.com/gemello/gemello/internal/pause"
+)
+
+// openBackground prepares the work that a node does without a client. The caller must call release
+// when that work has ended.
+func (n *nodeServers) openBackground(ctx context.Context) (release func(), err error) {
+	n.blobJobs = n.newBlobJobs()
+	n.bridges, err = bridges.New(ctx, bridges.Options{
+		Config: n.cfg, Node: n.node, NodeName: n.Env.Node, Now: n.Env.Clock.Now, Logger: n.Env.Logger, Registerer: n.registry,
+	})
+	if err != nil {
+		return nil, err
+	}
+	if release, err = n.openSinks(ctx); err != nil {
+		return nil, err
+	}
+	n.watch = newClusterWatch(n.Env.Logger)
+	n.watch.register(n.registry)
+	n.figures = n.newFigures()
+	return release, nil
+}
+
+// addBackground runs that work. The first task that returns stops the node.
+func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admin *api.Admin) {
+	ctx, stop := s.Context, func(error) { s.end() }
+	for _, task := range []func(context.Context){
+		func(ctx context.Context) { <-ctx.Done() },
+		func(ctx context.Context) { in.filters.follow(ctx, in.access.RecheckAddresses) },
+		func(ctx context.Context) {
+			ticker := pause.NewTicker(ctx, certificateCheck)
+			defer ticker.Stop()
+			n.cas.Watch(ctx, ticker.C)
+		},
+		n.policies.Follow, admin.Run, n.watchCluster, n.figures.Run, n.sinks.Run, n.files.Run, n.bridges.Run,
+	} {
+		g.Add(func() error { task(ctx); return nil }, stop)
+	}
+	g.Add(func() error { return n.node.Wait(ctx) }, stop)
+	g.Add(func() error { return n.blobJobs.Run(ctx) }, stop)
+	if n.role.Run != nil {
+		g.Add(func() error { return n.role.Run(ctx) }, stop)
+	}
+}

@@ -1,0 +1,107 @@
+package hub
+
+import (
+	"context"
+	"net"
+	"slices"
+	"time"
+
+	actor "github.com/oklog/run"
+
+	"github.com/gemello/gemello/device/ipfilter"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/ingest/amqp"
+	"github.com/gemello/gemello/ingest/amqp/peer"
+	"github.com/gemello/gemello/ingest/mqtt"
+)
+
+// intake holds the parts of a node that admit devices and speak their protocols.
+type intake struct {
+	limiter *gateway.Limiter
+	filters *ipFilters
+	access  *gateway.Hub
+	mqtt    *mqtt.Server
+	amqp    *amqp.Server
+}
+
+// openAccess prepares the checks that a device must pass: rate limits, IP filters and credentials.
+func (n *nodeServers) openAccess(ctx context.Context) (*intake, error) {
+	limiter, err := gateway.NewLimiter(&n.cfg.Throttle, n.registry)
+	if err != nil {
+		return nil, config.Usagef("throttle: %v", err)
+	}
+	limiter.Stopped, limiter.Elapsed = ctx.Done(), n.Env.Clock.Elapsed
+	configured, err := ipfilter.Parse(n.cfg.IPFilter)
+	if err != nil {
+		return nil, config.Usagef("ip_filter: %v", err)
+	}
+	filters, err := openIPFilters(n.node, configured, n.Env.Logger)
+	if err != nil {
+		return nil, err
+	}
+	audiences := slices.Concat(n.cfg.Hostnames, n.Env.Extension.Audiences)
+	access := gateway.New(n.node, audiences, n.policies, n.sealer, limiter, filters.Accepts(ipfilter.Devices), n.Env.Logger)
+	if n.cas, err = gateway.OpenDeviceCAs(n.cfg.TLS.DeviceCA, n.Env.Logger); err != nil {
+		return nil, config.Usagef("tls.device_ca: %v", err)
+	}
+	if err := n.cas.Revoke(n.cfg.TLS.DeviceRevoked); err != nil {
+		return nil, config.Usagef("tls.device_revoked: %v", err)
+	}
+	n.cas.Now, access.Now = n.Env.Clock.Now, n.Env.Clock.Now
+	access.TrustDeviceCAs(n.cas)
+	if err := n.registry.Register(legacyHandshakes(n.Env.Identity)); err != nil {
+		return nil, err
+	}
+	if err := n.registry.Register(n.Env.Listeners.Balancers.Metric()); err != nil {
+		return nil, err
+	}
+	n.refusals = newRefusedSignIns(n.Env.Clock.Now)
+	return &intake{limiter: limiter, filters: filters, access: access}, nil
+}
+
+// openProtocols creates the MQTT and AMQP servers for the node's role.
+func (n *nodeServers) openProtocols(in *intake) {
+	in.mqtt = mqtt.New(mqtt.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
+		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil})
+	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
+		Services: gateway.Services{Hub: in.access, Accepts: in.filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
+		Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
+		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
+		Limits: peer.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note}
+	if n.role.AMQP != nil {
+		n.role.AMQP(&o)
+	}
+	in.amqp = amqp.New(o)
+	n.node.ShareReaders(in.amqp)
+}
+
+// addDeviceListeners serves the MQTT and AMQP ports.
+func (n *nodeServers) addDeviceListeners(g *actor.Group, s *service, in *intake) {
+	for name, serve := range map[string]func(net.Listener) error{
+		"mqtts": func(l net.Listener) error { return in.mqtt.ServeTLS(l, n.Env.TLS.Clone()) },
+		"mqtt":  in.mqtt.Serve,
+		"amqps": func(l net.Listener) error { return in.amqp.ServeTLS(l, n.Env.TLS.Clone()) },
+	} {
+		if l := n.Env.Listeners.Named(name); l != nil {
+			for _, socket := range l.Sockets {
+				g.Add(func() error { return s.outlive(serve(socket)) }, func(error) {})
+			}
+		}
+	}
+	// Stopping a server closes its sockets, and also its WebSocket connections, which an HTTP server
+	// does not end.
+	g.Add(func() error { return n.vacate(s, in.mqtt, in.amqp) }, func(error) { stopGate(in.mqtt); stopGate(in.amqp) })
+}
+
+// gate is a server of connections that last.
+type gate interface {
+	Shutdown(ctx context.Context) error
+	Vacate(ctx context.Context, over time.Duration) error
+}
+
+func stopGate(g gate) {
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout/2)
+	defer cancel()
+	_ = g.Shutdown(ctx)
+}

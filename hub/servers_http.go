@@ -1,0 +1,147 @@
+package hub
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"slices"
+	"time"
+
+	actor "github.com/oklog/run"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/console"
+	"github.com/gemello/gemello/device/ipfilter"
+	"github.com/gemello/gemello/docs"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/hub/listen"
+	"github.com/gemello/gemello/ingest/https"
+	"github.com/gemello/gemello/ingest/websocket"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// sharedPort returns the handler of the HTTPS listener.
+func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, error) {
+	service, err := n.service(in.limiter, in.filters)
+	if err != nil {
+		return nil, err
+	}
+	devices := https.New(https.Options{Hub: n.role.Requests, Registrar: n.role.Registrar,
+		Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now, Refused: n.refusals.note})
+	sockets := &websocket.Handler{
+		Protocols: map[string]func(net.Conn){
+			"mqtt":      func(c net.Conn) { in.mqtt.ServeConn(c, "mqttws") },
+			"mqttv3.1":  func(c net.Conn) { in.mqtt.ServeConn(c, "mqttws") },
+			"AMQPWSB10": func(c net.Conn) { in.amqp.ServeConn(c, "amqpws") },
+		},
+		Reserve: n.Env.Listeners.Devices.Reserve,
+		Refused: n.refusals.noteSocket,
+	}
+	p := sharedPort{devices: devices, service: service, sockets: sockets,
+		ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}}
+	if n.role.Files {
+		p.files = n.files
+	}
+	if n.role.Registrar != nil {
+		p.registrations = http.HandlerFunc(devices.ServeRegistration)
+	}
+	if n.role.Service != nil {
+		p.service = n.role.Service(service)
+	}
+	return p, nil
+}
+
+// service is the interface that the SDKs of services know.
+func (n *nodeServers) service(limiter *gateway.Limiter, filters *ipFilters) (*api.Service, error) {
+	return api.NewService(api.ServiceOptions{
+		Hub: n.node, Methods: n.node, Commands: n.node, Files: n.node, Jobs: n.node, BlobJobs: n.blobJobs, Configurations: n.node,
+		Queries: n.node, Live: liveQueries{n.node}, Provisioning: n.provisioning.catalog,
+		Policies: n.policies, Sealer: n.sealer, Hostnames: n.cfg.Hostnames, Skew: gateway.ClockSkew,
+		Throttle: limiter, Accepts: filters.Accepts(ipfilter.Service),
+		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
+	})
+}
+
+// admin is the node's own interface.
+func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.Health) (*api.Admin, error) {
+	o := api.AdminOptions{
+		Stopping:  ctx.Done(),
+		Authority: n.Env.Identity, Users: n.accounts(),
+		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
+		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
+		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
+		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: newReferencesAdapter(n.node), Sinks: n.sinks, TopicManager: n.topicManager(),
+		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs,
+		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
+		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
+		Exports:    n.exportAdapter(),
+		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
+		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
+		Health: health, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
+		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(docs.Files),
+		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
+	}
+	if n.role.Admin != nil {
+		n.role.Admin(&o)
+	}
+	return api.NewAdmin(o)
+}
+
+// tlsOf is what a listener encrypts with: nil for the admin listener on loopback,
+// which alone may do without.
+func (n *nodeServers) tlsOf(name string) *tls.Config {
+	if l := n.Env.Listeners.Named(name); name == "admin" && l != nil && l.Loopback {
+		return nil
+	}
+	return n.Env.TLS
+}
+
+// addHTTP serves a handler on all sockets of a listener. The admin listener stays until the
+// node stops.
+func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Handler) {
+	l := n.Env.Listeners.Named(name)
+	if l == nil {
+		return
+	}
+	t := n.tlsOf(name)
+	patience, refused := listen.BodyPatience, n.refusals.noteHandshake
+	if name == "admin" {
+		patience, refused = listen.AdminBodyPatience, nil
+	}
+	for _, socket := range l.Sockets {
+		server := &http.Server{
+			Handler: listen.GuardHTTP(h, patience), ConnContext: listen.WithPlace, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
+			ErrorLog: listen.DiscardLog,
+		}
+		stop := func() {
+			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+			defer cancel()
+			if server.Shutdown(ctx) != nil {
+				server.Close()
+			}
+		}
+		if name != "admin" {
+			context.AfterFunc(s.accepting, stop)
+		}
+		g.Add(func() error {
+			if t != nil {
+				config := t.Clone()
+				config.NextProtos = []string{"http/1.1"}
+				return s.outlive(listen.ServeLenient(server, socket, config, refused))
+			}
+			return s.outlive(server.Serve(socket))
+		}, func(error) { stop() })
+	}
+}
+
+// adminHosts are the names that a request to the admin listener may carry.
+func adminHosts(cfg *config.Config) []string {
+	hosts := append(slices.Clone(cfg.Hostnames), "localhost", "127.0.0.1", "::1")
+	if host, _, err := net.SplitHostPort(cfg.Listeners.Admin); err == nil && host != "" {
+		hosts = append(hosts, host)
+	}
+	return hosts
+}
