@@ -137,7 +137,11 @@ func Endpoints(l *config.LogAddresses, sockets []net.Listener) []broker.Endpoint
 	return all
 }
 
-// ServeOn has the log serve all endpoints.
+// ServeOn has the log serve all endpoints. Without an endpoint, only this process can reach the log.
 func ServeOn(o *broker.Options, all []broker.Endpoint) {
+	if len(all) == 0 {
+		o.Listener = broker.NoSocket()
+		return
+	}
 	o.Listener, o.Advertise, o.More = all[0].Listener, all[0].Advertise, all[1:]
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -38,6 +39,9 @@ func kafkaPort(cfg *config.Config, env *Env) (topicapi.Port, error) {
 			Bootstrap: []string{kafkaTLSAddress(cfg, env.Listeners)}, TLS: true, CA: encodeCertificates(certs),
 			Mechanism: access.ScramSHA512, Embedded: true, LocalOnly: l.Loopback && cfg.Log.AdvertiseTLS == "",
 		}, err
+	}
+	if len(env.Listeners.Log) == 0 {
+		return topicapi.Port{}, fmt.Errorf("%w: this node has no Kafka port; set log.listen or log.listen_tls and restart the node", device.ErrArgument)
 	}
 	port := topicapi.Port{Embedded: true}
 	if cfg.Log.AuthFile != "" {

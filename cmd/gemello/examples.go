@@ -3,6 +3,7 @@ package main
 // examples are shown in the help of commands, as somebody would type them at a hub of the
 // README.
 var examples = map[string]string{
+	"edge run": "gemello edge run --data ./gw1 --hostname gw1.site --connection gw1.txt --hub-ca hub-ca.pem",
 	"serve": "gemello serve --demo\n" +
 		"gemello serve --data ./data\n" +
 		"gemello serve --data ./data --hostname hub.example.com\n" +

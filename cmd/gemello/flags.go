@@ -17,6 +17,7 @@ type configSource struct {
 	flags    map[string]*keyFlag
 	hostname string   // --hostname
 	kafka    []string // --kafka
+	gateway  bool     // the node is an edge gateway
 	app      *app
 }
 
@@ -24,14 +25,14 @@ type configSource struct {
 func newConfigSource(a *app, fs *pflag.FlagSet) *configSource {
 	s := &configSource{app: a}
 	fs.StringVar(&s.file, "config", "", "path to a YAML configuration file")
-	s.flags = configFlags(fs, func(string) bool { return true })
+	s.flags = configFlags(fs, config.Default(), func(key string) bool { return !config.IsGatewayOnly(key) })
 	fs.StringVar(&s.hostname, "hostname", "", "host name to use in connection strings; it becomes the first entry of --hostnames")
 	fs.StringSliceVar(&s.kafka, "kafka", nil, "addresses of Kafka brokers; short for --log.kafka")
 	return s
 }
 
 func (s *configSource) load() (*config.Config, error) {
-	from := config.Source{File: s.file, Flags: map[string][]string{}, Hostname: s.hostname, Kafka: s.kafka, LookupEnv: s.app.lookupEnv}
+	from := config.Source{Gateway: s.gateway, File: s.file, Flags: map[string][]string{}, Hostname: s.hostname, Kafka: s.kafka, LookupEnv: s.app.lookupEnv}
 	for path, f := range s.flags {
 		if f.texts != nil {
 			from.Flags[path] = f.texts
@@ -69,9 +70,9 @@ func (f *keyFlag) Type() string       { return f.kind }
 func (f *keyFlag) Set(s string) error { f.texts = append(f.texts, s); return nil }
 
 // configFlags declares a flag for every key that is wanted and not a secret.
-func configFlags(fs *pflag.FlagSet, wanted func(path string) bool) map[string]*keyFlag {
+func configFlags(fs *pflag.FlagSet, defaults *config.Config, wanted func(path string) bool) map[string]*keyFlag {
 	flags := make(map[string]*keyFlag)
-	for _, k := range config.Keys(config.Default()) {
+	for _, k := range config.Keys(defaults) {
 		if k.Secret || !wanted(k.Path) {
 			continue
 		}

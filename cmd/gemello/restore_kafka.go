@@ -25,7 +25,7 @@ func newKafkaSource(a *app, cmd *cobra.Command) *kafkaSource {
 	fs := cmd.Flags()
 	fs.StringVar(&s.file, "config", "", "with --kafka, read the log settings from this configuration file")
 	fs.StringSliceVar(&s.kafka, "kafka", nil, "restore into the Kafka cluster or \"gemello log\" process at these addresses instead of a data directory")
-	s.flags = configFlags(fs, func(path string) bool {
+	s.flags = configFlags(fs, config.Default(), func(path string) bool {
 		switch path {
 		case "log.kafka", "log.replication", "log.min_insync", "log.retention":
 			return true

@@ -33,7 +33,7 @@ func newServeCmd(a *app) *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	source := newConfigSource(a, cmd.Flags())
-	s := &server{app: a, drain: hub.NewDrain()}
+	s := &server{app: a, drain: hub.NewDrain(), run: hub.Serve}
 	cmd.Flags().BoolVar(&s.demo, "demo", false, "run a demo with simulated devices and sample pipelines; it uses a temporary data directory and free loopback ports")
 	cmd.Flags().IntVar(&s.nodes, "nodes", 0, "with --demo, run a cluster of this many nodes (2 to 5), each in a separate process that you can kill")
 	cmd.Flags().BoolVar(&s.adopt, "adopt", false, "use the hub's existing topics in Kafka, even though they were created by a node with a different data directory")
@@ -71,7 +71,7 @@ func newServeCmd(a *app) *cobra.Command {
 		if *printConfig {
 			return cfg.Print(a.stdout)
 		}
-		s.unknownVars = slices.DeleteFunc(config.UnknownVariables(a.environ()), func(name string) bool { return name == nodelist.DirVariable })
+		s.unknownVars = a.unknownVariables()
 		ctx, stop := s.untilDrained(cmd.Context())
 		defer stop()
 		if several {
@@ -89,7 +89,12 @@ func newServeCmd(a *app) *cobra.Command {
 	return cmd
 }
 
-// server is one run of gemello serve.
+// unknownVariables returns the environment variables that look like configuration keys but are none.
+func (a *app) unknownVariables() []string {
+	return slices.DeleteFunc(config.UnknownVariables(a.environ()), func(name string) bool { return name == nodelist.DirVariable })
+}
+
+// server is one run of gemello serve or gemello edge run.
 type server struct {
 	app         *app
 	demo, adopt bool
@@ -100,6 +105,7 @@ type server struct {
 	parent      parentFlag
 	unknownVars []string
 	drain       *hub.Drain
+	run         func(context.Context, hub.Options) error // runs the node as a hub or as a gateway
 }
 
 // serve runs the node and what accompanies it; the first to return ends all.
@@ -134,7 +140,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 		SyncDelay: s.syncDelay, FlushRecords: s.trial.flushRecords, FreeFile: s.trial.disk, Net: network,
 	}
 	fault(s.trial.fault).plant(&o)
-	g.Add(func() error { return hub.Serve(ctx, o) }, stop)
+	g.Add(func() error { return s.run(ctx, o) }, stop)
 	if s.demo && !bool(s.parent) {
 		g.Add(func() error {
 			select {

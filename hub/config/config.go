@@ -29,6 +29,7 @@ type Config struct {
 	Files     FilesConfig           `yaml:"files"`
 	Archive   ArchiveConfig         `yaml:"archive"`
 	Throttle  ThrottleConfig        `yaml:"throttle"`
+	Edge      EdgeConfig            `yaml:"edge"`
 	IPFilter  []string              `yaml:"ip_filter" usage:"IP filter rules for this node, such as 'accept 10.0.0.0/8' or 'reject 0.0.0.0/0 devices'; the first matching rule applies"`
 	Logging   LoggingConfig         `yaml:"logging"`
 	Pipelines []pipeline.Definition `yaml:"pipelines" usage:"pipelines to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
@@ -49,7 +50,7 @@ type Config struct {
 // embedded log on Listen.
 type LogConfig struct {
 	Kafka          []string  `yaml:"kafka" usage:"Kafka bootstrap brokers, each as HOST:PORT; if empty, the node runs its embedded Kafka-compatible log"`
-	Listen         Addresses `yaml:"listen" usage:"addresses on which the embedded log accepts Kafka clients; only loopback addresses are allowed unless log.auth_file is set"`
+	Listen         Addresses `yaml:"listen" usage:"addresses on which the embedded log accepts Kafka clients; only loopback addresses are allowed unless log.auth_file is set; if empty, there is no such port"`
 	Advertise      Addresses `yaml:"advertise" usage:"addresses (HOST:PORT) that the embedded log tells Kafka clients to connect to, one per address in log.listen; if empty, log.listen is used"`
 	ListenTLS      string    `yaml:"listen_tls" usage:"address of a second Kafka port of the embedded log, such as :9093, which uses TLS with the hub's certificate and requires clients to sign in; if empty, there is no such port"`
 	AdvertiseTLS   string    `yaml:"advertise_tls" usage:"address (HOST:PORT) that clients of log.listen_tls are told to connect to, for a port that is published under another number; if empty, they are told the name from hostnames that they have used"`
@@ -222,6 +223,7 @@ func Default() *Config {
 		Commands: defaultCommands(),
 		Files:    defaultFiles(),
 		Throttle: DefaultThrottle(),
+		Edge:     EdgeConfig{StoreBytes: 1 << 30},
 		Routing:  RoutingConfig{MaxRoutes: 100, MaxEndpoints: 10, MaxEnrichments: 10},
 		Logging:  LoggingConfig{Level: "info", Format: "text"},
 	}

@@ -17,6 +17,9 @@ import (
 // Source is where a configuration comes from: a flag wins over the environment, that
 // over the file, and that over the default.
 type Source struct {
+	// Gateway selects the defaults of an edge gateway.
+	Gateway bool
+
 	File      string              // YAML; empty: none
 	Flags     map[string][]string // what was given on the command line, by key
 	Hostname  string              // --hostname
@@ -27,6 +30,9 @@ type Source struct {
 // Load merges what there is, reads secrets and validates.
 func (s *Source) Load() (*Config, error) {
 	c := Default()
+	if s.Gateway {
+		c = DefaultGateway()
+	}
 	c.Origin = make(map[string]string)
 	if s.File != "" {
 		if err := c.readFile(s.File); err != nil {

@@ -35,13 +35,15 @@ type LogAddresses struct {
 	ListenKey, AdvertiseKey string
 	// Users tells that the log knows its users; one that does not stays on loopback.
 	Users bool
+	// Optional tells that the log can run without a port, because it is in the node's process.
+	Optional bool
 	// Remedy is what to do to listen elsewhere without users.
 	Remedy string
 }
 
 // Check returns what is wrong with the addresses.
 func (l *LogAddresses) Check() *Error {
-	if len(l.Listen) == 0 {
+	if len(l.Listen) == 0 && !l.Optional {
 		return &Error{Key: l.ListenKey, Allowed: "HOST:PORT, such as 127.0.0.1:9092"}
 	}
 	if n := len(l.Advertise); n > 0 && n != len(l.Listen) {
@@ -77,7 +79,7 @@ func isWildcard(host string) bool {
 // LogAddresses are those of the node's own log.
 func (c *Config) LogAddresses() *LogAddresses {
 	return &LogAddresses{
-		Listen: c.Log.Listen, Advertise: c.Log.Advertise, ListenKey: "log.listen", AdvertiseKey: "log.advertise", Users: c.Log.AuthFile != "",
+		Listen: c.Log.Listen, Advertise: c.Log.Advertise, ListenKey: "log.listen", AdvertiseKey: "log.advertise", Users: c.Log.AuthFile != "", Optional: true,
 		Remedy: "set log.auth_file to a users file (for a cluster, use 'gemello log' or Kafka instead of the embedded log)",
 	}
 }

@@ -93,9 +93,13 @@ var directions = []direction{
 		why: "the API calls interfaces that it declares; cmd connects them"},
 	{from: []string{"api/client"}, not: []string{"..."}, but: []string{"internal/printable"},
 		why: "it reaches a node over HTTP only, so commands and benchmarks can use it without linking the server"},
+	{from: []string{"...", "!cmd/...", "!edge/..."}, not: []string{"edge/..."},
+		why: "a gateway is built from the parts of a hub, and a hub knows gateways only by their protocol"},
+	{from: []string{"edge/...", "!edge", "!edge/edgetest"}, not: []string{"edge", "hub"},
+		why: "package edge connects the parts of a gateway to the node"},
 	{from: []string{"hub/config"}, not: []string{"hub", "actors", "api/..."},
 		why: "it is text and checks: what it configures reads it, not the other way round"},
-	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/..."}, not: []string{"bench/...", "cmd/...", "internal/hubtest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/sim", "internal/pgserver"},
+	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/...", "!edge/edgetest"}, not: []string{"bench/...", "cmd/...", "internal/hubtest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/sim", "internal/pgserver"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 

@@ -1,0 +1,40 @@
+package edge
+
+import (
+	"context"
+	"crypto/x509"
+	"log/slog"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/config"
+)
+
+// gateway holds the parts that make a node a gateway.
+type gateway struct {
+	config     *config.Config
+	logger     *slog.Logger
+	connection credential.ConnectionString // of the edge device
+	hubCAs     *x509.CertPool              // nil: the system's
+
+	tasks []func(context.Context) error // run until their context ends
+}
+
+// open creates the parts and puts them between the node and its devices.
+func (g *gateway) open(_ context.Context, _ *hub.Parts, role *hub.Role) error {
+	restrict(role)
+	role.Run = g.run
+	return nil
+}
+
+// run returns when ctx ends, or with the error of the first part that fails.
+func (g *gateway) run(ctx context.Context) error {
+	all, ctx := errgroup.WithContext(ctx)
+	for _, task := range g.tasks {
+		all.Go(func() error { return task(ctx) })
+	}
+	<-ctx.Done()
+	return all.Wait()
+}

@@ -1,0 +1,73 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// EdgeConfig holds the settings of an edge gateway. A hub ignores them.
+type EdgeConfig struct {
+	Connection string   `yaml:"connection" usage:"file that contains the connection string of the gateway's edge device"`
+	HubCA      string   `yaml:"hub_ca" usage:"PEM file with the CA certificates that verify the hub; if empty, the system's CAs are used"`
+	StoreBytes Size     `yaml:"store_bytes" usage:"maximum size of the messages that wait for the hub; beyond it, the oldest messages of the lowest priority are dropped"`
+	Allow      []string `yaml:"allow" usage:"options that give a container access to this machine and that deployments may use"`
+	Programs   string   `yaml:"programs" usage:"directory with the programs that deployments may run as process modules; if empty, no process module can run"`
+	Engine     string   `yaml:"engine" usage:"path of the socket of Docker or Podman; if empty, the usual paths are tried"`
+}
+
+// DefaultGateway returns the default configuration of an edge gateway: a small node without a Kafka
+// port. Waiting messages are kept in other topics than the device log, so the device log is short.
+func DefaultGateway() *Config {
+	c := Default()
+	c.Log.Listen, c.Log.Partitions, c.Log.Retention = nil, 1, Duration(minRetention)
+	c.Limits.TotalMemory, c.Limits.Memory = 256<<20, 32<<20
+	return c
+}
+
+// hubOnlyKeys are the keys and key prefixes that have no meaning on a gateway.
+var hubOnlyKeys = []string{
+	"cluster.", "log.kafka", "log.tls.", "log.sasl.", "log.replication", "log.min_insync", "log.partitions",
+	"files.", "archive.", "commands.", "routing.", "routes", "enrichments", "webhooks", "bridges",
+}
+
+// IsHubOnly reports whether a key has no meaning on a gateway.
+func IsHubOnly(key string) bool {
+	return slices.ContainsFunc(hubOnlyKeys, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+}
+
+// IsGatewayOnly reports whether a key has no meaning on a hub.
+func IsGatewayOnly(key string) bool { return strings.HasPrefix(key, "edge.") }
+
+// ValidateGateway checks what a gateway requires beyond [Config.Validate]. A key of a hub is accepted
+// with its default value, so that the output of --print-config can be used as a file.
+func (c *Config) ValidateGateway() error {
+	if c.Edge.Connection == "" {
+		return Usagef("--connection is required; on the hub, run 'gemello device create ID --edge' and save the output of 'gemello connection-string --device ID' in a file")
+	}
+	values, defaults := leafTexts(c), leafTexts(DefaultGateway())
+	lists := map[string]int{"routes": len(c.Routes), "enrichments": len(c.Enrichments), "webhooks": len(c.Webhooks), "bridges": len(c.Bridges)}
+	for _, key := range slices.Sorted(maps.Keys(c.Origin)) {
+		if IsHubOnly(key) && (values[key] != defaults[key] || lists[key] > 0) {
+			return Usagef("%s: %s cannot be used on an edge gateway, which is a single node that takes its routes from the deployment; remove the setting", c.Origin[key], key)
+		}
+	}
+	return nil
+}
+
+func leafTexts(c *Config) map[string]string {
+	texts := make(map[string]string)
+	for _, k := range Keys(c) {
+		texts[k.Path] = LeafText(k.Value)
+	}
+	return texts
+}
+
+func (c *Config) validateEdge() error {
+	if c.Edge.StoreBytes < minEdgeStore {
+		return c.Bad("edge.store_bytes", c.Edge.StoreBytes.String(), "a size of at least 64KiB", "")
+	}
+	return nil
+}
+
+const minEdgeStore = 64 << 10
