@@ -34,6 +34,10 @@ type Identities interface {
 	// EnsureModules names all modules that need an identity, and creates the identities that are
 	// missing on the hub and on the gateway. It needs the hub only if an identity is missing.
 	EnsureModules(ctx context.Context, ids []string) error
+	// PruneModules deletes the identities that EnsureModules has created, except those in keep.
+	PruneModules(ctx context.Context, keep []string) error
+	// ModulesChanged returns a channel that is closed when an identity of a module changes.
+	ModulesChanged() <-chan struct{}
 	ModuleKey(ctx context.Context, id string) (generationID string, key credential.Key, err error)
 }
 
@@ -131,8 +135,10 @@ func (a *Agent) Run(ctx context.Context) {
 		all.Go(func() { h.client.Run(ctx) })
 		all.Go(func() { a.follow(ctx, h) })
 	}
+	identitiesChanged := a.o.Identities.ModulesChanged()
 	// Reports wait for the restore, or they would first claim that there are no modules.
 	a.restore(ctx)
+	all.Go(func() { a.supervisor.followIdentities(ctx, identitiesChanged) })
 	all.Go(func() { a.supervisor.run(ctx) })
 	all.Go(func() { a.report(ctx, a.agent, a.agentDocument) })
 	all.Go(func() { a.report(ctx, a.hub, a.hubDocument) })

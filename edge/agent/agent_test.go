@@ -44,8 +44,12 @@ func TestFirstDeploymentIsAppliedAndReported(t *testing.T) {
 		}
 
 		s.deploy("one", "b=b:1", "c=c:1")
-		s.expectSteps("pull c:1, identities [c], stop a:1, start c:1, remove a")
+		s.expectSteps("pull c:1, identities [c], stop a:1, start c:1, remove a, keep identities [b c]")
 		s.expectReported(agentID, "modules.a", "<nil>", "modules.c.runtimeStatus", "running")
+
+		s.change(func() { s.recreated = "c" })
+		s.pass(time.Second)
+		s.expectSteps("stop c:1, start c:1")
 	})
 }
 

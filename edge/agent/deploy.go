@@ -217,7 +217,15 @@ func (a *Agent) commit(ctx context.Context) error {
 		return fmt.Errorf("the deployment runs, but cannot be saved for the next start: %w", err)
 	}
 	a.saved = a.current.documents
+	names := a.current.names()
+	dropsModules := slices.ContainsFunc(a.unused, func(m manifest.Module) bool { return !slices.Contains(names, m.Name) })
 	a.tidy(ctx)
+	// The hub allows a device only so many modules. If this fails, the next pruning makes up for it.
+	if dropsModules {
+		if err := within(ctx, func(ctx context.Context) error { return a.o.Identities.PruneModules(ctx, names) }); err != nil && ctx.Err() == nil {
+			a.events.add(slog.LevelWarn, manifest.AgentID, "cannot delete the identities of dropped modules on the hub", "err", err)
+		}
+	}
 	return nil
 }
 

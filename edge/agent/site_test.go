@@ -40,6 +40,7 @@ type site struct {
 	patches     map[string]int
 	steps       []string // what the agent has done
 	routes      string
+	recreated   string // the module whose identity has a new generation
 	identities  []string
 	instances   map[string]*instance
 	broken      map[string]string // by image: the step that fails
@@ -253,8 +254,16 @@ func (s *site) EnsureModules(_ context.Context, modules []string) (err error) {
 	return err
 }
 
-func (*site) ModuleKey(context.Context, string) (string, credential.Key, error) {
-	return "42", credential.Key{}, nil
+func (s *site) PruneModules(_ context.Context, keep []string) error {
+	s.step("keep identities %v", keep)
+	return nil
+}
+
+func (s *site) ModulesChanged() <-chan struct{} { return s.changed.next() }
+
+func (s *site) ModuleKey(_ context.Context, module string) (generation string, _ credential.Key, _ error) {
+	s.with(func() { generation = map[bool]string{false: "42", true: "43"}[module == s.recreated] })
+	return generation, credential.Key{}, nil
 }
 
 type sockets struct{}

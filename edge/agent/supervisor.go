@@ -49,7 +49,7 @@ type supervisor struct {
 }
 
 type run struct {
-	kind     manifest.Type
+	spec     driver.Spec
 	instance driver.Instance
 	stop     context.CancelFunc
 }
@@ -143,16 +143,46 @@ func (s *supervisor) recover(ctx context.Context, a manifest.Agent) {
 				specs = append(specs, spec)
 			}
 			adopted, err := s.o.Drivers[kind].Recover(step, specs)
-			for name, instance := range adopted {
-				s.update(func(now time.Time) {
-					s.machine.Adopt(now, name)
-					s.watch(ctx, name, kind, instance)
-				})
+			for _, spec := range specs {
+				if instance := adopted[spec.Module.Name]; instance != nil {
+					s.update(func(now time.Time) {
+						s.machine.Adopt(now, spec.Module.Name)
+						s.watch(ctx, spec, instance)
+					})
+				}
 			}
 			return err
 		})
 		if err != nil && ctx.Err() == nil {
 			s.events.add(slog.LevelWarn, manifest.AgentID, "cannot look for modules that an earlier run left", "type", kind, "err", err)
+		}
+	}
+}
+
+// followIdentities restarts each running module whose identity has been deleted and created again.
+// The module could not sign in any more with the generation ID in its environment.
+func (s *supervisor) followIdentities(ctx context.Context, changed <-chan struct{}) {
+	for {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+		changed = s.o.Identities.ModulesChanged()
+		for _, state := range s.states() {
+			name := state.Module.Name
+			generation, _, err := s.o.Identities.ModuleKey(ctx, name)
+			if err != nil || state.Status != lifecycle.Running {
+				continue
+			}
+			var restarts bool
+			s.update(func(time.Time) {
+				r := s.runs[name]
+				restarts = r != nil && r.spec.GenerationID != generation && s.machine.Restart(name)
+			})
+			if restarts {
+				s.events.add(slog.LevelInfo, manifest.AgentID, "restarting a module because its identity was created again", "module", name)
+			}
 		}
 	}
 }
@@ -180,7 +210,7 @@ func (s *supervisor) prepare(ctx context.Context, m manifest.Module, registries 
 // remove deletes what is left of a module that has stopped.
 func (s *supervisor) remove(ctx context.Context, m manifest.Module) error {
 	s.mu.Lock()
-	if r := s.runs[m.Name]; r != nil && r.kind == m.Type {
+	if r := s.runs[m.Name]; r != nil && r.spec.Module.Type == m.Type {
 		delete(s.runs, m.Name)
 	}
 	s.mu.Unlock()
@@ -194,7 +224,7 @@ func (s *supervisor) remove(ctx context.Context, m manifest.Module) error {
 // start carries out a start effect.
 func (s *supervisor) start(ctx context.Context, e lifecycle.Effect) {
 	name := e.Module.Name
-	instance, err := s.launch(ctx, e)
+	spec, instance, err := s.launch(ctx, e)
 	if err != nil && ctx.Err() != nil {
 		return
 	}
@@ -202,7 +232,7 @@ func (s *supervisor) start(ctx context.Context, e lifecycle.Effect) {
 		if err != nil {
 			err = &manifest.Error{Code: manifest.Code(err), Cause: describe(err.Error(), s.registries, maxOutcomeText)}
 		} else {
-			s.watch(ctx, name, e.Module.Type, instance)
+			s.watch(ctx, spec, instance)
 		}
 		s.machine.Started(now, name, err)
 	})
@@ -214,7 +244,7 @@ func (s *supervisor) start(ctx context.Context, e lifecycle.Effect) {
 	s.events.add(slog.LevelInfo, manifest.AgentID, "module started", "module", name)
 }
 
-func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Instance, error) {
+func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Spec, driver.Instance, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if e.Retry && s.check(e.Module) == nil {
@@ -229,9 +259,10 @@ func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Ins
 	}
 	spec, err := s.spec(ctx, e.Module)
 	if err != nil {
-		return nil, err
+		return spec, nil, err
 	}
-	return s.o.Drivers[e.Module.Type].Start(ctx, spec)
+	instance, err := s.o.Drivers[e.Module.Type].Start(ctx, spec)
+	return spec, instance, err
 }
 
 // spec gives a module its identity, socket and variables. It checks the module each time, so that
@@ -272,9 +303,10 @@ func (s *supervisor) spec(ctx context.Context, m manifest.Module) (driver.Spec, 
 }
 
 // watch starts the goroutine that waits for an instance and stops it. The lock must be held.
-func (s *supervisor) watch(ctx context.Context, name string, kind manifest.Type, instance driver.Instance) {
+func (s *supervisor) watch(ctx context.Context, spec driver.Spec, instance driver.Instance) {
+	name := spec.Module.Name
 	wanted, stop := context.WithCancel(ctx)
-	s.runs[name] = &run{kind: kind, instance: instance, stop: stop}
+	s.runs[name] = &run{spec: spec, instance: instance, stop: stop}
 	s.instances.Go(func() {
 		defer stop()
 		exit, err := instance.Wait(wanted)
@@ -282,7 +314,7 @@ func (s *supervisor) watch(ctx context.Context, name string, kind manifest.Type,
 		if err != nil {
 			grace := stopGrace
 			if ctx.Err() != nil {
-				if kind == manifest.Pipeline {
+				if spec.Module.Type == manifest.Pipeline {
 					return // a pipeline stops and resumes with the node
 				}
 				grace = shutdownGrace
