@@ -1,0 +1,140 @@
+package inputs
+
+import (
+	"context"
+	"time"
+
+	"github.com/gemello/gemello/edge/forward"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// longestSleep bounds the wait for a message to expire, because the clock may be corrected meanwhile.
+const longestSleep = time.Hour
+
+// tidy drops and deletes records. It returns after how long it must run again even if nothing
+// happens, or 0 if it need not.
+func (q *queue) tidy(ctx context.Context) (again time.Duration, err error) {
+	if p, piped := q.progress(); piped {
+		return q.tidyPiped(ctx, p)
+	}
+	s := q.s
+	var evicted int64
+	err = q.walk(ctx, func(r *eventlog.Record) bool {
+		m := forward.Decode(r)
+		left := s.o.ExpiresIn(&m)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		o := full
+		switch {
+		case r.Offset < q.head: // the module has answered meanwhile
+		case left <= 0:
+			o = expired
+		case q.lacksRoomLocked(evicted > 0):
+			evicted++
+		default:
+			if m.TTL > 0 {
+				again = min(left, longestSleep)
+			}
+			return false
+		}
+		q.settleLocked(r.Offset, forward.Size(r), o)
+		return true
+	})
+	if err != nil {
+		return 0, err
+	}
+	if evicted > 0 && time.Since(q.warned) > time.Hour {
+		q.warned = time.Now()
+		s.o.Logger.Warn("dropping the oldest messages of a module's input, because the inputs are full; check that the module reads the input, or raise edge.store_bytes",
+			"module", q.module, "input", q.input)
+	}
+	err = q.deleteBefore(ctx, q.position())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if largest, excess := s.excessLocked(); excess > 0 {
+		signal(largest.wake)
+	}
+	return again, err
+}
+
+// lacksRoomLocked reports whether the queue must give up records. A queue that has begun to do so
+// frees a little more than it must, so that queues of the same size need not take turns for each record.
+func (q *queue) lacksRoomLocked(begun bool) bool {
+	largest, excess := q.s.excessLocked()
+	margin := int64(0)
+	if begun {
+		margin = q.s.o.MaxBytes / slack
+	}
+	return excess+margin > 0 && q.sizeLocked()+margin >= largest.sizeLocked()
+}
+
+func (q *queue) progress() (Progress, bool) {
+	if q.s.o.Pipelines == nil {
+		return Progress{}, false
+	}
+	return q.s.o.Pipelines.Progress(q.topic)
+}
+
+// tidyPiped is tidy for an input that a pipeline reads.
+//
+// Processed records stay while open windows depend on them, so that a changed query can recompute
+// its windows. If room is short, they stay only until the pipeline has saved its state. Unread
+// records cannot be deleted under a running pipeline, so a pipeline that is too far behind is ended.
+func (q *queue) tidyPiped(ctx context.Context, p Progress) (again time.Duration, err error) {
+	s := q.s
+	err = q.walk(ctx, func(r *eventlog.Record) bool {
+		if r.Offset >= p.Position {
+			return false
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		size := forward.Size(r)
+		q.settleLocked(r.Offset, size, delivered)
+		if n := len(q.kept); n == 0 || q.kept[n-1].bytes > s.o.MaxBytes/slack {
+			q.kept = append(q.kept, stretch{})
+		}
+		last := &q.kept[len(q.kept)-1]
+		last.next, last.bytes, q.keptBytes = r.Offset+1, last.bytes+size, q.keptBytes+size
+		return true
+	})
+	if err != nil {
+		return 0, err
+	}
+	s.mu.Lock()
+	head, short, overrun := q.head, q.lacksRoomLocked(false), q.waitingBytes > 2*s.o.MaxBytes
+	if short || q.waiting > 0 {
+		again = s.tidyEvery
+	}
+	s.mu.Unlock()
+	switch {
+	case overrun:
+		return again, s.o.Pipelines.Overrun(ctx, q.module)
+	case short:
+		s.o.Pipelines.Save(q.topic, p.Position)
+		return again, q.deleteBefore(ctx, min(head, p.Saved))
+	}
+	return again, q.deleteBefore(ctx, min(head, p.Needed))
+}
+
+// walk calls visit for the waiting records, oldest first, until it returns false.
+func (q *queue) walk(ctx context.Context, visit func(*eventlog.Record) bool) error {
+	s := q.s
+	s.mu.Lock()
+	next, end, waiting := q.head, q.end, q.waiting
+	s.mu.Unlock()
+	if waiting == 0 {
+		return nil
+	}
+	cursor := s.o.Log.NewCursor(q.topic, 0, next)
+	defer cursor.Close()
+	for {
+		r, err := cursor.Peek(ctx, end)
+		if r == nil {
+			return err
+		}
+		if !visit(r) {
+			return nil
+		}
+		cursor.MoveTo(r.Offset + 1)
+	}
+}
