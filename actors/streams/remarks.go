@@ -118,12 +118,12 @@ func (s *Status) Remarks() []string {
 // RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
 func (s *Status) RecordRemarks() (list []string) {
-	var strays, untimed, others, unread int64
+	var strays, untimed, others, unread, forwarded int64
 	reason, unreadable := "", ""
 	for i := range s.Partitions {
 		f := &s.Partitions[i].Figures
 		strays, untimed, others = strays+f.KeyMismatch, untimed+f.TsInvalid, others+f.OtherDevice
-		reason = cmp.Or(reason, f.TsReason)
+		reason, forwarded = cmp.Or(reason, f.TsReason), forwarded+f.GatewayAdjusted
 		unread, unreadable = unread+f.Malformed+f.TooLarge, cmp.Or(unreadable, f.Unreadable)
 	}
 	if s.Upgrade != "" {
@@ -137,6 +137,10 @@ func (s *Status) RecordRemarks() (list []string) {
 	}
 	if untimed > 0 {
 		list = append(list, fmt.Sprintf("%s had no valid event time and went to the dead-letter topic: %s", plural(untimed, "record"), reason))
+	}
+	if forwarded > 0 {
+		list = append(list, fmt.Sprintf("the event time of %s from an edge gateway was adjusted, so a backlog may be counted in the wrong windows; "+
+			"use TIMESTAMP BY with OVER, set on_late and on_out_of_order to accept, and add GRACE, as in docs/guides/edge-event-time.md", plural(forwarded, "message")))
 	}
 	if others > 0 {
 		list = append(list, fmt.Sprintf("in %s, the deviceId in the payload differs from the device that sent the message; the column deviceId is the sender, so write payload.deviceId to read the payload field",

@@ -15,19 +15,29 @@ func (rn *Runner) RequireUpgrade(pipeline, feature string) error {
 	if rn.Settings.GraphsReady() {
 		return nil
 	}
+	return upgradeError(pipeline, feature)
+}
+
+func upgradeError(pipeline, feature string) error {
 	return fmt.Errorf("pipeline %q: %s cannot be used until all nodes are upgraded; finish the upgrade, then try again: %w", pipeline, feature, pipelines.ErrDefinition)
 }
 
 // checkUpgrade refuses a definition during a rolling upgrade if a node with the previous build would
 // ignore one of its settings or could not compile its query.
 func (rn *Runner) checkUpgrade(d *pipelines.Definition) error {
+	if rn.Settings.GraphsReady() && rn.Settings.EdgeReady() {
+		return nil
+	}
+	t, _ := rn.topicsOf(d) // the caller reports why it does not compile
+	if len(t.plans[0]) > 0 && t.plans[0][0].ReadsCreationTime {
+		return upgradeError(d.Name, "IoTHub.CreationTimeUtc")
+	}
 	if rn.Settings.GraphsReady() {
 		return nil
 	}
 	if member := newMember(d); member != "" {
 		return rn.RequireUpgrade(d.Name, "the setting "+member)
 	}
-	t, _ := rn.topicsOf(d) // the caller reports why it does not compile
 	for _, q := range slices.Concat(t.plans[:]...) {
 		if q.NewFeature != "" {
 			return rn.RequireUpgrade(d.Name, q.NewFeature)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -32,7 +33,7 @@ func addFigures(a, b *partition.PipelineFigures) {
 		{&a.Adjusted, b.Adjusted}, {&a.Dropped, b.Dropped}, {&a.PastGrace, b.PastGrace}, {&a.TsInvalid, b.TsInvalid},
 		{&a.RowErrors, b.RowErrors}, {&a.DeadLetters, b.DeadLetters}, {&a.KeyMismatch, b.KeyMismatch},
 		{&a.NoWindow, b.NoWindow}, {&a.OtherDevice, b.OtherDevice}, {&a.IdleTicks, b.IdleTicks}, {&a.StateBytes, b.StateBytes}, {&a.Work, b.Work},
-		{&a.Malformed, b.Malformed}, {&a.TooLarge, b.TooLarge},
+		{&a.Malformed, b.Malformed}, {&a.TooLarge, b.TooLarge}, {&a.GatewayAdjusted, b.GatewayAdjusted},
 	} {
 		*sum.to += sum.more
 	}
@@ -66,7 +67,7 @@ func (c *Core) countRefused(r *partition.Record, reason, detail string) {
 }
 
 // count adds what the policies have made of a record.
-func count(f *partition.PipelineFigures, v windows.Verdict) {
+func count(f *partition.PipelineFigures, r *partition.Record, v windows.Verdict) {
 	if v == (windows.Verdict{}) {
 		return
 	}
@@ -81,6 +82,9 @@ func count(f *partition.PipelineFigures, v windows.Verdict) {
 	}
 	if v.Ruling == windows.Adjusted || v.Ruling == windows.Clamped {
 		f.Adjusted++
+		if v.Ruling == windows.Adjusted && r.Header(device.HeaderGateway) != nil {
+			f.GatewayAdjusted++
+		}
 	}
 }
 

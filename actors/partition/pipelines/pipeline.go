@@ -132,7 +132,7 @@ func (p *pipeline) apply(r *partition.Record) error {
 		}
 	}
 	ts, v := p.timeline.Admit(over, event, arrival)
-	count(&p.figures, v)
+	count(&p.figures, r, v)
 	if len(p.core.watches) > 0 {
 		p.core.sample(p, r, event, arrival, v)
 	}

@@ -92,7 +92,7 @@ func (s *shared) admit(r *partition.Record) {
 		return
 	}
 	s.ts, s.verdict = s.timeline.Admit(nil, s.event, arrival)
-	count(&s.figures, s.verdict)
+	count(&s.figures, r, s.verdict)
 	if len(s.core.watches) > 0 {
 		s.core.sample(p, r, s.event, arrival, s.verdict)
 	}
