@@ -1,0 +1,141 @@
+package pipelines
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
+)
+
+// settings are those of a pipeline module.
+type settings struct {
+	// definition lacks the name, the topics and the content of the files.
+	definition            pipeline.Definition
+	query                 *file // nil: the query is in the definition
+	functions, references map[string]file
+}
+
+// file is a file on the hub.
+type file struct {
+	Name   string `json:"file"` // informs the user, and suggests the format of reference data
+	SHA256 string `json:"sha256"`
+}
+
+// parseSettings reads the settings of a module. Their names are those of the admin API, and ignore
+// case and underscores. The error is made by manifest.Unreadable.
+func parseSettings(raw json.RawMessage) (*settings, error) {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(raw, &members) != nil {
+		return nil, manifest.Unreadable("settings must be an object with a query")
+	}
+	s := &settings{definition: pipeline.Definition{Late: pipeline.DefaultLate, Early: pipeline.DefaultEarly, Messages: true}}
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		if err := s.set(strings.ToLower(strings.ReplaceAll(name, "_", "")), members[name]); err != nil {
+			return nil, manifest.Unreadable("settings.%.64s: %v", name, err)
+		}
+	}
+	s.definition = s.definition.EnsureDefaults()
+	check := s.definition
+	if check.Name = "module"; s.query != nil {
+		check.Query = "in a file"
+	}
+	if err := check.Validate(); err != nil {
+		return nil, manifest.Unreadable("settings.%v", err)
+	}
+	return s, nil
+}
+
+// set reads one setting, whose name is in lower case.
+func (s *settings) set(name string, value json.RawMessage) (err error) {
+	d := &s.definition
+	texts := map[string]*string{"onlate": &d.OnLate, "onoutoforder": &d.OnOutOfOrder, "onearly": &d.OnEarly, "delimiter": &d.Delimiter}
+	spans := map[string]*windows.Tick{"late": &d.Late, "outoforder": &d.OutOfOrder, "early": &d.Early, "grace": &d.Grace}
+	payload := map[string]any{"format": &d.Format, "header": &d.Header, "columns": &d.Columns}
+	switch {
+	case name == "image", name == "createoptions": // tools for Azure add them to every module
+	case name == "query":
+		if json.Unmarshal(value, &d.Query) != nil {
+			s.query = new(file)
+			*s.query, err = parseFile(value)
+		}
+	case name == "functions":
+		s.functions, err = parseFiles(value, pipeline.MaxFunctions)
+	case name == "references":
+		s.references, err = parseFiles(value, pipeline.MaxReferences)
+	case payload[name] != nil:
+		err = json.Unmarshal(value, payload[name])
+	case texts[name] != nil:
+		if json.Unmarshal(value, texts[name]) != nil {
+			err = errors.New("the value must be a string")
+		}
+	case spans[name] != nil:
+		var text string
+		if json.Unmarshal(value, &text) != nil {
+			return errors.New(`the value must be a duration such as "5s"`)
+		}
+		span, err := duration.Parse(text)
+		if err != nil {
+			return manifest.Unreadable("invalid value %.64q; expected %v", text, err)
+		}
+		*spans[name] = windows.Ticks(span)
+	default:
+		err = errors.New("unknown setting; a pipeline has query, functions, references, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, format, delimiter, header and columns")
+	}
+	return err
+}
+
+func parseFiles(value json.RawMessage, most int) (map[string]file, error) {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(value, &members) != nil || len(members) > most {
+		return nil, manifest.Unreadable(`the value must be an object with at most %d members such as "NAME": {"file": "FILE"}`, most)
+	}
+	files := map[string]file{}
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		var err error
+		if files[name], err = parseFile(members[name]); err != nil {
+			return nil, manifest.Unreadable("%.64q: %v", name, err)
+		}
+	}
+	return files, nil
+}
+
+func parseFile(value json.RawMessage) (f file, err error) {
+	d := json.NewDecoder(bytes.NewReader(value))
+	d.DisallowUnknownFields()
+	switch err := d.Decode(&f); {
+	case err != nil, f == file{}:
+		return f, errors.New(`a file must be an object such as {"file": "FILE"}`)
+	case f.SHA256 == "":
+		return f, manifest.Unreadable(`the file %.128q has no sha256; deploy with "gemello edge deploy", which uploads the file to the hub`, f.Name)
+	case !isHash(f.SHA256):
+		return f, manifest.Unreadable("the sha256 %.80q is not 64 hexadecimal digits in lower case", f.SHA256)
+	}
+	f.Name = cmp.Or(pipeline.BaseName(f.Name), f.SHA256)
+	return f, nil
+}
+
+func isHash(text string) bool {
+	return len(text) == 2*sha256.Size && strings.Trim(text, "0123456789abcdef") == ""
+}
+
+// hashes returns the SHA-256 of each file that the module needs.
+func (s *settings) hashes() (all []string) {
+	if s.query != nil {
+		all = append(all, s.query.SHA256)
+	}
+	for _, files := range []map[string]file{s.functions, s.references} {
+		for _, f := range files {
+			all = append(all, f.SHA256)
+		}
+	}
+	return all
+}
