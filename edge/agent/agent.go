@@ -127,7 +127,7 @@ func New(o Options) *Agent {
 }
 
 // Run starts the last good deployment and then follows the twins. When ctx ends, Run stops the
-// modules that run outside the gateway's process, and returns.
+// modules and returns.
 func (a *Agent) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()

@@ -314,9 +314,6 @@ func (s *supervisor) watch(ctx context.Context, spec driver.Spec, instance drive
 		if err != nil {
 			grace := stopGrace
 			if ctx.Err() != nil {
-				if spec.Module.Type == manifest.Pipeline {
-					return // a pipeline stops and resumes with the node
-				}
 				grace = shutdownGrace
 			}
 			exit = end(context.WithoutCancel(ctx), instance, grace, told, err)
