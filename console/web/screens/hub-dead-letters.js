@@ -25,6 +25,7 @@ export const meanings = {
   control: 'The hub could not apply a change that is stored in the device log.',
   device_disabled: 'The message arrived after its device was disabled, so it was not routed.',
   device_deleted: 'The message arrived after its device or module was deleted, so it was not routed.',
+  device_foreign: 'An edge gateway forwarded the message, but the device is not a child of that gateway.',
   command: 'A cloud-to-device message was rejected, expired or reached the maximum delivery count.',
   webhook: 'A webhook rejected the message, or all delivery attempts failed. Check the log of the receiving server.',
   unknown_device: 'An MQTT bridge received a message for a device that is not registered in this hub.',
