@@ -28,7 +28,7 @@ func Default() Plan {
 }
 
 // longestHubName stands in for the node's name when the length of a topic name is checked.
-const longestHubName = "123456789012345678901234567890123456789012345678901234567890123"
+const longestHubName = "1234567890123456789012345678901234567890123456789012345678901234"
 
 // Compile checks the routes of a deployment. The error is a *manifest.Error with the code 400.
 //
