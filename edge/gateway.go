@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/x509"
 	"log/slog"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 )
@@ -19,14 +21,26 @@ type gateway struct {
 	connection credential.ConnectionString // of the edge device
 	hubCAs     *x509.CertPool              // nil: the system's
 
+	uplink *uplink.Client
+
 	tasks []func(context.Context) error // run until their context ends
 }
 
 // open creates the parts and puts them between the node and its devices.
-func (g *gateway) open(_ context.Context, _ *hub.Parts, role *hub.Role) error {
+func (g *gateway) open(_ context.Context, p *hub.Parts, role *hub.Role) error {
 	restrict(role)
+	g.openUplink(p)
 	role.Run = g.run
 	return nil
+}
+
+func (g *gateway) openUplink(p *hub.Parts) {
+	keepAlive := time.Duration(g.config.Edge.KeepAlive)
+	g.uplink = uplink.New(uplink.Options{
+		Connection: g.connection, RootCAs: g.hubCAs, KeepAlive: keepAlive, MaxBackoff: keepAlive * 3 / 2,
+		Now: p.Clock.Now, Logger: g.logger, Registerer: p.Registerer,
+	})
+	g.tasks = append(g.tasks, g.uplink.Run)
 }
 
 // run returns when ctx ends, or with the error of the first part that fails.

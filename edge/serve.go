@@ -3,10 +3,11 @@ package edge
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"log/slog"
-	"net"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/textfile"
@@ -29,8 +30,12 @@ func Serve(ctx context.Context, o hub.Options) error {
 	if g.hubCAs, err = readHubCAs(o.Config.Edge.HubCA); err != nil {
 		return err
 	}
-	o.Extension = hub.Extension{Audiences: hubNames(g.connection.HostName), Open: g.open}
-	return hub.Serve(ctx, o)
+	host, _ := uplink.SplitHost(g.connection.HostName)
+	o.Extension = hub.Extension{Audiences: []string{g.connection.HostName, host}, Open: g.open}
+	if err = hub.Serve(ctx, o); errors.Is(err, uplink.ErrNotEdge) {
+		return config.Usagef("%v", err)
+	}
+	return err
 }
 
 // readConnection reads the connection string of the gateway's edge device.
@@ -41,13 +46,11 @@ func readConnection(file string) (credential.ConnectionString, error) {
 		return credential.ConnectionString{}, config.Usagef("--connection: %v; %s", err, remedy)
 	}
 	c, err := credential.ParseConnectionString(text)
-	switch {
-	case err != nil:
+	if err != nil {
 		return c, config.Usagef("--connection: %s: %v; %s", file, err, remedy)
-	case c.DeviceID == "" || c.ModuleID != "" || c.KeyName != "" || c.Key.IsZero():
-		return c, config.Usagef("--connection: %s must contain the connection string of a device with its SharedAccessKey; %s", file, remedy)
-	case c.Gateway != "":
-		return c, config.Usagef("--connection: %s has a GatewayHostName, but a gateway cannot run behind another gateway; remove that part", file)
+	}
+	if err := uplink.Check(c); err != nil {
+		return c, config.Usagef("--connection: %s: %v", file, err)
 	}
 	return c, nil
 }
@@ -62,12 +65,4 @@ func readHubCAs(file string) (*x509.CertPool, error) {
 		return nil, config.Usagef("--hub-ca: %v; on the hub, save the output of 'gemello trust' in that file", err)
 	}
 	return pool, nil
-}
-
-// hubNames returns the names that children sign their tokens for.
-func hubNames(hostName string) []string {
-	if host, _, err := net.SplitHostPort(hostName); err == nil {
-		return []string{hostName, host}
-	}
-	return []string{hostName}
 }

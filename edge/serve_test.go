@@ -40,9 +40,9 @@ func TestAGatewayRefusesWhatItCannotUse(t *testing.T) {
 	}{
 		{change: func(c *config.Config) { c.Edge.Connection = "" }, want: "--connection is required"},
 		{connection: "gw1", want: "gemello connection-string --device ID"},
-		{connection: "HostName=127.0.0.1;SharedAccessKeyName=iothubowner" + key, want: "of a device"},
+		{connection: "HostName=127.0.0.1;SharedAccessKeyName=iothubowner" + key, want: "not to a device"},
 		{connection: "HostName=127.0.0.1;DeviceId=d;x509=true", want: "SharedAccessKey"},
-		{connection: "HostName=127.0.0.1;DeviceId=d;GatewayHostName=localhost" + key, want: "behind another gateway"},
+		{connection: "HostName=127.0.0.1;DeviceId=d;GatewayHostName=localhost" + key, want: "through another gateway"},
 		{connection: "HostName=127.0.0.1;DeviceId=d" + key, change: func(c *config.Config) { c.Edge.HubCA = c.Edge.Connection }, want: "--hub-ca"},
 		{change: func(c *config.Config) {
 			c.Log.Partitions, c.Origin = 4, map[string]string{"log.partitions": "a.yaml:3"}

@@ -1,4 +1,3 @@
-// Package edgetest runs a hub, an edge gateway and the link between them in the process of a test.
 package edgetest
 
 import (
@@ -8,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -60,6 +60,7 @@ func New(t *testing.T, nodes int) *Rig {
 		t.Fatal(err)
 	}
 	c := config.DefaultGateway()
+	c.Edge.KeepAlive = config.Duration(time.Second)
 	c.Edge.HubCA = configtest.File(t, "hub-ca.pem", string(ca))
 	c.Edge.Connection = configtest.File(t, "connection", "HostName="+r.Link.Addr()+";DeviceId="+GatewayID+";SharedAccessKey="+Key+"\n")
 	r.Gateway = newNode(t, "gateway", c, edge.Serve)
@@ -91,6 +92,14 @@ func (r *Rig) startHub(nodes int) {
 		n.Start()
 		r.Nodes = append(r.Nodes, n)
 	}
+	// Members that stop one after the other would each hand their partitions over first.
+	r.t.Cleanup(func() {
+		var all sync.WaitGroup
+		for _, n := range r.Nodes {
+			all.Go(n.Stop)
+		}
+		all.Wait()
+	})
 	r.Hub = r.Nodes[0]
 	r.Kafka = r.Hub.Info.Kafka[0]
 }

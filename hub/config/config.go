@@ -223,7 +223,7 @@ func Default() *Config {
 		Commands: defaultCommands(),
 		Files:    defaultFiles(),
 		Throttle: DefaultThrottle(),
-		Edge:     EdgeConfig{StoreBytes: 1 << 30},
+		Edge:     EdgeConfig{KeepAlive: Duration(20 * time.Second), StoreBytes: 1 << 30},
 		Routing:  RoutingConfig{MaxRoutes: 100, MaxEndpoints: 10, MaxEnrichments: 10},
 		Logging:  LoggingConfig{Level: "info", Format: "text"},
 	}

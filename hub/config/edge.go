@@ -4,12 +4,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // EdgeConfig holds the settings of an edge gateway. A hub ignores them.
 type EdgeConfig struct {
 	Connection string   `yaml:"connection" usage:"file that contains the connection string of the gateway's edge device"`
 	HubCA      string   `yaml:"hub_ca" usage:"PEM file with the CA certificates that verify the hub; if empty, the system's CAs are used"`
+	KeepAlive  Duration `yaml:"keep_alive" usage:"interval of heartbeats on the link to the hub, from 1s to 2m; a silent link is replaced after about twice this time, and attempts to reconnect are at most 1.5 times this far apart"`
 	StoreBytes Size     `yaml:"store_bytes" usage:"maximum size of the messages that wait for the hub; beyond it, the oldest messages of the lowest priority are dropped"`
 	Allow      []string `yaml:"allow" usage:"options that give a container access to this machine and that deployments may use"`
 	Programs   string   `yaml:"programs" usage:"directory with the programs that deployments may run as process modules; if empty, no process module can run"`
@@ -22,6 +24,7 @@ func DefaultGateway() *Config {
 	c := Default()
 	c.Log.Listen, c.Log.Partitions, c.Log.Retention = nil, 1, Duration(minRetention)
 	c.Limits.TotalMemory, c.Limits.Memory = 256<<20, 32<<20
+	c.Limits.Connections, c.Limits.Handshakes, c.Limits.HTTPConnections = 2000, 200, 500
 	return c
 }
 
@@ -66,6 +69,9 @@ func leafTexts(c *Config) map[string]string {
 func (c *Config) validateEdge() error {
 	if c.Edge.StoreBytes < minEdgeStore {
 		return c.Bad("edge.store_bytes", c.Edge.StoreBytes.String(), "a size of at least 64KiB", "")
+	}
+	if d := time.Duration(c.Edge.KeepAlive); d < time.Second || d > 2*time.Minute {
+		return c.Bad("edge.keep_alive", c.Edge.KeepAlive.String(), "a duration from 1s to 2m", "")
 	}
 	return nil
 }
