@@ -33,10 +33,10 @@ type Mirror struct {
 	IfVersion int64
 }
 
-// TwinCopy is a twin as the hub has it. The sections are JSON objects; their members $version and
-// $metadata are ignored. If Tags is empty, the stored tags stay.
+// TwinCopy is a twin as the hub has it, without tags. The sections are JSON objects; their members $version and
+// $metadata are ignored.
 type TwinCopy struct {
-	Tags, Desired, Reported         []byte
+	Desired, Reported               []byte
 	DesiredVersion, ReportedVersion int64
 }
 
@@ -111,18 +111,8 @@ func (t *Twin) mirror(c *TwinCopy, unsent Unsent, at time.Time) (changed bool, e
 	if err != nil {
 		return false, err
 	}
-	tags, err := parseSection(c.Tags)
-	if err != nil {
-		return false, err
-	}
-	if tags != nil && t.Tags.become(tags, stamp{at: ticks(at)}) {
-		t.Tags.Version++
-		changed = true
-	}
 	if t.Desired.become(desired, stamp{ticks(at), c.DesiredVersion}) || t.Desired.Version != c.DesiredVersion {
 		t.Desired.Version, changed = c.DesiredVersion, true
-	}
-	if changed {
 		t.Changes++
 	}
 	if unsent != nil {
@@ -198,7 +188,6 @@ func (m *Mirror) AppendBinary(dst []byte) ([]byte, error) {
 	dst = append(dst, mirrorFormat, flags)
 	if t := m.Twin; t != nil {
 		dst = binary.AppendUvarint(dst, uint64(m.IfVersion))
-		dst = appendBytes(dst, t.Tags)
 		dst = appendBytes(binary.AppendUvarint(dst, uint64(t.DesiredVersion)), t.Desired)
 		dst = appendBytes(binary.AppendUvarint(dst, uint64(t.ReportedVersion)), t.Reported)
 	}
@@ -215,7 +204,7 @@ func (m *Mirror) UnmarshalBinary(b []byte) error {
 	var got Mirror
 	if flags&2 != 0 {
 		got.IfVersion = d.positive()
-		got.Twin = &TwinCopy{Tags: d.bytes()}
+		got.Twin = &TwinCopy{}
 		got.Twin.DesiredVersion, got.Twin.Desired = d.positive(), d.bytes()
 		got.Twin.ReportedVersion, got.Twin.Reported = d.positive(), d.bytes()
 	}
@@ -228,4 +217,12 @@ func (m *Mirror) UnmarshalBinary(b []byte) error {
 	}
 	*m = got
 	return nil
+}
+
+// SameMembers reports whether two JSON objects are equal as sections of a twin. The order of their
+// members, and members such as $version, do not count.
+func SameMembers(a, b []byte) bool {
+	x, errA := parsePatch(a)
+	y, errB := parsePatch(b)
+	return errA == nil && errB == nil && len(difference(x, y).children) == 0
 }

@@ -11,6 +11,13 @@ import (
 	"github.com/gemello/gemello/ingest"
 )
 
+// An edge gateway that polls for a child adds BagParameter to the query, and gets the command's
+// property bag in BagHeader. The usual headers would lose the case of the property names.
+const (
+	BagParameter = "gemello-bag"
+	BagHeader    = "Gemello-Bag"
+)
+
 // receive answers a poll with the next command, or with 204.
 func (x *exchange) receive() (int, error) {
 	d, err := x.device.Receive(x.ctx)
@@ -22,6 +29,9 @@ func (x *exchange) receive() (int, error) {
 	}
 	if err := writeHeaders(x.w.Header(), x.ref.Device, d); err != nil {
 		return 0, err
+	}
+	if x.r.URL.Query().Has(BagParameter) {
+		x.w.Header().Set(BagHeader, d.Bag)
 	}
 	x.metrics.delivered.Inc()
 	x.w.WriteHeader(http.StatusOK)

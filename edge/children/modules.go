@@ -1,0 +1,145 @@
+package children
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/ingest"
+)
+
+// protocolBuiltin is the protocol of the modules that run in the gateway's process.
+const protocolBuiltin = "builtin"
+
+func isSystemModule(id string) bool { return slices.Contains(device.EdgeModules(), id) }
+
+// EnsureModules makes sure that the gateway's modules have identities on the hub and on the gateway.
+// It needs the hub only for a module that the gateway does not know yet.
+func (h *Hub) EnsureModules(ctx context.Context, ids []string) error {
+	h.mu.Lock()
+	h.modules = slices.Clone(ids)
+	h.mu.Unlock()
+	return h.ensureModules(ctx, ids)
+}
+
+// PruneModules deletes the identities that EnsureModules has created and that are not listed in keep,
+// on the hub and on the gateway.
+func (h *Hub) PruneModules(ctx context.Context, keep []string) error {
+	h.mu.Lock()
+	h.modules = slices.Clone(keep)
+	h.mu.Unlock()
+	if err := h.o.Uplink.PruneModules(ctx, keep); err != nil {
+		return err
+	}
+	return h.readScope(ctx)
+}
+
+// ModulesChanged returns a channel that is closed when an identity of one of the gateway's modules is
+// next created or changed.
+func (h *Hub) ModulesChanged() <-chan struct{} {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.stored
+}
+
+// restoreModules creates the identities again that the gateway needs and that someone has deleted
+// on the hub.
+func (h *Hub) restoreModules(ctx context.Context) error {
+	h.mu.Lock()
+	ids := slices.Concat(device.EdgeModules(), h.modules)
+	h.mu.Unlock()
+	return h.ensureModules(ctx, ids)
+}
+
+func (h *Hub) ensureModules(ctx context.Context, ids []string) error {
+	var missing []string
+	for _, id := range ids {
+		if _, err := h.o.Node.SealedIdentity(ctx, h.module(id)); isNotFound(err) {
+			missing = append(missing, id)
+		} else if err != nil {
+			return err
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	created, err := h.o.Uplink.EnsureModules(ctx, missing)
+	if err != nil {
+		return fmt.Errorf("cannot create the identities of the modules %s: %w", strings.Join(missing, ", "), err)
+	}
+	defer h.noteDrift()
+	for i := range created {
+		if _, err := h.store(ctx, &created[i], absent); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (h *Hub) module(id string) device.Ref { return device.Ref{Device: h.o.DeviceID, Module: id} }
+
+// ModuleKey returns the hub's generation ID of one of the gateway's modules, and the key with which
+// the module signs in. The error wraps device.ErrModuleNotFound if the module has no identity.
+func (h *Hub) ModuleKey(ctx context.Context, id string) (generationID string, key credential.Key, err error) {
+	identity, err := h.o.Node.SealedIdentity(ctx, h.module(id))
+	if err != nil {
+		return "", key, err
+	}
+	keys, err := h.o.Sealer.OpenDevice(identity)
+	return identity.GenerationID, keys.Primary, err
+}
+
+// ConnectModule opens a session for a module that runs in the gateway's process. It waits until the
+// module has an identity. Such a module never waits for the hub.
+func (h *Hub) ConnectModule(ctx context.Context, id string, s ingest.Session) (ingest.Link, error) {
+	for {
+		stored := h.ModulesChanged()
+		_, key, err := h.ModuleKey(ctx, id)
+		if err == nil {
+			l, err := h.open(ctx, ingest.Credentials{Protocol: protocolBuiltin, DeviceID: h.o.DeviceID, ModuleID: id, Key: key.Reveal()}, s)
+			if err != nil {
+				return nil, err
+			}
+			return l, nil
+		}
+		if !isNotFound(err) {
+			return nil, err
+		}
+		select {
+		case <-stored:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+var errNoModule = errors.New("only the gateway's own modules may call direct methods through the gateway")
+
+// MethodCaller authenticates a request that calls a direct method, and returns the module that sent
+// it. The request needs the token of one of the gateway's own modules.
+func (h *Hub) MethodCaller(ctx context.Context, r *http.Request) (device.Ref, error) {
+	c := ingest.Credentials{Protocol: "https", Host: r.Host, Token: r.Header.Get("Authorization")}
+	c.Remote, _ = netip.ParseAddrPort(r.RemoteAddr)
+	token, err := credential.ParseToken(c.Token)
+	if err != nil {
+		return device.Ref{}, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
+	}
+	caller := token.Named()
+	if named := r.Header.Get("x-ms-edge-moduleId"); named != "" {
+		caller = device.ParseRef(named)
+	}
+	if caller.Device != h.o.DeviceID || caller.Module == "" || token.Policy != "" {
+		return caller, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, errNoModule)
+	}
+	c.DeviceID, c.ModuleID = caller.Device, caller.Module
+	wait, cancel := context.WithTimeout(ctx, hubWait)
+	defer cancel()
+	_, err = h.admit(ctx, wait, c, false)
+	return caller, err
+}
