@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/api/access"
+	"github.com/gemello/gemello/api/edgeadmin"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/profiles"
 	"github.com/gemello/gemello/api/provisioning"
@@ -75,6 +76,8 @@ type AdminOptions struct {
 	TopicManager topicapi.Manager
 	Provisioning provisioning.Catalog
 	LinkedHubs   provisioning.LinkedHubs
+	Deployments  edgeadmin.Deployments // of a hub
+	Gateway      edgeadmin.Gateway     // of an edge gateway
 	IPFilters    IPFilters
 	Files        Files
 	Figures      Figures

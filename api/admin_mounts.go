@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/gemello/gemello/api/edgeadmin"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/provisioning"
 	"github.com/gemello/gemello/api/rest"
@@ -22,5 +23,6 @@ func (a *Admin) mountedRoutes() []adminRoute {
 			provisioning.Options{Catalog: a.o.Provisioning, Sealer: a.o.Sealer, Hostnames: a.o.Hostnames, Logger: a.Log},
 			func(c *rest.Call, right users.Right) error { return a.permit(c, right) }),
 		provisioning.LinkedHubRoutes(a.o.LinkedHubs),
+		edgeadmin.Routes(a.o.Deployments, a.o.Gateway),
 	))
 }

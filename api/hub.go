@@ -90,6 +90,8 @@ type Status struct {
 	Cores     []CoreStatus      `json:"cores,omitempty"`
 	Absent    []AbsentNode      `json:"absent,omitempty"`
 	Bridges   []BridgeStatus    `json:"bridges,omitempty"`
+	// Edge says that the node is an edge gateway.
+	Edge bool `json:"edge,omitempty"`
 	// Program and Data are what a command on the node's machine needs to reach this node: the name
 	// or path of the binary, and the value of --data.
 	Program string `json:"program,omitempty"`

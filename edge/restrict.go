@@ -12,6 +12,6 @@ func restrict(role *hub.Role) {
 	role.Registrar, role.Files = nil, false
 	role.AMQP = func(o *amqp.Options) { o.Services, o.Events, o.VerifyShared = nil, nil, nil }
 	role.Admin = func(o *api.AdminOptions) {
-		o.Jobs, o.Configurations, o.Moves, o.Provisioning, o.LinkedHubs = nil, nil, nil, nil, nil
+		o.Jobs, o.Configurations, o.Moves, o.Provisioning, o.LinkedHubs, o.Deployments = nil, nil, nil, nil, nil, nil
 	}
 }

@@ -70,7 +70,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Heartbeat:   heartbeat(cfg), Compress: cfg.Log.Compression == config.CompressionLZ4,
 		Topics:  TopicOptions(cfg),
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: webhookSender{poster, sealer}},
-		Logger: env.Logger, Registerer: registry,
+		Sealer: sealer, Logger: env.Logger, Registerer: registry,
 		FlushRecords: env.FlushRecords, NewTerm: env.NewTerm,
 	})
 	if env.Extension.Cores != nil {

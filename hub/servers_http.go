@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/docs"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/deployments"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/ingest/https"
@@ -74,7 +75,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: newReferencesAdapter(n.node), Sinks: n.sinks, TopicManager: n.topicManager(),
-		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs,
+		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs, Deployments: deployments.New(n.node, n.Env.Clock.Now),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		Exports:    n.exportAdapter(),

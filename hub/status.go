@@ -102,7 +102,7 @@ func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
 	s := api.Status{
 		Version: n.Env.Version, Node: n.Env.Node, Hub: n.cfg.Hub, Started: n.started.UTC(), Hostnames: n.cfg.Hostnames,
 		Listeners: map[string]string{}, Members: statusMembers(n.node), Absent: report.absent(),
-		Bridges: n.bridges.Status(), Program: program(), Data: n.Env.Data.Path,
+		Bridges: n.bridges.Status(), Program: program(), Data: n.Env.Data.Path, Edge: n.Env.Extension.Open != nil,
 	}
 	for _, l := range n.Env.Listeners.All {
 		if addrs := l.Addrs(); len(addrs) > 0 {

@@ -17,6 +17,10 @@ export type Error = components["schemas"]["Error"];
 export type Authentication = components["schemas"]["Authentication"];
 export type Capabilities = components["schemas"]["Capabilities"];
 export type MethodCall = components["schemas"]["MethodCall"];
+export type EdgeDeployed = components["schemas"]["EdgeDeployed"];
+export type EdgeStatus = components["schemas"]["EdgeStatus"];
+export type EdgeModule = components["schemas"]["EdgeModule"];
+export type EdgeCheck = components["schemas"]["EdgeCheck"];
 export type MetricsOverTime = components["schemas"]["MetricsOverTime"];
 export type RefusedSignIn = components["schemas"]["RefusedSignIn"];
 export type FigureName = components["schemas"]["FigureName"];
@@ -263,6 +267,69 @@ export interface components {
             responseTimeoutInSeconds?: number;
             connectTimeoutInSeconds?: number;
         };
+        EdgeDeployed: {
+            deviceId: string;
+            /** @description The `$version` of the desired properties of `$edgeAgent`. The gateway reports it as `lastDesiredVersion`. */
+            edgeAgentVersion: number;
+            /** @description The same for `$edgeHub`. */
+            edgeHubVersion: number;
+            /** @description The number of modules, without the system modules. */
+            modules: number;
+            routes: number;
+            warnings?: string[];
+        };
+        EdgeStatus: {
+            deviceId: string;
+            /** @description The host name of the parent hub. */
+            hub: string;
+            uplink: {
+                connected: boolean;
+                since?: string;
+                /** @description Why the gateway is offline. */
+                error?: string;
+            };
+            deployment: {
+                version: number;
+                /** @description 200 if the deployment is applied, 417 if there is none, and 400, 412 or 500 if it failed. */
+                code: number;
+                description?: string;
+            };
+            modules: components["schemas"]["EdgeModule"][];
+            children: {
+                known: number;
+                connected: number;
+            };
+            /** @description The messages that wait for the hub. */
+            backlog: {
+                messages: number;
+                bytes: number;
+                limitBytes: number;
+                oldest?: string;
+            };
+            /** @description The number of messages that the hub has taken. */
+            delivered: number;
+            /** @description The number of dropped messages by reason. */
+            dropped: {
+                [key: string]: number;
+            };
+        };
+        EdgeModule: {
+            name: string;
+            type: string;
+            /** @description As `runtimeStatus` in the twin of `$edgeAgent`. */
+            state: string;
+            description?: string;
+            restarts: number;
+            started?: string;
+        };
+        EdgeCheck: {
+            name: string;
+            /** @enum {string} */
+            result: "ok" | "warning" | "failed";
+            detail: string;
+            /** @description Present unless the result is `ok`. */
+            remedy?: string;
+        };
         MetricsOverTime: {
             /**
              * Format: date-time
@@ -477,6 +544,8 @@ export interface components {
             absent?: components["schemas"]["AbsentNode"][];
             /** @description The MQTT bridges of this node. */
             bridges?: components["schemas"]["Bridge"][];
+            /** @description True if the node is an edge gateway. */
+            edge?: boolean;
             /** @description How to run the node's binary in a shell: `gemello` if it is on the node's PATH, otherwise its absolute path. */
             program?: string;
             /** @description The absolute path of the node's data directory. */

@@ -1,0 +1,95 @@
+package edgeadmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/users"
+)
+
+// MaxFileBytes is the size of the largest file that a deployment can name.
+const MaxFileBytes = 16 << 20
+
+// Deployments is the hub's side of edge deployments. Its errors wrap those of package device.
+type Deployments interface {
+	// Deploy checks a manifest, and writes it to the module twins of an edge device.
+	Deploy(ctx context.Context, deviceID string, manifest []byte, a device.Audit) (Deployed, error)
+	// PutFile stores a file under its SHA-256, given in lower-case hexadecimal.
+	PutFile(ctx context.Context, sha256 string, content []byte, a device.Audit) error
+}
+
+// Deployed describes a deployment that the hub has stored. The gateway may not have it yet.
+type Deployed struct {
+	DeviceID string `json:"deviceId"`
+	// AgentVersion and HubVersion are the $version of the desired properties of the system modules.
+	AgentVersion int64    `json:"edgeAgentVersion"`
+	HubVersion   int64    `json:"edgeHubVersion"`
+	Modules      int      `json:"modules"`
+	Routes       int      `json:"routes"`
+	Warnings     []string `json:"warnings,omitempty"`
+}
+
+// Gateway is a node that runs as an edge gateway.
+type Gateway interface {
+	Status(ctx context.Context) Status
+	Check(ctx context.Context) []Check
+}
+
+type handlers struct {
+	deployments Deployments
+	gateway     Gateway
+}
+
+// Routes returns the routes. A hub passes nil for the gateway, and a gateway for the deployments.
+func Routes(deployments Deployments, gateway Gateway) []rest.Route {
+	h := handlers{deployments, gateway}
+	return []rest.Route{
+		{Method: http.MethodPut, Path: "devices/{device}/deployment", Name: "deploy_edge", Right: users.Operate, Missing: deployments == nil, Handle: h.deploy},
+		{Method: http.MethodPut, Path: "edge/files/{sha256}", Name: "put_edge_file", Right: users.Operate, Missing: deployments == nil, Handle: h.putFile},
+		{Method: http.MethodGet, Path: "edge/status", Name: "edge_status", Right: users.ReadHub, Missing: gateway == nil, Handle: h.status},
+		{Method: http.MethodGet, Path: "edge/checks", Name: "edge_checks", Right: users.ReadHub, Missing: gateway == nil, Handle: h.checks},
+	}
+}
+
+func (h handlers) deploy(ctx context.Context, c *rest.Call) error {
+	id := c.Path[3]
+	if err := device.ValidID(id); err != nil {
+		return err
+	}
+	body, err := c.Body(device.MaxConfigurationBody)
+	if err != nil {
+		return err
+	}
+	deployed, err := h.deployments.Deploy(ctx, id, body, c.Audit)
+	if err != nil {
+		return err
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(deployed))
+}
+
+func (h handlers) putFile(ctx context.Context, c *rest.Call) error {
+	// Call.Body would remove a byte order mark, and so change the hash.
+	content, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, MaxFileBytes))
+	if _, tooLong := errors.AsType[*http.MaxBytesError](err); tooLong {
+		return err
+	} else if err != nil {
+		return fmt.Errorf("%w: the request body is incomplete", device.ErrFormat)
+	}
+	if err := h.deployments.PutFile(ctx, c.Path[4], content, c.Audit); err != nil {
+		return err
+	}
+	return c.Empty(http.StatusNoContent)
+}
+
+func (h handlers) status(ctx context.Context, c *rest.Call) error {
+	return c.Reply(http.StatusOK, rest.Marshal(h.gateway.Status(ctx)))
+}
+
+func (h handlers) checks(ctx context.Context, c *rest.Call) error {
+	return c.Reply(http.StatusOK, rest.Marshal(Checks{h.gateway.Check(ctx)}))
+}

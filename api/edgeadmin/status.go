@@ -1,0 +1,78 @@
+package edgeadmin
+
+import "time"
+
+// Status is what a gateway is doing.
+type Status struct {
+	DeviceID   string     `json:"deviceId"`
+	Hub        string     `json:"hub"` // the host name of the parent hub
+	Uplink     Uplink     `json:"uplink"`
+	Deployment Deployment `json:"deployment"`
+	Modules    []Module   `json:"modules"`
+	Children   Children   `json:"children"`
+	Backlog    Backlog    `json:"backlog"`
+	Delivered  int64      `json:"delivered"`
+	// Dropped counts the messages that will never be delivered, by reason.
+	Dropped map[string]int64 `json:"dropped"`
+}
+
+// Uplink is the state of the connection to the hub.
+type Uplink struct {
+	Connected bool      `json:"connected"`
+	Since     time.Time `json:"since,omitzero"`
+	Error     string    `json:"error,omitempty"` // why the gateway is offline
+}
+
+// Deployment is the outcome of the newest deployment, with the codes of lastDesiredStatus.
+type Deployment struct {
+	Version     int64  `json:"version"`
+	Code        int    `json:"code"`
+	Description string `json:"description,omitempty"`
+}
+
+// Module is the state of one module.
+type Module struct {
+	Name        string    `json:"name"`
+	Type        string    `json:"type"`
+	State       string    `json:"state"` // as runtimeStatus in the twin of $edgeAgent
+	Description string    `json:"description,omitempty"`
+	Restarts    int       `json:"restarts"`
+	Started     time.Time `json:"started,omitzero"`
+}
+
+// Children counts the devices behind the gateway.
+type Children struct {
+	Known     int `json:"known"`
+	Connected int `json:"connected"`
+}
+
+// Backlog describes the messages that wait for the hub.
+type Backlog struct {
+	Messages   int64     `json:"messages"`
+	Bytes      int64     `json:"bytes"`
+	LimitBytes int64     `json:"limitBytes"`
+	Oldest     time.Time `json:"oldest,omitzero"`
+}
+
+// Result is the outcome of a check.
+type Result string
+
+// The outcomes of a check.
+const (
+	OK      Result = "ok"
+	Warning Result = "warning"
+	Failed  Result = "failed"
+)
+
+// Check is one finding about a gateway.
+type Check struct {
+	Name   string `json:"name"`
+	Result Result `json:"result"`
+	Detail string `json:"detail"`
+	Remedy string `json:"remedy,omitempty"` // present unless the result is OK
+}
+
+// Checks is the response with all findings.
+type Checks struct {
+	Checks []Check `json:"checks"`
+}
