@@ -142,7 +142,14 @@ func newConfigurationPutCmd(a *app, name, short string) *cobra.Command {
 		if err := c.change(a, cmd, doc); err != nil {
 			return err
 		}
+		files, err := c.prepareDeployment(cmd, doc)
+		if err != nil {
+			return err
+		}
 		return f.withClient(cmd, func(ctx context.Context, client *adminClient) error {
+			if err := client.uploadEdgeFiles(ctx, files); err != nil {
+				return err
+			}
 			header := http.Header{}
 			if name == "update" {
 				var now map[string]any

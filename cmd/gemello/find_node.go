@@ -22,7 +22,7 @@ import (
 // just because it happens to be the only one running.
 var readOnlyCommands = []string{
 	"audit", "backup", "cluster", "command list", "configuration list", "configuration show", "configuration test",
-	"connection-string", "console", "device export", "device list", "device show", "file get", "file list", "file url",
+	"connection-string", "console", "device export", "device list", "device show", "edge check", "edge status", "file get", "file list", "file url",
 	"enrollment export", "enrollment list", "enrollment show", "enrollment-group export", "enrollment-group key",
 	"enrollment-group list", "enrollment-group show", "linked-hub list", "provisioning show", "registration list", "registration show",
 	"index list", "ipfilter list", "job list", "job rows", "job show", "metrics", "pipeline explain", "pipeline list",

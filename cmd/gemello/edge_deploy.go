@@ -1,0 +1,176 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/edgeadmin"
+	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/deployfile"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/textfile"
+)
+
+func newEdgeDeployCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "deploy ID -f FILE", Short: "Set the modules and routes of an edge gateway", Args: cobra.ExactArgs(1)}
+	cmd.Long = "Set the modules and routes of an edge gateway from an Azure IoT Edge deployment manifest. Run this " +
+		"command on the hub. The hub checks the manifest and stores it, and the gateway applies it as soon as it is connected.\n\n" +
+		"The manifest replaces the previous deployment, unless it is a layered manifest, which is merged into the previous " +
+		"deployment. The command uploads the files that pipeline modules name. Their paths start in the manifest's directory."
+	f := addAdminFlags(a, cmd)
+	file := cmd.Flags().StringP("file", "f", "", "JSON file with the deployment manifest, or - for standard input")
+	wait := cmd.Flags().Duration("wait", 0, "wait this long for the gateway to apply the deployment, and fail if it does not (default: do not wait)")
+	cmd.ValidArgsFunction = a.complete(listedDevices)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *file == "" {
+			return config.Usagef("edge deploy: specify the deployment manifest with -f FILE")
+		}
+		content, files, err := a.readManifest(*file)
+		if err != nil {
+			return config.Usagef("edge deploy: %v", err)
+		}
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var d edgeadmin.Deployed
+			err := c.uploadEdgeFiles(ctx, files)
+			if err == nil {
+				err = c.Call(ctx, "PUT", devicePath(args[0])+"/deployment", nil, nil, content, &d)
+			}
+			if client.StatusOf(err) == http.StatusNotImplemented {
+				return config.Usagef("edge deploy: this node is an edge gateway; run the command on the gateway's hub")
+			} else if err != nil {
+				return err
+			}
+			if err := f.printDeployed(&d, len(files)); err != nil || *wait <= 0 {
+				return err
+			}
+			if err := c.awaitDeployment(ctx, &d, *wait); err != nil || f.json {
+				return err
+			}
+			_, err = fmt.Fprintln(a.stdout, "the gateway has applied the deployment")
+			return err
+		})
+	}
+	return cmd
+}
+
+// readManifest returns a manifest as the hub takes it, and the files to upload first.
+func (a *app) readManifest(file string) (json.RawMessage, []deployfile.File, error) {
+	name, text, err := a.readText(file, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	text = textfile.RelaxJSON(text) // Visual Studio Code allows comments in a manifest
+	var content json.RawMessage
+	var files []deployfile.File
+	if err = textfile.CheckJSON(text); err == nil {
+		content, err = deployfile.Content(text)
+	}
+	if err == nil {
+		content, files, err = deployfile.Prepare(content, filepath.Dir(file))
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return content, files, nil
+}
+
+// prepareDeployment prepares the content of an automatic deployment in doc, as edge deploy prepares a
+// manifest. It returns the files to upload first.
+func (c *configurationFlags) prepareDeployment(cmd *cobra.Command, doc map[string]any) ([]deployfile.File, error) {
+	text, err := json.Marshal(doc["content"])
+	if err != nil || text[0] != '{' { // the hub judges any other content
+		return nil, err
+	}
+	from := c.file
+	if file, ok := strings.CutPrefix(c.content, "@"); ok {
+		from = file
+	}
+	content, files, err := deployfile.Prepare(text, filepath.Dir(from))
+	if err != nil {
+		return nil, config.Usagef("%s: %v", commandName(cmd), err)
+	}
+	doc["content"] = content
+	return files, nil
+}
+
+func (c *adminClient) uploadEdgeFiles(ctx context.Context, files []deployfile.File) error {
+	for _, file := range files {
+		response, err := c.patient().Request(ctx, "PUT", "/edge/files/"+file.SHA256, nil, nil, file.Content)
+		if err != nil {
+			return fmt.Errorf("cannot upload %s: %w", file.Name, err)
+		}
+		response.Body.Close()
+	}
+	return nil
+}
+
+func (f *adminFlags) printDeployed(d *edgeadmin.Deployed, files int) error {
+	for _, warning := range d.Warnings {
+		fmt.Fprintf(f.app.stderr, "warning: %s\n", config.OneLine(warning))
+	}
+	if f.json {
+		return f.printJSON(d)
+	}
+	what := plural(d.Modules, "module") + " and " + plural(d.Routes, "route")
+	if files > 0 {
+		what += ", with " + plural(files, "file") + ","
+	}
+	_, err := fmt.Fprintf(f.app.stdout, "deployed %s to %s\n", what, d.DeviceID)
+	return err
+}
+
+// awaitDeployment waits until both system modules report that they have applied a deployment.
+func (c *adminClient) awaitDeployment(ctx context.Context, d *edgeadmin.Deployed, wait time.Duration) error {
+	limited, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	for {
+		applied, err := c.hasApplied(ctx, d.DeviceID, manifest.AgentID, d.AgentVersion)
+		if applied {
+			applied, err = c.hasApplied(ctx, d.DeviceID, manifest.HubID, d.HubVersion)
+		}
+		if applied || err != nil {
+			return err
+		}
+		if !pause.For(limited, 250*time.Millisecond) {
+			return errors.New("the gateway has not reported on the deployment yet, and will apply it when it can; run gemello edge status on the gateway")
+		}
+	}
+}
+
+// hasApplied reports whether a system module has applied a version of its desired properties, or a
+// later version. The error says why the gateway has rejected that version.
+func (c *adminClient) hasApplied(ctx context.Context, id, module string, version int64) (bool, error) {
+	if version <= 1 { // no deployment has ever set this module
+		return true, nil
+	}
+	var twin struct {
+		Properties struct {
+			Reported struct {
+				LastDesiredVersion int64
+				LastDesiredStatus  edgeadmin.Deployment
+			}
+		}
+	}
+	if err := c.Call(ctx, "GET", "/twins/"+url.PathEscape(id)+modulePath(module), nil, nil, nil, &twin); err != nil {
+		return false, err
+	}
+	switch r := twin.Properties.Reported; {
+	case r.LastDesiredVersion < version:
+		return false, nil
+	case r.LastDesiredStatus.Code == manifest.CodeApplied || r.LastDesiredStatus.Code == manifest.CodeEmpty:
+		return true, nil
+	default:
+		return false, fmt.Errorf("the gateway could not apply the deployment (status %d): %s", r.LastDesiredStatus.Code, config.OneLine(r.LastDesiredStatus.Description))
+	}
+}

@@ -1,0 +1,155 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/edgeadmin"
+	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/persistence/disk"
+)
+
+func newEdgeStatusCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "status", Short: "Show a gateway's connection, backlog, child devices and modules", Args: cobra.NoArgs}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var s edgeadmin.Status
+			if err := c.askGateway(ctx, cmd, "/edge/status", &s); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(s)
+			}
+			return a.printEdgeStatus(&s)
+		})
+	}
+	return cmd
+}
+
+// askGateway reads a resource that only a gateway has.
+func (c *adminClient) askGateway(ctx context.Context, cmd *cobra.Command, path string, out any) error {
+	err := c.Call(ctx, "GET", path, nil, nil, nil, out)
+	if client.StatusOf(err) == http.StatusNotImplemented {
+		return config.Usagef("%s: this node is a hub; run the command on the gateway, with --data set to the gateway's data directory", commandName(cmd))
+	}
+	return err
+}
+
+func (a *app) printEdgeStatus(s *edgeadmin.Status) error {
+	w := newTable(a.stdout)
+	w.printf("gateway\t%s\n", s.DeviceID)
+	w.printf("hub\t%s, %s\n", s.Hub, describeUplink(s.Uplink))
+	w.printf("children\t%d of %d connected\n", s.Children.Connected, s.Children.Known)
+	w.printf("backlog\t%s, %s of %s%s\n", plural(s.Backlog.Messages, "message"), disk.Size(s.Backlog.Bytes), disk.Size(s.Backlog.LimitBytes),
+		timeAfter(", oldest from ", s.Backlog.Oldest))
+	w.printf("delivered\t%s\n", plural(s.Delivered, "message"))
+	w.printf("dropped\t%s\n", describeDrops(s.Dropped))
+	w.printf("deployment\t%s\n", describeDeployment(s.Deployment))
+	if err := w.Flush(); err != nil || len(s.Modules) == 0 {
+		return err
+	}
+	fmt.Fprintln(w, "\nMODULE\tTYPE\tSTATE\tRESTARTS\tSTARTED\tDETAIL")
+	for _, m := range s.Modules {
+		started := "-"
+		if !m.Started.IsZero() {
+			started = timeAfter("", m.Started)
+		}
+		w.printf("%s\t%s\t%s\t%d\t%s\t%s\n", m.Name, m.Type, m.State, m.Restarts, started, config.OneLine(m.Description))
+	}
+	return w.Flush()
+}
+
+// timeAfter returns a time after some words, or "" for the zero time.
+func timeAfter(words string, t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return words + t.UTC().Format(time.RFC3339)
+}
+
+func describeUplink(u edgeadmin.Uplink) string {
+	switch since := timeAfter(" since ", u.Since); {
+	case u.Connected:
+		return "connected" + since
+	case u.Error == "":
+		return "offline" + since
+	default:
+		return "offline" + since + ": " + config.OneLine(u.Error)
+	}
+}
+
+func describeDrops(dropped map[string]int64) string {
+	var reasons []string
+	for _, reason := range slices.Sorted(maps.Keys(dropped)) {
+		if dropped[reason] > 0 {
+			reasons = append(reasons, fmt.Sprintf("%d %s", dropped[reason], reason))
+		}
+	}
+	if reasons == nil {
+		return "none"
+	}
+	return strings.Join(reasons, ", ")
+}
+
+func describeDeployment(d edgeadmin.Deployment) string {
+	switch d.Code {
+	case 0, manifest.CodeEmpty:
+		return "none"
+	case manifest.CodeApplied:
+		return fmt.Sprintf("version %d is applied", d.Version)
+	}
+	return fmt.Sprintf("version %d failed with status %d: %s", d.Version, d.Code, config.OneLine(d.Description))
+}
+
+func newEdgeCheckCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "check", Short: "Check a gateway's clock, hub, certificate, disk and container engine", Args: cobra.NoArgs}
+	cmd.Long = "Check the clock, the connection to the hub, the certificate, the disk and the container engine of a running " +
+		"gateway, and show how to fix each problem. The exit code is 1 if a check fails. Warnings do not change the exit code."
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var all edgeadmin.Checks
+			if err := c.askGateway(ctx, cmd, "/edge/checks", &all); err != nil {
+				return err
+			}
+			if err := f.printChecks(all); err != nil {
+				return err
+			}
+			var failed []string
+			for _, check := range all.Checks {
+				if check.Result == edgeadmin.Failed {
+					failed = append(failed, check.Name)
+				}
+			}
+			if failed != nil {
+				return fmt.Errorf("%s failed: %s", plural(len(failed), "check"), strings.Join(failed, ", "))
+			}
+			return nil
+		})
+	}
+	return cmd
+}
+
+func (f *adminFlags) printChecks(all edgeadmin.Checks) error {
+	if f.json {
+		return f.printJSON(all)
+	}
+	w := newTable(f.app.stdout)
+	for _, check := range all.Checks {
+		w.printf("%s\t%s\t%s\n", check.Name, check.Result, config.OneLine(check.Detail))
+		if check.Remedy != "" {
+			w.printf("\t\tremedy: %s\n", config.OneLine(check.Remedy))
+		}
+	}
+	return w.Flush()
+}

@@ -1,0 +1,3 @@
+// Package checks has the findings of "gemello edge check". Each check is a pure function of facts
+// that package edge gathers from the gateway's parts.
+package checks
