@@ -19,12 +19,14 @@ var (
 	importLine = regexp.MustCompile(`(?m)^import\{([^}]*)\}from '([^']+)';\n?`)
 	exportLine = regexp.MustCompile(`(?m)^export (?:async )?(?:const|class|function\*?) ?([\w$]+)`)
 	screenCall = regexp.MustCompile("import\\(`\\./([^`]*)`\\)")
+	partCall   = regexp.MustCompile(`import\('\./([^']*)'\)`)
 	leftOver   = regexp.MustCompile(`(?m)^(?:import|export)\b.*`)
 )
 
 // onDemand lists the screens that the browser loads only when the user opens them. Most users never
-// do, so these screens should not delay the first page.
-var onDemand = []string{"screens/provisioning.js"}
+// do, so these screens should not delay the first page. A screen can also load such a module itself,
+// with import('./NAME.js').
+var onDemand = []string{"screens/edge.js", "screens/provisioning.js"}
 
 // loader returns the exports of a screen, and first fetches the screen if it is loaded on demand. Each
 // attempt has its own URL, because a browser remembers that an import has failed. A screen from
@@ -109,6 +111,7 @@ func (b *bundler) add(name string) error {
 		exported = append(exported, string(m[1]))
 	}
 	text = exportLine.ReplaceAllFunc(text, func(m []byte) []byte { return m[len("export "):] })
+	text = partCall.ReplaceAll(text, []byte("$$load('"+path.Dir(name)+"/$1')"))
 	if left := leftOver.Find(text); left != nil {
 		return fmt.Errorf("cannot bundle %s: unsupported import or export syntax in %q", name, left)
 	}

@@ -49,6 +49,10 @@ export async function open(page, place, signal) {
   let missing = false;
   /** @type {unknown} */
   let error = null;
+  /** Draws the panels of an edge device, once they are loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
+  let edge;
+  /** @type {Promise<void> | undefined} */
+  let loading;
   /** @type {Context} */
   const ctx = {
     id, module, page, signal, twin: null, gone: null, past: null, redraw: () => redraw(),
@@ -60,6 +64,7 @@ export async function open(page, place, signal) {
       missing = false;
       error = null;
       who.readOrigin();
+      if (twin.capabilities?.iotEdge) loading ??= import('./edge.js').then((m) => { edge = m.device(ctx); }, (e) => { edge = () => problem(e); }).then(ctx.redraw);
       ctx.redraw();
     },
     async read() {
@@ -112,7 +117,7 @@ export async function open(page, place, signal) {
       ] : !t ? !error && waiting('Loading the device') : [
         ...who.way(),
         h('div', { class: 'split', key: 'split' },
-          h('div', { class: 'stack' }, plots.draw(), twin.draw(), asks.commands()),
+          h('div', { class: 'stack' }, t.capabilities?.iotEdge && edge && h('div', { class: 'stack', key: 'edge' }, edge()), plots.draw(), twin.draw(), asks.commands()),
           h('div', { class: 'stack' }, may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
       ],
     ];

@@ -4,7 +4,7 @@
 import { current } from '../base/address.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
-import { waiting } from '../base/parts.js';
+import { problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
@@ -19,10 +19,16 @@ import { lastWindow } from './overview-window.js';
 export function open(page, place, signal) {
   const state = { figures: /** @type {import('../api').MetricsEvent | null} */ (null) };
   const window = lastWindow(place, signal), how = health(signal, () => redraw()), yours = may('connection_string') ? connect(place, signal) : null;
+  /** Draws the status of an edge gateway, once that panel is loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
+  let edge;
+  /** @type {Promise<void> | undefined} */
+  let loading;
   const redraw = view(page, signal, () => {
     const { status } = hub.value;
+    if (status?.edge) loading ??= import('./edge.js').then((m) => { edge = m.gateway(signal, redraw); }, (e) => { edge = () => problem(e); }).then(() => redraw());
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Overview'), status && h('span', {}, 'Hub ', h('span', { class: 'm' }, status.hub), status.members || status.absent ? ', totals for all nodes. Connected to node ' : ' on node ', h('span', { class: 'm' }, status.node))),
+      edge && h('div', { key: 'edge', style: { 'margin-bottom': '16px' } }, edge()),
       status ? way(hub.value, state.figures) : waiting('Loading the hub’s status'),
       h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours?.node), h('div', { class: 'stack' }, how(), status && nodes(status), status && bridges(status))),
     ];

@@ -1,0 +1,58 @@
+// The status of a gateway on its own overview, as `gemello edge status` prints it.
+
+import { get } from '../base/api.js';
+import { count } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { badge, command, problem, time, waiting } from '../base/parts.js';
+import { deploymentState, moduleTable, repeat, section, storeFacts } from './edge-parts.js';
+
+/**
+ * Polls the gateway's status, and returns the function that draws it.
+ * @param {AbortSignal} signal @param {() => void} redraw
+ */
+export function gatewayPanel(signal, redraw) {
+  /** @type {import('../api').EdgeStatus | null} */
+  let status = null;
+  /** @type {unknown} */
+  let error = null;
+  repeat(2000, signal, async () => {
+    try {
+      status = await get('edge/status', { signal });
+      error = null;
+    } catch (failure) {
+      error = failure;
+    }
+    redraw();
+  });
+
+  return () => {
+    if (error || !status) {
+      return section('Edge gateway', error ? problem(error) : waiting('Loading the status'));
+    }
+    const { uplink, children } = status;
+    return section(
+      `Edge gateway ${status.deviceId}`,
+      h(
+        'dl',
+        { class: 'facts' },
+        h('dt', {}, 'Hub'),
+        h(
+          'dd',
+          {},
+          h('span', { class: 'm' }, status.hub),
+          ' ',
+          uplink.connected ? badge('good', 'Connected') : badge('fail', 'Offline'),
+          uplink.since && [' since ', time(uplink.since)],
+          uplink.error && h('div', { class: 'bad' }, uplink.error),
+        ),
+        h('dt', {}, 'Deployment'),
+        h('dd', {}, deploymentState(status.deployment)),
+        h('dt', {}, 'Child devices'),
+        h('dd', {}, `${count(children.connected)} of ${count(children.known)} connected`),
+        storeFacts(status.backlog, Object.entries(status.dropped)),
+      ),
+      status.modules.length > 0 && moduleTable(status.modules),
+      command('edge', 'check'),
+    );
+  };
+}
