@@ -19,7 +19,9 @@ type ClockOptions struct {
 	// Uptime identifies the machine's current boot and returns how long ago it began. Nil asks the
 	// operating system.
 	Uptime func() (boot string, uptime time.Duration)
-	Logger *slog.Logger // nil discards
+	// HubTime returns the hub's current time, if that is known. It may be nil.
+	HubTime func() (t time.Time, known bool)
+	Logger  *slog.Logger // nil discards
 }
 
 // Clock tells how old stored messages are. It is safe for concurrent use.
@@ -37,16 +39,16 @@ type ClockOptions struct {
 // The age of a message is the difference of the stamps, less the jumps in between. An age can
 // therefore be too low, but no jump makes it too high.
 type Clock struct {
-	now    func() (at, stamp time.Time)
-	logger *slog.Logger
-	start  time.Time // with the monotonic reading at which the uptime was startUptime
+	now     func() (at, stamp time.Time)
+	hubTime func() (time.Time, bool)
+	logger  *slog.Logger
+	start   time.Time // with the monotonic reading at which the uptime was startUptime
 
 	startUptime int64
 
 	mu    sync.Mutex // guards the following, and is held while the file is written
 	file  *stateFile
 	state clockState
-	wall  int64     // the wall clock at state.Stamp
 	saved int64     // the stamp in the file
 	dirty bool      // the file lacks a jump or a change of Unset
 	retry time.Time // after a failed save, the time of the next attempt
@@ -92,7 +94,7 @@ func OpenClock(o ClockOptions) (*Clock, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	c := &Clock{now: o.Now, logger: o.Logger}
+	c := &Clock{now: o.Now, hubTime: o.HubTime, logger: o.Logger}
 	var err error
 	if c.file, err = openStateFile(filepath.Join(o.Dir, "clock"), &c.state); errors.Is(err, errDamaged) {
 		c.logger.Warn("the ages of waiting messages are lost; their time to live starts again", "err", err)
@@ -150,14 +152,25 @@ func (c *Clock) expiresIn(accepted time.Time, ttl time.Duration) time.Duration {
 func (c *Clock) correction(accepted time.Time) (ms int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.read()
 	stamp, s := accepted.UnixMilli(), &c.state
 	for _, j := range s.Jumps {
 		if j.Unset != nil && *j.Unset <= stamp && stamp <= j.Before {
 			ms = min(ms+j.By, j.After-stamp)
 		}
 	}
-	if s.Unset != nil && *s.Unset <= stamp && c.wall >= earliestSet {
-		ms += max(0, c.wall-s.Stamp) // stamps follow the wall clock only after a minute
+	if s.Unset == nil || stamp < *s.Unset {
+		return ms
+	}
+	// Stamps are still wrong. They follow a wall clock that was set only after a minute.
+	at, now := c.now()
+	if at.UnixMilli() < earliestSet && c.hubTime != nil {
+		if t, known := c.hubTime(); known {
+			at = t
+		}
+	}
+	if at.UnixMilli() >= earliestSet {
+		ms += max(0, at.UnixMilli()-now.UnixMilli())
 	}
 	return ms
 }
@@ -186,11 +199,11 @@ func (c *Clock) read() {
 	if expected := s.Stamp + uptime - s.Uptime; now-expected >= minJump {
 		c.addJump(jump{Before: expected + minJump/2, By: now - expected, After: now, Unset: s.Unset})
 	}
-	s.Stamp, s.Uptime, c.wall = now, uptime, at.UnixMilli()
-	switch {
-	case s.Unset == nil && c.wall < earliestSet:
+	s.Stamp, s.Uptime = now, uptime
+	switch wall := at.UnixMilli(); {
+	case s.Unset == nil && wall < earliestSet:
 		s.Unset, c.dirty = &now, true
-	case s.Unset != nil && c.wall >= earliestSet && c.wall-now < minJump:
+	case s.Unset != nil && wall >= earliestSet && wall-now < minJump:
 		s.Unset, c.dirty = nil, true
 	}
 	if !c.dirty || at.Before(c.retry) {

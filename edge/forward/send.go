@@ -2,6 +2,7 @@ package forward
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -14,6 +15,8 @@ type Link interface {
 	SendBatch(ctx context.Context, payload []byte) (answer []byte, err error)
 	// Done is closed when the connection has ended.
 	Done() <-chan struct{}
+	// Close ends the connection.
+	Close(reason error)
 }
 
 const (
@@ -124,6 +127,11 @@ func (a *attempt) run(ctx context.Context, link Link, id edgebatch.ID) {
 	defer cancel()
 	began := time.Now()
 	answer, err := link.SendBatch(ctx, a.payload)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		// The batch still occupies the connection, so its repeat needs a new connection.
+		err = fmt.Errorf("the hub has not answered a batch for %s", time.Since(began).Round(time.Second))
+		link.Close(err)
+	}
 	if err == nil {
 		a.answer, err = edgebatch.DecodeAnswer(answer)
 	}
