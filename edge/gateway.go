@@ -22,14 +22,18 @@ type gateway struct {
 	hubCAs     *x509.CertPool              // nil: the system's
 
 	uplink *uplink.Client
+	forwarding
 
 	tasks []func(context.Context) error // run until their context ends
 }
 
 // open creates the parts and puts them between the node and its devices.
-func (g *gateway) open(_ context.Context, p *hub.Parts, role *hub.Role) error {
+func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error {
 	restrict(role)
 	g.openUplink(p)
+	if err := g.openForwarding(ctx, p); err != nil {
+		return err
+	}
 	role.Run = g.run
 	return nil
 }
