@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/edge/children"
 	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
@@ -21,7 +22,8 @@ type gateway struct {
 	connection credential.ConnectionString // of the edge device
 	hubCAs     *x509.CertPool              // nil: the system's
 
-	uplink *uplink.Client
+	uplink   *uplink.Client
+	children *children.Hub
 	forwarding
 
 	tasks []func(context.Context) error // run until their context ends
@@ -31,6 +33,9 @@ type gateway struct {
 func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error {
 	restrict(role)
 	g.openUplink(p)
+	if err := g.openChildren(ctx, p, role); err != nil {
+		return err
+	}
 	if err := g.openForwarding(ctx, p); err != nil {
 		return err
 	}

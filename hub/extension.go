@@ -52,7 +52,7 @@ type Role struct {
 
 	// The following are nil for a hub.
 	AMQP    func(*amqp.Options)             // changes the options of the AMQP server
-	Service func(http.Handler) http.Handler // wraps the service API
+	Service func(*api.Service) http.Handler // replaces the service API
 	Admin   func(*api.AdminOptions)         // changes the options of the admin API
 	Run     func(context.Context) error     // runs until the node stops; an error stops the node
 }
