@@ -25,6 +25,7 @@ type gateway struct {
 	uplink   *uplink.Client
 	children *children.Hub
 	forwarding
+	modules
 
 	tasks []func(context.Context) error // run until their context ends
 }
@@ -40,7 +41,7 @@ func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error 
 		return err
 	}
 	role.Run = g.run
-	return nil
+	return g.openModules(p)
 }
 
 func (g *gateway) openUplink(p *hub.Parts) {
