@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
@@ -101,7 +102,7 @@ func (c *Client) putModules(ctx context.Context, request edgewire.ModulesRequest
 	if err != nil {
 		return nil, fmt.Errorf("cannot update the gateway's modules on the hub: %w", err)
 	}
-	return identities, nil
+	return slices.DeleteFunc(identities, func(id Identity) bool { return id.ModuleID == "" }), nil
 }
 
 func (c *Client) scopePath(route string) string {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/edgewire"
 )
 
 // covers checks that a token is for the device or module that shows it.
@@ -47,6 +48,15 @@ func (g *Hub) covers(ctx context.Context, t credential.Token, ref device.Ref) er
 	}
 	return nil
 }
+
+// coversHubModule reports whether ref is a device, and the token is for the device's module $edgeHub
+// and not signed by a policy.
+func (g *Hub) coversHubModule(t credential.Token, ref device.Ref) bool {
+	return ref.Module == "" && t.Policy == "" && t.Covers(g.hosts, audience(device.Ref{Device: ref.Device, Module: edgewire.HubModule})...) == nil
+}
+
+// isGateway reports whether an identity is one that an edge device's gateway may sign in with.
+func isGateway(ref device.Ref) bool { return ref.Module == "" || ref.Module == edgewire.HubModule }
 
 func audience(ref device.Ref) []string {
 	if ref.Module == "" {

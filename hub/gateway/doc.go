@@ -8,6 +8,7 @@
 //     messages. When an identity, a policy or a CA changes, the Hub checks the credentials
 //     again and disconnects clients whose credentials have become invalid.
 //   - [Requests] serves HTTPS clients, which have no persistent connection.
+//   - An [Edge] is an authenticated edge device, which may act for its modules and children.
 //   - [Policies] holds the shared access policies of back-end services.
 //   - [DeviceCAs] holds the certificate authorities that may sign device certificates.
 //   - A [Limiter] enforces the rate limits per hub, per device and per connection.

@@ -61,17 +61,29 @@ func (g *Hub) TrustDeviceCAs(d *DeviceCAs) {
 // Connect verifies the credential and makes the connection the device's
 // session.
 func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Session) (ingest.Link, error) {
+	l, err := g.connect(ctx, c, s, nil)
+	if err != nil {
+		return nil, err
+	}
+	return l, nil
+}
+
+// connect is Connect. If carrier is not nil, that gateway vouches for the client.
+func (g *Hub) connect(ctx context.Context, c ingest.Credentials, s ingest.Session, carrier *Edge) (*link, error) {
 	if !g.Accepts(c.Remote.Addr()) {
 		return nil, fmt.Errorf("%w: %w %s", ingest.ErrUnauthorized, errFiltered, c.Remote.Addr())
 	}
 	l := &link{Hub: g, session: s, credentials: c, ref: device.Ref{Device: c.DeviceID, Module: c.ModuleID}, id: g.node.NewSession(c.Silence)}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	v, err := g.verifier(ctx, &l.credentials)
-	if err != nil {
-		return nil, err
+	v := &verifier{gateway: g, c: &l.credentials, carrier: carrier}
+	if carrier == nil {
+		var err error
+		if v, err = g.verifier(ctx, &l.credentials); err != nil {
+			return nil, err
+		}
 	}
 	l.verifier.Store(v)
-	err = g.node.Attach(ctx, l.ref, actors.Attachment{
+	err := g.node.Attach(ctx, l.ref, actors.Attachment{
 		ID: l.id, Session: actorSession{g.openingPasswords(l.ref, s)}, Expiry: c.SessionExpiry, Clean: c.CleanStart, Commands: c.Commands,
 		Begin:  func(b actors.Beginning) { l.begun = b },
 		Record: l.record,
@@ -88,8 +100,10 @@ func (g *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 				l.admitted.Store(&got)
 			} else if l.admitted.Load().generation != got.generation {
 				return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
+			} else if l.admitted.Load().etags != got.etags {
+				return fmt.Errorf("%w: %s %w", ingest.ErrUnauthorized, l.ref, errChanged)
 			}
-			return nil
+			return l.checkEdge()
 		},
 	})
 	if err != nil && l.recorded.Load() {
@@ -111,6 +125,9 @@ type verifier struct {
 	gateway *Hub
 	c       *ingest.Credentials
 	token   *credential.Token
+	carrier *Edge // the gateway that vouches for the client in place of a credential
+	// unlessEdge is the refusal of a token for $edgeHub, which only an edge device may use as its own.
+	unlessEdge error
 }
 
 // admitted is a credential that an identity accepts.
@@ -118,6 +135,7 @@ type admitted struct {
 	auth       string // "scope;type" for the log
 	credential string // which key or certificate
 	generation string
+	etags      string         // of the identities that a carried session depends on
 	byCA       bool           // the certificate counts for the CA that signed it
 	origin     *device.Origin // set if the device registered with a certificate, which can be revoked
 	expires    time.Time
@@ -141,7 +159,10 @@ func (g *Hub) verifier(ctx context.Context, c *ingest.Credentials) (*verifier, e
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
 	}
 	if err := g.covers(ctx, t, ref); err != nil {
-		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
+		v.unlessEdge = fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
+		if !g.coversHubModule(t, ref) {
+			return nil, v.unlessEdge
+		}
 	}
 	v.token = &t
 	if t.Policy != "" {
@@ -156,6 +177,12 @@ func (g *Hub) verifier(ctx context.Context, c *ingest.Credentials) (*verifier, e
 func (v *verifier) verify(id *device.Identity) (admitted, error) {
 	refuse := func(format string, args ...any) (admitted, error) {
 		return admitted{}, fmt.Errorf("%w: "+format, append([]any{ingest.ErrUnauthorized}, args...)...)
+	}
+	if v.carrier != nil {
+		return v.verifyCarried(id)
+	}
+	if v.unlessEdge != nil && !id.IoTEdge {
+		return admitted{}, v.unlessEdge
 	}
 	if id.Status != device.Enabled {
 		return refuse("device %s %w", id.DeviceID, errDisabled)
@@ -252,7 +279,8 @@ type link struct {
 	session     ingest.Session
 	verifier    atomic.Pointer[verifier]
 	admitted    atomic.Pointer[admitted]
-	ctx         context.Context // ends when the session is closed
+	edge        atomic.Pointer[Edge] // set once the session acts as a gateway
+	ctx         context.Context      // ends when the session is closed
 	cancel      context.CancelFunc
 	closed      sync.Once
 	usage       Usage

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
 )
@@ -21,6 +22,17 @@ var _ https.Hub = Requests{}
 
 // Admit verifies the credential of one request.
 func (g Requests) Admit(ctx context.Context, c ingest.Credentials) (https.Device, error) {
+	d, err := g.admitOwn(ctx, c)
+	if errors.Is(err, credential.ErrAudience) {
+		if child, err := g.admitChild(ctx, c); child != nil || err != nil {
+			return child, err
+		}
+	}
+	return d, err
+}
+
+// admitOwn verifies a credential that belongs to the requesting identity, or to a policy.
+func (g Requests) admitOwn(ctx context.Context, c ingest.Credentials) (https.Device, error) {
 	if !g.Accepts(c.Remote.Addr()) {
 		return nil, fmt.Errorf("%w: %w %s", ingest.ErrUnauthorized, errFiltered, c.Remote.Addr())
 	}

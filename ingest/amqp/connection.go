@@ -35,6 +35,9 @@ type connection struct {
 	tokens  map[identity]string // of devices that may attach links
 	shared  string              // token of a policy, for the devices that have put none
 	closed  bool
+
+	gateways []identity // edge devices whose tokens are in tokens; also guarded by mu
+	replaced bool       // a session was taken over, so a device that is missing in gateways may be an edge device
 }
 
 var _ peer.Handler = (*connection)(nil)
@@ -48,19 +51,25 @@ func newConnection(s *Server, c *peer.Conn, protocol string) *connection {
 // deviceOf returns the session of a device, and begins it with the first of its links.
 func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Attach) (*deviceSession, error) {
 	n.mu.Lock()
-	d, token := n.devices[id], n.tokenLocked(id)
+	d, token, gateways := n.devices[id], n.tokenLocked(id), n.gateways
 	n.mu.Unlock()
 	if d != nil {
 		return d, nil
 	}
-	if token == "" && len(n.conn.Certificates()) == 0 {
+	if token == "" && len(gateways) == 0 && len(n.conn.Certificates()) == 0 {
 		return nil, ingest.ErrUnauthorized
 	}
 	c := n.credentials(id, token)
 	c.Agent, _ = codec.Text(first.Properties.Get("com.microsoft:client-version"))
 	c.ModelID, _ = codec.Text(first.Properties.Get("com.microsoft:model-id"))
 	d = &deviceSession{n: n, id: id, commandsMoved: newSignal()}
-	link, err := n.s.hub.Connect(ctx, c, d)
+	var link ingest.Link
+	var err error
+	if token == "" && len(gateways) > 0 {
+		link, err = n.carry(ctx, gateways, c, d)
+	} else {
+		link, err = n.s.hub.Connect(ctx, c, d)
+	}
 	if err != nil {
 		n.s.tellRefused(n.conn, n.protocol, id, err)
 		return nil, err
@@ -97,6 +106,9 @@ func (n *connection) Attach(l *peer.Link) {
 			return
 		}
 		s.attach(l)
+		return
+	}
+	if n.attachGateway(l, address) {
 		return
 	}
 	id, p := parseAddress(address)
@@ -152,6 +164,11 @@ func (n *connection) forget(d *deviceSession) {
 	defer n.mu.Unlock()
 	if n.devices[d.id] == d {
 		delete(n.devices, d.id)
+	}
+	if d.reason == ingest.ReasonTakenOver {
+		// A link that is still in flight must not take the session back from the gateway's new uplink.
+		n.dropGatewayLocked(d.id)
+		n.replaced = true
 	}
 }
 

@@ -21,6 +21,9 @@ type Options struct {
 	Verify func(ctx context.Context, c ingest.Credentials) error
 	// VerifyShared says whether a token is that of a policy for all devices; nil: none is.
 	VerifyShared func(token string, remote netip.AddrPort) error
+	// IsEdge reports whether a device is an edge device, whose token also admits its children and
+	// modules; nil: none is.
+	IsEdge func(ctx context.Context, deviceID string) (bool, error)
 	// Queued returns the number of commands in a device's queue, including the locked ones. If it is
 	// nil, a drain does not wait for commands.
 	Queued func(ctx context.Context, ref device.Ref) (int, error)
@@ -44,6 +47,7 @@ type Server struct {
 	hub          ingest.Hub
 	verify       func(context.Context, ingest.Credentials) error
 	verifyShared func(string, netip.AddrPort) error
+	isEdge       func(context.Context, string) (bool, error)
 	queued       func(context.Context, device.Ref) (int, error)
 	hostname     string
 	service      Services
@@ -58,7 +62,7 @@ type Server struct {
 // New returns a Server that accepts nothing until it serves a listener or connection.
 func New(o Options) *Server {
 	s := &Server{
-		hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, queued: o.Queued, hostname: o.Hostname, service: o.Services, name: o.Name,
+		hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, isEdge: o.IsEdge, queued: o.Queued, hostname: o.Hostname, service: o.Services, name: o.Name,
 		events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused,
 	}
 	if s.log == nil {

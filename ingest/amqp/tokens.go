@@ -23,7 +23,7 @@ func (n *connection) Plain(ctx context.Context, name, password string) error {
 		return n.takePolicy(ctx, path(commandsAddress), password)
 	}
 	dev, module, _ := strings.Cut(id, "/")
-	return verdict(n.take(ctx, identity{dev, module}, password))
+	return verdict(n.take(ctx, n.signerOf(ctx, identity{dev, module}, password), password))
 }
 
 // putToken keeps a token for the links that will come, and prolongs those that there are.
@@ -40,7 +40,7 @@ func (n *connection) putToken(audience, _, token string, done func(error)) {
 		defer func() { <-n.signIns }()
 		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
 		defer cancel()
-		done(verdict(n.take(ctx, holderOf(id, token), token)))
+		done(verdict(n.take(ctx, n.signerOf(ctx, holderOf(id, token), token), token)))
 	}()
 }
 
@@ -76,7 +76,7 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 	if id.module == "" && isOfPolicy(token) {
 		n.renewModules(ctx, id.device, token)
 	}
-	return nil
+	return n.noteGateway(ctx, id, token)
 }
 
 // trustCertificate authenticates the connection by the device that its certificate names. A device

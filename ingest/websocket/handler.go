@@ -94,7 +94,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	sum := sha1.Sum([]byte(key + guid))
 	nc.SetWriteDeadline(time.Now().Add(closeTime))
 	_, err = io.WriteString(nc, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: "+
-		base64.StdEncoding.EncodeToString(sum[:])+"\r\nSec-WebSocket-Protocol: "+name+"\r\n\r\n")
+		base64.StdEncoding.EncodeToString(sum[:])+"\r\nSec-WebSocket-Protocol: "+name+
+		"\r\nDate: "+time.Now().UTC().Format(http.TimeFormat)+"\r\n\r\n") // a gateway without a clock signs its token by this date
 	if err != nil {
 		nc.Close()
 		release()

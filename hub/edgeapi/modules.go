@@ -1,0 +1,91 @@
+package edgeapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/throttle"
+	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/internal/edgewire"
+)
+
+// managedByEdge marks the modules that a gateway has created. Azure uses the same text.
+const managedByEdge = "IotEdge"
+
+// modules creates the gateway's missing modules, and answers with the gateway and the listed modules.
+// The modules have no credentials on the hub, and so can connect only through the gateway.
+func (s *Server) modules(ctx context.Context, c *rest.Call, e *gateway.Edge) ([]byte, error) {
+	var request edgewire.ModulesRequest
+	if err := c.Decode(maxBody, &request); err != nil {
+		return nil, err
+	}
+	wanted := slices.Compact(slices.Sorted(slices.Values(request.Modules)))
+	if len(wanted) > device.MaxModules {
+		return nil, fmt.Errorf("%w: a device can have at most %d modules", device.ErrTooManyModules, device.MaxModules)
+	}
+	for _, id := range wanted {
+		if err := device.ValidID(id); err != nil {
+			return nil, err
+		}
+	}
+	existing, err := s.o.Node.Modules(ctx, e.ID)
+	if err != nil {
+		return nil, err
+	}
+	if request.Prune {
+		if err := s.prune(ctx, existing, wanted, c.Audit); err != nil {
+			return nil, err
+		}
+	}
+	for _, id := range wanted {
+		if slices.ContainsFunc(existing, func(m device.Entry) bool { return m.Identity.ModuleID == id }) {
+			continue
+		}
+		if err := s.throttle(); err != nil {
+			return nil, err
+		}
+		module := device.Identity{DeviceID: e.ID, ModuleID: id, ManagedBy: managedByEdge, Auth: device.Auth{Type: device.AuthNone}}
+		if _, err := s.o.Node.PutIdentity(ctx, device.Change{Wanted: module, Audit: c.Audit}); err != nil && !errors.Is(err, device.ErrModuleExists) {
+			return nil, err
+		}
+	}
+	family, err := s.family(ctx, e, e.ID)
+	if err != nil {
+		return nil, err
+	}
+	page := newPage(e, true)
+	err = page.add(slices.DeleteFunc(family, func(d device.Document) bool {
+		return d.Identity.ModuleID != "" && !slices.Contains(wanted, d.Identity.ModuleID)
+	})...)
+	return page.json(), err
+}
+
+// prune deletes the modules that the gateway has created and does not want any more. A module to
+// which an operator has given credentials stays.
+func (s *Server) prune(ctx context.Context, existing []device.Entry, wanted []string, audit device.Audit) error {
+	for _, m := range existing {
+		id := &m.Identity
+		if id.ManagedBy != managedByEdge || id.Auth.Type != device.AuthNone || slices.Contains(wanted, id.ModuleID) || slices.Contains(device.EdgeModules(), id.ModuleID) {
+			continue
+		}
+		if err := s.throttle(); err != nil {
+			return err
+		}
+		if err := s.o.Node.DeleteIdentity(ctx, id.Ref(), id.ETag, audit); err != nil && !errors.Is(err, device.ErrModuleNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// throttle counts one change of the registry.
+func (s *Server) throttle() error {
+	if wait := s.o.Hub.Limiter.Take(throttle.Registry, 1); wait > 0 {
+		return &rest.Throttled{Class: throttle.Registry, Wait: wait}
+	}
+	return nil
+}
