@@ -66,7 +66,7 @@ func (n *nodeServers) openProtocols(in *intake) {
 		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
 		Services: gateway.Services{Hub: in.access, Accepts: in.filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
-		Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
+		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Limits: peer.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note}
 	if n.role.AMQP != nil {

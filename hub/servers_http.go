@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/docs"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/deployments"
+	"github.com/gemello/gemello/hub/edgeapi"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/ingest/https"
@@ -41,7 +42,12 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 		Reserve: n.Env.Listeners.Devices.Reserve,
 		Refused: n.refusals.noteSocket,
 	}
-	p := sharedPort{devices: devices, service: service, sockets: sockets,
+	gateways, err := edgeapi.New(edgeapi.Options{Node: n.node, Hub: in.access, File: deployments.New(n.node, n.Env.Clock.Now).OpenFile,
+		Refused: n.refusals.note, Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now})
+	if err != nil {
+		return nil, err
+	}
+	p := sharedPort{devices: devices, gateways: gateways, service: service, sockets: sockets,
 		ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}}
 	if n.role.Files {
 		p.files = n.files

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/gemello/gemello/files"
+	"github.com/gemello/gemello/hub/edgeapi"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/ingest/websocket"
 )
@@ -13,6 +14,7 @@ import (
 type sharedPort struct {
 	devices, service, sockets, ready http.Handler
 	registrations                    http.Handler // of devices, to the provisioning service; may be nil
+	gateways                         http.Handler // of edge gateways; may be nil
 	files                            *files.Files // may be nil
 }
 
@@ -24,6 +26,8 @@ func (p sharedPort) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.files.ServeHTTP(w, r)
 	case websocket.Handles(r):
 		p.sockets.ServeHTTP(w, r)
+	case p.gateways != nil && edgeapi.Handles(r):
+		p.gateways.ServeHTTP(w, r)
 	case https.Handles(r):
 		p.devices.ServeHTTP(w, r)
 	case p.registrations != nil && https.HandlesRegistration(r):

@@ -1,11 +1,10 @@
 package edgeapi
 
 import (
-	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -31,13 +30,12 @@ const (
 	maxWorking    = 16
 )
 
-// Options configure a Server. Node and Hub are required.
+// Options configure a Server. Node, Hub and File are required.
 type Options struct {
 	Node *actors.Node
 	Hub  *gateway.Hub
-	// File returns a deployment's file, or an error that wraps device.ErrNoObject. If File is nil,
-	// there are no files.
-	File func(ctx context.Context, edge *gateway.Edge, sha256 string) ([]byte, error)
+	// File returns a deployment's file, or an error that wraps device.ErrNoObject.
+	File func(ctx context.Context, edgeDeviceID, sha256 string) (io.Reader, error)
 	// Refused is told of gateways and children that are refused; nil: nobody is. It must not block.
 	Refused    func(ingest.Refusal)
 	Logger     *slog.Logger          // nil discards
@@ -56,16 +54,22 @@ type Server struct {
 }
 
 // New returns a Server.
-func New(o Options) *Server {
-	return &Server{o: o, surface: rest.NewSurface(o.Logger, rest.NewMetrics(o.Registerer, "gateway"), o.Now, nil, 0, nil),
-		working: make(chan struct{}, maxWorking), inFlight: map[string]int{}}
+func New(o Options) (*Server, error) {
+	metrics, err := rest.NewMetrics(o.Registerer, "edge")
+	if err != nil {
+		return nil, err
+	}
+	return &Server{o: o, surface: rest.NewSurface(o.Logger, metrics, o.Now, nil, 0, nil),
+		working: make(chan struct{}, maxWorking), inFlight: map[string]int{}}, nil
 }
 
-// route is one operation. Its handler returns the body of the response.
+// route is one operation.
 type route struct {
-	operation, method, contentType string
-	handle                         func(*Server, context.Context, *rest.Call, *gateway.Edge) ([]byte, error)
+	operation, method string
+	handle            handler
 }
+
+type handler func(*Server, context.Context, *rest.Call, *gateway.Edge) error
 
 func routeOf(r *http.Request) (route, bool) {
 	p := device.PathSegments(r.URL.EscapedPath())
@@ -74,13 +78,13 @@ func routeOf(r *http.Request) (route, bool) {
 	switch {
 	case len(p) < 3 || !word(0, "devices"):
 	case ofHubModule && word(4, edgewire.ScopeRoute):
-		return route{"scope", http.MethodPost, rest.JSONType, (*Server).scope}, true
+		return route{"scope", http.MethodPost, withJSON((*Server).scope)}, true
 	case ofHubModule && word(4, edgewire.IdentityRoute):
-		return route{"identity", http.MethodPost, rest.JSONType, (*Server).identity}, true
+		return route{"identity", http.MethodPost, withJSON((*Server).identity)}, true
 	case len(p) == 3 && word(2, edgewire.ModulesRoute):
-		return route{"modules", http.MethodPut, rest.JSONType, (*Server).modules}, true
+		return route{"modules", http.MethodPut, withJSON((*Server).modules)}, true
 	case len(p) == 4 && word(2, edgewire.FilesRoute):
-		return route{"file", http.MethodGet, "application/octet-stream", (*Server).file}, true
+		return route{"file", http.MethodGet, (*Server).file}, true
 	}
 	return route{}, false
 }
@@ -115,23 +119,7 @@ func (s *Server) serve(ctx context.Context, c *rest.Call) error {
 		return fmt.Errorf("%w: gateway %s has %d requests in flight", device.ErrBusy, edge.ID, maxPerGateway)
 	}
 	defer s.leave(edge.ID)
-	body, err := route.handle(s, ctx, c, edge)
-	if err != nil {
-		return err
-	}
-	h := c.W.Header()
-	h.Set("Content-Type", route.contentType)
-	h.Set("Cache-Control", "no-store")
-	if len(body) > 512 && strings.Contains(c.R.Header.Get("Accept-Encoding"), "gzip") {
-		h.Set("Content-Encoding", "gzip")
-		if body, err = s.compress(ctx, body); err != nil {
-			h.Del("Content-Encoding")
-			return err
-		}
-	}
-	c.Status = http.StatusOK
-	c.W.Write(body)
-	return nil
+	return route.handle(s, ctx, c, edge)
 }
 
 func (s *Server) admit(ctx context.Context, c *rest.Call) (*gateway.Edge, error) {
@@ -187,31 +175,4 @@ func (s *Server) work(ctx context.Context) (done func(), err error) {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: the node is answering many gateways", device.ErrBusy)
 	}
-}
-
-func (s *Server) compress(ctx context.Context, body []byte) ([]byte, error) {
-	done, err := s.work(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	var out bytes.Buffer
-	w := gzip.NewWriter(&out)
-	if _, err := w.Write(body); err != nil {
-		return nil, err
-	}
-	err = w.Close()
-	return out.Bytes(), err
-}
-
-func (s *Server) file(ctx context.Context, c *rest.Call, edge *gateway.Edge) ([]byte, error) {
-	missing := refusal(http.StatusNotFound, "FileNotFound", "the hub has no file with this SHA-256; deploy the manifest again with gemello edge deploy")
-	if s.o.File == nil {
-		return nil, missing
-	}
-	content, err := s.o.File(ctx, edge, c.Path[3])
-	if errors.Is(err, device.ErrNoObject) {
-		return nil, missing
-	}
-	return content, err
 }

@@ -48,7 +48,7 @@ func (g *Hub) edge(ctx context.Context, deviceID string) (*Edge, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !id.IoTEdge:
+	case !id.IoTEdge || g.onEdge: // no gateway can connect behind a gateway
 		return nil, fmt.Errorf("%w: %s %w", ingest.ErrUnauthorized, deviceID, ErrNotEdge)
 	}
 	return &Edge{ID: id.DeviceID, Generation: id.GenerationID, Scope: id.DeviceScope, hub: g}, nil
