@@ -119,7 +119,9 @@ func (r *rig) route(module string, from, to int, headers ...string) {
 
 func (r *rig) await(what string, holds func() bool) {
 	r.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(2 * time.Millisecond) {
+	tick := time.NewTicker(2 * time.Millisecond)
+	defer tick.Stop()
+	for deadline := time.Now().Add(time.Minute); !holds(); <-tick.C {
 		if time.Now().After(deadline) {
 			r.Fatalf("timed out waiting for %s; the inputs are %+v", what, r.Status())
 		}
