@@ -25,6 +25,7 @@ type gateway struct {
 	uplink   *uplink.Client
 	children *children.Hub
 	forwarding
+	moduleInputs
 	modules
 
 	tasks []func(context.Context) error // run until their context ends
@@ -40,6 +41,7 @@ func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error 
 	if err := g.openForwarding(ctx, p); err != nil {
 		return err
 	}
+	g.openInputs(p, role)
 	role.Run = g.run
 	return g.openModules(p)
 }

@@ -1,0 +1,42 @@
+package edge
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/edge/agent/driver"
+	"github.com/gemello/gemello/edge/inputs"
+	"github.com/gemello/gemello/edge/pipelines"
+	"github.com/gemello/gemello/hub"
+)
+
+// moduleInputs holds the parts that read the inputs of modules.
+type moduleInputs struct {
+	inputs    *inputs.Service
+	pipelines *pipelines.Driver
+}
+
+// A small store must still have room for the largest messages, and for the rows of a large window.
+const minInputBytes, minOutputBytes = 1 << 20, 16 << 20
+
+// openInputs must follow openChildren and openForwarding, and precede openModules.
+func (g *gateway) openInputs(p *hub.Parts, role *hub.Role) {
+	store := int64(p.Config.Edge.StoreBytes)
+	g.pipelines = pipelines.New(pipelines.Options{
+		Runner: p.Actors.Runner, Log: p.Log, Record: p.Actors.TelemetryRecord, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID,
+		Dir: filepath.Join(p.Data.Path, "edge", "files"), File: g.uplink.File, OutputBytes: max(store/8, minOutputBytes),
+		InputsCreated: func() { g.inputs.Refresh() }, Logger: g.logger, Registerer: p.Registerer,
+	})
+	g.inputs = inputs.New(inputs.Options{
+		Log: p.Log, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID, ExpiresIn: g.clock.ExpiresIn,
+		MaxBytes: max(store/2, minInputBytes), Pipelines: g.pipelines, Logger: g.logger, Registerer: p.Registerer,
+	})
+	g.drivers = map[manifest.Type]driver.Driver{manifest.Pipeline: g.pipelines}
+	role.Devices = g.inputs.Wrap(role.Devices)
+	g.routesChanged = append(g.routesChanged, g.inputs.Refresh)
+	g.tasks = append(g.tasks, func(ctx context.Context) error {
+		g.inputs.Run(ctx)
+		return nil
+	})
+}
