@@ -1,0 +1,121 @@
+package docker
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/edge/allow"
+)
+
+func hostConfig(members string) string { return `{"HostConfig":{` + members + `}}` }
+
+// restricted lists createOptions by the value of edge.allow that they need.
+var restricted = map[string][]string{
+	allow.Privileged: {
+		hostConfig(`"Privileged":true`), `{"hostconfig":{"PRIVILEGED":true}}`, `{"HoſtConfig":{"Privileg\u0065d":true}}`,
+		hostConfig(`"SecurityOpt":["seccomp=unconfined"]`), hostConfig(`"MaskedPaths":[]`), hostConfig(`"ReadonlyPaths":[]`),
+		hostConfig(`"Sysctls":{"kernel.shmmax":"1"}`), hostConfig(`"Runtime":"other"`), hostConfig(`"CgroupParent":"/"`),
+		hostConfig(`"OomScoreAdj":-1000`),
+	},
+	allow.Binds: {
+		hostConfig(`"Binds":["/:/host"]`), hostConfig(`"Binds":["./x:/x:ro"]`), hostConfig(`"Binds":["/srv:/x:rshared"]`),
+		hostConfig(`"Mounts":[{"type":"bind","source":"/","target":"/host"}]`), hostConfig(`"VolumesFrom":["other"]`),
+		hostConfig(`"Mounts":[{"Type":"volume","Target":"/x","VolumeOptions":{"DriverConfig":{"Options":{"o":"bind","device":"/"}}}}]`),
+		hostConfig(`"Mounts":[{"Type":"tmpfs","Target":"/x,type=bind,source=/"}]`), hostConfig(`"VolumeDriver":"nfs"`),
+		hostConfig(`"Tmpfs":{"/x":"bind"}`), `{"Volumes":{"/:/host":{}}}`,
+	},
+	allow.Volumes: {hostConfig(`"Binds":["db:/db"]`), hostConfig(`"Mounts":[{"Type":"volume","Source":"db","Target":"/db"}]`)},
+	allow.Devices: {
+		hostConfig(`"Devices":[{"PathOnHost":"/dev/sda"}]`), hostConfig(`"DeviceCgroupRules":["b *:* rwm"]`), hostConfig(`"DeviceRequests":[{"Count":-1}]`),
+	},
+	allow.Capabilities: {hostConfig(`"CapAdd":["SYS_ADMIN"]`), hostConfig(`"capadd":"ALL"`)},
+	allow.HostNetwork:  {hostConfig(`"NetworkMode":"host"`), hostConfig(`"NetworkMode":"3fa9"`), `{"NetworkingConfig":{"endpointsconfig":{"host":{}}}}`},
+	allow.HostNamespaces: {
+		hostConfig(`"PidMode":"host"`), hostConfig(`"IpcMode":"container:x"`), hostConfig(`"UTSMode":"host"`), hostConfig(`"UsernsMode":"host"`),
+		hostConfig(`"CgroupnsMode":"host"`), hostConfig(`"NetworkMode":"container:x"`), hostConfig(`"NetworkMode":"ns:/proc/1/ns/net"`),
+	},
+	allow.OtherOptions: {
+		`{"Privileged":true}`, `{"Binds":["/:/host"]}`, hostConfig(`"Annotations":{"run.oci.keep_original_groups":"1"}`),
+		hostConfig(`"LogConfig":{"Type":"syslog"}`), hostConfig(`"LogConfig":{"Type":"json-file","Config":{"path":"/etc/cron.d/x"}}`),
+	},
+}
+
+func TestRestrictedOptionsNeedTheirValue(t *testing.T) {
+	for kind, list := range restricted {
+		var others allow.List
+		for other := range restricted {
+			if !(allow.List{other}).Permits(kind, "") {
+				others = append(others, other)
+			}
+		}
+		for _, options := range list {
+			_, err := checkOptions([]byte(options), others)
+			if manifest.Code(err) != manifest.CodeFailed || !strings.Contains(err.Error(), `"`+kind+`" to edge.allow`) {
+				t.Errorf("%s without %s: %v", options, kind, err)
+			}
+			if _, err := checkOptions([]byte(options), allow.List{kind}); err != nil {
+				t.Errorf("%s with %s: %v", options, kind, err)
+			}
+		}
+	}
+}
+
+func TestAcceptedOptions(t *testing.T) {
+	narrow := allow.List{"binds:/srv", "devices:/dev/ttyUSB0", "capabilities:NET_RAW"}
+	for _, options := range []string{
+		`{}`, `{"HostConfig":null,"Cmd":["-v"],"User":"1000","Env":["A="],"ExposedPorts":{"80/tcp":{}},"Volumes":{"/data":{}}}`,
+		hostConfig(`"Memory":67108864,"PortBindings":{"80/tcp":[{"HostPort":"8080"}]},"CapDrop":["ALL"],"SecurityOpt":["no-new-privileges"]`),
+		hostConfig(`"Privileged":false,"Binds":[],"Devices":null,"NetworkMode":"bridge","PidMode":"","Isolation":"","Tmpfs":{"/tmp":"rw,size=1m"}`),
+		hostConfig(`"LogConfig":{"Type":"json-file","Config":{"max-size":"1m"}},"Mounts":[{"Type":"tmpfs","Target":"/t"}]`),
+		hostConfig(`"Binds":["/srv:/data:ro"],"Devices":[{"PathOnHost":"/dev/ttyUSB0","PathInContainer":"/dev/meter"}],"CapAdd":["CAP_NET_RAW"]`),
+	} {
+		if _, err := checkOptions([]byte(options), narrow); err != nil {
+			t.Errorf("%s: %v", options, err)
+		}
+	}
+}
+
+func TestMalformedOptions(t *testing.T) {
+	for _, options := range []string{
+		`[]`, `{"HostConfig":[]}`, `{"HostConfig":{},"hostconfig":{"Privileged":true}}`, hostConfig(`"Privileged":false,"privileged":true`),
+		hostConfig(`"Devices":[{"PathOnHost":"/dev/null","pathonhost":"/dev/sda"}]`), hostConfig(`"Binds":[1]`), hostConfig(`"PidMode":["host"]`),
+		`{"Env":["AWS_*"]}`, `{"Labels":"x"}`,
+	} {
+		if _, err := checkOptions([]byte(options), allow.List{"devices:/dev/null"}); manifest.Code(err) != manifest.CodeUnreadable {
+			t.Errorf("%s: %v", options, err)
+		}
+	}
+}
+
+// The engine's view of accepted options, decoded as Docker does, must have nothing of the host.
+func FuzzOptions(f *testing.F) {
+	for _, list := range restricted {
+		f.Add(list[0])
+	}
+	f.Add(`{"HostConfig":{"Privileged":true},"HostConfig":{"Memory":1}}`)
+	f.Fuzz(func(t *testing.T, options string) {
+		checked, err := checkOptions([]byte(options), nil)
+		if err != nil {
+			return
+		}
+		type host struct {
+			Privileged             bool
+			Binds, CapAdd, Devices []any
+			PidMode, NetworkMode   string
+		}
+		var seen struct {
+			host
+			HostConfig host
+		}
+		text, _ := json.Marshal(checked)
+		_ = json.Unmarshal(text, &seen)
+		for _, h := range []host{seen.host, seen.HostConfig} {
+			if h.Privileged || len(slices.Concat(h.Binds, h.CapAdd, h.Devices)) > 0 || h.PidMode == "host" || h.NetworkMode == "host" {
+				t.Errorf("accepted %s", text)
+			}
+		}
+	})
+}
