@@ -1,6 +1,7 @@
 package allow
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -28,18 +29,15 @@ var (
 // List is the value of edge.allow.
 type List []string
 
-// Check reports the first value that has no meaning.
-func (l List) Check() error {
-	for _, value := range l {
-		kind, item, limited := strings.Cut(value, ":")
-		switch {
-		case !slices.Contains(kinds, kind):
-			return fmt.Errorf("unknown value %q; use %s", value, strings.Join(kinds, ", "))
-		case limited && (item == "" || !slices.Contains(narrow, kind)):
-			return fmt.Errorf("invalid value %q; write %s alone", value, kind)
-		case limited && (kind == Binds || kind == Devices) && !path.IsAbs(item):
-			return fmt.Errorf("invalid value %q; an absolute path must follow the colon", value)
-		}
+// Check returns an error if a value of edge.allow has no meaning.
+func Check(value string) error {
+	switch kind, item, limited := strings.Cut(value, ":"); {
+	case !slices.Contains(kinds, kind):
+		return fmt.Errorf("the known values are %s", strings.Join(kinds, ", "))
+	case limited && (item == "" || !slices.Contains(narrow, kind)):
+		return fmt.Errorf("write %s without a colon", kind)
+	case limited && (kind == Binds || kind == Devices) && !path.IsAbs(item):
+		return errors.New("an absolute path must follow the colon")
 	}
 	return nil
 }

@@ -3,11 +3,13 @@ package allow
 import "testing"
 
 func TestCheck(t *testing.T) {
-	if err := (List{"privileged", "binds:/srv", "devices:/dev/ttyUSB0", "capabilities:NET_ADMIN", "volumes:db", "host-network"}).Check(); err != nil {
-		t.Error(err)
+	for _, value := range []string{"privileged", "binds:/srv", "devices:/dev/ttyUSB0", "capabilities:NET_ADMIN", "volumes:db", "host-network"} {
+		if err := Check(value); err != nil {
+			t.Errorf("%q: %v", value, err)
+		}
 	}
 	for _, value := range []string{"", "all", "Binds", "binds:", "binds:srv", "privileged:true"} {
-		if (List{value}).Check() == nil {
+		if Check(value) == nil {
 			t.Errorf("%q was accepted", value)
 		}
 	}

@@ -61,11 +61,7 @@ func newClient(engine string) *client {
 // installed or started after the gateway.
 func (c *client) socket() (string, error) {
 	if c.engine != "" {
-		path := strings.TrimPrefix(c.engine, "unix://")
-		if strings.Contains(path, "://") {
-			return "", errors.New("edge.engine must be the path of a Unix socket, such as /run/docker.sock")
-		}
-		return path, nil
+		return strings.TrimPrefix(c.engine, "unix://"), nil
 	}
 	paths := []string{"/var/run/docker.sock", "/run/podman/podman.sock"}
 	if dir := os.Getenv("XDG_RUNTIME_DIR"); dir != "" {

@@ -217,7 +217,7 @@ func (p *policy) need(at, kind, item string) {
 		return
 	}
 	values := fmt.Sprintf("%q", kind)
-	if one := kind + ":" + item; item != "" && len(item) <= 128 && (allow.List{one}).Check() == nil {
+	if one := kind + ":" + item; item != "" && len(item) <= 128 && allow.Check(one) == nil {
 		values = fmt.Sprintf("%q or %s", one, values)
 	}
 	p.err = fmt.Errorf("createOptions sets %.128s, which this gateway does not allow; to allow it, add %s to edge.allow in the gateway's configuration", at, values)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gemello/gemello/edge/allow"
 )
 
 // EdgeConfig holds the settings of an edge gateway. A hub ignores them.
@@ -13,7 +15,7 @@ type EdgeConfig struct {
 	HubCA      string   `yaml:"hub_ca" usage:"PEM file with the CA certificates that verify the hub; if empty, the system's CAs are used"`
 	KeepAlive  Duration `yaml:"keep_alive" usage:"interval of heartbeats on the link to the hub, from 1s to 2m; a silent link is replaced after about twice this time, and attempts to reconnect are at most 1.5 times this far apart"`
 	StoreBytes Size     `yaml:"store_bytes" usage:"maximum size of the messages that wait for the hub; beyond it, the oldest messages of the lowest priority are dropped"`
-	Allow      []string `yaml:"allow" usage:"options that give a container access to this machine and that deployments may use"`
+	Allow      []string `yaml:"allow" usage:"container options that deployments may use although they give access to this machine: privileged, binds, volumes, devices, capabilities, host-network, host-namespaces, other-options, or a single item such as devices:/dev/ttyUSB0"`
 	Programs   string   `yaml:"programs" usage:"directory with the programs that deployments may run as process modules; if empty, no process module can run"`
 	Engine     string   `yaml:"engine" usage:"path of the socket of Docker or Podman; if empty, the usual paths are tried"`
 }
@@ -72,6 +74,14 @@ func (c *Config) validateEdge() error {
 	}
 	if d := time.Duration(c.Edge.KeepAlive); d < time.Second || d > 2*time.Minute {
 		return c.Bad("edge.keep_alive", c.Edge.KeepAlive.String(), "a duration from 1s to 2m", "")
+	}
+	for _, value := range c.Edge.Allow {
+		if err := allow.Check(value); err != nil {
+			return &Error{Origin: c.Origin["edge.allow"], Key: "edge.allow", Value: value, Reason: err.Error()}
+		}
+	}
+	if socket := strings.TrimPrefix(c.Edge.Engine, "unix://"); strings.Contains(socket, "://") {
+		return c.Bad("edge.engine", c.Edge.Engine, "the path of a Unix socket, such as /run/docker.sock", "")
 	}
 	return nil
 }
