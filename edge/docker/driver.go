@@ -20,7 +20,7 @@ import (
 
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/driver"
-	"github.com/gemello/gemello/edge/allow"
+	"github.com/gemello/gemello/internal/allow"
 )
 
 // The labels of a module's container.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/driver"
-	"github.com/gemello/gemello/edge/allow"
+	"github.com/gemello/gemello/internal/allow"
 )
 
 func newSpec(name, options string) driver.Spec {

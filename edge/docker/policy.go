@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/manifest"
-	"github.com/gemello/gemello/edge/allow"
+	"github.com/gemello/gemello/internal/allow"
 )
 
 // object is a decoded JSON object.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/device/manifest"
-	"github.com/gemello/gemello/edge/allow"
+	"github.com/gemello/gemello/internal/allow"
 )
 
 func hostConfig(members string) string { return `{"HostConfig":{` + members + `}}` }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/edge/allow"
+	"github.com/gemello/gemello/internal/allow"
 )
 
 // EdgeConfig holds the settings of an edge gateway. A hub ignores them.
