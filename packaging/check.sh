@@ -86,9 +86,12 @@ deb() {
 	in_root --install "${debs[0]}"
 	grep -q '^gemello:' "$root/etc/passwd" || fail "the package made no user gemello"
 	if command -v systemd-analyze >/dev/null; then
-		sed "s#=/usr/bin/#=$root/usr/bin/#" "$root/usr/lib/systemd/system/gemello.service" >"$dir/gemello.service"
-		systemd-analyze verify --recursive-errors=no "$dir/gemello.service"
+		for unit in gemello.service gemello-edge.service; do
+			sed "s#=/usr/bin/#=$root/usr/bin/#" "$root/usr/lib/systemd/system/$unit" >"$dir/$unit"
+			systemd-analyze verify --recursive-errors=no "$dir/$unit"
+		done
 	fi
+	"$root/usr/bin/gemello" edge run --config "$root/etc/gemello/edge.yaml" --print-config >/dev/null
 	demo .deb "$root/usr/bin/gemello"
 
 	mkdir "$root/var/lib/gemello"

@@ -17,6 +17,8 @@ contents:
   - {src: LICENSE, dst: /usr/share/doc/gemello/copyright, file_info: {mode: 0644}}
   - {src: packaging/gemello.yaml, dst: /etc/gemello/gemello.yaml, type: config|noreplace, file_info: {mode: 0644}}
   - {src: packaging/gemello.service, dst: /usr/lib/systemd/system/gemello.service, file_info: {mode: 0644}}
+  - {src: packaging/edge.yaml, dst: /etc/gemello/edge.yaml, type: config|noreplace, file_info: {mode: 0644}}
+  - {src: packaging/gemello-edge.service, dst: /usr/lib/systemd/system/gemello-edge.service, file_info: {mode: 0644}}
   - {src: packaging/gemello.sysusers, dst: /usr/lib/sysusers.d/gemello.conf, file_info: {mode: 0644}}
 overrides:
   deb:
