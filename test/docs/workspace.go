@@ -68,9 +68,10 @@ func (w workspace) run(ctx context.Context, wrapper []string, p page) error {
 		return err
 	}
 
-	// A new user: no setting and no running node of the real user is visible.
+	// A new user: no setting, running node or container engine of the real user is visible.
 	path := filepath.Join(dir, "bin") + string(filepath.ListSeparator) + os.Getenv("PATH")
-	sh, err := startShell(ctx, wrapper, dir, home, []string{"PATH=" + path, "HOME=" + home, "TMPDIR=" + home})
+	env := []string{"PATH=" + path, "HOME=" + home, "TMPDIR=" + home, "GEMELLO_EDGE_ENGINE=" + filepath.Join(home, "no-engine.sock")}
+	sh, err := startShell(ctx, wrapper, dir, home, env)
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.path, err)
 	}
