@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/hub/forwarded"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
@@ -45,6 +46,7 @@ type Env struct {
 	NewTerm      host.NewTerm
 	Peers        func(actors.Peers) actors.Peers
 	Sink         func(definition.Sink, sinks.Sink) sinks.Sink
+	Batches      func(forwarded.Node) forwarded.Node
 	FlushRecords int64
 	FreeFile     string      // holds how many bytes are free on the disk
 	Net          *cutnet.Net // on the way to the log, where it is called that, and to other nodes; nil: the machine's

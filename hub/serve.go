@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/hub/forwarded"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest"
@@ -55,6 +56,7 @@ type Options struct {
 	NewTerm      host.NewTerm
 	Peers        func(actors.Peers) actors.Peers              // what the node reaches others by; nil: it stays
 	Sink         func(definition.Sink, sinks.Sink) sinks.Sink // replaces each sink; nil: they stay
+	Batches      func(forwarded.Node) forwarded.Node          // replaces what the batches of gateways go to; nil: it stays
 	FlushRecords int64
 	FreeFile     string
 	Net          *cutnet.Net
@@ -83,7 +85,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	}
 	env := &Env{
 		Logger: logger, Data: data, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version, Extension: o.Extension,
-		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, Sink: o.Sink, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Net: o.Net,
+		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, Sink: o.Sink, Batches: o.Batches, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Net: o.Net,
 	}
 	if env.HubKey, err = data.HubKey(cfg); err != nil {
 		return err

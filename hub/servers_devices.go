@@ -3,6 +3,7 @@ package hub
 import (
 	"context"
 	"net"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/forwarded"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/amqp/peer"
@@ -18,6 +20,7 @@ import (
 
 // intake holds the parts of a node that admit devices and speak their protocols.
 type intake struct {
+	batches *forwarded.Receiver // nil on a gateway
 	limiter *gateway.Limiter
 	filters *ipFilters
 	access  *gateway.Hub
@@ -69,11 +72,27 @@ func (n *nodeServers) openProtocols(in *intake) {
 		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Limits: peer.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note}
+	if n.Env.Extension.Open == nil { // no gateway connects to a gateway
+		in.batches, o.Batches = n.openBatches(in.limiter)
+	}
 	if n.role.AMQP != nil {
 		n.role.AMQP(&o)
 	}
 	in.amqp = amqp.New(o)
 	n.node.ShareReaders(in.amqp)
+}
+
+// openBatches creates the receiver of the messages that edge gateways forward.
+func (n *nodeServers) openBatches(limiter *gateway.Limiter) (*forwarded.Receiver, amqp.OpenBatches) {
+	o := forwarded.Options{Node: n.node, Limiter: limiter, Refused: n.refusals.note, Logger: n.Env.Logger, Registerer: n.registry}
+	if n.Env.Batches != nil {
+		o.Node = n.Env.Batches(n.node)
+	}
+	r := forwarded.New(o)
+	n.node.ShareUplinks(r.EndUplinks)
+	return r, func(gatewayID, listener string, remote netip.AddrPort, ended func()) amqp.BatchLink {
+		return r.Open(gatewayID, listener, remote, ended)
+	}
 }
 
 // addDeviceListeners serves the MQTT and AMQP ports.

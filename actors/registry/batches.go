@@ -93,7 +93,8 @@ type Sender struct {
 	Generation string // empty if the device or module does not exist
 	// The other fields are those of the device, also for a module.
 	DeviceExists, Disabled, IoTEdge bool
-	Scope                           string // an edge device's own scope, or else that of the device's parent
+	Scope                           string // of an edge device
+	ParentScopes                    []string
 }
 
 // sendersPerRequest keeps a request from holding up its core for long.
@@ -136,7 +137,7 @@ func (q getSenders) Serve(c *devices.Core) ([]Sender, error) {
 	for i, ref := range q.Refs {
 		d, err := c.Get(device.Ref{Device: ref.Device})
 		if d != nil {
-			senders[i] = Sender{DeviceExists: true, Disabled: d.Identity.Status != device.Enabled, IoTEdge: d.Identity.IoTEdge, Scope: d.Identity.DeviceScope}
+			senders[i] = Sender{DeviceExists: true, Disabled: d.Identity.Status != device.Enabled, IoTEdge: d.Identity.IoTEdge, Scope: d.Identity.DeviceScope, ParentScopes: d.Identity.Scopes()}
 			d, err = c.Get(ref)
 		}
 		if err != nil {

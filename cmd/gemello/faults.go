@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/forwarded"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -33,7 +34,7 @@ const (
 
 // parseFault checks a name; empty is no fault.
 func parseFault(name string) (fault, error) {
-	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction}
+	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction, faultEdgeRepeat}
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -49,6 +50,8 @@ func (f fault) plant(o *hub.Options) {
 		o.NewTerm = f.newTerm
 	case faultPosition, faultFile, faultAction:
 		o.Sink = f.breakSink
+	case faultEdgeRepeat:
+		o.Batches = func(n forwarded.Node) forwarded.Node { return neverAsks{n} }
 	case faultRoute:
 		o.Peers = func(p actors.Peers) actors.Peers { return repeating{p} }
 	case faultCut:

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/edgebatch"
 )
@@ -104,12 +105,13 @@ func appendIdentifying(dst []byte, m *edgebatch.Message) []byte {
 // The gateway vouches for its own modules: their identities are made on the gateway, and the messages of a
 // module may still be waiting when a deployment has removed the module.
 func (u *Uplink) checkSender(m *edgebatch.Message, s registry.Sender, scope string) (reason, detail string) {
+	edge := gateway.Edge{ID: u.gateway, Scope: scope}
 	switch {
 	case m.Device == u.gateway:
 	case !s.DeviceExists:
 		return partition.ReasonDeleted, fmt.Sprintf("device %s was deleted or never existed", m.Device)
-	case s.IoTEdge || s.Scope != scope:
-		return partition.ReasonForeign, fmt.Sprintf("device %s is not a child of this gateway", m.Device)
+	case edge.Holds(&device.Identity{DeviceID: m.Device, IoTEdge: s.IoTEdge, ParentScopes: s.ParentScopes}, m.Module) != nil:
+		return partition.ReasonForeign, fmt.Sprintf("%s is not a child of this gateway", refOf(m))
 	case s.Generation == "":
 		return partition.ReasonDeleted, fmt.Sprintf("module %s was deleted or never existed", refOf(m))
 	case m.Generation != "" && m.Generation != s.Generation:

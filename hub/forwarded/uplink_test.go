@@ -42,14 +42,16 @@ func newScripted(t *testing.T, throttle config.ThrottleConfig) *scripted {
 	if err != nil {
 		t.Fatal(err)
 	}
-	child := registry.Sender{DeviceExists: true, Generation: "1", Scope: "site"}
+	site := []string{"site"}
+	child := registry.Sender{DeviceExists: true, Generation: "1", ParentScopes: site}
 	n := &scripted{t: t, senders: map[device.Ref]registry.Sender{
 		{Device: "gw"}:                    {DeviceExists: true, Generation: "1", Scope: "site", IoTEdge: true},
 		{Device: "child"}:                 child,
 		{Device: "child", Module: "m"}:    child,
-		{Device: "child", Module: "gone"}: {DeviceExists: true, Scope: "site"},
-		{Device: "off"}:                   {DeviceExists: true, Generation: "1", Scope: "site", Disabled: true},
-		{Device: "other"}:                 {DeviceExists: true, Generation: "1", Scope: "elsewhere"},
+		{Device: "child", Module: "gone"}: {DeviceExists: true, ParentScopes: site},
+		{Device: "off"}:                   {DeviceExists: true, Generation: "1", ParentScopes: site, Disabled: true},
+		{Device: "other"}:                 {DeviceExists: true, Generation: "1", ParentScopes: []string{"elsewhere"}},
+		{Device: "below", Module: "m"}:    {DeviceExists: true, Generation: "1", ParentScopes: site, IoTEdge: true},
 		{Device: "plain"}:                 {DeviceExists: true, Generation: "1"},
 	}}
 	n.receiver = New(Options{Node: n, Limiter: limiter, Refused: func(r ingest.Refusal) {
@@ -162,6 +164,7 @@ func TestMessagesThatAGatewayMayNotSendAreDeadLettersOnce(t *testing.T) {
 		{edgebatch.Message{Device: "nobody"}, "device_deleted"},
 		{edgebatch.Message{Device: "off"}, "device_disabled"},
 		{edgebatch.Message{Device: "other"}, "device_foreign"},
+		{edgebatch.Message{Device: "below", Module: "m"}, "device_foreign"},
 		{edgebatch.Message{Device: "plain"}, "device_foreign"},
 		{edgebatch.Message{Device: "/jobs/x"}, "malformed"},
 		{edgebatch.Message{}, "malformed"},
@@ -174,7 +177,7 @@ func TestMessagesThatAGatewayMayNotSendAreDeadLettersOnce(t *testing.T) {
 		messages = append(messages, c.m)
 	}
 	n := newScripted(t, config.DefaultThrottle())
-	n.wantAnswer(n.open("gw"), false, messages, 6, 0, 10)
+	n.wantAnswer(n.open("gw"), false, messages, 6, 0, 11)
 	for i, c := range cases {
 		if got := n.log[i]; got.Reason != c.reason || strings.HasPrefix(got.Auth, "hub") || len(got.Body) > ingest.MaxMessage {
 			t.Errorf("message %d: reason %q (%s), credential %s; want reason %q", i, got.Reason, got.Detail, got.Auth, c.reason)

@@ -16,7 +16,8 @@ const (
 	devicebound
 	methods
 	twin
-	places // how many there are
+	forwarded // batches of an edge gateway, and the answers; only connection.attachForwarded leads here
+	places    // how many there are
 )
 
 // identity names a device, or a module of it.

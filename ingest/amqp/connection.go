@@ -108,7 +108,7 @@ func (n *connection) Attach(l *peer.Link) {
 		s.attach(l)
 		return
 	}
-	if n.attachGateway(l, address) {
+	if n.attachGateway(l, address) || n.attachForwarded(l, address) {
 		return
 	}
 	id, p := parseAddress(address)

@@ -100,6 +100,8 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 	closed := func() { d.detached(l, p) }
 	receives := l.Attach.Receiver
 	switch {
+	case p == forwarded:
+		d.attachBatches(l, closed)
 	case p == events && !receives:
 		l.Take(peer.Inbound{Credit: telemetryCredit, MaxSize: maxEncoded, Slack: batchSlack, Take: d.takeTelemetry, Closed: closed})
 	case p == methods && !receives:

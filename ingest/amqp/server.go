@@ -24,6 +24,8 @@ type Options struct {
 	// IsEdge reports whether a device is an edge device, whose token also admits its children and
 	// modules; nil: none is.
 	IsEdge func(ctx context.Context, deviceID string) (bool, error)
+	// Batches takes the messages that edge gateways forward; nil: they are refused.
+	Batches OpenBatches
 	// Queued returns the number of commands in a device's queue, including the locked ones. If it is
 	// nil, a drain does not wait for commands.
 	Queued func(ctx context.Context, ref device.Ref) (int, error)
@@ -48,6 +50,7 @@ type Server struct {
 	verify       func(context.Context, ingest.Credentials) error
 	verifyShared func(string, netip.AddrPort) error
 	isEdge       func(context.Context, string) (bool, error)
+	batches      OpenBatches
 	queued       func(context.Context, device.Ref) (int, error)
 	hostname     string
 	service      Services
@@ -63,7 +66,7 @@ type Server struct {
 func New(o Options) *Server {
 	s := &Server{
 		hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, isEdge: o.IsEdge, queued: o.Queued, hostname: o.Hostname, service: o.Services, name: o.Name,
-		events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused,
+		batches: o.Batches, events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused,
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)

@@ -1,0 +1,17 @@
+package main
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/hub/forwarded"
+)
+
+// faultEdgeRepeat makes a hub append a gateway's repeated batch without asking the cores what they have.
+const faultEdgeRepeat fault = "edge-repeat"
+
+type neverAsks struct{ forwarded.Node }
+
+func (neverAsks) AppliedOfBatch(context.Context, string, uint64, []int32) (map[devices.BatchItem]bool, error) {
+	return nil, nil
+}
