@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/sim"
+	"github.com/gemello/gemello/internal/simhub"
 )
 
 const (
@@ -41,7 +42,7 @@ const (
 // fleetRun is the state of one call of RunFleet.
 type fleetRun struct {
 	o         sim.Options
-	hub       *testHub
+	hub       *simhub.Hub
 	protocols []string
 	scope     string
 	groupKey  credential.Key
@@ -76,9 +77,9 @@ func RunFleet(ctx context.Context, o sim.Options, nodes int) (*FleetVerdict, err
 		return nil, fmt.Errorf("%w: unknown protocol %q; use mqtt, amqp or https", sim.ErrOptions, o.Protocol)
 	}
 	r.outcomes = make([]outcome, o.Devices)
-	r.hub = &testHub{o: o, name: fmt.Sprintf("%s%d_%d", sim.HubPrefix, o.Seed, os.Getpid()), host: sim.Loopback(1)}
-	defer r.hub.close()
-	if err := r.hub.start(ctx, nodes); err != nil {
+	r.hub = &simhub.Hub{Options: o, Name: fmt.Sprintf("%s%d_%d", sim.HubPrefix, o.Seed, os.Getpid()), Host: sim.Loopback(1)}
+	defer r.hub.Close()
+	if err := r.hub.Start(ctx, nodes); err != nil {
 		return nil, err
 	}
 	if err := r.createGroup(ctx); err != nil {
@@ -95,14 +96,14 @@ func RunFleet(ctx context.Context, o sim.Options, nodes int) (*FleetVerdict, err
 		}
 	}
 	v := &FleetVerdict{Devices: o.Devices, Nodes: nodes, Kills: o.Rounds, Elapsed: time.Since(start)}
-	if err := cmp.Or(ctx.Err(), r.hub.failure()); err != nil {
+	if err := cmp.Or(ctx.Err(), r.hub.Failure()); err != nil {
 		return nil, err
 	}
 	stored, err := r.readFleet(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the result from the hub: %w", err)
 	}
-	v.judge(r.hub.host, r.groupKey, r.outcomes, stored)
+	v.judge(r.hub.Host, r.groupKey, r.outcomes, stored)
 	return v, nil
 }
 
@@ -112,13 +113,13 @@ func (r *fleetRun) createGroup(ctx context.Context) error {
 		return err
 	}
 	var service struct{ IDScope string }
-	if err := r.hub.call(ctx, http.MethodGet, "/provisioning", nil, nil, &service); err != nil {
+	if err := r.hub.Call(ctx, http.MethodGet, "/provisioning", nil, nil, &service); err != nil {
 		return err
 	}
 	r.scope, r.groupKey = service.IDScope, keys.Primary
 	group := fmt.Appendf(nil, `{"enrollmentGroupId":%q,"attestation":{"type":"symmetricKey","symmetricKey":{"primaryKey":%q,"secondaryKey":%q}},"initialTwin":{"tags":%s,"properties":{"desired":%s}}}`,
 		fleetGroup, keys.Primary.Reveal(), keys.Secondary.Reveal(), initialTags, initialDesired)
-	return r.hub.call(ctx, http.MethodPut, "/enrollment-groups/"+fleetGroup, nil, json.RawMessage(group), nil)
+	return r.hub.Call(ctx, http.MethodPut, "/enrollment-groups/"+fleetGroup, nil, json.RawMessage(group), nil)
 }
 
 // progress follows the devices of a round.
@@ -146,8 +147,8 @@ func (r *fleetRun) round(ctx context.Context, number int, random *rand.Rand) err
 	from, to := r.o.Devices*(number-1)/r.o.Rounds, r.o.Devices*number/r.o.Rounds
 	// Each device sends at least two requests.
 	p := &progress{killAt: 1 + random.Int64N(int64(2*(to-from))), kill: make(chan struct{})}
-	victim := r.hub.nodes[random.IntN(len(r.hub.nodes))]
-	staysDown := len(r.hub.nodes) > 1 && number%2 == 0
+	victim := r.hub.Nodes[random.IntN(len(r.hub.Nodes))]
+	staysDown := len(r.hub.Nodes) > 1 && number%2 == 0
 
 	devices, stop := context.WithCancel(ctx)
 	done := make(chan struct{})
@@ -161,20 +162,20 @@ func (r *fleetRun) round(ctx context.Context, number int, random *rand.Rand) err
 	case <-done: // the devices have failed, which the verdict will say
 	}
 	inFlight, then := p.inFlight.Load(), "restarted at once"
-	victim.kill()
+	victim.Kill()
 	if staysDown {
 		then = "restarted after the round"
 		<-done
 	}
-	if err := r.hub.startNodes(ctx); err != nil {
+	if err := r.hub.StartNodes(ctx); err != nil {
 		return err
 	}
 	<-done
-	if err := cmp.Or(ctx.Err(), r.hub.failure()); err != nil {
+	if err := cmp.Or(ctx.Err(), r.hub.Failure()); err != nil {
 		return err
 	}
 	fmt.Fprintf(r.o.Out, "round %d: %s is killed while %d devices are registering, and %s (%s)\n",
-		number, victim.name, inFlight, then, time.Since(start).Round(100*time.Millisecond))
+		number, victim.Name, inFlight, then, time.Since(start).Round(100*time.Millisecond))
 	return nil
 }
 
@@ -200,7 +201,7 @@ func (r *fleetRun) registerAll(ctx context.Context, from, to int, p *progress) {
 // registerOne registers a device, and calls started when its first request has ended.
 func (r *fleetRun) registerOne(ctx context.Context, index int, p *progress, started func()) (o outcome) {
 	// Without a limit, a registration that stays "assigning" would hang the test.
-	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*simhub.Timeout)
 	defer cancel()
 	protocol, random := r.protocols[index%len(r.protocols)], rand.New(rand.NewPCG(r.o.Seed, uint64(index+1)))
 	listener := protocol
@@ -208,8 +209,8 @@ func (r *fleetRun) registerOne(ctx context.Context, index int, p *progress, star
 		listener += "s"
 	}
 	c := &register.Client{
-		Scope: r.scope, Protocol: protocol, TLS: r.hub.tls, RetryFor: timeout,
-		Address: func() (string, error) { return r.hub.address(listener, random.IntN) },
+		Scope: r.scope, Protocol: protocol, TLS: r.hub.TLS, RetryFor: simhub.Timeout,
+		Address: func() (string, error) { return r.hub.Address(listener, random.IntN) },
 		Sleep: func(ctx context.Context, d time.Duration) bool {
 			started()
 			defer p.request()

@@ -6,6 +6,8 @@ import (
 	"net/url"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/gemello/gemello/internal/simhub"
 )
 
 // storedFleet is what the hub has after a run.
@@ -34,7 +36,7 @@ func (r *fleetRun) readFleet(ctx context.Context) (s storedFleet, err error) {
 				Devices       []storedDevice
 				Next          string
 			}
-			if err := r.hub.call(ctx, http.MethodGet, path, url.Values{"after": {after}, "limit": {"1000"}}, nil, &page); err != nil {
+			if err := r.hub.Call(ctx, http.MethodGet, path, url.Values{"after": {after}, "limit": {"1000"}}, nil, &page); err != nil {
 				return s, err
 			}
 			s.registrations, s.devices = append(s.registrations, page.Registrations...), append(s.devices, page.Devices...)
@@ -42,11 +44,11 @@ func (r *fleetRun) readFleet(ctx context.Context) (s storedFleet, err error) {
 		}
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(parallelCalls)
+	g.SetLimit(simhub.ParallelCalls)
 	for i := range s.devices {
 		d := &s.devices[i]
 		g.Go(func() error {
-			return r.hub.call(ctx, http.MethodGet, "/twins/"+url.PathEscape(d.DeviceID), nil, nil, &d.twin)
+			return r.hub.Call(ctx, http.MethodGet, "/twins/"+url.PathEscape(d.DeviceID), nil, nil, &d.twin)
 		})
 	}
 	return s, g.Wait()

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/bench/register"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/sim"
+	"github.com/gemello/gemello/internal/simhub"
 )
 
 // spreadAtATime is how many devices register at a time. With more devices, a slow machine would spend its
@@ -29,7 +30,7 @@ func linkedWeights() []int { return []int{1, 1, 2} }
 // linkedRun is the state of one call of RunLinked.
 type linkedRun struct {
 	fleetRun // its hub is hubs[0]
-	hubs     []*testHub
+	hubs     []*simhub.Hub
 	devices  []*http.Client // for each hub, to connect as a device
 	stops    *stopper
 	verdict  *LinkedVerdict
@@ -82,14 +83,14 @@ func RunLinked(ctx context.Context, o sim.Options, moves int) (*LinkedVerdict, e
 func (r *linkedRun) start(ctx context.Context) error {
 	var g errgroup.Group
 	for i := range linkedWeights() {
-		h := &testHub{o: r.o, name: fmt.Sprintf("%s%d", sim.HubPrefix, i+1), host: sim.Loopback(i)}
-		h.o.Dir = filepath.Join(r.o.Dir, fmt.Sprint("hub", i+1))
-		r.hubs, r.closers = append(r.hubs, h), append(r.closers, h.close)
+		h := &simhub.Hub{Options: r.o, Name: fmt.Sprintf("%s%d", sim.HubPrefix, i+1), Host: sim.Loopback(i)}
+		h.Options.Dir = filepath.Join(r.o.Dir, fmt.Sprint("hub", i+1))
+		r.hubs, r.closers = append(r.hubs, h), append(r.closers, h.Close)
 		g.Go(func() error {
-			if err := os.Mkdir(h.o.Dir, 0o700); err != nil {
+			if err := os.Mkdir(h.Options.Dir, 0o700); err != nil {
 				return err
 			}
-			return h.start(ctx, 1, "--routing.private_webhooks", "--log.partitions", "2")
+			return h.Start(ctx, 1, "--routing.private_webhooks", "--log.partitions", "2")
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -97,7 +98,7 @@ func (r *linkedRun) start(ctx context.Context) error {
 	}
 	r.hub = r.hubs[0]
 	for i, h := range r.hubs {
-		c := &http.Client{Transport: &http.Transport{TLSClientConfig: h.tls, MaxIdleConnsPerHost: 4 * parallelCalls}, Timeout: timeout}
+		c := &http.Client{Transport: &http.Transport{TLSClientConfig: h.TLS, MaxIdleConnsPerHost: 4 * simhub.ParallelCalls}, Timeout: simhub.Timeout}
 		r.devices, r.closers = append(r.devices, c), append(r.closers, c.CloseIdleConnections)
 		if i > 0 {
 			if err := r.link(ctx, i); err != nil {
@@ -121,7 +122,7 @@ func (r *linkedRun) spread(ctx context.Context) error {
 	for from := 0; from < r.o.Devices; from += spreadAtATime {
 		r.registerAll(ctx, from, min(from+spreadAtATime, r.o.Devices), &progress{})
 	}
-	if err := cmp.Or(ctx.Err(), r.hub.failure()); err != nil {
+	if err := cmp.Or(ctx.Err(), r.hub.Failure()); err != nil {
 		return err
 	}
 	took := time.Since(start)
@@ -130,9 +131,9 @@ func (r *linkedRun) spread(ctx context.Context) error {
 	for _, h := range r.hubs {
 		s, err := (&fleetRun{hub: h}).readFleet(ctx)
 		if err != nil {
-			return fmt.Errorf("cannot read the devices of %s: %w", h.host, err)
+			return fmt.Errorf("cannot read the devices of %s: %w", h.Host, err)
 		}
-		hosts, stored = append(hosts, h.host), append(stored, s.devices)
+		hosts, stored = append(hosts, h.Host), append(stored, s.devices)
 	}
 	r.verdict.judgeSpread(hosts, r.outcomes, stored)
 	fmt.Fprintf(r.o.Out, "%d devices are spread over hubs with the weights %v: %s (%s)\n",
@@ -142,11 +143,11 @@ func (r *linkedRun) spread(ctx context.Context) error {
 
 // register registers a device again, with short pauses between its requests.
 func (r *linkedRun) register(ctx context.Context, id string) (register.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, simhub.Timeout)
 	defer cancel()
 	c := &register.Client{
-		Scope: r.scope, TLS: r.hub.tls, RetryFor: timeout,
-		Address: func() (string, error) { return r.hub.address("mqtts", rand.IntN) },
+		Scope: r.scope, TLS: r.hub.TLS, RetryFor: simhub.Timeout,
+		Address: func() (string, error) { return r.hub.Address("mqtts", rand.IntN) },
 		Sleep:   func(ctx context.Context, _ time.Duration) bool { return pause.For(ctx, 100*time.Millisecond) },
 	}
 	return c.Register(ctx, register.Device{ID: id, Key: r.groupKey.Derive(id)})
@@ -155,7 +156,7 @@ func (r *linkedRun) register(ctx context.Context, id string) (register.Result, e
 // forEach calls f for several moves at a time, and returns the first error.
 func forEach(moves []*move, f func(*move) error) error {
 	var g errgroup.Group
-	g.SetLimit(parallelCalls)
+	g.SetLimit(simhub.ParallelCalls)
 	for _, m := range moves {
 		g.Go(func() error { return f(m) })
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/bench/register"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/simhub"
 )
 
 // movesAtATime must stay below the number of requests that a node has in flight to one hub.
@@ -64,7 +65,7 @@ func (m *move) reach(q *hubRequest, moment string) bool {
 
 func (r *linkedRun) newMove(index int, random *rand.Rand) *move {
 	m := &move{id: fleetDeviceID(index), random: rand.New(rand.NewPCG(random.Uint64(), 0)), reached: map[string]bool{}, kills: -1}
-	m.from = slices.IndexFunc(r.hubs, func(h *testHub) bool { return h.host == r.outcomes[index].Hub })
+	m.from = slices.IndexFunc(r.hubs, func(h *simhub.Hub) bool { return h.Host == r.outcomes[index].Hub })
 	m.to = (m.from + 1 + random.IntN(len(r.hubs)-1)) % len(r.hubs)
 	if r.o.Rounds > 0 {
 		writes := 2*min(m.from, 1) + 3*min(m.to, 1) // that pass a proxy: disable and delete; create, twin and enable
@@ -111,9 +112,9 @@ func (r *linkedRun) prepare(ctx context.Context, m *move) error {
 		"tags":       map[string]any{"line": map[string]any{"plant": nil}, "owner": fmt.Sprintf("<%s> & Müller", m.id)},
 		"properties": map[string]any{"desired": map[string]any{"interval": m.random.IntN(1000), "limits": []any{m.random.Float64(), "high"}}},
 	}
-	err := h.call(ctx, http.MethodPatch, "/twins/"+m.id, nil, patch, nil)
+	err := h.Call(ctx, http.MethodPatch, "/twins/"+m.id, nil, patch, nil)
 	if err == nil && m.random.IntN(4) == 0 {
-		err = h.call(ctx, http.MethodPut, "/devices/"+m.id, nil, map[string]string{"status": "disabled", "statusReason": "reported stolen"}, nil)
+		err = h.Call(ctx, http.MethodPut, "/devices/"+m.id, nil, map[string]string{"status": "disabled", "statusReason": "reported stolen"}, nil)
 	}
 	if err == nil {
 		m.want, err = r.readDevice(ctx, m.from, m.id)
@@ -138,7 +139,7 @@ func (r *linkedRun) moveRound(ctx context.Context, moves []*move) error {
 		}
 	}
 	devices.Wait()
-	if err := errors.Join(ctx.Err(), r.hub.failure()); err != nil {
+	if err := errors.Join(ctx.Err(), r.hub.Failure()); err != nil {
 		return err
 	}
 	held := r.stops.held(moves)
@@ -146,14 +147,14 @@ func (r *linkedRun) moveRound(ctx context.Context, moves []*move) error {
 		r.stops.release()
 		return nil
 	}
-	r.hub.nodes[0].kill()
+	r.hub.Nodes[0].Kill()
 	r.stops.release()
 	r.verdict.Kills++
 	r.verdict.Steps += len(held)
-	if err := r.hub.startNodes(ctx); err != nil {
+	if err := r.hub.StartNodes(ctx); err != nil {
 		return err
 	}
-	if err := r.hub.settle(ctx); err != nil {
+	if err := r.hub.Settle(ctx); err != nil {
 		return err
 	}
 	return forEach(held, func(m *move) error {
@@ -168,8 +169,8 @@ func (r *linkedRun) moveRound(ctx context.Context, moves []*move) error {
 // checkArrival checks a device that has finished a move to a hub, before and after some of the requests of
 // its first move are sent again.
 func (r *linkedRun) checkArrival(ctx context.Context, m *move, hub int, when string, repeat func(*hubRequest) bool) error {
-	if m.err == nil && (m.result.Hub != r.hubs[hub].host || m.result.Substatus != enrollment.DataMigrated) {
-		m.err = fmt.Errorf("it was assigned to %s with the substatus %s instead of moving to %s", m.result.Hub, m.result.Substatus, r.hubs[hub].host)
+	if m.err == nil && (m.result.Hub != r.hubs[hub].Host || m.result.Substatus != enrollment.DataMigrated) {
+		m.err = fmt.Errorf("it was assigned to %s with the substatus %s instead of moving to %s", m.result.Hub, m.result.Substatus, r.hubs[hub].Host)
 	}
 	if m.err != nil {
 		r.verdict.note(&r.verdict.Unassigned, "%s could not move: %v", m.id, m.err)

@@ -38,7 +38,7 @@ func (r *linkedRun) readDevice(ctx context.Context, hub int, id string) (s devic
 		Tags                 map[string]any
 		Properties           struct{ Desired map[string]any }
 	}
-	if err := r.hubs[hub].call(ctx, http.MethodGet, "/twins/"+id, nil, nil, &twin); client.StatusOf(err) == http.StatusNotFound {
+	if err := r.hubs[hub].Call(ctx, http.MethodGet, "/twins/"+id, nil, nil, &twin); client.StatusOf(err) == http.StatusNotFound {
 		return s, nil
 	} else if err != nil {
 		return s, err
@@ -59,12 +59,12 @@ func sections(tags, desired map[string]any) string {
 // accepts sends a message as the device, and reports whether the hub has taken the message.
 func (r *linkedRun) accepts(ctx context.Context, hub int, id string) (accepted bool, err error) {
 	h := r.hubs[hub]
-	token := credential.Sign(h.host+"/devices/"+id, time.Now().Add(time.Hour), r.groupKey.Derive(id), "")
+	token := credential.Sign(h.Host+"/devices/"+id, time.Now().Add(time.Hour), r.groupKey.Derive(id), "")
 	q := &hubRequest{hub, http.MethodPost, "/devices/" + id + "/messages/events?api-version=2021-04-12", http.Header{"Authorization": {token}}, []byte("{}")}
-	err = h.retry(ctx, func(ctx context.Context) (bool, error) {
+	err = h.Retry(ctx, func(ctx context.Context) (bool, error) {
 		resp, err := r.send(ctx, q)
 		if accepted = resp.status == http.StatusNoContent; err == nil && !accepted && resp.status != http.StatusUnauthorized {
-			err = fmt.Errorf("%s answers a message of %s with status %d", h.host, id, resp.status)
+			err = fmt.Errorf("%s answers a message of %s with status %d", h.Host, id, resp.status)
 		}
 		return true, err
 	})

@@ -29,10 +29,10 @@ func (r *linkedRun) link(ctx context.Context, index int) error {
 		return err
 	}
 	policy := map[string]any{"permissions": []string{"RegistryRead", "RegistryWrite", "ServiceConnect"}, "primaryKey": key.Reveal()}
-	if err := h.call(ctx, http.MethodPut, "/policies/provisioning", nil, policy, nil); err != nil {
+	if err := h.Call(ctx, http.MethodPut, "/policies/provisioning", nil, policy, nil); err != nil {
 		return err
 	}
-	identity, err := pki.Open(pki.Options{Dir: filepath.Join(h.o.Dir, "proxy"), Names: []string{h.host}})
+	identity, err := pki.Open(pki.Options{Dir: filepath.Join(h.Options.Dir, "proxy"), Names: []string{h.Host}})
 	if err != nil {
 		return err
 	}
@@ -40,18 +40,18 @@ func (r *linkedRun) link(ctx context.Context, index int) error {
 	if err != nil {
 		return err
 	}
-	address, err := r.serve(h.host, identity.TLSConfig(), func(w http.ResponseWriter, req *http.Request) { r.proxy(index, w, req) })
+	address, err := r.serve(h.Host, identity.TLSConfig(), func(w http.ResponseWriter, req *http.Request) { r.proxy(index, w, req) })
 	if err != nil {
 		return err
 	}
 	connection := credential.ConnectionString{HostName: address, KeyName: "provisioning", Key: key}
 	link := map[string]any{"connectionString": connection.Reveal(), "ca": string(ca), "weight": linkedWeights()[index]}
-	return r.hub.call(ctx, http.MethodPost, "/linked-hubs", nil, link, nil)
+	return r.hub.Call(ctx, http.MethodPost, "/linked-hubs", nil, link, nil)
 }
 
 // useWebhook gives the group a custom allocation that sends each device to its destination.
 func (r *linkedRun) useWebhook(ctx context.Context) error {
-	address, err := r.serve(r.hub.host, nil, func(w http.ResponseWriter, req *http.Request) {
+	address, err := r.serve(r.hub.Host, nil, func(w http.ResponseWriter, req *http.Request) {
 		var in struct {
 			DeviceRuntimeContext struct{ RegistrationID string }
 		}
@@ -64,17 +64,17 @@ func (r *linkedRun) useWebhook(ctx context.Context) error {
 		return err
 	}
 	var group map[string]any
-	if err := r.hub.call(ctx, http.MethodGet, "/enrollment-groups/"+fleetGroup, nil, nil, &group); err != nil {
+	if err := r.hub.Call(ctx, http.MethodGet, "/enrollment-groups/"+fleetGroup, nil, nil, &group); err != nil {
 		return err
 	}
 	group["allocationPolicy"], group["customAllocationDefinition"] = "custom", map[string]string{"webhookUrl": "http://" + address}
-	return r.hub.nodes[0].admin.Call(ctx, http.MethodPut, "/enrollment-groups/"+fleetGroup, nil, http.Header{"If-Match": {"*"}}, group, nil)
+	return r.hub.Nodes[0].Admin.Call(ctx, http.MethodPut, "/enrollment-groups/"+fleetGroup, nil, http.Header{"If-Match": {"*"}}, group, nil)
 }
 
 func (r *linkedRun) setDestination(id string, hub int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.destinations[id] = r.hubs[hub].host
+	r.destinations[id] = r.hubs[hub].Host
 }
 
 // serve starts an HTTP server that runs until the test ends, and returns its address.
@@ -133,7 +133,7 @@ type hubResponse struct {
 }
 
 func (r *linkedRun) send(ctx context.Context, q *hubRequest) (hubResponse, error) {
-	address, err := r.hubs[q.hub].address("https", func(int) int { return 0 })
+	address, err := r.hubs[q.hub].Address("https", func(int) int { return 0 })
 	if err != nil {
 		return hubResponse{}, err
 	}
