@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/sim"
@@ -40,13 +41,16 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"register, and each hub must get its share. Then 200 devices move to another hub, and the provisioning node is killed at " +
 			"each step of each move, or at --rounds of its steps. Two hubs must never accept the same device, and each device must " +
 			"arrive with its status, tags and desired properties.\n\n" +
+			"--edge tests an edge gateway in front of three nodes. While its children send messages, each round kills the gateway or a " +
+			"node, cuts the link, leaves the link half open, or stalls the hub's log. Afterwards, every acknowledged message must " +
+			"be in the hub's events once, in order, and counted in the window in which the gateway accepted it.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args: cobra.NoArgs,
 	}
 	o := sim.Options{}
 	var disturb, dir string
-	var keep, twins, sinks, provisioning, linkedHubs bool
+	var keep, twins, sinks, provisioning, linkedHubs, edge bool
 	var patches, moves int
 	var cluster clusterFlags
 	fs := cmd.Flags()
@@ -57,7 +61,8 @@ func newVerifyCmd(a *app) *cobra.Command {
 	fs.BoolVar(&o.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
 	fs.StringVar(&o.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
-		"The --sinks test accepts position, file or action")
+		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat")
+	fs.BoolVar(&edge, "edge", false, "test that an edge gateway delivers each message once while it, the link and the hub fail")
 	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
 	fs.BoolVar(&provisioning, "provisioning", false, "test that devices register with the provisioning service while nodes are killed")
 	fs.BoolVar(&linkedHubs, "linked-hubs", false, "test that devices are spread over linked hubs, and move between them while a node is killed")
@@ -78,6 +83,12 @@ func newVerifyCmd(a *app) *cobra.Command {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		o.Out = a.stdout
+		if edge {
+			if err := applyEdgeFlags(cmd, o.Fault, &cluster.nodes); err != nil {
+				return err
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyEdge(ctx, o, cluster.nodes) })
+		}
 		if linkedHubs {
 			if err := applyLinkedHubFlags(cmd, &o, &moves); err != nil {
 				return err
@@ -151,6 +162,16 @@ func newVerifyCmd(a *app) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// allowOnly rejects all flags except the one that selects a test, and those that the test uses.
+func allowOnly(cmd *cobra.Command, test string, flags ...string) (err error) {
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && f.Name != test && !slices.Contains(flags, f.Name) {
+			err = config.Usagef("--%s cannot be used with --%s", f.Name, test)
+		}
+	})
+	return err
 }
 
 // verdict is the end of a run of either kind.

@@ -2,24 +2,17 @@ package main
 
 import (
 	"context"
-	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/provisioningsim"
 	"github.com/gemello/gemello/internal/sim"
 )
 
 // applyProvisioningFlags rejects the flags that belong to the other tests of gemello verify, and
 // sets the defaults of --provisioning.
-func applyProvisioningFlags(cmd *cobra.Command, o *sim.Options, nodes *int) (err error) {
-	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Changed && !slices.Contains([]string{"provisioning", "devices", "rounds", "protocol", "seed", "nodes", "kafka", "data", "keep"}, f.Name) {
-			err = config.Usagef("--%s cannot be used with --provisioning", f.Name)
-		}
-	})
+func applyProvisioningFlags(cmd *cobra.Command, o *sim.Options, nodes *int) error {
+	err := allowOnly(cmd, "provisioning", "devices", "rounds", "protocol", "seed", "nodes", "kafka", "data", "keep")
 	changed := cmd.Flags().Changed
 	if !changed("devices") {
 		o.Devices = 10_000
