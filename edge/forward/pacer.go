@@ -9,7 +9,7 @@ const (
 
 	// Budgets are in bytes on the link. The first batch takes a second at 64 kbit/s.
 	firstBudget = 8 << 10
-	minBudget   = 1 << 10
+	minBudget   = 512
 	// maxBatch bounds the memory of a batch, in bytes before compression.
 	maxBatch = 512 << 10
 )
@@ -33,7 +33,7 @@ func (p *pacer) limit() int { return int(min(p.budget*p.ratio, maxBatch)) }
 
 // fits notes how well a batch was compressed, and reports whether the batch is near the budget.
 func (p *pacer) fits(size, payload int) bool {
-	if payload >= minBudget/2 { // smaller batches say little about larger ones
+	if payload >= minBudget { // smaller batches say little about larger ones
 		p.ratio = max(1, float64(size)/float64(payload))
 	}
 	return float64(payload) <= 1.5*p.budget

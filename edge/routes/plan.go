@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/devices"
@@ -27,33 +30,48 @@ func Default() Plan {
 	}}}
 }
 
-// longestHubName stands in for the node's name when the length of a topic name is checked.
-const longestHubName = "1234567890123456789012345678901234567890123456789012345678901234"
+// maxHubName is the length of the longest name of a node, which begins the names of its topics.
+const maxHubName = 64
 
 // Compile checks the routes of a deployment. The error is a *manifest.Error with the code 400.
 //
 // If several routes to one sink match a message, the route with the highest priority decides the
 // message's priority and TTL. Among equal priorities, the longest TTL wins.
 func Compile(h manifest.Hub) (Plan, error) {
-	for _, r := range h.Routes {
+	routes := slices.Clone(h.Routes)
+	for i := range routes {
+		r := &routes[i]
+		r.Condition = withoutBraces(r.Condition)
 		if cause := check(r); cause != "" {
 			return Plan{}, &manifest.Error{Code: manifest.CodeUnreadable, Route: r.Name, Cause: cause}
 		}
 	}
 	life := func(r manifest.Route) time.Duration { return cmp.Or(r.TTL, math.MaxInt64) }
-	routes := slices.Clone(h.Routes)
 	slices.SortStableFunc(routes, func(a, b manifest.Route) int {
 		return cmp.Or(cmp.Compare(a.Priority, b.Priority), cmp.Compare(life(b), life(a)))
 	})
 	return Plan{routes: routes, storeBytes: h.MaxStoreBytes}, nil
 }
 
+// bracedName matches a string, which must stay as it is, or a system property in braces.
+var bracedName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|\{(\$[\w.-]+)\}`)
+})
+
+// withoutBraces rewrites {$name}, which IoT Edge allows for system properties, to $name.
+func withoutBraces(condition string) string {
+	if !strings.Contains(condition, "{$") {
+		return condition
+	}
+	return bracedName().ReplaceAllString(condition, "$1$2")
+}
+
 // check returns why a route cannot be used, or "".
-func check(r manifest.Route) string {
+func check(r *manifest.Route) string {
 	if _, err := query.ParseRoute(r.Condition); err != nil {
 		return fmt.Sprintf("invalid condition: %v", err)
 	}
-	if !r.Sink.Upstream() && len(forward.InputTopic(longestHubName, r.Sink.Module, r.Sink.Input)) > topicname.MaxLength {
+	if !r.Sink.Upstream() && maxHubName+len(forward.InputTopic("", r.Sink.Module, r.Sink.Input)) > topicname.MaxLength {
 		return fmt.Sprintf("the names of the module and its input %.40q are too long; use shorter names", r.Sink.Input)
 	}
 	return ""
