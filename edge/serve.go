@@ -31,7 +31,7 @@ func Serve(ctx context.Context, o hub.Options) error {
 		return err
 	}
 	host, _ := uplink.SplitHost(g.connection.HostName)
-	o.Extension = hub.Extension{Audiences: []string{g.connection.HostName, host}, Open: g.open}
+	o.Extension = hub.Extension{CertificateTime: certificateTime, Audiences: []string{g.connection.HostName, host}, Open: g.open}
 	if err = hub.Serve(ctx, o); errors.Is(err, uplink.ErrNotEdge) {
 		return config.Usagef("%v", err)
 	}
@@ -62,7 +62,7 @@ func readHubCAs(file string) (*x509.CertPool, error) {
 	}
 	pool, err := textfile.LoadPool(file)
 	if err != nil {
-		return nil, config.Usagef("--hub-ca: %v; on the hub, save the output of 'gemello trust' in that file", err)
+		return nil, config.Usagef("--hub-ca: %v; copy the CA file that 'gemello trust' names on the hub", err)
 	}
 	return pool, nil
 }

@@ -1,14 +1,18 @@
 package edge_test
 
 import (
+	"crypto/tls"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/edge"
 	"github.com/gemello/gemello/edge/edgetest"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/internal/relay"
 )
 
 func TestAGatewayIsANodeWithoutAKafkaPort(t *testing.T) {
@@ -55,4 +59,19 @@ func TestAGatewayRefusesWhatItCannotUse(t *testing.T) {
 		}
 		configtest.WantUsage(t, edge.Serve(t.Context(), hub.Options{Config: cfg}), c.want)
 	}
+}
+
+func TestChildrenTrustAGatewayWhoseClockStartsIn1970(t *testing.T) {
+	r := edgetest.New(t, 1)
+	r.Link.Set(relay.Cut)
+	r.Gateway.Start()
+	r.Gateway.Stop()
+	trusted, boot := r.Gateway.TLS, time.Now()
+	r.Gateway.Clock = nodetime.New(nodetime.Options{Now: func() time.Time { return time.Unix(0, 0).Add(time.Since(boot)) }})
+	r.Gateway.Start()
+	conn, err := (&tls.Dialer{Config: trusted}).DialContext(t.Context(), "tcp", r.Gateway.Addr("mqtts"))
+	if err != nil {
+		t.Fatalf("a child with the right time cannot connect: %v", err)
+	}
+	conn.Close()
 }

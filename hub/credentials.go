@@ -1,6 +1,8 @@
 package hub
 
 import (
+	"time"
+
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pki"
@@ -12,8 +14,12 @@ func (e *Env) openCredentials(cfg *config.Config) (err error) {
 	if e.AdminToken, err = e.Data.AdminToken(); err != nil {
 		return err
 	}
+	dir, now := e.Data.Join(datadir.PkiDir), e.Clock.Now
+	if correct := e.Extension.CertificateTime; correct != nil {
+		now = func() time.Time { return correct(e.Clock.Now(), dir) }
+	}
 	e.Identity, err = pki.Open(pki.Options{
-		Dir: e.Data.Join(datadir.PkiDir), Names: cfg.Hostnames, Now: e.Clock.Now,
+		Dir: dir, Names: cfg.Hostnames, Now: now,
 		Cert: cfg.TLS.Cert, Key: cfg.TLS.Key, CA: cfg.TLS.CA, LegacySuites: cfg.TLS.LegacySuites, Logger: e.Logger,
 	})
 	if err != nil {

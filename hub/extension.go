@@ -3,6 +3,7 @@ package hub
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -22,6 +23,8 @@ import (
 type Extension struct {
 	// Audiences are host names that devices may sign tokens for, in addition to the node's own.
 	Audiences []string
+	// CertificateTime, if set, corrects the time for which the certificates in a directory are issued.
+	CertificateTime func(now time.Time, dir string) time.Time
 	// Cores, if set, changes the options of the actors before they start.
 	Cores func(*actors.Options)
 	// Open is called after the actors have started and before a port is served. The role is that of

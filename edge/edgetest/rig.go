@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strconv"
 	"sync"
 	"testing"
@@ -60,6 +61,7 @@ func New(t *testing.T, nodes int) *Rig {
 		t.Fatal(err)
 	}
 	c := config.DefaultGateway()
+	c.Edge.Engine = filepath.Join(t.TempDir(), "no-engine") // a test must not reach the machine's containers
 	c.Edge.KeepAlive = config.Duration(time.Second)
 	c.Edge.HubCA = configtest.File(t, "hub-ca.pem", string(ca))
 	c.Edge.Connection = configtest.File(t, "connection", "HostName="+r.Link.Addr()+";DeviceId="+GatewayID+";SharedAccessKey="+Key+"\n")

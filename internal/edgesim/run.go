@@ -154,7 +154,7 @@ func (r *run) startGateway(ctx context.Context, key credential.Key) error {
 	}
 	free := net.JoinHostPort(r.hub.Host, "0")
 	r.gateway = simhub.NewNode(&r.o, "gateway", "edge", "run", "--hostnames", r.hub.Host, "--connection", file, "--hub-ca", r.hub.Nodes[0].Ready().CA,
-		"--edge.keep_alive", "1s", "--commit.interval", "100ms",
+		"--edge.keep_alive", "1s", "--edge.engine", filepath.Join(r.o.Dir, "no-engine"), "--commit.interval", "100ms",
 		"--listeners.admin", free, "--listeners.mqtt", free, "--listeners.mqtts=", "--listeners.https=", "--listeners.amqps=")
 	return r.restartGateway(ctx)
 }
