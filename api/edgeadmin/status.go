@@ -9,6 +9,7 @@ type Status struct {
 	Uplink     Uplink     `json:"uplink"`
 	Deployment Deployment `json:"deployment"`
 	Modules    []Module   `json:"modules"`
+	Inputs     []Input    `json:"inputs"`
 	Children   Children   `json:"children"`
 	Backlog    Backlog    `json:"backlog"`
 	Delivered  int64      `json:"delivered"`
@@ -28,6 +29,8 @@ type Deployment struct {
 	Version     int64  `json:"version"`
 	Code        int    `json:"code"`
 	Description string `json:"description,omitempty"`
+	// Activity says what the gateway is doing for a newer deployment, such as pulling an image.
+	Activity string `json:"activity,omitempty"`
 }
 
 // Module is the state of one module.
@@ -40,18 +43,28 @@ type Module struct {
 	Started     time.Time `json:"started,omitzero"`
 }
 
+// Input counts the messages that were routed to one input of a module.
+type Input struct {
+	Module    string           `json:"module"`
+	Input     string           `json:"input"`
+	Waiting   int64            `json:"waiting"`
+	Delivered int64            `json:"delivered"`
+	Dropped   map[string]int64 `json:"dropped,omitempty"` // by reason
+}
+
 // Children counts the devices behind the gateway.
 type Children struct {
-	Known     int `json:"known"`
-	Connected int `json:"connected"`
+	Known     int    `json:"known"`
+	Connected int    `json:"connected"`
+	Error     string `json:"error,omitempty"` // why the list of children may be out of date
 }
 
 // Backlog describes the messages that wait for the hub.
 type Backlog struct {
-	Messages   int64     `json:"messages"`
-	Bytes      int64     `json:"bytes"`
-	LimitBytes int64     `json:"limitBytes"`
-	Oldest     time.Time `json:"oldest,omitzero"`
+	Messages   int64  `json:"messages"`
+	Bytes      int64  `json:"bytes"`
+	LimitBytes int64  `json:"limitBytes"`
+	Error      string `json:"error,omitempty"` // why the last attempt to forward failed
 }
 
 // Result is the outcome of a check.

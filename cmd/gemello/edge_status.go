@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -49,24 +50,40 @@ func (a *app) printEdgeStatus(s *edgeadmin.Status) error {
 	w := newTable(a.stdout)
 	w.printf("gateway\t%s\n", s.DeviceID)
 	w.printf("hub\t%s, %s\n", s.Hub, describeUplink(s.Uplink))
-	w.printf("children\t%d of %d connected\n", s.Children.Connected, s.Children.Known)
+	// While the gateway is offline, the errors of its other parts only repeat that.
+	online := func(problem string) string {
+		if !s.Uplink.Connected {
+			return ""
+		}
+		return textAfter("; ", problem)
+	}
+	w.printf("children\t%d of %d connected%s\n", s.Children.Connected, s.Children.Known, online(s.Children.Error))
 	w.printf("backlog\t%s, %s of %s%s\n", plural(s.Backlog.Messages, "message"), disk.Size(s.Backlog.Bytes), disk.Size(s.Backlog.LimitBytes),
-		timeAfter(", oldest from ", s.Backlog.Oldest))
+		online(s.Backlog.Error))
 	w.printf("delivered\t%s\n", plural(s.Delivered, "message"))
 	w.printf("dropped\t%s\n", describeDrops(s.Dropped))
-	w.printf("deployment\t%s\n", describeDeployment(s.Deployment))
-	if err := w.Flush(); err != nil || len(s.Modules) == 0 {
-		return err
+	w.printf("deployment\t%s%s\n", describeDeployment(s.Deployment), textAfter("; ", s.Deployment.Activity))
+	if len(s.Modules) > 0 {
+		fmt.Fprintln(w, "\nMODULE\tTYPE\tSTATE\tRESTARTS\tSTARTED\tDETAIL")
 	}
-	fmt.Fprintln(w, "\nMODULE\tTYPE\tSTATE\tRESTARTS\tSTARTED\tDETAIL")
 	for _, m := range s.Modules {
-		started := "-"
-		if !m.Started.IsZero() {
-			started = timeAfter("", m.Started)
-		}
-		w.printf("%s\t%s\t%s\t%d\t%s\t%s\n", m.Name, m.Type, m.State, m.Restarts, started, config.OneLine(m.Description))
+		w.printf("%s\t%s\t%s\t%d\t%s\t%s\n", m.Name, m.Type, m.State, m.Restarts, cmp.Or(timeAfter("", m.Started), "-"), config.OneLine(m.Description))
+	}
+	if len(s.Inputs) > 0 {
+		fmt.Fprintln(w, "\nINPUT\tWAITING\tDELIVERED\tDROPPED")
+	}
+	for _, in := range s.Inputs {
+		w.printf("%s/%s\t%d\t%d\t%s\n", in.Module, in.Input, in.Waiting, in.Delivered, describeDrops(in.Dropped))
 	}
 	return w.Flush()
+}
+
+// textAfter returns a text after some words, or "" for an empty text.
+func textAfter(words, text string) string {
+	if text == "" {
+		return ""
+	}
+	return words + config.OneLine(text)
 }
 
 // timeAfter returns a time after some words, or "" for the zero time.
@@ -78,14 +95,10 @@ func timeAfter(words string, t time.Time) string {
 }
 
 func describeUplink(u edgeadmin.Uplink) string {
-	switch since := timeAfter(" since ", u.Since); {
-	case u.Connected:
-		return "connected" + since
-	case u.Error == "":
-		return "offline" + since
-	default:
-		return "offline" + since + ": " + config.OneLine(u.Error)
+	if u.Connected {
+		return "connected" + timeAfter(" since ", u.Since)
 	}
+	return "offline" + timeAfter(" since ", u.Since) + textAfter(": ", u.Error)
 }
 
 func describeDrops(dropped map[string]int64) string {
@@ -103,7 +116,7 @@ func describeDrops(dropped map[string]int64) string {
 
 func describeDeployment(d edgeadmin.Deployment) string {
 	switch d.Code {
-	case 0, manifest.CodeEmpty:
+	case manifest.CodeEmpty:
 		return "none"
 	case manifest.CodeApplied:
 		return fmt.Sprintf("version %d is applied", d.Version)

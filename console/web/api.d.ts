@@ -293,18 +293,33 @@ export interface components {
                 /** @description 200 if the deployment is applied, 417 if there is none, and 400, 412 or 500 if it failed. */
                 code: number;
                 description?: string;
+                /** @description What the gateway is doing for a newer deployment. */
+                activity?: string;
             };
             modules: components["schemas"]["EdgeModule"][];
+            /** @description The messages that were routed to each input of a module. */
+            inputs: {
+                module: string;
+                input: string;
+                waiting: number;
+                delivered: number;
+                dropped?: {
+                    [key: string]: number;
+                };
+            }[];
             children: {
                 known: number;
                 connected: number;
+                /** @description Why the list of children may be out of date. */
+                error?: string;
             };
             /** @description The messages that wait for the hub. */
             backlog: {
                 messages: number;
                 bytes: number;
                 limitBytes: number;
-                oldest?: string;
+                /** @description Why the last attempt to forward failed. */
+                error?: string;
             };
             /** @description The number of messages that the hub has taken. */
             delivered: number;

@@ -53,6 +53,8 @@ func Clock(now time.Time, offset time.Duration, known bool) edgeadmin.Check {
 func Hub(s *edgeadmin.Status, remedy string) edgeadmin.Check {
 	const name = "hub"
 	switch {
+	case s.Uplink.Connected && s.Backlog.Error != "":
+		return problem(name, edgeadmin.Warning, "connected, but the last attempt to forward messages failed: "+s.Backlog.Error, "if the backlog keeps growing, run gemello status on the hub")
 	case s.Uplink.Connected:
 		return ok(name, "connected to %s as %s", s.Hub, s.DeviceID)
 	case s.Uplink.Error == "":

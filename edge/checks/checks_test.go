@@ -33,6 +33,7 @@ func TestEachProblemHasItsResultAndARemedy(t *testing.T) {
 		{Clock(now, time.Hour, true), edgeadmin.Failed, "ahead"},
 		{Clock(time.Unix(60, 0), 0, false), edgeadmin.Failed, "1970"},
 		{Hub(status(edgeadmin.Uplink{Connected: true}), ""), edgeadmin.OK, "as gw1"},
+		{Hub(&edgeadmin.Status{Uplink: edgeadmin.Uplink{Connected: true}, Backlog: edgeadmin.Backlog{Error: "busy"}}, ""), edgeadmin.Warning, "busy"},
 		{Hub(status(edgeadmin.Uplink{}), ""), edgeadmin.Failed, "still connecting"},
 		{Hub(status(edgeadmin.Uplink{Error: "refused"}), "start the hub"), edgeadmin.Failed, "refused"},
 		{Certificate(now, "gw1.site", server, nil), edgeadmin.OK, "until 2030-01-01T01"},

@@ -140,6 +140,9 @@ func check(desired map[string][]byte, out *edgeadmin.Deployed) error {
 	}
 	out.Modules, out.Routes = len(agent.Modules), len(hub.Routes)
 	for _, r := range hub.Routes {
+		if _, err := query.ParseRoute(r.Condition); err != nil {
+			return fmt.Errorf("%w: route %.128q: invalid condition: %w", device.ErrArgument, r.Name, err)
+		}
 		if _, ok := agent.Module(r.Sink.Module); !ok && !r.Sink.Upstream() {
 			out.Warnings = append(out.Warnings, fmt.Sprintf("route %q leads to module %q, which the deployment does not run", r.Name, r.Sink.Module))
 		}

@@ -46,7 +46,7 @@ export function gatewayPanel(signal, redraw) {
           uplink.error && h('div', { class: 'bad' }, uplink.error),
         ),
         h('dt', {}, 'Deployment'),
-        h('dd', {}, deploymentState(status.deployment)),
+        h('dd', {}, deploymentState(status.deployment), ' ', status.deployment.activity),
         h('dt', {}, 'Child devices'),
         h('dd', {}, `${count(children.connected)} of ${count(children.known)} connected`),
         storeFacts(status.backlog, Object.entries(status.dropped)),

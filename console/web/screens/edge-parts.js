@@ -80,7 +80,7 @@ export function deploymentState({ code, version, description }) {
 
 /**
  * The terms and values of a `facts` list for the messages that a gateway stores.
- * @param {{ messages: number, bytes: number, oldest?: string }} backlog
+ * @param {{ messages: number, bytes: number }} backlog
  * @param {[string, number][]} dropped by reason
  */
 export function storeFacts(backlog, dropped) {
@@ -93,7 +93,6 @@ export function storeFacts(backlog, dropped) {
       {},
       counted(number(backlog.messages), 'message'),
       backlog.messages ? `, ${bytes(number(backlog.bytes))}` : null,
-      backlog.messages && text(backlog.oldest) ? ['; oldest from ', time(backlog.oldest)] : null,
     ),
     h('dt', {}, 'Dropped messages'),
     h('dd', {}, drops.length ? h('span', { class: 'late' }, reasons) : 'None'),

@@ -188,7 +188,6 @@ export function device(ctx) {
 
   return () => {
     const store = twins.$edgeHub?.properties?.reported?.storeAndForward;
-    const backlog = store?.backlog && { ...store.backlog, oldest: store.backlog.oldestTimeUtc };
     return [
       section(
         'Edge gateway',
@@ -202,7 +201,7 @@ export function device(ctx) {
           h('dd', {}, applied(twins.$edgeAgent)),
           h('dt', {}, 'Route deployment'),
           h('dd', {}, applied(twins.$edgeHub)),
-          backlog && storeFacts(backlog, members(store.dropped)),
+          store?.backlog ? storeFacts(store.backlog, members(store.dropped)) : null,
         ),
       ),
       section('Edge modules', modules()),
