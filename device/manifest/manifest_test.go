@@ -3,6 +3,7 @@ package manifest
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -153,6 +154,25 @@ func TestHubDocument(t *testing.T) {
 		if _, err := ParseHub([]byte(doc)); !strings.HasPrefix(fmt.Sprint(Code(err), " ", err), want) {
 			t.Errorf("%s: got %d %v, want %s", doc, Code(err), err, want)
 		}
+	}
+}
+
+func TestExampleHasAllThreeTypes(t *testing.T) {
+	text, err := os.ReadFile("../../examples/edge/deployment.json")
+	var example struct {
+		ModulesContent map[string]map[string]json.RawMessage
+	}
+	if err != nil || json.Unmarshal(text, &example) != nil {
+		t.Fatalf("cannot read the example: %v", err)
+	}
+	a, agentErr := ParseAgent(example.ModulesContent[AgentID]["properties.desired"])
+	h, hubErr := ParseHub(example.ModulesContent[HubID]["properties.desired"])
+	var types []Type
+	for _, m := range a.Modules {
+		types = append(types, m.Type)
+	}
+	if fmt.Sprint(types) != "[docker pipeline process]" || len(h.Routes) == 0 {
+		t.Errorf("types %v, routes %v: %v, %v", types, h.Routes, agentErr, hubErr)
 	}
 }
 

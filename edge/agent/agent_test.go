@@ -213,7 +213,7 @@ func TestReportsFitTheTwinAndAreLimitedInRate(t *testing.T) {
 		s.pass(reportEvery + sampleAfter)
 		s.expectReported(hubID, "clients.gw/filter.status", "Connected", "clients.sensor%2E0.status", "Connected", "clients.a%2Eb%24c%25", "<nil>",
 			"clientCount.known", "602", "clientCount.connected", "601", "storeAndForward.backlog.messages", "299", "storeAndForward.dropped.expired", "7")
-		if n := s.patchCount(hubID); n > reportBurst+22 {
+		if n := s.patchCount(hubID); n > reportBurst+32 {
 			s.t.Errorf("%d reports in five minutes", n)
 		}
 

@@ -88,7 +88,7 @@ func (a *Agent) deploy(ctx, latest context.Context, docs documents) {
 			}
 		}
 		if err == nil {
-			err = a.commit(ctx)
+			err = a.commit(ctx, latest)
 		}
 		if ctx.Err() != nil {
 			return
@@ -208,8 +208,8 @@ func (a *Agent) switchTo(ctx context.Context, next deployment, apply func(contex
 	return err
 }
 
-// commit saves the current deployment unless it is saved already.
-func (a *Agent) commit(ctx context.Context) error {
+// commit saves the current deployment unless it is saved already, and then cleans up.
+func (a *Agent) commit(ctx, latest context.Context) error {
 	if a.saved.equal(a.current.documents) {
 		return nil
 	}
@@ -220,9 +220,10 @@ func (a *Agent) commit(ctx context.Context) error {
 	names := a.current.names()
 	dropsModules := slices.ContainsFunc(a.unused, func(m manifest.Module) bool { return !slices.Contains(names, m.Name) })
 	a.tidy(ctx)
-	// The hub allows a device only so many modules. If this fails, the next pruning makes up for it.
-	if dropsModules {
-		if err := within(ctx, func(ctx context.Context) error { return a.o.Identities.PruneModules(ctx, names) }); err != nil && ctx.Err() == nil {
+	// The hub allows a device only so many modules. A newer deployment may have written the twin of
+	// a dropped module again, so pruning yields to it. The next pruning deletes what this one leaves.
+	if dropsModules && latest.Err() == nil {
+		if err := within(latest, func(ctx context.Context) error { return a.o.Identities.PruneModules(ctx, names) }); err != nil && latest.Err() == nil {
 			a.events.add(slog.LevelWarn, manifest.AgentID, "cannot delete the identities of dropped modules on the hub", "err", err)
 		}
 	}

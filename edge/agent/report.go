@@ -17,7 +17,7 @@ const (
 	// A system module may send reportBurst reports in quick succession, and then one report every
 	// reportEvery. The outcome of a deployment is never held back.
 	reportBurst = 10
-	reportEvery = 15 * time.Second
+	reportEvery = 10 * time.Second
 	// gatherFor lets changes that belong together share a report.
 	gatherFor = 100 * time.Millisecond
 	// sampleAfter is the same for the clients and the store. It is long enough for a message to
