@@ -27,7 +27,8 @@ func newTailCmd(a *app) *cobra.Command {
 		Use:   "tail [TOPIC]",
 		Short: "Print device messages or the records of a topic",
 		Long: "Print the records of a topic as they arrive, one JSON object per line. The default topic is the hub's " +
-			"built-in endpoint, which receives device messages and hub events.\n\n" +
+			"built-in endpoint, which receives device messages and hub events. On an edge gateway, the default is the " +
+			"messages that its devices and modules have recently sent.\n\n" +
 			"Use --telemetry to hide hub events, and --values to print only the payloads. --values prints a text payload " +
 			"as text and a binary payload as base64; add --json to get both as JSON strings.\n\n" +
 			"If records are skipped, for example because of --rate, a line such as {\"skipped\":12} reports how many.",
@@ -51,7 +52,7 @@ func newTailCmd(a *app) *cobra.Command {
 			return err
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			topic, err := c.topicOf(ctx, args)
+			topic, err := c.topicOf(ctx, args, records)
 			if err != nil {
 				return err
 			}
@@ -80,14 +81,20 @@ func newTailCmd(a *app) *cobra.Command {
 // isSkipped reports whether a line counts skipped records and is not a record itself.
 func isSkipped(line []byte) bool { return bytes.HasPrefix(line, []byte(`{"skipped":`)) }
 
-// topicOf returns the topic that a command line names, else that of the devices' messages.
-func (c *adminClient) topicOf(ctx context.Context, args []string) (string, error) {
+// topicOf returns the topic that a command line names, else that of the devices' messages. An edge
+// gateway does not copy messages to its built-in endpoint, so there topicOf returns the device log and
+// restricts the request to telemetry.
+func (c *adminClient) topicOf(ctx context.Context, args []string, request url.Values) (string, error) {
 	if len(args) > 0 {
 		return args[0], nil
 	}
 	var s api.Status
 	if err := c.Call(ctx, http.MethodGet, "/status", nil, nil, nil, &s); err != nil {
 		return "", err
+	}
+	if s.Edge {
+		request.Set("telemetry", "true")
+		return eventlog.HubTopic(s.Hub, eventlog.TopicDeviceLog), nil
 	}
 	return eventlog.HubTopic(s.Hub, eventlog.TopicEvents), nil
 }
