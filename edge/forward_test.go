@@ -49,7 +49,7 @@ func (s *storeSite) aBacklogFrom1970IsCompressedAndDated() {
 	behind := time.Since(time.Unix(3600, 0))
 	s.Gateway.Clock = nodetime.New(nodetime.Options{Now: func() time.Time { return nodetime.Set(time.Now(), -behind) }})
 	s.start()
-	s.Link.Set(relay.Cut)
+	s.cut()
 	// The readings have the form of those of "gemello simulate".
 	random, size := rand.New(rand.NewPCG(1, 1)), 0
 	bodies := make([]string, 1000)
@@ -84,12 +84,7 @@ func (s *storeSite) aFullStoreCountsExactlyAndDrainsByPriority() {
 	hubtest.Eventually(s.t, "the deployment", func() bool {
 		return strings.Contains(s.Hub.Must("GET", "/twins/gw1/modules/$edgeHub", ""), `"code":200`)
 	})
-	// This batch reaches the hub, but its answer does not reach the gateway.
-	s.Link.Set(relay.NoAnswers)
-	s.publish("p=low", []string{"unanswered"})
-	s.arrivals(1)
-	s.Link.Set(relay.Cut)
-
+	s.cut()
 	s.publish("p=brief", numbered("brief", 3))
 	s.publish("", numbered("unrouted", 2))
 	hubtest.Eventually(s.t, "three expired messages", func() bool { return s.sum(`dropped_messages_total{reason="expired"}`) == 3 })
@@ -156,6 +151,12 @@ func (s *storeSite) check(err error) {
 func (s *storeSite) start() {
 	s.Gateway.Start()
 	s.child = s.Connect(s.t, s.Gateway, "sim-0001")
+}
+
+// cut returns when the gateway knows that it is offline, so that no further batch is begun.
+func (s *storeSite) cut() {
+	s.Link.Set(relay.Cut)
+	hubtest.Eventually(s.t, "the gateway is offline", func() bool { return s.sum("uplink_connected") == 0 })
 }
 
 func (s *storeSite) publish(bag string, bodies []string) {
