@@ -23,6 +23,7 @@ func (a *Admin) mountedRoutes() []adminRoute {
 			provisioning.Options{Catalog: a.o.Provisioning, Sealer: a.o.Sealer, Hostnames: a.o.Hostnames, Logger: a.Log},
 			func(c *rest.Call, right users.Right) error { return a.permit(c, right) }),
 		provisioning.LinkedHubRoutes(a.o.LinkedHubs),
+		edgeadmin.DisableRoutes(a.o.Hub, a.o.Queries, a.o.Gateway == nil),
 		edgeadmin.Routes(a.o.Deployments, a.o.Gateway),
 	))
 }

@@ -43,7 +43,7 @@ func (o *credentialOf) check(command string) error {
 
 func newConnectionStringCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "connection-string (--policy NAME | --device ID [--module M] | --events | --files)",
+		Use:   "connection-string (--policy NAME | --device ID [--module M] [--gateway HOST] | --events | --files)",
 		Short: "Print a connection string for a device or a service",
 		Args:  cobra.NoArgs,
 	}
@@ -52,6 +52,7 @@ func newConnectionStringCmd(a *app) *cobra.Command {
 	of.add(cmd)
 	events := cmd.Flags().Bool("events", false, "print a connection string for Azure Event Hubs clients, which read device messages; uses the policy \"service\" unless you set --policy")
 	cmd.Flags().BoolVar(&of.files, "files", false, "print a connection string that Azure Storage tools can use to access uploaded files")
+	gateway := cmd.Flags().String("gateway", "", "host name of the edge gateway that the device connects through, which becomes GatewayHostName; requires --device")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *events && of.policy == "" && of.device == "" {
 			of.policy = "service"
@@ -62,6 +63,12 @@ func newConnectionStringCmd(a *app) *cobra.Command {
 		if err := of.check("connection-string"); err != nil {
 			return err
 		}
+		if *gateway != "" && of.device == "" {
+			return config.Usagef("connection-string: --gateway %q requires --device ID", *gateway)
+		}
+		if strings.ContainsAny(*gateway, ";=/ \t\r\n") {
+			return config.Usagef("connection-string: --gateway %q is not a host name; use the name that the gateway has as --hostname, such as gw1.site", *gateway)
+		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			text, err := c.connectionString(ctx, of)
 			if err == nil && *events {
@@ -69,6 +76,9 @@ func newConnectionStringCmd(a *app) *cobra.Command {
 			}
 			if err != nil {
 				return err
+			}
+			if *gateway != "" {
+				text += ";GatewayHostName=" + *gateway
 			}
 			if f.json {
 				return f.printJSON(map[string]string{"connectionString": text})

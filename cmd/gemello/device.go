@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -35,6 +36,22 @@ type deviceSummary struct {
 		Type string `json:"type"`
 	} `json:"authentication"`
 	Provisioning *device.Origin `json:"provisioning"`
+	Capabilities struct {
+		IoTEdge bool `json:"iotEdge"`
+	} `json:"capabilities"`
+	DeviceScope  string   `json:"deviceScope"`
+	ParentScopes []string `json:"parentScopes"`
+}
+
+// parents returns the IDs of the edge devices whose child the device is.
+func (d *deviceSummary) parents() string {
+	var ids []string
+	for _, scope := range d.ParentScopes {
+		if id, ok := device.ScopeOwner(scope); ok {
+			ids = append(ids, id)
+		}
+	}
+	return strings.Join(ids, ", ")
 }
 
 func newDeviceCreateCmd(a *app) *cobra.Command {
@@ -43,7 +60,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 	f.addPositionFlags(cmd)
 	var primary, secondary, thumbprint, thumbprint2, reason string
 	var disabled, edge bool
-	var module, managedBy string
+	var module, managedBy, parent string
 	fs := cmd.Flags()
 	fs.StringVar(&module, "module", "", "create a module with this ID on the device")
 	fs.StringVar(&managedBy, "managed-by", "", "name of the component that manages the module")
@@ -55,6 +72,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 	fs.BoolVar(&disabled, "disabled", false, "create the device as disabled, so that it cannot connect")
 	fs.StringVar(&reason, "status-reason", "", "note that explains why the device is enabled or disabled")
 	fs.BoolVar(&edge, "edge", false, "mark the device as an IoT Edge device")
+	fs.StringVar(&parent, "parent", "", "ID of the edge device through whose gateway the device may connect")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if thumbprint != "" && (primary != "" || secondary != "") {
 			return config.Usagef("device create: specify either keys or thumbprints, not both")
@@ -64,6 +82,9 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 		}
 		if module != "" && (disabled || edge || reason != "") {
 			return config.Usagef("device create: --disabled, --status-reason and --edge only apply to devices and cannot be used with --module")
+		}
+		if module != "" && parent != "" {
+			return config.Usagef("device create: --parent only applies to devices; a module connects through the gateway of its device")
 		}
 		if err := secrets.read(); err != nil {
 			return err
@@ -89,6 +110,16 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 			name, option = name+"/"+module, " --module "+shellQuote(module)
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			if parent != "" {
+				scope, err := c.scopeOfParent(ctx, parent)
+				if err != nil {
+					return err
+				}
+				body["parentScopes"] = []string{scope}
+				if !edge {
+					option = " --gateway GATEWAY_HOSTNAME"
+				}
+			}
 			var made json.RawMessage
 			if err := c.Call(ctx, "PUT", devicePath(args[0])+modulePath(module), nil, createOnly(), body, &made); err != nil {
 				return err
@@ -118,7 +149,7 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 				return [][2]string{
 					{"device", d.DeviceID}, {"module", d.ModuleID}, {"managed by", d.ManagedBy}, {"status", d.Status}, {"reason", d.StatusReason},
 					{"connection", d.ConnectionState}, {"last activity", d.LastActivityTime}, {"authentication", d.Authentication.Type},
-					{"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
+					{"parent", d.parents()}, {"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
 				}
 			})
 		})

@@ -9,7 +9,7 @@ import (
 )
 
 func newEdgeCmd(a *app) *cobra.Command {
-	return commandGroup("edge", "Run and manage edge gateways", newEdgeRunCmd(a), newEdgeDeployCmd(a), newEdgeStatusCmd(a), newEdgeCheckCmd(a))
+	return commandGroup("edge", "Run and manage edge gateways", newEdgeRunCmd(a), newEdgeDeployCmd(a), newEdgeDisableCmd(a), newEdgeStatusCmd(a), newEdgeCheckCmd(a))
 }
 
 func newEdgeRunCmd(a *app) *cobra.Command {

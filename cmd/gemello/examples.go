@@ -3,10 +3,11 @@ package main
 // examples are shown in the help of commands, as somebody would type them at a hub of the
 // README.
 var examples = map[string]string{
-	"edge run":    "gemello edge run --data ./gw1 --hostname gw1.site --connection gw1.txt --hub-ca hub-ca.pem",
-	"edge deploy": "gemello edge deploy gw1 -f deployment.json\ngemello edge deploy gw1 -f deployment.json --wait 5m",
-	"edge status": "gemello edge status --data ./gw1",
-	"edge check":  "gemello edge check --data /var/lib/gemello-edge",
+	"edge run":     "gemello edge run --data ./gw1 --hostname gw1.site --connection gw1.txt --hub-ca hub-ca.pem",
+	"edge deploy":  "gemello edge deploy gw1 -f deployment.json\ngemello edge deploy gw1 -f deployment.json --wait 5m",
+	"edge disable": "gemello edge disable gw1 --status-reason stolen",
+	"edge status":  "gemello edge status --data ./gw1",
+	"edge check":   "gemello edge check --data /var/lib/gemello-edge",
 	"serve": "gemello serve --demo\n" +
 		"gemello serve --data ./data\n" +
 		"gemello serve --data ./data --hostname hub.example.com\n" +
@@ -30,6 +31,7 @@ var examples = map[string]string{
 	"user delete": "gemello user delete ana",
 
 	"device create": "gemello device create sensor-1\n" +
+		"gemello device create sensor-2 --parent gw1\n" +
 		"gemello device create sensor-2 --thumbprint \\\n" +
 		"  0123456789ABCDEF0123456789ABCDEF01234567",
 	"device show":   "gemello device show sensor-1",
@@ -39,6 +41,7 @@ var examples = map[string]string{
 	"device import": "gemello device import devices.txt --refused refused.txt\n" +
 		"gemello device import devices.txt --update",
 	"connection-string": "gemello connection-string --device sensor-1\n" +
+		"gemello connection-string --device sensor-2 --gateway gw1.site\n" +
 		"gemello connection-string --policy service --hostname hub.example.com\n" +
 		"gemello connection-string --files",
 	"file list":       "gemello file list sensor-1/",

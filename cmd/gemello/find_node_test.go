@@ -15,7 +15,7 @@ import (
 // changingCommands are the commands that talk to a node and are not read-only.
 var changingCommands = []string{
 	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
-	"device create", "device delete", "device import", "edge deploy", "file delete", "file rotate-key", "index create", "index drop",
+	"device create", "device delete", "device import", "edge deploy", "edge disable", "file delete", "file rotate-key", "index create", "index drop",
 	"enrollment create", "enrollment delete", "enrollment import", "enrollment update",
 	"enrollment-group create", "enrollment-group delete", "enrollment-group import", "enrollment-group update",
 	"linked-hub add", "linked-hub delete", "linked-hub update", "provisioning set", "registration delete",

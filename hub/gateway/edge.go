@@ -22,7 +22,7 @@ var ErrNotEdge = errors.New("is not an edge device")
 // Why a gateway's request is refused. They are parts of sentences.
 var (
 	errNotInScope = errors.New("is not a child of gateway")
-	errEdgeModule = errors.New("belongs to another edge device's runtime, so it cannot connect through gateway")
+	errOtherEdge  = errors.New("is another edge device or one of its modules, so it cannot connect through gateway")
 	errEdgeToken  = errors.New("a gateway must use a SAS token that is signed with the key of the edge device or of its module $edgeHub")
 )
 
@@ -32,8 +32,8 @@ var (
 //   - its children, which are the devices that name its scope as their parent;
 //   - the modules of those children that are not edge devices themselves.
 //
-// A child that is an edge device keeps its modules, its children and its keys to itself. Otherwise
-// a stolen gateway would expose every gateway below it.
+// A child that is an edge device is listed, but the gateway cannot act for it, and sees neither its
+// keys nor its modules and children. Otherwise a stolen gateway would expose every gateway below it.
 type Edge struct {
 	ID         string
 	Generation string
@@ -106,7 +106,7 @@ func (e *Edge) Holds(owner *device.Identity, module string) error {
 	case !slices.Contains(owner.Scopes(), e.Scope):
 		return fmt.Errorf("%w: %s %w %s", ingest.ErrUnauthorized, owner.DeviceID, errNotInScope, e.ID)
 	case module != "" && (owner.IoTEdge || slices.Contains(device.EdgeModules(), module)):
-		return fmt.Errorf("%w: %s/%s %w %s", ingest.ErrUnauthorized, owner.DeviceID, module, errEdgeModule, e.ID)
+		return fmt.Errorf("%w: %s/%s %w %s", ingest.ErrUnauthorized, owner.DeviceID, module, errOtherEdge, e.ID)
 	}
 	return nil
 }
@@ -139,6 +139,10 @@ func (e *Edge) admit(ctx context.Context, id *device.Identity) (admitted, error)
 	}
 	if err := e.Holds(owner, id.ModuleID); err != nil {
 		return admitted{}, err
+	}
+	if owner.IoTEdge && owner.DeviceID != e.ID {
+		// Its session would replace its uplink, and could send messages in the name of its children.
+		return admitted{}, fmt.Errorf("%w: %s %w %s", ingest.ErrUnauthorized, id.Ref(), errOtherEdge, e.ID)
 	}
 	if owner.Status != device.Enabled {
 		return admitted{}, fmt.Errorf("%w: device %s %w", ingest.ErrUnauthorized, id.DeviceID, errDisabled)

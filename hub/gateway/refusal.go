@@ -30,7 +30,7 @@ var remedies = []struct {
 	{device.ErrNotFound, "fix the device ID that the client uses, or create the device with gemello device create ID"},
 	{device.ErrModuleNotFound, "fix the module ID that the client uses, or create the module with gemello device create ID --module M"},
 	{errNotInScope, "make the gateway the device's parent, or point the device's GatewayHostName to its own gateway"},
-	{errEdgeModule, "connect the other edge device directly to the hub"},
+	{errOtherEdge, "connect the other edge device directly to the hub"},
 	{ErrNotEdge, "create an edge device with gemello device create ID --edge, and use its connection string"},
 	{errDisabled, "enable the device if it should be able to connect"},
 	{errFiltered, "check the rules with gemello ipfilter list, and add an accept rule if the address is yours"},
