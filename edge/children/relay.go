@@ -175,7 +175,7 @@ func (r *relay) run() {
 		if err == nil || time.Since(began) > lastRetry {
 			retry.reset()
 		}
-		if err != nil && !r.recover(conn, err, &retry) {
+		if err != nil && !r.afterFailure(err, &retry) {
 			break
 		}
 	}
@@ -184,18 +184,17 @@ func (r *relay) run() {
 	}
 }
 
-// recover handles the end of a session, and waits until the next attempt. It returns false if the
-// relay is finished.
-func (r *relay) recover(conn *uplink.Conn, cause error, retry *backoff) bool {
-	r.lagging.Store(true)
-	select {
-	case <-conn.Done():
+// afterFailure handles the end of a session, and waits until the next attempt. It returns false if
+// the relay is finished.
+func (r *relay) afterFailure(cause error, retry *backoff) bool {
+	if errors.Is(cause, uplink.ErrOffline) || r.ctx.Err() != nil {
 		retry.reset()
 		r.lagging.Store(false)
 		return r.idle(firstRetry)
-	case <-r.ctx.Done():
-		return false
-	default:
+	}
+	r.lagging.Store(true)
+	if errors.Is(cause, device.ErrBusy) {
+		return r.idle(retry.next())
 	}
 	r.hub.o.Logger.Debug("the hub has ended or refused a client's session", "client", r.ref.String(), "err", cause)
 	if errors.Is(cause, uplink.ErrTakenOver) && r.client != nil {
