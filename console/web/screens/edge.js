@@ -151,6 +151,7 @@ export function device(ctx) {
       h('button', { type: 'button', click: () => readLogs(module) }, 'Refresh'),
       h('button', { type: 'button', click: close }, 'Close'),
     );
+    /** @type {HTMLElement} */
     let body = waiting('Asking the gateway');
     if (error) body = problem(error);
     else if (text === '') body = empty('The module has not written any logs.');

@@ -1,0 +1,73 @@
+// An edge gateway, as the hub's console and the gateway's own console show it.
+import { equal } from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { accessible, test, visit } from '../console.js';
+import { until } from '../mock.js';
+import { own } from '../own.js';
+
+/** Starts the gateway of the device gw1 until the test ends. */
+async function startGateway(t, hub, key) {
+  const dir = mkdtempSync(join(tmpdir(), 'console-'));
+  const [data, connection] = [join(dir, 'data'), join(dir, 'connection')];
+  const host = hub.info.listen.https[0];
+  writeFileSync(connection, `HostName=${host};DeviceId=gw1;SharedAccessKey=${key}`);
+  const args = [
+    ...['edge', 'run', '--data', data, '--connection', connection, '--hub-ca', hub.info.ca],
+    ...['admin', 'mqtts', 'amqps', 'https'].map((name) => `--listeners.${name}=127.0.0.1:0`),
+    `--edge.engine=${join(dir, 'no-engine')}`,
+  ];
+  const child = spawn(process.env.GEMELLO ?? 'gemello', args, { stdio: 'ignore' });
+  const ended = once(child, 'exit');
+  const kill = () => (child.kill('SIGKILL'), ended);
+  t.after(() => kill().then(() => rmSync(dir, { recursive: true, force: true })));
+  const read = (name) => readFileSync(join(data, name), 'utf8');
+  const home = await until(() => {
+    try {
+      return JSON.parse(read('run.json')).admin;
+    } catch {
+      return null;
+    }
+  }, 'the gateway’s run.json');
+  return { home, token: read('admin.token').trim(), kill };
+}
+
+const fact = (page, title, text) =>
+  page.locator(`dt:text-is("${title}") + dd`, { hasText: text }).waitFor();
+const row = (page, name, text) =>
+  page.locator('section.sheet tr', { hasText: name }).filter({ hasText: text }).first().waitFor();
+
+test('the page of an edge device follows its gateway', async (t) => {
+  const hub = await own(t, { embedded: true });
+  const device = await hub.call('PUT', 'devices/gw1', { capabilities: { iotEdge: true } });
+  await hub.call('PUT', 'devices/pump', { deviceScope: device.deviceScope });
+  const modules = { copy: { type: 'pipeline', settings: { query: 'SELECT * INTO a FROM b' } } };
+  await hub.call('PUT', 'devices/gw1/deployment', {
+    modulesContent: { $edgeAgent: { 'properties.desired': { schemaVersion: '1.1', modules } } },
+  });
+
+  const page = await visit('#/devices/gw1', {}, hub);
+  await fact(page, 'Connection', 'Never connected');
+  await fact(page, 'Module deployment', 'is waiting for the gateway');
+  await row(page, 'pump', 'Offline');
+
+  const gateway = await startGateway(t, hub, device.authentication.symmetricKey.primaryKey);
+  await fact(page, 'Module deployment', 'is applied');
+  await fact(page, 'Backlog', '0 messages');
+  await row(page, 'copy', 'running');
+  await page.getByRole('button', { name: 'Show the logs of edgeAgent' }).click();
+  await page.locator('section:has-text("Logs of edgeAgent") pre', { hasText: 'copy' }).waitFor();
+  await accessible(page);
+
+  const local = await visit('#/overview', {}, gateway);
+  await fact(local, 'Hub', 'Connected');
+  await row(local, 'copy', 'running');
+  equal(await local.locator('.problem').count(), 0);
+  await local.close();
+
+  await gateway.kill();
+  await fact(page, 'Connection', /Silent since \d\d:\d\d/);
+});
