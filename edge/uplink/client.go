@@ -24,8 +24,9 @@ type Client struct {
 	host    string // of the hub, without a port
 	origin  string // https://HOST:PORT
 	clock   *hubClock
-	http    *http.Client
 	metrics *metrics
+	// The WebSocket has a separate client, so that a reconnect never waits behind stalled requests.
+	sockets, requests *http.Client
 
 	mu      sync.Mutex // guards the following
 	conn    *Conn
@@ -41,24 +42,30 @@ func New(o Options) *Client {
 	host, port := SplitHost(o.Connection.HostName)
 	c := &Client{o: o, host: host, origin: "https://" + net.JoinHostPort(host, port), clock: &hubClock{local: o.Now},
 		metrics: newMetrics(o.Registerer), changed: make(chan struct{}), since: o.Now()}
-	c.http = &http.Client{
+	c.sockets, c.requests = c.newHTTPClient(), c.newHTTPClient()
+	return c
+}
+
+func (c *Client) newHTTPClient() *http.Client {
+	return &http.Client{
 		// A redirect could lead the token to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
-			Proxy: o.Proxy, DialContext: c.dial, TLSHandshakeTimeout: 15 * time.Second, ResponseHeaderTimeout: 2 * time.Minute,
-			OnProxyConnectResponse: proxyRefusal, IdleConnTimeout: 5 * time.Second, MaxIdleConnsPerHost: 1, MaxConnsPerHost: 4,
+			Proxy: c.o.Proxy, OnProxyConnectResponse: proxyRefusal, DialContext: c.dial,
+			TLSHandshakeTimeout: min(15*time.Second, c.o.silence()), ResponseHeaderTimeout: 2 * time.Minute,
+			IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 1, MaxConnsPerHost: 4,
 			// VerifyConnection performs the standard verification, but at a time that it chooses.
 			TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: c.verifyPeer},
 		},
 	}
-	return c
 }
 
 // Run keeps the gateway connected until ctx ends, and then returns nil. It returns an error that
 // wraps ErrNotEdge if the hub reports, before the first connection, that the device is not an edge
 // device. Run retries after all other errors, and [Client.Status] shows them.
 func (c *Client) Run(ctx context.Context) error {
-	defer c.http.CloseIdleConnections()
+	defer c.requests.CloseIdleConnections()
+	defer c.sockets.CloseIdleConnections()
 	backoff := c.o.MinBackoff
 	for {
 		conn, err := c.connect(ctx)
@@ -68,7 +75,7 @@ func (c *Client) Run(ctx context.Context) error {
 			if err = conn.serve(ctx); time.Since(began) >= stableAfter {
 				backoff = c.o.MinBackoff
 			}
-			c.http.CloseIdleConnections() // they took the same path as the lost connection
+			c.requests.CloseIdleConnections() // they took the same path as the lost connection
 		}
 		if fatal := c.setOffline(err, ctx.Err() != nil); fatal != nil || ctx.Err() != nil {
 			return fatal

@@ -21,8 +21,8 @@ const clockTolerance = time.Minute
 // advances with the monotonic clock. The first handshake has no estimate to rely on:
 //
 //   - A certificate that is not valid yet by the gateway's clock is verified as of the time when it
-//     became valid. A trusted CA has signed that time, so the true time is at least as late. The
-//     chain and the host name are always verified.
+//     became valid. The chain and the host name are always verified. The price is that a gateway
+//     whose clock is behind cannot notice that a certificate has expired in the meantime.
 //   - A certificate that has expired by the gateway's clock is rejected. A clock that runs ahead
 //     cannot be told from a certificate that really has expired.
 //

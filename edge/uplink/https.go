@@ -56,7 +56,7 @@ func (c *Client) doOnce(ctx context.Context, method, path string, body []byte) (
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	response, err := c.http.Do(r)
+	response, err := c.requests.Do(r)
 	if err != nil {
 		cancel()
 		return nil, fmt.Errorf("%w (%s)", ErrOffline, withoutURL(err).Error())

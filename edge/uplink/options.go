@@ -68,6 +68,9 @@ func (o *Options) ensureDefaults() {
 	}
 }
 
+// silence is how long the hub may send nothing before the connection counts as lost.
+func (o *Options) silence() time.Duration { return 2*o.KeepAlive + 5*time.Second }
+
 // Check returns an error if a gateway cannot use the connection string.
 func Check(c credential.ConnectionString) error {
 	const remedy = "use the output of gemello connection-string --device ID for a device that was created with --edge"

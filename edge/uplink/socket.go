@@ -22,7 +22,7 @@ type socket struct {
 // openSocket connects to the hub. lost is called if the hub falls silent.
 func (c *Client) openSocket(ctx context.Context, lost func(error)) (*socket, error) {
 	ws, response, err := websocket.Dial(ctx, c.origin+"/$iothub/websocket", //nolint:bodyclose // Dial closes the body
-		&websocket.DialOptions{HTTPClient: c.http, Subprotocols: []string{"AMQPWSB10"}})
+		&websocket.DialOptions{HTTPClient: c.sockets, Subprotocols: []string{"AMQPWSB10"}})
 	if response != nil {
 		c.clock.learn(response)
 	}
@@ -32,7 +32,7 @@ func (c *Client) openSocket(ctx context.Context, lost func(error)) (*socket, err
 	case err != nil:
 		return nil, fmt.Errorf("cannot connect to %s: %w", c.origin, withoutURL(err))
 	}
-	s := &socket{Conn: websocket.NetConn(context.Background(), ws, websocket.MessageBinary), ws: ws, silence: 2*c.o.KeepAlive + 5*time.Second}
+	s := &socket{Conn: websocket.NetConn(context.Background(), ws, websocket.MessageBinary), ws: ws, silence: c.o.silence()}
 	s.timer = time.AfterFunc(s.silence, func() { lost(fmt.Errorf("the hub has sent nothing for %v", s.silence)) })
 	return s, nil
 }
