@@ -32,6 +32,6 @@ func TestParentsAndGatewaysFromAShell(t *testing.T) {
 			t.Errorf("%s: code %d, output %q", step.command, code, text)
 		}
 	}
-	f.run(t, "", "edge", "disable", "gw1")
-	f.called(t, "POST /api/v1/devices/gw1/disable-gateway")
+	f.run(t, "", "edge", "disable", "gw1", "--status-reason", "stolen")
+	f.called(t, `POST /api/v1/devices/gw1/disable-gateway {"statusReason":"stolen"}`)
 }

@@ -48,6 +48,11 @@ func (s *socket) Read(p []byte) (int, error) {
 // SetReadDeadline ignores the AMQP library's deadline, which allows for four missed heartbeats.
 func (s *socket) SetReadDeadline(time.Time) error { return nil }
 
+// SetWriteDeadline ignores the AMQP library's deadline. A write may take long on a slow link, or
+// while the hub's log is stalled. With its write timeout turned off, the library would also give
+// each of its heartbeats a deadline that has already passed.
+func (s *socket) SetWriteDeadline(time.Time) error { return nil }
+
 // Close skips the closing handshake, which would wait for a hub that may be unreachable.
 func (s *socket) Close() error {
 	s.timer.Stop()
