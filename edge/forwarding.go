@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/edge/forward"
 	"github.com/gemello/gemello/edge/routes"
 	"github.com/gemello/gemello/hub"
@@ -17,6 +18,14 @@ type forwarding struct {
 	// routesChanged are called after a deployment's routes were applied. Add to them only in open.
 	routesChanged []func()
 }
+
+// deviceLogBytes is how much of the device log is kept after its messages were routed.
+const deviceLogBytes = 16 << 20
+
+// limitDeviceLog keeps the device log short under any load. If the log held a second copy of the last
+// hour's messages, a full disk would stay full after the backlog has been sent. Retention never
+// deletes a record that has not been routed yet.
+func limitDeviceLog(o *actors.Options) { o.Topics.RetentionBytes = deviceLogBytes }
 
 // openForwarding needs the uplink. It returns when the node routes messages into the store.
 func (g *gateway) openForwarding(ctx context.Context, p *hub.Parts) (err error) {

@@ -31,7 +31,7 @@ func Serve(ctx context.Context, o hub.Options) error {
 		return err
 	}
 	host, _ := uplink.SplitHost(g.connection.HostName)
-	o.Extension = hub.Extension{CertificateTime: certificateTime, Audiences: []string{g.connection.HostName, host}, Open: g.open}
+	o.Extension = hub.Extension{CertificateTime: certificateTime, Audiences: []string{g.connection.HostName, host}, Cores: limitDeviceLog, Open: g.open}
 	if err = hub.Serve(ctx, o); errors.Is(err, uplink.ErrNotEdge) {
 		return config.Usagef("%v", err)
 	}
