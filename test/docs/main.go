@@ -25,6 +25,7 @@ var pages = []string{
 	"docs/guides/connect-a-device.md",
 	"docs/guides/provisioning.md",
 	"docs/guides/several-hubs.md",
+	"docs/guides/edge.md",
 	"docs/guides/write-a-query.md",
 	"docs/guides/test-a-query.md",
 	"docs/guides/use-the-results.md",
@@ -39,7 +40,7 @@ var isolation = []string{
 }
 
 // ports are the ports that the pages use.
-var ports = []string{"1884", "5433", "5671", "7080", "8099", "8883", "9092"}
+var ports = []string{"1884", "5433", "5671", "7080", "8099", "8443", "8883", "9092"}
 
 func main() {
 	binary := flag.String("gemello", "bin/gemello", "the binary to test")
