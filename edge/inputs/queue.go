@@ -53,8 +53,6 @@ const (
 	slack = 64
 )
 
-func (q *queue) sizeLocked() int64 { return q.waitingBytes + q.keptBytes }
-
 // settleLocked takes the oldest waiting record out of the queue.
 func (q *queue) settleLocked(offset, size int64, o outcome) {
 	if offset < q.head {

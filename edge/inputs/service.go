@@ -22,7 +22,8 @@ type Options struct {
 	DeviceID string // the gateway's device; only its modules have inputs
 	// ExpiresIn returns how long a message has left to live, as forward.Clock does.
 	ExpiresIn func(*forward.Message) time.Duration
-	// MaxBytes limits the records of all inputs together.
+	// MaxBytes limits the waiting records of all inputs together. Pipelines may keep about half as
+	// much in addition, for their open windows.
 	MaxBytes int64
 	// Pipelines is nil if there are no pipeline modules.
 	Pipelines  Pipelines
@@ -126,10 +127,10 @@ func (s *Service) openQueues(ctx context.Context) error {
 	return nil
 }
 
-// excessLocked returns the largest queue, and by how many bytes all queues exceed the limit.
+// excessLocked returns the largest queue, and by how many bytes the waiting records exceed the limit.
 func (s *Service) excessLocked() (largest *queue, excess int64) {
 	for _, q := range s.queues {
-		if excess += q.sizeLocked(); largest == nil || q.sizeLocked() > largest.sizeLocked() {
+		if excess += q.waitingBytes; largest == nil || q.waitingBytes > largest.waitingBytes {
 			largest = q
 		}
 	}

@@ -65,7 +65,17 @@ func (q *queue) lacksRoomLocked(begun bool) bool {
 	if begun {
 		margin = q.s.o.MaxBytes / slack
 	}
-	return excess+margin > 0 && q.sizeLocked()+margin >= largest.sizeLocked()
+	return excess+margin > 0 && q.waitingBytes+margin >= largest.waitingBytes
+}
+
+// keepsTooMuchLocked reports whether a pipeline must give up its processed records. These have a
+// separate limit, so that neither a pipeline nor a module that never reads takes room from the other.
+func (q *queue) keepsTooMuchLocked() bool {
+	var all int64
+	for _, other := range q.s.queues {
+		all += other.keptBytes
+	}
+	return all > q.s.o.MaxBytes/2 && q.keptBytes > q.s.o.MaxBytes/slack
 }
 
 func (q *queue) progress() (Progress, bool) {
@@ -101,7 +111,7 @@ func (q *queue) tidyPiped(ctx context.Context, p Progress) (again time.Duration,
 		return 0, err
 	}
 	s.mu.Lock()
-	head, short, overrun := q.head, q.lacksRoomLocked(false), q.waitingBytes > 2*s.o.MaxBytes
+	head, short, overrun := q.head, q.keepsTooMuchLocked(), q.waitingBytes > 2*s.o.MaxBytes
 	if short || q.waiting > 0 {
 		again = s.tidyEvery
 	}
