@@ -46,7 +46,7 @@ func (h *Host) checkRetention(start int64) {
 	if c := h.Committed(); c != nil && need >= 0 {
 		need = min(need, c.OldestNeeded(true))
 	}
-	lost := need >= 0 && need < start
+	lost := need >= 0 && need < start && !h.BoundedInput // such an input is trimmed on purpose
 	switch h.Status().State {
 	case "starting":
 		return // the term has not read the checkpoint yet

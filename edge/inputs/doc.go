@@ -9,7 +9,7 @@
 //   - The messages of one input arrive in order, and at least once.
 //   - A message stays until the module answers it, its time to live ends, or the inputs exceed their
 //     limit on disk. Every message that is not delivered is counted by reason.
-//   - Only the largest input loses messages to that limit, so a module that never reads does not
+//   - Only the largest inputs lose messages to that limit, so a module that never reads does not
 //     harm the modules that do.
 //
 // The package has no stored format. It deletes the records that are settled, so the start of a topic

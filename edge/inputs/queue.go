@@ -49,8 +49,8 @@ const (
 	scanRecords, scanBytes = 512, 128 << 10
 	// tidySoon is how long a queue that has been quiet waits for more changes before it tidies.
 	tidySoon = 50 * time.Millisecond
-	// slack is the part of the limit that is freed in one step, and the size of a stretch.
-	slack = 64
+	// stretches is the limit divided by the size of a stretch.
+	stretches = 64
 )
 
 // settleLocked takes the oldest waiting record out of the queue.
@@ -173,8 +173,11 @@ func (q *queue) count(b *eventlog.Batch) {
 			signal(sub.wake)
 		}
 	}
-	if largest, excess := s.excessLocked(); excess > 0 {
-		signal(largest.wake)
+	level := s.levelLocked()
+	for _, other := range s.queues {
+		if other.waitingBytes > level {
+			signal(other.wake)
+		}
 	}
 }
 

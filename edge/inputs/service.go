@@ -127,14 +127,26 @@ func (s *Service) openQueues(ctx context.Context) error {
 	return nil
 }
 
-// excessLocked returns the largest queue, and by how many bytes the waiting records exceed the limit.
-func (s *Service) excessLocked() (largest *queue, excess int64) {
+// levelLocked returns how many waiting bytes one queue may have, so that all queues together are within
+// the limit. Small queues keep all they have, and the others share the rest equally.
+func (s *Service) levelLocked() int64 {
+	var all int64
 	for _, q := range s.queues {
-		if excess += q.waitingBytes; largest == nil || q.waitingBytes > largest.waitingBytes {
-			largest = q
-		}
+		all += q.waitingBytes
 	}
-	return largest, excess - s.o.MaxBytes
+	room := s.o.MaxBytes
+	if all <= room {
+		return room
+	}
+	sizes := make([]int64, len(s.queues))
+	for i, q := range s.queues {
+		sizes[i] = q.waitingBytes
+	}
+	slices.Sort(sizes)
+	for sizes[0] <= room/int64(len(sizes)) { // ends, because the sum exceeds the room
+		room, sizes = room-sizes[0], sizes[1:]
+	}
+	return room / int64(len(sizes))
 }
 
 func signal(c chan struct{}) {

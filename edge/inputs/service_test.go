@@ -301,6 +301,17 @@ func TestAModuleThatNeverAnswersLosesOnlyItsOwnMessages(t *testing.T) {
 	r.connect("gw", "stuck").expect(total - int(in.Waiting))
 }
 
+// A queue tidies at most once a second, so it must free its whole excess at once.
+func TestInputsOfTheSameSizeShareTheLimit(t *testing.T) {
+	s := New(Options{MaxBytes: 1000})
+	for _, size := range []int64{5000, 100, 0, 5001, 400} {
+		s.queues = append(s.queues, &queue{waitingBytes: size})
+	}
+	if level := s.levelLocked(); level != 300 {
+		t.Errorf("an input may keep %d bytes, want 300", level)
+	}
+}
+
 // fakePipeline reads every topic.
 type fakePipeline struct {
 	position, saved, needed atomic.Int64

@@ -18,7 +18,9 @@ func (q *queue) tidy(ctx context.Context) (again time.Duration, err error) {
 		return q.tidyPiped(ctx, p)
 	}
 	s := q.s
-	var evicted int64
+	s.mu.Lock()
+	level, evicted := s.levelLocked(), false
+	s.mu.Unlock()
 	err = q.walk(ctx, func(r *eventlog.Record) bool {
 		m := forward.Decode(r)
 		left := s.o.ExpiresIn(&m)
@@ -29,8 +31,8 @@ func (q *queue) tidy(ctx context.Context) (again time.Duration, err error) {
 		case r.Offset < q.head: // the module has answered meanwhile
 		case left <= 0:
 			o = expired
-		case q.lacksRoomLocked(evicted > 0):
-			evicted++
+		case q.waitingBytes > level:
+			evicted = true
 		default:
 			if m.TTL > 0 {
 				again = min(left, longestSleep)
@@ -43,29 +45,12 @@ func (q *queue) tidy(ctx context.Context) (again time.Duration, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if evicted > 0 && time.Since(q.warned) > time.Hour {
+	if evicted && time.Since(q.warned) > time.Hour {
 		q.warned = time.Now()
 		s.o.Logger.Warn("dropping the oldest messages of a module's input, because the inputs are full; check that the module reads the input, or raise edge.store_bytes",
 			"module", q.module, "input", q.input)
 	}
-	err = q.deleteBefore(ctx, q.position())
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if largest, excess := s.excessLocked(); excess > 0 {
-		signal(largest.wake)
-	}
-	return again, err
-}
-
-// lacksRoomLocked reports whether the queue must give up records. A queue that has begun to do so
-// frees a little more than it must, so that queues of the same size need not take turns for each record.
-func (q *queue) lacksRoomLocked(begun bool) bool {
-	largest, excess := q.s.excessLocked()
-	margin := int64(0)
-	if begun {
-		margin = q.s.o.MaxBytes / slack
-	}
-	return excess+margin > 0 && q.waitingBytes+margin >= largest.waitingBytes
+	return again, q.deleteBefore(ctx, q.position())
 }
 
 // keepsTooMuchLocked reports whether a pipeline must give up its processed records. These have a
@@ -75,7 +60,7 @@ func (q *queue) keepsTooMuchLocked() bool {
 	for _, other := range q.s.queues {
 		all += other.keptBytes
 	}
-	return all > q.s.o.MaxBytes/2 && q.keptBytes > q.s.o.MaxBytes/slack
+	return all > q.s.o.MaxBytes/2 && q.keptBytes > q.s.o.MaxBytes/stretches
 }
 
 func (q *queue) progress() (Progress, bool) {
@@ -100,7 +85,7 @@ func (q *queue) tidyPiped(ctx context.Context, p Progress) (again time.Duration,
 		defer s.mu.Unlock()
 		size := forward.Size(r)
 		q.settleLocked(r.Offset, size, delivered)
-		if n := len(q.kept); n == 0 || q.kept[n-1].bytes > s.o.MaxBytes/slack {
+		if n := len(q.kept); n == 0 || q.kept[n-1].bytes > s.o.MaxBytes/stretches {
 			q.kept = append(q.kept, stretch{})
 		}
 		last := &q.kept[len(q.kept)-1]
