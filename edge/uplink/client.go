@@ -27,6 +27,7 @@ type Client struct {
 	metrics *metrics
 	// The WebSocket has a separate client, so that a reconnect never waits behind stalled requests.
 	sockets, requests *http.Client
+	logged            Cause // of the last failed attempt that was logged; used only by Run
 
 	mu      sync.Mutex // guards the following
 	conn    *Conn
@@ -108,7 +109,7 @@ func (c *Client) setConnected(conn *Conn) {
 // setOffline records why there is no connection. It returns an error if Run must give up.
 func (c *Client) setOffline(err error, stopping bool) error {
 	c.mu.Lock()
-	previous, lost, ever := c.err, c.conn != nil, c.ever
+	lost, ever := c.conn != nil, c.ever
 	c.conn, c.err = nil, err
 	if lost {
 		c.since = c.o.Now()
@@ -124,9 +125,11 @@ func (c *Client) setOffline(err error, stopping bool) error {
 		return &explainedError{err, remedy}
 	}
 	// An outage can last for weeks, so only a new cause is logged.
-	if before, _ := c.explain(previous); lost {
+	if lost {
+		c.logged = ""
 		c.o.Logger.Warn("lost the connection to the hub; reconnecting", "hub", c.o.Connection.HostName, "err", err)
-	} else if before != cause {
+	} else if c.logged != cause {
+		c.logged = cause
 		c.o.Logger.Warn("waiting for the hub: cannot connect yet", "hub", c.o.Connection.HostName, "err", err, "remedy", remedy)
 	}
 	return nil

@@ -87,7 +87,7 @@ func (c *Client) explain(err error) (Cause, string) {
 	case errors.Is(err, ingest.ErrUnauthorized):
 		return CauseRefused, "check on the hub that " + id + " exists and is enabled, and compare the connection string with gemello connection-string --device " + id
 	case errors.Is(err, errProxy), errors.As(err, &op) && op.Op == "proxyconnect":
-		return CauseProxy, "check HTTPS_PROXY, and that the proxy allows CONNECT to the hub's host and port"
+		return CauseProxy, "check HTTPS_PROXY, that the proxy allows CONNECT to the hub's host and port, and that the hub is running"
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return CauseClock, "the gateway's clock shows " + c.o.Now().UTC().Format(time.RFC3339) + ": if that is wrong, set the clock; otherwise renew the hub's certificate"
 	case errors.As(err, &authority), errors.As(err, &roots), errors.As(err, &invalid):
