@@ -48,7 +48,7 @@ func (g *Guard) IsShort() bool { return g.Since.Load() != 0 }
 
 // run looks until ctx ends. connections returns the number of open device connections.
 func (g *Guard) run(ctx context.Context, connections func() int) {
-	var burst burstEnd
+	burst := newBurstEnd(g.Shares.Total)
 	var fleet fleetGrowth
 	watchMemory(ctx, func() bool {
 		now := time.Now()

@@ -15,6 +15,12 @@ const (
 	leastBurst = 64 << 20
 )
 
+// newBurstEnd takes the memory that the node may use. On a small node such as an edge gateway, a few
+// megabytes count, and the heap is so small that a collection is cheap.
+func newBurstEnd(total int64) burstEnd {
+	return burstEnd{least: min(leastBurst, total/64)}
+}
+
 // burstEnd detects that a node has become quiet after it allocated much memory, for example because
 // a fleet has connected.
 //
@@ -23,6 +29,7 @@ const (
 // slowly. A burst must be at least as large as the memory in use, so the extra collections cost no
 // more than those that the runtime starts.
 type burstEnd struct {
+	least    int64     // size of the smallest burst
 	since    time.Time // start of the current period
 	atStart  int64     // total allocated bytes at that time
 	released int64     // total allocated bytes at the last release
@@ -36,7 +43,7 @@ func (b *burstEnd) reached(now time.Time, allocated, inUse int64) bool {
 	}
 	quiet := allocated-b.atStart < quietBytes
 	b.since, b.atStart = now, allocated
-	if !quiet || allocated-b.released < max(leastBurst, inUse) {
+	if !quiet || allocated-b.released < max(b.least, inUse) {
 		return false
 	}
 	b.released = allocated

@@ -6,7 +6,7 @@ import (
 )
 
 func TestMemoryIsReleasedOnceAfterABurst(t *testing.T) {
-	var b burstEnd
+	b := newBurstEnd(16 << 30)
 	now, allocated := time.Unix(1_800_000_000, 0), int64(0)
 	for _, step := range []struct {
 		rule             string
@@ -27,6 +27,17 @@ func TestMemoryIsReleasedOnceAfterABurst(t *testing.T) {
 		now, allocated = now.Add(step.after), allocated+step.allocates
 		if got := b.reached(now, allocated, step.inUse); got != step.want {
 			t.Errorf("%s: reached returned %v", step.rule, got)
+		}
+	}
+}
+
+func TestASmallNodeReleasesTheGarbageOfItsStart(t *testing.T) {
+	const garbage, inUse = 20 << 20, 8 << 20
+	for total, want := range map[int64]bool{256 << 20: true, 16 << 30: false} {
+		b, start := newBurstEnd(total), time.Unix(1_800_000_000, 0)
+		b.reached(start, garbage, inUse)
+		if got := b.reached(start.Add(quietPeriod), garbage, inUse); got != want {
+			t.Errorf("a node with %d bytes: reached returned %v", total, got)
 		}
 	}
 }
