@@ -244,3 +244,35 @@ groups:
         annotations:
           summary: 'Bridge {{ $labels.bridge }} of node {{ $labels.instance }} is not connected to its MQTT broker.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+  # Only edge gateways have these metrics.
+  - name: gemello.edge
+    rules:
+      # Routes filter messages on purpose, so a message without a route is not a loss.
+      - alert: GemelloEdgeDropsMessages
+        expr: sum by (job, instance, reason) (increase(gemello_edge_dropped_messages_total{reason!="no_route"}[15m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'Gateway {{ $labels.instance }} has dropped messages for the hub ({{ $labels.reason }}).'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloEdgeInputDropsMessages
+        expr: sum by (job, instance, module) (increase(gemello_edge_input_dropped_total{reason!="rejected"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Gateway {{ $labels.instance }} has dropped messages that waited for module {{ $labels.module }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      # The first condition ignores a backlog that drains. The second projects the growth of the last
+      # 30 minutes 6 hours ahead.
+      - alert: GemelloEdgeBacklogGrowing
+        expr: |
+          sum by (job, instance) (deriv(gemello_edge_backlog_bytes[30m])) > 0
+          and
+          sum by (job, instance) (predict_linear(gemello_edge_backlog_bytes[30m], 6 * 3600))
+            > max by (job, instance) (gemello_edge_store_limit_bytes)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The backlog of gateway {{ $labels.instance }} is growing and will fill its store within 6 hours.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts

@@ -408,6 +408,53 @@ tests:
               summary: 'Messages have been waiting 30m 0s for webhook pager of gemello.'
               runbook_url: *runbook
 
+  - name: a gateway and one of its modules drop messages
+    interval: 1m
+    input_series:
+      - series: gemello_edge_dropped_messages_total{job="gemello", instance="gw1:7081", reason="store_full"}
+        values: 5x5 9x5
+      - series: gemello_edge_dropped_messages_total{job="gemello", instance="gw1:7081", reason="expired"}
+        values: 7x11
+      - series: gemello_edge_dropped_messages_total{job="gemello", instance="gw1:7081", reason="no_route"}
+        values: 0+100x11
+      - series: gemello_edge_input_dropped_total{job="gemello", instance="gw1:7081", module="filter", input="in", reason="expired"}
+        values: 0x5 3x5
+    alert_rule_test:
+      - alertname: GemelloEdgeDropsMessages
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gemello, instance: 'gw1:7081', reason: store_full}
+            exp_annotations:
+              summary: 'Gateway gw1:7081 has dropped messages for the hub (store_full).'
+              runbook_url: *runbook
+      - alertname: GemelloEdgeInputDropsMessages
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, instance: 'gw1:7081', module: filter}
+            exp_annotations:
+              summary: 'Gateway gw1:7081 has dropped messages that waited for module filter.'
+              runbook_url: *runbook
+
+  - name: the backlog of one gateway grows quickly, and that of another gateway slowly
+    interval: 1m
+    input_series:
+      - series: gemello_edge_backlog_bytes{job="gemello", instance="gw1:7081", priority="0"}
+        values: 0+5000000x30
+      - series: gemello_edge_store_limit_bytes{job="gemello", instance="gw1:7081"}
+        values: 1073741824x30
+      - series: gemello_edge_backlog_bytes{job="gemello", instance="gw2:7081", priority="0"}
+        values: 0+50000x30
+      - series: gemello_edge_store_limit_bytes{job="gemello", instance="gw2:7081"}
+        values: 1073741824x30
+    alert_rule_test:
+      - alertname: GemelloEdgeBacklogGrowing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, instance: 'gw1:7081'}
+            exp_annotations:
+              summary: 'The backlog of gateway gw1:7081 is growing and will fill its store within 6 hours.'
+              runbook_url: *runbook
+
   - name: a broker is down
     interval: 1m
     input_series:
