@@ -107,9 +107,11 @@ const (
 	Divide
 	Modulo
 	Negate
+	Concat   // only in the routes of a gateway
+	Coalesce // only in the routes of a gateway
 )
 
-var opNames = [...]string{"OR", "AND", "NOT", "=", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "-"}
+var opNames = [...]string{"OR", "AND", "NOT", "=", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "-", "||", "??"}
 
 // Unary is NOT or a minus.
 type Unary struct {

@@ -16,5 +16,5 @@
 //
 // ParseRoute parses a second dialect, which is used for message routing. This dialect is
 // case-insensitive throughout, and supports $body, $twin and the system properties of a
-// message.
+// message. ParseEdgeRoute adds what Azure IoT Edge allows in the routes of a gateway.
 package query

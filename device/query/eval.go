@@ -58,6 +58,13 @@ func (x *Binary) eval(s *scope) Value {
 			return Value{}
 		}
 		return OfBool(!decides)
+	case Coalesce:
+		if a := x.X.eval(s); a.kind != Undefined {
+			return a
+		}
+		return x.Y.eval(s)
+	case Concat:
+		return concat(x.X.eval(s), x.Y.eval(s))
 	}
 	a := x.X.eval(s)
 	if a.kind == Undefined {

@@ -77,6 +77,7 @@ type lexer struct {
 	in   string
 	at   int
 	prev token
+	edge bool // reads the operators that only ParseEdgeRoute accepts
 }
 
 func (l *lexer) next() (token, *Error) {
@@ -126,6 +127,8 @@ func (l *lexer) scan() (token, *Error) {
 		return token{kind: tokenName, text: l.in[start:l.at], at: start, end: l.at}, nil
 	case strings.HasPrefix(l.in[start:], "<>"), strings.HasPrefix(l.in[start:], "<="),
 		strings.HasPrefix(l.in[start:], ">="), strings.HasPrefix(l.in[start:], "!="):
+		return symbol(2)
+	case l.edge && (strings.HasPrefix(l.in[start:], "??") || strings.HasPrefix(l.in[start:], "||")):
 		return symbol(2)
 	case strings.IndexByte("()[],.*/%+-=<>", c) >= 0:
 		return symbol(1)

@@ -18,6 +18,14 @@ func (p *parser) expr() (Expr, error) {
 		return nil, err
 	}
 	defer func() { p.depth-- }()
+	x, err := p.or()
+	for err == nil && p.tok.is("??") {
+		x, err = p.right(Coalesce, x, p.or)
+	}
+	return x, err
+}
+
+func (p *parser) or() (Expr, error) {
 	x, err := p.and()
 	for err == nil && p.tok.is("OR") {
 		x, err = p.right(Or, x, p.and)
@@ -122,6 +130,8 @@ func (p *parser) sum() (Expr, error) {
 			x, err = p.right(Add, x, p.product)
 		case p.tok.is("-"):
 			x, err = p.difference(x)
+		case p.tok.is("||"):
+			x, err = p.right(Concat, x, p.product)
 		default:
 			return x, nil
 		}

@@ -109,13 +109,15 @@ func (p *Path) print(b []byte, _ int) []byte {
 // binding is how tightly an operator binds.
 func (o Op) binding() int {
 	switch o {
+	case Coalesce:
+		return 0
 	case Or:
 		return 1
 	case And:
 		return 2
 	case Not:
 		return 3
-	case Add, Subtract:
+	case Add, Subtract, Concat:
 		return 5
 	case Multiply, Divide, Modulo:
 		return 6

@@ -9,7 +9,9 @@ import (
 type Route struct{ where Expr }
 
 // ParseRoute reads a route's condition; "" is true. The error is an *Error.
-func ParseRoute(text string) (*Route, error) {
+func ParseRoute(text string) (*Route, error) { return parseRoute(text, false) }
+
+func parseRoute(text string, edge bool) (*Route, error) {
 	if strings.TrimSpace(text) == "" {
 		return &Route{&Const{OfBool(true)}}, nil
 	}
@@ -17,6 +19,7 @@ func ParseRoute(text string) (*Route, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.lexer.edge = edge // the first token has been read, but no condition begins with an operator
 	x, err := p.expr()
 	if err == nil {
 		err = p.end()
@@ -27,7 +30,7 @@ func ParseRoute(text string) (*Route, error) {
 	return &Route{x}, nil
 }
 
-// String returns the condition as text that ParseRoute reads as the same.
+// String returns the condition as text that its parser reads as the same.
 func (r *Route) String() string { return string(r.where.print(nil, 0)) }
 
 // Verdict is what a condition says of a message.

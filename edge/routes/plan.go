@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/devices"
@@ -41,7 +38,6 @@ func Compile(h manifest.Hub) (Plan, error) {
 	routes := slices.Clone(h.Routes)
 	for i := range routes {
 		r := &routes[i]
-		r.Condition = withoutBraces(r.Condition)
 		if cause := check(r); cause != "" {
 			return Plan{}, &manifest.Error{Code: manifest.CodeUnreadable, Route: r.Name, Cause: cause}
 		}
@@ -53,22 +49,9 @@ func Compile(h manifest.Hub) (Plan, error) {
 	return Plan{routes: routes, storeBytes: h.MaxStoreBytes}, nil
 }
 
-// bracedName matches a string, which must stay as it is, or a system property in braces.
-var bracedName = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|\{(\$[\w.-]+)\}`)
-})
-
-// withoutBraces rewrites {$name}, which IoT Edge allows for system properties, to $name.
-func withoutBraces(condition string) string {
-	if !strings.Contains(condition, "{$") {
-		return condition
-	}
-	return bracedName().ReplaceAllString(condition, "$1$2")
-}
-
 // check returns why a route cannot be used, or "".
 func check(r *manifest.Route) string {
-	if _, err := query.ParseRoute(r.Condition); err != nil {
+	if _, err := query.ParseEdgeRoute(r.Condition); err != nil {
 		return fmt.Sprintf("invalid condition: %v", err)
 	}
 	if !r.Sink.Upstream() && maxHubName+len(forward.InputTopic("", r.Sink.Module, r.Sink.Input)) > topicname.MaxLength {

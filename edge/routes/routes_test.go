@@ -153,7 +153,7 @@ func TestConditionsOfIoTEdge(t *testing.T) {
 	for _, condition := range []string{
 		`$connectionDeviceId = \"d1\" AND $connectionModuleId = 'm'`, `$outputName = 'o'`, `$messageId = '7'`, `$contentType = 'application/json'`,
 		`{$connectionModuleId} = 'm'`, `as_number(level) >= 3`, `STARTS_WITH(lower($connectionDeviceId), 'd')`, `level <> '4' AND level != '5'`,
-		`$body.list[1].a = 2`, `length('{$a}') = 4`, `is_string(level) AND NOT is_null(level)`, `true`,
+		`$body.list[1].a = 2`, `length('{$a}') = 4`, `(missing ?? 'a') || 'b' = 'ab'`, `is_string(level) AND NOT is_null(level)`, `true`,
 	} {
 		p, err := compile(`"r":"FROM /messages/* WHERE `+condition+` INTO $upstream"`, "")
 		if err != nil {

@@ -140,7 +140,7 @@ func check(desired map[string][]byte, out *edgeadmin.Deployed) error {
 	}
 	out.Modules, out.Routes = len(agent.Modules), len(hub.Routes)
 	for _, r := range hub.Routes {
-		if _, err := query.ParseRoute(r.Condition); err != nil {
+		if _, err := query.ParseEdgeRoute(r.Condition); err != nil {
 			return fmt.Errorf("%w: route %.128q: invalid condition: %w", device.ErrArgument, r.Name, err)
 		}
 		if _, ok := agent.Module(r.Sink.Module); !ok && !r.Sink.Upstream() {

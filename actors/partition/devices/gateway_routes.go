@@ -106,7 +106,7 @@ func compileGateway(g *GatewayRouting) (*gatewayRouter, error) {
 		x := compiledGatewayRoute{source: r.Source, topic: r.Topic, twin: strings.Contains(strings.ToLower(r.Condition), "$twin")}
 		if r.Condition != "" {
 			var err error
-			if x.condition, err = query.ParseRoute(r.Condition); err != nil {
+			if x.condition, err = query.ParseEdgeRoute(r.Condition); err != nil {
 				return nil, fmt.Errorf("%w: cannot parse the condition of route %q: %w", ErrRouting, r.Name, err)
 			}
 		}
