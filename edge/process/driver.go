@@ -31,7 +31,8 @@ type Options struct {
 	// Dir holds one directory for each module, in which the module can keep files.
 	Dir string
 	// Hide are the files and directories that modules must not see: the data directory, the
-	// connection file, the configuration, and the engine's socket. Empty paths are ignored.
+	// connection file, the configuration, and the engine's socket. Empty paths are ignored. Outside the
+	// temporary directories, a path also stays hidden if it is created while a module runs.
 	Hide []string
 	// Address is the IP address on which the gateway listens for devices. The zero value and an
 	// unspecified address mean all addresses of the host.
@@ -111,9 +112,9 @@ func (d *Driver) plan(m manifest.Module) (plan, error) {
 			continue
 		}
 		// A module cannot reach a path that its gateway cannot reach.
-		if path, err = resolve(path); err == nil {
+		if path, err = resolveFuture(path); err == nil {
 			p.Hide = append(p.Hide, path)
-		} else if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		} else if !errors.Is(err, fs.ErrPermission) {
 			return plan{}, err
 		}
 	}
@@ -127,6 +128,20 @@ func resolve(path string) (string, error) {
 		return "", err
 	}
 	return filepath.EvalSymlinks(path)
+}
+
+// resolveFuture is resolve for a file that may not exist yet, such as the socket of an engine that
+// starts later. For such a file it returns the outermost missing part of the path.
+func resolveFuture(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	for missing := ""; ; path, missing = filepath.Dir(path), filepath.Base(path) {
+		if found, err := filepath.EvalSymlinks(path); !errors.Is(err, fs.ErrNotExist) {
+			return filepath.Join(found, missing), err
+		}
+	}
 }
 
 // Start runs the module's program in a new sandbox.
@@ -181,7 +196,23 @@ func (d *Driver) Remove(_ context.Context, name string) error {
 	d.mu.Lock()
 	delete(d.outputs, name)
 	d.mu.Unlock()
-	return os.RemoveAll(filepath.Join(d.o.Dir, name))
+	dir := filepath.Join(d.o.Dir, name)
+	if err := os.RemoveAll(dir); !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	// The module has made a directory read-only. The root keeps a symbolic link from leading outside.
+	root, err := os.OpenRoot(d.o.Dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	_ = fs.WalkDir(root.FS(), name, func(path string, e fs.DirEntry, err error) error {
+		if err == nil && e.IsDir() {
+			_ = root.Chmod(path, 0o700) // RemoveAll reports what remains
+		}
+		return nil
+	})
+	return os.RemoveAll(dir)
 }
 
 // Recover deletes the directories of modules without a spec. It adopts nothing, because no process

@@ -167,8 +167,9 @@ echo done`
 	}
 }
 
-// Outside the temporary directories, a hidden file stays hidden when an editor replaces it.
-func TestReplacedFileStaysHidden(t *testing.T) {
+// permanentDir returns an open directory outside the temporary directories.
+func permanentDir(t *testing.T) string {
+	t.Helper()
 	parent := os.Getenv("GEMELLO_TEST_DIR")
 	if parent == "" {
 		parent = "/var/lib"
@@ -176,7 +177,51 @@ func TestReplacedFileStaysHidden(t *testing.T) {
 			parent = os.Getenv("HOME")
 		}
 	}
-	s := newSite(t, openDir(t, parent))
+	return openDir(t, parent)
+}
+
+// The socket of an engine may appear after a module has started.
+func TestLaterFileIsHidden(t *testing.T) {
+	s := newSite(t, permanentDir(t))
+	must(t, os.Mkdir(s.dir+"/run", 0o755))
+	s.o.Hide = append(s.o.Hide, s.dir+"/run/engine/socket")
+	run := s.start(s.install("reader", `echo ready; until [ -e go ]; do sleep 0.01; done; ls "$SITE/run"`))
+	awaitOutput(t, run, "ready")
+	must(t, os.Mkdir(s.dir+"/run/engine", 0o755))
+	must(t, os.WriteFile(s.dir+"/data/modules/reader/go", nil, 0o644))
+	if _, output := s.wait(run); output != "ready\n" {
+		t.Errorf("output:\n%s", output)
+	}
+}
+
+func TestDeviceFilesWorkOnlyInDev(t *testing.T) {
+	s := newSite(t, permanentDir(t))
+	const null = 1<<8 | 3
+	if syscall.Mknod(s.dir+"/null", syscall.S_IFCHR|0o444, null) != nil {
+		// Only root can make the file. The script still checks /dev.
+		must(t, os.WriteFile(s.dir+"/null", nil, 0))
+	}
+	spec := s.install("reader", `cat /dev/null && echo dev; cat "$SITE/null" 2>/dev/null && echo outside`)
+	if _, output := s.wait(s.start(spec)); output != "dev\n" {
+		t.Errorf("output:\n%s", output)
+	}
+}
+
+func TestReadOnlyDirectoriesAreRemoved(t *testing.T) {
+	s := newSite(t, openDir(t, "/tmp"))
+	s.wait(s.start(s.install("cache", `mkdir -p a/b; touch a/b/c; ln -s "$SITE/etc" a/link; chmod 0 a/b; chmod 500 a .`)))
+	must(t, s.Remove(t.Context(), "cache"))
+	if info, err := os.Stat(s.dir + "/etc"); err != nil || info.Mode().Perm() == 0o700 {
+		t.Errorf("the target of a link has changed: %v", err)
+	}
+	if _, err := os.Stat(s.dir + "/data/modules/cache"); err == nil {
+		t.Error("the module's directory remains")
+	}
+}
+
+// Outside the temporary directories, a hidden file stays hidden when an editor replaces it.
+func TestReplacedFileStaysHidden(t *testing.T) {
+	s := newSite(t, permanentDir(t))
 	must(t, os.Symlink("other", s.dir+"/etc/link"))
 	run := s.start(s.install("reader", `echo ready; until [ -e go ]; do sleep 0.01; done
 		cat "$SITE/etc/link" "$SITE/etc/connection" 2>/dev/null; touch "$SITE/new" 2>/dev/null || echo read-only`))
@@ -201,7 +246,7 @@ func TestAsOrdinaryUser(t *testing.T) {
 	dir := openDir(t, "/var/lib")
 	must(t, os.Chown(dir, user, user))
 	copySelf(t, dir+"/test")
-	cmd := exec.Command(dir+"/test", "-test.run=Sandbox|Hidden|Killed")
+	cmd := exec.Command(dir+"/test", "-test.run=Sandbox|Hidden|Killed|Removed")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GEMELLO_TEST_DIR="+dir, "TMPDIR=/tmp")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: user, Gid: user}}
 	if output, err := cmd.CombinedOutput(); err != nil {

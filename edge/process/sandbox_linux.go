@@ -15,7 +15,7 @@ import (
 // temporary are the directories of the host in which a module may write.
 var temporary = []string{"/tmp", "/var/tmp", "/dev/shm"}
 
-// maxSiblings is the most entries that a directory may have for hideFile to rebuild it.
+// maxSiblings is the most entries that a directory may have to be rebuilt.
 const maxSiblings = 512
 
 // sandbox changes the mounts of the supervisor's namespace. It keeps the first error, and does
@@ -29,6 +29,8 @@ const maxSiblings = 512
 //  3. Empty file systems cover /run, which has the sockets of engines and of systemd, and the
 //     gateway's own files.
 //  4. The programs and the module's own socket are mounted on top of the covers.
+//  5. Device files work only in /dev. A container may create a device file for the host's disk in a
+//     bind, and only its cgroup keeps the container itself from opening that file.
 //
 // Landlock would need no namespaces, but most kernels cannot use it to forbid connecting to a Unix
 // socket, and the sockets of the engine and of other modules are what matters most.
@@ -49,6 +51,7 @@ func buildSandbox(p plan) error {
 	if err := unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); s.AsNobody {
 		s.check("mount /proc", err)
 	}
+	s.limitDevices()
 	var ownHome int
 	if !s.DryRun {
 		ownHome = s.clone(s.Home)
@@ -85,6 +88,13 @@ func buildSandbox(p plan) error {
 		cover.Close()
 	}
 	return s.err
+}
+
+// limitDevices disables the device files outside /dev. Later copies of mounts inherit this.
+func (s *sandbox) limitDevices() {
+	devices := s.clone("/dev")
+	s.check("disable device files", unix.MountSetattr(unix.AT_FDCWD, "/", unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_NODEV}))
+	s.attach(devices, "/dev")
 }
 
 // makeReadOnly makes all mounts read-only, except the temporary directories.
@@ -135,7 +145,10 @@ func (s *sandbox) coverRun() {
 
 func (s *sandbox) hide(path string) {
 	switch info, err := os.Lstat(path); {
-	case errors.Is(err, fs.ErrNotExist): // an earlier cover hides it
+	case errors.Is(err, fs.ErrNotExist): // an earlier cover hides the path, or it does not exist yet
+		if !s.isCover(filepath.Dir(path)) {
+			s.rebuildWithout(path)
+		}
 	case err != nil:
 		s.check("hide "+path, err)
 	case info.IsDir():
@@ -149,16 +162,34 @@ func (s *sandbox) hide(path string) {
 // choice, because the kernel removes such a mount when an editor replaces the file. It is used where
 // the module must see the directory change, and where a rebuild is impossible.
 func (s *sandbox) hideFile(path string) {
+	if s.rebuildWithout(path) {
+		return
+	}
+	const empty = "/run/gemello-hidden"
+	if _, err := os.Lstat(empty); err != nil {
+		s.create(empty, "", 0)
+	}
+	s.attach(s.readOnly(s.clone(empty)), path)
+}
+
+// isCover reports whether a directory is a cover, in which the host's new files do not appear.
+func (s *sandbox) isCover(dir string) bool {
+	for cover := range s.covers {
+		if cover.Name() == dir {
+			return true
+		}
+	}
+	return false
+}
+
+// rebuildWithout replaces the directory of path with a cover that has all the other entries. It
+// returns false if that directory cannot be rebuilt.
+func (s *sandbox) rebuildWithout(path string) bool {
 	dir := filepath.Dir(path)
 	entries, err := os.ReadDir(dir)
 	info, statErr := os.Stat(dir)
 	if err != nil || statErr != nil || dir == "/" || isTemporary(dir) || len(entries) > maxSiblings {
-		const empty = "/run/gemello-hidden"
-		if _, err := os.Lstat(empty); err != nil {
-			s.create(empty, "", 0)
-		}
-		s.attach(s.readOnly(s.clone(empty)), path)
-		return
+		return false
 	}
 	trees, links := map[fs.DirEntry]int{}, map[string]string{}
 	for _, e := range entries {
@@ -186,6 +217,7 @@ func (s *sandbox) hideFile(path string) {
 		}
 		s.attach(tree, name)
 	}
+	return true
 }
 
 // expose attaches a directory at a path that the module can reach. If the user nobody may not enter
