@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/edge/workload"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/config"
 )
 
 // modules holds the parts that run a deployment.
@@ -49,7 +50,7 @@ func (g *gateway) openModules(p *hub.Parts) error {
 		UsedFile: filepath.Join(dir, "engine-used"), Logger: g.logger, Metrics: p.Registerer,
 	})
 	g.process = process.New(process.Options{
-		Programs: c.Programs, Dir: filepath.Join(dir, "modules"), Hide: g.privatePaths(p), Address: address, Now: p.Clock.Now,
+		Programs: c.Programs, Dir: filepath.Join(dir, "modules"), Hide: privatePaths(g.config, p.Data.Path), Address: address, Now: p.Clock.Now,
 	})
 	if g.drivers == nil {
 		g.drivers = map[manifest.Type]driver.Driver{}
@@ -90,9 +91,9 @@ func deviceAddress(p *hub.Parts) netip.Addr {
 }
 
 // privatePaths returns the files that a process module must not see.
-func (g *gateway) privatePaths(p *hub.Parts) []string {
-	c := g.config
-	paths := []string{p.Data.Path, c.Edge.Connection, c.TLS.Key, c.Secrets.KeyFile, strings.TrimPrefix(c.Edge.Engine, "unix://")}
+func privatePaths(c *config.Config, data string) []string {
+	paths := []string{data, c.Edge.Connection, c.TLS.Key, c.Secrets.KeyFile, c.Log.AuthFile, strings.TrimPrefix(c.Edge.Engine, "unix://")}
+	paths = append(paths, docker.UsualSockets()...) // any engine gives root, also one that the gateway does not use
 	for _, origin := range c.Origin {
 		// A key from the configuration file has the origin FILE:LINE.
 		if file, ok := strings.CutSuffix(strings.TrimRight(origin, "0123456789"), ":"); ok && !slices.Contains(paths, file) {

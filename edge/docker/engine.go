@@ -57,17 +57,22 @@ func newClient(engine string) *client {
 	return c
 }
 
+// UsualSockets returns the paths at which the driver looks for an engine if edge.engine is not set.
+func UsualSockets() []string {
+	paths := []string{"/var/run/docker.sock", "/run/podman/podman.sock"}
+	if dir := os.Getenv("XDG_RUNTIME_DIR"); dir != "" {
+		paths = append(paths, filepath.Join(dir, "docker.sock"), filepath.Join(dir, "podman", "podman.sock"))
+	}
+	return paths
+}
+
 // socket returns the path of the engine's socket. It searches each time, because the engine may be
 // installed or started after the gateway.
 func (c *client) socket() (string, error) {
 	if c.engine != "" {
 		return strings.TrimPrefix(c.engine, "unix://"), nil
 	}
-	paths := []string{"/var/run/docker.sock", "/run/podman/podman.sock"}
-	if dir := os.Getenv("XDG_RUNTIME_DIR"); dir != "" {
-		paths = append(paths, filepath.Join(dir, "docker.sock"), filepath.Join(dir, "podman", "podman.sock"))
-	}
-	for _, path := range paths {
+	for _, path := range UsualSockets() {
 		if _, err := os.Stat(path); err == nil {
 			return path, nil
 		}
