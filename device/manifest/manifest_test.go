@@ -126,7 +126,7 @@ func TestRegistryOfAnImage(t *testing.T) {
 	all := Registries{{Name: "hub", Address: "https://index.docker.io/v1/"}, {Name: "local", Address: "LOCALHOST:5000"}, {Name: "own", Address: "r.example.com/team"}}
 	for image, want := range map[string]string{
 		"alpine:3": "hub", "me/app": "hub", "docker.io/me/app": "hub", "localhost:5000/a": "local", "r.example.com/a/b:1": "own",
-		"r.example.com.example.org/a": "", "localhost/a": "",
+		"r.example.com.example.org/a": "", "localhost/a": "", "Host/a": "",
 	} {
 		if r, _ := all.For(image); r.Name != want {
 			t.Errorf("%s: got %q, want %q", image, r.Name, want)

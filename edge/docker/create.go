@@ -52,6 +52,9 @@ func (d *Driver) createBody(ctx context.Context, spec driver.Spec) (body object,
 	labels := object{}
 	maps.Copy(labels, read.object("", body["Labels"]))
 	labels[labelGateway], labels[labelModule] = d.o.Gateway, spec.Module.Name
+	// With this label, from the options or the image, Podman's timer would restart a systemd unit that
+	// another label names, as root.
+	labels["io.containers.autoupdate"] = "disabled"
 	body["Labels"] = labels
 	// If the directory of the socket was deleted and made again, a running container still has the old one.
 	text, err := json.Marshal([]any{spec.Fingerprint, body, inode(source)})

@@ -31,13 +31,14 @@ func start(t *testing.T, d *Driver, spec driver.Spec) driver.Instance {
 func TestCreateBody(t *testing.T) {
 	e := newMockEngine(t)
 	start(t, New(Options{Engine: "unix://" + e.socket, Gateway: "hub/gw1"}), newSpec("m", `{"image":"other","env":["A=1","IOTEDGE_MODULEID=x"],
-		"labels":{"a":"b","gemello.gateway":"hub/gw2"},"hostconfig":{"memory":9007199254740993,"ExtraHosts":["db:10.0.0.1","gw1.site:10.0.0.2"]}}`))
+		"labels":{"a":"b","gemello.gateway":"hub/gw2","io.containers.autoupdate":"registry"},"hostconfig":{"memory":9007199254740993,"ExtraHosts":["db:10.0.0.1","gw1.site:10.0.0.2"]}}`))
 	e.with(func() {
 		c := e.containers["1"]
 		want := `{"Env":["A=1","LIMIT=30","IOTEDGE_MODULEID=m","IOTEDGE_WORKLOADURI=unix:///data/workload/m/workload.sock"],` +
 			`"HostConfig":{"Binds":["/data/workload/m:/data/workload/m:ro"],"ExtraHosts":["db:10.0.0.1","gw1.site:host-gateway"],` +
 			`"LogConfig":{"Config":{"max-file":"2","max-size":"5m"},"Type":"json-file"},"Memory":9007199254740993},"Image":"filter:2",` +
-			`"Labels":{"a":"b","gemello.fingerprint":"` + c.Labels[labelFingerprint] + `","gemello.gateway":"hub/gw1","gemello.module":"m"}}`
+			`"Labels":{"a":"b","gemello.fingerprint":"` + c.Labels[labelFingerprint] + `","gemello.gateway":"hub/gw1","gemello.module":"m",` +
+			`"io.containers.autoupdate":"disabled"}}`
 		if c.body != want {
 			t.Errorf("got  %s\nwant %s", c.body, want)
 		}
