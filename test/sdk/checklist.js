@@ -1,8 +1,8 @@
 'use strict';
 // The compatibility checklist of azure-iot-wire 13.1 to 13.3, row by row: what
 // must be shown, over which transports. M is MQTT and MQTT over a WebSocket, A is
-// AMQP and AMQP over a WebSocket, H is HTTPS. Rows that are not here belong to
-// the edge (D19) or Microsoft's directory (S19). tpm.test.js has the row P4.
+// AMQP and AMQP over a WebSocket, H is HTTPS. Of the rows that are not here, edge.test.js has
+// D19 and tpm.test.js has P4; S19 needs Microsoft's directory.
 //
 //   node checklist.js   prints the tables of docs/reference/sdk.md
 const device = {

@@ -98,8 +98,9 @@ async function identity(hub, kind, name, { module = false, ...more } = {}) {
   const registry = await hub.registry();
   const id = { hub, kind, deviceId: fresh(name), ...(module && { moduleId: fresh('m') }) };
   const [authentication, made] = kinds[kind].make(id);
-  if (!module) return { ...made, ...(await registry.create({ deviceId: id.deviceId, authentication, ...more })).responseBody, authentication };
-  await registry.create({ deviceId: id.deviceId });
+  const device = { deviceId: id.deviceId, deviceScope: hub.gateway?.scope };
+  if (!module) return { ...made, ...(await registry.create({ ...device, authentication, ...more })).responseBody, authentication };
+  await registry.create(device);
   return { ...made, ...(await registry.addModule({ deviceId: id.deviceId, moduleId: id.moduleId, authentication, ...more })).responseBody, authentication };
 }
 
@@ -112,6 +113,7 @@ function unknown(hub, kind) {
  * the SDK's own policy, else none; other options are those of setOptions. */
 async function client(id, Transport, { retry = false, ...options } = {}) {
   const made = construct(id, Transport);
+  if (id.hub.gateway) options.ca ??= id.hub.gateway.ca;
   if (id.x509 && !id.moduleId) Object.assign(options, id.x509);
   // Over HTTPS the SDK ends setOptions with its receive policy alone.
   if (Transport.name === 'Http') options.http = { receivePolicy: { interval: 1 } };
@@ -121,7 +123,9 @@ async function client(id, Transport, { retry = false, ...options } = {}) {
 
 function construct(id, Transport) {
   const Class = id.moduleId ? ModuleClient : Client;
-  const names = `HostName=${id.hub.devices.host};DeviceId=${id.deviceId}${id.moduleId ? `;ModuleId=${id.moduleId}` : ''}`;
+  // The SDK reads GatewayHostName only with a key, and not over HTTPS. Other children name the gateway as their hub.
+  const behind = id.hub.gateway && id.sharedAccessKey && Transport.name !== 'Http';
+  const names = `${behind ? id.hub.gateway.hosts : `HostName=${id.hub.devices.host}`};DeviceId=${id.deviceId}${id.moduleId ? `;ModuleId=${id.moduleId}` : ''}`;
   if (id.life) {
     const provider = SharedAccessKeyAuthenticationProvider.fromConnectionString(`${names};SharedAccessKey=${id.sharedAccessKey}`, ...id.life);
     return Class.fromAuthenticationProvider(provider, Transport);

@@ -7,13 +7,14 @@
 # GEMELLO  the binary; without it bin/gemello of this checkout, built if absent
 # HOST     address of the node for services, an own one of 127.0.0.0/8 where the system
 #          has all; elsewhere it is the only node. A hub with low rates gets the address
-#          after it, the node for devices the third one after it, and a hub for
-#          provisioning to link the fourth
+#          after it, the node for devices the third one after it, a hub for
+#          provisioning to link the fourth, and an edge gateway the fifth
 # GEMELLO_PYTHON_SDK  a Python that has azure-iot-device and azure-eventhub; without it
 #          the one that install.sh makes
 # GEMELLO_JAVA_SDK    0 leaves out the SDKs for Java
 # GEMELLO_PYTHON_HUB  0 leaves out the service SDK for Python, azure-iot-hub
 # STRICT   1 makes a missing tool or a skipped test a failure
+# EDGE_CELLS  all makes edge.test.js run each row with each kind of credential
 # KILLS    how often restarts.test.js kills its hub (4)
 # MESSAGES how many processors.test.js has read (3000); 100000 kill ten processors, and the node three times
 # LIMIT    seconds for each file (900)
@@ -34,10 +35,11 @@ Linux)
 	tight=${host%.*}.$((${host##*.} + 1))
 	devices=${host%.*}.$((${host##*.} + 3)) # restarts.test.js has the one between
 	linked=${host%.*}.$((${host##*.} + 4))
+	gateway=${host%.*}.$((${host##*.} + 5))
 	;;
 *)
 	host=${HOST:-127.0.0.1}
-	tight='' devices='' linked=''
+	tight='' devices='' linked='' gateway=''
 	;;
 esac
 
@@ -45,7 +47,12 @@ have_node 18 || { left_out "SDK tests" "they need npm and Node 18 or later"; exi
 
 # The SDKs can't be told other ports than these. A user who may not open them gets a
 # network of his own, with nothing in it but its loopback, where the system allows that.
-enclose() { unshare --user --map-root-user --net sh -c 'ip link set lo up && exec "$@"' sh "$@"; }
+# In that network every user may open them, because the edge gateway does not run as root there.
+enclose() {
+	unshare --user --map-root-user --net sh -c '
+		echo 443 >/proc/sys/net/ipv4/ip_unprivileged_port_start
+		ip link set lo up && exec "$@"' sh "$@"
+}
 enclosed=''
 for port in 443 5671 8883; do
 	why=$(node -e '
@@ -178,7 +185,7 @@ done
 
 export GEMELLO_PYTHON_SDK="$python_sdk" GEMELLO_PYTHON_HUB="$python_hub" GEMELLO_JAVA_SDK="$java_sdk"
 export GEMELLO_DATA="$data" GEMELLO_DEVICES="${devices:+$dir/devices}" GEMELLO_TIGHT="${tight:+$dir/tight}" GEMELLO_DEVICE_CA="$dir/ca" NODE_EXTRA_CA_CERTS="$dir/trust.pem"
-export GEMELLO_LINKED="${linked:+$dir/linked}"
+export GEMELLO_LINKED="${linked:+$dir/linked}" GEMELLO_GATEWAY_HOST="$gateway"
 [ $# -gt 0 ] || set -- *.test.js
 status=0
 run() { node_test "${LIMIT:-900}" "$1" --test-force-exit ${ONLY:+--test-name-pattern="$ONLY"}; }

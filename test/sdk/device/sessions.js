@@ -97,7 +97,7 @@ async function D14(cell) {
     rmSync(dir, { recursive: true });
   }
   const modelId = `dtmi:com:example:${cell.https ? 'none' : 'Sensor'};1`;
-  const options = { ca: join(cell.hub.data, 'pki', 'ca.pem'), productInfo: 'tests (x; y) é/&=', modelId, keepalive: 30 };
+  const options = { ca: cell.hub.gateway?.ca ?? join(cell.hub.data, 'pki', 'ca.pem'), productInfo: 'tests (x; y) é/&=', modelId, keepalive: 30 };
   if (cell.https) options.productInfo = 'tests (x; y)'; // a header, which has no é
   const tokenRenewal = { tokenValidTimeInSeconds: 7200, tokenRenewalMarginInSeconds: 600 };
   if (cell.credential === 'SAS key') options.tokenRenewal = tokenRenewal;
@@ -153,7 +153,7 @@ async function D16(cell) {
       await works(cell, client, id, got);
     }, { retry: true });
   }
-  if (!tight) return;
+  if (!tight || cell.hub.gateway) return;
   const low = cell.on(tight);
   await (cell.https ? throttledRequests : throttledConnections)(low, await low.identity());
 }

@@ -22,7 +22,7 @@ async function D1(cell) {
   assert.equal(record.headers.auth, `device;${cell.kind.type}`);
   assert.equal(record.headers.gen, id.generationId);
   for (const [what, other] of cell.kind.good(id)) await sends(cell, other, what);
-  if (cell.credential !== 'supplied SAS') return;
+  if (cell.credential !== 'supplied SAS' || cell.hub.gateway) return; // a gateway has no keys of the hub's policies
   // A policy that may connect devices signs for any of them.
   const signature = await cell.hub.policyToken('device', `/devices/${id.deviceId}`);
   assert.equal((await sends(cell, { ...id, signature }, 'a token of a policy')).headers.auth, 'hub;sas');
@@ -32,13 +32,14 @@ async function D2(cell) {
   const registry = await cell.hub.registry();
   const id = await cell.identity();
   // Without its authentication the SDK would make it one of keys.
-  const identity = { deviceId: id.deviceId, authentication: id.authentication };
+  const identity = { deviceId: id.deviceId, authentication: id.authentication, deviceScope: id.deviceScope };
   for (const [what, bad] of cell.kind.bad(id)) await cell.refuses(bad, what);
   await cell.refuses(cell.unknown(), 'an unknown device');
 
   await cell.using(id, async (client) => {
     const ended = new Promise((resolve) => client.once('disconnect', resolve));
     await client.sendEvent(new Message('{}'));
+    await cell.hub.telemetry(id.deviceId, 1); // a gateway forwards it later
     await registry.update({ ...identity, status: 'disabled' });
     if (cell.https) await assert.rejects(client.sendEvent(new Message('{}')), { name: 'UnauthorizedError' });
     else await ended;
@@ -48,6 +49,7 @@ async function D2(cell) {
   await cell.using(id, async (client) => {
     const ended = new Promise((resolve) => client.once('disconnect', resolve));
     await client.sendEvent(new Message('{}'));
+    await cell.hub.telemetry(id.deviceId, 2);
     await registry.delete(id.deviceId);
     if (cell.https) await assert.rejects(client.sendEvent(new Message('{}')), { name: 'UnauthorizedError' });
     else await ended;

@@ -31,7 +31,7 @@ public final class Clients {
   private static final class Call {
     int id;
     String client, operation;
-    String protocol, host, deviceId, moduleId, key, token, certificates, privateKey; // open
+    String protocol, host, gateway, deviceId, moduleId, key, token, certificates, privateKey; // open
     String body, output; // send
     Map<String, Object> patch; // report
     Integer version;
@@ -129,6 +129,7 @@ public final class Clients {
           : new ModuleClient(call.host, call.deviceId, call.moduleId, provider, protocol, options);
     }
     String names = "HostName=" + call.host + ";DeviceId=" + call.deviceId;
+    if (call.gateway != null) names += ";GatewayHostName=" + call.gateway;
     String credential = call.key == null ? ";x509=true" : ";SharedAccessKey=" + call.key;
     return call.moduleId == null
         ? new DeviceClient(names + credential, protocol, options)
