@@ -159,6 +159,24 @@ func TestModuleThatCannotStartRollsTheDeploymentBack(t *testing.T) {
 		s.expectSteps("pull x:1, " + attempt + ", pull x:1, " + attempt)
 		s.expectOutcome(agentID, 500, "gave up")
 		s.expectReported(agentID, "modules.a.runtimeStatus", "running", "modules.x", "<nil>")
+
+		s.deploy("one", "keep=keep:1", "a=a:1")
+		s.expectSteps("keep identities [keep a]")
+	})
+}
+
+func TestNextDeploymentFinishesAnInterruptedPruning(t *testing.T) {
+	withSite(t, func(s *site) {
+		s.deploy("one", "a=a:1", "b=b:1")
+		s.takeSteps()
+		s.breaks("identities", "hang")
+		s.deploy("one", "a=a:1")
+		s.expectSteps("stop b:1, remove b")
+
+		s.breaks("identities", "")
+		s.setDesired(hubID, hubDoc("two"))
+		s.pass(2 * time.Second)
+		s.expectSteps("routes two, keep identities [a]")
 	})
 }
 

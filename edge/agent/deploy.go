@@ -210,24 +210,28 @@ func (a *Agent) switchTo(ctx context.Context, next deployment, apply func(contex
 
 // commit saves the current deployment unless it is saved already, and then cleans up.
 func (a *Agent) commit(ctx, latest context.Context) error {
-	if a.saved.equal(a.current.documents) {
-		return nil
-	}
-	if err := save(a.o.File, a.o.Sealer, a.current.documents); err != nil {
-		return fmt.Errorf("the deployment runs, but cannot be saved for the next start: %w", err)
-	}
-	a.saved = a.current.documents
-	names := a.current.names()
-	dropsModules := slices.ContainsFunc(a.unused, func(m manifest.Module) bool { return !slices.Contains(names, m.Name) })
-	a.tidy(ctx)
-	// The hub allows a device only so many modules. A newer deployment may have written the twin of
-	// a dropped module again, so pruning yields to it. The next pruning deletes what this one leaves.
-	if dropsModules && latest.Err() == nil {
-		if err := within(latest, func(ctx context.Context) error { return a.o.Identities.PruneModules(ctx, names) }); err != nil && latest.Err() == nil {
-			a.events.add(slog.LevelWarn, manifest.AgentID, "cannot delete the identities of dropped modules on the hub", "err", err)
+	if !a.saved.equal(a.current.documents) {
+		if err := save(a.o.File, a.o.Sealer, a.current.documents); err != nil {
+			return fmt.Errorf("the deployment runs, but cannot be saved for the next start: %w", err)
 		}
+		a.saved = a.current.documents
+		a.tidy(ctx)
 	}
+	a.prune(latest)
 	return nil
+}
+
+// prune deletes the identities of dropped modules, because the hub allows a device only so many
+// modules. A newer deployment may have written the twin of a dropped module again, so pruning yields
+// to it. After that, or after a failure, the next deployment that succeeds prunes again.
+func (a *Agent) prune(latest context.Context) {
+	if !a.unpruned || latest.Err() != nil {
+		return
+	}
+	err := within(latest, func(ctx context.Context) error { return a.o.Identities.PruneModules(ctx, a.current.names()) })
+	if a.unpruned = err != nil; a.unpruned && latest.Err() == nil {
+		a.events.add(slog.LevelWarn, manifest.AgentID, "cannot delete the identities of dropped modules on the hub", "err", err)
+	}
 }
 
 // tidy deletes what the current deployment does not use: containers and sockets. A failure is
@@ -240,7 +244,9 @@ func (a *Agent) tidy(ctx context.Context) {
 	removed := map[[2]string]bool{}
 	for _, m := range a.unused {
 		key := [2]string{m.Name, string(m.Type)}
-		if kept, ok := a.current.agent.Module(m.Name); ok && kept.Type == m.Type || removed[key] {
+		kept, ok := a.current.agent.Module(m.Name)
+		a.unpruned = a.unpruned || !ok
+		if ok && kept.Type == m.Type || removed[key] {
 			continue
 		}
 		removed[key] = true

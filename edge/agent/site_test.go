@@ -254,7 +254,11 @@ func (s *site) EnsureModules(_ context.Context, modules []string) (err error) {
 	return err
 }
 
-func (s *site) PruneModules(_ context.Context, keep []string) error {
+func (s *site) PruneModules(ctx context.Context, keep []string) error {
+	if s.fails(manifest.Module{Image: "identities"}, "hang") {
+		<-ctx.Done()
+		return ctx.Err()
+	}
 	s.step("keep identities %v", keep)
 	return nil
 }
