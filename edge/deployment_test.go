@@ -145,6 +145,15 @@ func deployToGateway(t *testing.T, r *edgetest.Rig) {
 		return status == http.StatusNotFound
 	})
 
+	// A connected module whose identity is deleted on the hub gets a new identity, and starts with it.
+	hubtest.Eventually(t, "the module connects", func() bool {
+		_, code := r.Gateway.Dial(t, "gw1/filter", token)
+		return code == 0
+	})
+	r.Hub.Must("DELETE", "/devices/gw1/modules/filter", "", "If-Match", "*")
+	expectSteps("stop filter, remove filter, start filter")
+	r.Hub.Must("GET", "/devices/gw1/modules/filter", "")
+
 	shown := r.Gateway.Must("GET", system+"$edgeAgent", "") + r.Hub.Must("GET", system+"$edgeAgent", "") +
 		r.Gateway.Must("GET", "/topics/"+r.Gateway.Config.Hub+".device-log/records?limit=1000", "")
 	if strings.Contains(shown, registryPassword) {
@@ -217,8 +226,10 @@ func (e *pretendEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			answer = map[string]string{"error": "no such image for " + string(auth)}
 			break
 		}
-		e.images["/images/"+image+":"+r.FormValue("tag")+"/json"] = true
-		e.steps = append(e.steps, "pull "+filepath.Base(image))
+		// The agent repeats a pull that a newer twin has cancelled.
+		if path := "/images/" + image + ":" + r.FormValue("tag") + "/json"; !e.images[path] {
+			e.images[path], e.steps = true, append(e.steps, "pull "+filepath.Base(image))
+		}
 	case e.images[r.URL.Path]:
 	case id == "json":
 		all := []*pretendContainer{}

@@ -107,11 +107,13 @@ func (h *Hub) readIdentity(ctx context.Context, ref device.Ref) (found bool, err
 	switch {
 	case isNotFound(err):
 		h.metrics.lookups.WithLabelValues("unknown").Inc()
-		if before == absent {
-			return false, nil
+		if before != absent {
+			defer h.noteDrift()
+			if err := h.remove(ctx, ref); err != nil {
+				return false, err
+			}
 		}
-		defer h.noteDrift()
-		return false, h.remove(ctx, ref)
+		return h.restoreModule(ref), nil
 	case err != nil:
 		h.metrics.lookups.WithLabelValues("failed").Inc()
 		return false, err

@@ -57,6 +57,26 @@ func (h *Hub) restoreModules(ctx context.Context) error {
 	return h.ensureModules(ctx, ids)
 }
 
+// restoreModule is restoreModules for one identity that the hub has just reported as unknown. It
+// reports whether the identity exists again. After a failure, the module's next sign-in or the next
+// read of the scope tries again.
+func (h *Hub) restoreModule(ref device.Ref) bool {
+	h.mu.Lock()
+	needed := ref.Device == h.o.DeviceID && (isSystemModule(ref.Module) || slices.Contains(h.modules, ref.Module))
+	h.mu.Unlock()
+	if !needed {
+		return false
+	}
+	// The caller's context may belong to the session that the deletion ends.
+	ctx, cancel := context.WithTimeout(h.ctx, requestTimeout)
+	defer cancel()
+	err := h.ensureModules(ctx, []string{ref.Module})
+	if err != nil && h.ctx.Err() == nil {
+		h.o.Logger.Warn("cannot restore a module's identity that was deleted on the hub", "module", ref.Module, "err", err)
+	}
+	return err == nil
+}
+
 func (h *Hub) ensureModules(ctx context.Context, ids []string) error {
 	var missing []string
 	for _, id := range ids {
