@@ -122,6 +122,11 @@ func (s *Service) outcome(ctx context.Context, id string, text []byte) (map[stri
 	return desired, nil
 }
 
+// schemaError has the status of device.ErrPrecondition, but not its text, which is about etags.
+type schemaError struct{ error }
+
+func (e schemaError) Unwrap() []error { return []error{device.ErrPrecondition, e.error} }
+
 // check parses the desired properties of the system modules, and describes them in out.
 func check(desired map[string][]byte, out *edgeadmin.Deployed) error {
 	agent, agentErr := manifest.ParseAgent(desired[manifest.AgentID])
@@ -130,7 +135,7 @@ func check(desired map[string][]byte, out *edgeadmin.Deployed) error {
 		switch manifest.Code(err) {
 		case manifest.CodeApplied, manifest.CodeEmpty: // a gateway accepts either half alone
 		case manifest.CodeSchema:
-			return fmt.Errorf("%w: %w", device.ErrPrecondition, err)
+			return schemaError{err}
 		default:
 			return fmt.Errorf("%w: %w", device.ErrArgument, err)
 		}

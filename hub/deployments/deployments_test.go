@@ -107,7 +107,7 @@ func (b *bench) badManifests() {
 		{"gw1", strings.Replace(manifestOf(``, ``), "1.1", "2.0", 1), device.ErrPrecondition, "schemaVersion"},
 		{"gw1", naming(strings.Repeat("0", 64)), device.ErrArgument, "no file"},
 	} {
-		if _, err := b.Deploy(b.t.Context(), c.id, []byte(c.manifest), hubtest.Audit); !errors.Is(err, c.kind) || !strings.Contains(err.Error(), c.text) {
+		if _, err := b.Deploy(b.t.Context(), c.id, []byte(c.manifest), hubtest.Audit); !errors.Is(err, c.kind) || !strings.Contains(err.Error(), c.text) || strings.Contains(err.Error(), "etag") {
 			b.t.Errorf("%.200s: got %v, want %v with %q", c.manifest, err, c.kind, c.text)
 		}
 	}
