@@ -255,7 +255,9 @@ func (a *Admin) dispatch(ctx context.Context, c *rest.Call) error {
 	if err := a.permitRoute(c, route, o, c.Path[2:]); err != nil {
 		return err
 	}
-	if route.missing {
+	if route.missing && a.o.Gateway != nil {
+		return errOnlyOnHub
+	} else if route.missing {
 		return rest.ErrNotYet
 	}
 	if err := await(ctx, c, a.o.Queries); err != nil {

@@ -49,12 +49,13 @@ func (a *Admin) permitRoute(c *rest.Call, r *adminRoute, o adminOperation, path 
 	}
 }
 
-// operationsOf returns the sorted names of the operations that a user has the right to call.
+// operationsOf returns the sorted names of the operations that a user has the right to call. The
+// console leaves out the pages and controls of all other operations.
 func (a *Admin) operationsOf(u users.User) []string {
 	var names []string
 	for _, r := range a.routes {
 		for _, o := range r.methods {
-			if u.May(o.right) {
+			if u.May(o.right) && !a.leavesToHub(&r, o) {
 				names = append(names, o.name)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -42,6 +43,7 @@ func TestDeployingToAGatewayAndCheckingIt(t *testing.T) {
 	s.Hub.Must("PATCH", "/routing", `{"routes":[{"name":"twins","source":"TwinChangeEvents","endpoints":["events"]}]}`)
 	s.CreateChild("d1")
 	s.Gateway.Start()
+	s.leaveToTheHub()
 	s.deployPipeline()
 	s.deployPasswords()
 	s.breakThings()
@@ -111,13 +113,26 @@ func (s *operatedSite) awaitChecks(want string) {
 	})
 }
 
+// leaveToTheHub checks that the gateway does not offer its console what only a hub can do.
+func (s *operatedSite) leaveToTheHub() {
+	onHub, onGateway := s.Hub.Must("GET", "/session", ""), s.Gateway.Must("GET", "/session", "")
+	for name, served := range map[string]bool{`"get_twin"`: true, `"put_device"`: false, `"list_jobs"`: false, `"get_provisioning"`: false} {
+		if !strings.Contains(onHub, name) || strings.Contains(onGateway, name) != served {
+			s.t.Errorf("operation %s: the hub lists %s, and the gateway lists %s", name, onHub, onGateway)
+		}
+	}
+	if status, answer := s.Gateway.Admin("GET", "/jobs", ""); status != http.StatusNotImplemented || !strings.Contains(answer, "edge gateway") {
+		s.t.Errorf("jobs on the gateway: %d %s", status, answer)
+	}
+}
+
 func (s *operatedSite) deployPipeline() {
 	const query = "\ufeffSELECT * INTO copies FROM telemetry\r\n"
 	hash := fmt.Sprintf("%x", sha256.Sum256([]byte(query)))
 	s.Hub.Must("PUT", "/edge/files/"+hash, query)
 	s.Hub.Must("PUT", "/devices/gw1/deployment", `{"modulesContent":{
 		"$edgeAgent":{"properties.desired":{"schemaVersion":"1.1","modules":{"sql":{"type":"pipeline","settings":{"query":{"file":"q.sql","sha256":"`+hash+`"}}}}}},
-		"$edgeHub":{"properties.desired":{"schemaVersion":"1.1","routes":{"all":"FROM /messages/* INTO $upstream"}}}}}`)
+		"$edgeHub":{"properties.desired":{"schemaVersion":"1.1","routes":{"all":"FROM /messages/* WHERE ({$connectionModuleId} ?? 'no') || 'ne' = 'none' INTO $upstream"}}}}}`)
 	s.awaitStatus("the pipeline module runs", func(st edgeadmin.Status) bool {
 		return st.Deployment.Code == 200 && len(st.Modules) == 1 && st.Modules[0].State == "running"
 	})
@@ -205,16 +220,24 @@ func (s *operatedSite) topicsWith(n *edgetest.Node, text string) (found []string
 	topics, err := log.TopicNames(ctx)
 	must(err)
 	for _, topic := range topics {
-		ranges, err := log.Offsets(ctx, topic)
-		must(err)
-		for p, r := range ranges {
-			must(log.ReadRange(ctx, topic, p, r.Start, r.Stable, func(r *eventlog.Record) error {
-				if bytes.Contains(r.Value, []byte(text)) {
-					found = append(found, topic)
+		// A gateway deletes delivered messages at any time, which moves the start of their topic.
+		hubtest.Eventually(s.t, "a complete read of "+topic, func() bool {
+			ranges, err := log.Offsets(ctx, topic)
+			must(err)
+			for p, r := range ranges {
+				err := log.ReadRange(ctx, topic, p, r.Start, r.Stable, func(r *eventlog.Record) error {
+					if bytes.Contains(r.Value, []byte(text)) {
+						found = append(found, topic)
+					}
+					return nil
+				})
+				if errors.Is(err, eventlog.ErrOffsetOutOfRange) {
+					return false
 				}
-				return nil
-			}))
-		}
+				must(err)
+			}
+			return true
+		})
 	}
 	return found
 }

@@ -29,7 +29,7 @@ export function gatewayPanel(signal, redraw) {
     if (error || !status) {
       return section('Edge gateway', error ? problem(error) : waiting('Loading the status'));
     }
-    const { uplink, children } = status;
+    const { uplink, children, deployment } = status;
     return section(
       `Edge gateway ${status.deviceId}`,
       h(
@@ -46,7 +46,7 @@ export function gatewayPanel(signal, redraw) {
           uplink.error && h('div', { class: 'bad' }, uplink.error),
         ),
         h('dt', {}, 'Deployment'),
-        h('dd', {}, deploymentState(status.deployment), ' ', status.deployment.activity),
+        h('dd', {}, deploymentState(deployment), deployment.activity && ` (${deployment.activity})`),
         h('dt', {}, 'Child devices'),
         h('dd', {}, `${count(children.connected)} of ${count(children.known)} connected`),
         storeFacts(status.backlog, Object.entries(status.dropped)),

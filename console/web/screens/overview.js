@@ -18,7 +18,7 @@ import { lastWindow } from './overview-window.js';
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
   const state = { figures: /** @type {import('../api').MetricsEvent | null} */ (null) };
-  const window = lastWindow(place, signal), how = health(signal, () => redraw()), yours = may('connection_string') ? connect(place, signal) : null;
+  const window = lastWindow(place, signal), how = health(signal, () => redraw()), yours = may('connection_string') && may('put_device') ? connect(place, signal) : null;
   /** Draws the status of an edge gateway, once that panel is loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
   let edge;
   /** @type {Promise<void> | undefined} */

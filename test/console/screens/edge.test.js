@@ -1,13 +1,14 @@
 // An edge gateway, as the hub's console and the gateway's own console show it.
-import { equal } from 'node:assert/strict';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { accessible, test, visit } from '../console.js';
+import { accessible, go, test, visit } from '../console.js';
 import { until } from '../mock.js';
 import { own } from '../own.js';
+import { settled } from '../states.js';
 
 /** Starts the gateway of the device gw1 until the test ends. */
 async function startGateway(t, hub, key) {
@@ -65,7 +66,16 @@ test('the page of an edge device follows its gateway', async (t) => {
   const local = await visit('#/overview', {}, gateway);
   await fact(local, 'Hub', 'Connected');
   await row(local, 'copy', 'running');
-  equal(await local.locator('.problem').count(), 0);
+  // The gateway offers no page that only a hub can serve, and no change to its copies of devices.
+  const places = await local.locator('header.frame nav a').evaluateAll((all) => all.map((a) => a.hash));
+  ok(places.includes('#/devices') && !places.includes('#/jobs'), places.join());
+  for (const place of [...places, '#/devices/pump']) {
+    await go(local, place);
+    await settled(local);
+    deepEqual(await local.locator('.problem').allInnerTexts(), [], place);
+    const changes = local.getByRole('button', { name: /^(Create device|Delete|Send message)$/ });
+    equal(await changes.count(), 0, place);
+  }
   await local.close();
 
   await gateway.kill();
