@@ -85,7 +85,10 @@ func (d *Driver) gatewayAddress(ctx context.Context, network string) (string, er
 	}
 	// An engine that does not describe itself is treated as Docker. An engine that does not answer is
 	// an error: a guess could change the fingerprint, and so replace a container with its files.
-	var info struct{ SecurityOptions []string }
+	var info struct {
+		SecurityOptions []string
+		Rootless        bool // Podman 4.3 says it only here
+	}
 	engine, err := d.engine.version(ctx)
 	if err == nil {
 		err = d.engine.call(ctx, get("/info"), &info)
@@ -95,7 +98,7 @@ func (d *Driver) gatewayAddress(ctx context.Context, network string) (string, er
 	}
 	major, _, _ := strings.Cut(engine.Version, ".")
 	version, _ := strconv.Atoi(major)
-	rootless := slices.Contains(info.SecurityOptions, "name=rootless")
+	rootless := info.Rootless || slices.Contains(info.SecurityOptions, "name=rootless")
 	switch podman := engine.Name == "Podman"; {
 	case podman && version >= 5 || !podman && !rootless:
 		return "host-gateway", nil // the engine replaces this word

@@ -54,6 +54,7 @@ func TestGatewayAddress(t *testing.T) {
 		{fmt.Sprintf(podman, "5.4.2"), "{}", "::", "bridge", "host-gateway"},
 		{fmt.Sprintf(podman, "4.3.1"), "{}", "::", "", "10.88.0.1"},
 		{fmt.Sprintf(podman, "4.3.1"), `{"SecurityOptions":["name=rootless"]}`, "::", "", host},
+		{fmt.Sprintf(podman, "4.3.1"), `{"Rootless":true}`, "::", "", host},
 		{"", "", "::", "host", "127.0.0.1"},
 		{"", "", "10.1.2.3", "host", "10.1.2.3"},
 		{"", "", "::", "container:x", ""},
