@@ -17,7 +17,7 @@ LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 export PATH := $(PATH):/usr/local/go/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package image clean
+.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package image clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -61,6 +61,9 @@ test-clients: build ## kcat, Python and Java tools against bin/gemello log, az i
 
 test-image: build ## build the container image and run it with Podman and runc; rootless unless you are root
 	test/deploy/image.sh
+
+test-modules: build ## run an edge gateway's modules in containers with Podman and runc; rootless unless you are root
+	test/deploy/edge/run.sh
 
 test-release: ## the tests as the released binary is built: no tags, no race detector
 	CGO_ENABLED=0 $(GO) test ./...

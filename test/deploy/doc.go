@@ -11,5 +11,6 @@
 // The tests need Linux, root access, helm, ip and mosquitto_pub. They run in private network,
 // mount and PID namespaces, so they can use fixed ports and leave nothing behind.
 //
-// image.sh tests the container image with Podman.
+// image.sh tests the container image with Podman, and edge/run.sh tests the container modules of an
+// edge gateway.
 package deploy
