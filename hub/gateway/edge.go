@@ -161,7 +161,7 @@ func (e *Edge) Keys(id *device.Identity) (credential.Keys, error) {
 
 // Twin returns the twin of an identity in the gateway's scope, as that identity would read it.
 func (e *Edge) Twin(doc *device.Document) []byte {
-	return e.hub.openPasswords(doc.Identity.Ref(), doc.Twin.AppendDeviceView(nil))
+	return e.hub.deviceView(doc)
 }
 
 // admitChild authenticates a request that a gateway makes with its own token for a child. It returns

@@ -332,7 +332,7 @@ func (l *link) Twin(done func([]byte, error)) {
 			done(nil, IngestError(err))
 			return
 		}
-		done(l.openPasswords(l.ref, doc.Twin.AppendDeviceView(nil)), nil)
+		done(l.deviceView(&doc), nil)
 	}()
 }
 

@@ -1,21 +1,27 @@
 package gateway
 
 import (
+	"encoding/json"
+	"fmt"
+
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/password"
 	"github.com/gemello/gemello/ingest"
 )
 
-// openPasswords returns a twin or a patch as its owner receives it. Only $edgeAgent receives the
-// registry passwords in plain text.
-func (g *Hub) openPasswords(owner device.Ref, document []byte) []byte {
-	if owner.Module != password.Module {
-		return document
+// deviceView returns a twin as its owner receives it. Only $edgeAgent receives registry passwords in
+// plain text, and only in its desired properties. If reported properties were opened too, any gateway
+// could report the sealed password of another deployment and read it back.
+func (g *Hub) deviceView(doc *device.Document) []byte {
+	view := doc.Twin.AppendDeviceView(nil)
+	var sections struct{ Desired, Reported json.RawMessage }
+	if doc.Identity.ModuleID != password.Module || json.Unmarshal(view, &sections) != nil {
+		return view
 	}
-	return password.Open(g.sealer, document)
+	return fmt.Appendf(nil, `{"desired":%s,"reported":%s}`, password.Open(g.sealer, sections.Desired), sections.Reported)
 }
 
-// openingPasswords returns a session that applies openPasswords to changes of desired properties.
+// openingPasswords returns a session that opens the passwords in the desired properties of $edgeAgent.
 func (g *Hub) openingPasswords(owner device.Ref, s ingest.Session) ingest.Session {
 	if owner.Module != password.Module {
 		return s
