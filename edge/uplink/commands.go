@@ -2,8 +2,10 @@ package uplink
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/Azure/go-amqp"
@@ -12,7 +14,10 @@ import (
 	"github.com/gemello/gemello/ingest"
 )
 
-const commandsResource = "messages/devicebound"
+const (
+	commandsResource = "messages/devicebound"
+	commandCredit    = 64
+)
 
 // Command is a cloud-to-device message, which stays locked at the hub until it is settled.
 type Command struct {
@@ -22,9 +27,10 @@ type Command struct {
 	Enqueued   time.Time
 	Deliveries int // including this delivery
 
-	session  *Session
-	receiver *amqp.Receiver
-	message  *amqp.Message
+	session   *Session
+	receiver  *amqp.Receiver
+	message   *amqp.Message
+	unsettled *atomic.Int32 // commands of the receiver
 }
 
 // ReceiveCommands passes the identity's cloud-to-device messages to handle. The hub sends the next
@@ -36,11 +42,17 @@ func (s *Session) ReceiveCommands(ctx context.Context, handle func(*Command)) er
 		return s.subscribe(ctx, &s.commands, commandsResource, 0, nil)
 	}
 	// An unsettled command holds one credit. The rest lets the hub deliver again after a lock expires.
-	return s.subscribe(ctx, &s.commands, commandsResource, 64, func(r *amqp.Receiver, m *amqp.Message) {
+	// A command whose lock has expired never returns its credit, so a new link is needed in the end.
+	unsettled := new(atomic.Int32)
+	return s.subscribe(ctx, &s.commands, commandsResource, commandCredit, func(r *amqp.Receiver, m *amqp.Message) {
+		if unsettled.Add(1) == commandCredit {
+			s.end(fmt.Errorf("%w: %s has left %d commands unsettled", device.ErrUnavailable, s.ref, commandCredit-1))
+			return
+		}
 		enqueued, _ := m.Annotations["iothub-enqueuedtime"].(time.Time)
 		handle(&Command{
 			Bag: bagOf(m), Body: m.GetData(), Sequence: integer(m.Annotations["x-opt-sequence-number"]), Enqueued: enqueued.UTC(),
-			Deliveries: int(integer(m.Annotations["iothub-deliverycount"])), session: s, receiver: r, message: m,
+			Deliveries: int(integer(m.Annotations["iothub-deliverycount"])), session: s, receiver: r, message: m, unsettled: unsettled,
 		})
 	})
 }
@@ -49,6 +61,7 @@ func (s *Session) ReceiveCommands(ctx context.Context, handle func(*Command)) er
 // not confirm the outcome; if the outcome is lost, the command is delivered again.
 func (c *Command) Settle(ctx context.Context, o device.Outcome) error {
 	n := c.session.conn
+	c.unsettled.Add(-1)
 	return n.do(ctx, func() (err error) {
 		switch o {
 		case device.OutcomeComplete:

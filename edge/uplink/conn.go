@@ -26,6 +26,9 @@ const (
 	// maxOpening bounds the sessions that open at the same time. The hub stops reading a connection
 	// on which more than 16 devices are signing in.
 	maxOpening = 8
+	// maxChildren bounds the sessions of children and their modules. A session has up to 5 links, and
+	// the hub closes a connection with more than 8,192. The rest is for the gateway and its modules.
+	maxChildren = 1500
 )
 
 // Conn is one connection to the hub. Its methods are safe for concurrent use.
@@ -42,6 +45,9 @@ type Conn struct {
 	session *amqp.Session // shared by all links
 	opening chan struct{}
 	names   atomic.Uint64
+
+	children atomic.Int32 // sessions that count against maxChildren
+	warnFull sync.Once
 
 	tokens   *amqp.Sender
 	verdicts *amqp.Receiver

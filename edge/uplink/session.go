@@ -57,6 +57,10 @@ func (n *Conn) Open(ctx context.Context, ref device.Ref, o SessionOptions) (*Ses
 	case <-n.Done():
 		return nil, n.Err()
 	}
+	release, err := n.reserve(ref)
+	if err != nil {
+		return nil, err
+	}
 	s := &Session{conn: n, ref: ref, gone: make(chan struct{}), pending: map[string]chan *amqp.Message{}}
 	s.ctx, s.end = context.WithCancelCause(context.Background())
 	n.client.metrics.sessions.Add(1)
@@ -64,10 +68,11 @@ func (n *Conn) Open(ctx context.Context, ref device.Ref, o SessionOptions) (*Ses
 	context.AfterFunc(s.ctx, func() {
 		unwatch()
 		s.detachAll()
+		release()
 		n.client.metrics.sessions.Add(-1)
 		close(s.gone)
 	})
-	err := s.link(ctx, func() error { return s.attachTwin(o) })
+	err = s.link(ctx, func() error { return s.attachTwin(o) })
 	if err == nil && o.Desired != nil {
 		_, err = s.request(ctx, amqp.Annotations{"operation": "PUT", "resource": "/notifications/twin/properties/desired"}, nil)
 	}
@@ -76,6 +81,22 @@ func (n *Conn) Open(ctx context.Context, ref device.Ref, o SessionOptions) (*Ses
 		return nil, fmt.Errorf("cannot connect %s to the hub: %w", ref, err)
 	}
 	return s, nil
+}
+
+// reserve takes room for the links of one session. If there is none, the error wraps device.ErrBusy.
+func (n *Conn) reserve(ref device.Ref) (release func(), err error) {
+	if ref.Device == n.client.DeviceID() {
+		return func() {}, nil
+	}
+	if n.children.Add(1) > maxChildren {
+		n.children.Add(-1)
+		n.warnFull.Do(func() {
+			n.client.o.Logger.Warn("too many children are connected; the others can send telemetry, but are otherwise served as if the hub were unreachable",
+				"limit", maxChildren, "remedy", "move some children to another gateway")
+		})
+		return nil, fmt.Errorf("%w: cannot connect %s to the hub, because %d children are connected already", device.ErrBusy, ref, maxChildren)
+	}
+	return func() { n.children.Add(-1) }, nil
 }
 
 // link runs f, which attaches or detaches links, unless the session has ended.

@@ -2,12 +2,14 @@ package uplink
 
 import (
 	"encoding/json"
+	"errors"
 	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/Azure/go-amqp"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/edgewire"
 )
@@ -37,6 +39,28 @@ func TestHostNamesWithAndWithoutAPort(t *testing.T) {
 		} else if got := New(Options{Connection: c}).origin; err == nil && got != origin {
 			t.Errorf("%s: the origin is %s", hostName, got)
 		}
+	}
+}
+
+func TestAFullConnectionKeepsRoomForTheGatewaysModules(t *testing.T) {
+	n := &Conn{client: New(Options{Connection: credential.ConnectionString{HostName: "hub.invalid", DeviceID: "gw"}})}
+	child := device.Ref{Device: "child"}
+	var release func()
+	var err error
+	for range maxChildren {
+		if release, err = n.reserve(child); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := n.reserve(child); !errors.Is(err, device.ErrBusy) {
+		t.Errorf("one child too many: %v", err)
+	}
+	if _, err := n.reserve(device.Ref{Device: "gw", Module: "$edgeAgent"}); err != nil {
+		t.Errorf("a module of the gateway: %v", err)
+	}
+	release()
+	if _, err := n.reserve(child); err != nil {
+		t.Errorf("after a child has left: %v", err)
 	}
 }
 

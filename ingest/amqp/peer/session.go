@@ -4,8 +4,9 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
 
-// maxHandle bounds the links of one session.
-const maxHandle = 1023
+// maxHandle bounds the links of one session. One session may have all links of its connection, because
+// an edge gateway attaches the links of all its children to the same session.
+const maxHandle = 8191
 
 // session is what the peer began on a channel. Ours has the same number, and links have
 // the same handles on both sides.
