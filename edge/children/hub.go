@@ -43,6 +43,7 @@ type Hub struct {
 	metrics *metrics
 	started time.Time // for its monotonic reading, because the wall clock may jump
 	clients clientList
+	polls   turns // keeps one child from filling the few HTTPS connections to the hub
 
 	ctx     context.Context // ends when Run returns
 	stop    context.CancelFunc

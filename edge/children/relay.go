@@ -22,8 +22,9 @@ import (
 // Others ask for work by changing the next round, and may wait for the end of that round. Each round
 //
 //  1. sends the client's answers to methods and commands, and subscribes as the client has,
-//  2. sends the reported properties that the hub lacks, and
-//  3. reads and stores the hub's twin if it may have changed, and passes the changes to the client.
+//  2. sends the reported properties that the hub lacks,
+//  3. reads and stores the hub's twin if it may have changed, and passes the changes to the client, and
+//  4. reads the identity if an earlier session has failed, so that no change of a key goes unnoticed.
 //
 // Because one goroutine does steps 2 and 3, a twin that was read is never older than a patch that
 // was confirmed. Nobody waits for a round while the hub is unreachable or lagging.
@@ -47,6 +48,7 @@ type relay struct {
 	told    device.Twin
 	unsent  bool    // the hub may lack reported properties
 	stale   bool    // the hub's twin may have changed
+	unsure  bool    // the identity may have changed while there was no session that the hub could end
 	patches []patch // of desired properties, which the client has not been sent
 }
 
@@ -193,6 +195,7 @@ func (r *relay) afterFailure(cause error, retry *backoff) bool {
 		return r.idle(firstRetry)
 	}
 	r.lagging.Store(true)
+	r.unsure = true
 	if errors.Is(cause, device.ErrBusy) {
 		return r.idle(retry.next())
 	}
@@ -336,6 +339,12 @@ func (r *relay) round(s *upstream, next *round, first bool) error {
 		if err := r.readTwin(ctx, s, first); err != nil {
 			return err
 		}
+	}
+	if r.unsure && r.client != nil {
+		if _, err := r.hub.readIdentity(ctx, r.ref); err != nil {
+			return err
+		}
+		r.unsure = false
 	}
 	return nil
 }

@@ -108,6 +108,8 @@ func (h *Hub) identityOf(e *uplink.Identity, current *device.Document) (*device.
 		old, _ = h.o.Sealer.OpenDevice(&current.Identity) // keys that cannot be opened are replaced
 	}
 	switch {
+	case id.DeviceID != h.o.DeviceID && id.IoTEdge:
+		id.Auth = device.Auth{Type: device.AuthNone} // not even a certificate, because the hub would refuse its messages
 	case id.DeviceID != h.o.DeviceID:
 	case id.ModuleID == "":
 		id.Auth, keys = device.Auth{Type: device.AuthSAS}, credential.Keys{Primary: h.o.Key}
@@ -125,7 +127,7 @@ func (h *Hub) identityOf(e *uplink.Identity, current *device.Document) (*device.
 	switch {
 	case id.Auth.Type != device.AuthSAS:
 	case keys.Primary.IsZero() && keys.Secondary.IsZero():
-		id.Auth.Type = device.AuthNone // the hub never sends the keys of a child that is an edge device
+		id.Auth.Type = device.AuthNone
 	case keys.Primary.Reveal() == old.Primary.Reveal() && keys.Secondary.Reveal() == old.Secondary.Reveal():
 		id.Auth = current.Identity.Auth // sealing again would give other bytes, which look like a change
 	default:
