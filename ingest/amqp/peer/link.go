@@ -30,6 +30,8 @@ type Link struct {
 	open    uint32 // deliveries that are not settled
 	part    *part  // of a message that goes on in the next frame
 
+	successor *codec.Attach // that waits for the handle of this detached link
+
 	// We send.
 	outbound Outbound
 	waits    bool        // in the connection's waiting
@@ -48,8 +50,14 @@ func (s *session) attach(a *codec.Attach) error {
 	if c.trust != nil {
 		most = c.s.limits.Untrusted
 	}
-	switch {
-	case s.links[a.Handle] != nil:
+	switch old := s.links[a.Handle]; {
+	case old != nil && old.state == detached && old.successor == nil:
+		// go-amqp reuses a handle as soon as it has read our detach, so this attach can overtake its
+		// answer. Until that answer, frames with the handle still belong to the old link.
+		old.successor = a
+		c.unlock()
+		return nil
+	case old != nil:
 		s.failLocked(Errorf(HandleInUse, "handle %d is already in use by another link", a.Handle))
 		c.unlock()
 		return nil
@@ -179,11 +187,23 @@ func (l *Link) detachLocked(e *codec.Error) {
 	l.s.c.flushLocked()
 }
 
-// detachLocked takes the peer's detach, which ends a link or answers ours.
-func (s *session) detachLocked(d *codec.Detach) {
+// detach takes the peer's detach, and then the attach that has waited for the handle, if there is one.
+func (s *session) detach(d *codec.Detach) error {
+	s.c.mu.Lock()
+	successor := s.detachLocked(d)
+	s.c.flushLocked()
+	s.c.unlock()
+	if successor == nil {
+		return nil
+	}
+	return s.attach(successor)
+}
+
+// detachLocked ends a link, or takes the answer to our detach. It returns the link's successor.
+func (s *session) detachLocked(d *codec.Detach) *codec.Attach {
 	l := s.links[d.Handle]
 	if l == nil {
-		return
+		return nil
 	}
 	delete(s.links, d.Handle)
 	s.c.links--
@@ -192,6 +212,7 @@ func (s *session) detachLocked(d *codec.Detach) {
 		s.c.frameLocked(s.channel, &codec.Detach{Handle: d.Handle, Closed: d.Closed})
 	}
 	l.state = ended
+	return l.successor
 }
 
 // endLocked tells whom it concerns that no more messages go.

@@ -190,6 +190,26 @@ func TestAHandleThatIsUsedTwiceEndsItsSession(t *testing.T) {
 	c.want(&codec.Begin{})
 }
 
+func TestAnAttachWaitsForTheDetachThatItHasOvertaken(t *testing.T) {
+	c := open(t, Limits{})
+	c.send(0, &codec.Attach{Name: "old", Handle: 1, Target: &codec.Target{Address: "a"}})
+	c.want(&codec.Flow{})
+	c.send(0, &codec.Transfer{Handle: 1, DeliveryID: id(0), DeliveryTag: []byte("0"), Payload: make([]byte, 1001)})
+	c.want(&codec.Detach{})
+	c.send(0, &codec.Attach{Name: "new", Handle: 1, Target: &codec.Target{Address: "a"}})
+	// This message belongs to the old link, so it must not reach the new one.
+	c.send(0, &codec.Transfer{Handle: 1, DeliveryID: id(1), DeliveryTag: []byte("1"), Payload: []byte("late")})
+	c.send(0, &codec.Detach{Handle: 1, Closed: true})
+	if a := c.want(&codec.Attach{}).(*codec.Attach); a.Name != "new" {
+		t.Fatalf("the answer is for the link %q", a.Name)
+	}
+	c.want(&codec.Flow{})
+	c.send(0, &codec.Transfer{Handle: 1, DeliveryID: id(2), DeliveryTag: []byte("2"), Payload: []byte("first")})
+	if d := c.want(&codec.Disposition{}).(*codec.Disposition); d.First != 2 {
+		t.Errorf("the first settled delivery is %d", d.First)
+	}
+}
+
 func TestMessagesBeyondTheCreditEndTheirLink(t *testing.T) {
 	c := open(t, Limits{})
 	c.send(0, &codec.Attach{Name: "l", Handle: 1, Target: &codec.Target{Address: "a"}})

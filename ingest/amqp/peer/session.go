@@ -52,6 +52,8 @@ func (s *session) frame(body codec.Body) error {
 		return s.transfer(f)
 	case *codec.Attach:
 		return s.attach(f)
+	case *codec.Detach:
+		return s.detach(f)
 	}
 	s.c.mu.Lock()
 	defer s.c.unlock()
@@ -60,8 +62,6 @@ func (s *session) frame(body codec.Body) error {
 		s.flowLocked(f)
 	case *codec.Disposition:
 		s.dispositionLocked(f)
-	case *codec.Detach:
-		s.detachLocked(f)
 	case *codec.End:
 		s.closeLocked()
 		delete(s.c.sessions, s.channel)
