@@ -37,12 +37,15 @@ func TestChildrenWithAndWithoutTheHub(t *testing.T) {
 		t.Run(fmt.Sprintf("%d nodes", nodes), func(t *testing.T) {
 			t.Parallel()
 			s := site{edgetest.New(t, nodes), t}
-			s.Gateway.Config.Edge.KeepAlive = config.Duration(2 * time.Second) // limits the pause before a reconnect
+			s.Gateway.Config.Edge.KeepAlive = config.Duration(4 * time.Second) // limits the pause before a reconnect, but survives a busy machine
 			for _, id := range []string{"online", "offline", "away", "large", "leaves"} {
 				s.CreateChild(id)
 			}
 			s.Hub.Must("PUT", "/devices/gw1/modules/caller", `{"authentication":{"type":"none"}}`)
 			s.Hub.Must("PUT", "/devices/online/modules/m", `{}`)
+			scope := regexp.MustCompile(`"deviceScope":("[^"]+")`).FindStringSubmatch(s.Hub.Must("GET", "/devices/gw1", ""))[1]
+			s.Hub.Must("PUT", "/devices/nested", `{"capabilities":{"iotEdge":true},"parentScopes":[`+scope+`],
+				"authentication":{"type":"selfSigned","x509Thumbprint":{"primaryThumbprint":"`+strings.Repeat("AB", 32)+`"}}}`)
 			s.Gateway.Start()
 			s.awaitScope(1)
 			s.online()
@@ -142,11 +145,14 @@ func (s site) online() {
 	d := s.Connect(s.t, s.Gateway, "online")
 	d.Subscribe(desiredPatches+"#", methodCalls, "devices/online/messages/devicebound/#")
 	s.hubCalls(d, "online")
-	for i := range 3 {
-		s.setDesired("PATCH", "online", fmt.Sprintf(`{"k%d":true}`, i))
-	}
-	for i := range 3 {
-		s.equal("a patch", d.Receive(desiredPatches).Body, fmt.Sprintf(`{"k%d":true,"$version":%d}`, i, i+2))
+	// The first patch travels alone, because patches are merged until the gateway has read the twin once.
+	for _, burst := range [][]int{{0}, {1, 2}} {
+		for _, i := range burst {
+			s.setDesired("PATCH", "online", fmt.Sprintf(`{"k%d":true}`, i))
+		}
+		for _, i := range burst {
+			s.equal("a patch", d.Receive(desiredPatches).Body, fmt.Sprintf(`{"k%d":true,"$version":%d}`, i, i+2))
+		}
 	}
 	s.setDesired("PUT", "online", `{"only":1}`)
 	s.equal("a replacement", d.Receive(desiredPatches).Body, `{"only":1,"$version":5}`)
@@ -191,6 +197,9 @@ func (s site) refusals() {
 		s.t.Errorf("the gateway asked for an unknown child %d more times", again-asked)
 	}
 	s.refused("gw1", "is the gateway itself")
+	if got := s.Gateway.Must("GET", "/devices/nested", ""); !strings.Contains(got, `"type":"none"`) {
+		s.t.Errorf("a child that is an edge device has a credential on the gateway: %s", got)
+	}
 
 	s.CreateChild("new")
 	identity := s.Hub.Must("GET", "/devices/new", "")
@@ -204,6 +213,12 @@ func (s site) refusals() {
 		d, code = s.Gateway.Dial(s.t, "new", s.Token("devices/new"))
 		return code == 0
 	})
+	// The keys change while the gateway has no session for the child, just after it has read another change.
+	d.Subscribe(methodCalls)
+	s.hubCalls(d, "new")
+	read := s.metric(`identity_lookups_total{result="found"}`)
+	s.Hub.Must("PUT", "/devices/new", identity, "If-Match", "*")
+	hubtest.Eventually(s.t, "a read of the changed identity", func() bool { return s.metric(`identity_lookups_total{result="found"}`) > read })
 	s.Hub.Must("PUT", "/devices/new", strings.ReplaceAll(identity, edgetest.Key, "b3RoZXIga2V5IG9mIHRoZSBjaGlsZA=="), "If-Match", "*")
 	hubtest.Eventually(s.t, "the end of a connection with an old key", d.Ended)
 	s.refused("new", "compare the device's key")

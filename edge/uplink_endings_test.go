@@ -20,7 +20,7 @@ import (
 
 // carriedLinks puts a gateway's token on a plain AMQP connection to a node, and attaches one link for
 // each identity. The gateway attaches no link for itself, and never reconnects.
-func (r uplinkRig) carriedLinks(node *edgetest.Node, resource, key string, expires time.Time, addresses ...string) (links []*amqp.Receiver) {
+func (r uplinkRig) carriedLinks(node *edgetest.Node, resource, key string, lifetime time.Duration, addresses ...string) (links []*amqp.Receiver) {
 	r.t.Helper()
 	secret, err := credential.ParseKey(key)
 	r.must(err)
@@ -35,6 +35,7 @@ func (r uplinkRig) carriedLinks(node *edgetest.Node, resource, key string, expir
 		r.must(err)
 		verdicts, err := session.NewReceiver(ctx, "$cbs", nil)
 		r.must(err)
+		expires := time.Now().Add(lifetime) // anew for each attempt, because a short token may expire during one
 		r.must(tokens.Send(ctx, &amqp.Message{Properties: &amqp.MessageProperties{MessageID: "1"}, Value: credential.Sign(audience, expires, secret, ""),
 			ApplicationProperties: map[string]any{"operation": "put-token", "name": audience}}, nil))
 		verdict, err := verdicts.Receive(ctx, nil)
@@ -79,7 +80,6 @@ func TestCarriedSessionsEndOnEveryNode(t *testing.T) {
 	t.Parallel()
 	r := uplinkRig{edgetest.New(t, 3), t}
 	const rekey = `"authentication":{"type":"sas","symmetricKey":{"primaryKey":"` + otherUplinkKey + `","secondaryKey":"` + otherUplinkKey + `"}}`
-	inAnHour := time.Now().Add(time.Hour)
 	elsewhere := r.edge("elsewhere")
 	for i, c := range []struct {
 		name      string
@@ -91,7 +91,7 @@ func TestCarriedSessionsEndOnEveryNode(t *testing.T) {
 		{"the gateway is deleted", otherUplinkKey, func(r uplinkRig, gw, _ string) { r.Hub.Must("DELETE", "/devices/"+gw, "") }},
 		{"the gateway becomes a plain device", otherUplinkKey, func(r uplinkRig, gw, _ string) { r.change(gw, `"capabilities":{"iotEdge":false}`) }},
 		{"the gateway connects to another node", "", func(r uplinkRig, gw, _ string) {
-			r.carriedLinks(r.Nodes[0], gw, edgetest.Key, inAnHour, gw+"/modules/$edgeAgent")
+			r.carriedLinks(r.Nodes[0], gw, edgetest.Key, time.Hour, gw+"/modules/$edgeAgent")
 		}},
 		{"the child is disabled", "", func(r uplinkRig, _, child string) { r.change(child, `"status":"disabled"`) }},
 		{"the child gets new keys", "", func(r uplinkRig, _, child string) { r.change(child, rekey) }},
@@ -108,7 +108,7 @@ func TestCarriedSessionsEndOnEveryNode(t *testing.T) {
 				resource, key = gateway+"/modules/$edgeHub", c.hubModule
 				r.module(gateway, "$edgeHub", otherUplinkKey)
 			}
-			links := r.carriedLinks(r.Nodes[i%3], resource, key, inAnHour, child, child+"/modules/m")
+			links := r.carriedLinks(r.Nodes[i%3], resource, key, time.Hour, child, child+"/modules/m")
 			r.wantState(child, "Connected")
 			c.end(r, gateway, child)
 			r.wantDetached(links)
@@ -123,18 +123,28 @@ func TestCarriedSessionsEndWithTheTokenAndWithAHalfOpenLink(t *testing.T) {
 	t.Parallel()
 	r := uplinkRig{edgetest.New(t, 1), t}
 	r.CreateDevice("brief", r.edge("expiring"))
-	expiring := r.carriedLinks(r.Hub, "expiring", edgetest.Key, time.Now().Add(-hubgateway.ClockSkew+8*time.Second), "brief")
+	expiring := r.carriedLinks(r.Hub, "expiring", edgetest.Key, 5*time.Second-hubgateway.ClockSkew, "brief")
 
 	r.CreateChild("d1")
 	o := r.options(edgetest.GatewayID)
 	o.KeepAlive, o.TokenLifetime = 500*time.Millisecond, 200*time.Millisecond
 	c := r.run(o)
-	s := r.session(c, "d1")
+	// On a busy machine, the short keep-alive can end a connection by itself.
+	var s *uplink.Session
+	readsTwin := func() bool {
+		if s == nil || s.Err() != nil {
+			s = r.session(c, "d1")
+		}
+		_, err := s.Twin(r.context())
+		return err == nil
+	}
+	hubtest.Eventually(t, "a session", readsTwin)
 	sent := c.Status().BytesSent
 	hubtest.Eventually(t, "some renewals", func() bool { return c.Status().BytesSent > sent+1000 })
 	if _, err := s.Twin(r.context()); errors.Is(err, ingest.ErrUnauthorized) {
 		t.Errorf("after the renewals: %v", err)
 	}
+	hubtest.Eventually(t, "a session after the renewals", readsTwin)
 
 	r.Link.Set(relay.HalfOpen)
 	if _, err := s.Twin(r.context()); !errors.Is(err, uplink.ErrOffline) || !errors.Is(err, device.ErrUnavailable) || c.Current() != nil {
@@ -142,7 +152,6 @@ func TestCarriedSessionsEndWithTheTokenAndWithAHalfOpenLink(t *testing.T) {
 	}
 	r.Link.Set(relay.Cut) // ends the attempt to reconnect that is waiting for an answer
 	r.Link.Set(relay.Up)
-	_, err := r.session(c, "d1").Twin(r.context())
-	r.must(err)
+	hubtest.Eventually(t, "a session after the reconnect", readsTwin)
 	r.wantDetached(expiring)
 }

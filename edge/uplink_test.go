@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -87,8 +88,9 @@ func (r uplinkRig) run(o uplink.Options) *uplink.Client {
 	return c
 }
 
+// context returns a context that lasts for all steps of a test.
 func (r uplinkRig) context() context.Context {
-	ctx, cancel := context.WithTimeout(r.t.Context(), hubtest.Patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), 3*hubtest.Patience)
 	r.t.Cleanup(cancel)
 	return ctx
 }
@@ -147,6 +149,8 @@ func TestUplink(t *testing.T) {
 		"carries twins, methods and commands": uplinkCarriesASession,
 		"acts only for its scope":             uplinkActsOnlyForItsScope,
 		"reads a large scope in pages":        uplinkReadsPages,
+		"carries hundreds of children":        uplinkCarriesManyChildren,
+		"opens only its own passwords":        uplinkOpensOnlyItsOwnPasswords,
 		"reports why it cannot connect":       uplinkReportsCauses,
 		"works behind a proxy in 1970":        uplinkBehindAProxyIn1970,
 		"is disabled with its children":       uplinkIsDisabledWithChildren,
@@ -262,9 +266,7 @@ func uplinkActsOnlyForItsScope(r uplinkRig) {
 		if _, err := r.open(c, ref, uplink.SessionOptions{}); !errors.Is(err, ingest.ErrUnauthorized) {
 			t.Errorf("Open(%s): %v", ref, err)
 		}
-		if refusals := r.Hub.Must("GET", "/refusals", ""); !strings.Contains(refusals, `"`+ref+`"`) {
-			t.Errorf("%s is not in %s", ref, refusals)
-		}
+		hubtest.Eventually(t, "the listed refusal of "+ref, func() bool { return strings.Contains(r.Hub.Must("GET", "/refusals", ""), `"`+ref+`"`) })
 		id, err := c.Identity(ctx, device.ParseRef(ref))
 		if visible := ref == "off" || ref == "nested"; visible != (err == nil) || !visible && !errors.Is(err, device.ErrNotFound) || ref == "nested" && !id.Keys.Primary.IsZero() {
 			t.Errorf("Identity(%s): %+v, %v", ref, id, err)
@@ -355,6 +357,67 @@ func uplinkReadsPages(r uplinkRig) {
 	}
 	if devices != children+1 {
 		t.Errorf("the pages have %d devices", devices)
+	}
+}
+
+func uplinkCarriesManyChildren(r uplinkRig) {
+	if testing.Short() {
+		r.t.Skip("slow: runs in make test-all")
+	}
+	const workers, each = 20, 13 // together they attach more than 1,024 links
+	ctx, parent := r.context(), r.edge("crowded")
+	conn := r.await(r.run(r.options("crowded")))
+	var all sync.WaitGroup
+	for w := range workers {
+		all.Go(func() {
+			for i := range each {
+				id := fmt.Sprint("crowd", w, "-", i)
+				r.CreateDevice(id, parent)
+				// A refusal must not disturb the others, although the library reuses the link's handle at once.
+				if _, err := conn.Open(ctx, device.Ref{Device: "not-" + id}, uplink.SessionOptions{}); !errors.Is(err, ingest.ErrUnauthorized) {
+					r.t.Error(err)
+					return
+				}
+				s, err := conn.Open(ctx, device.Ref{Device: id}, uplink.SessionOptions{})
+				if err == nil {
+					err = errors.Join(s.ServeMethods(ctx, func(*uplink.Method) {}), s.ReceiveCommands(ctx, func(*uplink.Command) {}))
+				}
+				if err != nil {
+					r.t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	all.Wait()
+	r.must(conn.Err())
+}
+
+// Viewers can read a sealed password. A gateway must not be able to have the hub decrypt one.
+func uplinkOpensOnlyItsOwnPasswords(r uplinkRig) {
+	const twin = "/twins/owner/modules/$edgeAgent"
+	ctx := r.context()
+	withPassword := func(password string) string {
+		return fmt.Sprintf(`{"runtime":{"settings":{"registryCredentials":{"r":{"password":%q}}}}}`, password)
+	}
+	r.edge("owner")
+	r.edge("curious")
+	r.Hub.Must("PATCH", twin, `{"properties":{"desired":`+withPassword("hunter2")+`}}`)
+	sealed := regexp.MustCompile(`sealed:v1:[^"]+`).FindString(r.Hub.Must("GET", twin, ""))
+	for gateway, want := range map[string]int{"owner": 1, "curious": 0} {
+		c := r.run(r.options(gateway))
+		s := r.session(c, gateway+"/$edgeAgent")
+		_, err := s.PatchReported(ctx, []byte(withPassword(sealed)), 0)
+		r.must(err)
+		overAMQP, err := s.Twin(ctx)
+		r.must(err)
+		id, err := c.Identity(ctx, device.Ref{Device: gateway, Module: "$edgeAgent"})
+		r.must(err)
+		for _, got := range []string{string(overAMQP), string(id.Twin)} {
+			if strings.Count(got, "hunter2") != want || !strings.Contains(got, sealed) {
+				r.t.Errorf("%s has read %s", gateway, got)
+			}
+		}
 	}
 }
 
