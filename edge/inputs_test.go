@@ -175,18 +175,23 @@ func TestPipelineModulesGiveTheRowsOfTheHub(t *testing.T) {
 		return strings.Count(s.Gateway.Must("GET", "/pipelines", ""), `"state":"running"`) == len(modules)
 	})
 
+	for _, id := range []string{"d0", "d1", "gw1/reader"} { // the gateway must know them before the link is cut
+		s.Connect(t, s.Gateway, id).Close()
+	}
+
 	// Each child sends three messages in each of four minutes, an hour ago. The gateway restarts inside
 	// a window. The last message of each child has no time, so the gateway's time closes its last window.
 	s.Link.Set(relay.Cut)
 	const perChild = 12
 	begin := time.Now().UTC().Add(-time.Hour).Truncate(time.Minute)
+	timeProperty := map[string]string{"d0": "%24.ctime", "d1": "iothub-creation-time-utc"} // devices use both names
 	send := func(from, to int) {
 		for _, id := range []string{"d0", "d1"} {
 			child := s.Connect(t, s.Gateway, id)
 			for i := from; i < to; i++ {
 				bag := ""
 				if i < perChild {
-					bag = "%24.ctime=" + url.QueryEscape(begin.Add(time.Duration(i)*20*time.Second+time.Second).Format(time.RFC3339))
+					bag = timeProperty[id] + "=" + url.QueryEscape(begin.Add(time.Duration(i)*20*time.Second+time.Second).Format(time.RFC3339))
 				}
 				child.Publish("devices/"+id+"/messages/events/"+bag, fmt.Sprintf(`{"i":%d}`, i))
 			}

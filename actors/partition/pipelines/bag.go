@@ -40,6 +40,9 @@ func (c *Core) systemProperty(header string) string {
 	value := partition.SystemProperty(header, string(r.Header(device.HeaderAuth)), device.Bag(r.Header(device.HeaderBag)))
 	if value == "" && c.o.Messages && header == partition.HeaderNames[partition.HeaderCreated] {
 		// The hub gets this time as $.ctime, so a query reads the same value in both places.
+		if created, set := device.Bag(r.Header(device.HeaderBag)).Property(header); set {
+			return created
+		}
 		if ms, err := strconv.ParseInt(partition.Text(r.Header("accepted")), 10, 64); err == nil {
 			return (windows.Tick(ms) * windows.Millisecond).String()
 		}
