@@ -26,7 +26,7 @@ func (g *gateway) openInputs(p *hub.Parts, role *hub.Role) {
 	g.pipelines = pipelines.New(pipelines.Options{
 		Runner: p.Actors.Runner, Log: p.Log, Record: p.Actors.TelemetryRecord, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID,
 		Dir: filepath.Join(p.Data.Path, "edge", "files"), File: g.uplink.File, OutputBytes: max(store/8, minOutputBytes),
-		InputsCreated: func() { g.inputs.Refresh() }, Logger: g.logger, Registerer: p.Registerer,
+		InputsChanged: func() { g.inputs.Refresh() }, Logger: g.logger, Registerer: p.Registerer,
 	})
 	g.inputs = inputs.New(inputs.Options{
 		Log: p.Log, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID, ExpiresIn: g.clock.ExpiresIn,

@@ -1,5 +1,7 @@
 package streams
 
+import "github.com/gemello/gemello/persistence/eventlog"
+
 // InputUse says how far a pipeline module has come in one of its inputs. All offsets are 0 while the
 // pipeline is starting.
 type InputUse struct {
@@ -22,11 +24,24 @@ func (rn *Runner) InputUse(topic string) (use InputUse, read bool) {
 		return use, read || err != nil
 	}
 	if c := s.hosts[0].Committed(); c != nil {
-		use.Position = c.Offset
-		use.Saved, _ = rn.Group.Floor(topic, 0)
-		use.Needed = min(use.Saved, c.OldestNeeded(true))
+		floor, _ := rn.Group.Floor(topic, 0)
+		use = inputUseAt(c, floor)
 	}
 	return use, s.messages
+}
+
+// inputUseAt returns the use of an input at a checkpoint. A core reads on while its pipeline is
+// suspended, so the position of a pipeline that is behind counts instead of the core's position. Such
+// a pipeline has no saved state either, and replays from its rewind point.
+func inputUseAt(c *eventlog.Checkpoint, floor int64) InputUse {
+	use := InputUse{Position: c.Offset, Saved: floor}
+	for i := range c.Pipelines {
+		if p := &c.Pipelines[i]; p.Lane.Behind {
+			use.Position, use.Saved = min(use.Position, p.Lane.Position), min(use.Saved, p.Rewind)
+		}
+	}
+	use.Needed = min(use.Saved, c.RewindOffset)
+	return use
 }
 
 // SaveInput asks the cores of a topic to save their state, which raises InputUse.Saved to their

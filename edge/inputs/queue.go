@@ -51,6 +51,8 @@ const (
 	tidySoon = 50 * time.Millisecond
 	// stretches is the limit divided by the size of a stretch.
 	stretches = 64
+	// stopTimeout bounds the last deletion, which waits for a sync of what may be a busy SD card.
+	stopTimeout = 15 * time.Second
 )
 
 // settleLocked takes the oldest waiting record out of the queue.
@@ -71,7 +73,7 @@ func (q *queue) run(ctx context.Context) {
 		q.s.o.Logger.Warn("cannot read the input of a module; retrying", "module", q.module, "input", q.input, "err", err)
 		pause.For(ctx, retryDelay)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
 	if _, piped := q.progress(); !piped {
 		if err := q.deleteBefore(ctx, q.position()); err != nil {

@@ -79,7 +79,8 @@ func New(o Options) *Service {
 	return s
 }
 
-// Refresh makes the service look for input topics that were created. It does not wait.
+// Refresh makes the service look for input topics that were created, and for inputs that a pipeline
+// has begun or ceased to read. It does not wait.
 func (s *Service) Refresh() { signal(s.refresh) }
 
 // Run follows the input topics until ctx ends, and then records the positions of the modules.
@@ -91,6 +92,9 @@ func (s *Service) Run(ctx context.Context) {
 			}
 			pause.For(ctx, retryDelay)
 			continue
+		}
+		for _, q := range s.queues {
+			signal(q.wake)
 		}
 		select {
 		case <-s.refresh:

@@ -288,8 +288,9 @@ func TestAModuleThatNeverAnswersLosesOnlyItsOwnMessages(t *testing.T) {
 	}
 	var in Input
 	r.await("the limit to hold", func() bool {
+		late := r.input("late") // until its messages are counted, the other input keeps too many
 		in = r.input("stuck")
-		return in.Waiting+in.Dropped["store_full"] == total && in.WaitingBytes+r.input("late").WaitingBytes <= limit && r.logStart("stuck") >= total-in.Waiting
+		return late.Waiting == 100 && in.Waiting+in.Dropped["store_full"] == total && in.WaitingBytes+late.WaitingBytes <= limit && r.logStart("stuck") >= total-in.Waiting
 	})
 	if in.WaitingBytes < limit/2 || len(stuck.got) > maxFlight {
 		t.Errorf("%+v, and %d messages were sent", in, len(stuck.got))
@@ -346,6 +347,19 @@ func TestThePipelinesInputIsKeptForItsWindowsWithinTheLimit(t *testing.T) {
 	r.route("m", 500, 2000)
 	r.await("the end of a pipeline that does not read", func() bool {
 		in := r.input("m")
-		return p.ended.Load() && in.WaitingBytes <= 10_000 && in.Delivered+in.Waiting+in.Dropped["store_full"] == 2000
+		return p.ended.Load() && in.WaitingBytes <= 10_000 && r.logStart("m") > 1300 && in.Delivered+in.Waiting+in.Dropped["store_full"] == 2000
 	})
+}
+
+func TestWhatARemovedPipelineHasReadIsDeleted(t *testing.T) {
+	p := &fakePipeline{}
+	r := newRig(t, Options{Pipelines: p})
+	p.position.Store(100)
+	p.saved.Store(20)
+	p.needed.Store(20)
+	r.route("m", 0, 100)
+	r.await("the pipeline to read its input", func() bool { return r.logStart("m") == 20 && r.input("m").Delivered == 100 })
+	p.ended.Store(true)
+	r.Refresh()
+	r.await("the deletion of what the pipeline had kept", func() bool { return r.logStart("m") == 100 })
 }

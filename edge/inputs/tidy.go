@@ -97,18 +97,33 @@ func (q *queue) tidyPiped(ctx context.Context, p Progress) (again time.Duration,
 	}
 	s.mu.Lock()
 	head, short, overrun := q.head, q.keepsTooMuchLocked(), q.waitingBytes > 2*s.o.MaxBytes
-	if short || q.waiting > 0 {
+	if short || q.waiting > 0 || head > p.Position { // the last holds while a pipeline starts or ends
 		again = s.tidyEvery
 	}
 	s.mu.Unlock()
 	switch {
 	case overrun:
-		return again, s.o.Pipelines.Overrun(ctx, q.module)
+		return again, q.overrun(ctx)
 	case short:
 		s.o.Pipelines.Save(q.topic, p.Position)
 		return again, q.deleteBefore(ctx, min(head, p.Saved))
 	}
 	return again, q.deleteBefore(ctx, min(head, p.Needed))
+}
+
+// overrun ends the pipeline and drops all that it has not read. Keeping the newer records would not
+// help: after a suspension, the module's next pipeline begins at the end of the topic. A later tidy
+// deletes the records, when the pipeline has let go of them.
+func (q *queue) overrun(ctx context.Context) error {
+	if err := q.s.o.Pipelines.Overrun(ctx, q.module); err != nil {
+		return err
+	}
+	return q.walk(ctx, func(r *eventlog.Record) bool {
+		q.s.mu.Lock()
+		defer q.s.mu.Unlock()
+		q.settleLocked(r.Offset, forward.Size(r), full)
+		return true
+	})
 }
 
 // walk calls visit for the waiting records, oldest first, until it returns false.

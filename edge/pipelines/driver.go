@@ -36,8 +36,8 @@ type Options struct {
 	Dir      string // for the cached files
 	// File downloads a file from the hub.
 	File func(ctx context.Context, sha256 string) (io.ReadCloser, error)
-	// InputsCreated is called when the topics of inputs may have been created.
-	InputsCreated func()
+	// InputsChanged is called when the topics of inputs may have been created, or have lost their reader.
+	InputsChanged func()
 	// OutputBytes limits the rows that wait in one output of a module that is stopped.
 	OutputBytes int64
 	// CheckEvery is how often the state of a running pipeline is checked; 0 means 3 seconds.
@@ -140,7 +140,7 @@ func (d *Driver) apply(ctx context.Context, def *pipeline.Definition) error {
 	if err := d.o.Log.EnsureTopics(ctx, topics...); err != nil {
 		return err
 	}
-	d.o.InputsCreated()
+	d.o.InputsChanged()
 	if err := d.o.Runner.ApplyPipelines(ctx, audit, *def); err != nil {
 		return err
 	}
@@ -175,6 +175,7 @@ func (d *Driver) Remove(ctx context.Context, module string) error {
 }
 
 func (d *Driver) deletePipeline(ctx context.Context, name string) error {
+	defer d.o.InputsChanged()
 	if err := d.o.Runner.DeletePipeline(ctx, name, audit); !errors.Is(err, streams.ErrNoPipeline) {
 		return err
 	}
@@ -230,11 +231,11 @@ func (d *Driver) Overrun(ctx context.Context, module string) error {
 	if err := d.deletePipeline(ctx, pipelineName(module)); err != nil {
 		return err
 	}
-	d.o.Logger.Warn("a pipeline module cannot keep up with its input; dropping its open windows and its oldest messages", "module", module)
+	d.o.Logger.Warn("a pipeline module cannot keep up with its input; dropping its open windows and its unread messages", "module", module)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if i := d.instances[module]; i != nil {
-		i.end(errors.New("the query cannot keep up with its input, and has lost its open windows; simplify the query, route fewer messages to it, or raise edge.store_bytes"))
+		i.end(errors.New("the query cannot keep up with its input, and has lost its open windows and unread messages; simplify the query, route fewer messages to it, or raise edge.store_bytes"))
 	}
 	return nil
 }
