@@ -51,37 +51,40 @@ func (s *Service) Status() []Input {
 }
 
 // collector exposes the status as metrics.
-type collector struct {
-	status                             func() []Input
-	waiting, bytes, delivered, dropped *prometheus.Desc
-}
+type collector struct{ status func() []Input }
 
-func newCollector(status func() []Input) *collector {
-	desc := func(name, help string, more ...string) *prometheus.Desc {
-		return prometheus.NewDesc("gemello_edge_input_"+name, help, append([]string{"module", "input"}, more...), nil)
+func newCollector(status func() []Input) *collector { return &collector{status} }
+
+// metricsOf returns new metrics with the values of the inputs, so a removed input leaves no series.
+func metricsOf(inputs []Input) []prometheus.Collector {
+	labels := []string{"module", "input"}
+	waiting := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gemello_edge_input_waiting_messages",
+		Help: "Messages in a module's input that the module has not acknowledged."}, labels)
+	bytes := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gemello_edge_input_waiting_bytes",
+		Help: "Size of the messages in a module's input that the module has not acknowledged."}, labels)
+	delivered := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gemello_edge_input_delivered_total",
+		Help: "Messages of an input that the module has acknowledged."}, labels)
+	dropped := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gemello_edge_input_dropped_total",
+		Help: "Messages of a module's input that were dropped, by reason: expired, store_full, rejected or unreadable."}, []string{"module", "input", "reason"})
+	for _, in := range inputs {
+		waiting.WithLabelValues(in.Module, in.Input).Set(float64(in.Waiting))
+		bytes.WithLabelValues(in.Module, in.Input).Set(float64(in.WaitingBytes))
+		delivered.WithLabelValues(in.Module, in.Input).Add(float64(in.Delivered))
+		for _, o := range []outcome{expired, full, rejected, unreadable} {
+			dropped.WithLabelValues(in.Module, in.Input, string(o)).Add(float64(in.Dropped[string(o)]))
+		}
 	}
-	return &collector{
-		status:    status,
-		waiting:   desc("waiting_messages", "Messages in a module's input that the module has not acknowledged."),
-		bytes:     desc("waiting_bytes", "Size of the messages in a module's input that the module has not acknowledged."),
-		delivered: desc("delivered_total", "Messages of an input that the module has acknowledged."),
-		dropped:   desc("dropped_total", "Messages of a module's input that were dropped, by reason: expired, store_full, rejected or unreadable.", "reason"),
-	}
+	return []prometheus.Collector{waiting, bytes, delivered, dropped}
 }
 
 func (c *collector) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.waiting, c.bytes, c.delivered, c.dropped} {
-		to <- d
+	for _, m := range metricsOf(nil) {
+		m.Describe(to)
 	}
 }
 
 func (c *collector) Collect(to chan<- prometheus.Metric) {
-	for _, in := range c.status() {
-		to <- prometheus.MustNewConstMetric(c.waiting, prometheus.GaugeValue, float64(in.Waiting), in.Module, in.Input)
-		to <- prometheus.MustNewConstMetric(c.bytes, prometheus.GaugeValue, float64(in.WaitingBytes), in.Module, in.Input)
-		to <- prometheus.MustNewConstMetric(c.delivered, prometheus.CounterValue, float64(in.Delivered), in.Module, in.Input)
-		for _, o := range []outcome{expired, full, rejected, unreadable} {
-			to <- prometheus.MustNewConstMetric(c.dropped, prometheus.CounterValue, float64(in.Dropped[string(o)]), in.Module, in.Input, string(o))
-		}
+	for _, m := range metricsOf(c.status()) {
+		m.Collect(to)
 	}
 }
