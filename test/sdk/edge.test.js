@@ -276,7 +276,7 @@ async function runOffline(cell, id) {
       ? client.sendOutputEvent('out', new Message('{}'))
       : client.sendEvent(new Message('{}')));
     client[id.moduleId ? 'onMethod' : 'onDeviceMethod']('echo', (request, response) =>
-      response.send(200, request.payload),
+      response.send(200, request.payload).catch(() => {}),
     );
     const twin = await client.getTwin();
     assert.equal(twin.properties.desired.rate, 5);

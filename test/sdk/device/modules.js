@@ -52,7 +52,7 @@ async function D17(cell) {
   await cell.using(id, async (client) => {
     const ended = new Promise((resolve) => client._transport.once('disconnect', resolve));
     await client.sendEvent(new Message('{}'));
-    await registry.update({ deviceId: id.deviceId, status: 'disabled' });
+    await registry.update({ deviceId: id.deviceId, deviceScope: cell.hub.gateway?.scope, status: 'disabled' });
     await ended;
   });
   await cell.refuses(id, 'the device is disabled');

@@ -20,7 +20,8 @@ async function listen(cell, client, id) {
   if (cell.https) return got;
   const twin = await client.getTwin();
   twin.on('properties.desired', (d) => got.desired.push(d));
-  await cell.onMethod(client, id, 'echo', (request, response) => response.send(200, request.payload));
+  // The caller may have the answer before the client has its acknowledgement, which a broken connection then loses.
+  await cell.onMethod(client, id, 'echo', (request, response) => response.send(200, request.payload).catch(() => {}));
   return got;
 }
 
