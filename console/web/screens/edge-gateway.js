@@ -46,7 +46,12 @@ export function gatewayPanel(signal, redraw) {
           uplink.error && h('div', { class: 'bad' }, uplink.error),
         ),
         h('dt', {}, 'Deployment'),
-        h('dd', {}, deploymentState(deployment), deployment.activity && ` (${deployment.activity})`),
+        h(
+          'dd',
+          {},
+          deploymentState(deployment),
+          deployment.activity && ` (${deployment.activity})`,
+        ),
         h('dt', {}, 'Child devices'),
         h('dd', {}, `${count(children.connected)} of ${count(children.known)} connected`),
         storeFacts(status.backlog, Object.entries(status.dropped)),

@@ -67,7 +67,9 @@ test('the page of an edge device follows its gateway', async (t) => {
   await fact(local, 'Hub', 'Connected');
   await row(local, 'copy', 'running');
   // The gateway offers no page that only a hub can serve, and no change to its copies of devices.
-  const places = await local.locator('header.frame nav a').evaluateAll((all) => all.map((a) => a.hash));
+  const places = await local
+    .locator('header.frame nav a')
+    .evaluateAll((all) => all.map((a) => a.hash));
   ok(places.includes('#/devices') && !places.includes('#/jobs'), places.join());
   for (const place of [...places, '#/devices/pump']) {
     await go(local, place);
