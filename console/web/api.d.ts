@@ -6,6 +6,16 @@ export type Policy = components["schemas"]["Policy"];
 export type IPFilter = components["schemas"]["IPFilter"];
 export type AuditLine = components["schemas"]["AuditLine"];
 export type AuditNext = components["schemas"]["AuditNext"];
+export type CampaignStatus = components["schemas"]["CampaignStatus"];
+export type CampaignRowStatus = components["schemas"]["CampaignRowStatus"];
+export type CampaignRequest = components["schemas"]["CampaignRequest"];
+export type CampaignPlan = components["schemas"]["CampaignPlan"];
+export type CampaignPlanStage = components["schemas"]["CampaignPlanStage"];
+export type CampaignStage = components["schemas"]["CampaignStage"];
+export type CampaignCounts = components["schemas"]["CampaignCounts"];
+export type Campaign = components["schemas"]["Campaign"];
+export type CampaignRow = components["schemas"]["CampaignRow"];
+export type DeviceOffer = components["schemas"]["DeviceOffer"];
 export type Command = components["schemas"]["Command"];
 export type QueuedCommand = components["schemas"]["QueuedCommand"];
 export type Device = components["schemas"]["Device"];
@@ -136,6 +146,128 @@ export interface components {
             next: string;
             /** @description Send this value as `since` to get the next page. */
             since: string;
+        };
+        /** @enum {unknown} */
+        CampaignStatus: "running" | "paused" | "halted" | "completed" | "cancelled";
+        /** @enum {unknown} */
+        CampaignRowStatus: "waiting" | "offered" | "installing" | "succeeded" | "failed" | "unreached" | "skipped" | "cancelled";
+        CampaignRequest: {
+            /** @description The image, as `NAME:VERSION`. */
+            update?: string;
+            /** @description The condition that selects the devices, such as `tags.site = 'a'`, or `*` for all devices. */
+            where: string;
+            /** @description How many devices, or what share, have had the offer by the end of each stage. The default is `5,10%,100%`. */
+            stages?: string;
+            /** @description Halt when more than this percentage of the devices that began have failed. The default is 5, and 0 halts at the first failure. */
+            haltAbovePercent?: number;
+            /** @description The time between stages, such as `30m`. The default is `1h`. */
+            wait?: string;
+            /** @description A device that is still installing after this time has failed. The default is `2h`. */
+            installTime?: string;
+            /** @description An offer that is not begun within this time is withdrawn. The default is `7d`. */
+            offerTime?: string;
+            /** @description The maximum number of offers per second. The default, 0, means no limit. */
+            rate?: number;
+        };
+        CampaignPlan: {
+            /** @description The number of devices that match the condition. */
+            devices: number;
+            stages: components["schemas"]["CampaignPlanStage"][];
+            /** @description The number of devices beyond the last stage, which get no offer. */
+            leftOut: number;
+        };
+        CampaignPlanStage: {
+            /** @description The number of the stage, from 1. */
+            stage: number;
+            /** @description The stage as it was written, such as `5` or `10%`. */
+            target: string;
+            /** @description The number of devices that the stage adds. A stage that adds none is passed over. */
+            size: number;
+            /** @description The number of devices in this stage and all earlier stages. */
+            cumulative: number;
+        };
+        CampaignStage: {
+            /** @description The number of the stage, from 1. */
+            stage: number;
+            /** @description The stage as it was written, such as `5` or `10%`. */
+            target: string;
+            /** @description The number of devices that the stage adds. A stage that adds none is passed over. */
+            size: number;
+            /** @description The number of devices in this stage and all earlier stages. */
+            cumulative: number;
+            counts: components["schemas"]["CampaignCounts"];
+        };
+        /** @description The number of devices with each status. */
+        CampaignCounts: {
+            waiting: number;
+            offered: number;
+            installing: number;
+            succeeded: number;
+            failed: number;
+            unreached: number;
+            skipped: number;
+            cancelled: number;
+        };
+        Campaign: {
+            id: string;
+            update: {
+                name: string;
+                version: string;
+                size: number;
+                sha256: string;
+            };
+            where: string;
+            haltAbovePercent: number;
+            wait: string;
+            installTime: string;
+            offerTime: string;
+            /** @description The maximum number of offers per second. 0 means no limit. */
+            rate: number;
+            status: components["schemas"]["CampaignStatus"];
+            /** @description Why the campaign has halted. */
+            reason?: string;
+            /** @description What a running campaign waits for. */
+            waitingFor?: string;
+            /** @description The number of the current stage, from 1. */
+            stage: number;
+            /** Format: date-time */
+            created: string;
+            /** Format: date-time */
+            ended?: string;
+            /** @description The number of devices that the campaign has picked. It can still grow just after the campaign is created. */
+            devices: number;
+            counts: components["schemas"]["CampaignCounts"];
+            stages: components["schemas"]["CampaignStage"][];
+            /** @description The failed devices by reason, with the most frequent reason first. */
+            failures: {
+                reason: string;
+                devices: number;
+            }[];
+        };
+        CampaignRow: {
+            deviceId: string;
+            status: components["schemas"]["CampaignRowStatus"];
+            /** @description The number of the device's stage, from 1. It is omitted until a stage takes the device. */
+            stage?: number;
+            /** @description The `id` of the offer in the device's twin. */
+            offerId?: number;
+            /** @description The device's last detail, or the hub's reason for the status. */
+            detail?: string;
+            /** Format: date-time */
+            offered?: string;
+            /** Format: date-time */
+            began?: string;
+            /** Format: date-time */
+            ended?: string;
+        };
+        DeviceOffer: {
+            /** @description The `id` of the offer in the device's twin. */
+            id: number;
+            campaign: string;
+            name: string;
+            version: string;
+            status: components["schemas"]["CampaignRowStatus"];
+            detail?: string;
         };
         Command: {
             body?: string;
