@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"sync"
 
 	"github.com/Azure/go-amqp"
 )
@@ -14,6 +15,8 @@ type amqpClient struct {
 	conn            *amqp.Conn
 	events, answers *amqp.Sender
 	calls           *amqp.Receiver
+	twinRequests    *amqp.Sender
+	twinMessages    *amqp.Receiver
 	ended           chan struct{}
 }
 
@@ -29,6 +32,13 @@ func (d *simulated) signInAMQP(ctx context.Context, conn net.Conn) (_ client, er
 	}
 	go func() {
 		defer close(c.ended)
+		var twin sync.WaitGroup
+		defer twin.Wait()
+		twin.Go(func() {
+			defer c.conn.Close()
+			for c.receiveTwin(d.installer) == nil {
+			}
+		})
 		defer c.conn.Close() // the hub ends the links of a device, and leaves the connection
 		for c.answer() == nil {
 			d.fleet.answered.Add(1)
@@ -52,8 +62,46 @@ func (c *amqpClient) attach(ctx context.Context, d *simulated) error {
 	if c.answers, err = s.NewSender(ctx, device+"/methods/devicebound", nil); err != nil {
 		return err
 	}
-	c.calls, err = s.NewReceiver(ctx, device+"/methods/devicebound", &amqp.ReceiverOptions{Credit: receiveMax})
-	return err
+	if c.calls, err = s.NewReceiver(ctx, device+"/methods/devicebound", &amqp.ReceiverOptions{Credit: receiveMax}); err != nil {
+		return err
+	}
+	if c.twinRequests, err = s.NewSender(ctx, device+"/twin", nil); err != nil {
+		return err
+	}
+	if c.twinMessages, err = s.NewReceiver(ctx, device+"/twin", &amqp.ReceiverOptions{Credit: receiveMax}); err != nil {
+		return err
+	}
+	return c.sendTwin(ctx, "subscribe", amqp.Annotations{"operation": "PUT", "resource": "/notifications/twin/properties/desired"}, nil)
+}
+
+func (c *amqpClient) sendTwinRequest(ctx context.Context, requestID string, patch []byte) error {
+	if patch == nil {
+		return c.sendTwin(ctx, requestID, amqp.Annotations{"operation": "GET"}, nil)
+	}
+	return c.sendTwin(ctx, requestID, amqp.Annotations{"operation": "PATCH", "resource": "/properties/reported"}, patch)
+}
+
+// sendTwin sends a twin request (azure-iot-wire 4.3).
+func (c *amqpClient) sendTwin(ctx context.Context, requestID string, operation amqp.Annotations, body []byte) error {
+	m := amqp.NewMessage(body)
+	m.Annotations, m.Properties = operation, &amqp.MessageProperties{CorrelationID: requestID}
+	return c.twinRequests.Send(ctx, m, nil)
+}
+
+// receiveTwin waits for a twin response or a change of desired properties, and passes it to the installer.
+func (c *amqpClient) receiveTwin(in *installer) error {
+	m, err := c.twinMessages.Receive(context.Background(), nil)
+	if err != nil {
+		return err
+	}
+	if status, isResponse := m.Annotations["status"].(int32); isResponse && m.Properties != nil {
+		in.responded(twinResponse{fmt.Sprint(m.Properties.CorrelationID), int(status), m.GetData()})
+	} else {
+		in.desiredChanged(m.GetData())
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
+	defer cancel()
+	return c.twinMessages.AcceptMessage(ctx, m)
 }
 
 // putToken is azure-iot-wire 4.2.

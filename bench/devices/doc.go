@@ -8,6 +8,9 @@
 // The devices are created through the registry, or they register with the provisioning service as
 // members of an [Enrollment].
 //
+// Every device answers the update offers in its twin, without downloading the image.
+// [Options.FailUpdates] makes a share of the updates fail.
+//
 // A device sends its next message only after the previous message was acknowledged. While it
 // waits, a few due messages are queued, and the rest are skipped and counted, so memory stays
 // bounded. Run returns after every connection is closed.

@@ -38,6 +38,7 @@ type fleet struct {
 	connected                         atomic.Int64
 	acked, failed, behind, reconnects atomic.Int64
 	answered                          atomic.Int64 // direct methods
+	offers, failedUpdates             atomic.Int64
 	registered, elsewhere             atomic.Int64
 }
 
@@ -45,6 +46,7 @@ func (f *fleet) stats(now time.Time) Stats {
 	s := Stats{
 		Connected: int(f.connected.Load()), Acked: f.acked.Load(), Failed: f.failed.Load(),
 		Behind: f.behind.Load(), Reconnect: f.reconnects.Load(), Methods: f.answered.Load(),
+		Offers: f.offers.Load(), FailedUpdates: f.failedUpdates.Load(),
 		Registered: int(f.registered.Load()), Elsewhere: int(f.elsewhere.Load()),
 	}
 	if !f.started.IsZero() {

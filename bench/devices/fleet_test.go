@@ -41,6 +41,7 @@ type testHub struct {
 	sessions map[string]ingest.Session
 	ready    map[string]bool // subscribed to methods
 	answers  []string        // of methods
+	twins    map[string]*testTwin
 	connects int
 	messages []message
 	readOnly bool // the policy has no registry rights
@@ -176,9 +177,22 @@ func (l *testLink) Publish(m ingest.Message, done func(error)) {
 		done(nil)
 	}
 }
-func (l *testLink) Twin(done func([]byte, error)) { done(nil, ingest.ErrInvalid) }
-func (l *testLink) PatchReported(_ []byte, _ int64, done func(int64, error)) {
-	done(0, ingest.ErrInvalid)
+func (l *testLink) Twin(done func([]byte, error)) {
+	l.hub.mu.Lock()
+	twin := l.hub.twinOf(l.device)
+	twin.reads++
+	body := fmt.Sprintf(`{"desired":%s,"reported":%s}`, twin.desired, twin.reported)
+	l.hub.changed.Broadcast()
+	l.hub.mu.Unlock()
+	done([]byte(body), nil)
+}
+func (l *testLink) PatchReported(patch []byte, _ int64, done func(int64, error)) {
+	l.hub.mu.Lock()
+	twin := l.hub.twinOf(l.device)
+	twin.reported, twin.reports = string(patch), append(twin.reports, string(patch))
+	l.hub.changed.Broadcast()
+	l.hub.mu.Unlock()
+	done(1, nil)
 }
 func (l *testLink) Settle(string, device.Outcome, func(error)) {}
 func (l *testLink) MethodResponse(rid string, status int, body []byte) {
@@ -190,7 +204,9 @@ func (l *testLink) MethodResponse(rid string, status int, body []byte) {
 func (l *testLink) Ready(f ingest.Feature, on bool) {
 	l.hub.mu.Lock()
 	defer l.hub.mu.Unlock()
-	l.hub.ready[l.device] = on && f == ingest.FeatureMethods
+	if f == ingest.FeatureMethods {
+		l.hub.ready[l.device] = on
+	}
 	l.hub.changed.Broadcast()
 }
 func (l *testLink) Resumed() (string, bool)               { return "", false }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
 
 	"github.com/eclipse/paho.golang/packets"
@@ -18,15 +19,19 @@ type mqttClient struct {
 	topic string
 }
 
-// signInMQTT signs the device in and subscribes to direct methods, and a thermostat to its twin.
+// signInMQTT signs the device in and subscribes to direct methods and to its twin.
 func (d *simulated) signInMQTT(ctx context.Context, conn net.Conn) (client, error) {
 	o := d.fleet.o
 	c := &mqttClient{topic: "devices/" + d.id + "/messages/events/%24.ct=application%2Fjson&%24.ce=utf-8"}
+	handlers := []func(paho.PublishReceived) (bool, error){d.answer, d.notifyInstaller}
+	if o.Thermostats {
+		handlers = append(handlers, d.followTwin)
+	}
 	c.conn = paho.NewClient(paho.ClientConfig{
 		ClientID:          d.id,
 		Conn:              packets.NewThreadSafeConn(conn),
 		PacketTimeout:     callTimeout,
-		OnPublishReceived: []func(paho.PublishReceived) (bool, error){d.answer, d.followTwin},
+		OnPublishReceived: handlers,
 	})
 	most := uint16(receiveMax)
 	ack, err := c.conn.Connect(ctx, &paho.Connect{
@@ -44,14 +49,8 @@ func (d *simulated) signInMQTT(ctx context.Context, conn net.Conn) (client, erro
 	default:
 		return nil, fmt.Errorf("the hub rejected the connection with MQTT reason code 0x%02x", ack.ReasonCode)
 	}
-	topics := []paho.SubscribeOptions{{Topic: methodPrefix + "#"}}
-	if o.Thermostats {
-		topics = append(topics, paho.SubscribeOptions{Topic: twinResponses + "#"}, paho.SubscribeOptions{Topic: desiredChanges + "#"})
-	}
-	if _, err = c.conn.Subscribe(ctx, &paho.Subscribe{Subscriptions: topics}); err == nil && o.Thermostats {
-		err = requestTwin(ctx, c.conn)
-	}
-	if err != nil {
+	topics := []paho.SubscribeOptions{{Topic: methodPrefix + "#"}, {Topic: twinResponses + "#"}, {Topic: desiredChanges + "#"}}
+	if _, err := c.conn.Subscribe(ctx, &paho.Subscribe{Subscriptions: topics}); err != nil {
 		c.close()
 		return nil, fmt.Errorf("cannot subscribe to the device's MQTT topics: %w", err)
 	}
@@ -63,11 +62,34 @@ func (c *mqttClient) publish(ctx context.Context, reading []byte) error {
 	return err
 }
 
+func (c *mqttClient) sendTwinRequest(ctx context.Context, requestID string, patch []byte) error {
+	topic := twinRequest
+	if patch != nil {
+		topic = reportedRequest
+	}
+	_, err := c.conn.Publish(ctx, &paho.Publish{Topic: topic + requestID, Payload: patch})
+	return err
+}
+
 func (c *mqttClient) done() <-chan struct{} { return c.conn.Done() }
 
 func (c *mqttClient) close() {
 	_ = c.conn.Disconnect(&paho.Disconnect{}) // the connection may be gone already
 	<-c.conn.Done()
+}
+
+// notifyInstaller passes twin responses and changes of desired properties to the installer.
+func (d *simulated) notifyInstaller(m paho.PublishReceived) (bool, error) {
+	if strings.HasPrefix(m.Packet.Topic, desiredChanges) {
+		d.installer.desiredChanged(m.Packet.Payload)
+		return true, nil
+	}
+	var status, requestID int
+	if _, err := fmt.Sscanf(m.Packet.Topic, twinResponses+"%d/?$rid=%d", &status, &requestID); err != nil {
+		return false, nil // the other requests of a thermostat have no numeric ID
+	}
+	d.installer.responded(twinResponse{strconv.Itoa(requestID), status, m.Packet.Payload})
+	return true, nil
 }
 
 // answer echoes the payload of a direct method with status 200. It ignores other messages.

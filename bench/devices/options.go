@@ -61,6 +61,11 @@ type Options struct {
 	// Thermostats makes the devices follow their desired properties and report them back, and
 	// delays a few readings. It requires MQTT.
 	Thermostats bool
+	// FailUpdates is the percentage of update offers that fail, from 0 to 100. The failures are
+	// spread evenly over the offers, in the order in which the devices receive them.
+	FailUpdates int
+	// FailSilently makes a device whose update fails report nothing after "installing".
+	FailSilently bool
 	// Report is called with the figures every ReportEvery, from Run's
 	// goroutine; nil: never.
 	Report      func(Stats)
@@ -80,6 +85,9 @@ type Stats struct {
 	Behind    int64 // messages left out because their device still waited
 	Reconnect int64 // connections after a device's first
 	Methods   int64 // direct methods answered
+
+	Offers        int64 // update offers that the devices have received
+	FailedUpdates int64 // of these, the offers that fail
 
 	Registered int // devices that have registered
 	Elsewhere  int // of these, the devices that were assigned to another hub and do not connect
@@ -126,6 +134,8 @@ func (o *Options) ensureDefaults() error {
 		return fmt.Errorf("%w: invalid number of devices %d; use 1 or more", ErrOptions, o.Devices)
 	case !(o.Rate > 0 && o.Rate <= 1e7):
 		return fmt.Errorf("%w: invalid rate %g; use more than 0 and at most 1e7 messages per second", ErrOptions, o.Rate)
+	case o.FailUpdates < 0 || o.FailUpdates > 100:
+		return fmt.Errorf("%w: invalid percentage of failing updates %d; use 0 to 100", ErrOptions, o.FailUpdates)
 	case c.HostName == "":
 		return fmt.Errorf("%w: a connection string is required", ErrOptions)
 	case c.Key.IsZero() && c.Signature == "":

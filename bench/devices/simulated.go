@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
@@ -24,6 +25,9 @@ const (
 type client interface {
 	// publish returns when the hub has acknowledged.
 	publish(ctx context.Context, reading []byte) error
+	// sendTwinRequest asks for the twin if patch is nil, and otherwise patches the reported
+	// properties. The response goes to the device's installer.
+	sendTwinRequest(ctx context.Context, requestID string, patch []byte) error
 	// done is closed when the connection has ended.
 	done() <-chan struct{}
 	// close says goodbye and waits for done.
@@ -41,14 +45,15 @@ type simulated struct {
 	sky    *weather
 	seq    int64
 	delay  *delayer // nil: readings are sent at once
-	// firmware is the version that a thermostat reports until another version is desired.
-	firmware string
-	client   client          // nil: not connected
-	lives    context.Context // ends with the connection
+	// firmware is the version that a thermostat reports until another version is desired or installed.
+	firmware  string
+	installer *installer
+	client    client          // nil: not connected
+	lives     context.Context // ends with the connection
 }
 
 func newSimulated(f *fleet, number int, id string, key credential.Key, policy string) *simulated {
-	d := &simulated{fleet: f, id: id, key: key, policy: policy, due: make(chan struct{}, maxDue), sky: newWeather(number)}
+	d := &simulated{fleet: f, id: id, key: key, policy: policy, due: make(chan struct{}, maxDue), sky: newWeather(number), installer: newInstaller(f)}
 	d.sky.site = f.o.siteOf(number)
 	if f.o.Thermostats {
 		d.delay, d.firmware = newDelayer(number), "1.4.2"
@@ -131,7 +136,10 @@ func (d *simulated) sendOn(ctx context.Context, lost <-chan struct{}) error {
 	// The library waits its whole time for acknowledgements that a lost connection can't
 	// bring.
 	connected, end := context.WithCancel(ctx)
+	var installs sync.WaitGroup
+	defer installs.Wait()
 	defer end()
+	installs.Go(func() { d.installer.run(connected, d.client) })
 	go func() {
 		defer end()
 		select {

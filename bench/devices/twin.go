@@ -15,23 +15,27 @@ const (
 	twinResponses   = "$iothub/twin/res/"
 	twinDocument    = twinResponses + "200/"
 	desiredChanges  = "$iothub/twin/PATCH/properties/desired/"
-	twinRequest     = "$iothub/twin/GET/?$rid=get"
-	reportedRequest = "$iothub/twin/PATCH/properties/reported/?$rid=report"
+	twinRequest     = "$iothub/twin/GET/?$rid="
+	reportedRequest = "$iothub/twin/PATCH/properties/reported/?$rid="
 )
 
 // TargetTemperature is the desired property that a device with [Options.Thermostats] heats or
 // cools towards.
 const TargetTemperature = "targetTemperature"
 
+// firmwareProperty is the reported property in which a thermostat names its version.
+const firmwareProperty = "firmware"
+
 // requestTwin asks the hub for the device's twin; followTwin receives the response.
 func requestTwin(ctx context.Context, c *paho.Client) error {
-	_, err := c.Publish(ctx, &paho.Publish{Topic: twinRequest})
+	_, err := c.Publish(ctx, &paho.Publish{Topic: twinRequest + "get"})
 	return err
 }
 
-// followTwin applies the desired properties and reports them back. After a change it reads the
-// whole twin again instead of applying the patch, so that one code path also catches up with the
-// changes that the device missed while it was offline.
+// followTwin applies the desired properties and reports them back. It first sees the twin that the
+// installer reads on each new connection. After a change it reads the whole twin again instead of
+// applying the patch, so that one code path also catches up with the changes that the device missed
+// while it was offline.
 func (d *simulated) followTwin(m paho.PublishReceived) (bool, error) {
 	changed := strings.HasPrefix(m.Packet.Topic, desiredChanges)
 	if !changed && !strings.HasPrefix(m.Packet.Topic, twinDocument) {
@@ -51,17 +55,21 @@ func (d *simulated) followTwin(m paho.PublishReceived) (bool, error) {
 	} else {
 		d.sky.target.Store(nil)
 	}
-	state := map[string]any{"firmware": d.firmware}
+	if answer, _ := twin.Reported[updateProperty].(map[string]any); answer["status"] == succeeded {
+		d.firmware, _ = answer["version"].(string)
+	}
+	state := map[string]any{firmwareProperty: d.firmware}
 	for name, value := range twin.Desired {
 		state[name] = value
 	}
 	patch := mergePatch(twin.Reported, state)
+	delete(patch, updateProperty) // the installer answers offers
 	if len(patch) == 0 {
 		return true, nil
 	}
 	body, err := json.Marshal(patch)
 	if err == nil {
-		_, err = m.Client.Publish(ctx, &paho.Publish{Topic: reportedRequest, Payload: body})
+		_, err = m.Client.Publish(ctx, &paho.Publish{Topic: reportedRequest + "report", Payload: body})
 	}
 	return true, err
 }

@@ -30,7 +30,7 @@ func newSimulateCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate",
 		Short: "Run simulated devices that send telemetry and answer direct methods",
-		Long:  "Run simulated devices until you press Ctrl-C. They send temperature and humidity readings over MQTT\nor AMQP, and answer every direct method by echoing its payload.\n\nDevices that do not exist yet are created. By default they connect to the node that --data or\n--admin selects; use --hub to connect them to any hub by its connection string.\n\nWith --enrollment-group, the devices register with the provisioning service instead of being\ncreated, over the same protocol. A device that is assigned to another hub does not connect.",
+		Long:  "Run simulated devices until you press Ctrl-C. They send temperature and humidity readings over MQTT\nor AMQP, and answer every direct method by echoing its payload. They also report success for\nevery update that a campaign offers, without downloading it, unless you set --fail-updates.\n\nDevices that do not exist yet are created. By default they connect to the node that --data or\n--admin selects; use --hub to connect them to any hub by its connection string.\n\nWith --enrollment-group, the devices register with the provisioning service instead of being\ncreated, over the same protocol. A device that is assigned to another hub does not connect.",
 		Args:  cobra.NoArgs,
 	}
 	f := addAdminFlags(a, cmd)
@@ -47,6 +47,8 @@ func newSimulateCmd(a *app) *cobra.Command {
 	fs.StringVar(&o.Protocol, "protocol", devices.MQTT, "protocol that the devices use: mqtt or amqp")
 	fs.StringVar(&o.AMQP, "amqp", "", "address (host:port) for AMQP over TLS (default: the hub's host name and port 5671)")
 	fs.StringVar(&o.HTTPS, "https", "", "address (host:port) of the service REST API (default: the hub's host name and port 443)")
+	fs.IntVar(&o.FailUpdates, "fail-updates", 0, "percentage of update offers that fail, spread evenly in the order of their arrival")
+	fs.BoolVar(&o.FailSilently, "fail-silently", false, "with --fail-updates, a failing device reports \"installing\" and never reports an outcome")
 	var group devices.Enrollment
 	fs.StringVar(&group.Group, "enrollment-group", "", "enrollment group with symmetric keys in which the devices register before they connect")
 	fs.StringVar(&group.Scope, "id-scope", "", "ID scope with which the devices register; required with --hub (default: the hub's ID scope)")
@@ -58,6 +60,9 @@ func newSimulateCmd(a *app) *cobra.Command {
 		}
 		if err := checkEnrollmentFlags(fs.Changed("enrollment-group"), &group, hub); err != nil {
 			return err
+		}
+		if o.FailSilently && !fs.Changed("fail-updates") {
+			return config.Usagef("simulate: --fail-silently requires --fail-updates, which says how many updates fail")
 		}
 		if group.Group != "" {
 			o.Enrollment = &group
@@ -175,12 +180,15 @@ func reachable(addr string) string {
 
 func printStats(w io.Writer, asJSON bool, total int, s devices.Stats) {
 	if asJSON {
-		registered := ""
+		optional := ""
 		if s.Registered > 0 {
-			registered = fmt.Sprintf(`,"registered":%d,"elsewhere":%d`, s.Registered, s.Elsewhere)
+			optional = fmt.Sprintf(`,"registered":%d,"elsewhere":%d`, s.Registered, s.Elsewhere)
+		}
+		if s.Offers > 0 {
+			optional += fmt.Sprintf(`,"offers":%d,"failedUpdates":%d`, s.Offers, s.FailedUpdates)
 		}
 		fmt.Fprintf(w, `{"seconds":%.1f,"devices":%d,"connected":%d,"acked":%d,"rate":%.1f,"failed":%d,"behind":%d,"reconnects":%d,"methods":%d%s}`+"\n",
-			s.Elapsed.Seconds(), total, s.Connected, s.Acked, s.Rate(), s.Failed, s.Behind, s.Reconnect, s.Methods, registered)
+			s.Elapsed.Seconds(), total, s.Connected, s.Acked, s.Rate(), s.Failed, s.Behind, s.Reconnect, s.Methods, optional)
 		return
 	}
 	parts := []string{
@@ -194,6 +202,7 @@ func printStats(w io.Writer, asJSON bool, total int, s devices.Stats) {
 	}{
 		{int64(s.Registered), "registered"}, {int64(s.Elsewhere), "assigned to other hubs"},
 		{s.Failed, "failed"}, {s.Behind, "behind"}, {s.Reconnect, "reconnects"}, {s.Methods, "methods answered"},
+		{s.Offers, "updates offered"}, {s.FailedUpdates, "updates failed"},
 	} {
 		if p.n > 0 {
 			parts = append(parts, strconv.FormatInt(p.n, 10)+" "+p.what)
