@@ -17,7 +17,7 @@ LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 export PATH := $(PATH):/usr/local/go/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package image clean
+.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package image clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -50,7 +50,7 @@ test-sdk: build ## Azure's unmodified SDKs against bin/gemello (needs node and n
 test-console: build ## the console's pages in headless Chromium against a node (needs node, npm and chromium)
 	EMBEDDED=1 test/console/run.sh
 
-test-docs: build ## run the README, tutorial, guides and examples as printed (needs Python, node, npm, mosquitto, kcat and PostgreSQL); PAGES=docs/tutorial.md for some
+test-docs: build ## run the README, tutorial, guides and examples as printed (needs Python, node, npm, mosquitto, kcat, PostgreSQL, swupdate, cpio and jq); PAGES=docs/tutorial.md for some
 	test/docs/run.sh $(PAGES)
 
 test-clients: build ## kcat, Python and Java tools against bin/gemello log, az iot hub and Spark against a node, our blob tests against Azurite, those that are installed
@@ -64,6 +64,9 @@ test-image: build ## build the container image and run it with Podman and runc; 
 
 test-modules: build ## run an edge gateway's modules in containers with Podman and runc; rootless unless you are root
 	test/deploy/edge/run.sh
+
+test-swupdate: build ## update devices that run the real SWUpdate and the example program (needs swupdate, cpio, jq and Python); CASES=resume for some
+	test/swupdate/run.sh $(CASES)
 
 test-release: ## the tests as the released binary is built: no tags, no race detector
 	CGO_ENABLED=0 $(GO) test ./...

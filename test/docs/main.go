@@ -31,6 +31,7 @@ var pages = []string{
 	"docs/guides/use-the-results.md",
 	"docs/guides/read-results.md",
 	"docs/guides/bridge-a-broker.md",
+	"docs/guides/updates.md",
 }
 
 // isolation runs its arguments as an ordinary user, in a network that has only a loopback.

@@ -1,0 +1,293 @@
+#!/usr/bin/env bash
+# Updates devices that run the real SWUpdate, and examples/devices/update.py, from a node of
+# bin/gemello. Needs Linux with user namespaces, swupdate (tested with Debian's 2022.12), cpio,
+# openssl, jq and Python with venv.
+#
+#   test/swupdate/run.sh [CASE...]     default: all cases, which are listed at the end
+#
+# GEMELLO  the binary; without it bin/gemello of this checkout, built if absent
+# PYTHON   an interpreter that has examples/requirements.txt; without it they are installed
+# STRICT   1 makes a missing tool a failure
+#
+# The script runs in a private network. The images replace one file in a temporary directory, and
+# SWUpdate runs without a boot loader.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+root=$(cd "$here/../.." && pwd)
+. "$root/test/lib.sh"
+PATH=$PATH:/usr/sbin:/sbin
+
+if [ "${1:-}" != --isolated ]; then
+	for tool in swupdate cpio openssl jq ip python3; do
+		command -v $tool >/dev/null || { left_out "Tests with SWUpdate" "install $tool"; exit 0; }
+	done
+	isolated=(unshare --map-root-user --net)
+	"${isolated[@]}" true || { left_out "Tests with SWUpdate" "they need user namespaces"; exit 0; }
+	find_gemello
+	dir=$(mktemp -d)
+	trap 'rm -rf "$dir"' EXIT
+	if [ -z "${PYTHON:-}" ]; then
+		python3 -m venv "$dir/venv"
+		"$dir/venv/bin/pip" install --quiet --disable-pip-version-check -r "$root/examples/requirements.txt"
+		export PYTHON=$dir/venv/bin/python
+	fi
+	GEMELLO=$(realpath "$GEMELLO")
+	cd "$dir"
+	"${isolated[@]}" "$here/run.sh" --isolated "$@"
+	exit
+fi
+shift
+ip link set lo up
+PATH=$here/bin:$PATH
+export GEMELLO_NODES_DIR= # keeps the node out of the user's list of running nodes
+export no_proxy=localhost NO_PROXY=localhost
+
+node='' client='' device=''
+
+finish() {
+	local status=$?
+	stop_client
+	[ -z "$node" ] || { kill "$node" && wait "$node"; } 2>/dev/null || true
+	if [ $status != 0 ]; then
+		tail -n 30 node.log client.log || true
+		echo "FAIL $device"
+	fi
+}
+trap finish EXIT
+
+gemello() { "$GEMELLO" "$@" --data data; }
+
+# Repeats a command until it succeeds, for about two minutes.
+eventually() {
+	local deadline=$((SECONDS + 120))
+	until "$@" >/dev/null 2>&1; do
+		[ $SECONDS -lt $deadline ] || { echo "timed out: $*"; gemello campaign rows "$device"; exit 1; }
+		sleep 0.2
+	done
+}
+
+start_node() {
+	"$GEMELLO" serve --data data --log.partitions 2 --updates.poll 1s >>node.log 2>&1 &
+	node=$!
+	eventually gemello device list
+}
+
+crash_node() {
+	kill -KILL "$node"
+	wait "$node" 2>/dev/null || true
+	start_node
+}
+
+stop_client() {
+	[ -z "$client" ] || { kill "$client" && wait "$client"; } 2>/dev/null || true
+	client=''
+}
+
+make_certificate() { # NAME [OPTION...]
+	openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj "/CN=$1" -keyout "$1.key" -out "$1.pem" \
+		"${@:2}" 2>/dev/null
+}
+
+# Builds VERSION/firmware.swu, which writes VERSION/firmware.bin to installed.bin, and adds the
+# image to the hub.
+add_image() { # VERSION SIGNER BYTES
+	mkdir "$1"
+	head -c "$3" /dev/urandom >"$1/firmware.bin"
+	cat >"$1/sw-description" <<-END
+		software = {
+		  version = "$1";
+		  hardware-compatibility = ["1.0"];
+		  files = ({
+		    filename = "firmware.bin";
+		    path = "installed.bin";
+		    sha256 = "$(sha256sum "$1/firmware.bin" | cut -c1-64)";
+		  });
+		};
+	END
+	openssl cms -sign -binary -nosmimecap -outform DER -signer "$2.pem" -inkey "$2.key" \
+		-in "$1/sw-description" -out "$1/sw-description.sig"
+	(cd "$1" && printf '%s\n' sw-description sw-description.sig firmware.bin | cpio --quiet -o -H crc >firmware.swu)
+	openssl dgst -sha256 -sign "$2.key" -out "$1/firmware.sig" "$1/firmware.swu"
+	gemello update add board "$1" "$1/firmware.swu" --signature "$1/firmware.sig" >/dev/null
+}
+
+key() { gemello connection-string "$@" | sed 's/.*SharedAccessKey=//'; }
+
+# Starts a campaign for the current device, with the device's name.
+offer() { # VERSION
+	gemello campaign create "$device" --update "board:$1" --where "deviceId = '$device'" --stages 100% --wait 0 >/dev/null
+}
+
+start_swupdate() { # HAWKBIT_OPTIONS [SETTINGS]
+	stop_client
+	cat >swupdate.cfg <<-END
+		globals = { bootloader = "none"; };
+		suricatta = { cafile = "data/pki/ca.pem"; ${2:-} };
+		identify = ({ name = "board"; value = "test"; });
+	END
+	swupdate -v -f swupdate.cfg -k signer.pem -H board:1.0 \
+		-u "-t DEFAULT -u https://localhost -i $device $1" >client.log 2>&1 &
+	client=$!
+}
+
+start_program() {
+	IOTHUB_DEVICE_CONNECTION_STRING=$(gemello connection-string --device "$device") \
+		"$PYTHON" "$root/examples/devices/update.py" signer.pub installed.bin >client.log 2>&1 &
+	client=$!
+}
+
+logged() { grep -aEq "$1" client.log; }
+has_status() { gemello campaign show "$device" --json | jq -e --arg s "$1" '.counts[$s] == 1'; }
+campaign_is() { gemello campaign show "$device" --json | jq -e --arg s "$1" '.status == $s'; }
+twin_has() { gemello twin get "$device" | jq -e ".properties | $1"; }
+# SWUpdate unpacks the image into its /tmp while it downloads.
+downloading() { [ "$(stat -c %s "/proc/$client/root/tmp/firmware.bin")" -gt 1000000 ]; }
+
+# Waits until SWUpdate has installed the image, and restarts SWUpdate as after a successful boot.
+confirm() { # VERSION HAWKBIT_OPTIONS [SETTINGS]
+	eventually logged 'Update successful'
+	cmp installed.bin "$1/firmware.bin"
+	has_status installing >/dev/null
+	start_swupdate "$2 -c 2" "${3:-}"
+	eventually has_status succeeded
+	eventually campaign_is completed
+	eventually twin_has ".reported.gemelloUpdate | .status == \"succeeded\" and .version == \"$1\""
+}
+
+# The device comes from hawkBit, and keeps its token.
+case_token() {
+	local token=Zq3vXw8LkP0aTn5RbYc7HdJ2mGs9FeU4
+	jq -nc --arg id "$device" --arg key $token \
+		'{id: $id, authentication: {type: "sas", symmetricKey: {primaryKey: $key, secondaryKey: $key}}}' |
+		gemello device import >/dev/null
+	start_swupdate "-k $token"
+	eventually twin_has '.reported.gemelloAttributes.board == "test"'
+	offer small
+	confirm small "-k $token"
+}
+
+case_gateway_token() {
+	gemello device create "$device" >/dev/null
+	offer small
+	start_swupdate "-g $(key --policy device)"
+	confirm small "-g $(key --policy device)"
+}
+
+case_certificate() {
+	make_certificate "$device"
+	gemello device create "$device" --thumbprint "$(openssl x509 -in "$device.pem" -outform DER | sha256sum | cut -c1-64)" >/dev/null
+	offer small
+	local settings="sslcert = \"$device.pem\"; sslkey = \"$device.key\";"
+	start_swupdate '' "$settings"
+	confirm small '' "$settings"
+}
+
+case_resume() {
+	gemello device create "$device" >/dev/null
+	offer large
+	start_swupdate "-k $(key --device "$device") -n 8M -r 60 -w 1"
+	eventually downloading
+	crash_node
+	eventually logged 'trying resume after [1-9]'
+	confirm large "-k $(key --device "$device")"
+}
+
+case_other_signer() {
+	gemello device create "$device" >/dev/null
+	offer foreign
+	start_swupdate "-k $(key --device "$device")"
+	eventually has_status failed
+	eventually campaign_is halted
+	logged 'Signature verification failed'
+	eventually twin_has '.reported.gemelloUpdate | .status == "failed" and (.detail | length > 0)'
+	[ ! -e installed.bin ]
+}
+
+# The new firmware does not work, and the device returns to the old firmware.
+case_failed_boot() {
+	gemello device create "$device" >/dev/null
+	offer small
+	start_swupdate "-k $(key --device "$device")"
+	eventually logged 'Update successful'
+	start_swupdate "-k $(key --device "$device") -c 3"
+	eventually has_status failed
+}
+
+case_cancel() {
+	gemello device create "$device" >/dev/null
+	offer large
+	start_swupdate "-k $(key --device "$device") -n 1M"
+	eventually downloading
+	gemello campaign cancel "$device" >/dev/null
+	eventually logged 'Acknowledging cancelled update'
+	eventually has_status cancelled
+	[ ! -e installed.bin ]
+	# The cancellation must not block the next campaign.
+	gemello campaign create "$device-again" --update board:small --where "deviceId = '$device'" >/dev/null
+	eventually logged 'Update successful'
+	cmp installed.bin small/firmware.bin
+}
+
+# The program is idle when the node crashes, and gets the offer after it has reconnected.
+case_program() {
+	gemello device create "$device" >/dev/null
+	start_program
+	eventually twin_connected
+	crash_node
+	offer small
+	eventually has_status succeeded
+	cmp installed.bin small/firmware.swu
+}
+twin_connected() { gemello twin get "$device" | jq -e '.connectionState == "Connected"'; }
+
+# Offers the small image, and leaves the first bytes of FILE as an interrupted download.
+offer_with_part() { # FILE
+	gemello device create "$device" >/dev/null
+	offer small
+	eventually twin_has .desired.gemelloUpdate.id
+	head -c 50000 "$1" >"installed.bin.$(twin_has .desired.gemelloUpdate.id).part"
+}
+
+case_program_resume() {
+	offer_with_part small/firmware.swu
+	start_program
+	eventually has_status succeeded
+	cmp installed.bin small/firmware.swu
+}
+
+# This case also shows that the program continues a download instead of starting again.
+case_program_wrong_hash() {
+	offer_with_part /dev/zero
+	start_program
+	eventually twin_has '.reported.gemelloUpdate | .status == "failed" and (.detail | contains("SHA-256"))'
+	[ ! -e installed.bin ]
+}
+
+case_program_other_signer() {
+	gemello device create "$device" >/dev/null
+	offer foreign
+	start_program
+	eventually twin_has '.reported.gemelloUpdate | .status == "failed" and (.detail | contains("trusted key"))'
+	eventually has_status failed
+	[ ! -e installed.bin ]
+}
+
+for name in signer stranger; do
+	make_certificate $name -addext keyUsage=digitalSignature -addext extendedKeyUsage=emailProtection
+done
+openssl pkey -in signer.key -pubout -out signer.pub
+# Without updates.signers, the hub accepts the stranger's image, so the device has to reject it.
+start_node
+add_image small signer 100000
+add_image foreign stranger 100000
+add_image large signer 80000000 # much more than the socket buffers hold
+
+[ $# != 0 ] || set -- token gateway_token certificate resume other_signer failed_boot cancel \
+	program program_resume program_wrong_hash program_other_signer
+for device; do
+	began=$SECONDS
+	rm -f installed.bin
+	"case_$device"
+	stop_client
+	echo "ok    $device ($((SECONDS - began)) s)"
+done
