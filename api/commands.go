@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/base64"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -30,50 +28,16 @@ type Commands interface {
 // maxCommandBody holds the greatest command as base64 in JSON.
 const maxCommandBody = 2*device.MaxCommandBytes + 16<<10
 
-// commandInput is a command as the admin API takes it.
-type commandInput struct {
-	Body            string            `json:"body"`
-	BodyBase64      string            `json:"bodyBase64"`
-	MessageID       string            `json:"messageId"`
-	CorrelationID   string            `json:"correlationId"`
-	UserID          string            `json:"userId"`
-	ContentType     string            `json:"contentType"`
-	ContentEncoding string            `json:"contentEncoding"`
-	Ack             string            `json:"ack"`
-	Expiry          *time.Time        `json:"expiry"`
-	Properties      map[string]string `json:"properties"`
-}
-
-// command builds the request that queues the command.
-func (in *commandInput) command(ref device.Ref) (none device.NewCommand, err error) {
-	m := device.CommandMessage{
-		Body: []byte(in.Body), MessageID: in.MessageID, CorrelationID: in.CorrelationID, UserID: in.UserID,
-		ContentType: in.ContentType, ContentEncoding: in.ContentEncoding, Expires: in.Expiry, Properties: in.Properties,
-	}
-	if in.BodyBase64 != "" {
-		if in.Body != "" {
-			return none, fmt.Errorf("%w: body and bodyBase64 cannot be used together", device.ErrArgument)
-		}
-		if m.Body, err = base64.StdEncoding.DecodeString(in.BodyBase64); err != nil {
-			return none, fmt.Errorf("%w: bodyBase64 is not valid base64", device.ErrArgument)
-		}
-	}
-	if m.Ack, err = device.ParseAck(in.Ack); err != nil {
-		return none, err
-	}
-	return m.To(ref)
-}
-
 func (a *Admin) sendCommand(ctx context.Context, c *rest.Call) error {
 	ref, err := adminRef(c)
 	if err != nil {
 		return err
 	}
-	var in commandInput
+	var in device.CommandInput
 	if err := c.Decode(maxCommandBody, &in); err != nil {
 		return err
 	}
-	cmd, err := in.command(ref)
+	cmd, err := in.To(ref)
 	if err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func (s *Service) jobRoutes(c *rest.Call) map[string]operation {
 }
 
 func (s *Service) createJob(ctx context.Context, c *rest.Call) error {
-	return createJob(ctx, c, s.jobs, c.Path[2])
+	return createJob(ctx, c, s.azureJobs(), c.Path[2])
 }
 
 func (a *Admin) createJob(ctx context.Context, c *rest.Call) error {
@@ -70,7 +70,7 @@ func createJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
 }
 
 func (s *Service) getJob(ctx context.Context, c *rest.Call) error {
-	return getJob(ctx, c, s.jobs, c.Path[2])
+	return getJob(ctx, c, s.azureJobs(), c.Path[2])
 }
 
 func (a *Admin) getJob(ctx context.Context, c *rest.Call) error {
@@ -86,7 +86,7 @@ func getJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
 }
 
 func (s *Service) cancelJob(ctx context.Context, c *rest.Call) error {
-	return cancelJob(ctx, c, s.jobs, c.Path[2])
+	return cancelJob(ctx, c, s.azureJobs(), c.Path[2])
 }
 
 func (a *Admin) cancelJob(ctx context.Context, c *rest.Call) error {
@@ -112,7 +112,9 @@ func replyJob(c *rest.Call, v *device.JobView, err error) error {
 	return c.Reply(http.StatusOK, b)
 }
 
-func (s *Service) listJobs(ctx context.Context, c *rest.Call) error { return listJobs(ctx, c, s.jobs) }
+func (s *Service) listJobs(ctx context.Context, c *rest.Call) error {
+	return listJobs(ctx, c, s.azureJobs())
+}
 
 func (a *Admin) listJobs(ctx context.Context, c *rest.Call) error { return listJobs(ctx, c, a.o.Jobs) }
 
@@ -169,13 +171,13 @@ func listJobs(ctx context.Context, c *rest.Call, jobs Jobs) error {
 
 // jobFilter reads a type and status of jobs; clients spell some in other ways.
 func jobFilter(kind, status string) (t device.JobType, s device.JobStatus, err error) {
-	for _, known := range []device.JobType{device.JobTwin, device.JobMethod} {
+	for _, known := range []device.JobType{device.JobTwin, device.JobMethod, device.JobMessage} {
 		if strings.EqualFold(kind, string(known)) {
 			t = known
 		}
 	}
 	if kind != "" && t == "" && !strings.EqualFold(kind, "unknown") {
-		return "", "", fmt.Errorf("%w: jobType must be %s or %s, not %.40q", device.ErrArgument, device.JobTwin, device.JobMethod, kind)
+		return "", "", fmt.Errorf("%w: jobType must be %s, %s or (in the admin API) %s, not %.40q", device.ErrArgument, device.JobTwin, device.JobMethod, device.JobMessage, kind)
 	}
 	switch status = strings.ToLower(status); status {
 	case "finished":

@@ -51,7 +51,7 @@ func await(ctx context.Context, c *rest.Call, q Queries) error {
 }
 
 func (s *Service) query(ctx context.Context, c *rest.Call) error {
-	return answerQuery(ctx, c, s.queries, s.sealer, func(q *query.Query) error {
+	return answerQuery(ctx, c, s.queries, s.sealer, false, func(q *query.Query) error {
 		return followQuery(ctx, c, s.live, s.Heartbeat, q, func() error {
 			if s.accepts != nil && !s.accepts(c.Remote()) {
 				return s.Deny("address")
@@ -62,13 +62,14 @@ func (s *Service) query(ctx context.Context, c *rest.Call) error {
 }
 
 func (a *Admin) query(ctx context.Context, c *rest.Call) error {
-	return answerQuery(ctx, c, a.o.Queries, a.o.Sealer, func(q *query.Query) error {
+	return answerQuery(ctx, c, a.o.Queries, a.o.Sealer, true, func(q *query.Query) error {
 		return followQuery(ctx, c, a.o.Live, a.Heartbeat, q, func() error { return access.Revoked(c) })
 	})
 }
 
-// answerQuery answers with a page, or by follow when the client asks for events.
-func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *credential.Sealer, follow func(*query.Query) error) error {
+// answerQuery answers with a page, or by follow when the client asks for events. The rows
+// of message jobs are included only if messageJobs is set.
+func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *credential.Sealer, messageJobs bool, follow func(*query.Query) error) error {
 	if queries == nil {
 		return fmt.Errorf("%w: this node does not serve device queries", rest.ErrNotYet)
 	}
@@ -82,6 +83,7 @@ func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *cre
 	if err != nil {
 		return err
 	}
+	q.MessageJobs = messageJobs
 	if wantsEvents(c.R) {
 		return follow(q)
 	}

@@ -29,7 +29,7 @@ func (s *Service) sendCommand(ctx context.Context, c *rest.Call) error {
 	}
 	in.Body = string(body)
 	return forRef(c, func(ref device.Ref) error {
-		cmd, err := in.command(ref)
+		cmd, err := in.To(ref)
 		if err != nil {
 			return err
 		}
@@ -43,8 +43,8 @@ func (s *Service) sendCommand(ctx context.Context, c *rest.Call) error {
 
 // commandIn reads the properties of a command from headers, which are those that
 // devices get commands with (azure-iot-wire 3).
-func commandIn(h http.Header) (commandInput, error) {
-	in := commandInput{Properties: map[string]string{}}
+func commandIn(h http.Header) (device.CommandInput, error) {
+	in := device.CommandInput{Properties: map[string]string{}}
 	for name, values := range h {
 		name, value := strings.ToLower(name), rest.HeaderText(strings.Join(values, ","))
 		switch name {

@@ -1,6 +1,7 @@
 package device
 
 import (
+	"encoding/base64"
 	"fmt"
 	"maps"
 	"net/url"
@@ -57,6 +58,41 @@ func (m *CommandMessage) To(ref Ref) (NewCommand, error) {
 		return c, fmt.Errorf("%w: the properties have %d bytes when encoded; at most %d are allowed", ErrTooLarge, len(c.Bag), maxCommandBag)
 	}
 	return c, c.Validate()
+}
+
+// CommandInput is the JSON form of a cloud-to-device message in the admin API and in a job.
+type CommandInput struct {
+	Body            string            `json:"body"`
+	BodyBase64      string            `json:"bodyBase64"`
+	MessageID       string            `json:"messageId"`
+	CorrelationID   string            `json:"correlationId"`
+	UserID          string            `json:"userId"`
+	ContentType     string            `json:"contentType"`
+	ContentEncoding string            `json:"contentEncoding"`
+	Ack             string            `json:"ack"`
+	Expiry          *time.Time        `json:"expiry"`
+	Properties      map[string]string `json:"properties"`
+}
+
+// To builds the request that queues the message for a device or module. The error wraps
+// ErrArgument or ErrTooLarge.
+func (in *CommandInput) To(ref Ref) (none NewCommand, err error) {
+	m := CommandMessage{
+		Body: []byte(in.Body), MessageID: in.MessageID, CorrelationID: in.CorrelationID, UserID: in.UserID,
+		ContentType: in.ContentType, ContentEncoding: in.ContentEncoding, Expires: in.Expiry, Properties: in.Properties,
+	}
+	if in.BodyBase64 != "" {
+		if in.Body != "" {
+			return none, fmt.Errorf("%w: body and bodyBase64 cannot be used together", ErrArgument)
+		}
+		if m.Body, err = base64.StdEncoding.DecodeString(in.BodyBase64); err != nil {
+			return none, fmt.Errorf("%w: bodyBase64 is not valid base64", ErrArgument)
+		}
+	}
+	if m.Ack, err = ParseAck(in.Ack); err != nil {
+		return none, err
+	}
+	return m.To(ref)
 }
 
 func escapeBag(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }

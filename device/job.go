@@ -35,6 +35,8 @@ type JobType string
 const (
 	JobTwin   JobType = "scheduleUpdateTwin"
 	JobMethod JobType = "scheduleDeviceMethod"
+	// JobMessage exists only in the admin API, because Azure's clients reject a type that they do not know.
+	JobMessage JobType = "scheduleCloudToDeviceMessage"
 )
 
 // JobStatus is where a job, or a device in it, stands. Clients refuse other
@@ -61,6 +63,7 @@ type Job struct {
 	Type      JobType         `json:"type"`
 	Method    json.RawMessage `json:"cloudToDeviceMethod,omitempty"`
 	Twin      json.RawMessage `json:"updateTwin,omitempty"`
+	Message   json.RawMessage `json:"cloudToDeviceMessage,omitempty"`
 	Condition string          `json:"queryCondition"`
 	Start     time.Time       `json:"startTime"`                 // when it may begin
 	Seconds   int             `json:"maxExecutionTimeInSeconds"` // from Start until its devices are given up
@@ -94,6 +97,7 @@ func ParseJob(id string, body []byte) (Job, error) {
 		Type      JobType         `json:"type"`
 		Method    json.RawMessage `json:"cloudToDeviceMethod"`
 		Twin      json.RawMessage `json:"updateTwin"`
+		Message   json.RawMessage `json:"cloudToDeviceMessage"`
 		Condition *string         `json:"queryCondition"`
 		Start     *string         `json:"startTime"`
 		Seconds   Number          `json:"maxExecutionTimeInSeconds"`
@@ -150,8 +154,15 @@ func ParseJob(id string, body []byte) (Job, error) {
 		j.Method = compactJSON(in.Method)
 		_, err := j.MethodCall()
 		return j, err
+	case JobMessage:
+		if !isObject(in.Message) {
+			return Job{}, fmt.Errorf("%w: a job of type %s requires cloudToDeviceMessage", ErrArgument, j.Type)
+		}
+		j.Message = compactJSON(in.Message)
+		_, err := j.Command(Ref{Device: "any"}, j.Start)
+		return j, err
 	}
-	return Job{}, fmt.Errorf("%w: the job type must be %s or %s, not %q", ErrArgument, JobTwin, JobMethod, clipText(string(j.Type)))
+	return Job{}, fmt.Errorf("%w: the job type must be %s, %s or (in the admin API) %s, not %q", ErrArgument, JobTwin, JobMethod, JobMessage, clipText(string(j.Type)))
 }
 
 func isObject(b json.RawMessage) bool { b = bytes.TrimSpace(b); return len(b) > 0 && b[0] == '{' }

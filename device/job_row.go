@@ -106,6 +106,7 @@ func (v *JobView) AppendJSON(dst []byte) ([]byte, error) {
 		Type      JobType         `json:"type"`
 		Method    json.RawMessage `json:"cloudToDeviceMethod,omitempty"`
 		Twin      json.RawMessage `json:"updateTwin,omitempty"`
+		Send      json.RawMessage `json:"cloudToDeviceMessage,omitempty"`
 		Condition string          `json:"queryCondition"`
 		Rate      int             `json:"maxDevicesPerSecond,omitempty"`
 		Halt      int             `json:"haltAboveFailedPercent,omitempty"`
@@ -114,7 +115,7 @@ func (v *JobView) AppendJSON(dst []byte) ([]byte, error) {
 		Message   string          `json:"statusMessage,omitempty"`
 		Counts    JobCounts       `json:"deviceJobStatistics"`
 	}{
-		v.ID, FormatTime(v.Created), FormatTime(v.Start), optionalTime(v.Ended), v.Seconds, v.Type, v.Method, v.Twin,
+		v.ID, FormatTime(v.Created), FormatTime(v.Start), optionalTime(v.Ended), v.Seconds, v.Type, v.Method, v.Twin, v.Message,
 		v.Condition, v.Rate, v.Halt, status, v.Reason, message, v.Counts,
 	})
 	return append(dst, b...), err
@@ -159,13 +160,14 @@ func (j *Job) AppendRow(dst []byte, deviceID, moduleID string, r *JobRow) ([]byt
 // Actions on one device of a job; they are the header action of its records.
 const (
 	StepApply   = "apply"   // change the twin
+	StepSend    = "send"    // queue the message; headers and body as in a record of KindCommand
 	StepCall    = "call"    // the driver is about to call the method
 	StepRelease = "release" // it has not called it
 	StepDone    = "done"    // body: the device's answer
 	StepFail    = "fail"    // body: JobRowFailure
 )
 
-// Step changes a row by one of the actions but apply. It reports false when the
+// Step changes a row by one of the actions but apply and send. It reports false when the
 // row is past the action, which happens when a record is repeated; an error
 // when the body can't be read, ErrFormat or ErrArgument.
 func (r *JobRow) Step(action, driver string, body []byte, at time.Time) (bool, error) {
@@ -227,6 +229,7 @@ func ErrorName(err error) string {
 		{ErrFormat, "IotHubFormatError"}, {ErrTooLarge, "MessageTooLarge"}, {ErrArgument, "ArgumentInvalid"},
 		{ErrNotFound, "DeviceNotFound"}, {ErrModuleNotFound, "ModuleNotFound"}, {ErrPrecondition, "PreconditionFailed"}, {ErrNotOnline, "DeviceNotOnline"},
 		{ErrConnection, "DeviceConnectionClosedRemotely"}, {ErrNoAnswer, "GatewayTimeout"}, {ErrBadAnswer, "InvalidResponseWhileProxying"},
+		{ErrQueueFull, "DeviceMaximumQueueDepthExceeded"},
 	} {
 		if errors.Is(err, f.err) {
 			return f.name

@@ -41,7 +41,7 @@ type jobRun struct {
 
 func newJobRun(js *JobRunner, j *device.Job) *jobRun {
 	window := maxTwinSteps
-	if j.Type == device.JobMethod {
+	if j.Type != device.JobTwin {
 		window = maxMethodCalls
 	}
 	return &jobRun{
@@ -143,7 +143,9 @@ func (r *jobRun) begin(ctx context.Context) error {
 			return err
 		}
 	}
-	body, err := json.Marshal(&r.job)
+	definition := r.job
+	definition.Message = nil // each step carries the message, and the definition is read with every row
+	body, err := json.Marshal(&definition)
 	if err != nil {
 		return err
 	}

@@ -54,6 +54,9 @@ func (r *jobRun) startDevice(ctx context.Context, row *devices.JobDevice) (bool,
 	if r.job.Type == device.JobTwin {
 		return r.startStep(ctx, row, r.patchTwin)
 	}
+	if r.job.Type == device.JobMessage {
+		return r.startStep(ctx, row, r.sendMessage)
+	}
 	if !row.Online || !r.ready(row.Entity) {
 		return true, nil
 	}
@@ -177,6 +180,20 @@ func (r *jobRun) patchTwin(ctx context.Context, row *devices.JobDevice) {
 	var h []partition.Header
 	if _, err := r.appendStep(ctx, row, device.StepApply, body, devices.IfMatch(h, ifMatch)...); err != nil && ctx.Err() == nil {
 		r.jobs.Logger.Warn("cannot write a job's twin update to the log", "job", job.ID, "err", err)
+	}
+}
+
+// sendMessage has the core queue the job's message for the device, which the core does exactly once.
+func (r *jobRun) sendMessage(ctx context.Context, row *devices.JobDevice) {
+	job := r.snapshot()
+	id, _ := row.Ref() // appendStep adds the module
+	c, err := job.Command(device.Ref{Device: id}, r.jobs.Now())
+	if err != nil {
+		r.fail(ctx, row, "", device.ErrorName(err), err.Error())
+		return
+	}
+	if _, err := r.appendStep(ctx, row, device.StepSend, c.Body, r.jobs.Registry.CommandHeaders(&c)...); err != nil && ctx.Err() == nil {
+		r.jobs.Logger.Warn("cannot write a job's cloud-to-device message to the log", "job", job.ID, "err", err)
 	}
 }
 

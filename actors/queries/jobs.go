@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 )
 
@@ -41,6 +42,9 @@ func (qs *Queries) queryJobs(ctx context.Context, q *query.Query, from query.Cur
 		rows, next, err := qs.registry.JobRows(ctx, at.partition, at.job, at.entity, jobRowsPage)
 		if err != nil {
 			return query.Page{}, err
+		}
+		if len(rows) > 0 && rows[0].Job.Type == device.JobMessage && !q.MessageJobs {
+			rows, next = nil, ""
 		}
 		for i := range rows {
 			scanned++

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 )
@@ -16,8 +17,13 @@ func (reg *Registry) SendCommand(ctx context.Context, c device.NewCommand) (sequ
 	if err := c.Validate(); err != nil {
 		return 0, err
 	}
-	r, err := reg.Call(ctx, device.KindCommand, c.DeviceID, c.Body, devices.CommandHeaders(&c, &reg.options.Commands))
+	r, err := reg.Call(ctx, device.KindCommand, c.DeviceID, c.Body, reg.CommandHeaders(&c))
 	return r.Offset, err
+}
+
+// CommandHeaders returns the headers of a record that queues a command under the hub's current rules.
+func (reg *Registry) CommandHeaders(c *device.NewCommand) []partition.Header {
+	return devices.CommandHeaders(c, &reg.options.Commands)
 }
 
 // Commands returns the heads of the queued commands of a device or module, oldest

@@ -23,6 +23,10 @@ type Query struct {
 	From    Collection
 	Where   Expr  // nil: every row
 	GroupBy *Path // nil: none
+
+	// MessageJobs includes the rows of message jobs in devices.jobs. It is not part of the query's
+	// text: the admin API sets it, and Azure's clients never see these rows.
+	MessageJobs bool
 }
 
 // Aggregate is how a column sums rows up.

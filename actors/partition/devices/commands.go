@@ -21,17 +21,25 @@ func isCommand(kind string) bool {
 	return false
 }
 
-// command handles a record about the queue of a device. What time has done to
-// the queue since the last record of the device comes first.
+// command handles a record about the queue of a device, and replies.
 func (d *Core) command(kind string, r *partition.Record) error {
+	reply, err := d.changeQueue(kind, r)
+	if err == nil {
+		d.reply(r, reply)
+	}
+	return err
+}
+
+// changeQueue applies a record to the queue of a device, after the expiries that are due. It
+// returns the outcome in the reply, and an error only if the stored state cannot be read.
+func (d *Core) changeQueue(kind string, r *partition.Record) (partition.Reply, error) {
 	ref := refOf(r)
 	doc, err := d.cache.get(ref.Key())
 	if err != nil {
-		return err
+		return partition.Reply{}, err
 	}
 	if doc == nil {
-		d.reply(r, partition.Reply{Err: ref.NotFound()})
-		return nil
+		return partition.Reply{Err: ref.NotFound()}, nil
 	}
 	n := *doc
 	now := r.Arrival.Time()
@@ -62,7 +70,7 @@ func (d *Core) command(kind string, r *partition.Record) error {
 		reply.Count = len(purged)
 	}
 	if errors.Is(err, errState) {
-		return err
+		return partition.Reply{}, err
 	}
 	if err != nil {
 		reply = partition.Reply{Err: err}
@@ -75,15 +83,14 @@ func (d *Core) command(kind string, r *partition.Record) error {
 	changed = changed || len(ended) > 0 || err == nil && (kind == device.KindCommand || kind == device.KindSettle)
 	if changed {
 		if err := d.endCommands(r, &n, ended); err != nil {
-			return err
+			return partition.Reply{}, err
 		}
 		d.put(ref.Key(), &n)
 		if kind != device.KindReceive {
 			d.offer(&n)
 		}
 	}
-	d.reply(r, reply)
-	return nil
+	return reply, nil
 }
 
 // errState marks an error of reading state, which ends the term.

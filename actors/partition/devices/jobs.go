@@ -300,7 +300,7 @@ func (d *Core) jobStep(r *partition.Record) error {
 	if _, err := d.load(namePart+id, &part); err != nil {
 		return err
 	}
-	if action == device.StepApply || action == device.StepCall {
+	if action == device.StepApply || action == device.StepSend || action == device.StepCall {
 		over, err := d.jobOver(id, &part)
 		if err != nil {
 			return err
@@ -312,15 +312,20 @@ func (d *Core) jobStep(r *partition.Record) error {
 	}
 	before := row.Status
 	changed := false
-	if action == device.StepApply {
+	switch action {
+	case device.StepApply:
 		changed, err = d.applyStep(r, j, &row)
-		if err != nil {
-			return err
+	case device.StepSend:
+		changed, err = d.sendStep(r, j, &row)
+	default:
+		if changed, err = row.Step(action, string(r.Header(device.HeaderSession)), r.Value, r.Arrival.Time()); err != nil {
+			d.refuse(r, err.Error())
+			d.reply(r, partition.Reply{Err: err})
+			return nil
 		}
-	} else if changed, err = row.Step(action, string(r.Header(device.HeaderSession)), r.Value, r.Arrival.Time()); err != nil {
-		d.refuse(r, err.Error())
-		d.reply(r, partition.Reply{Err: err})
-		return nil
+	}
+	if err != nil {
+		return err
 	}
 	if changed {
 		if err := d.keepRow(r, j, entity, &row, before, &part); err != nil {
