@@ -100,7 +100,7 @@ func Open(o Options) (*Files, error) {
 		f.sharing = sharing.New(o.Cluster)
 	}
 	f.handler = rest.New(rest.Options{
-		Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, CheckWrite: f.CheckWrite, Hostnames: o.Hostnames,
+		Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, CheckWrite: f.CheckWrite, Hostnames: o.Hostnames, ReadOnly: ImageContainer,
 		Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now,
 	})
 	return f, nil

@@ -29,6 +29,8 @@ type Options struct {
 	// Hostnames are the names of the hub that the source URL of a copy may have, in addition to the
 	// host that the request was sent to.
 	Hostnames []string
+	// ReadOnly names a container that clients can read but not create, change or delete.
+	ReadOnly string
 	// Accepts says which addresses may come; nil: all.
 	Accepts    func(netip.Addr) bool
 	Logger     *slog.Logger          // nil discards
@@ -43,6 +45,7 @@ type Handler struct {
 	checkBinding CheckBinding
 	writable     func() error
 	hostnames    []string
+	readOnly     string
 	accepts      func(netip.Addr) bool
 	log          *slog.Logger
 	now          func() time.Time
@@ -54,7 +57,7 @@ type Handler struct {
 
 // New returns a Handler.
 func New(o Options) *Handler {
-	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, writable: o.CheckWrite, hostnames: o.Hostnames, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
+	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, writable: o.CheckWrite, hostnames: o.Hostnames, readOnly: o.ReadOnly, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
 	h.folders.limit, h.large.limit = folderTurns, largeTurns
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
@@ -124,6 +127,9 @@ func (x *exchange) serve() (operation, error) {
 	}
 	if err := x.admit(op); err != nil {
 		return op, err
+	}
+	if x.readOnly != "" && x.ref.Container == x.readOnly && x.r.Method != http.MethodGet && x.r.Method != http.MethodHead {
+		return op, &failure{http.StatusForbidden, "InsufficientAccountPermissions", "the container " + x.readOnly + " is read-only because the hub manages its content"}
 	}
 	if x.r.Method == http.MethodPut && x.writable != nil {
 		if err := x.writable(); err != nil { // Azure uses this code for an account that is read-only.

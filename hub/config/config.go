@@ -27,6 +27,7 @@ type Config struct {
 	Limits    LimitsConfig          `yaml:"limits"`
 	Commands  CommandsConfig        `yaml:"commands"`
 	Files     FilesConfig           `yaml:"files"`
+	Updates   UpdatesConfig         `yaml:"updates"`
 	Archive   ArchiveConfig         `yaml:"archive"`
 	Throttle  ThrottleConfig        `yaml:"throttle"`
 	Edge      EdgeConfig            `yaml:"edge"`
@@ -222,6 +223,7 @@ func Default() *Config {
 		},
 		Commands: defaultCommands(),
 		Files:    defaultFiles(),
+		Updates:  defaultUpdates(),
 		Throttle: DefaultThrottle(),
 		Edge:     EdgeConfig{KeepAlive: Duration(20 * time.Second), StoreBytes: 1 << 30},
 		Routing:  RoutingConfig{MaxRoutes: 100, MaxEndpoints: 10, MaxEnrichments: 10},

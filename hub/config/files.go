@@ -48,6 +48,9 @@ func (c *Config) validateFiles() error {
 	if store.CheckContainer(f.Container) != nil {
 		return c.Bad("files.container", f.Container, "a name of 3 to 63 lowercase letters, digits and non-consecutive hyphens", "")
 	}
+	if f.Container == files.ImageContainer {
+		return c.unusable("files.container", f.Container, "the hub stores update images in this container", "choose another name")
+	}
 	if err := c.validateAccount(); err != nil {
 		return err
 	}
