@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -118,6 +119,10 @@ type Reply struct {
 	Part     *device.JobPart   // after a record of a job's part, nil when it is forgotten
 	Row      *device.JobRow    // after a step of a job
 	Changed  bool              // the step was made by this record, not by an earlier one
+
+	Campaign     *campaign.Campaign // after a record of a campaign
+	CampaignPart *campaign.Part     // after a record of a campaign's part; nil when the part is forgotten
+	Offer        *campaign.Offer    // after a device's answer; nil if the device has had no offer
 
 	Count    int                   // commands purged, or that wait after a receive
 	Feedback *device.FeedbackBatch // what a service has locked, nil when there is none
