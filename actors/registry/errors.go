@@ -3,6 +3,7 @@ package registry
 import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/enrollment"
 )
 
@@ -43,6 +44,10 @@ func Errors() map[string]error {
 		"device.bad-answer":              device.ErrBadAnswer,
 		"device.repeated":                device.ErrRepeated,
 		"device.expired":                 device.ErrExpired,
+		"campaign.exists":                campaign.ErrExists,
+		"campaign.not-found":             campaign.ErrNotFound,
+		"campaign.state":                 campaign.ErrState,
+		"campaign.stale":                 campaign.ErrStale,
 		"enrollment.exists":              enrollment.ErrExists,
 		"enrollment.not-found":           enrollment.ErrNotFound,
 		"enrollment.no-registration":     enrollment.ErrNoRegistration,

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 )
 
 // replies are the answers of a core to the requests of another process.
@@ -24,17 +25,22 @@ type sentReply struct {
 // numberedReply is a partition.Reply whose members travel under numbers, and only if they
 // are set: each record of the device log may bring one, and most of it is empty.
 type numberedReply struct {
-	Request  string                `cbor:"1,keyasint,omitempty"`
-	Document *device.Document      `cbor:"2,keyasint,omitempty"`
-	Version  int64                 `cbor:"3,keyasint,omitempty"`
-	Next     int64                 `cbor:"4,keyasint,omitempty"`
-	Err      error                 `cbor:"-"`
-	Offset   int64                 `cbor:"5,keyasint,omitempty"`
-	Commands []device.Delivery     `cbor:"6,keyasint,omitempty"`
-	Job      *device.Job           `cbor:"7,keyasint,omitempty"`
-	Part     *device.JobPart       `cbor:"8,keyasint,omitempty"`
-	Row      *device.JobRow        `cbor:"9,keyasint,omitempty"`
-	Changed  bool                  `cbor:"10,keyasint,omitempty"`
+	Request  string            `cbor:"1,keyasint,omitempty"`
+	Document *device.Document  `cbor:"2,keyasint,omitempty"`
+	Version  int64             `cbor:"3,keyasint,omitempty"`
+	Next     int64             `cbor:"4,keyasint,omitempty"`
+	Err      error             `cbor:"-"`
+	Offset   int64             `cbor:"5,keyasint,omitempty"`
+	Commands []device.Delivery `cbor:"6,keyasint,omitempty"`
+	Job      *device.Job       `cbor:"7,keyasint,omitempty"`
+	Part     *device.JobPart   `cbor:"8,keyasint,omitempty"`
+	Row      *device.JobRow    `cbor:"9,keyasint,omitempty"`
+	Changed  bool              `cbor:"10,keyasint,omitempty"`
+
+	Campaign     *campaign.Campaign `cbor:"16,keyasint,omitempty"`
+	CampaignPart *campaign.Part     `cbor:"17,keyasint,omitempty"`
+	Offer        *campaign.Offer    `cbor:"18,keyasint,omitempty"`
+
 	Count    int                   `cbor:"11,keyasint,omitempty"`
 	Feedback *device.FeedbackBatch `cbor:"12,keyasint,omitempty"`
 	File     *device.FileDelivery  `cbor:"14,keyasint,omitempty"`
