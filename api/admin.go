@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/api/access"
+	"github.com/gemello/gemello/api/campaignapi"
 	"github.com/gemello/gemello/api/edgeadmin"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/profiles"
@@ -42,11 +43,12 @@ type AdminOptions struct {
 	// HubName is the prefix of the hub's own topics, which not every user may read.
 	HubName string
 
-	Hub      Hub
-	Moves    Moves
-	Methods  Methods
-	Commands Commands
-	Jobs     Jobs
+	Hub       Hub
+	Moves     Moves
+	Methods   Methods
+	Commands  Commands
+	Jobs      Jobs
+	Campaigns campaignapi.Runner
 	// Configurations manages desired properties of many devices.
 	Configurations Configurations
 	Backups        Backups

@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/gemello/gemello/api/campaignapi"
 	"github.com/gemello/gemello/api/edgeadmin"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/provisioning"
@@ -23,6 +24,7 @@ func (a *Admin) mountedRoutes() []adminRoute {
 			provisioning.Options{Catalog: a.o.Provisioning, Sealer: a.o.Sealer, Hostnames: a.o.Hostnames, Logger: a.Log},
 			func(c *rest.Call, right users.Right) error { return a.permit(c, right) }),
 		provisioning.LinkedHubRoutes(a.o.LinkedHubs),
+		campaignapi.Routes(a.o.Campaigns, a.o.Queries, a.Now),
 		edgeadmin.DisableRoutes(a.o.Hub, a.o.Queries, a.o.Gateway == nil),
 		edgeadmin.Routes(a.o.Deployments, a.o.Gateway),
 	))

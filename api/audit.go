@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/enrollment"
 )
 
@@ -61,6 +62,8 @@ func auditOf(r *TopicRecord) (l auditLine, ok bool) {
 		if json.Valid(r.Value) {
 			l.Detail = json.RawMessage(r.Value)
 		}
+	case campaign.KindCampaign:
+		l.Detail = rest.Marshal(map[string]string{"action": action, "object": l.Object})
 	case enrollment.KindEnrollment, enrollment.KindRegistration:
 		l.Object = l.Kind + "s/" + id // the record's key also has a number that selects the partition
 		l.Detail = rest.Marshal(map[string]string{"action": action, "object": l.Object})

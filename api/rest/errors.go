@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/device/throttle"
@@ -122,6 +123,12 @@ func rowOf(err error) Failure {
 		return Failure{Status: 400, Number: 400003, Name: "InvalidOperation"}
 	case errors.Is(err, device.ErrJobQuota):
 		return Failure{Status: 403, Number: 403000, Name: "JobQuotaExceeded"}
+	case errors.Is(err, campaign.ErrExists):
+		return Failure{Status: 409, Number: 409000, Name: "CampaignAlreadyExists"}
+	case errors.Is(err, campaign.ErrNotFound):
+		return Failure{Status: 404, Number: 404000, Name: "CampaignNotFound"}
+	case errors.Is(err, campaign.ErrState), errors.Is(err, campaign.ErrStale):
+		return Failure{Status: 409, Number: 409000, Name: "Conflict"}
 	case errors.Is(err, device.ErrConfigurationExists):
 		return Failure{Status: 409, Number: 409000, Name: "ConfigurationAlreadyExists"}
 	case errors.Is(err, device.ErrConfigurationNotFound):

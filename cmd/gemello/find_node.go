@@ -21,7 +21,8 @@ import (
 // not name. Every other command needs an explicit node: a change must not reach a hub
 // just because it happens to be the only one running.
 var readOnlyCommands = []string{
-	"audit", "backup", "cluster", "command list", "configuration list", "configuration show", "configuration test",
+	"audit", "backup", "campaign list", "campaign rows", "campaign show",
+	"cluster", "command list", "configuration list", "configuration show", "configuration test",
 	"connection-string", "console", "device export", "device list", "device show", "edge check", "edge status", "file get", "file list", "file url",
 	"enrollment export", "enrollment list", "enrollment show", "enrollment-group export", "enrollment-group key",
 	"enrollment-group list", "enrollment-group show", "linked-hub list", "provisioning show", "registration list", "registration show",

@@ -1,0 +1,188 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/campaignapi"
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/printable"
+)
+
+func newCampaignCmd(a *app) *cobra.Command {
+	return commandGroup("campaign", "Roll out a firmware update to many devices in stages",
+		newCampaignCreateCmd(a), newCampaignListCmd(a),
+		newCampaignCallCmd(a, "show", "Show a campaign's progress, and why it has halted or what it waits for", ""),
+		newCampaignRowsCmd(a),
+		newCampaignCallCmd(a, "next", "Begin a campaign's next stage at once",
+			"The failure limit still applies. The command also continues a campaign that halted because too few devices of a stage succeeded."),
+		newCampaignCallCmd(a, "pause", "Stop making offers and beginning stages",
+			"Devices that already have the offer can still install the update."),
+		newCampaignResumeCmd(a),
+		newCampaignCallCmd(a, "cancel", "End a campaign and withdraw its offers",
+			"Devices that are already installing can finish. A cancelled campaign cannot be resumed."))
+}
+
+func campaignPath(id string) string { return "/campaigns/" + url.PathEscape(id) }
+
+// campaignCommand returns a command whose argument is the ID of an existing campaign.
+func campaignCommand(a *app, name, short, more string) (*cobra.Command, *adminFlags) {
+	cmd := &cobra.Command{
+		Use: name + " ID", Short: short, Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.complete(listing{path: "/campaigns", list: "campaigns", name: "id"}),
+	}
+	if more != "" {
+		cmd.Long = short + ". " + more
+	}
+	return cmd, addAdminFlags(a, cmd)
+}
+
+// flagMistake turns a mistake in a request's field into a usage error that names the field's flag.
+func flagMistake(cmd *cobra.Command, err error) error {
+	if field, ok := errors.AsType[*campaignapi.FieldError](err); ok {
+		return config.Usagef("%s: %s", commandName(cmd), field.ForFlags())
+	}
+	return err
+}
+
+// callAndPrint makes one admin call, and prints the response as JSON or with show.
+func callAndPrint[T any](f *adminFlags, method, path string, q url.Values, body any, show func(io.Writer, *T) error) error {
+	return f.withClient(f.cmd, func(ctx context.Context, c *adminClient) error {
+		var raw json.RawMessage
+		if err := c.Call(ctx, method, path, q, nil, body, &raw); err != nil {
+			return err
+		}
+		if f.json {
+			return f.printRaw(raw)
+		}
+		var response T
+		if err := json.Unmarshal(raw, &response); err != nil {
+			return fmt.Errorf("cannot decode the response to %s %s: %w", method, path, err)
+		}
+		return show(f.app.stdout, &response)
+	})
+}
+
+func newCampaignCreateCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "create ID",
+		Short: "Create a campaign that offers an image to devices in stages",
+		Long: "Create a campaign that offers an image to devices in stages. The first stage begins at once. " +
+			"The next stage begins when half of the current stage has succeeded, none of its devices is installing, and --wait has passed since then.\n\n" +
+			"Add the image first with \"gemello update add\". To see the size of each stage without creating the campaign, use --dry-run.",
+		Args: cobra.ExactArgs(1),
+	}
+	f, fs, r := addAdminFlags(a, cmd), cmd.Flags(), campaignapi.DefaultRequest()
+	fs.StringVar(&r.Update, "update", "", "image to install, as NAME:VERSION (required)")
+	fs.StringVar(&r.Where, "where", "", "condition that selects the devices, such as \"tags.site = 'a'\", or * for all devices (required)")
+	fs.StringVar(&r.Stages, "stages", r.Stages, "how many devices, or what share, have had the offer by the end of each stage")
+	fs.Float64Var(&r.HaltAbove, "halt-above", r.HaltAbove, "halt when more than this percentage of the devices that began have failed; 0 halts at the first failure")
+	fs.StringVar(&r.Wait, "wait", r.Wait, "`duration` to wait before the next stage")
+	fs.StringVar(&r.InstallTime, "install-time", r.InstallTime, "`duration` after which a device that is still installing has failed")
+	fs.StringVar(&r.OfferTime, "offer-time", r.OfferTime, "`duration` after which an offer that a device has not begun is withdrawn")
+	fs.IntVar(&r.Rate, "rate", 0, "maximum number of offers per second (default: no limit)")
+	dryRun := fs.Bool("dry-run", false, "only print the number of devices and the size of each stage")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		id := args[0]
+		if _, err := r.Definition(*dryRun); err != nil {
+			return flagMistake(cmd, err)
+		}
+		if *dryRun {
+			return callAndPrint(f, http.MethodPost, "/campaign-plan", nil, r, printCampaignPlan)
+		}
+		return callAndPrint(f, http.MethodPut, campaignPath(id), nil, r, func(w io.Writer, _ *campaignapi.Campaign) error {
+			_, err := fmt.Fprintf(w, "created campaign %s; to see its progress, run: gemello campaign show%s %s\n", id, f.sameNode(cmd), shellOperand(id))
+			return err
+		})
+	}
+	return cmd
+}
+
+// newCampaignCallCmd returns the command show, or a command whose admin call has the same name.
+func newCampaignCallCmd(a *app, name, short, more string) *cobra.Command {
+	cmd, f := campaignCommand(a, name, short, more)
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		if name == "show" {
+			return callAndPrint(f, http.MethodGet, campaignPath(args[0]), nil, nil, printCampaign)
+		}
+		return callAndPrint(f, http.MethodPost, campaignPath(args[0])+"/"+name, nil, nil, printCampaign)
+	}
+	return cmd
+}
+
+func newCampaignResumeCmd(a *app) *cobra.Command {
+	cmd, f := campaignCommand(a, "resume", "Continue a paused or halted campaign",
+		"If the campaign has halted because too many devices failed, raise the limit with --halt-above.")
+	limit := cmd.Flags().Float64("halt-above", 0, "new limit for the percentage of failed devices (default: keep the limit)")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		var r campaignapi.Resumption
+		if cmd.Flags().Changed("halt-above") {
+			r.HaltAbove = limit
+		}
+		if err := r.Check(); err != nil {
+			return flagMistake(cmd, err)
+		}
+		return callAndPrint(f, http.MethodPost, campaignPath(args[0])+"/resume", nil, r, printCampaign)
+	}
+	return cmd
+}
+
+// statusQuery returns the parameters that limit a list to one status, if status is not empty.
+func statusQuery(status string) url.Values {
+	if status == "" {
+		return nil
+	}
+	return url.Values{"status": {status}}
+}
+
+func newCampaignListCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List campaigns, newest first", Args: cobra.NoArgs}
+	f := addAdminFlags(a, cmd)
+	status := cmd.Flags().String("status", "", "list only campaigns with this status: running, paused, halted, completed or cancelled")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var list campaignapi.List
+			if err := c.Call(ctx, http.MethodGet, "/campaigns", statusQuery(*status), nil, nil, &list); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(list.Campaigns)
+			}
+			return printCampaignList(a.stdout, list.Campaigns)
+		})
+	}
+	return cmd
+}
+
+func newCampaignRowsCmd(a *app) *cobra.Command {
+	cmd, f := campaignCommand(a, "rows", "Print the state of each device in a campaign as JSON lines", "")
+	status := cmd.Flags().String("status", "",
+		"print only devices with this status: waiting, offered, installing, succeeded, failed, unreached, skipped or cancelled")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			all := []json.RawMessage{}
+			pages := client.Pages{Path: campaignPath(args[0]) + "/rows", Member: "rows", Query: statusQuery(*status)}
+			err := c.Each(ctx, pages, func(row json.RawMessage) error {
+				if f.json {
+					all = append(all, row)
+					return nil
+				}
+				_, err := fmt.Fprintf(a.stdout, "%s\n", printable.JSON(row))
+				return err
+			})
+			if err != nil || !f.json {
+				return err
+			}
+			return f.printJSON(all)
+		})
+	}
+	return cmd
+}
