@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/hub/updates"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/transfer"
 )
@@ -37,6 +38,7 @@ type nodeServers struct {
 	refusals *refusedSignIns
 	figures  *figures.Recorder
 	files    *files.Files
+	updates  *updates.Catalog
 	blobJobs *transfer.Jobs
 	bridges  *bridges.Bridges
 	sinks    *delivery.Manager
@@ -64,6 +66,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		return err
 	}
 	defer n.files.Close()
+	n.updates = n.openUpdates()
 	if n.role, err = n.openRole(ctx, in.access); err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ func New(opts Options) (*Client, error) {
 	return &Client{opts: opts, transport: &http.Transport{
 		TLSClientConfig:       opts.TLS,
 		ResponseHeaderTimeout: Timeout,
+		ExpectContinueTimeout: 10 * time.Second,
 		MaxIdleConnsPerHost:   cmp.Or(opts.Connections, 4),
 	}}, nil
 }
@@ -122,11 +123,34 @@ func (c *Client) Call(ctx context.Context, method, path string, query url.Values
 // Request sends a request to a path below /api/v1 and returns the response if its
 // status is below 300. The caller closes the body.
 func (c *Client) Request(ctx context.Context, method, path string, query url.Values, header http.Header, body []byte) (*http.Response, error) {
+	req, err := c.newRequest(ctx, method, path, query, header, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	return c.send(req)
+}
+
+// Upload is like Request, but streams content with the method PUT. The size is -1 if it is unknown.
+// The node can refuse the request before any content is sent.
+func (c *Client) Upload(ctx context.Context, path string, query url.Values, content io.Reader, size int64) (*http.Response, error) {
+	header := http.Header{"Content-Type": {"application/octet-stream"}, "Expect": {"100-continue"}}
+	req, err := c.newRequest(ctx, http.MethodPut, path, query, header, content)
+	if err != nil {
+		return nil, err
+	}
+	req.ContentLength = size
+	return c.send(req)
+}
+
+func (c *Client) newRequest(ctx context.Context, method, path string, query url.Values, header http.Header, body io.Reader) (*http.Request, error) {
 	target := c.URL() + "/api/v1" + path
 	if len(query) > 0 {
 		target += "?" + query.Encode()
 	}
-	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, target, body)
 	if err != nil {
 		return nil, err
 	}
@@ -137,9 +161,11 @@ func (c *Client) Request(ctx context.Context, method, path string, query url.Val
 		req.Header[name] = values
 	}
 	req.Header.Set("Authorization", "Bearer "+c.opts.Token)
-	if body != nil {
-		req.Header.Set("Content-Type", "application/json")
-	}
+	return req, nil
+}
+
+// send returns the response to an API request, or an *Error if the node rejects the request.
+func (c *Client) send(req *http.Request) (*http.Response, error) {
 	resp, err := c.do(req)
 	if err != nil {
 		return nil, err

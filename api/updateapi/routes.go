@@ -15,6 +15,10 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
+// MaxSignature is the largest size of a signature in bytes. It fits RSA with 16,384 bits, and its
+// base64 text fits into a string of a twin.
+const MaxSignature = 2048
+
 // Catalog manages the hub's update images. Its errors wrap those of packages device and rest.
 type Catalog interface {
 	// Add stores an image. It returns false if the image already existed with the same content.

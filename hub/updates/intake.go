@@ -20,11 +20,7 @@ import (
 	"github.com/gemello/gemello/internal/signers"
 )
 
-const (
-	maxFileName = 160 // bytes
-	// maxSignature fits RSA with 16,384 bits, and its base64 text fits into a string of a twin.
-	maxSignature = 2048
-)
+const maxFileName = 160 // bytes
 
 var (
 	validName    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
@@ -74,8 +70,8 @@ func checkUpload(u updateapi.Upload) error {
 		return fmt.Errorf("the version %.80q must have 1 to 64 letters, digits or the characters . _ - + ~, and begin with a letter or digit", u.Version)
 	case len(name) > maxFileName || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsAny(name, `/\`) || strings.ContainsFunc(name, unicode.IsControl):
 		return fmt.Errorf("the file name %.200q must have at most %d bytes, and contain no directory and no control characters", name, maxFileName)
-	case len(u.Signature) > maxSignature:
-		return fmt.Errorf("the signature has %d bytes, but at most %d are allowed; use the output of 'openssl dgst -sha256 -sign'", len(u.Signature), maxSignature)
+	case len(u.Signature) > updateapi.MaxSignature:
+		return fmt.Errorf("the signature has %d bytes, but at most %d are allowed; use the output of 'openssl dgst -sha256 -sign'", len(u.Signature), updateapi.MaxSignature)
 	}
 	return nil
 }
