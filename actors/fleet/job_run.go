@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 )
@@ -51,12 +49,7 @@ func newJobRun(js *JobRunner, j *device.Job) *jobRun {
 }
 
 // interrupt has run read the job again, which has changed.
-func (r *jobRun) interrupt() {
-	select {
-	case r.interrupted <- struct{}{}:
-	default:
-	}
-}
+func (r *jobRun) interrupt() { nudge(r.interrupted) }
 
 // appendAction appends a record of the job itself.
 func (r *jobRun) appendAction(ctx context.Context, action, reason string) error {
@@ -166,15 +159,9 @@ func (r *jobRun) begin(ctx context.Context) error {
 	return err
 }
 
-// eachPart calls work for all partitions, several at a time: each record that it appends
-// takes a round trip to the log.
+// eachPart calls work for all partitions, several at a time.
 func (r *jobRun) eachPart(ctx context.Context, work func(ctx context.Context, p int32) error) error {
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(partConcurrency)
-	for p := range r.jobs.Registry.Partitions() {
-		g.Go(func() error { return work(ctx, p) })
-	}
-	return g.Wait()
+	return inParallel(ctx, partitionsWhere(r.jobs.Registry, nil), work)
 }
 
 // closeAction returns the action that ends the devices which have not started, "" while

@@ -3,7 +3,6 @@ package fleet
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/pause"
 )
 
 // Bounds of the work on jobs.
@@ -73,33 +71,14 @@ func NewJobRunner(o JobRunnerOptions) *JobRunner {
 }
 
 // signal has Run search for jobs now.
-func (js *JobRunner) signal() {
-	select {
-	case js.wake <- struct{}{}:
-	default:
-	}
-}
+func (js *JobRunner) signal() { nudge(js.wake) }
 
 // Run runs the jobs of this process that are due until ctx ends. A job belongs to the process
 // that has the partition of its own record.
 func (js *JobRunner) Run(ctx context.Context) error {
-	defer js.group.Wait()
-	for {
-		period := pollInterval
-		jobs, err := js.begin(ctx)
-		if err == nil && jobs == 0 && js.Registry.Alone() { // only this process creates jobs, and that wakes it
-			period = idleInterval
-		}
-		if err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
-			js.Logger.Warn("cannot check for pending jobs", "err", err)
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-js.wake:
-		case <-pause.NextTick(period):
-		}
-	}
+	supervise(ctx, js.Registry, js.Logger, "jobs", js.wake, js.begin)
+	js.group.Wait()
+	return nil
 }
 
 // begin starts the jobs that are due and interrupts those that were cancelled, or whose

@@ -136,34 +136,16 @@ func (js *JobRunner) Jobs(ctx context.Context, t device.JobType, s device.JobSta
 	return out, nil
 }
 
-// jobPage is the number of jobs that are read from a core in one request.
-const jobPage = 200
-
 // allJobs returns the jobs of all partitions in order of id.
 func (js *JobRunner) allJobs(ctx context.Context) ([]device.Job, error) {
-	return js.jobsOf(ctx, func(int32) bool { return true })
+	return js.jobsOf(ctx, nil)
 }
 
-// jobsOf returns the jobs of some partitions in order of id.
+// jobsOf returns the jobs of some partitions, or of all if which is nil, in order of id.
 func (js *JobRunner) jobsOf(ctx context.Context, which func(partition int32) bool) ([]device.Job, error) {
-	var all []device.Job
-	for p := range js.Registry.Partitions() {
-		if !which(p) {
-			continue
-		}
-		after := ""
-		for {
-			page, err := registry.Ask(ctx, js.Registry, p, getJobs{after, jobPage})
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, page...)
-			if len(page) < jobPage {
-				break
-			}
-			after = page[len(page)-1].ID
-		}
-	}
+	all, err := listAll(ctx, js.Registry, partitionsWhere(js.Registry, which), func(after *device.Job) registry.Request[[]device.Job] {
+		return getJobs{after.ID, listPage}
+	})
 	slices.SortFunc(all, func(a, b device.Job) int { return cmp.Compare(a.ID, b.ID) })
-	return all, nil
+	return all, err
 }
