@@ -72,7 +72,7 @@ func (c *Catalog) openBlob(ctx context.Context, e *entry) (*reader, error) {
 	file, err := c.blobs.Open(ctx, e.Blob)
 	if errors.Is(err, fs.ErrNotExist) {
 		if cause := c.o.Files.Sharing().Cause; cause != "" {
-			return nil, e.missing("does not exist on this node, and "+cause+"; "+sharing.Remedy+", and then")
+			return nil, e.missing("does not exist on this node, and " + cause + "; " + sharing.Remedy + ", and then")
 		}
 		return nil, e.missing("does not exist;")
 	}
