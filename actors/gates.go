@@ -50,8 +50,17 @@ func gates() []gate {
 		closed: "edge gateways cannot forward messages",
 		opened: "edge gateways can now forward messages",
 		tooOld: "edge gateways and may store their messages twice",
+	}, {
+		feature: "update campaigns", has: func(m peers.Member) bool { return m.Updates },
+		isOpen: (*settings.Settings).UpdatesReady, open: putSetting(settings.UpdatesReadyEntry()),
+		closed: "update campaigns cannot be created",
+		opened: "update campaigns can now be created",
+		tooOld: "update campaigns and loses the answers of devices",
 	}}
 }
+
+// UpdatesReady reports whether all nodes of the hub understand the records of update campaigns.
+func (n *Node) UpdatesReady() bool { return n.settings.UpdatesReady() }
 
 func hasSinks(m peers.Member) bool { return m.Sinks }
 

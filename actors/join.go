@@ -24,7 +24,7 @@ func (n *Node) join(o *host.GroupOptions) error {
 	ready := make(chan struct{}) // closed when messages can be handled
 	n.peers, err = n.options.Peers(PeerNeeds{
 		Hub:   id,
-		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats, Reports: true, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true},
+		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats, Reports: true, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Updates: true},
 		Known: func() []string { return n.settings.Advertised(n.now()) },
 		Handle: func(in *peers.Incoming) {
 			<-ready

@@ -29,7 +29,7 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // OfTheLog reports whether a setting is true of one log alone, and so is neither backed up
 // nor restored.
 func OfTheLog(key string) bool {
-	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || key == Restoring || key == FirstOffset || key == FirstEventOffset || key == Retention || key == EventNumbers || key == SinksReady || key == GraphsReady || key == EdgeReady
+	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || key == Restoring || key == FirstOffset || key == FirstEventOffset || key == Retention || key == EventNumbers || key == SinksReady || key == GraphsReady || key == EdgeReady || key == UpdatesReady
 }
 
 // Offset returns the value of FirstOffset or FirstEventOffset, and 0 if it is not set.

@@ -28,6 +28,7 @@ type Member struct {
 	Graphs     bool // it runs pipelines as graphs of stages, and backfills them
 	Provisions bool // it reads enrollments, registrations and the origins of devices
 	Edge       bool // it remembers the batches of edge gateways
+	Updates    bool // it applies the records of update campaigns
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -73,6 +74,7 @@ const (
 // The second flags.
 const (
 	metaEdge = 1 << iota
+	metaUpdates
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -113,6 +115,9 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Edge {
 		more |= metaEdge
 	}
+	if m.Updates {
+		more |= metaUpdates
+	}
 	return append(b, more)
 }
 
@@ -146,6 +151,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Graphs:     flags&metaGraphs != 0,
 		Provisions: flags&metaProvisions != 0,
 		Edge:       more&metaEdge != 0,
+		Updates:    more&metaUpdates != 0,
 	}
 	return m, m.check()
 }

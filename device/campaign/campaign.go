@@ -203,6 +203,8 @@ func (c *Campaign) Step(action string, change Change, at time.Time) error {
 	case ActionCancel:
 		c.setStatus(Cancelled)
 		c.Ended = at
+	case ActionOvertake:
+		c.Revision = max(c.Revision, change.Above)
 	case ActionSettle:
 		c.Settled = true
 	default:
@@ -215,6 +217,7 @@ func (c *Campaign) Step(action string, change Change, at time.Time) error {
 // allows returns an error if the campaign's status rules out the action.
 func (c *Campaign) allows(action string, change Change) error {
 	switch {
+	case action == ActionOvertake:
 	case action == ActionSettle:
 		if !c.Status.Ended() {
 			return refuse("campaign %s has not ended", c.ID)

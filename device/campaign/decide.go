@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -38,11 +39,21 @@ func Decide(c *Campaign, parts []Part, now time.Time) Decision {
 	if c.Settled {
 		return Decision{}
 	}
-	if c.Stage == 0 && (c.Status == Running || c.Status == Paused) {
+	// A backup can have a part from a later moment than the campaign, and that part would ignore all
+	// orders. If the campaign was merely read too early, the change fails as stale.
+	for i := range parts {
+		if parts[i].Revision > c.Revision {
+			d := change(c, ActionOvertake)
+			d.Change.Above = parts[i].Revision
+			return d
+		}
+	}
+	active := c.Status == Running || c.Status == Paused
+	if active && (c.Stage == 0 || slices.ContainsFunc(parts, func(p Part) bool { return !p.Picked })) {
 		return decidePicking(c, parts)
 	}
 	s := Summarize(c, parts)
-	if (c.Status == Running || c.Status == Paused) && tooManyFailed(s.Total, c.HaltAbove, minBegan) {
+	if active && tooManyFailed(s.Total, c.HaltAbove, minBegan) {
 		return haltForFailures(c, s.Total)
 	}
 	d := decideByStatus(c, parts, &s, now)

@@ -95,6 +95,9 @@ type Answer struct {
 	Detail string    `json:"detail,omitempty"`
 }
 
+// CutDetail returns the first MaxDetail bytes of a detail, without a partial character.
+func CutDetail(detail string) string { return cut(detail, MaxDetail) }
+
 // MayAnswer reports whether a patch of reported properties can contain an answer. It is much
 // cheaper than ParseAnswer.
 func MayAnswer(patch []byte) bool {
@@ -109,7 +112,7 @@ func ParseAnswer(patch []byte) (Answer, bool) {
 	if json.Unmarshal(patch, &properties) != nil || json.Unmarshal(properties[Property], &members) != nil {
 		return Answer{}, false
 	}
-	a := Answer{Status: RowStatus(text(members["status"])), Version: text(members["version"]), Detail: cut(text(members["detail"]), MaxDetail)}
+	a := Answer{Status: RowStatus(text(members["status"])), Version: text(members["version"]), Detail: CutDetail(text(members["detail"]))}
 	if id, ok := members["id"]; ok {
 		a.ID = -1
 		if n, err := strconv.ParseFloat(text(id), 64); err == nil && n >= 1 && n <= math.MaxInt32 && n == math.Trunc(n) {
@@ -144,11 +147,11 @@ func (r *Row) Apply(a Answer, at time.Time) bool {
 	if r.Began.IsZero() {
 		r.Began = at
 	}
-	r.Status, r.Detail = a.Status, cut(a.Detail, MaxDetail)
+	r.Status, r.Detail = a.Status, CutDetail(a.Detail)
 	return true
 }
 
 // End gives the row a final status that the hub has decided.
 func (r *Row) End(s RowStatus, reason string, at time.Time) {
-	r.Status, r.Detail, r.Ended = s, cut(reason, MaxDetail), at
+	r.Status, r.Detail, r.Ended = s, CutDetail(reason), at
 }

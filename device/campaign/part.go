@@ -44,14 +44,16 @@ type Part struct {
 	Due time.Time `json:"due,omitzero"`
 }
 
-// Adopt takes over the state of a campaign with a higher revision, and reports whether it did.
-// When the campaign has started, the rows are divided among the stages.
-func (p *Part) Adopt(c *Campaign, partition int32) bool {
-	if c.Revision <= p.Revision {
-		return false
+// Adopt takes over the state of a campaign with a higher revision. When the campaign has started,
+// the rows are divided among the stages.
+func (p *Part) Adopt(c *Campaign, partition int32) {
+	if c.Revision > p.Revision {
+		p.Revision, p.Status, p.Stage = c.Revision, c.Status, c.Stage
 	}
-	p.Revision, p.Status, p.Stage = c.Revision, c.Status, c.Stage
-	if p.Quotas == nil && int(partition) < len(c.Totals) {
+	if p.Status == Cancelled && !p.Picked {
+		p.Picked, p.Cursor = true, ""
+	}
+	if p.Quotas == nil && p.Picked && p.Rest.Waiting == p.Total && int(partition) < len(c.Totals) {
 		var before int64
 		for _, size := range c.Sizes() {
 			quota := min(Apportion(size, c.Totals)[partition], p.Total)
@@ -60,7 +62,6 @@ func (p *Part) Adopt(c *Campaign, partition int32) bool {
 		}
 		p.Rest.Waiting -= before
 	}
-	return true
 }
 
 // StageOf returns the stage of the row at a place, counted from 1, or 0 if the row is in no stage.

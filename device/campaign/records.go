@@ -34,6 +34,7 @@ const (
 	ActionAdvance  = "advance"  // the next stage begins
 	ActionHalt     = "halt"     // with Change.Cause and Change.Reason
 	ActionComplete = "complete" // the last stage is over
+	ActionOvertake = "overtake" // raise the revision above Change.Above
 	ActionSettle   = "settle"   // the campaign has ended, and no row is open
 	ActionForget   = "forget"   // delete the campaign, after its parts
 )
@@ -52,6 +53,7 @@ type Change struct {
 	// ErrStale if the campaign has another revision. With 0, the change is unconditional.
 	Revision  int64    `json:"revision,omitempty"`
 	Totals    []int64  `json:"totals,omitempty"`    // ActionStart
+	Above     int64    `json:"above,omitempty"`     // ActionOvertake
 	Cause     Cause    `json:"cause,omitempty"`     // ActionHalt
 	Reason    string   `json:"reason,omitempty"`    // ActionHalt and ActionComplete
 	HaltAbove *float64 `json:"haltAbove,omitempty"` // ActionResume; nil keeps the limit

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/windows"
 )
@@ -44,9 +45,10 @@ type Core struct {
 	configs    configurations
 	indexes    indexes
 	active     activity
-	jobs       map[string]*device.Job // some of the jobs that have devices here, as they were made
-	touched    []string               // keys of entities changed since the last Take, in order of change
-	isTouched  map[string]bool        // the same as a set
+	jobs       map[string]*device.Job        // some of the jobs that have devices here, as they were made
+	campaigns  map[string]*campaign.Campaign // likewise
+	touched    []string                      // keys of entities changed since the last Take, in order of change
+	isTouched  map[string]bool               // the same as a set
 	changes    changes
 	history    twinHistory
 	effects    *partition.Effects
@@ -69,6 +71,7 @@ func New(o DevicesOptions, position int64) (*Core, error) {
 		cache: newDocuments(o.State, o.CacheItems), contents: newContents(o.State), isTouched: map[string]bool{}, effects: &partition.Effects{},
 		feedback: newNotices[feedbackItem]('f', decodeFeedback), files: newNotices[fileItem]('n', decodeFile),
 		router: newRouter(o.Routing), values: newNamedValues(o.State), jobs: map[string]*device.Job{}, active: activity{},
+		campaigns: map[string]*campaign.Campaign{},
 	}
 	d.history.Topic = o.History
 	if err := d.loadCounts(); err != nil {
@@ -218,6 +221,12 @@ func (d *Core) apply(r *partition.Record) error {
 		return d.jobPart(r)
 	case device.KindJobStep:
 		return d.jobStep(r)
+	case campaign.KindCampaign:
+		return d.campaignRecord(r)
+	case campaign.KindPart:
+		return d.campaignPart(r)
+	case campaign.KindAnswer:
+		return d.answerRecord(r)
 	case enrollment.KindEnrollment:
 		return d.enrollment(r)
 	case enrollment.KindRegistration:
@@ -313,7 +322,7 @@ func (d *Core) delete(r *partition.Record) error {
 	var modules []Device
 	if ref.Module != "" {
 		err = d.dropModule(ref)
-	} else {
+	} else if err = d.leaveCampaigns(r, ref.Device); err == nil {
 		modules, _, err = d.Modules(ref.Device)
 	}
 	if err != nil {
@@ -380,6 +389,9 @@ func (d *Core) reported(r *partition.Record) error {
 		return partition.Reply{Version: version}, nil
 	})
 	if err != nil || d.refused != nil {
+		return err
+	}
+	if err := d.reportedAnswer(r); err != nil {
 		return err
 	}
 	return d.markUnsent(r)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/enrollment"
 )
 
@@ -38,7 +39,7 @@ func (d *Core) Mirrors() (bool, error) {
 func (d *Core) refuseOnGateway(kind string, r *partition.Record) (bool, error) {
 	switch kind {
 	case device.KindIdentity, device.KindDelete, device.KindTwin, device.KindCommand, device.KindJob,
-		enrollment.KindEnrollment, enrollment.KindRegistration:
+		campaign.KindCampaign, enrollment.KindEnrollment, enrollment.KindRegistration:
 	default:
 		return false, nil
 	}
