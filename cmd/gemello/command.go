@@ -2,17 +2,11 @@ package main
 
 import (
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
-
-	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/textfile"
 )
 
 func newCommandCmd(a *app) *cobra.Command {
@@ -22,16 +16,6 @@ func newCommandCmd(a *app) *cobra.Command {
 
 func commandsPath(id, module string) string { return devicePath(id) + modulePath(module) + "/commands" }
 
-// newCommand is the request that sends a command.
-type newCommand struct {
-	Body       string            `json:"body,omitempty"`
-	BodyBase64 string            `json:"bodyBase64,omitempty"`
-	MessageID  string            `json:"messageId,omitempty"`
-	Ack        string            `json:"ack,omitempty"`
-	Expiry     *time.Time        `json:"expiry,omitempty"`
-	Properties map[string]string `json:"properties,omitempty"`
-}
-
 func newCommandSendCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "send ID",
@@ -40,45 +24,14 @@ func newCommandSendCmd(a *app) *cobra.Command {
 	}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	body := cmd.Flags().String("body", "", "message body")
-	file := cmd.Flags().String("file", "", "read the message body from this file")
-	props := cmd.Flags().StringArray("property", nil, "application property as NAME=VALUE; can be repeated")
-	ack := cmd.Flags().String("ack", "", "delivery feedback to request: none, positive, negative or full")
-	expiry := cmd.Flags().Duration("expiry", 0, "how long the message stays in the queue before it expires (default: the hub's commands.ttl setting)")
-	module := addModuleFlag(cmd)
-	messageID := cmd.Flags().String("message-id", "", "message ID, which also appears in the delivery feedback")
+	m, module := addMessageFlags(cmd), addModuleFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		content := []byte(*body)
-		if *file != "" {
-			if *body != "" {
-				return config.Usagef("command send: --body and --file cannot be used together")
-			}
-			var err error
-			if content, err = textfile.Read(*file); err != nil {
-				return config.Usagef("command send: cannot read the file given with --file: %v", err)
-			}
+		in, err := m.message("command send")
+		if err != nil {
+			return err
 		}
-		in := newCommand{MessageID: *messageID, Ack: *ack}
-		if utf8.Valid(content) {
-			in.Body = string(content)
-		} else {
-			in.BodyBase64 = base64.StdEncoding.EncodeToString(content)
-		}
-		if *expiry < 0 {
-			return config.Usagef("invalid value %s for --expiry; use a positive duration such as 10m", *expiry)
-		} else if *expiry > 0 {
-			at := time.Now().Add(*expiry)
-			in.Expiry = &at
-		}
-		for _, p := range *props {
-			name, value, ok := strings.Cut(p, "=")
-			if !ok || name == "" {
-				return config.Usagef("invalid value %s for --property; use NAME=VALUE", config.QuoteValue(p))
-			}
-			if in.Properties == nil {
-				in.Properties = map[string]string{}
-			}
-			in.Properties[name] = value
+		if m.expiry > 0 {
+			in.Expiry = new(time.Now().Add(m.expiry))
 		}
 		request, err := json.Marshal(in)
 		if err != nil {

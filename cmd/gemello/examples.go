@@ -126,6 +126,8 @@ var examples = map[string]string{
 		"  --rate 100 --halt-above 10",
 	"job create-method": "gemello job create-method reboot-a reboot --payload '{\"delay\":5}' \\\n" +
 		"  --where \"tags.site = 'a'\" --max-time 12h",
+	"job create-message": "gemello job create-message notice --body 'maintenance at noon' \\\n" +
+		"  --where \"tags.site = 'a'\" --rate 100 --expiry 24h",
 	"job rows":   "gemello job rows site-a --status failed",
 	"job list":   "gemello job list --status running",
 	"job show":   "gemello job show site-a",

@@ -13,15 +13,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
 
 func newJobCmd(a *app) *cobra.Command {
-	return commandGroup("job", "Update twins or invoke direct methods on many devices",
-		newJobCreateTwinCmd(a), newJobCreateMethodCmd(a), newJobShowCmd(a), newJobListCmd(a), newJobCancelCmd(a), newJobRowsCmd(a))
+	return commandGroup("job", "Send a twin update, a direct method call or a message to many devices",
+		newJobCreateTwinCmd(a), newJobCreateMethodCmd(a), newJobCreateMessageCmd(a), newJobShowCmd(a), newJobListCmd(a), newJobCancelCmd(a), newJobRowsCmd(a))
 }
 
-// jobFlags are what both kinds of jobs have.
+// jobFlags are what all kinds of jobs have.
 type jobFlags struct {
 	condition, start string
 	limit            time.Duration
@@ -92,6 +93,33 @@ func newJobCreateMethodCmd(a *app) *cobra.Command {
 		doc["cloudToDeviceMethod"] = map[string]any{
 			"methodName": args[1], "payload": raw, "responseTimeoutInSeconds": int(*timeout / time.Second),
 		}
+		return f.createJob(cmd, args[0], doc)
+	}
+	return cmd
+}
+
+func newJobCreateMessageCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "create-message ID",
+		Short: "Create a job that sends a cloud-to-device message to many devices",
+		Args:  cobra.ExactArgs(1),
+	}
+	cmd.Long = "Create a job that queues one cloud-to-device message for each selected device, exactly once. " +
+		"An offline device receives the message if it connects before the message expires. " +
+		"A device whose queue is full counts as failed. The message ID defaults to the job ID."
+	f, j, m := addAdminFlags(a, cmd), addJobFlags(cmd), addMessageFlags(cmd)
+	f.addPositionFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		in, err := m.message("job create-message")
+		if err != nil {
+			return err
+		}
+		if !cmd.Flags().Changed("body") && m.file == "" && len(m.properties) == 0 {
+			return config.Usagef("job create-message: the message is missing; use --body, --file or --property")
+		}
+		in.TTL = int64((m.expiry + time.Second - 1) / time.Second)
+		doc := j.document("scheduleCloudToDeviceMessage")
+		doc["cloudToDeviceMessage"] = in
 		return f.createJob(cmd, args[0], doc)
 	}
 	return cmd
@@ -186,7 +214,7 @@ func newJobListCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List jobs", Args: cobra.NoArgs}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	kind := cmd.Flags().String("type", "", "list only jobs of this type: scheduleUpdateTwin or scheduleDeviceMethod")
+	kind := cmd.Flags().String("type", "", "list only jobs of this type: scheduleUpdateTwin, scheduleDeviceMethod or scheduleCloudToDeviceMessage")
 	status := cmd.Flags().String("status", "", "list only jobs with this status: queued, scheduled, running, completed, failed or cancelled")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {

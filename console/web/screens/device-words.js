@@ -32,7 +32,7 @@ export function event(kind, value, headers) {
     case 'command': return `Cloud-to-device message queued${headers.mid ? `: ${headers.mid}` : ''}`;
     case 'settle': return `Cloud-to-device message ${/** @type {Record<string, string>} */ ({ complete: 'completed', reject: 'rejected', abandon: 'abandoned' })[headers.outcome] ?? 'settled'}`;
     case 'purge': return 'Cloud-to-device queue purged';
-    case 'jobstep': return headers.action === 'apply' ? `Twin updated by job ${headers.job}` : headers.action === 'call' ? `Direct method invoked by job ${headers.job}` : '';
+    case 'jobstep': return headers.action === 'apply' ? `Twin updated by job ${headers.job}` : headers.action === 'call' ? `Direct method invoked by job ${headers.job}` : headers.action === 'send' ? `Cloud-to-device message sent by job ${headers.job}` : '';
     case 'twin': case 'reported': case 'identity': case 'delete': case 'restored': return what(kind, value);
     default: return '';
   }

@@ -1,6 +1,6 @@
 // A new job. Affected devices is shown before it begins, and counted again as it does.
 //
-// The address may fill the form: where, type (twin or method), desired, tags, method, payload, rate, halt.
+// The address may fill the form: where, type (twin, method or message), desired, tags, method, payload, message (JSON), rate, halt.
 
 import { amend, go, href } from '../base/address.js';
 import { call, path } from '../base/api.js';
@@ -19,9 +19,12 @@ const MANY = 100;
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function create(page, place, signal) {
   const q = (/** @type {string} */ name) => place.query.get(name) ?? '';
+  /** The message of a duplicated job. The members that the form has no field for are kept. @type {import('../api').JobMessage} */
+  const copied = parsed('the message', q('message')).value ?? {};
   const form = {
     id: `job-${wall(Date.now()).slice(0, 16).replace(/[-:]/g, '').replace('T', '-')}`, type: q('type') || (q('method') ? 'method' : 'twin'),
     desired: q('desired'), tags: q('tags'), method: q('method'), payload: q('payload'), timeout: '30', start: '', limit: '60', rate: q('rate'), halt: q('halt') || '5',
+    body: String(copied.body ?? ''), properties: copied.properties ? JSON.stringify(copied.properties) : '', ttl: String(copied.ttlInSeconds ?? ''),
   };
   const state = { touched: /** @type {Touched | null} */ (null), error: /** @type {any} */ (null), refused: /** @type {unknown} */ (null), busy: false };
   /** Names that the devices shown have, for completion. @type {Set<string>} */
@@ -49,13 +52,22 @@ export function create(page, place, signal) {
     const number = (/** @type {string} */ text) => (Number(text) > 0 ? Number(text) : undefined);
     /** @type {import('../api').JobInput} */
     const made = {
-      type: form.type === 'method' ? 'scheduleDeviceMethod' : 'scheduleUpdateTwin', queryCondition: where.value.trim(),
+      type: form.type === 'method' ? 'scheduleDeviceMethod' : form.type === 'message' ? 'scheduleCloudToDeviceMessage' : 'scheduleUpdateTwin', queryCondition: where.value.trim(),
       startTime: iso(start) || undefined, maxExecutionTimeInSeconds: (number(form.limit) ?? 60) * 60,
       maxDevicesPerSecond: number(form.rate), haltAboveFailedPercent: number(form.halt),
     };
     if (form.type === 'method') {
       made.cloudToDeviceMethod = { methodName: form.method.trim(), payload: payload.value ?? null, responseTimeoutInSeconds: number(form.timeout) };
       return { job: made, wrong: payload.wrong ?? (form.method.trim() ? late : 'Enter a method name.') };
+    }
+    if (form.type === 'message') {
+      const properties = parsed('the properties', form.properties), { value = {} } = properties;
+      const strings = value?.constructor === Object && Object.values(value).every((v) => typeof v === 'string');
+      const message = made.cloudToDeviceMessage = {
+        ...copied, body: form.body || undefined, bodyBase64: form.body ? undefined : copied.bodyBase64, expiry: undefined, ttlInSeconds: number(form.ttl), properties: strings ? properties.value : undefined,
+      };
+      const empty = !message.body && !message.bodyBase64 && !message.properties;
+      return { job: made, wrong: properties.wrong ?? (!strings ? 'Enter the properties as a JSON object whose values are strings.' : empty ? 'Enter a message body.' : late) };
     }
     made.updateTwin = { etag: '*', ...(tags.value && { tags: tags.value }), ...(desired.value && { properties: { desired: desired.value } }) };
     const wrong = desired.wrong ?? tags.wrong ?? (changes(made.updateTwin).length ? late : 'Enter the desired properties or tags to set.');
@@ -65,7 +77,7 @@ export function create(page, place, signal) {
   /** @param {keyof typeof form} name @param {string} words @param {import('../base/nodes.js').Attributes} [more] */
   const field = (name, words, more = {}) => h('label', {}, words,
     h('input', { value: form[name], autocomplete: 'off', spellcheck: 'false', ...more, input: (e) => { form[name] = e.currentTarget.value; redraw(); } }));
-  /** @param {'desired' | 'tags' | 'payload'} name @param {string} words @param {string} placeholder */
+  /** @param {'desired' | 'tags' | 'payload' | 'body' | 'properties'} name @param {string} words @param {string} placeholder */
   const area = (name, words, placeholder) => h('label', {}, words,
     h('textarea', { rows: 4, value: form[name], placeholder, spellcheck: 'false', input: (e) => { form[name] = e.currentTarget.value; redraw(); } }));
   /** @param {string} type @param {string} words */
@@ -78,15 +90,18 @@ export function create(page, place, signal) {
       h('div', { class: 'split' },
         h('section', { class: 'sheet' },
           h('form', { class: 'call', submit: (e) => { e.preventDefault(); begin(); } },
-            h('div', { class: 'pair' }, h('div', { role: 'group', 'aria-label': 'Job type' }, kind('twin', 'Update twins'), ' ', kind('method', 'Invoke a direct method')), field('id', 'Job ID', { required: true, maxlength: 128 })),
+            h('div', { class: 'pair' }, h('div', { role: 'group', 'aria-label': 'Job type' }, kind('twin', 'Update twins'), ' ', kind('method', 'Invoke a direct method'), ' ', kind('message', 'Send a message')), field('id', 'Job ID', { required: true, maxlength: 128 })),
             h('div', { class: 'picked' }, h('small', {}, 'Target condition'), where.node),
             form.type === 'method'
               ? h('div', { class: 'pair', key: 'method' }, h('div', { class: 'stack' }, field('method', 'Method name', { placeholder: 'reboot' }), field('timeout', 'Timeout (seconds)', { type: 'number', min: 5, max: 300 })), area('payload', 'Payload (JSON)', '{"delay": 5}'))
-              : h('div', { class: 'pair', key: 'twin' }, area('desired', 'Desired properties (JSON merge patch)', '{"interval": 5}'), area('tags', 'Tags (JSON merge patch)', '{"ring": 2}')),
+              : form.type === 'message'
+                ? h('div', { class: 'pair', key: 'message' }, area('body', 'Message body', copied.bodyBase64 ? 'Leave empty to send the same binary body' : 'Maintenance starts at noon'),
+                  h('div', { class: 'stack' }, field('properties', 'Properties (JSON)', { placeholder: '{"kind": "notice"}' }), field('ttl', 'Time to live (seconds)', { type: 'number', min: 1, max: 172800, placeholder: 'The hub’s default' })))
+                : h('div', { class: 'pair', key: 'twin' }, area('desired', 'Desired properties (JSON merge patch)', '{"interval": 5}'), area('tags', 'Tags (JSON merge patch)', '{"ring": 2}')),
             h('div', { class: 'four' }, field('halt', 'Failure threshold (% of devices)', { type: 'number', min: 0, max: 100 }), field('rate', 'Rate limit (devices per second)', { type: 'number', min: 0, placeholder: 'No limit' }),
               field('limit', 'Maximum run time (minutes)', { type: 'number', min: 1 }), field('start', `Start time (${zoneName()})`, { placeholder: 'Now' })),
             h('div', { class: 'end' }, wrong && h('small', {}, wrong),
-              h('button', { class: 'go', type: 'submit', disabled: busy || wrong !== '' || !touched?.all }, form.type === 'method' ? 'Invoke on ' : 'Update ', touched ? things(touched) : 'devices'))),
+              h('button', { class: 'go', type: 'submit', disabled: busy || wrong !== '' || !touched?.all }, form.type === 'method' ? 'Invoke on ' : form.type === 'message' ? 'Send to ' : 'Update ', touched ? things(touched) : 'devices'))),
           refused ? problem(refused) : null,
           command(...commandOf(form.id, made))),
         preview(made)),
@@ -102,7 +117,8 @@ export function create(page, place, signal) {
           : [
             h('dl', { class: 'figures body' }, h('div', {}, h('dt', {}, touched.modules ? 'Matching modules' : 'Matching devices'), h('dd', {}, count(touched.all))),
               h('div', {}, h('dt', {}, 'Offline'), h('dd', { class: touched.connected < touched.all ? 'late' : '' }, count(touched.all - touched.connected)))),
-            touched.connected < touched.all && h('p', { class: 'empty' }, made.cloudToDeviceMethod ? 'The job invokes the method on an offline device if the device connects within the maximum run time. Otherwise the device counts as failed.' : 'The twins of offline devices are updated too. Those devices can read the change when they connect.'),
+            touched.connected < touched.all && h('p', { class: 'empty' }, made.cloudToDeviceMethod ? 'The job invokes the method on an offline device if the device connects within the maximum run time. Otherwise the device counts as failed.'
+              : made.cloudToDeviceMessage ? 'The message is queued for offline devices too. Those devices receive the message if they connect before it expires.' : 'The twins of offline devices are updated too. Those devices can read the change when they connect.'),
             h('ul', { class: 'touched' }, touched.sample.map((d) => h('li', { key: `${d.deviceId}/${d.moduleId ?? ''}` },
               h('a', { class: 'm', href: href('devices', d.deviceId) }, d.moduleId ? `${d.deviceId}/${d.moduleId}` : d.deviceId), ' ', presence(d),
               patch.slice(0, 4).map(([name, value, way]) => difference(name, at(d, way), value))))),
@@ -147,7 +163,7 @@ export function create(page, place, signal) {
     try {
       const touched = state.touched = await touch(made.queryCondition, signal);
       const sure = touched.all <= MANY || await confirm({
-        title: `${made.cloudToDeviceMethod ? `Invoke ${made.cloudToDeviceMethod.methodName} on` : 'Update'} ${things(touched)}?`,
+        title: `${made.cloudToDeviceMethod ? `Invoke ${made.cloudToDeviceMethod.methodName} on` : made.cloudToDeviceMessage ? 'Send the message to' : 'Update'} ${things(touched)}?`,
         words: made.haltAboveFailedPercent ? `The job stops if more than ${made.haltAboveFailedPercent} % of the finished devices have failed.` : 'The job has no failure threshold, so failed devices do not stop it.',
         type: touched.all, action: 'Start job', command: commandOf(form.id, made),
       });

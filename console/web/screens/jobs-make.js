@@ -23,9 +23,9 @@ export async function ask(query, { size = 1000, after = '', signal } = {}) {
 
 /** The command that makes a job. @param {string} id @param {JobInput} job @returns {import('../base/parts.js').Word[]} */
 export function commandOf(id, job) {
-  const { tags, properties } = job.updateTwin ?? {}, method = job.cloudToDeviceMethod;
+  const { tags, properties } = job.updateTwin ?? {}, method = job.cloudToDeviceMethod, message = job.cloudToDeviceMessage;
   const text = (/** @type {unknown} */ v) => json(v, { longest: 2000 });
-  return ['job', ...(method ? ['create-method', operand(id), operand(method.methodName || 'NAME')] : ['create-twin', operand(id)]),
+  return ['job', ...(method ? ['create-method', operand(id), operand(method.methodName || 'NAME')] : message ? ['create-message', operand(id), ...messageFlags(message)] : ['create-twin', operand(id)]),
     ...(properties?.desired ? ['--desired', text(properties.desired)] : []), ...(tags ? ['--tags', text(tags)] : []),
     ...(method?.payload != null ? ['--payload', text(method.payload)] : []),
     ...(method?.responseTimeoutInSeconds && method.responseTimeoutInSeconds !== 30 ? ['--timeout', `${method.responseTimeoutInSeconds}s`] : []),
@@ -35,9 +35,17 @@ export function commandOf(id, job) {
     ...(job.maxDevicesPerSecond ? ['--rate', job.maxDevicesPerSecond] : []), ...(job.haltAboveFailedPercent ? ['--halt-above', job.haltAboveFailedPercent] : [])];
 }
 
+/** The flags that describe a job's message. @param {import('../api').JobMessage} m @returns {import('../base/parts.js').Word[]} */
+function messageFlags(m) {
+  return [...(m.bodyBase64 ? ['--file', 'FILE'] : m.body || !m.properties ? ['--body', m.body || 'TEXT'] : []),
+    ...Object.entries(m.properties ?? {}).flatMap(([name, value]) => ['--property', `${name}=${value}`]),
+    ...(m.ttlInSeconds ? ['--expiry', `${m.ttlInSeconds}s`] : []), ...(m.ack ? ['--ack', m.ack] : []), ...(m.messageId ? ['--message-id', m.messageId] : [])];
+}
+
 /** What a job does, in a few words. @param {JobInput | import('../api').Job} job */
 export function deed(job) {
   if (job.cloudToDeviceMethod) return `invokes the method ${job.cloudToDeviceMethod.methodName}`;
+  if (job.cloudToDeviceMessage) return 'sends a cloud-to-device message';
   const all = changes(job.updateTwin);
   return all.length ? `sets ${all.slice(0, 3).map(([path]) => path).join(', ')}${all.length > 3 ? ` and ${all.length - 3} more` : ''}` : 'updates twins';
 }

@@ -47,12 +47,14 @@ export function openJob(page, place, signal) {
 
   /** @param {Job} job */
   function facts(job) {
-    const method = job.cloudToDeviceMethod;
+    const method = job.cloudToDeviceMethod, message = job.cloudToDeviceMessage;
     return h('section', { class: 'sheet' }, h('h2', {}, 'Details'),
       h('dl', { class: 'facts' },
         h('dt', {}, 'Target'), h('dd', { class: 'm' }, job.queryCondition === '*' ? 'All devices' : job.queryCondition),
         method ? [h('dt', {}, 'Method'), h('dd', { class: 'm' }, method.methodName), method.payload != null && [h('dt', {}, 'Payload'), h('dd', { class: 'm' }, json(method.payload, { longest: 500 }))]]
           : changes(job.updateTwin).map(([name, value]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, value === null ? 'removed' : json(value, { longest: 500 }))]),
+        message && [h('dt', {}, 'Message'), h('dd', { class: 'm' }, message.bodyBase64 ? 'Binary data' : json(message.body ?? '', { longest: 500 })),
+          message.properties && [h('dt', {}, 'Properties'), h('dd', { class: 'm' }, json(message.properties, { longest: 500 }))]],
         h('dt', {}, 'Created'), h('dd', {}, time(job.createdTime)),
         h('dt', {}, ended(job) || job.status === 'running' ? 'Started' : 'Starts'), h('dd', {}, time(job.startTime)),
         job.endTime ? [h('dt', {}, 'Ended'), h('dd', {}, time(job.endTime), ` (took ${duration(ms(job.endTime) - ms(job.startTime))})`)]
@@ -96,7 +98,8 @@ function again(job) {
   const method = job.cloudToDeviceMethod, { tags, properties } = job.updateTwin ?? {};
   const text = (/** @type {unknown} */ v) => (v == null ? '' : JSON.stringify(v));
   return {
-    do: 'create', where: job.queryCondition, ...(method ? { type: 'method', method: method.methodName, payload: text(method.payload) } : { desired: text(properties?.desired), tags: text(tags) }),
+    do: 'create', where: job.queryCondition, ...(method ? { type: 'method', method: method.methodName, payload: text(method.payload) }
+      : job.cloudToDeviceMessage ? { type: 'message', message: text(job.cloudToDeviceMessage) } : { desired: text(properties?.desired), tags: text(tags) }),
     rate: job.maxDevicesPerSecond, halt: job.haltAboveFailedPercent,
   };
 }

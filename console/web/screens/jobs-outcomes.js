@@ -17,6 +17,7 @@ import { ask } from './jobs-make.js';
 const meanings = {
   JobDeadlineExceeded: 'The job timed out before it processed this device. Either the device was offline, or the job was still processing other devices.',
   JobOutcomeUnknown: 'The node stopped before the device responded, so the method may have run. Check the device before you invoke the method again.',
+  DeviceMaximumQueueDepthExceeded: 'The message was not queued, because the device already had 50 messages waiting.',
   DeviceNotFound: 'The device was deleted after the job started.',
   ModuleNotFound: 'The module was deleted after the job started.',
 };

@@ -68,6 +68,25 @@ test('a job is made by keyboard, after it was shown what it would touch', async 
   await accessible(page);
 });
 
+test('a message job queues its message once, and can be duplicated', async () => {
+  await call('PUT', 'devices/job-m', {});
+  const page = await visit(`#/jobs?do=create&where=${encodeURIComponent("deviceId = 'job-m'")}`);
+  await page.getByRole('button', { name: 'Send a message' }).click();
+  await page.getByText('Enter a message body.').waitFor();
+  await page.getByLabel('Message body').fill('at noon');
+  await page.getByLabel('Properties (JSON)').fill('{"kind": 1}');
+  await page.getByText('whose values are strings').waitFor();
+  await page.getByLabel('Properties (JSON)').fill('{"kind": "notice"}');
+  await page.getByLabel('Job ID').fill('notice');
+  await page.getByText('kind=notice').waitFor();
+  await accessible(page);
+  await page.getByRole('button', { name: 'Send to 1 device' }).click();
+  await page.locator('.title').getByText('Completed', { exact: true }).waitFor();
+  deepEqual((await call('GET', 'devices/job-m/commands')).map((/** @type {any} */ c) => c.messageId), ['notice']);
+  await page.getByRole('link', { name: 'Duplicate job' }).click();
+  equal(await page.getByLabel('Message body').inputValue(), 'at noon');
+});
+
 test('the list fills by itself, and its filter is in the address', async () => {
   const page = await visit('#/jobs');
   await page.getByLabel('Configurations').waitFor();
