@@ -20,7 +20,7 @@ func jobOf(n *actors.Node, prefix string) string {
 	}
 }
 
-// The node that runs two jobs goes. Another one goes on, and repeats nothing.
+// The node that runs three jobs goes. Another one goes on, and repeats nothing.
 func TestJobsGoOnAtAnotherNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
@@ -48,7 +48,9 @@ func TestJobsGoOnAtAnotherNode(t *testing.T) {
 	methods, twins := jobOf(s.nodes[leaves], "m"), jobOf(s.nodes[leaves], "t")
 	a.job(methods, `{"type":"scheduleDeviceMethod","maxDevicesPerSecond":20,"cloudToDeviceMethod":{"methodName":"m"},"queryCondition":"*"}`)
 	a.job(twins, strings.Replace(fmt.Sprintf(twinJob, "*"), `"type"`, `"maxDevicesPerSecond":20,"type"`, 1))
-	for _, id := range []string{methods, twins} {
+	messages := jobOf(s.nodes[leaves], "c")
+	a.job(messages, strings.Replace(fmt.Sprintf(messageJob, "*"), `"type"`, `"maxDevicesPerSecond":20,"type"`, 1))
+	for _, id := range []string{methods, twins, messages} {
 		a.await(id, "begun", func(v *device.JobView) bool { return v.Counts.Succeeded > 5 })
 	}
 	s.stop(leaves)
@@ -71,7 +73,13 @@ func TestJobsGoOnAtAnotherNode(t *testing.T) {
 	if v, want := a.ended(twins), (device.JobCounts{Total: devices, Succeeded: devices}); v.Counts != want {
 		t.Errorf("twins: %+v, want %+v", v.Counts, want)
 	}
+	if v, want := a.ended(messages), (device.JobCounts{Total: devices, Succeeded: devices}); v.Counts != want {
+		t.Errorf("messages: %+v, want %+v", v.Counts, want)
+	}
 	for i := range devices {
+		if n := a.queued(fmt.Sprintf("d%03d", i), messages); n != 1 {
+			t.Errorf("device %d has the message %d times", i, n)
+		}
 		doc, err := a.node.Twin(t.Context(), device.Ref{Device: fmt.Sprintf("d%03d", i)})
 		if err != nil || doc.Twin.Desired.Version != 2 {
 			t.Errorf("device %d was changed %d times (%v)", i, doc.Twin.Desired.Version-1, err)
