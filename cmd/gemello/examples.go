@@ -120,6 +120,21 @@ var examples = map[string]string{
 	"policy delete":                 "gemello policy delete reports",
 	"policy rotate":                 "gemello policy rotate service --key primary",
 	"policy show-connection-string": "gemello policy show-connection-string service",
+	"update add":                    "gemello update add firmware 2.0 firmware.swu --signature firmware.sig",
+	"update list":                   "gemello update list",
+	"update show":                   "gemello update show firmware 2.0",
+	"update delete":                 "gemello update delete firmware 1.0",
+	"campaign create": "gemello campaign create fw-2.0 --where '*' --stages 20,10%,100% --dry-run\n" +
+		"gemello campaign create fw-2.0 --update firmware:2.0 \\\n" +
+		"  --where \"tags.site = 'a'\" --stages 5,10%,100% --wait 1h",
+	"campaign list":   "gemello campaign list --status halted",
+	"campaign show":   "gemello campaign show fw-2.0",
+	"campaign rows":   "gemello campaign rows fw-2.0 --status failed",
+	"campaign next":   "gemello campaign next fw-2.0",
+	"campaign pause":  "gemello campaign pause fw-2.0",
+	"campaign resume": "gemello campaign resume fw-2.0\ngemello campaign resume fw-2.0 --halt-above 20",
+	"campaign cancel": "gemello campaign cancel fw-2.0",
+
 	"job create-twin": "gemello job create-twin site-a '{\"tags\":{\"ring\":1}}' \\\n" +
 		"  --where \"tags.site = 'a'\"\n" +
 		"gemello job create-twin faster --desired '{\"rate\":5}' \\\n" +
@@ -189,7 +204,7 @@ var examples = map[string]string{
 	"route fallback":      "gemello route fallback off",
 	"route system-events": "gemello route system-events on",
 	"route test":          "gemello route test --device sensor-1 --property level=high",
-	"simulate":            "gemello simulate --devices 10 --rate 20\ngemello simulate --enrollment-group sensors",
+	"simulate":            "gemello simulate --devices 10 --rate 20\ngemello simulate --enrollment-group sensors\ngemello simulate --fail-updates 30",
 	"verify":              "gemello verify --rounds 5\ngemello verify --provisioning",
 	"backup":              "gemello backup hub.backup\ngemello backup hub.backup --with-key",
 	"backup verify":       "gemello backup verify hub.backup",
