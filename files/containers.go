@@ -103,7 +103,7 @@ func (c Containers) find(container, letters string) (own string, elsewhere *acco
 		if own, err = f.handler.Allowed(u, letters); err != nil {
 			return "", nil, err
 		}
-		if own == ImageContainer && letters != "r" {
+		if letters != "r" && f.isReserved(own) {
 			return "", nil, fmt.Errorf("%w: the container %s is reserved for update images; choose another container", store.ErrName, own)
 		}
 		// A job runs on any node, so even its input must be in a shared directory.

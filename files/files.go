@@ -38,6 +38,9 @@ type Options struct {
 	Secret func() ([]byte, error)
 	// CheckBinding checks the URLs of [Files.GrantUpload] in the own endpoint.
 	CheckBinding rest.CheckBinding
+	// HasImages reports whether the hub has update images. While it has, clients cannot change
+	// [ImageContainer]. If HasImages is nil, the hub has none.
+	HasImages func() bool
 	// Account is the address of an account elsewhere, such as https://NAME.blob.core.windows.net;
 	// "" for the own endpoint. AccountKey is its key in base64.
 	Account, AccountKey string
@@ -100,7 +103,7 @@ func Open(o Options) (*Files, error) {
 		f.sharing = sharing.New(o.Cluster)
 	}
 	f.handler = rest.New(rest.Options{
-		Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, CheckWrite: f.CheckWrite, Hostnames: o.Hostnames, ReadOnly: ImageContainer,
+		Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, CheckWrite: f.CheckWrite, Hostnames: o.Hostnames, ReadOnly: f.isReserved,
 		Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now,
 	})
 	return f, nil

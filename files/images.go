@@ -12,8 +12,14 @@ import (
 	"github.com/gemello/gemello/persistence/disk"
 )
 
-// ImageContainer holds the update images. Clients of the hub's blob endpoint cannot change it.
+// ImageContainer holds the update images.
 const ImageContainer = "gemello-updates"
+
+// isReserved reports whether clients must not change a container. A hub without images leaves
+// ImageContainer open, so that its blob endpoint can be the files.account of another hub.
+func (f *Files) isReserved(container string) bool {
+	return container == ImageContainer && f.o.HasImages != nil && f.o.HasImages()
+}
 
 // Images reads and writes the blobs in [ImageContainer], in the hub's own store or in the external
 // account. Memory use does not depend on the size of a blob.

@@ -15,6 +15,8 @@ func (n *nodeServers) openUpdates() *updates.Catalog {
 	})
 }
 
+func (n *nodeServers) hasImages() bool { return updates.Count(n.node.SharedSettings()) > 0 }
+
 // updatesURL returns the base of the download links in offers, without a trailing slash.
 func (n *nodeServers) updatesURL() string {
 	return cmp.Or(strings.TrimSuffix(n.cfg.Updates.URL, "/"), "https://"+n.filesHost(""))

@@ -29,8 +29,8 @@ type Options struct {
 	// Hostnames are the names of the hub that the source URL of a copy may have, in addition to the
 	// host that the request was sent to.
 	Hostnames []string
-	// ReadOnly names a container that clients can read but not create, change or delete.
-	ReadOnly string
+	// ReadOnly reports whether clients can only read a container. If it is nil, they can change all.
+	ReadOnly func(container string) bool
 	// Accepts says which addresses may come; nil: all.
 	Accepts    func(netip.Addr) bool
 	Logger     *slog.Logger          // nil discards
@@ -45,7 +45,7 @@ type Handler struct {
 	checkBinding CheckBinding
 	writable     func() error
 	hostnames    []string
-	readOnly     string
+	readOnly     func(container string) bool
 	accepts      func(netip.Addr) bool
 	log          *slog.Logger
 	now          func() time.Time
@@ -128,8 +128,8 @@ func (x *exchange) serve() (operation, error) {
 	if err := x.admit(op); err != nil {
 		return op, err
 	}
-	if x.readOnly != "" && x.ref.Container == x.readOnly && x.r.Method != http.MethodGet && x.r.Method != http.MethodHead {
-		return op, &failure{http.StatusForbidden, "InsufficientAccountPermissions", "the container " + x.readOnly + " is read-only because the hub manages its content"}
+	if x.r.Method != http.MethodGet && x.r.Method != http.MethodHead && x.readOnly != nil && x.readOnly(x.ref.Container) {
+		return op, &failure{http.StatusForbidden, "InsufficientAccountPermissions", "the container " + x.ref.Container + " is read-only because the hub manages its content"}
 	}
 	if x.r.Method == http.MethodPut && x.writable != nil {
 		if err := x.writable(); err != nil { // Azure uses this code for an account that is read-only.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 )
@@ -33,6 +34,12 @@ type entry struct {
 }
 
 func keyOf(name, version string) string { return keyPrefix + name + "/" + version }
+
+// Count returns the number of images in this node's copy of the settings.
+func Count(s *settings.Settings) int {
+	values, _ := s.WithPrefix(keyPrefix)
+	return len(values)
+}
 
 // parseEntry decodes the value of a setting. It returns nil if the value is nil.
 func parseEntry(value []byte) (*entry, error) {
