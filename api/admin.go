@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/api/updateapi"
 	"github.com/gemello/gemello/device/credential"
 )
 
@@ -49,6 +50,7 @@ type AdminOptions struct {
 	Commands  Commands
 	Jobs      Jobs
 	Campaigns campaignapi.Runner
+	Updates   updateapi.Catalog
 	// Configurations manages desired properties of many devices.
 	Configurations Configurations
 	Backups        Backups

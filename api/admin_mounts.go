@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/api/updateapi"
 	"github.com/gemello/gemello/users"
 )
 
@@ -24,6 +25,7 @@ func (a *Admin) mountedRoutes() []adminRoute {
 			provisioning.Options{Catalog: a.o.Provisioning, Sealer: a.o.Sealer, Hostnames: a.o.Hostnames, Logger: a.Log},
 			func(c *rest.Call, right users.Right) error { return a.permit(c, right) }),
 		provisioning.LinkedHubRoutes(a.o.LinkedHubs),
+		updateapi.Routes(a.o.Updates, a.endless),
 		campaignapi.Routes(a.o.Campaigns, a.o.Queries, a.Now),
 		edgeadmin.DisableRoutes(a.o.Hub, a.o.Queries, a.o.Gateway == nil),
 		edgeadmin.Routes(a.o.Deployments, a.o.Gateway),

@@ -13,6 +13,6 @@ func restrict(role *hub.Role) {
 	role.AMQP = func(o *amqp.Options) { o.Services, o.Events, o.VerifyShared = nil, nil, nil }
 	role.Admin = func(o *api.AdminOptions) {
 		o.Jobs, o.Configurations, o.Moves, o.Provisioning, o.LinkedHubs, o.Deployments = nil, nil, nil, nil, nil, nil
-		o.Campaigns = nil
+		o.Campaigns, o.Updates = nil, nil
 	}
 }

@@ -86,7 +86,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		Exports:    n.exportAdapter(),
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
-		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
+		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Updates: n.updates, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
 		Health: health, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
 		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(docs.Files),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,

@@ -30,7 +30,7 @@ var readOnlyCommands = []string{
 	"pipeline reference list", "pipeline reference show",
 	"pipeline show", "pipeline time", "pipeline try", "pipeline why", "policy list", "policy show-connection-string",
 	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic connect", "topic export", "topic list", "topic show",
-	"trust", "twin diff", "twin get", "twin log", "user list",
+	"trust", "twin diff", "twin get", "twin log", "update list", "update show", "user list",
 }
 
 // commandName returns the command's path without the program's name.

@@ -40,7 +40,7 @@ func sections() []section {
 			newFileCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
 		}},
 		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd}},
-		{"Updates", list{newCampaignCmd}},
+		{"Updates", list{newUpdateCmd, newCampaignCmd}},
 		{"Edge", list{newEdgeCmd}},
 		{"Streams", list{newPipelineCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Operations", list{
