@@ -38,6 +38,8 @@ type Node struct {
 	*fleet.JobRunner
 	*fleet.Configurator
 
+	Campaigns *fleet.Campaigns
+
 	options     Options
 	log         *eventlog.Log
 	topics      eventlog.TopicNames
@@ -202,6 +204,9 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.JobRunner = fleet.NewJobRunner(fleet.JobRunnerOptions{
 		Registry: n.Registry, Devices: n, Life: n.life, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
 	})
+	n.Campaigns = fleet.NewCampaigns(fleet.CampaignOptions{
+		Registry: n.Registry, Ready: n.settings.UpdatesReady, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
+	})
 	// Devices cores have no idle clock.
 	n.work.Go(func() error { return feeding[1].Watch(feeds) })
 	if n.Router, err = routing.New(routing.Options{
@@ -227,6 +232,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.work.Go(func() error { return n.reconcileLoop(feeds) })
 	n.work.Go(func() error { return n.group.PublishOffsets(feeds, n.options.Hub) })
 	n.work.Go(func() error { return n.JobRunner.Run(n.ctx) })
+	n.work.Go(func() error { return n.Campaigns.Run(n.ctx) })
 	n.work.Go(func() error { return n.Configurator.Run(n.ctx) })
 	n.work.Go(func() error { return n.Indexer.Run(n.ctx) })
 	n.work.Go(func() error { return n.KeepReferences(n.ctx) })

@@ -13,6 +13,11 @@ func Requests() []registry.RequestType {
 		registry.RequestOf[getJobs]("fleet.jobs"),
 		registry.RequestOf[getJobPart]("fleet.job-part"),
 		registry.RequestOf[getConfigurations]("fleet.configurations"),
+		registry.RequestOf[getCampaign]("fleet.campaign"),
+		registry.RequestOf[getCampaigns]("fleet.campaigns"),
+		registry.RequestOf[getCampaignPart]("fleet.campaign-part"),
+		registry.RequestOf[getCampaignRows]("fleet.campaign-rows"),
+		registry.RequestOf[getOffer]("fleet.offer"),
 	}
 }
 
