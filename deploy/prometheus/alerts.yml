@@ -245,6 +245,16 @@ groups:
           summary: 'Bridge {{ $labels.bridge }} of node {{ $labels.instance }} is not connected to its MQTT broker.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+  - name: gemello.updates
+    rules:
+      # One node reports each campaign. The range bridges the gap while another node takes it over.
+      - alert: GemelloCampaignHalted
+        expr: max by (job, campaign) (max_over_time(gemello_campaign_status{status="halted"}[2m])) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'Update campaign {{ $labels.campaign }} has halted.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
   # Only edge gateways have these metrics.
   - name: gemello.edge
     rules:

@@ -475,6 +475,25 @@ tests:
               summary: 'Bridge plant of node a:7081 is not connected to its MQTT broker.'
               runbook_url: *runbook
 
+  - name: a campaign halts, moves to another node, and is resumed
+    interval: 1m
+    input_series:
+      - series: gemello_campaign_status{job="gemello", instance="a:7081", campaign="fw-2", status="halted"}
+        values: 0 1 1 stale
+      - series: gemello_campaign_status{job="gemello", instance="b:7081", campaign="fw-2", status="halted"}
+        values: _ _ _ _ 1 1 0x5
+    alert_rule_test:
+      - alertname: GemelloCampaignHalted
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, campaign: fw-2}
+            exp_annotations:
+              summary: 'Update campaign fw-2 has halted.'
+              runbook_url: *runbook
+      - alertname: GemelloCampaignHalted
+        eval_time: 9m
+        exp_alerts: []
+
   # In the following situations, no alert fires at any time.
   - name: a node is drained and stays in the list of targets
     interval: 1m
