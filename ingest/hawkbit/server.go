@@ -1,0 +1,213 @@
+package hawkbit
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/device/throttle"
+	"github.com/gemello/gemello/ingest"
+)
+
+// Options configure a Server. Only Hub is required.
+type Options struct {
+	Hub        Hub
+	Poll       time.Duration         // how long devices sleep between polls; 0 is 5 minutes
+	Logger     *slog.Logger          // nil discards
+	Registerer prometheus.Registerer // nil registers nothing
+	Elapsed    func() time.Duration  // a monotonic clock for the rate limits; nil is the system's
+	Limits     Limits
+	// Refused is called for each request that fails to sign in. It may be nil, and must not block.
+	Refused func(ingest.Refusal)
+	// BeforeDownload may prepare the connection of a request for a long response. It may be nil.
+	BeforeDownload func(*http.Request)
+}
+
+// Server answers the DDI requests of devices. It is an http.Handler for the HTTPS listener.
+type Server struct {
+	o         Options
+	metrics   *metrics
+	rates     [classes]*throttle.Table
+	downloads *slots
+	bodyBytes atomic.Int64    // reserved for the large bodies of requests in flight
+	logged    throttle.Bucket // limits the log lines about failed requests
+}
+
+// New returns a Server.
+func New(o Options) *Server {
+	o.Poll, o.Limits = cmp.Or(o.Poll, 5*time.Minute), o.Limits.withDefaults()
+	if o.Logger == nil {
+		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	if o.Elapsed == nil {
+		started := time.Now()
+		o.Elapsed = func() time.Duration { return time.Since(started) }
+	}
+	s := &Server{o: o, metrics: newMetrics(o.Registerer), downloads: newSlots(o.Limits.Downloads)}
+	s.rates = [classes]*throttle.Table{
+		reads:    throttle.NewTable(o.Limits.Requests, maxRateKeys),
+		reports:  throttle.NewTable(o.Limits.Requests, maxRateKeys),
+		download: throttle.NewTable(downloadRate, maxRateKeys),
+	}
+	return s
+}
+
+// exchange is one request in flight.
+type exchange struct {
+	*Server
+	route
+	w        http.ResponseWriter
+	r        *http.Request
+	ctx      context.Context // ends after Limits.RequestTime, which does not apply to sending an image
+	device   Device          // nil until the request has signed in
+	body     []byte
+	reserved int64 // the request's share of bodyBytes
+	status   int   // of the response; 0 until it is sent
+}
+
+// ServeHTTP answers a request that Handles accepts.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), s.o.Limits.RequestTime)
+	defer cancel()
+	x := &exchange{Server: s, route: parseRoute(r.URL.EscapedPath()), w: w, r: r, ctx: ctx}
+	defer func() {
+		s.bodyBytes.Add(-x.reserved)
+		s.metrics.requests.WithLabelValues(x.name, strconv.Itoa(x.status)).Inc()
+	}()
+	if err := x.serve(); err != nil {
+		x.fail(err)
+	}
+}
+
+func (x *exchange) serve() error {
+	if x.handle == nil {
+		return fmt.Errorf("%w: %.200q is not a path of the hawkBit device API", ingest.ErrNotFound, x.r.URL.Path)
+	}
+	if x.r.Method != x.method && (x.r.Method != http.MethodHead || x.method != http.MethodGet) {
+		x.w.Header().Set("Allow", x.method)
+		return fmt.Errorf("%w: use %s", errMethod, x.method)
+	}
+	if err := x.retry(x.signIn); err != nil {
+		x.noteRefusal(err)
+		return err
+	}
+	if err := x.limitRate(); err != nil {
+		return err
+	}
+	if x.method != http.MethodGet {
+		if err := x.readBody(); err != nil {
+			return err
+		}
+	}
+	return x.handle(x)
+}
+
+// retryPause is the time between two attempts of a call while the hub is unavailable.
+const retryPause = 250 * time.Millisecond
+
+// retry repeats a call while the hub is unavailable, until the request times out. This carries a
+// download or an outcome over a restart or failover. Polls are not repeated, because the device
+// polls again anyway.
+func (x *exchange) retry(call func() error) error {
+	for {
+		err := call()
+		if err == nil || x.class == reads || statusOf(err) != http.StatusServiceUnavailable || !sleep(x.ctx, retryPause) {
+			return err
+		}
+	}
+}
+
+// sleep waits for d, and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// readBody reads the request's body into x.body.
+func (x *exchange) readBody() error {
+	tooLarge := fmt.Errorf("%w: the request body exceeds the limit of %d bytes", ingest.ErrTooLarge, maxBody)
+	size := x.r.ContentLength
+	if size > maxBody {
+		return tooLarge
+	}
+	if size < 0 {
+		size = maxBody
+	}
+	if size > smallBody {
+		x.reserved = size
+		if x.bodyBytes.Add(size) > maxBodies {
+			return errBodies
+		}
+	}
+	// The listener limits only the pauses within a body, so a trickling body needs a deadline here.
+	control := http.NewResponseController(x.w)
+	stop := context.AfterFunc(x.ctx, func() { _ = control.SetReadDeadline(time.Now()) })
+	defer stop()
+	var err error
+	x.body, err = io.ReadAll(http.MaxBytesReader(x.w, contextReader{x.ctx, x.r.Body}, maxBody))
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return tooLarge
+	}
+	if err != nil {
+		return fmt.Errorf("%w: the request body is incomplete", ingest.ErrInvalid)
+	}
+	return nil
+}
+
+// contextReader fails once its context has ended.
+type contextReader struct {
+	ctx context.Context
+	io.ReadCloser
+}
+
+func (r contextReader) Read(p []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return r.ReadCloser.Read(p)
+}
+
+// respond sends a JSON body, or an empty body if value is nil. Zephyr needs the Content-Length, and
+// does not decode escapes such as \u0026 in a link.
+func (x *exchange) respond(status int, value any) error {
+	var body bytes.Buffer
+	if value != nil {
+		e := json.NewEncoder(&body)
+		e.SetEscapeHTML(false)
+		if err := e.Encode(value); err != nil {
+			return fmt.Errorf("cannot encode the response: %w", err)
+		}
+		body.Truncate(body.Len() - len("\n"))
+		x.w.Header().Set("Content-Type", "application/json")
+	}
+	x.w.Header().Set("Content-Length", strconv.Itoa(body.Len()))
+	x.w.Header().Set("Cache-Control", "no-store")
+	x.extendWriteDeadline()
+	x.status = status
+	x.w.WriteHeader(status)
+	x.w.Write(body.Bytes())
+	return nil
+}
+
+// extendWriteDeadline gives the client Limits.Stall to take the next part of the response.
+func (x *exchange) extendWriteDeadline() {
+	// A handler under test may have no connection.
+	_ = http.NewResponseController(x.w).SetWriteDeadline(time.Now().Add(x.o.Limits.Stall))
+}
