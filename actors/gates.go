@@ -53,8 +53,8 @@ func gates() []gate {
 	}, {
 		feature: "update campaigns", has: func(m peers.Member) bool { return m.Updates },
 		isOpen: (*settings.Settings).UpdatesReady, open: putSetting(settings.UpdatesReadyEntry()),
-		closed: "update campaigns cannot be created",
-		opened: "update campaigns can now be created",
+		closed: "update campaigns and message jobs cannot be created",
+		opened: "update campaigns and message jobs can now be created",
 		tooOld: "update campaigns and loses the answers of devices",
 	}}
 }

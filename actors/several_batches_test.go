@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -164,7 +165,7 @@ func TestBatchesAreTakenOnceOnThreeNodes(t *testing.T) {
 	h := &harness{t: t, log: c.log}
 	h.putSetting(settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)})
 	dir := t.TempDir()
-	c.announce = func(m *peers.Member) { m.Edge = false }
+	c.announce = func(m *peers.Member) { m.Edge, m.Updates = false, false }
 	old := c.start("a", dir)
 	c.announce = nil
 	h.waitFor("the old node's address", func() bool { return len(old.SharedSettings().AdvertisedProcesses(time.Now())) == 1 })
@@ -175,6 +176,9 @@ func TestBatchesAreTakenOnceOnThreeNodes(t *testing.T) {
 	}
 	if _, err := s.open(b, b, func() {}).Take(s.payload(false)); err == nil || b.EdgeReady() {
 		t.Fatalf("a batch was taken during the upgrade: %v", err)
+	}
+	if _, err := b.CreateJob(t.Context(), device.Job{ID: "j", Type: device.JobMessage, Condition: "*"}, device.Audit{}); err == nil || !strings.Contains(err.Error(), "these nodes: a") {
+		t.Fatalf("a message job was not rejected during the upgrade: %v", err)
 	}
 	c.stop("a")
 	a, third := c.start("a", dir), c.start("c", t.TempDir())

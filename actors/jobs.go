@@ -1,0 +1,28 @@
+package actors
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/device"
+)
+
+// CreateJob schedules a job as [fleet.JobRunner.CreateJob] does. It rejects a message job while a
+// node may run an earlier build, which would drop the job's message, take the job for a method job,
+// and show it to Azure's clients.
+func (n *Node) CreateJob(ctx context.Context, j device.Job, a device.Audit) (device.JobView, error) {
+	if j.Type != device.JobMessage {
+		return n.JobRunner.CreateJob(ctx, j, a)
+	}
+	if n.owners != nil {
+		if old := n.fleetView().without(func(m peers.Member) bool { return m.Updates }); len(old) > 0 {
+			return device.JobView{}, fmt.Errorf("%w: a message job cannot be created while nodes run an earlier build; upgrade or stop these nodes: %s", device.ErrArgument, strings.Join(old, ", "))
+		}
+	}
+	if !n.UpdatesReady() {
+		return device.JobView{}, fmt.Errorf("%w: a message job cannot be created until all nodes are upgraded; the log names the nodes that the hub waits for", device.ErrArgument)
+	}
+	return n.JobRunner.CreateJob(ctx, j, a)
+}
