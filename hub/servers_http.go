@@ -82,6 +82,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: newReferencesAdapter(n.node), Sinks: n.sinks, TopicManager: n.topicManager(),
 		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs, Deployments: deployments.New(n.node, n.Env.Clock.Now),
+		Campaigns:  campaignsAdapter{n.node.Campaigns, n.updates, n.updatesURL()},
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
 		Exports:    n.exportAdapter(),
