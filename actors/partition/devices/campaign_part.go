@@ -83,6 +83,7 @@ func (d *Core) campaignPart(r *partition.Record) error {
 	switch {
 	case action == campaign.PartPick:
 		err = p.pick(q)
+		p.part.Adopt(order.Campaign, d.o.Partition) // after a restore, the campaign may have started already
 	case action == campaign.PartSync:
 		handled, err = p.sync()
 	case order.Campaign.Revision == p.part.Revision:

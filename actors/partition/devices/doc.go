@@ -9,7 +9,8 @@
 //   - A control record requests a change. The core accepts or rejects the requests in log
 //     order, and produces a reply for each request.
 //   - Telemetry is routed by the properties of the message, and by the twin as of that record.
-//   - Named values hold the partition's other state: configurations and its share of each job.
+//   - Named values hold the partition's other state: configurations, and its share of each job and
+//     of each update campaign.
 //   - An index finds devices by the value at a path in their twin. A lookup combines the saved
 //     index with the changes since the last save.
 //

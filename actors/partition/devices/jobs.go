@@ -167,26 +167,15 @@ func (d *Core) pick(r *partition.Record, id string, part *device.JobPart) error 
 	if err != nil {
 		return fmt.Errorf("%w: invalid query condition in job %s: %w", device.ErrArgument, id, err)
 	}
-	page, err := d.page(q.From, part.Cursor, pickPage)
+	at := r.Arrival.Time()
+	part.Picked, err = d.pickNext(q, &part.Cursor, func(entity string) error {
+		part.Counts.Total++
+		part.Counts.Pending++
+		return d.keep(rowName(id, entity), &device.JobRow{Status: device.JobScheduled, Created: at, Updated: at})
+	})
 	if err != nil {
 		return err
 	}
-	at := r.Arrival.Time()
-	for i := range page {
-		row := query.Twin{Document: &page[i].Document, ModuleID: page[i].Identity.ModuleID}
-		entity := entityOf(&page[i])
-		part.Cursor = entity
-		if !q.Match(&row) {
-			continue
-		}
-		if err := d.keep(rowName(id, entity), &device.JobRow{Status: device.JobScheduled, Created: at, Updated: at}); err != nil {
-			return err
-		}
-		part.Counts.Total++
-		part.Counts.Pending++
-		d.unsaved++
-	}
-	part.Picked = len(page) < pickPage
 	return d.keep(namePart+id, part)
 }
 

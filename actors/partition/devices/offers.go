@@ -75,11 +75,11 @@ func replacement(s *device.Section, value any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	current, err := device.DecodePatch(string(s.AppendDocument(nil)))
+	current, err := device.DecodePatch(string(old.AppendJSON(nil)))
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(device.RemovalPatch(map[string]any{campaign.Property: current[campaign.Property]}, wanted))
+	return json.Marshal(device.RemovalPatch(map[string]any{campaign.Property: current}, wanted))
 }
 
 // changeDesired merges a patch into the desired properties of a copy of a device.
