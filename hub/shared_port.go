@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/files"
 	"github.com/gemello/gemello/hub/edgeapi"
+	"github.com/gemello/gemello/ingest/hawkbit"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/ingest/websocket"
 )
@@ -15,6 +16,7 @@ type sharedPort struct {
 	devices, service, sockets, ready http.Handler
 	registrations                    http.Handler // of devices, to the provisioning service; may be nil
 	gateways                         http.Handler // of edge gateways; may be nil
+	updates                          http.Handler // of hawkBit clients; may be nil
 	files                            *files.Files // may be nil
 }
 
@@ -24,6 +26,8 @@ func (p sharedPort) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.ready.ServeHTTP(w, r)
 	case p.files != nil && p.files.Handles(r):
 		p.files.ServeHTTP(w, r)
+	case p.updates != nil && hawkbit.Handles(r):
+		p.updates.ServeHTTP(w, r)
 	case websocket.Handles(r):
 		p.sockets.ServeHTTP(w, r)
 	case p.gateways != nil && edgeapi.Handles(r):

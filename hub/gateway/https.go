@@ -22,17 +22,20 @@ var _ https.Hub = Requests{}
 
 // Admit verifies the credential of one request.
 func (g Requests) Admit(ctx context.Context, c ingest.Credentials) (https.Device, error) {
-	d, err := g.admitOwn(ctx, c)
+	r, err := g.admitOwn(ctx, c)
 	if errors.Is(err, credential.ErrAudience) {
 		if child, err := g.admitChild(ctx, c); child != nil || err != nil {
 			return child, err
 		}
 	}
-	return d, err
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // admitOwn verifies a credential that belongs to the requesting identity, or to a policy.
-func (g Requests) admitOwn(ctx context.Context, c ingest.Credentials) (https.Device, error) {
+func (g Requests) admitOwn(ctx context.Context, c ingest.Credentials) (*request, error) {
 	if !g.Accepts(c.Remote.Addr()) {
 		return nil, fmt.Errorf("%w: %w %s", ingest.ErrUnauthorized, errFiltered, c.Remote.Addr())
 	}

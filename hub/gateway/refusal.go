@@ -20,6 +20,10 @@ var (
 	errNoKeys      = errors.New("is not set up for SAS token authentication")
 	errPassword    = errors.New("the password is not a key")
 	errPolicy      = errors.New("does not exist or lacks the DeviceConnect permission")
+
+	errNoHawkbitProof = errors.New("the hawkBit client sent neither a token nor a client certificate")
+	errTargetToken    = errors.New("the TargetToken is not a key")
+	errGatewayToken   = errors.New("the GatewayToken is not a key of a policy with the DeviceConnect permission")
 )
 
 // remedies say what to do about an error. The first that fits counts.
@@ -40,6 +44,9 @@ var remedies = []struct {
 	{errProvisionedRevoked, "give the device a new certificate from a CA that is not revoked, and have it register again"},
 	{errNoKeys, "configure the device to send its client certificate, or change its authentication type to sas"},
 	{errPassword, "use the SharedAccessKey from gemello connection-string --device ID as the password"},
+	{errNoHawkbitProof, "configure the device's key as the client's target token, or configure a client certificate"},
+	{errTargetToken, "use the SharedAccessKey from gemello connection-string --device ID as the target token"},
+	{errGatewayToken, "use the SharedAccessKey from gemello connection-string --policy device as the gateway token"},
 	{errPolicy, "use the device's own key, or a shared access policy with the DeviceConnect permission"},
 	{errServicePolicy, "use a shared access policy with the ServiceConnect permission, as in the output of gemello connection-string --events"},
 	{errPolicyKey, "compare the client's key with the output of gemello connection-string --policy NAME"},

@@ -1,0 +1,40 @@
+package hub
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/hub/listen"
+	"github.com/gemello/gemello/hub/updates"
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/hawkbit"
+)
+
+// hawkbit returns the handler of hawkBit's device API, or nil on an edge gateway.
+func (n *nodeServers) hawkbit(access *gateway.Hub) http.Handler {
+	if n.Env.Extension.Open != nil {
+		return nil
+	}
+	return hawkbit.New(hawkbit.Options{
+		Hub: gateway.Updates{Hub: access, OpenImage: n.openImage}, Poll: time.Duration(n.cfg.Updates.Poll),
+		Limits:  hawkbit.Limits{Downloads: n.cfg.Updates.MaxDownloads},
+		Refused: n.refusals.note, BeforeDownload: listen.LimitSendBuffer,
+		Logger: n.Env.Logger, Registerer: n.registry, Elapsed: n.Env.Clock.Elapsed,
+	})
+}
+
+// openImage opens an update image for a download.
+func (n *nodeServers) openImage(ctx context.Context, image campaign.Image) (io.ReadSeekCloser, error) {
+	content, err := n.updates.Open(ctx, image)
+	if errors.Is(err, updates.ErrMissing) {
+		// The device sees this text, so it leaves out the details of the storage.
+		return nil, fmt.Errorf("%w: image %s: %w", ingest.ErrNotFound, image, updates.ErrMissing)
+	}
+	return content, err
+}

@@ -1,0 +1,221 @@
+package hawkbit
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/device/throttle"
+	"github.com/gemello/gemello/ingest"
+)
+
+// hookedImage calls a function before each read.
+type hookedImage struct {
+	io.ReadSeeker
+	before func() error
+}
+
+func (h hookedImage) Read(p []byte) (int, error) {
+	if err := h.before(); err != nil {
+		return 0, err
+	}
+	return h.ReadSeeker.Read(p)
+}
+
+// hugeImage is larger than all socket buffers.
+type hugeImage struct{}
+
+func (hugeImage) ReadAt(p []byte, _ int64) (int, error) { return len(p), nil }
+
+func openHuge(context.Context) (io.ReadSeeker, error) {
+	return io.NewSectionReader(hugeImage{}, 0, 1<<40), nil
+}
+
+func TestFastPollsAreLimitedButDoNotBlockAnOutcome(t *testing.T) {
+	g := newRig(t, Limits{Requests: throttle.Rate{N: 2, Per: 2 * time.Millisecond}}) // the rig's clock stands still
+	for range 5 {
+		g.want(401, "GET", root, "", "Authorization", "TargetToken wrong") // uses none of the device's rate
+	}
+	g.want(200, "GET", root, "")
+	g.want(200, "GET", root, "")
+	if got := g.want(429, "GET", root, "").header.Get("Retry-After"); got != "1" {
+		t.Errorf("Retry-After = %q", got)
+	}
+	g.awaitMetric(g.server.metrics.delayed, 1)
+	g.want(200, "GET", file, "")
+	g.want(200, "POST", offered+"/feedback", feedbackOf("closed", "success"))
+	g.wantAnswers("succeeded")
+}
+
+func TestDownloadsAndOutcomesWaitForTheHub(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, Limits{})
+	g.with(func() { g.outages = 2 })
+	g.want(503, "GET", root, "")
+	g.want(206, "GET", file, "", "Range", "bytes=5-")
+	g.with(func() { g.outages = 1 })
+	g.want(200, "POST", offered+"/feedback", feedbackOf("closed", "success"))
+	g.wantAnswers("succeeded")
+}
+
+func TestLargeBodiesAreLimited(t *testing.T) {
+	g := newRig(t, Limits{})
+	post := func(size int, announced int64) int {
+		r := httptest.NewRequest("POST", offered+"/feedback", strings.NewReader(feedbackOf("proceeding", "none", strings.Repeat("x", size))))
+		r.Header.Set("Authorization", token)
+		r.ContentLength = announced
+		w := httptest.NewRecorder()
+		g.server.ServeHTTP(w, r)
+		return w.Code
+	}
+	if known, chunked := post(1, maxBody+1), post(maxBody, -1); known != 413 || chunked != 413 {
+		t.Errorf("statuses = %d and %d, want 413", known, chunked)
+	}
+	g.server.bodyBytes.Add(maxBodies)
+	if large, small := post(1, smallBody+1), post(1, smallBody); large != 503 || small != 200 {
+		t.Errorf("without memory for bodies, a large body gets %d and a small body %d", large, small)
+	}
+	if n := g.server.bodyBytes.Load(); n != maxBodies {
+		t.Errorf("%d bytes are still reserved", n-maxBodies)
+	}
+}
+
+func TestRanges(t *testing.T) {
+	g := newRig(t, Limits{})
+	etag := g.want(200, "HEAD", file, "").header.Get("ETag")
+	g.want(206, "GET", file, "", "Range", "bytes=-5", "If-Range", etag)
+	g.want(200, "GET", file, "", "Range", "bytes=-5", "If-Range", `"other"`)
+	g.want(200, "GET", file, "", "Range", "bytes=0-1,5-6")
+	g.want(416, "GET", file, "", "Range", "bytes=100000-")
+}
+
+func TestBusyNodeDefersOffersAndQueuesDownloads(t *testing.T) {
+	g := newRig(t, Limits{Downloads: 1})
+	release, err := g.server.downloads.take(t.Context(), "other")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, ok := g.links()[deploymentBase]; ok {
+		t.Error("a busy node shows an offer that has not begun")
+	}
+	g.with(func() { g.offer.Status = campaign.RowInstalling })
+	if _, ok := g.links()[deploymentBase]; !ok {
+		t.Error("a busy node hides an offer that is being installed")
+	}
+	queued := make(chan int)
+	go func() {
+		defer close(queued)
+		if res, err := g.begin("HEAD", file, ""); err == nil {
+			res.Body.Close()
+			queued <- res.StatusCode
+		}
+	}()
+	s := g.server.downloads
+	g.await("the download to queue", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.requests == 2
+	})
+	g.want(503, "GET", file, "")
+	release()
+	if status := <-queued; status != http.StatusOK {
+		t.Errorf("the queued download got status %d", status)
+	}
+}
+
+func TestOneDeviceCannotTakeAllSlots(t *testing.T) {
+	s := newSlots(100)
+	var releases []func()
+	takeAll := func(id string) (n int) {
+		for ; ; n++ {
+			release, err := s.take(t.Context(), id)
+			if err != nil {
+				return n
+			}
+			releases = append(releases, release)
+		}
+	}
+	if got := [3]int{takeAll("a"), takeAll("b"), takeAll("c")}; got != [3]int{maxDeviceDownloads, 19, fairDeviceDownloads} {
+		t.Errorf("the devices got %v slots", got)
+	}
+	for _, release := range releases {
+		release()
+	}
+	if s.requests != 0 || len(s.byDevice) != 0 || len(s.taken) != 0 {
+		t.Errorf("slots are left: %d, %v", s.requests, s.byDevice)
+	}
+}
+
+func TestDownloadOutlivesTheRequestTimeout(t *testing.T) {
+	g := newRig(t, Limits{})
+	// The request's time is over before the first byte is read.
+	ctx, expire := context.WithCancel(t.Context())
+	defer expire()
+	g.open = func(ctx context.Context) (io.ReadSeeker, error) {
+		expire()
+		return hookedImage{bytes.NewReader(content), ctx.Err}, nil
+	}
+	w := httptest.NewRecorder()
+	x := &exchange{Server: g.server, route: parseRoute(file), w: w, r: httptest.NewRequest("GET", file, nil), ctx: ctx, device: g}
+	if err := x.download(); err != nil || !bytes.Equal(w.Body.Bytes(), content) {
+		t.Errorf("got %d bytes and error %v", w.Body.Len(), err)
+	}
+}
+
+func TestInterruptedDownloadsFreeTheirSlotAndNeverLookComplete(t *testing.T) {
+	failing := func(fail func(context.Context) error) func(context.Context) (io.ReadSeeker, error) {
+		return func(ctx context.Context) (io.ReadSeeker, error) {
+			r := bytes.NewReader(content)
+			return hookedImage{r, func() error {
+				if r.Len() == len(content) {
+					return nil
+				}
+				return fail(ctx)
+			}}, nil
+		}
+	}
+	for name, c := range map[string]struct {
+		open   func(context.Context) (io.ReadSeeker, error)
+		stall  time.Duration
+		reason string
+	}{
+		"client stops reading": {openHuge, 100 * time.Millisecond, "stalled"},
+		"client disconnects":   {openHuge, 0, "client"},
+		"storage hangs":        {failing(func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }), 100 * time.Millisecond, "stalled"},
+		"storage fails":        {failing(func(context.Context) error { return errors.New("damaged") }), 0, "storage"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			g := newRig(t, Limits{Stall: c.stall})
+			g.with(func() { g.open = c.open })
+			res, err := g.begin("GET", file, "")
+			if err == nil { // on a busy machine, the stall can come before the headers
+				defer res.Body.Close()
+				if c.reason == "client" {
+					res.Body.Close()
+				}
+			}
+			g.awaitMetric(g.server.metrics.broken.WithLabelValues(c.reason), 1)
+			g.await("the slot to be free", func() bool { return len(g.server.downloads.taken) == 0 })
+			if err == nil {
+				_, err = io.Copy(io.Discard, res.Body)
+			}
+			if err == nil {
+				t.Error("the download looks complete")
+			}
+		})
+	}
+}
+
+func TestMissingImageIsNotFound(t *testing.T) {
+	g := newRig(t, Limits{})
+	g.with(func() { g.open = func(context.Context) (io.ReadSeeker, error) { return nil, ingest.ErrNotFound } })
+	g.want(404, "GET", file, "")
+}
