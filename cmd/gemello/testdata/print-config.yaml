@@ -88,6 +88,11 @@ files:
   keep_free: 1GiB
   upload_time: 1h
   notice_ttl: 1h
+updates:
+  signers: ""
+  url: ""
+  poll: 5m
+  max_downloads: 200
 archive:
   dir: ""
 throttle:

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/api/updateapi"
+)
+
+func TestUpdateImagesAreManagedFromTheCommandLine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	const keys = "../../internal/signers/testdata/" // OpenSSL's signatures of the text "firmware"
+	dir := t.TempDir()
+	file, other := filepath.Join(dir, "board.swu"), filepath.Join(dir, "other.swu")
+	for name, content := range map[string]string{file: "firmware", other: "other firmware"} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n := startTestNode(t, filepath.Join(dir, "data"), "--updates.signers", keys+"rsa.pem")
+	if out := n.must(t, "update", "add", "board", "2.0", file, "--signature", keys+"rsa.sig"); !strings.HasPrefix(out, "added board:2.0 (8 bytes") {
+		t.Errorf("add: %s", out)
+	}
+	for _, c := range []struct {
+		args []string
+		code int
+		text string
+	}{
+		{[]string{"add", "board", "3.0", file}, exitFailed, "needs a signature"},
+		{[]string{"add", "board", "3.0", file, "--signature", keys + "p256.sig"}, exitFailed, "does not match"},
+		{[]string{"add", "board", "2.0", other, "--signature", keys + "rsa.sig"}, exitFailed, "different content"},
+		{[]string{"add", "board", "3.0", dir}, exitUsage, "is a directory"},
+		{[]string{"show", "board"}, exitUsage, "NAME:VERSION"},
+		{[]string{"show", "board", "3.0"}, exitFailed, "does not exist"},
+	} {
+		code, stdout, stderr := n.run(t, "", append([]string{"update"}, c.args...)...)
+		wantOneLine(t, code, c.code, stdout, stderr, c.text)
+	}
+	var list []updateapi.Image
+	if err := json.Unmarshal([]byte(n.must(t, "update", "list", "--json")), &list); err != nil || len(list) != 1 || !list[0].Checked || list[0].FileName != "board.swu" {
+		t.Errorf("list: %+v, %v", list, err)
+	}
+
+	if err := os.RemoveAll(filepath.Join(n.data, "files", "gemello-updates")); err != nil {
+		t.Fatal(err)
+	}
+	if out := n.must(t, "update", "show", "board:2.0"); !strings.Contains(out, "missing or damaged") {
+		t.Errorf("show without the file: %s", out)
+	}
+	n.must(t, "update", "add", "board", "2.0", file, "--signature", keys+"rsa.sig")
+	if out := n.must(t, "update", "show", "board", "2.0"); strings.Contains(out, "problem") {
+		t.Errorf("show after the repair: %s", out)
+	}
+	n.must(t, "update", "delete", "board", "2.0")
+	if out := n.must(t, "update", "list"); strings.Contains(out, "board") {
+		t.Errorf("list after the deletion: %s", out)
+	}
+}
