@@ -82,7 +82,7 @@ test('a message job queues its message once, and can be duplicated', async () =>
   await accessible(page);
   await page.getByRole('button', { name: 'Send to 1 device' }).click();
   await page.locator('.title').getByText('Completed', { exact: true }).waitFor();
-  deepEqual((await call('GET', 'devices/job-m/commands')).map((/** @type {any} */ c) => c.messageId), ['notice']);
+  deepEqual((await call('GET', 'devices/job-m/commands')).commands.map((/** @type {any} */ c) => c.messageId), ['notice']);
   await page.getByRole('link', { name: 'Duplicate job' }).click();
   equal(await page.getByLabel('Message body').inputValue(), 'at noon');
 });
