@@ -180,9 +180,13 @@ func TestBatchesAreTakenOnceOnThreeNodes(t *testing.T) {
 	if _, err := b.CreateJob(t.Context(), device.Job{ID: "j", Type: device.JobMessage, Condition: "*"}, device.Audit{}); err == nil || !strings.Contains(err.Error(), "these nodes: a") {
 		t.Fatalf("a message job was not rejected during the upgrade: %v", err)
 	}
+	if b.UpdatesReady() {
+		t.Fatal("campaigns are allowed during the upgrade")
+	}
 	c.stop("a")
 	a, third := c.start("a", dir), c.start("c", t.TempDir())
 	h.waitFor("the end of the upgrade", func() bool { return a.EdgeReady() && b.EdgeReady() && third.EdgeReady() && len(b.Reach()) == 3 })
+	h.waitFor("campaigns to be allowed", b.UpdatesReady)
 
 	first := lossy{a, make(chan struct{}), make(chan struct{})}
 	u, payload, failed := s.open(a, first, func() { time.AfterFunc(200*time.Millisecond, func() { close(first.proceed) }) }), s.payload(false), make(chan struct{})
