@@ -80,6 +80,7 @@ export const screens = {
   attempts: 'provisioning/refused', 'device-code': 'provisioning/code', 'linked-hubs': 'provisioning/hubs',
   results: 'results', result: 'results/temperature',
   topics: 'topics', topic: 'topics/temperature', jobs: 'jobs', job: 'jobs/reboot-turin', 'new-job': "jobs?do=create&type=twin&where=tags.site = 'turin'",
+  campaigns: 'updates', 'new-campaign': 'updates/campaigns?do=create', images: 'updates/images', 'new-image': 'updates/images?do=add',
   routes: 'hub/routes', webhooks: 'hub/webhooks', sinks: 'hub/sinks', 'new-sink': 'hub/sinks?do=create', users: 'hub/users', files: 'hub/files', partitions: 'hub/partitions', access: 'hub/access', audit: 'hub/audit', figures: 'hub/figures', 'dead-letters': 'hub/dead-letters',
 };
 

@@ -16,6 +16,7 @@ export const places = [
   { name: 'results', title: 'Results', key: 'r', needs: 'list_topics', one: 'result' },
   { name: 'topics', title: 'Topics', key: 's', needs: 'status' },
   { name: 'jobs', title: 'Jobs', key: 'j', needs: 'list_jobs' },
+  { name: 'updates', title: 'Updates', key: 'u', needs: 'list_campaigns' },
   { name: 'hub', title: 'Hub', key: 'h', needs: 'status' },
 ];
 

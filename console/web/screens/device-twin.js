@@ -7,7 +7,7 @@ import { h, s } from '../base/nodes.js';
 import { command, operand, problem, said, time } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { conflicts, edit, nameOf, patchOf, short, textOf, valueOf } from './device-edits.js';
-import { MOST, leaves, parse, read, reported, same, write } from './devices-fields.js';
+import { MOST, OFFER, leaves, parse, read, reported, same, write } from './devices-fields.js';
 
 /** @typedef {import('./devices-fields.js').Path} Path */
 
@@ -53,7 +53,8 @@ export function table(ctx, past) {
   function row(path, answered) {
     const name = nameOf(path), below = path.slice(2), now = ctx.past?.twin ?? ctx.twin;
     const value = read(now, path), there = answered ? reported(now, below) : undefined, changed = ctx.past ? undefined : edits.get(name), mine = changed && valueOf(changed.text);
-    const late = answered && value !== undefined && !same(value, there), clash = changed && !same(read(ctx.twin, path), changed.base);
+    const compared = answered && value !== undefined && below[0] !== OFFER;
+    const late = compared && !same(value, there), clash = changed && !same(read(ctx.twin, path), changed.base);
     const noted = read(now, ['properties', value === undefined ? 'reported' : 'desired', '$metadata', ...below])?.$lastUpdated;
     const other = ctx.past?.differs.get(name);
     return h('tr', { key: name, class: changed ? 'edit' : late ? 'drift' : '' },
@@ -64,7 +65,7 @@ export function table(ctx, past) {
         : ctx.past || !may('patch_twin') || (value === undefined && !changed) ? (value === undefined ? '' : shown(value))
           : h('button', { type: 'button', title: 'Click to edit', click: () => begin(path) }, h('span', { class: 'unseen' }, `Edit ${short(path)}, `),
             changed ? [changed.base !== undefined && h('del', {}, shown(changed.base)), ' ', h('ins', {}, mine === null ? 'removed' : shown(mine))] : shown(value))),
-      h('td', { class: 'seam' }, answered && value !== undefined ? seam(!late) : ''),
+      h('td', { class: 'seam' }, compared ? seam(!late) : ''),
       h('td', { class: 'reported m' }, there !== undefined ? shown(there) : late && h('small', {}, 'not reported')),
       h('td', { class: 'changed' }, h('small', {}, clash ? h('span', { class: 'late' }, `Someone else changed this to ${shown(read(ctx.twin, path))}`)
         : other ? h('span', { class: 'time' }, `Current value: ${shown(other.to)}`)

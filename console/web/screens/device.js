@@ -21,7 +21,7 @@ import { past } from './device-past.js';
 import { table } from './device-twin.js';
 import { followRows } from './devices-answer.js';
 import { create } from './devices-create.js';
-import { apart, literal } from './devices-fields.js';
+import { OFFER, apart, literal } from './devices-fields.js';
 import { seconds } from './telemetry-time.js';
 
 /**
@@ -53,6 +53,10 @@ export async function open(page, place, signal) {
   let edge;
   /** @type {Promise<void> | undefined} */
   let loading;
+  /** Draws the device's update offer, once that panel is loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
+  let offer;
+  /** @type {Promise<void> | undefined} */
+  let loadingOffer;
   /** @type {Context} */
   const ctx = {
     id, module, page, signal, twin: null, gone: null, past: null, redraw: () => redraw(),
@@ -65,6 +69,7 @@ export async function open(page, place, signal) {
       error = null;
       who.readOrigin();
       if (twin.capabilities?.iotEdge) loading ??= import('./edge.js').then((m) => { edge = m.device(ctx); }, (e) => { edge = () => problem(e); }).then(ctx.redraw);
+      if (!module && twin.properties?.desired?.[OFFER] && may('get_device_offer')) loadingOffer ??= import('./updates-offer.js').then((m) => { offer = m.offerPanel(ctx); }, (e) => { offer = () => problem(e); }).then(ctx.redraw);
       ctx.redraw();
     },
     async read() {
@@ -118,7 +123,7 @@ export async function open(page, place, signal) {
         ...who.way(),
         h('div', { class: 'split', key: 'split' },
           h('div', { class: 'stack' }, t.capabilities?.iotEdge && edge && h('div', { class: 'stack', key: 'edge' }, edge()), plots.draw(), twin.draw(), asks.commands()),
-          h('div', { class: 'stack' }, may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
+          h('div', { class: 'stack' }, offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
       ],
     ];
   });

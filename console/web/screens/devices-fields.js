@@ -70,13 +70,19 @@ export function reported(twin, path) {
   return isObject(value) && Object.hasOwn(value, 'value') && Object.hasOwn(value, 'ac') ? value.value : value;
 }
 
+/** The desired property that holds an update offer. A device answers an offer instead of copying it, so an offer is never out of sync. */
+export const OFFER = 'gemelloUpdate';
+
+/** The desired properties that a device is expected to report with the same value. @param {any} twin */
+const expected = (twin) => leaves(twin, ['properties', 'desired']).filter(({ path }) => path[2] !== OFFER);
+
 /** @type {WeakMap<object, Path[]>} */
 const known = new WeakMap();
 /** The desired properties that a device has not taken up. @param {any} twin */
 export function apart(twin) {
   let paths = known.get(twin);
   if (!paths) {
-    paths = leaves(twin, ['properties', 'desired']).filter(({ path, value }) => !same(value, reported(twin, path.slice(2)))).map(({ path }) => path.slice(2));
+    paths = expected(twin).filter(({ path, value }) => !same(value, reported(twin, path.slice(2)))).map(({ path }) => path.slice(2));
     known.set(twin, paths);
   }
   return paths;
@@ -107,7 +113,7 @@ export function lagging(twins) {
   /** @type {Map<string, string>} */
   const terms = new Map();
   for (const twin of twins) {
-    for (const { path, value } of leaves(twin, ['properties', 'desired'])) {
+    for (const { path, value } of expected(twin)) {
       if (typeof value === 'object' && value !== null) continue;
       const name = write(path.slice(2));
       if (terms.has(name) || terms.size >= 40) continue;

@@ -1,4 +1,4 @@
-// What the sections of Provisioning are made of: live data, paged lists, tables and facts.
+// What the sections of Provisioning and Updates are made of: live data, paged lists, tables and facts.
 
 import { amend, href } from '../base/address.js';
 import { Failure, get } from '../base/api.js';
@@ -8,6 +8,7 @@ import { empty, problem, waiting } from '../base/parts.js';
 import { repeat } from './hub-repeat.js';
 
 /** @typedef {import('./provisioning.js').Context} Context */
+/** @typedef {Pick<Context, 'signal' | 'redraw'>} Screen */
 /** @typedef {import('../base/nodes.js').Child} Child */
 
 const PAGE = 100;
@@ -15,7 +16,7 @@ const PAGE = 100;
 /**
  * Keeps the result of `ask` up to date. `missing` says that the node has no such item.
  * @template T
- * @param {Context} ctx
+ * @param {Screen} screen
  * @param {() => Promise<T>} ask
  */
 export function polled({ signal, redraw }, ask) {
@@ -194,7 +195,7 @@ export const code = (text) => text && h('code', {}, text);
 
 /**
  * Runs the user's actions one at a time, and keeps the error of the last action.
- * @param {Context} ctx
+ * @param {Screen} screen
  */
 export function actions({ signal, redraw }) {
   let busy = false;

@@ -71,6 +71,7 @@ test('the page of an edge device follows its gateway', async (t) => {
     .locator('header.frame nav a')
     .evaluateAll((all) => all.map((a) => a.hash));
   ok(places.includes('#/devices') && !places.includes('#/jobs'), places.join());
+  ok(!places.includes('#/updates'), places.join());
   for (const place of [...places, '#/devices/pump']) {
     await go(local, place);
     await settled(local);
