@@ -121,7 +121,7 @@ export function campaignPage(ctx, id) {
     return h(
       'div',
       { class: 'problem halted' },
-      h('p', { role: 'alert' }, sentence(c.reason ?? 'The campaign has halted')),
+      h('p', { role: 'alert' }, sentence(`The campaign has halted: ${c.reason}`)),
       may('resume_campaign') &&
         h(
           'form',
