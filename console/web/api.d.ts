@@ -37,6 +37,7 @@ export type FigureName = components["schemas"]["FigureName"];
 export type File = components["schemas"]["File"];
 export type Job = components["schemas"]["Job"];
 export type JobInput = components["schemas"]["JobInput"];
+export type JobMessage = components["schemas"]["JobMessage"];
 export type Configuration = components["schemas"]["Configuration"];
 export type ConfigurationInput = components["schemas"]["ConfigurationInput"];
 export type Metrics = components["schemas"]["Metrics"];
@@ -109,6 +110,8 @@ export type Twin = components["schemas"]["Twin"];
 export type TwinPatch = components["schemas"]["TwinPatch"];
 export type TwinChange = components["schemas"]["TwinChange"];
 export type Index = components["schemas"]["Index"];
+export type UpdateList = components["schemas"]["UpdateList"];
+export type UpdateImage = components["schemas"]["UpdateImage"];
 export type Role = components["schemas"]["Role"];
 export type TopicPatterns = components["schemas"]["TopicPatterns"];
 export type User = components["schemas"]["User"];
@@ -224,9 +227,9 @@ export interface components {
             /** @description The maximum number of offers per second. 0 means no limit. */
             rate: number;
             status: components["schemas"]["CampaignStatus"];
-            /** @description Why the campaign has halted. */
+            /** @description Why the campaign has halted, or why it has completed without an offer. */
             reason?: string;
-            /** @description What a running campaign waits for. */
+            /** @description What the campaign is waiting for, such as `2 devices of stage 1 to finish installing`. */
             waitingFor?: string;
             /** @description The number of the current stage, from 1. */
             stage: number;
@@ -247,7 +250,7 @@ export interface components {
         CampaignRow: {
             deviceId: string;
             status: components["schemas"]["CampaignRowStatus"];
-            /** @description The number of the device's stage, from 1. It is omitted until a stage takes the device. */
+            /** @description The number of the device's stage, from 1. It is omitted for a device beyond the last stage. */
             stage?: number;
             /** @description The `id` of the offer in the device's twin. */
             offerId?: number;
@@ -543,6 +546,7 @@ export interface components {
             maxExecutionTimeInSeconds: number;
             cloudToDeviceMethod?: components["schemas"]["MethodCall"];
             updateTwin?: JSONObject;
+            cloudToDeviceMessage?: components["schemas"]["JobMessage"];
             maxDevicesPerSecond?: number;
             haltAboveFailedPercent?: number;
             failureReason?: string;
@@ -558,9 +562,10 @@ export interface components {
         };
         JobInput: {
             /** @enum {unknown} */
-            type: "scheduleUpdateTwin" | "scheduleDeviceMethod";
+            type: "scheduleUpdateTwin" | "scheduleDeviceMethod" | "scheduleCloudToDeviceMessage";
             /** @description The twin patch, with `etag`, `tags` and `properties.desired`. */
             updateTwin?: JSONObject | null;
+            cloudToDeviceMessage?: components["schemas"]["JobMessage"];
             cloudToDeviceMethod?: components["schemas"]["MethodCall"];
             /** @description The condition that selects the devices. `*` selects all devices. */
             queryCondition?: string;
@@ -569,6 +574,30 @@ export interface components {
             maxExecutionTimeInSeconds?: number;
             maxDevicesPerSecond?: number;
             haltAboveFailedPercent?: number;
+        };
+        /** @description The cloud-to-device message that a job queues once for each device. */
+        JobMessage: {
+            body?: string;
+            /** @description A binary body, encoded as base64. Use it instead of `body`. */
+            bodyBase64?: string;
+            /** @description The default is the job ID. */
+            messageId?: string;
+            correlationId?: string;
+            userId?: string;
+            contentType?: string;
+            contentEncoding?: string;
+            /** @enum {unknown} */
+            ack?: "none" | "positive" | "negative" | "full";
+            /** @description How long the message stays in each device's queue, at most 172800. The default is the hub's `commands.ttl` setting. */
+            ttlInSeconds?: number;
+            /**
+             * Format: date-time
+             * @description One expiry time for all devices. Use it instead of `ttlInSeconds`.
+             */
+            expiry?: string;
+            properties?: {
+                [key: string]: string;
+            };
         };
         Configuration: {
             id: string;
@@ -1956,6 +1985,32 @@ export interface components {
             ready: boolean;
             /** @description The number of partitions in which the index is ready for use. */
             partitions: number;
+        };
+        UpdateList: {
+            updates: components["schemas"]["UpdateImage"][];
+            /** @description Whether `updates.signers` is set on this node. */
+            signatureRequired: boolean;
+        };
+        UpdateImage: {
+            name: string;
+            version: string;
+            fileName: string;
+            /** @description The size in bytes. */
+            size: number;
+            /** @description In hexadecimal, like `sha1` and `md5`. */
+            sha256: string;
+            sha1: string;
+            md5: string;
+            /** @description The signature in base64. Absent if the image has no signature. */
+            signature?: string;
+            /** @description Whether the hub verified the signature against `updates.signers` when the image was added. */
+            checked: boolean;
+            /** @description The SHA-256 of the signer's public key in DER format, in hexadecimal. Present only if `checked` is true. */
+            signer?: string;
+            /** Format: date-time */
+            added: string;
+            /** @description Why this node cannot serve the file, for example because the file is missing. Only `getUpdate` checks the file. */
+            problem?: string;
         };
         /** @enum {string} */
         Role: "viewer" | "operator" | "admin";

@@ -130,7 +130,7 @@ export function campaignPage(ctx, id) {
             form,
             'limit',
             { label: 'New failure limit (%) ', changed: redraw },
-            { type: 'number', min: 0, max: 100, placeholder: c.haltAbovePercent },
+            { type: 'number', min: 0, max: 100, step: 'any', placeholder: c.haltAbovePercent },
           ),
           h('button', { type: 'submit' }, 'Resume'),
         ),

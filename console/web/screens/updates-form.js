@@ -179,7 +179,7 @@ export function campaignForm(ctx) {
           'halt-above',
           'Failure limit (%)',
           'The campaign halts when more than this share of the devices that began have failed.',
-          { type: 'number', min: 0, max: 100 },
+          { type: 'number', min: 0, max: 100, step: 'any' },
         ),
         field(
           'wait',
