@@ -24,7 +24,7 @@ const status = (page, want) => texts(page, '[aria-label="Campaign"] h2 .status',
 async function fillUpload(page, name, version) {
   await page.getByRole('link', { name: 'Upload image' }).click();
   await page.getByLabel('Name', { exact: true }).fill(name);
-  await page.getByLabel('Version').fill(version);
+  await page.getByLabel('Version', { exact: true }).fill(version);
   await page.getByLabel('Image file').setInputFiles(file('board.swu', IMAGE));
 }
 
