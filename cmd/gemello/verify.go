@@ -44,13 +44,16 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--edge tests an edge gateway in front of three nodes. While its children send messages, each round kills the gateway or a " +
 			"node, cuts the link, leaves the link half open, or stalls the hub's log. Afterwards, every acknowledged message must " +
 			"be in the hub's events once, in order, and counted in the window in which the gateway accepted it.\n\n" +
+			"--campaign tests an update campaign on three nodes. By default, 200 devices install an update in ten stages, and each " +
+			"round kills a node. Afterwards, every device must have had one offer and one outcome, and no stage may have begun " +
+			"early.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args: cobra.NoArgs,
 	}
 	o := sim.Options{}
 	var disturb, dir string
-	var keep, twins, sinks, provisioning, linkedHubs, edge bool
+	var keep, twins, sinks, provisioning, linkedHubs, edge, campaigns bool
 	var patches, moves int
 	var cluster clusterFlags
 	fs := cmd.Flags()
@@ -62,6 +65,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 	fs.StringVar(&o.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
 		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat")
+	fs.BoolVar(&campaigns, "campaign", false, "test that an update campaign makes each offer once and keeps to its stages while nodes are killed")
 	fs.BoolVar(&edge, "edge", false, "test that an edge gateway delivers each message once while it, the link and the hub fail")
 	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
 	fs.BoolVar(&provisioning, "provisioning", false, "test that devices register with the provisioning service while nodes are killed")
@@ -83,6 +87,12 @@ func newVerifyCmd(a *app) *cobra.Command {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		o.Out = a.stdout
+		if campaigns {
+			if err := applyCampaignFlags(cmd, &o, &cluster.nodes); err != nil {
+				return err
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyCampaign(ctx, o, cluster.nodes) })
+		}
 		if edge {
 			if err := applyEdgeFlags(cmd, o.Fault, &cluster.nodes); err != nil {
 				return err

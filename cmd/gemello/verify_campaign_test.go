@@ -1,0 +1,30 @@
+//go:build linux
+
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestVerifyCampaignPassesAKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: starts a hub, and kills it during a campaign")
+	}
+	t.Setenv(programEnv, "1")
+	code, stdout, stderr := shell{}.run(t, "verify", "--campaign", "--nodes", "1", "--rounds", "1", "--devices", "6", "--data", t.TempDir())
+	if code != exitDone || !strings.Contains(stdout, "PASSED: 6 devices in 2 stages") {
+		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
+	}
+}
+
+func TestVerifyCampaignNamesWhatIsWrong(t *testing.T) {
+	for args, want := range map[string]string{
+		"--campaign --break ack": "--break",
+		"--campaign --edge":      "--edge",
+		"--campaign --devices 1": "2 to 5000",
+	} {
+		code, stdout, stderr := shell{}.run(t, append([]string{"verify"}, strings.Fields(args)...)...)
+		wantOneLine(t, code, exitUsage, stdout, stderr, want)
+	}
+}
