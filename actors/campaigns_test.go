@@ -137,7 +137,7 @@ func TestTheRunnerCarriesOutCampaigns(t *testing.T) {
 	if _, err := h.node.Campaigns.Resume(ctx, "a", nil, by); !errors.Is(err, campaign.ErrState) {
 		t.Errorf("resuming with the same limit: %v", err)
 	}
-	h.must(h.node.Campaigns.Resume(ctx, "a", new(50.0), by))
+	h.must(h.node.Campaigns.Resume(ctx, "a", new(100.0), by))
 	h.offered(1)
 	h.answer(campaign.RowSucceeded, h.rowsWith(campaign.RowOffered)...)
 	h.offered(10)
