@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // hubWait is the longest time that a client waits for the hub before it is served from the
@@ -80,7 +81,12 @@ func Open(ctx context.Context, o Options) (*Hub, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if err := o.Node.BeginMirror(ctx); err != nil {
+	// On a slow disk, the core's recovery can outlast one request.
+	err := o.Node.BeginMirror(ctx)
+	for errors.Is(err, device.ErrUnavailable) && pause.For(ctx, time.Second) {
+		err = o.Node.BeginMirror(ctx)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("cannot prepare the gateway's copies of the hub's devices: %w", err)
 	}
 	h := &Hub{
@@ -128,7 +134,7 @@ func (h *Hub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 		// The relay has read the identity again, so the node can say what is wrong.
 		if _, err := h.o.Requests.Admit(ctx, c); err != nil {
 			l.Close(ingest.ReasonDisabled, nil)
-			return nil, h.explain(ctx, refOf(c), err)
+			return nil, h.explain(ctx, refOf(c), true, err)
 		}
 	}
 	l.admitted.Store(true)
@@ -150,6 +156,7 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 	if ref.Device == h.o.DeviceID && (ref.Module == "" || isSystemModule(ref.Module)) {
 		return nil, fmt.Errorf("%w: %s is the gateway itself; give the client the identity of a child or of a module", ingest.ErrUnauthorized, ref)
 	}
+	online := h.online()
 	d, err := h.o.Requests.Admit(ctx, c)
 	why := refused
 	switch {
@@ -168,21 +175,23 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 	if isNotFound(err) && failed != nil {
 		return nil, fmt.Errorf("%w: cannot ask the hub for %s: %s", device.ErrUnavailable, ref, failed.Error())
 	}
-	return d, h.explain(ctx, ref, err)
+	return d, h.explain(ctx, ref, online || asked, err)
 }
 
 // explain replaces the node's error for an unknown identity, whose remedy is to create the device on
-// this node.
-func (h *Hub) explain(ctx context.Context, ref device.Ref, err error) error {
+// this node. wasOnline tells whether the gateway could ask the hub when it checked the identity.
+func (h *Hub) explain(ctx context.Context, ref device.Ref, wasOnline bool, err error) error {
 	if !isNotFound(err) {
 		return err
 	}
-	if _, e := h.o.Node.SealedIdentity(ctx, device.Ref{Device: h.o.DeviceID}); e != nil && !h.online() {
-		// SDKs give up when they are refused, and try again when the server is unavailable.
-		return fmt.Errorf("%w: the gateway has not reached its hub yet, so it does not know its children", device.ErrUnavailable)
-	}
+	_, noCopy := h.o.Node.SealedIdentity(ctx, device.Ref{Device: h.o.DeviceID})
+	// SDKs give up when they are refused, and try again when the server is unavailable.
 	switch {
-	case !h.online():
+	case !wasOnline && h.online():
+		return fmt.Errorf("%w: the gateway has just reached its hub, and is reading its children", device.ErrUnavailable)
+	case !wasOnline && noCopy != nil:
+		return fmt.Errorf("%w: the gateway has not reached its hub yet, so it does not know its children", device.ErrUnavailable)
+	case !wasOnline:
 		return fmt.Errorf("%w: %s was not in the scope of gateway %s when the gateway last reached its hub; a new child can sign in when the hub is reachable again", ingest.ErrUnauthorized, ref, h.o.DeviceID)
 	case ref.Module != "":
 		return fmt.Errorf("%w: %s is not a module of gateway %s or of one of its children; create the module on the hub, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID)

@@ -54,7 +54,7 @@ func (h *Hub) open(ctx context.Context, c ingest.Credentials, s ingest.Session) 
 	ref := refOf(c)
 	inner, err := h.o.Sessions.Connect(ctx, c, s)
 	if err != nil {
-		return nil, h.explain(ctx, ref, err)
+		return nil, h.explain(ctx, ref, h.online(), err)
 	}
 	doc, err := h.o.Node.Twin(ctx, ref)
 	if err != nil {
