@@ -33,6 +33,7 @@ export function event(kind, value, headers) {
     case 'settle': return `Cloud-to-device message ${/** @type {Record<string, string>} */ ({ complete: 'completed', reject: 'rejected', abandon: 'abandoned' })[headers.outcome] ?? 'settled'}`;
     case 'purge': return 'Cloud-to-device queue purged';
     case 'jobstep': return headers.action === 'apply' ? `Twin updated by job ${headers.job}` : headers.action === 'call' ? `Direct method invoked by job ${headers.job}` : headers.action === 'send' ? `Cloud-to-device message sent by job ${headers.job}` : '';
+    case 'updateanswer': return `Update status reported: ${value?.status}`;
     case 'twin': case 'reported': case 'identity': case 'delete': case 'restored': return what(kind, value);
     default: return '';
   }

@@ -19,6 +19,7 @@ const deeds = {
   subscribed: 'changed the subscriptions of', command: 'sent a cloud-to-device message to', receive: 'received cloud-to-device messages for', settle: 'completed, rejected or abandoned a message for',
   purge: 'purged the cloud-to-device messages of', due: 'expired cloud-to-device messages of', feedback: 'read the delivery feedback of', setting: 'changed the setting',
   config: 'applied the configuration', job: 'created or ended the job', jobpart: 'selected the devices for the job', jobstep: 'ran a job step on',
+  campaign: 'changed', campaignpart: 'processed devices of', updateanswer: 'answered an update offer for',
 };
 const spans = { '1h': 'Last hour', '24h': 'Last 24 hours', '168h': 'Last 7 days', start: 'All stored changes' };
 const groups = { '': 'By admins and services', devices: 'By devices', all: 'By anyone, including the hub' };
@@ -124,22 +125,23 @@ export function audit(page, place, signal) {
 /** @param {Line} l @param {string} by */
 const isBy = (l, by) => by === 'all' || (by === 'devices' ? l.actor.startsWith('device:') : l.actor !== '' && !l.actor.startsWith('device:'));
 /** @param {Line} l */
-const isDevice = (l) => !['setting', 'config', 'job', 'jobpart'].includes(l.kind);
+const isDevice = (l) => !['setting', 'config', 'job', 'jobpart', 'campaign', 'campaignpart'].includes(l.kind);
 
-/** What a setting's change says of itself. @param {Line} l */
-const setting = (l) => /** @type {{ action?: string, object?: string }} */ (l.kind === 'setting' && l.detail ? l.detail : {});
+/** What the change of a setting or a campaign says of itself. @param {Line} l */
+const setting = (l) => /** @type {{ action?: string, object?: string }} */ (['setting', 'campaign'].includes(l.kind) && l.detail ? l.detail : {});
 /** @type {Record<string, string>} */
-const actions = { create: 'created', put: 'updated', delete: 'deleted' };
+const actions = { create: 'created', put: 'updated', delete: 'deleted', pause: 'paused', resume: 'resumed', next: 'began the next stage of', cancel: 'cancelled', halt: 'halted' };
 
 /** @param {Line} l */
 function deed(l) {
   const action = setting(l).action ?? '', of = action ? actions : deeds, name = action || l.kind;
-  return Object.hasOwn(of, name) ? of[name] : name;
+  return Object.hasOwn(of, name) ? of[name] : l.kind === 'campaign' ? deeds.campaign : name;
 }
 
 /** @param {Line} l */
 function object(l) {
   if (l.kind === 'setting') return setting(l).object ?? l.object;
+  if (l.kind === 'campaign') return h('a', { href: href('updates', ['campaigns', l.object.replace(/^campaigns\//, '')]) }, l.object);
   if (l.kind === 'job') return h('a', { href: href('jobs', l.object.replace(/^jobs\//, '')) }, l.object.replace(/^jobs\//, ''));
   return isDevice(l) ? [h('a', { href: href('devices', l.object) }, l.object), l.module && `, module ${l.module}`] : l.object;
 }

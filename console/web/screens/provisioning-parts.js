@@ -202,6 +202,7 @@ export function actions({ signal, redraw }) {
   /** @type {unknown} */
   let error = null;
   return {
+    busy: () => busy,
     problem: () => (error ? problem(error) : null),
     /** @param {() => Promise<unknown>} action */
     async run(action) {

@@ -42,7 +42,7 @@ export function campaignPage(ctx, id) {
 
   /** @param {'pause' | 'resume' | 'next' | 'cancel'} verb @param {string} done @param {object} [body] */
   async function steer(verb, done, body) {
-    data.value = await call('POST', path`campaigns/${id}/${verb}`, { body, signal });
+    await call('POST', path`campaigns/${id}/${verb}`, { body, signal });
     said.set(`${done} campaign ${id}`);
     data.reload();
     rows.reload();
@@ -81,6 +81,10 @@ export function campaignPage(ctx, id) {
     if (confirmed) await steer('cancel', 'Cancelled');
   }
 
+  /** @param {string} text @param {() => Promise<void>} action */
+  const control = (text, action) =>
+    button(text, () => act.run(action), { 'aria-disabled': act.busy() });
+
   /** @param {Campaign} c */
   function controls(c) {
     const stage = nextStage(c);
@@ -91,13 +95,13 @@ export function campaignPage(ctx, id) {
         { class: 'end' },
         c.status === 'running' &&
           may('pause_campaign') &&
-          button('Pause', () => act.run(() => steer('pause', 'Paused'))),
-        c.status === 'paused' && may('resume_campaign') && button('Resume', () => act.run(resume)),
+          control('Pause', () => steer('pause', 'Paused')),
+        c.status === 'paused' && may('resume_campaign') && control('Resume', resume),
         c.status !== 'paused' &&
           stage &&
           may('advance_campaign') &&
-          button('Begin next stage', () => act.run(() => next(stage))),
-        may('cancel_campaign') && button('Cancel campaign', () => act.run(cancel)),
+          control('Begin next stage', () => next(stage)),
+        may('cancel_campaign') && control('Cancel campaign', cancel),
       )
     );
   }
@@ -230,7 +234,7 @@ const details = (c) =>
       Target: c.where === '*' ? 'All devices' : code(c.where),
       Devices: count(c.devices),
       'Failure limit': `${c.haltAbovePercent} %`,
-      'Wait between stages': c.wait,
+      Wait: `${c.wait} between stages`,
       'Install time': c.installTime,
       'Offer time': c.offerTime,
       'Rate limit': c.rate ? `${counted(c.rate, 'offer')} per second` : 'None',

@@ -119,6 +119,7 @@ test('a campaign with a bad version halts, and an operator steers it', async (t)
   await viewer.locator('[aria-label="Devices"] td a').first().click();
   await shows(viewer, '[aria-label="Update"]', /board:2\.0.*Failed.*spring/);
   equal(await viewer.getByText('out of sync').count(), 0);
+  equal(await viewer.evaluate('document.documentElement.scrollWidth'), 390);
   await viewer.close();
 
   await click(page, 'Resume');
@@ -141,4 +142,6 @@ test('a campaign with a bad version halts, and an operator steers it', async (t)
 
   await go(page, '#/updates');
   await shows(page, 'tr:has-text("spring")', /Cancelled.*board:2\.0.*2 of 3/);
+  await go(page, '#/hub/audit');
+  await shows(page, '[role="row"]', 'paused campaigns/spring');
 });
