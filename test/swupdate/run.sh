@@ -158,7 +158,7 @@ confirm() { # VERSION HAWKBIT_OPTIONS [SETTINGS]
 case_token() {
 	local token=Zq3vXw8LkP0aTn5RbYc7HdJ2mGs9FeU4
 	jq -nc --arg id "$device" --arg key $token \
-		'{id: $id, authentication: {type: "sas", symmetricKey: {primaryKey: $key, secondaryKey: $key}}}' |
+		'{id: $id, authentication: {type: "sas", symmetricKey: {primaryKey: $key}}}' |
 		gemello device import >/dev/null
 	start_swupdate "-k $token"
 	eventually twin_has '.reported.gemelloAttributes.board == "test"'
