@@ -8,6 +8,7 @@
 # GEMELLO  the binary; without it bin/gemello of this checkout, built if absent
 # PYTHON   an interpreter that has examples/requirements.txt; without it they are installed
 # STRICT   1 makes a missing tool a failure
+# TIMEOUT  how many seconds to wait for each condition; default 120
 #
 # The script runs in a private network. The images replace one file in a temporary directory, and
 # SWUpdate runs without a boot loader.
@@ -46,20 +47,21 @@ node='' client='' device=''
 
 finish() {
 	local status=$?
-	stop_client
-	[ -z "$node" ] || { kill "$node" && wait "$node"; } 2>/dev/null || true
 	if [ $status != 0 ]; then
-		tail -n 30 node.log client.log || true
+		tail -n 20 node.log || true
+		grep -av '^.TRACE' client.log | tail -n 30 || true
 		echo "FAIL $device"
 	fi
+	stop_client
+	[ -z "$node" ] || { kill "$node" && wait "$node"; } 2>/dev/null || true
 }
 trap finish EXIT
 
 gemello() { "$GEMELLO" "$@" --data data; }
 
-# Repeats a command until it succeeds, for about two minutes.
+# Repeats a command until it succeeds.
 eventually() {
-	local deadline=$((SECONDS + 120))
+	local deadline=$((SECONDS + ${TIMEOUT:-120}))
 	until "$@" >/dev/null 2>&1; do
 		[ $SECONDS -lt $deadline ] || { echo "timed out: $*"; gemello campaign rows "$device"; exit 1; }
 		sleep 0.2
@@ -81,6 +83,7 @@ crash_node() {
 stop_client() {
 	[ -z "$client" ] || { kill "$client" && wait "$client"; } 2>/dev/null || true
 	client=''
+	: >client.log
 }
 
 make_certificate() { # NAME [OPTION...]
@@ -188,7 +191,7 @@ case_resume() {
 	start_swupdate "-k $(key --device "$device") -n 8M -r 60 -w 1"
 	eventually downloading
 	crash_node
-	eventually logged 'trying resume after [1-9]'
+	eventually logged 'Channel awakened from sleep' # to resume the download
 	confirm large "-k $(key --device "$device")"
 }
 
@@ -198,7 +201,7 @@ case_other_signer() {
 	start_swupdate "-k $(key --device "$device")"
 	eventually has_status failed
 	eventually campaign_is halted
-	logged 'Signature verification failed'
+	logged 'Authentication of all signatures failed|Signature verification failed'
 	eventually twin_has '.reported.gemelloUpdate | .status == "failed" and (.detail | length > 0)'
 	[ ! -e installed.bin ]
 }
