@@ -3,7 +3,7 @@ package main
 // examples are shown in the help of commands, as somebody would type them at a hub of the
 // README.
 var examples = map[string]string{
-	"edge run":     "gemello edge run --data ./gw1 --hostname gw1.site --connection gw1.txt --hub-ca hub-ca.pem",
+	"edge run":     "gemello edge run --data ./gw1 --hostname gw1.site --connection gw1.txt",
 	"edge deploy":  "gemello edge deploy gw1 -f deployment.json\ngemello edge deploy gw1 -f deployment.json --wait 5m",
 	"edge disable": "gemello edge disable gw1 --status-reason stolen",
 	"edge status":  "gemello edge status --data ./gw1",
