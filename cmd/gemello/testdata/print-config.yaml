@@ -115,6 +115,14 @@ throttle:
   device_connections: 120/min
   device_polls: 5/s
   device_registrations: 300/min
+edge:
+  connection: ""
+  hub_ca: ""
+  keep_alive: 20s
+  store_bytes: 1GiB
+  allow: []
+  programs: ""
+  engine: ""
 ip_filter: []
 logging:
   level: info
