@@ -195,6 +195,9 @@ func TestInterruptedDownloadsFreeTheirSlotAndNeverLookComplete(t *testing.T) {
 			t.Parallel()
 			g := newRig(t, Limits{Stall: c.stall})
 			g.with(func() { g.open = c.open })
+			// Closing a stalled TLS connection takes five seconds, so this test uses plain HTTP.
+			g.web.Close()
+			g.web = httptest.NewServer(g.server)
 			res, err := g.begin("GET", file, "")
 			if err == nil { // on a busy machine, the stall can come before the headers
 				defer res.Body.Close()
