@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -170,7 +171,14 @@ func TestTheRunnerCarriesOutCampaigns(t *testing.T) {
 	h.offered(2)
 
 	// The operator's actions, with a restart between them.
-	h.must(h.node.Campaigns.Pause(ctx, "b", by))
+	// Get reads the clock between the campaign and its parts, which is where the pause falls.
+	pause := sync.OnceFunc(func() { h.must(h.node.Campaigns.Pause(ctx, "b", by)) })
+	reader := fleet.NewCampaigns(fleet.CampaignOptions{
+		Registry: h.node.Registry, Ready: h.node.UpdatesReady, Now: func() time.Time { pause(); return time.Now() },
+	})
+	if v := h.must(reader.Get(ctx, "b")); v.Campaign.Status != campaign.Paused {
+		t.Errorf("the campaign is %s, but its parts are %s", v.Campaign.Status, v.Parts[0].Status)
+	}
 	h.restart(time.Millisecond)
 	if _, err := h.node.Campaigns.Next(ctx, "b", by); !errors.Is(err, campaign.ErrState) {
 		t.Errorf("next while paused: %v", err)

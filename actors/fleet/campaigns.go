@@ -165,11 +165,18 @@ func (cs *Campaigns) proceed(ctx context.Context, id, action string, a device.Au
 
 // Get returns a campaign with its progress. The error wraps campaign.ErrNotFound for an unknown ID.
 func (cs *Campaigns) Get(ctx context.Context, id string) (CampaignView, error) {
-	c, err := cs.read(ctx, id)
-	if err != nil {
-		return CampaignView{}, err
+	for attempt := 1; ; attempt++ {
+		c, err := cs.read(ctx, id)
+		if err != nil {
+			return CampaignView{}, err
+		}
+		// A part that is ahead of the campaign usually means that the campaign changed between the two
+		// reads. The view would then pair an old stage and status with new counts.
+		v, err := cs.view(ctx, c)
+		if err != nil || v.decision.Action != campaign.ActionOvertake || attempt == staleAttempts {
+			return v, err
+		}
 	}
-	return cs.view(ctx, c)
 }
 
 // List returns all campaigns, the newest first.
