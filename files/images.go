@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/gemello/gemello/files/account"
 	"github.com/gemello/gemello/files/store"
@@ -71,6 +72,19 @@ func (s Images) Write(ctx context.Context, blob string, content io.Reader, size 
 	defer part.Discard()
 	_, err = own.Put(ctx, imageRef(blob), part, store.Properties{Headers: store.Headers{ContentType: "application/octet-stream"}}, nil)
 	return err
+}
+
+// Abandon removes what a failed Write of a new blob has left in the external account, which would
+// otherwise keep the uncommitted blocks for a week. Only a write of the whole blob discards them.
+func (s Images) Abandon(ctx context.Context, blob string) error {
+	remote := s.remote()
+	if remote == nil {
+		return nil
+	}
+	if err := remote.Write(ctx, blob, strings.NewReader("")); err != nil {
+		return err
+	}
+	return remote.Delete(ctx, blob)
 }
 
 func (s Images) writePart(ctx context.Context, ref store.Ref, content io.Reader, size int64) (*store.Part, error) {

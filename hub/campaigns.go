@@ -26,6 +26,9 @@ func (a campaignsAdapter) Image(ctx context.Context, name, version string) (camp
 }
 
 func (a campaignsAdapter) Create(ctx context.Context, c campaign.Campaign, audit device.Audit) (campaignapi.State, error) {
+	if err := a.images.CheckSignature(c.Image); err != nil {
+		return campaignapi.State{}, err
+	}
 	c.BaseURL = a.baseURL
 	return campaignState(a.campaigns.Create(ctx, c, audit))
 }

@@ -53,6 +53,9 @@ func (c *Catalog) Add(ctx context.Context, u updateapi.Upload, a device.Audit) (
 		return image, false, err
 	}
 	if err := c.blobs.Write(ctx, e.Blob, in, u.Size); err != nil {
+		if in.known == nil && e.Size > 0 {
+			c.abandon(ctx, e.Blob)
+		}
 		return image, false, in.explain(err)
 	}
 	// The blob is stored, so a client that disconnects now must not leave the blob without its entry.
@@ -65,6 +68,15 @@ func (c *Catalog) Add(ctx context.Context, u updateapi.Upload, a device.Audit) (
 		return image, false, err
 	}
 	return stored.image(), in.known == nil && stored.Blob == e.Blob, nil
+}
+
+// abandon removes the remains of a new blob that could not be written, even if ctx has ended.
+func (c *Catalog) abandon(ctx context.Context, blob string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	if err := c.blobs.Abandon(ctx, blob); err != nil {
+		c.o.Logger.Warn("cannot remove the remains of a failed upload from the storage account", "blob", blob, "err", err)
+	}
 }
 
 var unsafeInBlobName = regexp.MustCompile(`[^A-Za-z0-9._-]`)

@@ -62,7 +62,7 @@ func TestCatalog(t *testing.T) {
 				b := &bench{t: t, dir: t.TempDir()}
 				f := openFiles(t, files.Options{Store: store.Options{Dir: b.dir, MaxFile: 1 << 20}})
 				if storage == "account" {
-					f = asAccount(t, f)
+					f = asAccount(t, f, 1<<20)
 				}
 				b.Catalog = New(Options{Settings: shared, Files: f})
 				defer b.deleteAll()
@@ -86,6 +86,13 @@ func TestCatalog(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 		checkReadOnly(t, f, blob)
+	})
+	t.Run("a refused upload leaves no blocks in an account", func(t *testing.T) {
+		b := &bench{t: t, dir: t.TempDir()}
+		b.Catalog = New(Options{Settings: shared, Files: asAccount(t, openFiles(t, files.Options{Store: store.Options{Dir: b.dir}}), 0)})
+		u := upload("1", make([]byte, 8<<20+1)) // more than one block
+		u.SHA256 = "00"
+		b.refuse(u, device.ErrArgument, "SHA-256 of the upload")
 	})
 	t.Run("a cluster without shared files refuses uploads", func(t *testing.T) {
 		f := openFiles(t, files.Options{Store: store.Options{Dir: t.TempDir()}, Cluster: sharing.Options{
@@ -132,12 +139,12 @@ func accountKey(t *testing.T, f *files.Files) string {
 }
 
 // asAccount returns files that use the blob endpoint of service as their external account.
-func asAccount(t *testing.T, service *files.Files) *files.Files {
+func asAccount(t *testing.T, service *files.Files, maxFile int64) *files.Files {
 	server := httptest.NewTLSServer(service)
 	t.Cleanup(server.Close)
 	defer func(usual http.RoundTripper) { http.DefaultTransport = usual }(http.DefaultTransport)
 	http.DefaultTransport = server.Client().Transport // trusts the server
-	return openFiles(t, files.Options{Account: server.URL + "/myhub", AccountKey: accountKey(t, service), Store: store.Options{MaxFile: 1 << 20}})
+	return openFiles(t, files.Options{Account: server.URL + "/myhub", AccountKey: accountKey(t, service), Store: store.Options{MaxFile: maxFile}})
 }
 
 // checkReadOnly checks that even the account's key allows only reading the images.
@@ -198,7 +205,7 @@ func (b *bench) refuse(u updateapi.Upload, want error, text string) {
 
 // files returns the paths of the blobs and of the store's temporary files.
 func (b *bench) files() (paths []string) {
-	for _, dir := range []string{files.ImageContainer, ".gemello/parts"} {
+	for _, dir := range []string{files.ImageContainer, ".gemello/parts", ".gemello/blocks"} {
 		must(b.t, filepath.WalkDir(filepath.Join(b.dir, dir), func(path string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() {
 				paths = append(paths, path)
@@ -299,14 +306,21 @@ func (b *bench) signatures() {
 		u.Signature = signature
 		return u
 	}
-	if image := b.add(signed("1", data)); image.Signer != "" || !bytes.Equal(image.Signature, signature) {
-		b.t.Errorf("without signers: %+v", image)
+	early, unsigned := b.add(signed("1", data)), b.add(upload("0", data))
+	if early.Signer != "" || !bytes.Equal(early.Signature, signature) {
+		b.t.Errorf("without signers: %+v", early)
 	}
+	must(b.t, b.CheckSignature(unsigned))
 	b.o.Signers = filepath.Join(b.t.TempDir(), "signers.pem")
 	b.refuse(signed("2", data), device.ErrUnavailable, "cannot read updates.signers")
 	must(b.t, os.WriteFile(b.o.Signers, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}), 0o600))
 	b.refuse(upload("2", data), device.ErrArgument, "needs a signature")
 	b.refuse(signed("2", content(2, 5000)), device.ErrArgument, "does not match")
+	// A campaign checks the signature again, because these images were added without signers.
+	must(b.t, b.CheckSignature(early))
+	if err := b.CheckSignature(unsigned); !errors.Is(err, rest.ErrConflict) {
+		b.t.Errorf("checking an unsigned image: %v", err)
+	}
 	for _, version := range []string{"1", "2"} {
 		if image := b.add(signed(version, data)); image.Signer != fmt.Sprintf("%x", sha256.Sum256(public)) {
 			b.t.Errorf("version %s has the signer %q", version, image.Signer)

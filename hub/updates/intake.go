@@ -15,8 +15,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/updateapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/internal/signers"
 )
 
@@ -56,10 +58,39 @@ func (c *Catalog) newIntake(u updateapi.Upload) (*intake, error) {
 			device.ErrArgument, in.entry)
 	}
 	var err error
-	if in.signers, err = signers.Read(c.o.Signers); err != nil {
-		return nil, fmt.Errorf("%w: cannot check the signature because the node cannot read updates.signers: %w", device.ErrUnavailable, err)
+	if in.signers, err = c.readSigners(); err != nil {
+		return nil, err
 	}
 	return in, nil
+}
+
+func (c *Catalog) readSigners() (signers.Keys, error) {
+	keys, err := signers.Read(c.o.Signers)
+	if err != nil {
+		return nil, fmt.Errorf("%w: cannot check the signature because the node cannot read updates.signers: %w", device.ErrUnavailable, err)
+	}
+	return keys, nil
+}
+
+// CheckSignature returns an error if signatures are required and no current key has signed an image.
+// The image may have been added before updates.signers was set, or before its key was removed.
+func (c *Catalog) CheckSignature(image campaign.Image) error {
+	if !c.SignatureRequired() {
+		return nil
+	}
+	keys, err := c.readSigners()
+	if err != nil {
+		return err
+	}
+	digest, err := hex.DecodeString(image.SHA256)
+	if err != nil {
+		return fmt.Errorf("cannot decode the SHA-256 of the update %s:%s: %w", image.Name, image.Version, err)
+	}
+	if _, ok := keys.Verify(digest, image.Signature); !ok {
+		return fmt.Errorf("%w: the update %s:%s is not signed by a key in updates.signers; %s and --signature",
+			rest.ErrConflict, image.Name, image.Version, repairHint)
+	}
+	return nil
 }
 
 func checkUpload(u updateapi.Upload) error {
