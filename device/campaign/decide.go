@@ -126,7 +126,9 @@ func decideByStatus(c *Campaign, parts []Part, s *Summary, now time.Time) Decisi
 	case stage.Installing > 0:
 		return waiting("for %s of stage %d to finish installing", devices(stage.Installing), c.Stage)
 	}
-	if begins := stage.LastOutcome.Add(c.Wait); now.Before(begins) {
+	// Without an open offer, waiting cannot bring the failures below the limit.
+	doomed := s.Total.Open() == 0 && tooManyFailed(s.Total, c.HaltAbove, 0)
+	if begins := stage.LastOutcome.Add(c.Wait); now.Before(begins) && !doomed {
 		d := waiting("for the start of stage %d at %s", c.NextStage(), begins.UTC().Format(time.RFC3339))
 		if tooManyFailed(s.Total, c.HaltAbove, 0) {
 			d.Waiting += ", when the campaign will halt if " + failureText(s.Total, c.HaltAbove)

@@ -48,6 +48,8 @@ func TestDecide(t *testing.T) {
 		{"exactly a fractional limit", 1, 0.7, []Counts{{Succeeded: 993, Failed: 7}, later}, "advance"},
 		{"limit 0", 1, 0, []Counts{{Offered: 4, Failed: 1}, later}, "halt failures"},
 		{"limit before a stage", 1, 5, []Counts{{Succeeded: 4, Failed: 1}, later}, "halt failures"},
+		{"no wait for a certain halt", 1, 5, []Counts{{Succeeded: 4, Failed: 1, LastOutcome: recent}, later}, "halt failures"},
+		{"an open offer can still help", 1, 20, []Counts{{Offered: 1, Succeeded: 3, Failed: 1, LastOutcome: recent}, later}, "waiting for the start of stage 2"},
 		{"limit before the end", 1, 5, []Counts{{Succeeded: 4, Failed: 1}}, "halt failures"},
 		{"half is out of reach", 1, 100, []Counts{{Offered: 2, Failed: 3}, later}, "halt half"},
 		{"failures are the more serious cause", 1, 5, []Counts{{Offered: 2, Failed: 3}, later}, "halt failures"},
