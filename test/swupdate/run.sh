@@ -167,6 +167,11 @@ case_token() {
 	eventually twin_has '.reported.gemelloAttributes.board == "test"'
 	offer small
 	confirm small "-k $token"
+	# Roll back, with the condition from the guide.
+	local update=properties.reported.gemelloUpdate
+	gemello campaign create back --update board:earlier --stages 5,100% --wait 10m \
+		--where "deviceId = '$device' AND $update.version = 'small' AND $update.status = 'succeeded'" >/dev/null
+	eventually cmp installed.bin earlier/firmware.bin
 }
 
 case_gateway_token() {
@@ -188,7 +193,7 @@ case_certificate() {
 case_resume() {
 	gemello device create "$device" >/dev/null
 	offer large
-	start_swupdate "-k $(key --device "$device") -n 8M -r 60 -w 1"
+	start_swupdate '-n 8M' "targettoken = \"$(key --device "$device")\"; retry = 60; retrywait = \"1\";"
 	eventually downloading
 	crash_node
 	eventually logged 'Channel awakened from sleep' # to resume the download
@@ -281,6 +286,7 @@ done
 openssl pkey -in signer.key -pubout -out signer.pub
 # Without updates.signers, the hub accepts the stranger's image, so the device has to reject it.
 start_node
+add_image earlier signer 1000
 add_image small signer 100000
 add_image foreign stranger 100000
 add_image large signer 80000000 # much more than the socket buffers hold
