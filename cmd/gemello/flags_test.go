@@ -33,8 +33,12 @@ func TestShortFlags(t *testing.T) {
 func TestEveryKeyIsAFlagUnlessSecret(t *testing.T) {
 	fs := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	newConfigSource(&app{}, fs)
+	gateway := newEdgeRunCmd(&app{}).Flags()
 	for _, k := range config.Keys(config.Default()) {
 		f := fs.Lookup(k.Path)
+		if config.IsGatewayOnly(k.Path) {
+			f = gateway.Lookup(k.Path)
+		}
 		if k.Secret != (f == nil) {
 			t.Errorf("%s: secret %t, flag %v", k.Path, k.Secret, f)
 		}
