@@ -148,7 +148,7 @@ func TestABadVersionHaltsItsCampaign(t *testing.T) {
 		c := r.await("loud", "the campaign passes its first stage", func(c *campaignapi.Campaign) bool { return c.Stage > 1 })
 		var rows []campaignapi.Row
 		if r.decode(&rows, "campaign", "rows", "loud"); len(rows) != campaignFleet || c.HaltAbove != 100 {
-			t.Errorf("the campaign has %d rows and the limit %d", len(rows), c.HaltAbove)
+			t.Errorf("the campaign has %d rows and the limit %g", len(rows), c.HaltAbove)
 		}
 		r.decode(&rows, "campaign", "rows", "loud", "--status", "failed")
 		if len(rows) == 0 || slices.ContainsFunc(rows, func(r campaignapi.Row) bool { return r.Status != "failed" || r.Detail != "simulated failure" }) {

@@ -120,7 +120,7 @@ func openSettings(t *testing.T) *settings.Settings {
 	must(t, err)
 	ended := make(chan error)
 	go func() { ended <- s.Follow(t.Context(), reader) }()
-	t.Cleanup(func() { <-ended; reader.Close() })
+	t.Cleanup(func() { _ = <-ended; reader.Close() })
 	return s
 }
 
