@@ -8,6 +8,7 @@ import (
 
 func TestOnlyTheOwnerOfACoreRaisesTheRetentionAlarm(t *testing.T) {
 	g := NewGroup(GroupOptions{Logger: slog.New(slog.DiscardHandler), Clock: func() (at, stamp time.Time) { return at, stamp }})
+	defer g.Close() // with invariants, Pebble ends the process when it collects an open cache
 	for _, tc := range []struct {
 		name, state string
 		rewind      int64 // -1: the core never ran here
