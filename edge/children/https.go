@@ -89,7 +89,7 @@ func (p poller) ask(ctx context.Context, method, path string) (http.Header, []by
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	done, err := p.hub.polls.take(ctx, p.queue)
+	done, err := p.hub.polls.Take(ctx, p.queue)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: earlier requests of the device are still waiting for the hub", device.ErrUnavailable)
 	}

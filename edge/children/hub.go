@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/turns"
 )
 
 // hubWait is the longest time that a client waits for the hub before it is served from the
@@ -44,7 +45,7 @@ type Hub struct {
 	metrics *metrics
 	started time.Time // for its monotonic reading, because the wall clock may jump
 	clients clientList
-	polls   turns // keeps one child from filling the few HTTPS connections to the hub
+	polls   turns.ByKey // keeps one child from filling the few HTTPS connections to the hub
 
 	ctx     context.Context // ends when Run returns
 	stop    context.CancelFunc

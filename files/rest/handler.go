@@ -15,6 +15,7 @@ import (
 
 	"github.com/gemello/gemello/files/sas"
 	"github.com/gemello/gemello/files/store"
+	"github.com/gemello/gemello/internal/turns"
 )
 
 // Options configure a Handler. Store and Key are required.
@@ -51,14 +52,14 @@ type Handler struct {
 	now          func() time.Time
 	metrics      *metrics
 
-	folders, large turns
+	folders, large turns.ByKey
 	fullLogged     atomic.Int64 // when a full disk was logged last, in Unix seconds
 }
 
 // New returns a Handler.
 func New(o Options) *Handler {
 	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, writable: o.CheckWrite, hostnames: o.Hostnames, readOnly: o.ReadOnly, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
-	h.folders.limit, h.large.limit = folderTurns, largeTurns
+	h.folders.Limit, h.large.Limit = folderTurns, largeTurns
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
 	}

@@ -137,7 +137,7 @@ func TestOneDeviceWaitsOnlyForItsOwnBlockLists(t *testing.T) {
 	}
 	var running []func()
 	for range folderTurns {
-		done, err := d.folders.take(t.Context(), "d1")
+		done, err := d.folders.Take(t.Context(), "d1")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,7 +151,7 @@ func TestOneDeviceWaitsOnlyForItsOwnBlockLists(t *testing.T) {
 	for _, done := range running {
 		done()
 	}
-	if status := get(t.Context(), "d1/f"); status != 404 || len(d.folders.keys) != 0 {
-		t.Errorf("afterwards: %d, with %d queues left", status, len(d.folders.keys))
+	if status := get(t.Context(), "d1/f"); status != 404 || d.folders.Len() != 0 {
+		t.Errorf("afterwards: %d, with %d queues left", status, d.folders.Len())
 	}
 }

@@ -1,4 +1,4 @@
-package children
+package turns
 
 import (
 	"context"
@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-func TestAChildWaitsOnlyForItsOwnRequests(t *testing.T) {
+func TestACallerWaitsOnlyForItsOwnKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var polls turns
+		var polls ByKey
 		take := func(key string, wantTurn bool) func() {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			done, err := polls.take(ctx, key)
+			done, err := polls.Take(ctx, key)
 			if (err == nil) != wantTurn {
 				t.Fatalf("the turn of %s: %v", key, err)
 			}
