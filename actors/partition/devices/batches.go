@@ -224,9 +224,7 @@ func (d *Core) batchRecord(r *partition.Record) error {
 	}
 	if !ok || action != batchAsk && action != batchForget {
 		err := fmt.Errorf("%w: the batch record has an invalid gateway, batch or action header", device.ErrArgument)
-		d.refuse(r, err.Error())
-		d.reply(r, partition.Reply{Err: err})
-		return nil
+		return d.reject(r, err)
 	}
 	stored, err := d.values.get(nameBatches + gateway)
 	if err != nil {

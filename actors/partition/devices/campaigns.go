@@ -69,14 +69,6 @@ func decodeOptional(body []byte, into any) error {
 	return json.Unmarshal(body, into)
 }
 
-// reject answers a malformed record with an error, and sends the record to the dead-letter topic.
-// It returns nil, because the core goes on.
-func (d *Core) reject(r *partition.Record, err error) error {
-	d.refuse(r, err.Error())
-	d.reply(r, partition.Reply{Err: err})
-	return nil
-}
-
 // checkCampaign validates the campaign in a record, and returns its parsed condition.
 func checkCampaign(id string, c *campaign.Campaign) (*query.Query, error) {
 	if c == nil || c.ID != id || c.Revision < 1 {

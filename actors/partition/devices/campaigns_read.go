@@ -18,16 +18,8 @@ func (d *Core) Campaign(id string) (*campaign.Campaign, error) {
 }
 
 // Campaigns returns up to limit campaigns of this partition with IDs above after, in order of ID.
-func (d *Core) Campaigns(after string, limit int) (all []campaign.Campaign, err error) {
-	err = d.values.scan(nameCampaign, nameCampaign+after, func(name string, v []byte) (bool, error) {
-		var c campaign.Campaign
-		if err := json.Unmarshal(v, &c); err != nil {
-			return false, fmt.Errorf("%w: %s: %w", partition.ErrCorrupt, name, err)
-		}
-		all = append(all, c)
-		return len(all) < limit, nil
-	})
-	return all, err
+func (d *Core) Campaigns(after string, limit int) ([]campaign.Campaign, error) {
+	return loadPage[campaign.Campaign](d, nameCampaign, after, limit)
 }
 
 // CampaignPart returns what this partition knows of a campaign, or the zero value.

@@ -245,9 +245,7 @@ func (d *Core) identity(r *partition.Record) error {
 		err = fmt.Errorf("%w: the record's key and module header refer to %q, but its body refers to %q", device.ErrArgument, ref, c.Wanted.Ref())
 	}
 	if err != nil {
-		d.refuse(r, err.Error())
-		d.reply(r, partition.Reply{Err: err})
-		return nil
+		return d.reject(r, err)
 	}
 	doc, err := d.cache.get(ref.Key())
 	if err != nil {
@@ -452,6 +450,14 @@ func (d *Core) notify(n partition.Notice) {
 	if !d.suppressed {
 		d.effects.Notices = append(d.effects.Notices, n)
 	}
+}
+
+// reject answers a malformed record with an error, and sends the record to the dead-letter topic.
+// It returns nil, because the core goes on.
+func (d *Core) reject(r *partition.Record, err error) error {
+	d.refuse(r, err.Error())
+	d.reply(r, partition.Reply{Err: err})
+	return nil
 }
 
 func (d *Core) refuse(r *partition.Record, reason string) {

@@ -48,6 +48,20 @@ func (d *Core) load(name string, into any) (bool, error) {
 	return true, nil
 }
 
+// loadPage reads up to limit JSON values whose names consist of prefix and an ID above after, in
+// order of ID.
+func loadPage[T any](d *Core, prefix, after string, limit int) (page []T, err error) {
+	err = d.values.scan(prefix, prefix+after, func(name string, v []byte) (bool, error) {
+		var value T
+		if err := json.Unmarshal(v, &value); err != nil {
+			return false, fmt.Errorf("%w: %s: %w", partition.ErrCorrupt, name, err)
+		}
+		page = append(page, value)
+		return len(page) < limit, nil
+	})
+	return page, err
+}
+
 func (d *Core) keep(name string, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -120,9 +134,7 @@ func (d *Core) jobPart(r *partition.Record) error {
 		err = fmt.Errorf("%w: unknown job action %q", device.ErrArgument, clip([]byte(action)))
 	}
 	if errors.Is(err, device.ErrArgument) || errors.Is(err, device.ErrFormat) {
-		d.refuse(r, err.Error())
-		d.reply(r, partition.Reply{Err: err})
-		return nil
+		return d.reject(r, err)
 	}
 	if err != nil {
 		return err
@@ -308,9 +320,7 @@ func (d *Core) jobStep(r *partition.Record) error {
 		changed, err = d.sendStep(r, j, &row)
 	default:
 		if changed, err = row.Step(action, string(r.Header(device.HeaderSession)), r.Value, r.Arrival.Time()); err != nil {
-			d.refuse(r, err.Error())
-			d.reply(r, partition.Reply{Err: err})
-			return nil
+			return d.reject(r, err)
 		}
 	}
 	if err != nil {

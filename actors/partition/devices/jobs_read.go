@@ -21,20 +21,7 @@ func (d *Core) Job(id string) (*device.Job, error) {
 // Jobs returns up to limit jobs of this partition with ids above after, in order
 // of id.
 func (d *Core) Jobs(after string, limit int) ([]device.Job, error) {
-	var all []device.Job
-	from := nameJob
-	if after != "" {
-		from += after
-	}
-	err := d.values.scan(nameJob, from, func(name string, v []byte) (bool, error) {
-		var j device.Job
-		if err := json.Unmarshal(v, &j); err != nil {
-			return false, fmt.Errorf("%w: %s: %w", partition.ErrCorrupt, name, err)
-		}
-		all = append(all, j)
-		return len(all) < limit, nil
-	})
-	return all, err
+	return loadPage[device.Job](d, nameJob, after, limit)
 }
 
 // JobPart returns what this partition knows of a job; the zero value when it

@@ -63,9 +63,7 @@ func (d *Core) mirrorRecord(r *partition.Record) error {
 		return d.deleteMirror(r)
 	default:
 		err := fmt.Errorf("%w: unknown action %q in a mirror record", device.ErrArgument, clip(action))
-		d.refuse(r, err.Error())
-		d.reply(r, partition.Reply{Err: err})
-		return nil
+		return d.reject(r, err)
 	}
 }
 
@@ -96,9 +94,7 @@ func (d *Core) putMirror(r *partition.Record) error {
 		err = fmt.Errorf("%w: the record's key and module header refer to %q, but its body refers to %q", device.ErrArgument, ref, m.Identity.Ref())
 	}
 	if err != nil {
-		d.refuse(r, err.Error())
-		d.reply(r, partition.Reply{Err: err})
-		return nil
+		return d.reject(r, err)
 	}
 	doc, unsent, err := d.Mirrored(ref)
 	if err != nil {

@@ -84,9 +84,7 @@ func (d *Core) enrollment(r *partition.Record) error {
 			stored, err = e.Encode()
 		}
 		if err != nil {
-			d.refuse(r, err.Error())
-			d.reply(r, partition.Reply{Err: err})
-			return nil
+			return d.reject(r, err)
 		}
 	}
 	d.values.put(nameEnrollment+q.key, stored)
@@ -118,9 +116,7 @@ func (d *Core) registration(r *partition.Record) error {
 			stored, err = next.Encode()
 		}
 		if err != nil {
-			d.refuse(r, err.Error())
-			d.reply(r, partition.Reply{Err: err})
-			return nil
+			return d.reject(r, err)
 		}
 	}
 	d.values.put(nameRegistration+q.key, stored)
