@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Limits bound what devices can make the server do and hold. A zero field means its default.
@@ -71,7 +72,7 @@ func (x *exchange) limitRate() error {
 		return nil
 	}
 	x.metrics.delayed.Inc()
-	if !sleep(x.ctx, wait) {
+	if !pause.For(x.ctx, wait) {
 		return x.ctx.Err()
 	}
 	if wait = table.Take(x.deviceID, x.o.Elapsed(), 1); wait > 0 {

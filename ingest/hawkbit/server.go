@@ -18,6 +18,7 @@ import (
 
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Options configure a Server. Only Hub is required.
@@ -122,21 +123,9 @@ const retryPause = 250 * time.Millisecond
 func (x *exchange) retry(call func() error) error {
 	for {
 		err := call()
-		if err == nil || x.class == reads || statusOf(err) != http.StatusServiceUnavailable || !sleep(x.ctx, retryPause) {
+		if err == nil || x.class == reads || statusOf(err) != http.StatusServiceUnavailable || !pause.For(x.ctx, retryPause) {
 			return err
 		}
-	}
-}
-
-// sleep waits for d, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 
