@@ -16,11 +16,8 @@ import (
 	"github.com/gemello/gemello/ingest/hawkbit"
 )
 
-// hawkbit returns the handler of hawkBit's device API, or nil on an edge gateway.
+// hawkbit returns the handler of hawkBit's device API.
 func (n *nodeServers) hawkbit(access *gateway.Hub) http.Handler {
-	if n.Env.Extension.Open != nil {
-		return nil
-	}
 	return hawkbit.New(hawkbit.Options{
 		Hub: gateway.Updates{Hub: access, OpenImage: n.openImage}, Poll: time.Duration(n.cfg.Updates.Poll),
 		Limits:  hawkbit.Limits{Downloads: n.cfg.Updates.MaxDownloads},
