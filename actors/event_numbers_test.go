@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sinks/events"
+	"github.com/gemello/gemello/persistence/feed"
 )
 
 // eventRecord is a committed record of the events topic.
@@ -194,8 +194,8 @@ func TestLongRunsOfSystemEventsBecomeGapsThatSurviveARestart(t *testing.T) {
 	if len(gaps) != 1 || gaps[0].Next != 1 || gaps[0].To-gaps[0].From < run || gaps[0].From <= records[0].offset || gaps[0].To > last.offset {
 		t.Errorf("the gaps between the offsets %d and %d are %v", records[0].offset, last.offset, gaps)
 	}
-	feed := events.New(r.log, eventlog.NamesOf("hub"), n.CoreName, slog.New(slog.DiscardHandler))
-	if offset, err := feed.Seek(t.Context(), p, last.number); err != nil || offset != last.offset {
+	events := feed.New(r.log, eventlog.NamesOf("hub"), n.CoreName, slog.New(slog.DiscardHandler))
+	if offset, err := events.Seek(t.Context(), p, last.number); err != nil || offset != last.offset {
 		t.Errorf("a seek to number %d gives offset %d, want %d: %v", last.number, offset, last.offset, err)
 	}
 }

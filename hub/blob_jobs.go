@@ -9,12 +9,12 @@ import (
 	"net/http"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/files"
-	"github.com/gemello/gemello/files/account"
-	"github.com/gemello/gemello/files/sas"
-	"github.com/gemello/gemello/files/sharing"
-	"github.com/gemello/gemello/files/store"
-	"github.com/gemello/gemello/transfer"
+	"github.com/gemello/gemello/hub/transfer"
+	"github.com/gemello/gemello/persistence/files"
+	"github.com/gemello/gemello/persistence/files/account"
+	"github.com/gemello/gemello/persistence/files/sas"
+	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/files/store"
 )
 
 // blobJobsKey is the key whose partition decides which process runs the hub's imports and

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sinks/events"
+	"github.com/gemello/gemello/persistence/feed"
 )
 
 // eventsAdapter gives clients of Event Hubs the topic <hub>.events.
@@ -22,7 +22,7 @@ type eventsAdapter struct {
 	log   *eventlog.Log
 	hub   string
 	topic string
-	feed  *events.Feed
+	feed  *feed.Feed
 
 	mu      sync.Mutex // guards created; held while it is read from the log, which takes a client
 	created time.Time  // zero: not read yet
@@ -32,7 +32,7 @@ var _ amqp.Events = (*eventsAdapter)(nil)
 
 func newEventsAdapter(node *actors.Node, log *eventlog.Log, hub string, logger *slog.Logger) *eventsAdapter {
 	topics := eventlog.NamesOf(hub)
-	return &eventsAdapter{node: node, log: log, hub: hub, topic: topics.Events, feed: events.New(log, topics, node.CoreName, logger)}
+	return &eventsAdapter{node: node, log: log, hub: hub, topic: topics.Events, feed: feed.New(log, topics, node.CoreName, logger)}
 }
 
 func (e *eventsAdapter) Hub(ctx context.Context) (amqp.EventHub, error) {
@@ -69,7 +69,7 @@ func (e *eventsAdapter) Partition(ctx context.Context, partition int32) (amqp.Ev
 
 func (e *eventsAdapter) OffsetOf(ctx context.Context, partition int32, number int64) (int64, bool, error) {
 	offset, err := e.feed.Seek(ctx, partition, number)
-	if errors.Is(err, events.ErrPastEnd) {
+	if errors.Is(err, feed.ErrPastEnd) {
 		return 0, false, nil
 	}
 	return offset, err == nil, err
@@ -85,7 +85,7 @@ func (e *eventsAdapter) Since(ctx context.Context, partition int32, t time.Time)
 
 func (e *eventsAdapter) Read(ctx context.Context, partition int32, from int64, offer func(*amqp.Event, amqp.NewestEvent) bool, ready <-chan struct{}) error {
 	var one amqp.Event // for all
-	return e.feed.Read(ctx, partition, from, func(r *eventlog.Record, number int64, newest events.Newest) bool {
+	return e.feed.Read(ctx, partition, from, func(r *eventlog.Record, number int64, newest feed.Newest) bool {
 		one = amqp.Event{Offset: r.Offset, Number: number, Enqueued: r.Timestamp, Key: r.Key, Body: r.Value, Headers: one.Headers}
 		for _, h := range r.Headers {
 			if h.Key != eventlog.HeaderSequenceNumber {

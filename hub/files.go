@@ -16,11 +16,11 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/ipfilter"
-	"github.com/gemello/gemello/files"
-	"github.com/gemello/gemello/files/sharing"
-	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/gateway"
+	"github.com/gemello/gemello/persistence/files"
+	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/files/store"
 )
 
 // openFiles opens what devices upload to.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/files/sharing"
+	"github.com/gemello/gemello/persistence/files/sharing"
 )
 
 // rejectedUploadShown is how long a rejected upload keeps the uploads component degraded.

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/files/sas"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/persistence/files/sas"
 )
 
 // containerSAS returns the query of a signature with all permissions for the container "uploads".

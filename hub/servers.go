@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/files"
 	"github.com/gemello/gemello/hub/archive"
 	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
@@ -16,9 +15,10 @@ import (
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/hub/transfer"
 	"github.com/gemello/gemello/hub/updates"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/transfer"
+	"github.com/gemello/gemello/persistence/files"
 )
 
 // nodeServers are the listeners of a running node.

@@ -3,11 +3,11 @@ package hub
 import (
 	"net/http"
 
-	"github.com/gemello/gemello/files"
 	"github.com/gemello/gemello/hub/edgeapi"
 	"github.com/gemello/gemello/ingest/hawkbit"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/ingest/websocket"
+	"github.com/gemello/gemello/persistence/files"
 )
 
 // sharedPort tells the interfaces apart that SDKs expect on port 443 of one name

@@ -9,6 +9,9 @@
 // disk monitors free disk space, package pace keeps background database work from delaying
 // requests, and package syncwait lets writes share a disk sync.
 //
+// Two subpackages serve stored data to clients. Package feed serves the events topic to Event
+// Hubs readers, and package files is the blob server for uploads and update images.
+//
 // # Terms
 //
 //   - The log consists of topics, which are divided into partitions of records. The device log

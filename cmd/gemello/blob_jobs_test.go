@@ -21,9 +21,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/files/account"
-	"github.com/gemello/gemello/files/sas"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/persistence/files/account"
+	"github.com/gemello/gemello/persistence/files/sas"
 )
 
 var blobDevices = flag.Int("blob-devices", 9000, "devices that are imported from a blob and exported to one, the node being killed in each")

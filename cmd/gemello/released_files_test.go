@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/files/sas"
+	"github.com/gemello/gemello/persistence/files/sas"
 )
 
 // What the data of releases since f558cfa9 holds in its files.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/gemello/gemello/files/sharing"
-	"github.com/gemello/gemello/files/store"
+	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/files/store"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/file"

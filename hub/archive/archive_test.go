@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/files/sharing"
+	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/sinks/file"
 )
 

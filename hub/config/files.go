@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/gemello/gemello/files"
-	"github.com/gemello/gemello/files/store"
+	"github.com/gemello/gemello/persistence/files"
+	"github.com/gemello/gemello/persistence/files/store"
 )
 
 // FilesConfig is about what devices upload.

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/files"
-	"github.com/gemello/gemello/files/sharing"
-	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
+	"github.com/gemello/gemello/persistence/files"
+	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/files/store"
 )
 
 // Uploads let devices put files somewhere, and tell services of them.

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/files/sas"
+	"github.com/gemello/gemello/persistence/files/sas"
 )
 
 // UploadBindings make an upload URL end with the access of its device.

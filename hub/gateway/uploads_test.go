@@ -11,10 +11,10 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/files"
-	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/persistence/files"
+	"github.com/gemello/gemello/persistence/files/store"
 )
 
 // newUploads returns uploads to an endpoint of their own; now can be moved.

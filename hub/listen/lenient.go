@@ -11,8 +11,8 @@ import (
 	"os"
 	"sync/atomic"
 
-	"github.com/gemello/gemello/files/rest"
 	"github.com/gemello/gemello/internal/headercase"
+	"github.com/gemello/gemello/persistence/files/rest"
 )
 
 // lenientListener speaks TLS to clients that don't encode what they put into a

@@ -15,9 +15,9 @@ import (
 	"github.com/gemello/gemello/api/updateapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
-	"github.com/gemello/gemello/files/sharing"
-	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/persistence/disk"
+	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/files/store"
 )
 
 // Add stores an image, and returns false if the image already existed with the same content. It

@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
-	"github.com/gemello/gemello/files"
+	"github.com/gemello/gemello/persistence/files"
 )
 
 // Options configure a Catalog. Settings and Files are required.

@@ -31,12 +31,12 @@ import (
 	"github.com/gemello/gemello/api/updateapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
-	"github.com/gemello/gemello/files"
-	"github.com/gemello/gemello/files/sas"
-	"github.com/gemello/gemello/files/sharing"
-	"github.com/gemello/gemello/files/store"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/files"
+	"github.com/gemello/gemello/persistence/files/sas"
+	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/files/store"
 )
 
 // bench is a catalog whose blobs are stored in dir.

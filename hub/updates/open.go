@@ -8,8 +8,8 @@ import (
 	"io/fs"
 
 	"github.com/gemello/gemello/device/campaign"
-	"github.com/gemello/gemello/files"
-	"github.com/gemello/gemello/files/sharing"
+	"github.com/gemello/gemello/persistence/files"
+	"github.com/gemello/gemello/persistence/files/sharing"
 )
 
 // ErrMissing means that an image's file is certainly absent or damaged. Errors that may pass, such

@@ -9,7 +9,7 @@ import (
 	"io"
 	"sync/atomic"
 
-	"github.com/gemello/gemello/files"
+	"github.com/gemello/gemello/persistence/files"
 )
 
 // verification is this node's progress in hashing one version of a blob. All readers of the blob

@@ -87,7 +87,7 @@ var directions = []direction{
 		why: "it speaks AMQP and tells who was refused; what messages mean is not its business"},
 	{from: []string{"sinks", "sinks/sinktest", "sinks/webhook"}, not: []string{"actors/...", "api/...", "cluster/...", "hub/...", "ingest/..."},
 		why: "a worker delivers any topic, and its caller says which partitions are this node's"},
-	{from: []string{"files/..."}, not: []string{"actors/...", "api/...", "cluster/...", "device/...", "hub/...", "ingest/...", "persistence/..."}, but: []string{"persistence/disk"},
+	{from: []string{"persistence/files/..."}, not: []string{"actors/...", "api/...", "cluster/...", "device/...", "hub/...", "ingest/...", "persistence/..."}, but: []string{"persistence/disk", "persistence/files/..."},
 		why: "a blob endpoint knows names and bytes, not who sends them"},
 	{from: []string{"api"}, not: []string{"actors/...", "cluster/...", "persistence/...", "ingest/..."},
 		why: "the API calls interfaces that it declares; cmd connects them"},

@@ -11,7 +11,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/gemello/gemello/files/account"
+	"github.com/gemello/gemello/persistence/files/account"
 )
 
 // OwnBlobs reaches the containers of the hub's own blob endpoint within the process, by their SAS

@@ -46,6 +46,6 @@ until grep -q 'successfully listens' "$work/log"; do
 done
 status=0
 BLOB_SERVICE="https://$host:$port/tests" BLOB_KEY="$key" SSL_CERT_FILE="$work/server.pem" \
-	go test -p 1 -count=1 -v "$@" ./files/rest ./files/account >"$work/tests" 2>&1 || status=$?
+	go test -p 1 -count=1 -v "$@" ./persistence/files/rest ./persistence/files/account >"$work/tests" 2>&1 || status=$?
 grep -v '^=== ' "$work/tests"
 exit $status
