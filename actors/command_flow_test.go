@@ -187,11 +187,13 @@ func TestASessionIsGivenAWindowOfCommands(t *testing.T) {
 		open = append(open, m.deliver(p, fmt.Sprint(i)))
 	}
 	for i := range 15 {
+		// The notice of a queued command may reach the actor after a command was settled,
+		// and then fills the free part of the window at once. So this is an upper bound.
+		if n := len(p.commands); n > i {
+			t.Errorf("%d more commands were delivered after only %d were settled", n, i)
+		}
 		if err := m.settle(calledDevice, "s1", open[i], device.OutcomeComplete); err != nil {
 			t.Fatal(err)
-		}
-		if i == 0 && len(p.commands) > 0 {
-			t.Errorf("given %d more although the window is nearly full", len(p.commands))
 		}
 	}
 	for i := 16; i < 30; i++ {
