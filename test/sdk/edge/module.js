@@ -10,10 +10,11 @@ const Transport = require(`azure-iot-device-${transport.slice(0, 4).toLowerCase(
 
 async function main() {
   const client = await ModuleClient.fromEnvironment(Transport);
-  await client.open();
-  const twin = await client.getTwin();
-  client.onMethod('echo', (request, response) => response.send(203, request.payload));
+  const reading = client.open().then(() => client.getTwin());
+  // The handler is set before the connection is up. A resumed MQTT session gets the inputs that have
+  // waited, and the SDK discards an input for which it has no handler.
   client.on('inputMessage', async (input, message) => {
+    const twin = await reading;
     const { sender, mark } = JSON.parse(message.getBytes().toString());
     const payload = { module: name, input, mark, greeting: twin.properties.desired.greeting };
     const answer = await client.invokeMethod(sender, { methodName: 'hello', payload });
@@ -22,6 +23,8 @@ async function main() {
     twin.properties.reported.update({ mark }, () => {});
     await client.complete(message);
   });
+  await reading;
+  client.onMethod('echo', (request, response) => response.send(203, request.payload));
 }
 
 main();

@@ -6,8 +6,6 @@ import threading
 from azure.iot.device import IoTHubModuleClient, MethodResponse
 
 client = IoTHubModuleClient.create_from_edge_environment()
-client.connect()
-greeting = client.get_twin()["desired"]["greeting"]
 
 
 def answer(request):
@@ -17,6 +15,7 @@ def answer(request):
 def take(message):
     body = json.loads(message.data)
     mark = body["mark"]
+    greeting = client.get_twin()["desired"]["greeting"]
     payload = {"module": os.environ["IOTEDGE_MODULEID"], "input": message.input_name, "mark": mark, "greeting": greeting}
     call = {"methodName": "hello", "payload": payload, "connectTimeoutInSeconds": 10, "responseTimeoutInSeconds": 30}
     result = client.invoke_method(call, body["sender"])
@@ -24,6 +23,8 @@ def take(message):
     client.patch_twin_reported_properties({"mark": mark})
 
 
-client.on_method_request_received = answer
+# The handler is set before the connection is up, for the reason that module.js gives.
 client.on_message_received = take
+client.on_method_request_received = answer
+client.connect()
 threading.Event().wait()
