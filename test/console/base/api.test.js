@@ -1,4 +1,4 @@
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import { blank, inPage, test } from '../console.js';
 import { mock, until } from '../mock.js';
 
@@ -64,14 +64,20 @@ test('a hidden page asks for nothing until it is seen, and says what the user to
 });
 
 test('calls wait for one sign-in and then go on', async (t) => {
-  let open = false;
-  const guarded = (/** @type {any} */ _, /** @type {any} */ a) => (open ? a.json(1) : a.json({ error: { code: 'IotHubUnauthorizedAccess', message: 'the session has ended', trackingId: 't' } }, 401));
-  const m = await mock({ 'GET a': guarded, 'GET b': guarded, 'GET open': () => { open = true; } });
+  let open = false, refused = 0;
+  /** @type {import('../mock.js').Handler} */
+  const guarded = (_, a) => {
+    if (open) { a.json(1); return; }
+    refused++;
+    a.json({ error: { code: 'IotHubUnauthorizedAccess', message: 'the session has ended', trackingId: 't' } }, 401);
+  };
+  // The sign-in lasts until both calls have been refused.
+  const m = await mock({ 'GET a': guarded, 'GET b': guarded, 'GET open': async (_, a) => { open = await until(() => refused >= 2, 'both refusals'); a.json(1); } });
   t.after(m.close);
   const got = await inPage(async (load) => {
     const { gate, get } = await load('base/api.js');
     let asked = 0;
-    gate.signIn = async () => { asked++; fetch('/api/v1/open').catch(() => {}); await new Promise((r) => setTimeout(r, 100)); localStorage.setItem('gemello.session', 'k'); };
+    gate.signIn = async () => { asked++; await fetch('/api/v1/open'); localStorage.setItem('gemello.session', 'k'); };
     return { both: await Promise.all([get('a'), get('b')]), asked };
   }, undefined, await blank({ from: m.url }));
   deepEqual(got, { both: [1, 1], asked: 1 });
@@ -102,5 +108,6 @@ test('a clock that is wrong by an hour is noticed', async (t) => {
     await get('late');
     return [skew.value, now() - Date.now()];
   }, undefined, page);
-  await until(() => off.every((ms) => Math.abs(ms - 36e5) < 2000), `an hour, and not ${off}`);
+  // The estimate is short by the time that the answer took to reach the page.
+  ok(off.every((ms) => Math.abs(ms - 36e5) < 60_000), `an hour, and not ${off}`);
 });
