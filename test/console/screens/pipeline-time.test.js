@@ -5,27 +5,23 @@ import { inPage, test } from '../console.js';
 test('what is shown lies between two answers of the node', async () => {
   const got = await inPage(async (load) => {
     const { timeline } = await load('screens/pipeline-time.js');
-    const line = timeline(), start = Date.now() + 3_600_000; // the node’s clock is an hour ahead
+    const line = timeline(), began = Date.now(), start = began + 3_600_000; // the node’s clock is an hour ahead
     const answer = (/** @type {number} */ t) => ({
       now: new Date(start + t).toISOString(), size: '60s', hop: '5s', policies: { outOfOrder: '2s' },
       partitions: [{ partition: 0, watermark: new Date(start + t - 2000).toISOString(), lag: 0, in: t, out: 0, adjusted: 0, dropped: 0 }, { partition: 1, lag: 0, in: 0, out: 0, adjusted: 0, dropped: 0 }],
       windows: [],
     });
-    const began = performance.now();
-    line.push(answer(0));
     /** @type {number[]} */
     const marks = [];
-    let last = 0;
-    while (performance.now() - began < 1500) {
-      await new Promise((resolve) => setTimeout(resolve, 20));
-      const t = performance.now() - began;
-      if (t - last >= 250) line.push(answer(last = t));
+    for (let t = 0; t < 1500; t += 25) {
+      Date.now = () => began + t;
+      if (t % 250 === 0) line.push(answer(t));
       marks.push(line.at().mark - start + 2000 - t);
     }
-    return { marks, last: line.newest.last.partition, forward: marks.every((m, i) => !i || m + 20 >= marks[i - 1] - 60) };
+    return { marks, last: line.newest.last.partition };
   });
-  const late = got.marks.slice(30); // the first answers are too few
-  ok(late.every((m) => m < 0 && m > -900), `shown against the node’s watermark, in ms: ${late.map(Math.round).join(' ')}`);
+  // The first answers are too few. After them, the picture keeps a steady distance from the node.
+  deepEqual([...new Set(got.marks.slice(30).map(Math.round))], [-350]);
   equal(got.last, 0);
 });
 
