@@ -112,6 +112,9 @@ async function mocked(routes, place, o) {
   await go(page, place);
   return { node, page };
 }
+/** The page follows the rows one frame after the time, and then replaces its stream. An event for the first stream can get lost.
+ * @param {Awaited<ReturnType<typeof mock>>} node */
+const streamOf = (node) => until(() => node.streams.find((s) => ['time', 'rows'].every((name) => Object.keys(s.follow).some((n) => n.startsWith(name)))), 'the stream');
 
 test('a suspended pipeline says why and what to do, and is resumed', async () => {
   const p = pipeline({ state: 'suspended', cause: `topic o takes no rows: ${hostile}`, remarks: ['3 records had no key'], skipped: 51 });
@@ -138,7 +141,7 @@ test('a pipeline that is catching up shows its progress and its switch time', as
 
 test('late records fall aside with their reason, and hostile keys are text', async () => {
   const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(pipeline({ query: 'SELECT * INTO o FROM devices TIMESTAMP BY t' })) }, '#/pipelines/p');
-  const stream = await until(() => node.streams.find((s) => Object.keys(s.follow).some((n) => n.startsWith('time'))), 'the stream'), now = new Date(), late = new Date(now.getTime() - 8000);
+  const stream = await streamOf(node), now = new Date(), late = new Date(now.getTime() - 8000);
   const sample = [{ event: late, arrival: now, key: hostile, partition: 0, offset: 1, ruling: 'adjusted', reason: 'late' }, { event: late, arrival: now, key: 'd2', partition: 0, offset: 2, ruling: 'side_output', reason: 'late' }];
   stream.send('time', { now, policies: { late: '5s' }, partitions: [{ partition: 0, arrival: now, newest: now, watermark: now, lag: 0, in: 10, out: 0, adjusted: 1, dropped: 1 }], windows: [], sample });
   await eventually(async () => {
@@ -165,7 +168,7 @@ test('a window is not called open once some of its rows exist', async (t) => {
   const end = Math.floor(Date.now() / 10_000) * 10_000, at = (/** @type {number} */ offset) => new Date(end + offset).toISOString();
   const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(pipeline({ query })) }, '#/pipelines/p');
   t.after(node.close);
-  const stream = await until(() => node.streams.find((s) => ['time', 'rows'].every((name) => Object.keys(s.follow).some((n) => n.startsWith(name)))), 'the stream');
+  const stream = await streamOf(node);
   /** @param {number[]} marks watermarks of the partitions, in ms after the window's end */
   const send = (marks) => stream.send('time', {
     now: new Date(), size: '10s', hop: '10s', policies: { late: '5s' }, windows: [{ start: at(-10_000), end: at(0), closed: false, records: 9 }], sample: [],
@@ -194,7 +197,7 @@ test('the rows of a closed window are read until all partitions have committed t
     'GET topics/o/records': (/** @type {any} */ _, /** @type {any} */ a) => { a.status(200); a.raw.end(`${rows.slice(0, ++committed).join('\n')}\n`); },
   }, `#/pipelines/p?at=${end}`);
   t.after(node.close);
-  const stream = await until(() => node.streams.find((s) => ['time', 'rows'].every((name) => Object.keys(s.follow).some((n) => n.startsWith(name)))), 'the stream');
+  const stream = await streamOf(node);
   stream.send('time', {
     now, size: '10s', hop: '10s', policies: {}, windows: [{ start: new Date(Date.parse(end) - 10_000), end, closed: true, records: 9, rows: 3 }], sample: [],
     partitions: [{ partition: 0, arrival: now, newest: now, watermark: now, lag: 0, in: 9, out: 3, adjusted: 0, dropped: 0 }],
