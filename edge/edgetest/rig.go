@@ -31,7 +31,7 @@ const (
 
 // Rig is a hub with one edge device and its gateway.
 type Rig struct {
-	Hub     *Node   // the first of Nodes
+	Hub     *Node   // the first of Nodes, which owns all partitions
 	Nodes   []*Node // of the hub
 	Gateway *Node
 	Link    *relay.Relay // leads to the HTTPS ports of the hub's nodes in turn
@@ -89,12 +89,17 @@ func (r *Rig) startHub(nodes int) {
 				r.t.Fatal(err)
 			}
 			c.Log.Kafka, c.Secrets.KeyFile, c.Cluster.Listen, c.Node.Name = []string{r.Kafka}, key, gossip, "node"+strconv.Itoa(i)
+			if i > 0 {
+				// Otherwise partitions would move after 30 seconds, or whenever the first node stalls for
+				// a few, and a request that crosses a move can fail although it has been carried out.
+				c.Cluster.Weight = 0
+			}
 		}
 		n := newNode(r.t, "hub"+strconv.Itoa(i), c, hub.Serve)
 		n.Start()
 		r.Nodes = append(r.Nodes, n)
 	}
-	// Members that stop one after the other would each hand their partitions over first.
+	// Stopping the members together is quicker.
 	r.t.Cleanup(func() {
 		var all sync.WaitGroup
 		for _, n := range r.Nodes {
