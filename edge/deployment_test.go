@@ -144,6 +144,8 @@ func deployToGateway(t *testing.T, r *edgetest.Rig) {
 		status, _ := r.Hub.Admin("GET", "/devices/gw1/modules/log", "")
 		return status == http.StatusNotFound
 	})
+	// Until the agent reports, it may still store a scope that it has read before the deletion below.
+	hubtest.Eventually(t, "the base deployment succeeds again", func() bool { return succeeded("base") })
 
 	// A connected module whose identity is deleted on the hub gets a new identity, and starts with it.
 	hubtest.Eventually(t, "the module connects", func() bool {
