@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/edge/edgetest"
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/internal/relay"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -22,6 +24,7 @@ func TestTheHubTakesARepeatOnceAndRefusesADeletedChild(t *testing.T) {
 	r := edgetest.New(t, 1)
 	r.CreateChild("kept")
 	r.CreateChild("off")
+	r.Gateway.Config.Edge.KeepAlive = config.Duration(time.Minute) // the gateway must send a batch into the silence before it gives up the link
 	r.Gateway.Start()
 	kept, off := r.Connect(t, r.Gateway, "kept"), r.Connect(t, r.Gateway, "off")
 	awaitCount := func(result string, n int) {
