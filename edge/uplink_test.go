@@ -153,6 +153,7 @@ func TestUplink(t *testing.T) {
 		"opens only its own passwords":        uplinkOpensOnlyItsOwnPasswords,
 		"reports why it cannot connect":       uplinkReportsCauses,
 		"works behind a proxy in 1970":        uplinkBehindAProxyIn1970,
+		"connects during a sign-in":           uplinkConnectsDuringASignIn,
 		"is disabled with its children":       uplinkIsDisabledWithChildren,
 	} {
 		t.Run(name, func(t *testing.T) {
