@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -9,6 +10,7 @@ import (
 	"encoding/binary"
 	"math/big"
 	"net"
+	"os"
 	"testing"
 	"time"
 
@@ -67,22 +69,56 @@ func TestIdleConnectionsMakeRoomForOthers(t *testing.T) {
 	fetch.SetVersion(12)
 	waiting.send(fetch)
 	idle := dial(t, s)
-	ask[*kmsg.ApiVersionsResponse](idle, kmsg.NewPtrApiVersionsRequest(), 0)
+	idle.send(kmsg.NewPtrApiVersionsRequest()) // it may be evicted even before its answer
 	// The one that waits for an answer is not idle.
 	produce(t, s, "events", 0, "a")
 	idle.ended()
 	waiting.receive(fetch)
 }
 
-func TestWhoWaitsForAnAnswerIsNotIdle(t *testing.T) {
-	s := start(t, Options{IdleTimeout: 20 * time.Millisecond})
-	createTopic(t, s, "events", 1)
-	w := dial(t, s)
-	fetch := fetchRequest("events", 0)
-	fetch.MaxWaitMillis = 200
-	if got := ask[*kmsg.FetchResponse](w, fetch, 12); got.ErrorCode != 0 {
-		t.Errorf("got %+v", got)
+// quietConn is the server's end of a connection whose client sends one request and then nothing.
+// Its reads time out when the test says so.
+type quietConn struct {
+	net.Conn
+	request *bytes.Reader
+	reads   chan chan struct{} // a read waits until the test closes its channel
+	ended   <-chan struct{}
+}
+
+func (c quietConn) Read(p []byte) (int, error) {
+	if c.request.Len() > 0 {
+		return c.request.Read(p)
 	}
+	timeout := make(chan struct{})
+	c.reads <- timeout
+	select {
+	case <-timeout:
+	case <-c.ended:
+	}
+	return 0, os.ErrDeadlineExceeded
+}
+
+func TestWhoWaitsForAnAnswerIsNotIdle(t *testing.T) {
+	s := start(t, Options{})
+	createTopic(t, s, "events", 1)
+	near, far := newPipe()
+	near.SetDeadline(time.Now().Add(20 * time.Second))
+	w := &wire{t: t, nc: near}
+	fetch := fetchRequest("events", 0)
+	fetch.Version, fetch.MaxWaitMillis = 12, 60_000
+	c := quietConn{far, bytes.NewReader(w.append(nil, fetch)), make(chan chan struct{}, 1), t.Context().Done()}
+	s.slots <- struct{}{}
+	s.serveConn(c, &s.endpoints[0])
+	nextRead := func() chan struct{} {
+		t.Helper()
+		eventually(t, "the server to wait for a request", func() bool { return len(c.reads) > 0 })
+		return <-c.reads
+	}
+	close(nextRead())
+	timeout := nextRead()
+	produce(t, s, "events", 0, "a")
+	w.receive(fetch)
+	close(timeout)
 	w.ended()
 }
 
