@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -185,14 +187,29 @@ func TestSlowHandshakeIsCut(t *testing.T) {
 	f.eventually("count", func() bool { return f.metric("connects_total", "failed", "timeout") == 1 })
 }
 
+// earlyConn is a connection whose first bytes have arrived already, so no deadline keeps them back.
+type earlyConn struct {
+	net.Conn
+	in io.Reader
+}
+
+func (c earlyConn) Read(p []byte) (int, error) { return c.in.Read(p) }
+
 func TestHubHasTheHandshakesTime(t *testing.T) {
 	f := start(t, Limits{HandshakeTime: 50 * time.Millisecond})
 	f.hub.connect = func(ctx context.Context, _ ingest.Credentials, _ ingest.Session) error {
 		<-ctx.Done()
 		return ctx.Err()
 	}
+	l := listen(t)
+	defer l.Close()
+	f.addr = l.Addr().String()
 	c := f.dial()
-	c.write(hello{}.packet())
+	nc, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.s.ServeConn(earlyConn{nc, io.MultiReader(bytes.NewReader(hello{}.packet()), nc)}, "mqtt")
 	if p := c.expect(typeConnack); p.body[1] != connUnavailable {
 		t.Errorf("CONNACK %x", p.body)
 	}
