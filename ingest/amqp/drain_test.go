@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/Azure/go-amqp"
 
@@ -85,7 +86,10 @@ func TestADrainDeliversTheWaitingNotices(t *testing.T) {
 	openFrames(t, services, "messages", "hub/messages").poller(feedbackAddress).wantPolls(2, 0)
 }
 
-func TestADrainDeliversTheWaitingCommands(t *testing.T) {
+// The test runs in simulated time, because a drain waits only a second for each settlement.
+func TestADrainDeliversTheWaitingCommands(t *testing.T) { synctest.Test(t, testDrainOfCommands) }
+
+func testDrainOfCommands(t *testing.T) {
 	// Like the hub, the queue delivers its next command only after the previous one is settled.
 	var l *fakeLink
 	sent := 0

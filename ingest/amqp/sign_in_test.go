@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/Azure/go-amqp"
@@ -50,9 +51,10 @@ func (c certified) ConnectionState() tls.ConnectionState {
 }
 
 func TestASilentDeviceIsAuthenticatedByItsCertificate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow: runs in make test-all")
-	}
+	synctest.Test(t, testSilentDevice)
+}
+
+func testSilentDevice(t *testing.T) {
 	verify := func(_ context.Context, c ingest.Credentials) error {
 		if c.DeviceID != "d1" || c.ModuleID != "m" || len(c.PeerCertificates) != 1 {
 			return ingest.ErrUnauthorized
@@ -67,10 +69,11 @@ func TestASilentDeviceIsAuthenticatedByItsCertificate(t *testing.T) {
 		return r.conn
 	}
 	known := connect("d1/m")
-	connect("unknown") // its time to authenticate ends later than that of the first connection
+	connect("unknown") // its time to authenticate ends together with that of the first connection
 	if e := r.closedWith(); !strings.Contains(e.Description, "did not authenticate") {
 		t.Errorf("the connection of an unknown device ended with %v", e)
 	}
+	synctest.Wait()
 	if _, err := known.NewSession(r.ctx, nil); err != nil {
 		t.Errorf("the connection of a known device: %v", err)
 	}

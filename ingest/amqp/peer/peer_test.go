@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -280,18 +281,20 @@ func TestWhoIsSentAwayMayComeAgain(t *testing.T) {
 		"the node is shutting down": {Limits{}, func(s *Server) { s.each(func(c *Conn) { c.Close(errStops) }) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := open(t, away.limits)
-			c.send(3, &codec.Begin{RemoteChannel: -1, IncomingWindow: 100})
-			c.want(&codec.Begin{})
-			away.do(c.s)
-			for range 2 {
-				if e, ok := c.next().(*codec.End); !ok || condition(e.Error) != DetachForced {
-					t.Fatalf("%+v, want the end of a session", e)
+			synctest.Test(t, func(t *testing.T) {
+				c := open(t, away.limits)
+				c.send(3, &codec.Begin{RemoteChannel: -1, IncomingWindow: 100})
+				c.want(&codec.Begin{})
+				away.do(c.s)
+				for range 2 {
+					if e, ok := c.next().(*codec.End); !ok || condition(e.Error) != DetachForced {
+						t.Fatalf("%+v, want the end of a session", e)
+					}
 				}
-			}
-			if e, ok := c.next().(*codec.Close); !ok || condition(e.Error) != ConnectionForced {
-				t.Errorf("%+v, want the end of the connection", e)
-			}
+				if e, ok := c.next().(*codec.Close); !ok || condition(e.Error) != ConnectionForced {
+					t.Errorf("%+v, want the end of the connection", e)
+				}
+			})
 		})
 	}
 }
