@@ -78,8 +78,9 @@ func TestRequestEndsWithItsContext(t *testing.T) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if n := len(f.active["dev"].waiting); n != 0 {
-		t.Errorf("%d replies left behind", n)
+	// A request that times out at once activates no actor.
+	if a := f.active["dev"]; a != nil && len(a.waiting) != 0 {
+		t.Errorf("%d replies left behind", len(a.waiting))
 	}
 }
 
