@@ -21,7 +21,9 @@ func Spread(ctx context.Context, over time.Duration, n int, do func(i int)) erro
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
-			return ctx.Err()
+		}
+		if err := ctx.Err(); err != nil { // also if the call is due
+			return err
 		}
 		do(i)
 	}
