@@ -27,6 +27,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/freeport"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -55,12 +56,11 @@ func newBroker(t testing.TB, extra string) *broker {
 	if _, err := os.Stat("/proc/net/tcp"); err != nil {
 		t.Skip("test/mosquitto.sh needs Linux")
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Loopback()
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	l.Close()
+	_, port, _ := net.SplitHostPort(address)
 	b := &broker{t: t, port: port, dir: t.TempDir()}
 	if extra != "" {
 		b.extra = filepath.Join(b.dir, "extra.conf")
