@@ -256,7 +256,13 @@ func start(t *testing.T, o Options) (stop func() (Stats, error)) {
 func TestFleetCreatesConnectsAndSends(t *testing.T) {
 	h := newTestHub(t)
 	stop := start(t, h.options(t, 50, 2000))
-	h.wait(func() bool { return len(h.messages) >= 500 })
+	heard, looked := map[string]bool{}, 0
+	h.wait(func() bool {
+		for ; looked < len(h.messages); looked++ {
+			heard[h.messages[looked].device] = true
+		}
+		return looked >= 500 && len(heard) == 50
+	})
 	stats, err := stop()
 	if err != nil {
 		t.Fatal(err)
@@ -280,9 +286,6 @@ func TestFleetCreatesConnectsAndSends(t *testing.T) {
 		if !strings.Contains(m.bag, "application%2Fjson") {
 			t.Fatalf("bag %q", m.bag)
 		}
-	}
-	if len(last) != 50 {
-		t.Errorf("%d devices sent", len(last))
 	}
 }
 
