@@ -198,7 +198,9 @@ func (r *takeoverRun) patch(ctx context.Context, others []*nodeProcess, id strin
 		all.TryGo(func() error {
 			err := others[i%len(others)].call(ctx, http.MethodPatch, "/twins/"+id, body, nil)
 			if err != nil {
-				last.Store(&err)
+				if ctx.Err() == nil { // a patch that was cut short must not hide the node's error
+					last.Store(&err)
+				}
 				return nil
 			}
 			select {

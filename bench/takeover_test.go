@@ -16,12 +16,17 @@ import (
 
 // answeringFrom returns a node that answers patches from the n-th on.
 func answeringFrom(t *testing.T, n int64) *nodeProcess {
+	return answeringIf(t, func(patch int64) bool { return patch >= n })
+}
+
+// answeringIf returns a node that answers the patches, counted from 1, for which ready returns true.
+func answeringIf(t *testing.T, ready func(patch int64) bool) *nodeProcess {
 	var asked atomic.Int64
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPatch || r.URL.Path != "/api/v1/twins/d" {
 			t.Errorf("%s %s", r.Method, r.URL)
 		}
-		if asked.Add(1) < n {
+		if !ready(asked.Add(1)) {
 			http.Error(w, `{"error":{"code":"ServiceUnavailable","message":"partition 3 moves to another process"}}`, http.StatusServiceUnavailable)
 		}
 	}))
@@ -53,9 +58,14 @@ func TestTheFirstAnswerOfAnyNodeEndsATakeover(t *testing.T) {
 
 func TestATakeoverThatDoesNotEndSaysWhy(t *testing.T) {
 	r := &takeoverRun{}
-	node := answeringFrom(t, 1<<40)
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patchEvery)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	node := answeringIf(t, func(patch int64) bool {
+		if patch == 6 { // several refusals have reached the caller by then
+			cancel()
+		}
+		return false
+	})
 	if _, err := r.patch(ctx, []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "moves to another process") {
 		t.Errorf("got %v", err)
 	}
