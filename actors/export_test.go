@@ -2,15 +2,22 @@ package actors
 
 import (
 	"context"
+	"sync"
 
 	"github.com/gemello/gemello/device/query"
 )
 
 // Reconcile lets tests run what the node does every few seconds.
-func (n *Node) Reconcile(ctx context.Context) error {
-	_ = n.Router.Reconcile(ctx) // its trouble does not keep pipelines from running
-	return n.Runner.Reconcile(ctx)
+func (n *Node) Reconcile(ctx context.Context) { n.reconcile(ctx) }
+
+// HoldReconcile keeps the node from doing that until release is called.
+func (n *Node) HoldReconcile() (release func()) {
+	n.reconciling.Lock()
+	return sync.OnceFunc(n.reconciling.Unlock)
 }
+
+// FollowUpgrade completes the upgrade if the node sees no reason to wait.
+func (n *Node) FollowUpgrade(ctx context.Context) error { return n.followUpgrade(ctx, new(upgrade)) }
 
 // NoteScan counts a page that passed rows and returned some of them.
 func (n *Node) NoteScan(q *query.Query, rows, returned int) {

@@ -29,6 +29,8 @@ func (n *Node) reconcileLoop(ctx context.Context) error {
 }
 
 func (n *Node) reconcile(ctx context.Context) {
+	n.reconciling.Lock()
+	defer n.reconciling.Unlock()
 	if err := n.Router.Reconcile(ctx); err != nil && ctx.Err() == nil {
 		n.logger.Warn("cannot apply the hub's routing configuration", "err", err)
 	}

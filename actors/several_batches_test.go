@@ -171,7 +171,7 @@ func TestBatchesAreTakenOnceOnThreeNodes(t *testing.T) {
 	h.waitFor("the old node's address", func() bool { return len(old.SharedSettings().AdvertisedProcesses(time.Now())) == 1 })
 	h.node = c.start("b", t.TempDir())
 	b, s := h.node, newSite(h, h.node)
-	if err := b.Reconcile(t.Context()); err != nil {
+	if err := b.FollowUpgrade(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.open(b, b, func() {}).Take(s.payload(false)); err == nil || b.EdgeReady() {

@@ -59,7 +59,7 @@ func TestProvisioningBeginsAfterARollingUpgrade(t *testing.T) {
 	h.waitFor("the old node's address", func() bool { return len(s.nodes["a"].SharedSettings().AdvertisedProcesses(time.Now())) == 1 })
 	b := start("b", t.TempDir())
 	s.put(s.nodes["b"], "plain")
-	want(s.nodes["b"].Reconcile(ctx), nil)
+	want(s.nodes["b"].FollowUpgrade(ctx), nil)
 	for _, group := range []bool{false, true} {
 		_, err = b.Put(ctx, enrollment.Enrollment{ID: "early", Group: group}, "", audit)
 		want(err, enrollment.ErrClusterNotReady)
