@@ -212,10 +212,8 @@ func TestBackfillsAndEditsAreExactThroughFailovers(t *testing.T) {
 	}
 	r, rng := newRig(t), rand.New(rand.NewPCG(1, 9))
 	s := &several{t: t, addr: r.addr, log: r.log, nodes: map[string]*actors.Node{}, standbys: 1}
-	r.node = s.start("a", t.TempDir())
-	defer s.stop("a")
-	s.start("b", t.TempDir())
-	s.answering()
+	s.startTogether("a", "b")
+	r.node = s.nodes["a"]
 	r.store(streams.How{}, shaped("model-", 0)...)
 	second := 0
 	send := func(rounds int) {

@@ -37,12 +37,12 @@ func TestEachNodeShowsTheWholeCluster(t *testing.T) {
 func TestAStoreOfAnEarlierProcessCounts(t *testing.T) {
 	s := newSeveral(t)
 	dir := t.TempDir()
-	a := s.start("a", dir)
+	s.start("a", dir)
 	running := func(p actors.PartitionStatus) bool { return p.State == "running" }
-	awaitPartitions(t, a, running)
 	s.start("b", t.TempDir())
 	s.stop("a")
-	a = s.start("a", dir)
+	s.settle()
+	a := s.start("a", dir)
 	ofB := 0
 	awaitPartitions(t, a, func(p actors.PartitionStatus) bool {
 		if p.TakeOver == nil || p.TakeOver.Process == p.Owner {

@@ -17,7 +17,6 @@ func TestACopyGoesOnWithWhatTheOwnerHadCommitted(t *testing.T) {
 	s.standbys = 1
 	a := s.start("a", t.TempDir())
 	b := s.start("b", t.TempDir())
-	s.answering()
 	h := &harness{t: t, log: s.log, node: b}
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 4}); err != nil {
 		t.Fatal(err)

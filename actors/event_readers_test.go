@@ -35,7 +35,6 @@ func TestProcessesTellEachOtherWhoReadsEvents(t *testing.T) {
 		t.Errorf("a process alone heard of %v", got)
 	}
 	second := s.start("b", t.TempDir())
-	defer s.stop("b")
 	second.ShareReaders(b)
 	hubtest.Eventually(t, "an answer", func() bool { return slices.Equal(first.ShowReaders(t.Context(), a.own), b.own) })
 	if got := <-b.met; got != a.own[0] {

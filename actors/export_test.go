@@ -29,3 +29,6 @@ func (n *Node) Warm(p int32) bool { return n.group.Warm(p) }
 
 // Linked says what the link to another process does when it is made or breaks.
 func (n *Node) Linked(process string, up bool) { n.linked(process, up) }
+
+// Links returns the number of other processes that messages reach.
+func (n *Node) Links() int { return n.links.count() }

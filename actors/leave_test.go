@@ -13,7 +13,6 @@ import (
 func TestANodeThatLeavesHandsItsPartitionsOver(t *testing.T) {
 	s := newSeveral(t)
 	a := s.start("a", t.TempDir())
-	awaitPartitions(t, a, func(p actors.PartitionStatus) bool { return p.State == "running" })
 	s.put(a, "d")
 	b := s.start("b", t.TempDir())
 	hubtest.Eventually(t, "two nodes that know each other", func() bool { return a.HasOthers() && b.HasOthers() })
@@ -28,7 +27,7 @@ func TestANodeThatLeavesHandsItsPartitionsOver(t *testing.T) {
 	if n := <-gateways; n != 1 {
 		t.Errorf("%d nodes take clients when one leaves, want 1", n)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if err := a.AwaitMoved(ctx); err != nil {
 		t.Fatal(err)

@@ -17,7 +17,6 @@ func TestVersionsOfReferenceDataReachAllNodesAndSurviveLostStores(t *testing.T) 
 		t.Skip("slow: runs in make test-all")
 	}
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	h := s.at(s.nodes["a"])
 	h.log = s.log
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 4}); err != nil {

@@ -10,7 +10,6 @@ import (
 // Configurations and indexes that are made at one node reach the devices of all.
 func TestConfigurationsAndIndexesReachDevicesOfAllNodes(t *testing.T) {
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	a, b := s.at(s.nodes["a"]), s.at(s.nodes["b"])
 	for n := range 20 {
 		a.put(n)

@@ -27,7 +27,6 @@ func TestJobsGoOnAtAnotherNode(t *testing.T) {
 	}
 	const devices = 40
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	leaves, stays := "b", "a"
 	if !slices.ContainsFunc([]int32{0, 1, 2, 3}, s.nodes[leaves].Owns) {
 		leaves, stays = "a", "b" // the first node was so quick that it has all partitions

@@ -1,12 +1,9 @@
 package actors_test
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"testing"
-	"time"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device"
@@ -16,32 +13,9 @@ import (
 // at returns a harness that works through one of the nodes.
 func (s *several) at(n *actors.Node) *harness { return &harness{t: s.t, node: n} }
 
-// answering waits until each node gets answers from the cores of all partitions.
-func (s *several) answering() {
-	s.t.Helper()
-	for name, n := range s.nodes {
-		asked := map[int32]bool{}
-		for i := 0; int32(len(asked)) < n.Partitions(); i++ {
-			ref := device.Ref{Device: fmt.Sprint("nobody", i)}
-			p := n.PartitionOf(ref.Device)
-			if asked[p] {
-				continue
-			}
-			asked[p] = true
-			s.at(n).eventually("an answer to "+name, func() bool {
-				ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
-				defer cancel()
-				_, err := n.PurgeCommands(ctx, ref, device.Audit{})
-				return errors.Is(err, device.ErrNotFound)
-			})
-		}
-	}
-}
-
 // A live query holds devices of all nodes, also while partitions move.
 func TestLiveQueriesFollowDevicesOfAllNodes(t *testing.T) {
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	a, b := s.at(s.nodes["a"]), s.at(s.nodes["b"])
 	for n := range 40 {
 		a.put(n)
@@ -66,7 +40,16 @@ func TestLiveQueriesFollowDevicesOfAllNodes(t *testing.T) {
 			r.same()
 		}
 	}
+	// A query of modules cannot resume from before the deletion of a device, which need not change its
+	// rows. A new row in each partition shows that its position has passed all deletions.
+	for n, passed := 200, map[int32]bool{}; len(passed) < int(a.node.Partitions()); n++ {
+		ref := device.Ref{Device: fmt.Sprintf("d%03d", n), Module: "m"}
+		a.put(n)
+		a.module(ref, `{"n":9}`)
+		passed[a.node.PartitionOf(ref.Device)] = true
+	}
 	for _, r := range readers {
+		r.same()
 		if r.kinds[query.Ready] > 0 || r.cut != "" {
 			t.Errorf("%s: %v, cut %q", r.q, r.kinds, r.cut)
 		}
@@ -83,6 +66,10 @@ func TestLiveQueriesFollowDevicesOfAllNodes(t *testing.T) {
 		}
 	}
 	s.stop("b")
+	for n := range 10 { // a change waits for its partition, whereas a read can be refused during a move
+		a.tag(fmt.Sprintf("d%03d", 100+n), `{"n":700}`)
+	}
+	s.settle()
 	for range 20 {
 		a.randomChange(g)
 	}

@@ -14,7 +14,6 @@ func TestAPipelineStartsAtThePresentOnAllNodes(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{s.addr}})
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,6 @@ func TestAnyNodeTellsOfPipelinesInAllProcesses(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	a := s.at(s.nodes["a"])
 	var err error
 	if a.log, err = eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{s.addr}}); err != nil {

@@ -71,7 +71,6 @@ func TestProvisioningBeginsAfterARollingUpgrade(t *testing.T) {
 	s.stop("a")
 	a := start("a", dir)
 	h.waitFor("the end of the upgrade", func() bool { return a.Ready() && b.Ready() })
-	s.answering()
 	if a.IDScope() != b.IDScope() {
 		t.Errorf("the nodes have the scopes %q and %q", a.IDScope(), b.IDScope())
 	}

@@ -17,7 +17,6 @@ import (
 // what has become of their messages.
 func TestRoutesHoldForDevicesOfAllNodes(t *testing.T) {
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	a := s.at(s.nodes["a"])
 	var err error
 	if a.log, err = eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{s.addr}}); err != nil {
@@ -74,7 +73,6 @@ func TestRoutesHoldForDevicesOfAllNodes(t *testing.T) {
 
 func TestAnyNodeReadsTheFeedbackOfAllDevices(t *testing.T) {
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	a, b := s.nodes["a"], s.nodes["b"]
 	want := map[string]bool{}
 	for i := range 12 {
@@ -104,7 +102,6 @@ func TestAnyNodeReadsTheFeedbackOfAllDevices(t *testing.T) {
 
 func TestAnyNodeIsToldOfFeedbackAndFiles(t *testing.T) {
 	s := newSeveral(t, "a", "b")
-	s.answering()
 	a, b := s.nodes["a"], s.nodes["b"]
 	// told waits at a node for what is caused meanwhile, until it has got it.
 	told := func(await func(context.Context) error, cause func(), got func() (bool, error)) {

@@ -11,8 +11,11 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/actors/placement"
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -29,21 +32,91 @@ type several struct {
 	announce func(*peers.Member) // changes what a node that starts says of itself; nil: nothing
 }
 
+// newSeveral starts a log and the named nodes, which share the partitions evenly.
 func newSeveral(t *testing.T, names ...string) *several {
 	h := newHarness(t)
 	s := &several{t: t, addr: h.addr, log: h.log, nodes: map[string]*actors.Node{}}
-	for _, name := range names {
-		s.start(name, t.TempDir())
-	}
-	t.Cleanup(func() {
-		for name := range s.nodes {
-			s.stop(name)
-		}
-	})
+	s.startTogether(names...)
 	return s
 }
 
+// startTogether starts nodes that take no partitions until they all know each other. Otherwise the
+// first node would take all partitions, or compete for them with a node that it has not met yet.
+func (s *several) startTogether(names ...string) {
+	s.t.Helper()
+	met := make(chan struct{})
+	proceed := sync.OnceFunc(func() { close(met) })
+	defer proceed()
+	for _, name := range names {
+		s.launch(name, s.t.TempDir(), met)
+	}
+	hubtest.Eventually(s.t, "links between all nodes", s.linked)
+	proceed()
+	s.settle()
+}
+
+// start adds a node, and waits until the hub has settled. The other nodes keep their partitions.
 func (s *several) start(name, dir string) *actors.Node {
+	s.t.Helper()
+	met := make(chan struct{})
+	close(met)
+	n := s.launch(name, dir, met)
+	s.settle()
+	return n
+}
+
+// linked reports whether each node has a link to every other node.
+func (s *several) linked() bool {
+	for _, n := range s.nodes {
+		if n.Links() != len(s.nodes)-1 {
+			return false
+		}
+	}
+	return true
+}
+
+// settle waits until each partition runs on exactly one node, which all nodes know and reach. Before
+// that, reads are refused and the replies to changes can get lost.
+func (s *several) settle() {
+	s.t.Helper()
+	hubtest.Eventually(s.t, "one owner for each partition", func() bool {
+		owners := map[int32]string{}
+		for name, n := range s.nodes {
+			for _, h := range n.Statuses() {
+				if h.Kind != host.KindDevices {
+					continue
+				}
+				if h.State != "running" || !n.Owns(h.Partition) || owners[h.Partition] != "" {
+					return false
+				}
+				owners[h.Partition] = name
+			}
+		}
+		for _, n := range s.nodes {
+			for p, o := range n.Outlook().Partitions {
+				if o.Trouble != "" || placement.NodeOf(o.Owner) != owners[int32(p)] {
+					return false
+				}
+			}
+		}
+		return s.linked()
+	})
+}
+
+// heldPeers keep a node from placing partitions until met is closed, because the node subscribes to
+// the members first.
+type heldPeers struct {
+	*peers.Peers
+	met <-chan struct{}
+}
+
+func (p heldPeers) Subscribe(f func(peers.View)) (cancel func()) {
+	<-p.met
+	return p.Peers.Subscribe(f)
+}
+
+// launch starts a node that runs until stop is called or the test ends.
+func (s *several) launch(name, dir string, met <-chan struct{}) *actors.Node {
 	s.t.Helper()
 	log, err := eventlog.Open(s.t.Context(), eventlog.Options{Seeds: []string{s.addr}})
 	if err != nil {
@@ -76,13 +149,18 @@ func (s *several) start(name, dir string) *actors.Node {
 			s.mu.Lock()
 			s.known = append(s.known, self.Gossip)
 			s.mu.Unlock()
-			return p, nil
+			return heldPeers{p, met}, nil
 		},
 	}, false)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	s.nodes[name] = n
+	s.t.Cleanup(func() { // before its connection to the log is closed
+		if s.nodes[name] == n {
+			s.stop(name)
+		}
+	})
 	return n
 }
 

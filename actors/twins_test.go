@@ -270,7 +270,6 @@ func TestAStandbyCopyHasTheTwinsOfItsOwner(t *testing.T) {
 	s := newSeveral(t)
 	s.standbys = 1
 	a, b := s.start("a", t.TempDir()), s.start("b", t.TempDir())
-	s.answering()
 	h := &harness{t: t, log: s.log, node: b}
 	moveAll := func(site string) {
 		for i := range 8 {
@@ -289,7 +288,7 @@ func TestAStandbyCopyHasTheTwinsOfItsOwner(t *testing.T) {
 	for i := range 8 {
 		h.tell(device.Ref{Device: fmt.Sprint("d", i)}, "", `{"expected":"second"}`)
 	}
-	s.answering()
+	s.settle()
 	moveAll("third")
 	h.expectSites("sites", 32)
 }
