@@ -141,7 +141,7 @@ func (l *live) mark(p int) float64 {
 	return w.Time().Sub(l.base).Seconds()
 }
 
-// pass moves the clock and lets the node tick.
+// pass moves the clock and gives the node time for what it must not do. It does not guarantee a tick.
 func (l *live) pass(a int64) {
 	l.t.Helper()
 	l.at.Store(a)
@@ -174,6 +174,7 @@ func TestSilentPartitionsCloseTheirWindowsByTick(t *testing.T) {
 		return w.Closed
 	}
 	l.pass(15)
+	l.eventually("a tick of partition 1", func() bool { return l.mark(1) >= 10 })
 	if got := l.mark(1); got != 10 || closed(1, 10) {
 		t.Errorf("wall 15: W1 is %v, want 10; closed %v before the watermark passed 10", got, closed(1, 10))
 	}
@@ -183,6 +184,7 @@ func TestSilentPartitionsCloseTheirWindowsByTick(t *testing.T) {
 		t.Errorf("wall 16: W0 is %v, want 11", got)
 	}
 	l.pass(25)
+	l.eventually("a tick of partition 0", func() bool { return l.mark(0) >= 20 })
 	if got := l.mark(0); got != 20 || closed(0, 20) {
 		t.Errorf("wall 25: W0 is %v, want 20; closed %v before the watermark passed 20", got, closed(0, 20))
 	}

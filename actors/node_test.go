@@ -157,18 +157,21 @@ func TestWindowsOverTopicSurviveRestart(t *testing.T) {
 	h.start()
 	h.apply("counts", `SELECT deviceId, COUNT(*) AS n, SUM(v) AS s, System.Timestamp() AS e
 		INTO counts FROM tele TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)`)
-	base := time.Now().UTC().Truncate(10 * time.Second)
+	// Ahead of the clock, so that only the last records close the window.
+	base := time.Now().UTC().Add(3 * time.Minute).Truncate(10 * time.Second)
 	at := func(s int) string { return base.Add(time.Duration(s) * time.Second).Format(time.RFC3339Nano) }
-	var first, second []map[string]any
+	var first, second, last []map[string]any
 	for i := range 10 {
 		id := fmt.Sprintf("d%d", i%4)
 		first = append(first, map[string]any{"deviceId": id, "t": at(1), "v": i})
 		second = append(second, map[string]any{"deviceId": id, "t": at(2), "v": 100 + i})
+		last = append(last, map[string]any{"deviceId": id, "t": at(20), "v": 0})
 	}
 	h.produce("tele", first...)
 	h.stop()
 	h.start()
 	h.produce("tele", second...)
+	h.produce("tele", last...)
 	rows := h.rows("counts", 4)
 	n, s := 0.0, 0.0
 	for _, r := range rows {

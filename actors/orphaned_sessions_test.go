@@ -56,17 +56,22 @@ func TestDevicesThatStayAwayAfterACrashAreDisconnected(t *testing.T) {
 	h.running()
 	connect(back, h.node.NewSession(time.Second))
 
-	later := func(what string, refs ...device.Ref) {
+	// The clock races to just after a timeout, and then leaves the node time to act before the next.
+	later := func(what string, until time.Duration, refs ...device.Ref) {
 		h.eventually(what, func() bool {
-			ahead.Add(int64(time.Second))
+			step := 2 * time.Second
+			if ahead.Load() >= int64(until) {
+				step = 50 * time.Millisecond
+			}
+			ahead.Add(int64(step))
 			return !slices.ContainsFunc(refs, connected)
 		})
 	}
-	later("the end of two connections", gone, module)
+	later("the end of two connections", 120*time.Second, gone, module)
 	if !connected(old) {
 		t.Error("a device whose keep-alive is not known got no more time than the others")
 	}
-	later("the end of an old connection", old)
+	later("the end of an old connection", 500*time.Second, old)
 	if !connected(back) {
 		t.Error("a device that came back was disconnected")
 	}

@@ -37,6 +37,7 @@ func TestAScriptWithGroupsOverSeveralPartitions(t *testing.T) {
 		s, _, err := h.node.Pipeline(t.Context(), "script")
 		return err == nil && s.State == "running"
 	})
+	hour := time.Now().Truncate(time.Hour)
 	var records []map[string]any
 	for i := range 100 {
 		records = append(records, map[string]any{"deviceId": fmt.Sprintf("d%d", i), "site": i % 2, "v": fmt.Sprint(i), "t": time.Now().UTC().Format(time.RFC3339Nano)})
@@ -61,7 +62,7 @@ func TestAScriptWithGroupsOverSeveralPartitions(t *testing.T) {
 		Name: "try", Early: pipelines.DefaultEarly, Late: windows.Second,
 		Query: "SELECT COUNT(*) AS n INTO unwritten FROM tele TIMESTAMP BY t WHERE v > 49 GROUP BY TumblingWindow(hour, 1)",
 	}, time.Now().Add(-time.Hour))
-	if err != nil || len(r.Outputs) != 1 || len(r.Outputs["unwritten"]) != 0 {
+	if open := time.Since(hour) < time.Hour; err != nil || len(r.Outputs) != 1 || open && len(r.Outputs["unwritten"]) != 0 {
 		t.Errorf("a window that is open gives %v, %v", r, err)
 	}
 	r, err = h.node.Try(t.Context(), pipelines.Definition{Name: "try", Early: pipelines.DefaultEarly, Query: "SELECT v INTO unwritten FROM tele WHERE v >= 50"}, time.Now().Add(-time.Hour))
