@@ -82,8 +82,14 @@ func TestActionsIgnoreTheRowsOfABackfill(t *testing.T) {
 	}
 
 	for topic, want := range map[string]int{"direct": 2, "firsts": 2, "second": 2, "merged": 2, "plain": 0} {
-		times := h.inputTimes(topic, 2)
-		if got := strings.Count(strings.Join(times, " "), device.HeaderInputTime+"=0"); got != want {
+		var times []string
+		got := 0
+		h.waitFor("the old rows of "+topic, func() bool { // a live row of another partition may come first
+			times = h.inputTimes(topic, 2)
+			got = strings.Count(strings.Join(times, " "), device.HeaderInputTime+"=0")
+			return got >= want
+		})
+		if got != want {
 			t.Errorf("%d rows of %s are marked as replayed, want %d: %q", got, topic, want, times)
 		}
 	}

@@ -123,6 +123,15 @@ func (h *harness) status(name, what string, holds func(*streams.Status) bool) (s
 	return s
 }
 
+// awaitRunning waits until all cores have some pipelines. A pipeline that joins a running core misses the
+// records from before.
+func (h *harness) awaitRunning(names ...string) {
+	h.t.Helper()
+	for _, name := range names {
+		h.status(name, "runs", func(s *streams.Status) bool { return s.State == "running" })
+	}
+}
+
 func (h *harness) caughtUp(name string) streams.Status {
 	h.t.Helper()
 	return h.status(name, "has read everything", func(s *streams.Status) bool {

@@ -122,8 +122,7 @@ func TestConfigurationsSurviveACrashAtEachStep(t *testing.T) {
 			err = r.quiet(ctx, v)
 		}
 		cancel()
-		cut := r.n.wires.fuse.Load() <= r.n.wires.writes.Load()
-		r.n.wires.fuse.Store(0)
+		cut := r.n.wires.fuse.Swap(0) <= r.n.wires.writes.Load()
 		if !cut {
 			if err != nil {
 				t.Fatalf("step %d: %v", k, err)

@@ -485,7 +485,7 @@ func TestPipelineWhoseTopicRefusesRowsIsSuspendedAlone(t *testing.T) {
 	r.pipeline(n, "narrow", `SELECT deviceId, COUNT(*) AS n INTO narrow FROM tele TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)`)
 	// Its topic ends like the other.
 	r.pipeline(n, "row", `SELECT deviceId, COUNT(*) AS n INTO row FROM tele TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)`)
-	r.state(n, "pipelines", "running", 2)
+	r.awaitRunning("sums", "narrow", "row")
 	r.send(rng, 60, 0)
 	r.send(rng, 60, 40) // closes the first windows
 	r.eventually("the suspension", func() bool {

@@ -417,9 +417,11 @@ func TestSlowReaderOfALiveQueryIsCut(t *testing.T) {
 	kept := r.position
 	// The slow one takes nothing; another one that does shows when it is over.
 	other := h.follow("SELECT deviceId, tags FROM devices", "")
-	for i := range 100 {
-		h.tag(fmt.Sprintf("d%03d", i%10), fmt.Sprintf(`{"n":%d}`, i))
-		other.take()
+	for i := range 50 {
+		id, n := fmt.Sprintf("d%03d", i%10), fmt.Sprintf(`"n":%d`, i)
+		h.tag(id, "{"+n+"}")
+		// Changes of one device that the feed finds together would be one event.
+		other.until("the change", func() bool { return strings.Contains(other.rows[id], n) })
 	}
 	other.same()
 	other.live.Close()

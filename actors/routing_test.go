@@ -95,10 +95,13 @@ func TestAWebhookOutlivesItsTopic(t *testing.T) {
 	}
 	send(100, 110)
 	h.eventually("first messages posted", func() bool { return hook.count() == 10 })
+	release := n.HoldReconcile() // or the topic may be back before the webhook misses it
+	defer release()
 	if err := h.log.DeleteTopics(t.Context(), "hub.webhook.hook"); err != nil {
 		t.Fatal(err)
 	}
 	h.eventually("the cause", func() bool { s := status(); return s.State == "retrying" && s.Cause != "" })
+	release()
 	h.eventually("no cause any more", func() bool { s := status(); return s.State == "idle" && s.Cause == "" })
 	send(200, 203)
 	h.eventually("later messages posted", func() bool { return hook.count() == 13 })
@@ -204,6 +207,7 @@ func TestADeletedTopicOfARouteIsUsedAgainOnceItIsThere(t *testing.T) {
 		})
 	}
 	route("copies")
+	h.node.Reconcile(t.Context()) // a topic counts as deleted only if the node has seen it
 	h.produce("hub.device-log", map[string]any{"deviceId": "d", "n": 1})
 	h.rows("copies", 1)
 	if err := h.log.DeleteTopics(t.Context(), "copies"); err != nil {
@@ -226,6 +230,7 @@ func TestADeletedTopicOfARouteIsUsedAgainOnceItIsThere(t *testing.T) {
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "copies", Partitions: 2}); err != nil {
 		t.Fatal(err)
 	}
+	h.node.Reconcile(t.Context())
 	suspended(false)
 	h.produce("hub.device-log", map[string]any{"deviceId": "d", "n": 3})
 	if got := h.rows("copies", 1); got[0]["n"] != 3.0 {

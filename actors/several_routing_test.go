@@ -57,6 +57,11 @@ func TestRoutesHoldForDevicesOfAllNodes(t *testing.T) {
 	route("a")
 	send() // all of them go by the route already
 	has("the topic that refuses", []string{"topic:narrow"})
+	// A core that reported its refusal after the next change would suspend the endpoint again.
+	a.eventually("the refusals of all cores", func() bool {
+		st, err := a.node.RoutingStatus(t.Context())
+		return err == nil && st.Figures.Suspended == 20
+	})
 	if err := a.log.DeleteTopics(t.Context(), "narrow"); err != nil {
 		t.Fatal(err)
 	}

@@ -78,12 +78,9 @@ func TestPipelinesReadNothingWhileMemoryIsShort(t *testing.T) {
 	})
 	defer h.stop()
 	h.apply("copy", `SELECT deviceId, v INTO copied FROM tele`)
-	h.until("run", isRunning)
+	h.awaitRunning("copy")
 	short.Store(true)
-	// A turn of a loop that began before may still read.
-	for range 10 {
-		<-asked
-	}
+	h.awaitRunning("copy") // an answer of each core ends the turn of its loop that may still read
 	h.produce("tele", map[string]any{"deviceId": "a", "v": 1}, map[string]any{"deviceId": "b", "v": 2})
 	for range 20 {
 		<-asked
