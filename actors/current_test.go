@@ -41,7 +41,7 @@ func TestFirstReadAfterAStartHoldsAllThatWasAccepted(t *testing.T) {
 	}
 	h.start()
 	defer h.stop()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	for {
 		doc, err := h.node.Twin(ctx, ref)

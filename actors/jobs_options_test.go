@@ -68,27 +68,28 @@ func TestRateLimitsHowManyDevicesAJobBegins(t *testing.T) {
 }
 
 func TestHaltThresholdEndsAJob(t *testing.T) {
-	const devices = 60
+	const devices = 300 // enough for 15 s, because the job begins devices while it waits for results
 	h := newJobNode(t, devices)
 	defer h.stop()
 	good, err := h.node.Twin(t.Context(), device.Ref{Device: "d000"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Every second device is past the etag that the job depends on.
-	for i := range devices / 2 {
-		h.tags(fmt.Sprintf("d%03d", 2*i), `{"a":1}`)
-	}
-	body := fmt.Sprintf(`{"type":"scheduleUpdateTwin","updateTwin":{"etag":%q,"tags":{"b":1}},"queryCondition":"%%s"}`, good.Twin.ETag())
-	h.job("most", option(fmt.Sprintf(body, "tags.a = 1"), `"maxDevicesPerSecond":20,"haltAboveFailedPercent":50`))
+	const body = `{"type":"scheduleUpdateTwin","updateTwin":{"etag":%q,"tags":{"b":1}},"queryCondition":%q}`
+	h.job("most", option(fmt.Sprintf(body, "stale", "*"), `"maxDevicesPerSecond":20,"haltAboveFailedPercent":50`))
 	v := h.ended("most")
 	c := v.Counts
-	if v.Status != device.JobFailed || c.Succeeded != 0 || c.Failed < 10 || c.Cancelled == 0 || c.Failed+c.Cancelled != devices/2 || !strings.Contains(v.Reason, "more than 50%") {
+	if v.Status != device.JobFailed || c.Succeeded != 0 || c.Failed < 10 || c.Cancelled == 0 || c.Failed+c.Cancelled != devices || !strings.Contains(v.Reason, "more than 50%") {
 		t.Errorf("all fail: %s %q %+v", v.Status, v.Reason, c)
 	}
-	// Half of the devices is not more than half of them.
-	h.job("half", option(fmt.Sprintf(body, "*"), `"haltAboveFailedPercent":60`))
-	if v := h.ended("half"); v.Status != device.JobCompleted || v.Counts != (device.JobCounts{Total: devices, Failed: devices / 2, Succeeded: devices / 2}) {
+	// Every second device is past the etag that the job depends on. With fewer than ten devices the job
+	// is judged only by all results, so their order does not matter.
+	const few = 8
+	for i := range few / 2 {
+		h.tags(fmt.Sprintf("d%03d", 2*i), `{"a":1}`)
+	}
+	h.job("half", option(fmt.Sprintf(body, good.Twin.ETag(), fmt.Sprintf("deviceId < 'd%03d'", few)), `"haltAboveFailedPercent":60`))
+	if v := h.ended("half"); v.Status != device.JobCompleted || v.Counts != (device.JobCounts{Total: few, Failed: few / 2, Succeeded: few / 2}) {
 		t.Errorf("half of them fails: %s %q %+v", v.Status, v.Reason, v.Counts)
 	}
 }
@@ -96,7 +97,7 @@ func TestHaltThresholdEndsAJob(t *testing.T) {
 // TestCancelLeavesWhatIsNotBegun also shows that progress is seen while the job
 // runs.
 func TestCancelLeavesWhatIsNotBegun(t *testing.T) {
-	const devices = 40
+	const devices = 150 // enough for 15 s
 	h := newJobNode(t, devices)
 	defer h.stop()
 	h.job("j", option(fmt.Sprintf(twinJob, "*"), `"maxDevicesPerSecond":10`))

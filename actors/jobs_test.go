@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
@@ -27,20 +29,28 @@ func newJobNode(t *testing.T, devices int) *jobNode {
 		_, err := h.node.Jobs(t.Context(), "", "", "", 1)
 		return err == nil
 	})
+	var all errgroup.Group
 	for i := range devices {
-		h.create(fmt.Sprintf("d%03d", i))
+		all.Go(func() error { return h.tryCreate(fmt.Sprintf("d%03d", i)) })
+	}
+	if err := all.Wait(); err != nil {
+		t.Fatal(err)
 	}
 	return h
 }
 
 func (h *jobNode) create(id string) {
 	h.t.Helper()
+	if err := h.tryCreate(id); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func (h *jobNode) tryCreate(id string) error {
 	_, err := h.node.PutIdentity(h.t.Context(), device.Change{Wanted: device.Identity{
 		DeviceID: id, Auth: device.Auth{Type: device.AuthSAS, Primary: []byte("k"), Secondary: []byte("k")},
 	}})
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	return err
 }
 
 func (h *jobNode) job(id, body string) device.JobView {

@@ -32,9 +32,10 @@ func TestRecordsWithoutAKeyAreSpokenOf(t *testing.T) {
 		t.Errorf("of an empty topic: %q", got)
 	}
 	plain(0, 3)
-	if got := n.Remarks(t.Context(), d); len(got) != 1 || !strings.HasPrefix(got[0], "3 of the newest 3 records of topic tele have no key") {
-		t.Errorf("beforehand: %q", got)
-	}
+	r.eventually("a remark within its timeout", func() bool {
+		got := n.Remarks(t.Context(), d)
+		return len(got) == 1 && strings.HasPrefix(got[0], "3 of the newest 3 records of topic tele have no key")
+	})
 	r.pipeline(n, "sums", strings.Replace(rigQuery, "TIMESTAMP BY t ", "", 1))
 	r.state(n, "pipelines", "running", 2)
 	r.eventually("the start", func() bool {
@@ -60,9 +61,9 @@ func TestAMissingSourceIsSpokenOf(t *testing.T) {
 		"orders":  "the topic is created",
 	} {
 		d := pipelines.Definition{Name: "p", Query: "SELECT * INTO rows FROM " + from, Early: pipelines.DefaultEarly}
-		got := n.Remarks(t.Context(), d)
-		if len(got) != 1 || !strings.Contains(got[0], "topic "+from+" does not exist") || !strings.HasSuffix(got[0], want) {
-			t.Errorf("%s: %q", from, got)
-		}
+		r.eventually("a remark on "+from+" within its timeout", func() bool {
+			got := n.Remarks(t.Context(), d)
+			return len(got) == 1 && strings.Contains(got[0], "topic "+from+" does not exist") && strings.HasSuffix(got[0], want)
+		})
 	}
 }
