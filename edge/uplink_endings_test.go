@@ -53,7 +53,7 @@ func (r uplinkRig) carriedLinks(node *edgetest.Node, resource, key string, lifet
 		}
 		return nil
 	}
-	// Partitions may still be moving between the nodes.
+	// A node that has just started may not reach the others yet.
 	hubtest.Eventually(r.t, "the links under the token of "+resource, func() bool {
 		if err = attach(); err != nil {
 			r.t.Log(err)

@@ -104,7 +104,7 @@ func (r uplinkRig) await(c *uplink.Client) *uplink.Conn {
 	return conn
 }
 
-// open opens a session. It tries again while partitions move between the hub's nodes.
+// open opens a session. It tries again while the hub is unavailable.
 func (r uplinkRig) open(c *uplink.Client, ref string, o uplink.SessionOptions) (s *uplink.Session, err error) {
 	hubtest.Eventually(r.t, "an answer for "+ref, func() bool {
 		s, err = r.await(c).Open(r.context(), device.ParseRef(ref), o)
