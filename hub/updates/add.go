@@ -31,6 +31,8 @@ import (
 // hash, a concurrent upload could overwrite the winner's blob, and a concurrent Delete could remove
 // the blob of the image that is added next. An upload of a known image replaces that image's blob,
 // which repairs a missing or damaged file.
+//
+// A new blob has a marker during steps 2 and 3, so that reclaim can find the blob after a crash.
 func (c *Catalog) Add(ctx context.Context, u updateapi.Upload, a device.Audit) (image campaign.Image, created bool, err error) {
 	in, err := c.newIntake(u)
 	if err != nil {
@@ -52,9 +54,16 @@ func (c *Catalog) Add(ctx context.Context, u updateapi.Upload, a device.Audit) (
 	if err != nil {
 		return image, false, err
 	}
+	c.reclaim(ctx)
+	isNew := in.known == nil
+	if isNew {
+		if err := c.mark(ctx, e.Blob); err != nil {
+			return image, false, in.explain(err)
+		}
+	}
 	if err := c.blobs.Write(ctx, e.Blob, in, u.Size); err != nil {
-		if in.known == nil && e.Size > 0 {
-			c.abandon(ctx, e.Blob)
+		if isNew && (e.Size == 0 || c.abandon(ctx, e.Blob)) {
+			c.unmark(ctx, e.Blob)
 		}
 		return image, false, in.explain(err)
 	}
@@ -62,21 +71,26 @@ func (c *Catalog) Add(ctx context.Context, u updateapi.Upload, a device.Audit) (
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	e.Added = c.o.Now().UTC()
-	stored, err := c.record(ctx, e, in.known != nil, a)
-	c.removeUnlessNamed(ctx, e)
+	stored, err := c.record(ctx, e, !isNew, a)
+	if c.removeUnlessNamed(ctx, e) && isNew {
+		c.unmark(ctx, e.Blob)
+	}
 	if err != nil {
 		return image, false, err
 	}
-	return stored.image(), in.known == nil && stored.Blob == e.Blob, nil
+	return stored.image(), isNew && stored.Blob == e.Blob, nil
 }
 
-// abandon removes the remains of a new blob that could not be written, even if ctx has ended.
-func (c *Catalog) abandon(ctx context.Context, blob string) {
+// abandon removes the remains of a new blob that could not be written, even if ctx has ended. It
+// reports whether it succeeded.
+func (c *Catalog) abandon(ctx context.Context, blob string) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	if err := c.blobs.Abandon(ctx, blob); err != nil {
 		c.o.Logger.Warn("cannot remove the remains of a failed upload from the storage account", "blob", blob, "err", err)
+		return false
 	}
+	return true
 }
 
 var unsafeInBlobName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
@@ -119,9 +133,10 @@ func (c *Catalog) record(ctx context.Context, uploaded *entry, repair bool, a de
 	return stored, err
 }
 
-// removeUnlessNamed deletes an uploaded blob if the image's entry does not name it. The empty
-// transaction fences a commit whose outcome is unknown, so that commit cannot name the blob later.
-func (c *Catalog) removeUnlessNamed(ctx context.Context, uploaded *entry) {
+// removeUnlessNamed deletes an uploaded blob if the image's entry does not name it, and reports whether
+// the blob is now either named or gone. The empty transaction fences a commit whose outcome is unknown,
+// so that commit cannot name the blob later.
+func (c *Catalog) removeUnlessNamed(ctx context.Context, uploaded *entry) bool {
 	key := keyOf(uploaded.Name, uploaded.Version)
 	named := func(value []byte) bool {
 		e, err := parseEntry(value)
@@ -129,18 +144,18 @@ func (c *Catalog) removeUnlessNamed(ctx context.Context, uploaded *entry) {
 	}
 	keep := named(c.o.Settings.Get(key))
 	if keep {
-		return
+		return true
 	}
 	err := c.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		keep = named(values[key])
 		return nil, nil
 	})
 	if err != nil {
-		c.o.Logger.Warn("cannot tell whether an update was added; if 'gemello update list' does not show it, delete its file by hand",
+		c.o.Logger.Warn("cannot tell whether an update was added; if 'gemello update list' does not show it, you can delete its file",
 			"update", uploaded.String(), "blob", uploaded.Blob, "err", err)
-	} else if !keep {
-		c.removeBlob(ctx, uploaded.Blob)
+		return false
 	}
+	return keep || c.removeBlob(ctx, uploaded.Blob)
 }
 
 func checkRoom(values map[string][]byte) error {

@@ -120,6 +120,7 @@ func (c *Catalog) Delete(ctx context.Context, name, version string, a device.Aud
 		return err
 	}
 	c.removeBlob(ctx, deleted.Blob)
+	c.reclaim(ctx)
 	return nil
 }
 
@@ -141,11 +142,14 @@ func (c *Catalog) checkUnused(ctx context.Context, name, version string) error {
 // cleanupTimeout limits the work that continues after the client has disconnected.
 const cleanupTimeout = time.Minute
 
-// removeBlob deletes a blob that no entry names, even if ctx has ended.
-func (c *Catalog) removeBlob(ctx context.Context, blob string) {
+// removeBlob deletes a blob that no entry names, even if ctx has ended. It reports whether the blob
+// is gone.
+func (c *Catalog) removeBlob(ctx context.Context, blob string) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	if err := c.blobs.Delete(ctx, blob); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.o.Logger.Warn("cannot delete the unused file of an update; delete it by hand", "container", files.ImageContainer, "blob", blob, "err", err)
+		return false
 	}
+	return true
 }

@@ -62,7 +62,7 @@ func TestCatalog(t *testing.T) {
 				b := &bench{t: t, dir: t.TempDir()}
 				f := openFiles(t, files.Options{Store: store.Options{Dir: b.dir, MaxFile: 1 << 20}})
 				if storage == "account" {
-					f = asAccount(t, f, 1<<20)
+					f = asAccount(t, f, files.Options{Store: store.Options{MaxFile: 1 << 20}})
 				}
 				b.Catalog = New(Options{Settings: shared, Files: f})
 				defer b.deleteAll()
@@ -89,7 +89,7 @@ func TestCatalog(t *testing.T) {
 	})
 	t.Run("a refused upload leaves no blocks in an account", func(t *testing.T) {
 		b := &bench{t: t, dir: t.TempDir()}
-		b.Catalog = New(Options{Settings: shared, Files: asAccount(t, openFiles(t, files.Options{Store: store.Options{Dir: b.dir}}), 0)})
+		b.Catalog = New(Options{Settings: shared, Files: asAccount(t, openFiles(t, files.Options{Store: store.Options{Dir: b.dir}}), files.Options{})})
 		u := upload("1", make([]byte, 8<<20+1)) // more than one block
 		u.SHA256 = "00"
 		b.refuse(u, device.ErrArgument, "SHA-256 of the upload")
@@ -139,12 +139,13 @@ func accountKey(t *testing.T, f *files.Files) string {
 }
 
 // asAccount returns files that use the blob endpoint of service as their external account.
-func asAccount(t *testing.T, service *files.Files, maxFile int64) *files.Files {
+func asAccount(t *testing.T, service *files.Files, o files.Options) *files.Files {
 	server := httptest.NewTLSServer(service)
 	t.Cleanup(server.Close)
 	defer func(usual http.RoundTripper) { http.DefaultTransport = usual }(http.DefaultTransport)
 	http.DefaultTransport = server.Client().Transport // trusts the server
-	return openFiles(t, files.Options{Account: server.URL + "/myhub", AccountKey: accountKey(t, service), Store: store.Options{MaxFile: maxFile}})
+	o.Account, o.AccountKey = server.URL+"/myhub", accountKey(t, service)
+	return openFiles(t, o)
 }
 
 // checkReadOnly checks that even the account's key allows only reading the images.

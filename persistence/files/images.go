@@ -161,6 +161,23 @@ func (f ownImage) Stat() (int64, string, error) {
 	return info.Size(), fmt.Sprint(info.Size(), info.ModTime().UnixNano()), nil
 }
 
+// List returns the first blobs whose names begin with prefix, in order. The error wraps fs.ErrNotExist
+// if the container does not exist.
+func (s Images) List(ctx context.Context, prefix string, most int) (list []Info, err error) {
+	if remote := s.remote(); remote != nil {
+		blobs, _, err := remote.List(ctx, prefix, "", most)
+		for _, b := range blobs {
+			list = append(list, remoteInfo(b))
+		}
+		return list, err
+	}
+	entries, _, err := s.files.own.List(ctx, store.Query{Container: ImageContainer, Prefix: prefix, Max: most})
+	for i := range entries {
+		list = append(list, s.files.info(entries[i].Name, &entries[i].Properties))
+	}
+	return list, missing(err)
+}
+
 // Delete removes a blob. The error wraps fs.ErrNotExist if the blob does not exist.
 func (s Images) Delete(ctx context.Context, blob string) error {
 	if remote := s.remote(); remote != nil {
