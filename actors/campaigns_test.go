@@ -2,6 +2,7 @@ package actors_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/fleet"
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 )
@@ -208,4 +210,38 @@ func TestTheRunnerCarriesOutCampaigns(t *testing.T) {
 	if v := h.reach("the halt", is(campaign.Halted)); v.Campaign.Cause != campaign.CauseHalf || v.Summary.Total.Unreached != 2 {
 		t.Errorf("with silent devices: %+v", v)
 	}
+}
+
+// A backup has offers without their campaign if it captures the campaign's partition just before the
+// campaign is created, and another partition a moment later.
+func TestOffersWithoutACampaignAreWithdrawn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	h := &campaignNode{jobNode: &jobNode{newHarness(t)}}
+	h.restart(0)
+	defer h.stop()
+	h.create("d")
+	ctx, reg := t.Context(), h.node.Registry
+	lost, home := h.definition("lost", "100%"), reg.PartitionOf("d")
+	lost.Revision, lost.Status, lost.Stage, lost.Totals = 2, campaign.Running, 1, make([]int64, reg.Partitions())
+	lost.Totals[home] = 1
+	order, err := json.Marshal(campaign.Order{Campaign: &lost})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, action := range []string{campaign.PartPick, campaign.PartOffer} {
+		headers := []partition.Header{{Key: campaign.HeaderCampaign, Value: []byte(lost.ID)}, {Key: device.HeaderAction, Value: []byte(action)}}
+		if _, err := reg.Call(ctx, campaign.KindPart, reg.KeyIn(campaign.Key(lost.ID), home), order, headers); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	h.restart(0)
+	v := h.reach("the end of the lost campaign", func(c *campaign.Campaign, _ campaign.Counts) bool { return c.Settled })
+	if v.Campaign.Status != campaign.Cancelled || !strings.Contains(v.Campaign.Reason, "backup") || v.Summary.Total.Cancelled != 1 {
+		t.Errorf("the lost campaign is %+v", v)
+	}
+	h.must(h.node.Campaigns.Create(ctx, h.definition("later", "100%"), device.Audit{Actor: "test"}))
+	h.offered(1)
 }

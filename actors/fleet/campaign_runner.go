@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -33,13 +34,18 @@ type Campaigns struct {
 	wake    chan struct{}  // holds one token when a campaign was created or changed
 	group   sync.WaitGroup // of the runs
 
+	salvaged map[int32]bool // the partitions that salvageParts has checked; only Run's goroutine uses it
+
 	mu      sync.Mutex              // guards running
 	running map[string]*campaignRun // by campaign ID
 }
 
 // NewCampaigns returns a runner that runs nothing until Run is called.
 func NewCampaigns(o CampaignOptions) *Campaigns {
-	return &Campaigns{o: o, metrics: newCampaignMetrics(o.Registerer), wake: make(chan struct{}, 1), running: map[string]*campaignRun{}}
+	return &Campaigns{
+		o: o, metrics: newCampaignMetrics(o.Registerer), wake: make(chan struct{}, 1),
+		salvaged: map[int32]bool{}, running: map[string]*campaignRun{},
+	}
 }
 
 // SetImageCheck sets the function that reports whether the file of an image is missing, which halts
@@ -75,6 +81,7 @@ func (cs *Campaigns) Run(ctx context.Context) error {
 // begin starts a run for each campaign of this process that has work left, and returns the number of
 // runs. A run ends by itself when its partition moves to another process.
 func (cs *Campaigns) begin(ctx context.Context) (int, error) {
+	unchecked := cs.salvageParts(ctx)
 	all, err := cs.campaignsOf(ctx, cs.o.Registry.Owns)
 	now := cs.o.Now()
 	cs.mu.Lock()
@@ -96,5 +103,5 @@ func (cs *Campaigns) begin(ctx context.Context) (int, error) {
 			delete(cs.running, r.id)
 		})
 	}
-	return len(cs.running), err
+	return len(cs.running), cmp.Or(err, unchecked)
 }

@@ -168,10 +168,19 @@ func (c *Campaign) Create(at time.Time) {
 	c.setStatus(Running)
 }
 
+// Salvage is Create for a campaign of which a restored backup has only parts. The campaign is cancelled
+// at once, and keeps its revision, which must be above the revisions of all parts.
+func (c *Campaign) Salvage(at time.Time) {
+	revision := c.Revision
+	c.Create(at)
+	c.Revision, c.Status, c.Ended = revision, Cancelled, at
+	c.Reason = "the hub was restored from a backup that contains only a part of this campaign"
+}
+
 func (c *Campaign) setStatus(s Status) { c.Status, c.Cause, c.Reason = s, "", "" }
 
-// Step applies an action other than ActionCreate and ActionForget. The error wraps ErrStale,
-// ErrState or device.ErrArgument, and the campaign is then unchanged.
+// Step applies an action other than ActionCreate, ActionSalvage and ActionForget. The error wraps
+// ErrStale, ErrState or device.ErrArgument, and the campaign is then unchanged.
 func (c *Campaign) Step(action string, change Change, at time.Time) error {
 	if change.Revision != 0 && change.Revision != c.Revision {
 		return ErrStale

@@ -3,7 +3,7 @@ package campaign
 // Kinds of device-log records. The header device.HeaderAction says what a record does.
 const (
 	// KindCampaign changes a campaign. Its key is Key(id), and its body is a Campaign for
-	// ActionCreate and a Change otherwise.
+	// ActionCreate and ActionSalvage, and a Change otherwise.
 	KindCampaign = "campaign"
 	// KindPart concerns all devices of a campaign in one partition, which the key selects. Its
 	// body is an Order.
@@ -37,6 +37,7 @@ const (
 	ActionOvertake = "overtake" // raise the revision above Change.Above
 	ActionSettle   = "settle"   // the campaign has ended, and no row is open
 	ActionForget   = "forget"   // delete the campaign, after its parts
+	ActionSalvage  = "salvage"  // store a cancelled campaign for parts that have lost theirs
 )
 
 // Actions of KindPart records. Each record handles one page of rows at most.
@@ -47,7 +48,7 @@ const (
 	PartForget = "forget" // delete rows, and at last the part
 )
 
-// Change is the body of a KindCampaign record other than ActionCreate.
+// Change is the body of a KindCampaign record other than ActionCreate and ActionSalvage.
 type Change struct {
 	// Revision is the revision that the change was decided on. The change is refused with
 	// ErrStale if the campaign has another revision. With 0, the change is unconditional.

@@ -29,15 +29,19 @@ func (d *Core) campaignRecord(r *partition.Record) error {
 		return err
 	}
 	var refused error
-	switch {
-	case action == campaign.ActionCreate && c != nil:
+	switch creates := action == campaign.ActionCreate || action == campaign.ActionSalvage; {
+	case creates && c != nil:
 		refused = fmt.Errorf("%w: %s", campaign.ErrExists, id)
-	case action == campaign.ActionCreate:
+	case creates:
 		c = &campaign.Campaign{}
 		if err := json.Unmarshal(r.Value, c); err != nil {
 			return d.reject(r, fmt.Errorf("%w: cannot parse the definition of campaign %s: %w", device.ErrFormat, clip([]byte(id)), err))
 		}
-		c.Create(r.Arrival.Time())
+		if action == campaign.ActionSalvage {
+			c.Salvage(r.Arrival.Time())
+		} else {
+			c.Create(r.Arrival.Time())
+		}
 		_, refused = checkCampaign(id, c)
 	case c == nil:
 		refused = fmt.Errorf("%w: %s", campaign.ErrNotFound, id)

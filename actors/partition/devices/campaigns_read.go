@@ -22,6 +22,12 @@ func (d *Core) Campaigns(after string, limit int) ([]campaign.Campaign, error) {
 	return loadPage[campaign.Campaign](d, nameCampaign, after, limit)
 }
 
+// CampaignDefinitions is like Campaigns, but returns the definitions of the campaigns that have a part
+// in this partition.
+func (d *Core) CampaignDefinitions(after string, limit int) ([]campaign.Campaign, error) {
+	return loadPage[campaign.Campaign](d, nameCampaignDef, after, limit)
+}
+
 // CampaignPart returns what this partition knows of a campaign, or the zero value.
 func (d *Core) CampaignPart(id string) (part campaign.Part, err error) {
 	_, err = d.load(nameCampaignPart+id, &part)

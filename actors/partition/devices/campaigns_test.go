@@ -444,6 +444,30 @@ func TestACampaignContinuesFromAnUnevenBackup(t *testing.T) {
 	}
 }
 
+func TestASalvagedCampaignEndsTheOffersOfItsParts(t *testing.T) {
+	h := newRollout(t, 2, 4)
+	h.cores[0].flush()
+	h.start(h.definition("c", "100%"))
+	h.report("d001", campaign.RowInstalling)
+	h.reopen(0) // loses the campaign
+	definitions, err := h.cores[1].core.CampaignDefinitions("", 10)
+	h.must(err)
+	_, parts := h.read("c")
+	c := &definitions[0]
+	c.Revision = parts[1].Revision + 1
+	h.must(h.act("c", campaign.ActionSalvage, c).Err)
+	if h.run("c").Settled || !h.offer("d001").Cancelling || updateProperty(&h.twin("d003").Desired) != "null" {
+		t.Fatal(h.stored(1))
+	}
+	h.now = h.now.Add(c.InstallTime)
+	if !h.run("c").Settled || h.offer("d001").Open() {
+		t.Fatal(h.stored(1))
+	}
+	if err := h.act("c", campaign.ActionSalvage, c).Err; !errors.Is(err, campaign.ErrExists) {
+		t.Errorf("salvaging a campaign that exists: %v", err)
+	}
+}
+
 // reopen replaces a core with one that has only what the core last saved.
 func (h *rollout) reopen(p int) {
 	h.cores[p].open(h.cores[p].core.Position())
