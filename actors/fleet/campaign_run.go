@@ -10,10 +10,11 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 const (
-	// answerPoll is the time between two looks at a campaign that waits for devices or an operator.
+	// answerPoll is the time between two looks at a campaign that waits for devices or its next stage.
 	answerPoll = 500 * time.Millisecond
 	// stallPause is the pause after a record that changed nothing. The core times out a row by the log's
 	// clock, which can be slightly behind the runner's clock.
@@ -35,6 +36,7 @@ type campaignRun struct {
 	*Campaigns
 	id      string
 	changed chan struct{} // holds one token when this process has changed the campaign
+	resting atomic.Bool   // the last step found that only an operator can give the run more work
 
 	pace            pace
 	checkedAt       time.Time // when the image was last found
@@ -74,6 +76,7 @@ func (r *campaignRun) step(ctx context.Context) (wait time.Duration, done bool, 
 		return 0, false, err
 	}
 	c, d := &v.Campaign, &v.decision
+	r.resting.Store(v.awaitsOperator())
 	if c.Over(r.o.Now(), r.o.History) {
 		return 0, true, r.forget(ctx)
 	}
@@ -90,16 +93,34 @@ func (r *campaignRun) step(ctx context.Context) (wait time.Duration, done bool, 
 	}
 	r.pace.rest()
 	if d.Kind == "" {
-		if wait = answerPoll; !d.Until.IsZero() {
-			wait = min(wait, d.Until.Sub(r.o.Now()))
-		}
-		return wait, false, nil
+		return v.nextLook(r.o.Now(), r.o.Registry.Alone()), false, nil
 	}
 	progressed, err := r.carryOut(ctx, &v)
 	if !progressed {
 		wait = stallPause
 	}
 	return wait, false, err
+}
+
+// awaitsOperator reports whether nothing but an operator's action can change the decision. A paused
+// campaign with open offers does not qualify, because the answers can halt it.
+func (v *CampaignView) awaitsOperator() bool {
+	stopped := v.Campaign.Status == campaign.Paused || v.Campaign.Status == campaign.Halted
+	return stopped && v.decision.Kind == "" && v.Summary.Total.Open() == 0
+}
+
+// nextLook returns how long a run with nothing to do may sleep. alone says that the hub has no other
+// process, so that every action of an operator wakes the run.
+func (v *CampaignView) nextLook(now time.Time, alone bool) time.Duration {
+	switch {
+	case v.awaitsOperator() && alone:
+		return pause.UntilTick(idleInterval)
+	case v.awaitsOperator():
+		return pause.UntilTick(pollInterval)
+	case v.decision.Until.IsZero():
+		return answerPoll
+	}
+	return min(answerPoll, v.decision.Until.Sub(now))
 }
 
 // lostImage reports whether the campaign must halt because its image's file is missing.

@@ -79,7 +79,7 @@ func (cs *Campaigns) Run(ctx context.Context) error {
 }
 
 // begin starts a run for each campaign of this process that has work left, and returns the number of
-// runs. A run ends by itself when its partition moves to another process.
+// runs that are not resting. A run ends by itself when its partition moves to another process.
 func (cs *Campaigns) begin(ctx context.Context) (int, error) {
 	unchecked := cs.salvageParts(ctx)
 	all, err := cs.campaignsOf(ctx, cs.o.Registry.Owns)
@@ -103,5 +103,11 @@ func (cs *Campaigns) begin(ctx context.Context) (int, error) {
 			delete(cs.running, r.id)
 		})
 	}
-	return len(cs.running), cmp.Or(err, unchecked)
+	busy := 0
+	for _, r := range cs.running {
+		if !r.resting.Load() {
+			busy++
+		}
+	}
+	return busy, cmp.Or(err, unchecked)
 }
