@@ -7,16 +7,20 @@ import (
 )
 
 func TestWhatWasAnsweredSurvivesACrashAtOnce(t *testing.T) {
-	for range 200 {
+	rounds := 200
+	if testing.Short() {
+		rounds = 20
+	}
+	for range rounds {
 		mem := vfs.NewCrashableMem()
 		c := newClock()
-		l := open(t, c.options(mem))
+		l := open(t, c.lean(mem))
 		mustCreate(t, l, "a", 1)
 		clone := mem.CrashClone(vfs.CrashCloneCfg{})
 		if err := l.Close(); err != nil {
 			t.Fatal(err)
 		}
-		l = open(t, c.options(clone))
+		l = open(t, c.lean(clone))
 		if _, ok := l.Topic("a"); !ok {
 			t.Error("the topic is gone")
 			t.Log(mem.String())

@@ -33,6 +33,14 @@ func (c *clock) options(fs vfs.FS) Options {
 	return Options{Dir: "/log", FS: fs, Now: c.now, Housekeeping: -1, ReserveBytes: -1}
 }
 
+// lean are options for a test that opens very many small logs. Each opening allocates and clears
+// a share of the cache's size.
+func (c *clock) lean(fs vfs.FS) Options {
+	o := c.options(fs)
+	o.CacheBytes = 2 << 20
+	return o
+}
+
 // onDisk are options for a log on the real disk.
 func (c *clock) onDisk(dir string) Options {
 	o := c.options(vfs.Default)

@@ -559,7 +559,7 @@ func runModel(t *testing.T, seed uint64) {
 		})
 	}
 	c := newClock()
-	l := open(t, c.options(wrap(mem)))
+	l := open(t, c.lean(wrap(mem)))
 	defer func() {
 		if err := l.Close(); err != nil {
 			t.Error(err)
@@ -609,7 +609,7 @@ func runModel(t *testing.T, seed uint64) {
 				t.Fatal(err)
 			}
 			mem = clone
-			l = open(t, c.options(wrap(mem)))
+			l = open(t, c.lean(wrap(mem)))
 			if answered {
 				check(after)
 			} else {
@@ -622,7 +622,7 @@ func runModel(t *testing.T, seed uint64) {
 				t.Fatal(err)
 			}
 			mem = clone
-			l = open(t, c.options(wrap(mem)))
+			l = open(t, c.lean(wrap(mem)))
 			check(m)
 		case k == 2: // the disk fails for a moment
 			trace = append(trace, "failing")
