@@ -88,6 +88,7 @@ func TestAppendBlocksAboveItsLimitsAndFailsOnlyTheOneThatGaveUp(t *testing.T) {
 }
 
 func TestAppendToAMissingTopicIsASinkError(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
 	everyLog(t, func(t *testing.T, u *underTest) {
 		a := u.appender(t, eventlog.AppenderOptions{})
 		done := make(chan error, 1)

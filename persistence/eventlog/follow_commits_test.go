@@ -117,6 +117,7 @@ func TestFollowersGoOnAtTheStartWhereTheirPositionIsGone(t *testing.T) {
 }
 
 func TestFollowersOfAMissingTopicSaySo(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
 	u := newLog(t)
 	err := u.FollowCommits(within(t), u.prefix+".missing", map[int32]int64{0: 0}, func(*eventlog.Record) {}, nil)
 	if !errors.Is(err, eventlog.ErrNoTopic) {
@@ -126,6 +127,7 @@ func TestFollowersOfAMissingTopicSaySo(t *testing.T) {
 
 // A log that goes away takes its connections along and refuses new ones.
 func TestFollowersGoOnWhenTheLogComesBack(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
 	u := newLog(t)
 	topic := u.topic(t, "checkpoints", eventlog.TopicSpec{Compacted: true})
 	line := &cutLine{}

@@ -22,6 +22,7 @@ func (u *underTest) admin(t *testing.T) *kadm.Client {
 }
 
 func TestTopicDeletedUnderATermIsItsSinkError(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
 	everyLog(t, func(t *testing.T, u *underTest) {
 		out, kept := u.topic(t, "out", eventlog.TopicSpec{}), u.topic(t, "kept", eventlog.TopicSpec{})
 		term := u.term(t, "core")

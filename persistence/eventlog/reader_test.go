@@ -106,6 +106,7 @@ func TestReaderDoesNotJumpFromAnOffsetThatIsNotThere(t *testing.T) {
 }
 
 func TestReaderOfAMissingTopicSaysSo(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
 	everyLog(t, func(t *testing.T, u *underTest) {
 		r := u.reader(t, eventlog.ReaderOptions{})
 		r.Assign(u.prefix+".missing", 0, 0)

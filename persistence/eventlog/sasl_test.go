@@ -141,6 +141,7 @@ func TestUnusableCredentialsEndTheStartAtOnce(t *testing.T) {
 // The first rejection meets the check of the credentials, and the second meets a request that
 // opens a connection of its own.
 func TestTooManyConnectsIsRetried(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
 	h := newHosted(t)
 	var logins atomic.Int32
 	h.judge(func(string, []byte) ([]byte, error) {

@@ -132,6 +132,7 @@ func TestOpenTransactionIsAbortedByTheNextTermAndNeverSeen(t *testing.T) {
 }
 
 func TestCommitNamesTheTopicThatRefusesIt(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
 	for name, bad := range map[string]func(u *underTest) eventlog.Record{
 		"missing topic": func(u *underTest) eventlog.Record { return record(u.prefix+".missing", 0, "a", "1") },
 		"record too large": func(u *underTest) eventlog.Record {
