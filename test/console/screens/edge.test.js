@@ -1,12 +1,12 @@
 // An edge gateway, as the hub's console and the gateway's own console show it.
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { accessible, go, test, visit } from '../console.js';
-import { until } from '../mock.js';
+import { eventually, until } from '../mock.js';
 import { own } from '../own.js';
 import { settled } from '../states.js';
 
@@ -59,8 +59,11 @@ test('the page of an edge device follows its gateway', async (t) => {
   await fact(page, 'Module deployment', 'is applied');
   await fact(page, 'Backlog', '0 messages');
   await row(page, 'copy', 'running');
-  await page.getByRole('button', { name: 'Show the logs of edgeAgent' }).click();
-  await page.locator('section:has-text("Logs of edgeAgent") pre', { hasText: 'copy' }).waitFor();
+  // The agent logs a start after it has changed the module's state, and each click reads once.
+  await eventually(async () => {
+    await page.getByRole('button', { name: 'Show the logs of edgeAgent' }).click();
+    match(await page.textContent('section:has-text("Logs of edgeAgent") pre'), /copy/);
+  });
   await accessible(page);
 
   const local = await visit('#/overview', {}, gateway);
