@@ -17,18 +17,19 @@ import (
 	"time"
 )
 
-// pages run unless the command line names others.
+// pages run unless the command line names others. The two slowest pages come first, so that the
+// other pages run beside them.
 var pages = []string{
+	"docs/guides/use-the-results.md",
+	"docs/guides/provisioning.md",
 	"README.md",
 	"docs/tutorial.md",
 	"examples/README.md",
 	"docs/guides/connect-a-device.md",
-	"docs/guides/provisioning.md",
 	"docs/guides/several-hubs.md",
 	"docs/guides/edge.md",
 	"docs/guides/write-a-query.md",
 	"docs/guides/test-a-query.md",
-	"docs/guides/use-the-results.md",
 	"docs/guides/read-results.md",
 	"docs/guides/bridge-a-broker.md",
 	"docs/guides/updates.md",
