@@ -1,14 +1,12 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/gemello/gemello/api/campaignapi"
@@ -49,15 +47,7 @@ const campaignFleet = 30
 
 // withFleet runs simulated devices until the test ends.
 func (n *testNode) withFleet(t *testing.T, prefix string, flags ...string) campaignRig {
-	ctx, cancel := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	running.Go(func() {
-		args := []string{"simulate", "--data", n.data, "--devices", strconv.Itoa(campaignFleet), "--rate", "0.1", "--prefix", prefix}
-		if code, _, stderr := (shell{}).runContext(ctx, append(args, flags...)...); code != exitDone {
-			t.Errorf("simulate ended with %d: %s", code, stderr)
-		}
-	})
-	t.Cleanup(func() { cancel(); running.Wait() })
+	n.simulate(t, append([]string{"--devices", strconv.Itoa(campaignFleet), "--rate", "0.1", "--prefix", prefix}, flags...)...)
 	r := campaignRig{n, t, "STARTSWITH(deviceId, '" + prefix + "')"}
 	hubtest.Eventually(t, "the devices connect", func() bool { return r.count("connectionState = 'Connected'") == campaignFleet })
 	return r

@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"regexp"
 	"strings"
@@ -74,7 +72,8 @@ func (p *page) ask(method, path, body string, headers ...string) (status int, an
 
 func TestConsolePrintsALinkThatSignsIn(t *testing.T) {
 	defer http.DefaultClient.CloseIdleConnections()
-	n := startTestNode(t, t.TempDir())
+	admin, _ := freeAddresses(t)
+	n := startTestNode(t, t.TempDir(), "--listeners.admin", admin)
 	p := openLink(t, strings.TrimSpace(n.must(t, "console")))
 	hubtest.Eventually(t, "a device made by the page", func() bool {
 		status, _ := p.ask("PUT", "/api/v1/devices/d", "{}", "Origin", p.at, "Sec-Fetch-Site", "same-origin")
@@ -108,14 +107,10 @@ func TestConsolePrintsALinkThatSignsIn(t *testing.T) {
 
 	// A session survives a restart.
 	n.stop()
-	at, err := url.Parse(p.at)
-	if err != nil {
-		t.Fatal(err)
-	}
 	code, stdout, stderr := n.run(t, "", "console")
 	wantOneLine(t, code, exitUsage, stdout, stderr, "no node is running", "gemello serve")
 	http.DefaultClient.CloseIdleConnections()
-	startTestNode(t, n.data, "--listeners.admin", net.JoinHostPort("127.0.0.1", at.Port()))
+	startTestNode(t, n.data, "--listeners.admin", admin)
 	if status, answer := p.ask("GET", "/api/v1/session", ""); status != 200 || !strings.Contains(answer, `"actor":"admin"`) {
 		t.Errorf("after a restart: %d %s", status, answer)
 	}

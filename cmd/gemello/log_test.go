@@ -29,7 +29,7 @@ func TestLogServesUntilInterrupted(t *testing.T) {
 		lookupEnv: func(string) (string, bool) { return "", false }}
 	code := make(chan int, 1)
 	users := configtest.File(t, "users", "# comment\nann:s3cret\n")
-	metrics := freeAddress(t)
+	metrics, _ := freeAddresses(t)
 	go func() {
 		code <- a.run(ctx, []string{"log", "--data", filepath.Join(t.TempDir(), "log"), "--listen", "127.0.0.1:0", "--auth", users, "--log-level", "error", "--metrics", metrics})
 		in.Close()
@@ -65,17 +65,6 @@ func TestLogServesUntilInterrupted(t *testing.T) {
 	if c := <-code; c != exitDone {
 		t.Errorf("exit code %d", c)
 	}
-}
-
-// freeAddress is a loopback address that nothing listens on.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func get(t *testing.T, url string) string {
@@ -143,7 +132,7 @@ func TestLogNamesWhatIsWrong(t *testing.T) {
 func TestLogTellsClientsOfEachAddressTheirOwn(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	inside, outside := freeAddress(t), freeAddress(t)
+	inside, outside := freeAddresses(t)
 	out, in := io.Pipe()
 	a := &app{stdin: strings.NewReader(""), stdout: in, stderr: io.Discard,
 		lookupEnv: func(string) (string, bool) { return "", false }}

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
 )
 
@@ -71,6 +74,20 @@ func (n *testNode) run(t *testing.T, stdin string, args ...string) (code int, st
 	return shell{stdin: stdin}.run(t, append(args, "--data", n.data)...)
 }
 
+// simulate runs simulated devices until stop is called or the test ends.
+func (n *testNode) simulate(t *testing.T, flags ...string) (stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		if code, _, stderr := (shell{}).runContext(ctx, append([]string{"simulate", "--data", n.data}, flags...)...); code != exitDone {
+			t.Errorf("simulate ended with %d: %s", code, stderr)
+		}
+	})
+	stop = func() { cancel(); running.Wait() }
+	t.Cleanup(stop)
+	return stop
+}
+
 // request is one of an SDK, over HTTPS and with a token that the arguments of gemello
 // token say; headers are name and value in turn.
 func (n *testNode) request(t *testing.T, token []string, method, target, body string, headers ...string) (answer string) {
@@ -107,6 +124,18 @@ func (n *testNode) request(t *testing.T, token []string, method, target, body st
 		t.Fatalf("%s %s: %d %s", method, target, status, answer)
 	}
 	return answer
+}
+
+// freeAddresses returns two loopback addresses with consecutive free ports. The system does not
+// hand these ports to other tests, so they stay free while nothing listens on them.
+func freeAddresses(t *testing.T) (first, second string) {
+	t.Helper()
+	first, err := freeport.Loopback()
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := netip.MustParseAddrPort(first)
+	return first, netip.AddrPortFrom(at.Addr(), at.Port()+1).String()
 }
 
 // awaitNode waits until a node has written its run.json.

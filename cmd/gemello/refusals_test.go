@@ -44,8 +44,13 @@ func TestRefusalsAndFiguresArePrinted(t *testing.T) {
 		t.Errorf("--limit 0: %d", code)
 	}
 
-	if got := n.must(t, "metrics", "memory"); !strings.HasPrefix(got, "TIME ") || !strings.HasSuffix(got, " MB\n") || strings.Count(got, "\n") < 13 {
-		t.Errorf("metrics memory printed\n%s", got)
+	var memory string
+	hubtest.Eventually(t, "the first sample of the memory", func() bool {
+		memory = n.must(t, "metrics", "memory")
+		return strings.HasSuffix(memory, " MB\n")
+	})
+	if !strings.HasPrefix(memory, "TIME ") || strings.Count(memory, "\n") < 13 {
+		t.Errorf("metrics memory printed\n%s", memory)
 	}
 	for _, args := range [][]string{{"metrics"}, {"metrics", "nothing"}, {"metrics", "memory", "--since", "yesterday"}} {
 		if code, _, stderr := n.run(t, "", args...); code != exitUsage {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,7 +11,9 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -135,6 +138,47 @@ func TestAHubMovesToAKafka(t *testing.T) {
 	n.must(t, "twin", "patch", "d1", `{"properties":{"desired":{"rate":5}}}`)
 }
 
+// readFunc is an io.Reader.
+type readFunc func([]byte) (int, error)
+
+func (f readFunc) Read(p []byte) (int, error) { return f(p) }
+
+// interruptRestore restores a backup into a Kafka, and cancels the restore when it has created the
+// topics and reads the first entry.
+func interruptRestore(t *testing.T, file, kafka string, log *eventlog.Log) {
+	t.Helper()
+	from, err := os.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer from.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var in *backup.Reader // nil while the header is read
+	in, err = backup.NewReader(readFunc(func(p []byte) (int, error) {
+		if in != nil && ctx.Err() == nil {
+			hubtest.Eventually(t, "the topics of the restore", func() bool {
+				_, err := log.Topic(ctx, eventlog.NamesOf("gemello").State)
+				return err == nil
+			})
+			cancel()
+		}
+		return from.Read(p[:1]) // so that no entry is read ahead
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	target := &restoreTarget{kafka: config.Default(), logger: slog.New(slog.DiscardHandler)}
+	target.kafka.Log.Kafka = []string{kafka}
+	if err := target.openKafka(ctx, &in.Header); err != nil {
+		t.Fatal(err)
+	}
+	defer target.log.Close()
+	if err := target.fillKafka(ctx, in); err == nil || ctx.Err() == nil {
+		t.Fatalf("a restore that is interrupted ended with %v", err)
+	}
+}
+
 func TestARestoreIntoAKafkaIsWholeOrNothing(t *testing.T) {
 	kafka, log := startSharedLog(t)
 	dir := t.TempDir()
@@ -145,19 +189,7 @@ func TestARestoreIntoAKafkaIsWholeOrNothing(t *testing.T) {
 	n.stop()
 	names := eventlog.NamesOf("gemello")
 
-	// It is interrupted as soon as there is a topic.
-	ctx, cancel := context.WithCancel(t.Context())
-	go func() {
-		defer cancel()
-		for ctx.Err() == nil {
-			if _, err := log.Topic(ctx, names.Settings); err == nil {
-				return
-			}
-		}
-	}()
-	if code, _, stderr := (shell{}).runContext(ctx, "restore", file, "--kafka", kafka); code != exitFailed {
-		t.Errorf("a restore that is interrupted: %d %s", code, stderr)
-	}
+	interruptRestore(t, file, kafka, log)
 	for _, name := range []string{names.Settings, names.State, names.DeviceLog} {
 		// The client remembers for a moment what it was told last.
 		hubtest.Eventually(t, "the end of topic "+name, func() bool {
@@ -177,7 +209,8 @@ func TestARestoreIntoAKafkaIsWholeOrNothing(t *testing.T) {
 	if err := s.Put(t.Context(), settings.Entry{Key: settings.Restoring, Value: []byte("{}")}); err != nil {
 		t.Fatal(err)
 	}
-	for _, more := range [][]string{nil, {"--adopt"}, {"--cluster.listen", "127.0.0.1:7946"}} {
+	gossip, _ := freeAddresses(t)
+	for _, more := range [][]string{nil, {"--adopt"}, {"--cluster.listen", gossip}} {
 		code, stdout, stderr := shell{}.run(t, append([]string{"serve", "--data", t.TempDir(), "--kafka", kafka, "--log.partitions", "2", "--logging.level", "error",
 			"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0"}, more...)...)
 		wantOneLine(t, code, exitUsage, stdout, stderr, "restore", "gemello.", "delete the topics")

@@ -12,20 +12,28 @@ import (
 	"time"
 
 	"github.com/eclipse/paho.golang/paho"
+
+	"github.com/gemello/gemello/internal/hubtest"
 )
 
 // TestAHubWithoutHTTPSIsUsedFromAShell types what the first hour with a hub has, as a user
 // who may not open port 443.
 func TestAHubWithoutHTTPSIsUsedFromAShell(t *testing.T) {
 	n := startTestNode(t, filepath.Join(t.TempDir(), "data"), "--listeners.https=")
-	n.must(t, "simulate", "--devices", "2", "--rate", "50", "--duration", "1s")
-	line := n.must(t, "tail", "--from", "start", "--limit", "1")
+	stop := n.simulate(t, "--devices", "2", "--rate", "50")
+	var line string
+	hubtest.Eventually(t, "a simulated message", func() bool {
+		line = n.must(t, "tail", "--from", "start", "--limit", "1", "--follow=false")
+		return line != ""
+	})
+	stop()
 	if !strings.Contains(line, `"topic":"gemello.events"`) || !strings.Contains(line, "sim-000") {
 		t.Errorf("tail without a topic: %s", line)
 	}
-	if got := n.must(t, "status"); !strings.Contains(got, "hub gemello on localhost") || !strings.Contains(got, "  kafka     127.0.0.1:") || !strings.Contains(got, "devices: 2 registered, ") {
+	if got := n.must(t, "status"); !strings.Contains(got, "hub gemello on localhost") || !strings.Contains(got, "  kafka     127.0.0.1:") {
 		t.Errorf("status: %s", got)
 	}
+	n.awaitStatus(t, "devices: 2 registered, ")
 	n.must(t, "pipeline", "apply", "warm", "--query", "SELECT deviceId INTO rows FROM devices")
 	for args, want := range map[string]string{
 		"twin get sim-": "sim-0001 sim-0002", "twin get sim-0002": "", "connection-string --device s": "sim-0001 sim-0002",
