@@ -6,14 +6,19 @@ import (
 	"io"
 	"net/http"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/internal/pki"
 )
 
 // testNode runs a node in this process until the test ends.
@@ -25,6 +30,9 @@ type testNode struct {
 
 func startTestNode(t *testing.T, data string, args ...string) *testNode {
 	t.Helper()
+	if entries, _ := os.ReadDir(data); len(entries) == 0 && !slices.Contains(args, "--hostnames") {
+		copyCertificates(t, data)
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	type result struct {
 		code   int
@@ -50,6 +58,49 @@ func startTestNode(t *testing.T, data string, args ...string) *testNode {
 	t.Cleanup(n.stop)
 	n.info = awaitNode(t, data)
 	return n
+}
+
+// sharedCertificates returns the files of a node's CAs and server certificates, by name.
+var sharedCertificates = sync.OnceValues(func() (map[string][]byte, error) {
+	dir, err := os.MkdirTemp("", "gemello-pki-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	if _, err := pki.Open(pki.Options{Dir: dir, Names: config.Default().Hostnames}); err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(dir)
+	files := map[string][]byte{}
+	for _, e := range entries {
+		if files[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name())); err != nil {
+			break
+		}
+	}
+	return files, err
+})
+
+// copyCertificates creates a data directory with the shared certificates, because generating two RSA
+// keys is much of the work of a node's first start.
+func copyCertificates(t *testing.T, data string) {
+	t.Helper()
+	files, err := sharedCertificates()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := datadir.Open(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	if err := os.Mkdir(dir.Join(datadir.PkiDir), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range files {
+		if err := os.WriteFile(dir.Join(datadir.PkiDir, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // must runs a command against the node and returns what it printed.
