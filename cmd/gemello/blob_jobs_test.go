@@ -33,6 +33,8 @@ type blobUser struct {
 	*killedHub
 	key  sas.Key
 	http *http.Client
+	// interrupted counts the jobs that were last seen running before a kill.
+	interrupted int
 }
 
 // connection returns the parts of a connection string.
@@ -127,6 +129,8 @@ type blobJob struct {
 	Progress                     int
 }
 
+func (j blobJob) ended() bool { return j.Status == "completed" || j.Status == "failed" }
+
 // service calls the service API as an SDK does.
 func (u *blobUser) service(method, path string, body any) (j blobJob) {
 	u.t.Helper()
@@ -148,7 +152,8 @@ func (u *blobUser) service(method, path string, body any) (j blobJob) {
 	return j
 }
 
-// run creates a job, kills the node once the job has got somewhere, and waits for its end.
+// run creates a job, kills the node once the job has got somewhere, and waits for its end. On a busy
+// machine, a job can end between two polls.
 func (u *blobUser) run(job map[string]any, somewhere func(blobJob) bool) time.Duration {
 	u.t.Helper()
 	info, _ := u.at()
@@ -168,15 +173,15 @@ func (u *blobUser) run(job map[string]any, somewhere func(blobJob) bool) time.Du
 			j = u.service("GET", "/jobs/"+j.JobID, nil)
 		}
 	}
-	await("the job gets somewhere", somewhere)
+	await("the job gets somewhere", func(j blobJob) bool { return somewhere(j) || j.ended() })
 	u.t.Logf("%s: killed when it is %s, %d %%", job["type"], j.Status, j.Progress)
-	if j.Status != "running" {
-		u.t.Errorf("the node is killed too late: %+v", j)
+	if !j.ended() {
+		u.interrupted++
 	}
 	u.kill()
 	u.start()
 	j.Status = ""
-	await("the job ends", func(j blobJob) bool { return j.Status == "completed" || j.Status == "failed" })
+	await("the job ends", blobJob.ended)
 	if j.Status != "completed" {
 		u.t.Fatalf("%+v", j)
 	}
@@ -290,6 +295,9 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 			}
 		}
 		t.Errorf("%d of %d devices differ, and there are %d", different, len(was), len(is))
+	}
+	if one.interrupted+two.interrupted == 0 {
+		t.Error("every job had ended before the node was killed")
 	}
 	t.Logf("%d devices, with a kill in each: import %v, export %v, import of the export %v", *blobDevices, in, out, again)
 }

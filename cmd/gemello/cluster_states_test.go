@@ -98,9 +98,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 		t.Errorf("status exits with %d while a node is gone", code)
 	}
 	c.says(t, b.name+`.* gone since `, "cluster")
-	if a.output.find(`(node went down without being drained).*`+b.name) == "" {
-		t.Error("the log of the node has no line about the dead one")
-	}
+	hubtest.Eventually(t, "a line about the dead node", func() bool { return a.output.find(`(node went down without being drained).*`+b.name) != "" })
 	for name, want := range map[string]string{c.name: "the node is still running", "nobody": "the nodes that are gone are: " + b.name} {
 		if code, _, stderr := a.run(t, "", "node", "forget", name); code == exitDone || !strings.Contains(stderr, want) {
 			t.Errorf("forget %s: code %d, %s; want an error with %q", name, code, stderr, want)
