@@ -40,8 +40,9 @@ func (r *clusterRun) judge(ctx context.Context) error {
 			return err
 		}
 		v.LongestEnd = time.Since(ends)
-		// What is missing may be on its way; what is there twice or wrong stays so.
-		bad := v.LostMessages+v.Doubled+v.WrongRows+v.Outdated > 0
+		// What is missing may be on its way; what is there twice or wrong stays so, and so does what
+		// the rounds have found.
+		bad := v.LostMessages+v.Doubled+v.WrongRows+v.Outdated > 0 || !r.verdict.Passed()
 		if v.Passed() || v.LongestEnd > settleWithin || bad && v.LongestEnd > settleBad {
 			v.Records, v.Acknowledged99 = len(a.facts)+len(a.input), r.acks.within(0.99)
 			v.Published, v.Acknowledged, v.Resent = r.ledger.totals()
