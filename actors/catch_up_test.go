@@ -164,7 +164,7 @@ func TestBackfillsAndEditsAreExactThroughCrashes(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r, rng := newRig(t), rand.New(rand.NewPCG(seed, 9))
 			// The delay makes a catch-up last for many commits.
-			options := actors.Options{FlushRecords: 150, PipelineDelay: 100 * time.Microsecond}
+			options := actors.Options{FlushRecords: 150, PipelineDelay: 100 * time.Microsecond, ReleaseTimeout: time.Millisecond}
 			n, second := r.run(t.TempDir(), options), 0
 			defer func() { n.end() }()
 			r.store(streams.How{}, shaped("model-", 0)...)

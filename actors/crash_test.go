@@ -109,7 +109,7 @@ func (n *running) end() {
 }
 
 // crash ends the node without a last commit, flush or release: the log is gone
-// before it stops.
+// before it stops. It takes the node's ReleaseTimeout, which should therefore be short.
 func (n *running) crash() {
 	n.t.Helper()
 	n.wires.cut()
