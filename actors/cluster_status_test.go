@@ -35,6 +35,7 @@ func TestEachNodeShowsTheWholeCluster(t *testing.T) {
 }
 
 func TestAStoreOfAnEarlierProcessCounts(t *testing.T) {
+	skipSlow(t)
 	s := newSeveral(t)
 	dir := t.TempDir()
 	s.start("a", dir)

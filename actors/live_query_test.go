@@ -206,7 +206,11 @@ func TestLiveQueryTellsWhatComesChangesAndGoes(t *testing.T) {
 // Whatever comes and goes, whether the node stops or is fenced in the middle, the
 // reader's rows become those of the query, and no row goes back in time.
 func TestLiveQueryKeepsUpWithRandomChangesAndRestarts(t *testing.T) {
-	for seed := range uint64(3) {
+	seeds := []uint64{0, 1, 2}
+	if testing.Short() {
+		seeds = []uint64{1}
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			h := newHarness(t)
 			// The second run misses changes all the time.

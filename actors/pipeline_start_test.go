@@ -159,6 +159,7 @@ func TestNewFeaturesOfPipelinesWaitForTheUpgrade(t *testing.T) {
 }
 
 func TestAPipelineThatIsSuspendedDuringAnUpgradeCountsWhatItSkips(t *testing.T) {
+	skipSlow(t)
 	h := newHarness(t)
 	h.start()
 	h.unfinishUpgrade()

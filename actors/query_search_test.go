@@ -39,6 +39,7 @@ func (h *harness) puts(n int) {
 // Partitions are searched beside each other, and rows come in the order of the
 // partitions all the same.
 func TestRowsComeByPartitionAndIdHoweverManyAreLookedAt(t *testing.T) {
+	skipSlow(t)
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()

@@ -118,6 +118,7 @@ func TestRoutesLoseAndDoubleNothingAtACut(t *testing.T) {
 // The same with nodes that are gone for good at that write, so that the next
 // begins with what is committed, with and without its stores.
 func TestRoutesLoseAndDoubleNothingAtACrash(t *testing.T) {
+	skipSlow(t)
 	for name, flush := range map[string]int64{"store at each commit": 1, "store far behind": 1 << 40} {
 		t.Run(name, func(t *testing.T) {
 			r := newRouted(t)

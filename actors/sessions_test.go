@@ -178,7 +178,11 @@ func TestReconnectsAreNoDeliveries(t *testing.T) {
 	if first.Again || first.Packet == 0 {
 		t.Fatalf("the first time %+v", first)
 	}
-	for i := range 25 {
+	connections := 25
+	if testing.Short() {
+		connections = 5
+	}
+	for i := range connections {
 		switch i % 5 {
 		case 1:
 			m.restart(false)
@@ -192,7 +196,7 @@ func TestReconnectsAreNoDeliveries(t *testing.T) {
 		m.node.Ready(g.ref, g.session, ingest.FeatureCommands, true)
 		if c := m.deliver(g.phone, "a"); !c.Again || c.Packet != first.Packet {
 			t.Fatalf("connection %d: %+v, first %+v", i, c, first)
-		} else if i == 24 {
+		} else if i == connections-1 {
 			if err := m.settle(g.ref, g.session, c, device.OutcomeComplete); err != nil {
 				t.Error(err)
 			}

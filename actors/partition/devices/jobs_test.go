@@ -169,7 +169,11 @@ func TestAJobBeginsNoDeviceWhileItIsClosed(t *testing.T) {
 // among them, and shows after crashes of both kinds, with the store and without
 // it, that the state is what it was and that no device was changed twice.
 func TestJobsAndConfigurationsSurviveCrashes(t *testing.T) {
-	for seed := range uint64(12) {
+	seeds := uint64(12)
+	if testing.Short() {
+		seeds = 3
+	}
+	for seed := range seeds {
 		rnd := rand.New(rand.NewPCG(seed, 7))
 		f := newFleet(t)
 		saved, committed := 0, 0

@@ -172,13 +172,17 @@ func TestStepsOverOneAnotherHaveTheirOwnWindows(t *testing.T) {
 
 // Whatever comes, closed windows have the records, groups and rows of the result topic.
 func TestClosedWindowsAgreeWithTheirRows(t *testing.T) {
+	seeds := uint64(10)
+	if testing.Short() {
+		seeds = 2
+	}
 	for name, q := range map[string]string{
 		"tumbling": perDevice + "TumblingWindow(second, 10)", "hopping": perDevice + "HoppingWindow(second, 20, 5)",
 		"having": perDevice + "HoppingWindow(second, 20, 5) HAVING COUNT(*) > 2",
 		"over":   strings.Replace(perDevice, "BY t ", "BY t OVER deviceId ", 1) + "TumblingWindow(second, 10)",
 		"sites":  "SELECT site, COUNT(*) AS n, System.Timestamp() AS e INTO o FROM s TIMESTAMP BY t GROUP BY site, HoppingWindow(second, 20, 5)",
 	} {
-		for seed := range uint64(10) {
+		for seed := range seeds {
 			f := newFleet(t, q, 3)
 			r := rand.New(rand.NewPCG(seed, 7))
 			at := 0.0

@@ -117,6 +117,9 @@ func sameRig(t *testing.T, got, want *rig) {
 
 // And they recover from a crash like others.
 func TestCrashesOfPipelinesThatShare(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	defs := similar()
 	plans := [][]Definition{defs[:12], defs[6:18], defs[20:]}
 	for _, f := range []faults{
