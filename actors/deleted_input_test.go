@@ -20,6 +20,7 @@ func TestPipelinesOfOnePartitionGoOnWithoutTheShuffleTopic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 2}); err != nil {
 		t.Fatal(err)
@@ -95,6 +96,7 @@ func TestATopicMadeAnewIsReadFromItsStart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

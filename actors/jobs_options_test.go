@@ -42,6 +42,7 @@ func TestRateLimitsHowManyDevicesAJobBegins(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	const devices, rate = 8, 5
 	h := newJobNode(t, devices)
 	defer h.stop()
@@ -183,6 +184,7 @@ func TestDeviceThatCannotBeCalledHasNoIntent(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	h := newJobNode(t, 4)
 	defer h.stop()
 	deaf := device.Ref{Device: "d000"}

@@ -178,6 +178,7 @@ func TestMethodJobWaitsForDevicesThatAreOffline(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	h := newJobNode(t, 3)
 	defer h.stop()
 	h.answering("d000", func(m asked) (int, string) { return 200, m.payload })
@@ -241,6 +242,7 @@ func TestJobGoesOnAfterRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	h := newJobNode(t, 40)
 	h.job("j", strings.Replace(fmt.Sprintf(twinJob, "*"), `"type"`, `"maxDevicesPerSecond":20,"type"`, 1))
 	h.await("j", "begun", func(v *device.JobView) bool { return v.Counts.Succeeded > 5 })

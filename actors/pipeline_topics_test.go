@@ -64,6 +64,7 @@ func TestADeletedTopicIsNotFilledByTheCoresThatNoticedNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 4}); err != nil {
 		t.Fatal(err)

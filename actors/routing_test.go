@@ -62,6 +62,7 @@ func TestAWebhookOutlivesItsTopic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits
 	h := newHarness(t)
 	hook := &receiver{got: map[string]int{}}
 	n, err := actors.Start(t.Context(), actors.Options{
