@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -138,10 +139,19 @@ func (r *run) torture() (*Verdict, error) {
 		members = append(members, w)
 		chains.Go(w.run)
 	}
-	for range r.rounds {
+	for i := range r.rounds {
+		if r.rewinds && i == 1 { // the log must have something to forget
+			if err := s.awaitAck(); err != nil {
+				return nil, err
+			}
+		}
 		if err := r.round(); err != nil {
 			return nil, err
 		}
+	}
+	// On a busy machine, the clients may finish little between two kills.
+	if !r.rewinds && !await(func() bool { return s.hasOutcome(Committed) && s.hasOutcome(Aborted) && live.began.Load() }) {
+		s.ledger.Note("the clients have not committed, aborted and read within %v of the last start", opWithin)
 	}
 	end()
 	if err := g.Wait(); err != nil {
@@ -238,6 +248,47 @@ func (r *run) rewind(b *gemelloLog) error {
 		return err
 	}
 	return os.Rename(r.spare, b.data())
+}
+
+// await reports whether a condition comes true within opWithin.
+func await(holds func() bool) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), opWithin)
+	defer cancel()
+	for !holds() {
+		if !pause.For(ctx, 10*time.Millisecond) {
+			return false
+		}
+	}
+	return true
+}
+
+// awaitAck waits until the log has acknowledged a record that was sent after the call.
+func (s *stage) awaitAck() error {
+	p := s.ledger.Producer("idempotent-0")
+	s.ledger.mu.Lock()
+	before := len(p.sent)
+	s.ledger.mu.Unlock()
+	acked := await(func() bool {
+		s.ledger.mu.Lock()
+		defer s.ledger.mu.Unlock()
+		return slices.ContainsFunc(p.sent[before:], func(r sent) bool { return r.offset >= 0 })
+	})
+	if !acked {
+		return fmt.Errorf("the log has acknowledged no record within %v", opWithin)
+	}
+	return nil
+}
+
+// hasOutcome reports whether a transaction is known to have ended in this way.
+func (s *stage) hasOutcome(o Outcome) bool {
+	s.ledger.mu.Lock()
+	defer s.ledger.mu.Unlock()
+	for _, p := range s.ledger.producers {
+		if slices.Contains(p.txns, o) {
+			return true
+		}
+	}
+	return false
 }
 
 // create makes the topics.

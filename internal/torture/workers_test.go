@@ -337,7 +337,8 @@ func (w *committer) look(ctx context.Context, adm *kadm.Client, next map[TopicPa
 // reader follows all partitions from their start, reading committed.
 type reader struct {
 	*stage
-	seen map[TopicPartition][]Seen
+	seen  map[TopicPartition][]Seen
+	began atomic.Bool // seen has a record
 }
 
 func (w *reader) run() error {
@@ -367,6 +368,7 @@ func (w *reader) run() error {
 			}
 			tp := TopicPartition{rec.Topic, rec.Partition}
 			w.seen[tp] = append(w.seen[tp], Seen{rec.Offset, r})
+			w.began.Store(true)
 		})
 	}
 }
