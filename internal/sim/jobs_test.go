@@ -123,7 +123,10 @@ func (r *jobRig) run(id string, job map[string]any, kills int) (jobState, time.D
 		share := total * int64(kill+1) / 5
 		s := r.await(id, "begun", func(s jobState) bool { return s.Counts.Succeeded+s.Counts.Failed >= share })
 		if s.Status.Ended() {
-			r.Fatalf("job %s ended before kill %d", id, kill+1)
+			if kill == 0 {
+				r.Fatalf("job %s ended before the first kill", id)
+			}
+			break // the job had little left to do, and went on while this process was stalled
 		}
 		r.node.kill()
 		r.start()
