@@ -105,6 +105,18 @@ func (p *program) startDemo(t *testing.T) (nodes []*node) {
 	return nodes
 }
 
+// simulate starts two devices that send messages to a node. They stop by themselves in the end,
+// in case the test process is killed.
+func (p *program) simulate(t *testing.T, n *node) *child.Process {
+	t.Helper()
+	devices, err := child.Start(p.options(), p.path, "simulate", "--devices", "2", "--duration", (2 * patience).String(), "--data", n.data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(devices.Kill)
+	return devices
+}
+
 // run runs a command on a node.
 func (p *program) run(t *testing.T, n *node, args ...string) {
 	t.Helper()

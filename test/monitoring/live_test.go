@@ -153,7 +153,11 @@ func testSingleNodes(t *testing.T, gemello *program) {
 		"--routes", `[{name: all, source: DeviceMessages, endpoints: [events, "webhook:pager"]}]`,
 		"--bridges", fmt.Sprintf(`[{name: plant, broker: "mqtt://%s", template: "plant/{deviceId}"}]`, refusing.Listener.Addr()))
 	p := startPrometheus(t, map[string][]string{"gemello-idle": metricsAddresses(idle), "gemello": metricsAddresses(busy)})
-	gemello.run(t, busy, "simulate", "--devices", "2", "--duration", "2s")
+	devices := gemello.simulate(t, busy)
+	p.awaitValue(t, `sum(gemello_mqtt_messages_received_total) > bool 0`, 1, 1)
+	if err := devices.Stop(patience); err != nil {
+		t.Fatal(err)
+	}
 
 	const topic = "gemello.events"
 	kafka := connect(t, busy.info.Kafka...)
