@@ -2,7 +2,6 @@ package actors
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 
@@ -121,22 +120,6 @@ func (c *connections) deliver(id string, m any) bool {
 		c.announceOne(id)
 	}
 	return true
-}
-
-// verify closes a connection whose credential is no longer good.
-func (c *connections) verify(id string, k *connection) {
-	ctx, cancel := context.WithTimeout(c.node.ctx, lookupTimeout)
-	defer cancel()
-	info, err := c.node.lookup(ctx, k.ref)
-	if err == nil {
-		err = k.check(&info.Identity)
-	} else if !errors.Is(err, device.ErrNotFound) && !errors.Is(err, device.ErrModuleNotFound) {
-		return // the partition moves; the credential is verified again when the client reconnects
-	}
-	if err != nil {
-		k.session.Close(ClosedDisabled)
-		c.node.Detach(k.ref, id)
-	}
 }
 
 // maxAttachTries is how often a credential is verified again because the identity was changed

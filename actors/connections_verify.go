@@ -1,0 +1,66 @@
+package actors
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
+)
+
+// A credential that cannot be verified is tried again after verifyRetry, for at most verifyWithin.
+const (
+	verifyRetry  = 250 * time.Millisecond
+	verifyWithin = time.Minute
+)
+
+// verify closes a connection whose credential has become invalid. It runs after the identity has
+// changed.
+func (c *connections) verify(id string, k *connection) {
+	reason := reasonToClose(c.node.ctx, func(ctx context.Context) error {
+		if c.get(id) != k {
+			return nil // the client has left
+		}
+		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+		defer cancel()
+		info, err := c.node.lookup(ctx, k.ref)
+		switch {
+		case err == nil:
+			return k.check(&info.Identity)
+		case errors.Is(err, device.ErrNotFound), errors.Is(err, device.ErrModuleNotFound):
+			return err
+		}
+		return device.ErrUnavailable
+	})
+	if reason != "" {
+		k.session.Close(reason)
+		c.node.Detach(k.ref, id)
+	}
+}
+
+// reasonToClose calls check until it has a verdict on a credential. It returns why the connection must
+// be closed, or "" if the connection may stay or ctx has ended.
+//
+// There is no verdict while the identity's partition is moving or overloaded, which is likely when many
+// connected devices are changed at once. Giving up would leave a disabled device connected, and closing
+// at once would disconnect devices that are in order. So the connection is closed only if there is
+// still no verdict after verifyWithin. Its credential is then verified when the client connects again.
+func reasonToClose(ctx context.Context, check func(context.Context) error) string {
+	limited, cancel := context.WithTimeout(ctx, verifyWithin)
+	defer cancel()
+	for {
+		switch err := check(limited); {
+		case err == nil:
+			return ""
+		case !errors.Is(err, device.ErrUnavailable):
+			return ClosedDisabled
+		}
+		if !pause.For(limited, verifyRetry) {
+			if ctx.Err() != nil {
+				return ""
+			}
+			return ClosedMoved
+		}
+	}
+}
