@@ -234,7 +234,9 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 			return admitted{}, err
 		}
 		a.auth = "hub;sas"
-	} else if ofDevice, ok := v.deviceKeysOf(id); ok {
+	} else if ofDevice, ok, err := v.deviceKeysOf(id); err != nil {
+		return admitted{}, err
+	} else if ok {
 		keys, a.auth = ofDevice, scope+";sas"
 	} else {
 		if id.Auth.Type != device.AuthSAS {
