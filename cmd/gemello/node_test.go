@@ -8,6 +8,9 @@ import (
 )
 
 func TestADrainedNodeEndsWithCode0(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	t.Parallel()
 	n := startTestNode(t, t.TempDir())
 	if out := n.must(t, "node", "drain"); !strings.HasPrefix(out, "the node stopped after ") {
