@@ -86,7 +86,7 @@ func publishReadings(t *testing.T, broker string, topics []string, from, to int,
 // awaitReadings waits until the hub has the readings 0 to n-1, and returns its number of readings.
 func (p *program) awaitReadings(t *testing.T, n int) (total int) {
 	t.Helper()
-	hubtest.Eventually(t, fmt.Sprintf("the hub has %d different readings", n), func() bool {
+	poll(t, fmt.Sprintf("the hub has %d different readings", n), func() bool {
 		_, stdout, _ := p.run(t, "", "tail", "--telemetry", "--values", "--from", "start", "--follow=false")
 		lines := strings.Fields(stdout)
 		total = len(lines)

@@ -47,7 +47,7 @@ func (p *program) kill() {
 // says waits until the output of a command matches a pattern, and returns its exit code and output.
 func (p *program) says(t *testing.T, pattern string, args ...string) (code int, stdout string) {
 	t.Helper()
-	hubtest.Eventually(t, pattern+" in the output of "+args[0], func() bool {
+	poll(t, pattern+" in the output of "+args[0], func() bool {
 		code, stdout, _ = p.run(t, "", args...)
 		return regexp.MustCompile(pattern).MatchString(stdout)
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/pki"
 )
 
@@ -123,6 +124,19 @@ func (n *testNode) must(t *testing.T, args ...string) string {
 func (n *testNode) run(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	return shell{stdin: stdin}.run(t, append(args, "--data", n.data)...)
+}
+
+// poll waits for a condition that runs a command and may take seconds to come true. Under the race
+// detector, commands without a pause between them would take a whole core from the nodes.
+func poll(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	hubtest.Eventually(t, what, func() bool {
+		if holds() {
+			return true
+		}
+		pause.For(t.Context(), 100*time.Millisecond)
+		return false
+	})
 }
 
 // simulate runs simulated devices until stop is called or the test ends.

@@ -106,7 +106,7 @@ func (n *testNode) awaitSink(t *testing.T, name, what string, holds func(sinkapi
 			t.Logf("last status: %+v", s)
 		}
 	}()
-	hubtest.Eventually(t, "sink "+name+": "+what, func() bool {
+	poll(t, "sink "+name+": "+what, func() bool {
 		s = sinkapi.Status{}
 		if err := json.Unmarshal([]byte(n.must(t, "sink", "show", name, "--json")), &s); err != nil {
 			t.Fatal(err)
@@ -130,7 +130,7 @@ func (n *testNode) prints(t *testing.T, wantCode int, want string, args ...strin
 
 func (n *testNode) awaitStatus(t *testing.T, pattern string) {
 	t.Helper()
-	hubtest.Eventually(t, pattern+" in the status", func() bool { return regexp.MustCompile(pattern).MatchString(n.must(t, "status")) })
+	poll(t, pattern+" in the status", func() bool { return regexp.MustCompile(pattern).MatchString(n.must(t, "status")) })
 }
 
 func TestSinksOnOneNode(t *testing.T) {
