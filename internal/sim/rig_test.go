@@ -8,6 +8,18 @@ import (
 	"testing"
 )
 
+// binaryDir is where the tests build gemello. They share it, so that the binary is linked only once.
+var binaryDir string
+
+func TestMain(m *testing.M) {
+	var err error
+	if binaryDir, err = os.MkdirTemp("", "gemello-sim-"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(binaryDir)
+	m.Run()
+}
+
 // buildAndStartLog builds the binary and starts a log of the test's own, which
 // nodes with the options returned share.
 func buildAndStartLog(t *testing.T, ctx context.Context) (o *Options, address string) {
@@ -15,7 +27,7 @@ func buildAndStartLog(t *testing.T, ctx context.Context) (o *Options, address st
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	o = &Options{Dir: t.TempDir(), Binary: filepath.Join(t.TempDir(), "gemello")}
+	o = &Options{Dir: t.TempDir(), Binary: filepath.Join(binaryDir, "gemello")}
 	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", o.Binary, "github.com/gemello/gemello/cmd/gemello")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {

@@ -18,6 +18,18 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 )
 
+// binaryDir is where the tests build gemello. They share it, so that the binary is linked only once.
+var binaryDir string
+
+func TestMain(m *testing.M) {
+	var err error
+	if binaryDir, err = os.MkdirTemp("", "gemello-torture-"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(binaryDir)
+	m.Run()
+}
+
 // broker is the log that is killed.
 type broker interface {
 	addr() string
@@ -43,7 +55,7 @@ func newGemelloLog(t *testing.T, dir string, extra []string) *gemelloLog {
 	t.Helper()
 	b := &gemelloLog{binary: *binary, dir: dir, extra: extra}
 	if b.binary == "" {
-		b.binary = filepath.Join(t.TempDir(), "gemello")
+		b.binary = filepath.Join(binaryDir, "gemello")
 		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", b.binary, "github.com/gemello/gemello/cmd/gemello")
 		build.Env = append(os.Environ(), "CGO_ENABLED=0") // as make build, whose compiled packages it reuses
 		if out, err := build.CombinedOutput(); err != nil {
