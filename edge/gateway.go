@@ -41,7 +41,7 @@ func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error 
 	if err := g.openForwarding(ctx, p); err != nil {
 		return err
 	}
-	g.openInputs(p, role)
+	g.openInputs(ctx, p, role)
 	g.serveOperation(p, role)
 	role.Run = g.run
 	return g.openModules(p)

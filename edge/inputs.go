@@ -3,6 +3,7 @@ package edge
 import (
 	"context"
 	"path/filepath"
+	"time"
 
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/driver"
@@ -21,7 +22,7 @@ type moduleInputs struct {
 const minInputBytes, minOutputBytes = 1 << 20, 16 << 20
 
 // openInputs must follow openChildren and openForwarding, and precede openModules.
-func (g *gateway) openInputs(p *hub.Parts, role *hub.Role) {
+func (g *gateway) openInputs(ctx context.Context, p *hub.Parts, role *hub.Role) {
 	store := int64(p.Config.Edge.StoreBytes)
 	g.pipelines = pipelines.New(pipelines.Options{
 		Runner: p.Actors.Runner, Log: p.Log, Record: p.Actors.TelemetryRecord, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID,
@@ -32,6 +33,7 @@ func (g *gateway) openInputs(p *hub.Parts, role *hub.Role) {
 		Log: p.Log, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID, ExpiresIn: g.clock.ExpiresIn,
 		MaxBytes: max(store/2, minInputBytes), Pipelines: g.pipelines, Logger: g.logger, Registerer: p.Registerer,
 	})
+	g.deleteUnusedInputs(ctx)
 	g.drivers = map[manifest.Type]driver.Driver{manifest.Pipeline: g.pipelines}
 	role.Devices = g.inputs.Wrap(role.Devices)
 	g.routesChanged = append(g.routesChanged, g.inputs.Refresh)
@@ -39,4 +41,15 @@ func (g *gateway) openInputs(p *hub.Parts, role *hub.Role) {
 		g.inputs.Run(ctx)
 		return nil
 	})
+}
+
+// deleteUnusedTimeout keeps a log that cannot write from holding up the gateway's start.
+const deleteUnusedTimeout = 30 * time.Second
+
+func (g *gateway) deleteUnusedInputs(ctx context.Context) {
+	limited, cancel := context.WithTimeout(ctx, deleteUnusedTimeout)
+	defer cancel()
+	if err := g.inputs.DeleteUnused(limited, g.routes.Topics()); err != nil && ctx.Err() == nil {
+		g.logger.Warn("cannot delete the empty topics of unused module inputs; the next start tries again", "err", err)
+	}
 }

@@ -68,7 +68,8 @@ func (g *gateway) openModules(p *hub.Parts) error {
 		},
 		Hub: parentHub{g.uplink}, Identities: g.children, Sockets: sockets, Drivers: g.drivers,
 		CompileRoutes: g.compileRoutes, Connections: g.connections, Store: g.store,
-		Now: p.Clock.Now, Logger: g.logger, Metrics: p.Registerer,
+		Applied: func(modules []string) { g.inputs.KeepOnly(modules, g.routes.Topics()) },
+		Now:     p.Clock.Now, Logger: g.logger, Metrics: p.Registerer,
 	})
 	g.tasks = append(g.tasks, func(ctx context.Context) error {
 		defer sockets.Close()
@@ -129,7 +130,10 @@ func (g *gateway) compileRoutes(h *manifest.Hub) (apply func(context.Context) er
 	if h != nil {
 		plan, err = routes.Compile(*h)
 	}
-	return func(ctx context.Context) error { return g.routes.Apply(ctx, plan) }, err
+	return func(ctx context.Context) error {
+		g.inputs.KeepAll()
+		return g.routes.Apply(ctx, plan)
+	}, err
 }
 
 func (g *gateway) connections() ([]agent.Connection, <-chan struct{}) {

@@ -67,6 +67,9 @@ type Options struct {
 	// CompileRoutes checks routes without side effects, and returns a function that switches to
 	// them. nil stands for the routes of a gateway without a deployment.
 	CompileRoutes func(*manifest.Hub) (apply func(context.Context) error, err error)
+	// Applied is called with the names of the modules when the newest deployment runs and is saved, also
+	// after a restart. It is not called while the newest deployment fails. It may be nil.
+	Applied func(modules []string)
 
 	// Connections lists the gateway's clients, and Store describes the messages for the hub. Each
 	// also returns a channel that is closed at the next change.

@@ -217,6 +217,9 @@ func (a *Agent) commit(ctx, latest context.Context) error {
 		a.saved = a.current.documents
 		a.tidy(ctx)
 	}
+	if a.o.Applied != nil {
+		a.o.Applied(a.current.names())
+	}
 	a.prune(latest)
 	return nil
 }

@@ -7,8 +7,9 @@
 // Guarantees:
 //
 //   - The messages of one input arrive in order, and at least once.
-//   - A message stays until the module answers it, its time to live ends, or the inputs exceed their
-//     limit on disk. Every message that is not delivered is counted by reason.
+//   - A message stays until the module answers it, its time to live ends, the inputs exceed their
+//     limit on disk, or a deployment removes the input. Every message that is not delivered is
+//     counted by reason.
 //   - Only the largest inputs lose messages to that limit, so a module that never reads does not
 //     harm the modules that do.
 //

@@ -15,8 +15,8 @@ import (
 //	start ── settled, still on disk ── head ── waiting ── end ── not counted yet
 //
 // The queue's goroutine counts new records, which moves end, and tidies the topic: it drops waiting
-// records that have expired or have no room, and deletes settled records, which moves start.
-// Subscriptions settle the records that the module has answered.
+// records that have expired, have no room or have lost their module, and deletes settled records,
+// which moves start. Subscriptions settle the records that the module has answered.
 //
 // Everybody who settles records begins at or before head and skips none, and settleLocked ignores
 // a record before head. So each record is counted once, whoever reaches it first.
@@ -75,7 +75,7 @@ func (q *queue) run(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
-	if _, piped := q.progress(); !piped {
+	if _, piped := q.s.progress(q.topic); !piped {
 		if err := q.deleteBefore(ctx, q.position()); err != nil {
 			q.s.o.Logger.Warn("cannot record the position of a module, which may get its last messages again", "module", q.module, "input", q.input, "err", err)
 		}

@@ -63,6 +63,7 @@ type Service struct {
 	mu            sync.Mutex
 	queues        []*queue // only grows
 	subscriptions map[*subscription]bool
+	deployed      *deployed // nil: no input counts as removed
 	stopped       bool
 }
 

@@ -17,6 +17,7 @@ const (
 	full       outcome = "store_full" // the inputs exceeded their limit on disk
 	rejected   outcome = "rejected"   // by the module, or too large for the module's client
 	unreadable outcome = "unreadable" // its properties are malformed
+	removed    outcome = "removed"    // a deployment has removed the module and the routes to the input
 )
 
 // Input is the state of one input of a module. The counts of delivered and dropped messages begin
@@ -65,12 +66,12 @@ func metricsOf(inputs []Input) []prometheus.Collector {
 	delivered := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gemello_edge_input_delivered_total",
 		Help: "Messages of an input that the module has acknowledged."}, labels)
 	dropped := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gemello_edge_input_dropped_total",
-		Help: "Messages of a module's input that were dropped, by reason: expired, store_full, rejected or unreadable."}, []string{"module", "input", "reason"})
+		Help: "Messages of a module's input that were dropped, by reason: expired, store_full, rejected, unreadable or removed."}, []string{"module", "input", "reason"})
 	for _, in := range inputs {
 		waiting.WithLabelValues(in.Module, in.Input).Set(float64(in.Waiting))
 		bytes.WithLabelValues(in.Module, in.Input).Set(float64(in.WaitingBytes))
 		delivered.WithLabelValues(in.Module, in.Input).Add(float64(in.Delivered))
-		for _, o := range []outcome{expired, full, rejected, unreadable} {
+		for _, o := range []outcome{expired, full, rejected, unreadable, removed} {
 			dropped.WithLabelValues(in.Module, in.Input, string(o)).Add(float64(in.Dropped[string(o)]))
 		}
 	}

@@ -14,10 +14,10 @@ const longestSleep = time.Hour
 // tidy drops and deletes records. It returns after how long it must run again even if nothing
 // happens, or 0 if it need not.
 func (q *queue) tidy(ctx context.Context) (again time.Duration, err error) {
-	if p, piped := q.progress(); piped {
+	s := q.s
+	if p, piped := s.progress(q.topic); piped {
 		return q.tidyPiped(ctx, p)
 	}
-	s := q.s
 	s.mu.Lock()
 	level, evicted := s.levelLocked(), false
 	s.mu.Unlock()
@@ -31,6 +31,8 @@ func (q *queue) tidy(ctx context.Context) (again time.Duration, err error) {
 		case r.Offset < q.head: // the module has answered meanwhile
 		case left <= 0:
 			o = expired
+		case q.removedLocked():
+			o = removed
 		case q.waitingBytes > level:
 			evicted = true
 		default:
@@ -63,11 +65,11 @@ func (q *queue) keepsTooMuchLocked() bool {
 	return all > q.s.o.MaxBytes/2 && q.keptBytes > q.s.o.MaxBytes/stretches
 }
 
-func (q *queue) progress() (Progress, bool) {
-	if q.s.o.Pipelines == nil {
+func (s *Service) progress(topic string) (Progress, bool) {
+	if s.o.Pipelines == nil {
 		return Progress{}, false
 	}
-	return q.s.o.Pipelines.Progress(q.topic)
+	return s.o.Pipelines.Progress(topic)
 }
 
 // tidyPiped is tidy for an input that a pipeline reads.

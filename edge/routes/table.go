@@ -53,5 +53,8 @@ func (t *Table) Apply(ctx context.Context, p Plan) error {
 	return nil
 }
 
+// Topics returns the topics to which the current routes lead.
+func (t *Table) Topics() []string { return t.o.Node.Plan().Gateway.Topics() }
+
 // StoreBytes returns the deployment's limit for waiting messages, or 0 if it sets none.
 func (t *Table) StoreBytes() int64 { return t.o.Node.Plan().Gateway.StoreBytes }
