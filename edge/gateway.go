@@ -34,6 +34,7 @@ type gateway struct {
 // open creates the parts and puts them between the node and its devices.
 func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error {
 	restrict(role)
+	g.reportSmallDisk(p)
 	g.openUplink(p)
 	if err := g.openChildren(ctx, p, role); err != nil {
 		return err

@@ -15,7 +15,6 @@ import (
 	"github.com/gemello/gemello/edge/checks"
 	"github.com/gemello/gemello/edge/docker"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/persistence/disk"
 )
 
 // probeTimeout limits how long a check waits for the container engine.
@@ -90,11 +89,6 @@ func (o operation) childrenStatus(ctx context.Context) edgeadmin.Children {
 // Check implements edgeadmin.Gateway.
 func (o operation) Check(ctx context.Context) []edgeadmin.Check {
 	s, link, now := o.Status(ctx), o.uplink.Status(), o.parts.Clock.Now()
-	dir := o.parts.Data.Path
-	free, _, known := disk.Usage(nil, dir)
-	if !known {
-		free = -1
-	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	engine, err := docker.Probe(ctx, o.config.Edge.Engine)
@@ -102,7 +96,7 @@ func (o operation) Check(ctx context.Context) []edgeadmin.Check {
 		checks.Clock(now, link.ClockOffset, link.ClockKnown),
 		checks.Hub(&s, link.Remedy),
 		checks.Certificate(now, o.config.Hostnames[0], o.parts.Identity.InUse(), o.parts.Identity.Concerns()),
-		checks.Disk(dir, free, o.trouble(), s.Backlog),
+		checkDisk(o.parts, o.trouble(), s.Backlog),
 		checks.Engine(engine.String(), err, o.wantsContainers(ctx, &s)),
 	}
 }

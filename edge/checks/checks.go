@@ -16,6 +16,10 @@ const (
 	tokenSkew      = 5 * time.Minute
 	// earliestYear precedes this program, so a clock that shows an earlier year was never set.
 	earliestYear = 2025
+	// minDisk is the space that a gateway needs to recover from a full disk. The log accepts
+	// records only while 64 MiB are free. Even without a backlog, it keeps 53 MiB of write-ahead files,
+	// 16 MiB of device log, and deleted records that share a file with live ones.
+	minDisk = 200 << 20
 )
 
 func ok(name, format string, args ...any) edgeadmin.Check {
@@ -87,6 +91,19 @@ func Certificate(now time.Time, hostname string, inUse []pki.InUse, concerns []p
 		return problem(name, edgeadmin.Warning, concerns[0].Name+": "+concerns[0].Cause, concerns[0].Next)
 	}
 	return ok(name, "valid for %s until %s", hostname, text(until))
+}
+
+// DiskTooSmall reports whether the disk may stay full after the backlog has left, and then returns the
+// failed check. free is negative if the system does not report free space, and log is the size of the
+// log's files, which include the backlog.
+func DiskTooSmall(dir string, free, log int64) (edgeadmin.Check, bool) {
+	if free < 0 || free+log >= minDisk {
+		return edgeadmin.Check{}, false
+	}
+	return problem("disk", edgeadmin.Failed,
+		fmt.Sprintf("the disk of %s is too small for a gateway: it leaves %s for the gateway, which needs %s; once the disk is full, devices may have to wait even after the backlog has been delivered",
+			dir, disk.Size(free+log), disk.Size(minDisk)),
+		fmt.Sprintf("remove other files from that disk, or move the data directory to a larger disk; leave room for twice edge.store_bytes plus %s", disk.Size(minDisk))), true
 }
 
 // Disk judges the data directory. trouble says why the node cannot write, and free is negative if
