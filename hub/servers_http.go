@@ -87,7 +87,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs, Deployments: deployments.New(n.node, n.Env.Clock.Now),
 		Campaigns:  campaignsAdapter{n.node.Campaigns, n.updates, n.updatesURL()},
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
-		Topics:     topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
+		Topics:     n.settledTopics(),
 		Exports:    n.exportAdapter(),
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Updates: n.updates, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -18,7 +20,14 @@ import (
 type topicsAdapter struct {
 	log     *eventlog.Log
 	hub     string
-	commits time.Duration // within which what a core has read is on its topics
+	commits time.Duration // within which what a core has read is on its topics, unless the node is overloaded
+	// cores returns the cores of this node; nil: nothing waits for them.
+	cores func() []host.Status
+}
+
+// settledTopics returns an adapter that waits for what devices have sent before it reads a topic to its end.
+func (n *nodeServers) settledTopics() topicsAdapter {
+	return topicsAdapter{log: n.log, hub: n.cfg.Hub, commits: 2 * time.Duration(n.cfg.Commit.Interval), cores: n.node.Statuses}
 }
 
 var _ api.Topics = topicsAdapter{}
@@ -57,12 +66,37 @@ func (t topicsAdapter) settle(ctx context.Context, topic string) error {
 	}
 	for p, from := range recent {
 		if from < ends[p].High {
-			select {
-			case <-time.After(t.commits):
-			case <-ctx.Done():
+			if !pause.For(ctx, t.commits) {
 				return ctx.Err()
 			}
-			return nil
+			break
+		}
+	}
+	return t.awaitCommits(ctx, ends)
+}
+
+const (
+	// lateCommitWithin is how long a read waits for a commit that is late, so that a core which
+	// cannot commit does not keep topics from being read.
+	lateCommitWithin = 10 * time.Second
+	lateCommitEvery  = 20 * time.Millisecond
+)
+
+// awaitCommits waits until the devices cores that run on this node have committed the device log up
+// to the given ends. It passes over a core that has not committed since the node started, because
+// the status of such a core does not say how far earlier commits went.
+func (t topicsAdapter) awaitCommits(ctx context.Context, ends map[int32]eventlog.Range) error {
+	if t.cores == nil {
+		return nil
+	}
+	late := func(s host.Status) bool {
+		return s.Kind == host.KindDevices && s.State == "running" && s.Committed > 0 && s.Committed < ends[s.Partition].High
+	}
+	within, cancel := context.WithTimeout(ctx, lateCommitWithin)
+	defer cancel()
+	for slices.ContainsFunc(t.cores(), late) {
+		if !pause.For(within, lateCommitEvery) {
+			return ctx.Err()
 		}
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/gemello/gemello/api"
 	exportapi "github.com/gemello/gemello/api/export"
@@ -23,7 +22,7 @@ type exportAdapter struct {
 
 func (n *nodeServers) exportAdapter() exportAdapter {
 	return exportAdapter{
-		topics:  topicsAdapter{n.log, n.cfg.Hub, 2 * time.Duration(n.cfg.Commit.Interval)},
+		topics:  n.settledTopics(),
 		columns: func(topic string) []rows.Column { return declaredColumns(n.node, n.cfg.Hub, topic) },
 	}
 }
