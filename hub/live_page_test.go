@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
+
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/internal/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -79,6 +81,9 @@ func (p *livePage) next(of string) (d pageData) {
 			p.id = value
 		case "data":
 			if name != of {
+				if strings.HasPrefix(value, `{"error"`) {
+					p.t.Logf("%s: %s", name, value)
+				}
 				continue
 			}
 			if err := json.Unmarshal([]byte(value), &d); err != nil {
@@ -137,7 +142,7 @@ func TestAPageResumesWithoutLossOrRepetition(t *testing.T) {
 }
 
 // rigPage follows topics of a log through an API without a node.
-func rigPage(t *testing.T, r *topicsRig, follow string) *livePage {
+func rigPage(t *testing.T, r *topicsRig, follow string) (*livePage, *api.Admin) {
 	t.Helper()
 	const secret = "0123456789abcdef"
 	admin, err := api.NewAdmin(api.AdminOptions{Token: secret, Hosts: []string{"127.0.0.1"}, Topics: r.topicsAdapter})
@@ -146,7 +151,7 @@ func rigPage(t *testing.T, r *topicsRig, follow string) *livePage {
 	}
 	server := httptest.NewServer(admin)
 	t.Cleanup(server.Close)
-	return openLivePage(t, server.Client().Transport, server.URL, secret, follow, "")
+	return openLivePage(t, server.Client().Transport, server.URL, secret, follow, ""), admin
 }
 
 // One name fails and says why; the others go on. It goes on, too, with the topic that is made next
@@ -155,10 +160,11 @@ func TestATopicThatIsDeletedIsFollowedWhenItIsMadeAgain(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits for the next look for the topic
 	r := newTopicsRig(t)
 	r.topic("gone", 2)
 	r.topic("stays", 2)
-	p := rigPage(t, r, `{"gone":{"topic":"gone"},"stays":{"topic":"stays"}}`)
+	p, _ := rigPage(t, r, `{"gone":{"topic":"gone"},"stays":{"topic":"stays"}}`)
 	for !p.next("gone").End {
 	}
 	if err := r.log.DeleteTopics(t.Context(), "gone"); err != nil {
@@ -188,13 +194,16 @@ func TestASlowPageMissesRecordsAndNoCount(t *testing.T) {
 	}
 	r := newTopicsRig(t)
 	r.topic("t", 1)
-	p := rigPage(t, r, `{"a":{"topic":"t"}}`)
+	p, admin := rigPage(t, r, `{"a":{"topic":"t"}}`)
 	for !p.next("a").End {
 	}
-	// More than the buffers of the connection, for longer than a page may be behind.
+	// How many records fill the buffers of the connection depends on the system.
 	sent := int64(0)
 	value := make([]byte, 10<<10)
-	for start := time.Now(); time.Since(start) < 3*time.Second || sent < 500; sent++ {
+	for deadline := time.Now().Add(hubtest.Patience); testutil.ToFloat64(admin.Metrics.Skipped) == 0; sent++ {
+		if time.Now().After(deadline) {
+			t.Fatalf("none of %d records was left out", sent)
+		}
 		r.append(eventlog.Record{Topic: "t", Value: value})
 	}
 	records, skipped := int64(0), int64(0)

@@ -43,7 +43,9 @@ func (t topicsAdapter) offsets(ctx context.Context, topic string) (map[int32]eve
 		return nil, fmt.Errorf("%w: topic %q contains internal state and cannot be read", device.ErrNoObject, topic)
 	}
 	offsets, err := t.log.Offsets(ctx, topic)
-	if errors.Is(err, eventlog.ErrNoTopic) {
+	// A topic that has just been deleted may still be described, but its offsets cannot be listed.
+	deleted := (&eventlog.SinkError{Topic: topic, Err: err}).Gone()
+	if deleted || errors.Is(err, eventlog.ErrNoTopic) {
 		return nil, fmt.Errorf("%w: topic %q does not exist%s", device.ErrNoObject, topic, t.meant(ctx, topic))
 	}
 	return offsets, err
