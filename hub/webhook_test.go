@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -27,11 +28,11 @@ import (
 type pager struct {
 	*httptest.Server
 
-	mu      sync.Mutex // guards the following
-	down    bool       // answers 503
-	posts   int        // in all
-	batches [][]posted // that were taken
-	auth    map[string]bool
+	mu      sync.Mutex        // guards the following
+	down    bool              // answers 503
+	posts   int               // in all
+	batches [][]posted        // that were taken
+	auth    map[string]string // by path, the last authorization that was not empty
 	queries map[string]bool
 }
 
@@ -52,13 +53,13 @@ type posted struct {
 
 // newPager refuses every batch that holds a body with bad.
 func newPager(t *testing.T) *pager {
-	p := &pager{auth: map[string]bool{}, queries: map[string]bool{}}
+	p := &pager{auth: map[string]string{}, queries: map[string]bool{}}
 	p.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.posts++
-		p.auth[r.Header.Get("Authorization")] = true
+		p.auth[r.URL.Path] = cmp.Or(r.Header.Get("Authorization"), p.auth[r.URL.Path])
 		p.queries[r.URL.RawQuery] = true
 		var batch []posted
 		switch {
@@ -156,7 +157,7 @@ func TestAWebhookGetsWhatItsRouteTakes(t *testing.T) {
 	send(`"first"`)
 	want("first")
 	p.mu.Lock()
-	if m := p.batches[0][0]; m.Source != "Telemetry" || m.System["connectionDeviceId"] != "d1" || m.Properties["hub"] != "gemello" || !p.auth["Bearer s3cret"] {
+	if m := p.batches[0][0]; m.Source != "Telemetry" || m.System["connectionDeviceId"] != "d1" || m.Properties["hub"] != "gemello" || p.auth["/hook"] != "Bearer s3cret" {
 		t.Errorf("posted %+v, authorization %v", m, p.auth)
 	}
 	p.mu.Unlock()
@@ -235,17 +236,14 @@ func TestAWebhookGetsWhatItsRouteTakes(t *testing.T) {
 		send(fmt.Sprintf(`"x%d"`, i))
 	}
 	p.mu.Lock()
-	p.auth, p.batches = map[string]bool{}, nil
+	p.batches = nil
 	p.mu.Unlock()
 	n.route(config.Config{Webhooks: []config.WebhookConfig{{Name: "pager", URL: p.URL + "/moved"}}})
-	p.mu.Lock()
-	clear(p.auth)
-	p.mu.Unlock()
 	p.set(false)
 	want("x0", "x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "x9")
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.batches) > 5 || p.auth["Bearer s3cret"] {
+	if auth, posted := p.auth["/moved"]; len(p.batches) > 5 || !posted || auth != "" {
 		t.Errorf("%d batches, authorization %v", len(p.batches), p.auth)
 	}
 }

@@ -97,7 +97,7 @@ func errorRows() []errorRow {
 			return n.ask(method, target+serviceV, body, append([]string{"Authorization", n.deviceToken(id)}, headers...)...)
 		}
 	}
-	const method = `{"methodName":"m","payload":null,"responseTimeoutInSeconds":5,"connectTimeoutInSeconds":0}`
+	const method = `{"methodName":"m","payload":null,"responseTimeoutInSeconds":30,"connectTimeoutInSeconds":0}`
 	const job = `{"jobId":"j","type":"scheduleUpdateTwin","updateTwin":{"tags":{"k":"v"}},"queryCondition":"deviceId='e1'","startTime":null,"maxExecutionTimeInSeconds":60}`
 	return []errorRow{
 		{400, 400001, "InvalidProtocolVersion", 1, func(n *wireNode) *answer { return n.ask("GET", "/devices/e1", "") }},
@@ -198,9 +198,12 @@ func errorRows() []errorRow {
 			return <-called
 		}},
 		{504, 504101, "GatewayTimeout", 2, func(n *wireNode) *answer {
+			if testing.Short() {
+				n.t.Skip("slow: runs in make test-all")
+			}
 			n.device("mute")
 			n.connect(hello{id: "mute"}).subscribe(0, methodCalls)
-			return <-n.invoke("mute", method)
+			return <-n.invoke("mute", `{"methodName":"m","responseTimeoutInSeconds":5}`)
 		}},
 		// What follows has a name and no number in the table.
 		{400, 0, "InvalidDeviceScope", 1, rest("PUT", "/devices/scoped", `{"deviceId":"scoped","deviceScope":"ms-azure-iot-edge://nobody-1"}`)},

@@ -3,6 +3,7 @@ package hub
 import (
 	"crypto/tls"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -68,8 +69,10 @@ func TestPythonDevices(t *testing.T) {
 			c.send(publishPacket(qos1, m.topic, uint16(i+1), m.body))
 			c.acked(uint16(i + 1))
 		}
-		if got := []publication{c.received(), c.received()}; got[0].topic != "$iothub/twin/res/200/?$rid=1" || got[1].topic != "$iothub/twin/res/204/?$rid=2&$version=2" {
-			t.Errorf("%+v", got)
+		got := []string{c.received().topic, c.received().topic}
+		slices.Sort(got) // the two are answered in any order
+		if got[0] != "$iothub/twin/res/200/?$rid=1" || got[1] != "$iothub/twin/res/204/?$rid=2&$version=2" {
+			t.Errorf("%q", got)
 		}
 		called := n.invoke(id, `{"methodName":"m","payload":{}}`)
 		call := c.received()
