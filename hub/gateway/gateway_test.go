@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/hubtest"
 )
@@ -134,7 +135,9 @@ func TestAReconnectStormHurtsNobodyElse(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	const allowed = 40 // in all, because the limiter's clock stands still
 	r := newRig(t)
+	r.gateway.Limiter, _ = newTestLimiter(t, config.ThrottleConfig{Units: 1, DeviceConnections: fmt.Sprint(allowed, "/s")})
 	m := r.serveMQTT()
 	for _, id := range []string{"storm", "calm", "late"} {
 		r.make(device.Identity{DeviceID: id, StatusReason: "old"})
@@ -145,10 +148,9 @@ func TestAReconnectStormHurtsNobodyElse(t *testing.T) {
 	var mu sync.Mutex
 	codes := map[byte]int{}
 	var open []*mqttClient
-	began := time.Now()
 	for range 4 {
 		storm.Go(func() {
-			for range 35 {
+			for range allowed / 2 {
 				c, code, err := m.connect("storm", token, nil)
 				mu.Lock()
 				if err == nil {
@@ -172,28 +174,18 @@ func TestAReconnectStormHurtsNobodyElse(t *testing.T) {
 	for _, c := range open {
 		c.conn.Close()
 	}
-	// Who is refused waits for it, and 2 a second are let in meanwhile.
-	most := 121 + 2*int(time.Since(began)/time.Second+1)
-	if codes[0] == 0 || codes[0] > most || codes[3] == 0 || len(codes) != 2 {
-		t.Errorf("answers to the storm by code: %v; want up to %d accepted, the rest told to wait", codes, most)
+	if codes[0] == 0 || codes[0] > allowed || codes[3] == 0 || len(codes) != 2 {
+		t.Errorf("answers to the storm by code: %v; want up to %d accepted, the rest told to wait", codes, allowed)
 	}
-	// The last of its sessions ends; the others are untouched.
-	deadline := time.Now().Add(20 * time.Second)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for ; ; <-tick.C {
+	hubtest.Eventually(t, "only calm and late are connected", func() bool {
 		d, err := r.Identity(t.Context(), device.Ref{Device: "storm"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !d.Presence.Connected {
-			break
+		s, err := r.Statistics(t.Context())
+		if err != nil {
+			t.Fatal(err)
 		}
-		if time.Now().After(deadline) {
-			t.Fatal("the storm's last session never ended")
-		}
-	}
-	if s, err := r.Statistics(t.Context()); err != nil || s.Connected != 2 {
-		t.Errorf("%d connected, %v; want calm and late", s.Connected, err)
-	}
+		return !d.Presence.Connected && s.Connected == 2
+	})
 }

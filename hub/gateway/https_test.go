@@ -184,10 +184,7 @@ func TestMessagesOverTheRateAreRefused(t *testing.T) {
 	r := newHTTPSRig(t)
 	c := config.DefaultThrottle()
 	c.DeviceMessages = "2/min"
-	var err error
-	if r.gateway.Limiter, err = NewLimiter(&c, nil); err != nil {
-		t.Fatal(err)
-	}
+	r.gateway.Limiter, _ = newTestLimiter(t, c)
 	r.want(204, "POST", eventsPath, "")
 	r.want(204, "POST", eventsPath, "")
 	res, _ := r.want(429, "POST", eventsPath, "")
