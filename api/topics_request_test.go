@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -20,21 +21,23 @@ func TestTheRecordsThatARequestNames(t *testing.T) {
 }
 
 func TestARateSaysWhatItLeavesOut(t *testing.T) {
-	b := newAdminBench(t)
-	for i := range 100 {
-		b.topics.records = append(b.topics.records, TopicRecord{Topic: "t", Offset: int64(i), Timestamp: testTime, Value: []byte("1")})
-	}
-	lines := strings.Split(strings.TrimSpace(b.call("GET", "/api/v1/topics/t/records?rate=20", "").Body.String()), "\n")
-	if len(lines) != 21 || lines[20] != `{"skipped":80}` {
-		t.Errorf("%d lines, the last is %s", len(lines), lines[len(lines)-1])
-	}
-	if lines := strings.Split(strings.TrimSpace(b.call("GET", "/api/v1/topics/t/records?rate=20&limit=5", "").Body.String()), "\n"); len(lines) != 5 {
-		t.Errorf("%d lines, want those of the limit", len(lines))
-	}
-	b.topics.records[7].Value = []byte("7")
-	if got := b.call("GET", "/api/v1/topics/t/records?where=7", "").Body.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, `"offset":7`) {
-		t.Errorf("the condition gives %s", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		b := newAdminBench(t)
+		for i := range 100 {
+			b.topics.records = append(b.topics.records, TopicRecord{Topic: "t", Offset: int64(i), Timestamp: testTime, Value: []byte("1")})
+		}
+		lines := strings.Split(strings.TrimSpace(b.call("GET", "/api/v1/topics/t/records?rate=20", "").Body.String()), "\n")
+		if len(lines) != 21 || lines[20] != `{"skipped":80}` {
+			t.Errorf("%d lines, the last is %s", len(lines), lines[len(lines)-1])
+		}
+		if lines := strings.Split(strings.TrimSpace(b.call("GET", "/api/v1/topics/t/records?rate=20&limit=5", "").Body.String()), "\n"); len(lines) != 5 {
+			t.Errorf("%d lines, want those of the limit", len(lines))
+		}
+		b.topics.records[7].Value = []byte("7")
+		if got := b.call("GET", "/api/v1/topics/t/records?where=7", "").Body.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, `"offset":7`) {
+			t.Errorf("the condition gives %s", got)
+		}
+	})
 }
 
 func TestTopicsHaveTheirWriters(t *testing.T) {
