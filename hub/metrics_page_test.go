@@ -3,7 +3,6 @@ package hub
 import (
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -24,6 +23,10 @@ func TestMetricsPageMatchesARunningNode(t *testing.T) {
 	if len(exported) < len(declared)/2 {
 		t.Errorf("the node exports only %d of %d metrics", len(exported), len(declared))
 	}
+	rows := map[string]bool{}
+	for _, m := range declared {
+		rows[m.Row()] = true
+	}
 	for _, f := range exported {
 		got := refdocs.Metric{Name: f[1], Help: f[2], Type: f[3]}
 		for _, l := range label.FindAllStringSubmatch(f[4], -1) {
@@ -31,7 +34,7 @@ func TestMetricsPageMatchesARunningNode(t *testing.T) {
 				got.Labels = append(got.Labels, l[1])
 			}
 		}
-		if !slices.ContainsFunc(declared, func(m refdocs.Metric) bool { return m.Row() == got.Row() }) {
+		if !rows[got.Row()] {
 			t.Errorf("the node exports a metric that was not found in the source: %s", strings.TrimSpace(got.Row()))
 		}
 	}

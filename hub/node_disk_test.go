@@ -42,6 +42,7 @@ func TestANodeOutlivesFullDisks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits for the checks of the disk
 	steer := filepath.Join(t.TempDir(), "free")
 	n := startTestNode(t, Options{Config: testConfig(t.TempDir()), FreeFile: steer})
 	if memory := n.component("memory"); memory.State != api.Available {

@@ -185,6 +185,7 @@ func TestANodeRefusesTopicsThatWouldLoseState(t *testing.T) {
 		if tc.topic == "state" {
 			cfg.Cluster.Listen = "127.0.0.1:0"
 		}
+		presetCertificates(t, cfg)
 		err := Serve(t.Context(), Options{Config: cfg, Ready: func(*datadir.RunInfo) { panic("the node has started on " + tc.topic) }})
 		remedy := fmt.Sprintf("--topic gemello.%s --add-config cleanup.policy=%s", tc.topic, tc.right)
 		if _, usage := errors.AsType[*config.UsageError](err); !usage || !strings.Contains(err.Error(), "cleanup.policy="+tc.wrong) || !strings.Contains(err.Error(), remedy) {
@@ -216,6 +217,7 @@ func TestTheSizeLimitTrimsTheDeviceLogAndKeepsTheNewestEvents(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits for retention
 	const messages = 60
 	var said collectedLog
 	cfg := testConfig(t.TempDir())

@@ -7,8 +7,11 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,6 +20,7 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -34,12 +38,65 @@ type testNode struct {
 func testConfig(data string) *config.Config {
 	c := configtest.Node("127.0.0.1")
 	c.Data, c.Log.Partitions, c.Listeners.HTTPS = data, 2, ":0"
+	// Tests wait for commits often, and each read of a topic to its end waits for two intervals.
+	c.Commit.Interval = config.Duration(100 * time.Millisecond)
 	return c
+}
+
+// certificateFiles returns the pki directory of a node with the names of testConfig, by file name.
+var certificateFiles = sync.OnceValues(func() (map[string][]byte, error) {
+	dir, err := os.MkdirTemp("", "gemello-pki-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	if _, err := pki.Open(pki.Options{Dir: dir, Names: testConfig("").Hostnames}); err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	files := map[string][]byte{}
+	for _, e := range entries {
+		if files[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name())); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+})
+
+// presetCertificates gives a new single node the certificates that all such nodes share, because
+// generating RSA keys takes longer than the rest of a start.
+func presetCertificates(t *testing.T, c *config.Config) {
+	t.Helper()
+	dir := filepath.Join(c.Data, datadir.PkiDir)
+	if _, err := os.Stat(dir); err == nil || c.Cluster.Listen != "" || c.TLS.Cert != "" {
+		return
+	}
+	files, err := certificateFiles()
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, err := datadir.Open(c.Data) // a node rejects a directory that has files but no format
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer data.Close()
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // startTestNode runs a node until the test ends, or until stop.
 func startTestNode(t *testing.T, o Options) *testNode {
 	t.Helper()
+	presetCertificates(t, o.Config)
 	ctx, cancel := context.WithCancel(t.Context())
 	ready, ended := make(chan *datadir.RunInfo, 1), make(chan error, 1)
 	o.Ready = func(info *datadir.RunInfo) { ready <- info }

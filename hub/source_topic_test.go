@@ -117,6 +117,7 @@ func TestNewPartitionsOfASourceAreRead(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits for the next look for partitions
 	s := newSourceTopic(t, 2)
 	n := s.start()
 	n.must("PUT", "/pipelines/sums", `{"query":"SELECT COUNT(*) AS n INTO sums FROM tele TIMESTAMP BY t GROUP BY TumblingWindow(second, 10)","late":"1h"}`)

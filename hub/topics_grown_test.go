@@ -16,6 +16,7 @@ func TestNewPartitionsAreFollowed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel() // it mostly waits for the next look for partitions
 	s := newSourceTopic(t, 2)
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{s.addr}})
 	if err != nil {
