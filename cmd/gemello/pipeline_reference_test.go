@@ -23,7 +23,7 @@ func TestReferenceDataIsUploadedReplacedAndShown(t *testing.T) {
 	n := startTestNode(t, t.TempDir())
 	n.must(t, "device", "create", "d1")
 	// More than a request without rows may have.
-	write("sites.csv", "id;site\r\nd1;north\r\n"+strings.Repeat("other;south\r\n", 20_000))
+	write("sites.csv", "id;site\r\nd1;north\r\n"+strings.Repeat("other;"+strings.Repeat("south", 100)+"\r\n", 520))
 	n.must(t, "pipeline", "apply", "-f", write("p.yaml", "name: p\nreferences: {sites: sites.csv}\nquery: SELECT site INTO o FROM devices d JOIN sites s ON d.deviceId = s.id\n"))
 	send := func(want string) {
 		t.Helper()
