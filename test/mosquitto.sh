@@ -52,7 +52,7 @@ listening() { # the kernel's table says so without a connection in the broker's 
 	grep -qi ": 0100007F:$(printf %04X "$port") 00000000:0000 0A" /proc/net/tcp
 }
 
-tries=100
+tries=600
 until listening; do
 	tries=$((tries - 1))
 	if [ $tries = 0 ] || ! kill -0 $pid 2>/dev/null; then
