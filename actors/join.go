@@ -22,6 +22,8 @@ func (n *Node) join(o *host.GroupOptions) error {
 		return err
 	}
 	ready := make(chan struct{}) // closed when messages can be handled
+	n.backlogs.send = func(process string, m peers.Message) error { return n.peers.Send(process, m) }
+	n.backlogs.dropped = func() { n.CountRefused() }
 	n.peers, err = n.options.Peers(PeerNeeds{
 		Hub:   id,
 		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats, Reports: true, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Updates: true},

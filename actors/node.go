@@ -58,6 +58,7 @@ type Node struct {
 	owners      *owners // nil as well then
 	joined      func()  // lets messages of other processes in
 	links       links
+	backlogs    backlogs
 	reconciling sync.Mutex // held during a round of reconcile, which must not overlap with another
 	reconciled  reconciled
 	readers     sharedReaders

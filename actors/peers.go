@@ -71,6 +71,15 @@ func (n *Node) tellProcess(process string, p int32, claim int64, m any) error {
 	return n.peers.Send(process, peers.Message{Partition: p, Claim: claim, Body: body})
 }
 
+// postProcess is tellProcess for a message that waits while the link is busy.
+func (n *Node) postProcess(process string, p int32, claim int64, m any) error {
+	body, err := n.codec.Encode(m)
+	if err != nil {
+		return err
+	}
+	return n.backlogs.post(process, peers.Message{Partition: p, Claim: claim, Body: body})
+}
+
 // handle takes a message of another process. Those that need no answer are handled in
 // their order; none blocks.
 func (n *Node) handle(in *peers.Incoming) {
@@ -208,7 +217,7 @@ func (o *owners) tell(p int32, m any) error {
 	if !live {
 		return device.ErrUnavailable
 	}
-	return o.node.tellProcess(process, p, claim, m)
+	return o.node.postProcess(process, p, claim, m)
 }
 
 // outdated reports whether a message came from an earlier owner of a partition.

@@ -273,7 +273,7 @@ func (n *Node) tellSession(ref device.Ref, session string, m any) bool {
 	}
 	p := n.PartitionOf(ref.Device)
 	_, claim := n.owners.ownerNow(p)
-	return n.tellProcess(process, p, claim, &toSession{ref.String(), session, b}) == nil
+	return n.postProcess(process, p, claim, &toSession{ref.String(), session, b}) == nil
 }
 
 // forward gives a connection what an actor of another process tells it, and tells the actor

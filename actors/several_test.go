@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,6 +31,7 @@ type several struct {
 
 	standbys int                 // copies of each partition
 	announce func(*peers.Member) // changes what a node that starts says of itself; nil: nothing
+	busy     atomic.Int32        // how many of the next one-way messages find their link busy
 }
 
 // newSeveral starts a log and the named nodes, which share the partitions evenly.
@@ -107,7 +109,15 @@ func (s *several) settle() {
 // the members first.
 type heldPeers struct {
 	*peers.Peers
-	met <-chan struct{}
+	met  <-chan struct{}
+	busy *atomic.Int32
+}
+
+func (p heldPeers) Send(process string, m peers.Message) error {
+	if p.busy.Add(-1) >= 0 {
+		return peers.ErrBusy
+	}
+	return p.Peers.Send(process, m)
 }
 
 func (p heldPeers) Subscribe(f func(peers.View)) (cancel func()) {
@@ -149,7 +159,7 @@ func (s *several) launch(name, dir string, met <-chan struct{}) *actors.Node {
 			s.mu.Lock()
 			s.known = append(s.known, self.Gossip)
 			s.mu.Unlock()
-			return heldPeers{p, met}, nil
+			return heldPeers{p, met, &s.busy}, nil
 		},
 	}, false)
 	if err != nil {

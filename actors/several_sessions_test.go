@@ -1,0 +1,38 @@
+package actors_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/device"
+)
+
+func TestADisabledDeviceIsDisconnectedThroughABusyLink(t *testing.T) {
+	s := newSeveral(t, "a", "b")
+	owner, other := s.nodes["a"], s.nodes["b"]
+	if !owner.Owns(owner.PartitionOf("d")) {
+		owner, other = other, owner
+	}
+	wanted := device.Identity{DeviceID: "d", Status: device.Enabled, Auth: device.Auth{Type: device.AuthNone}}
+	if _, err := owner.PutIdentity(t.Context(), device.Change{Wanted: wanted}); err != nil {
+		t.Fatal(err)
+	}
+	p := newPhone()
+	if err := other.Attach(t.Context(), wanted.Ref(), actors.Attachment{ID: other.NewSession(0), Session: p, Check: func(id *device.Identity) error {
+		if id.Status != device.Enabled {
+			return errors.New("the device is disabled")
+		}
+		return nil
+	}}); err != nil {
+		t.Fatal(err)
+	}
+	s.busy.Store(20)
+	wanted.Status = device.Disabled
+	if _, err := owner.PutIdentity(t.Context(), device.Change{Wanted: wanted, IfMatch: "*"}); err != nil {
+		t.Fatal(err)
+	}
+	if reason := await(t, p.closed, "the end of the connection"); reason != actors.ClosedDisabled {
+		t.Errorf("closed as %q, want %q", reason, actors.ClosedDisabled)
+	}
+}
