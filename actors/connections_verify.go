@@ -53,7 +53,7 @@ func reasonToClose(ctx context.Context, check func(context.Context) error) strin
 		switch err := check(limited); {
 		case err == nil:
 			return ""
-		case !errors.Is(err, device.ErrUnavailable):
+		case !errors.Is(err, device.ErrUnavailable) && !errors.Is(err, device.ErrBusy) && !errors.Is(err, context.DeadlineExceeded):
 			return ClosedDisabled
 		}
 		if !pause.For(limited, verifyRetry) {

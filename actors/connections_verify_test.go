@@ -33,7 +33,7 @@ func TestACredentialIsCheckedUntilThereIsAVerdict(t *testing.T) {
 						stop()
 					}
 					if checks++; checks <= c.failures {
-						return device.ErrUnavailable
+						return []error{device.ErrUnavailable, device.ErrBusy, context.DeadlineExceeded}[checks%3]
 					}
 					return c.verdict
 				})

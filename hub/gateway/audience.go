@@ -17,7 +17,8 @@ import (
 // audience in lower case, and programs made of them go on to do so for a device that has
 // capitals in its id. The SDK for .NET encodes an id twice, so a%2Bb may stand for a+b. The
 // device's own key leaves no doubt then. The key of a policy does where there is another
-// device of that very name, whose token it is.
+// device of that very name, whose token it is. If that cannot be checked, the error wraps
+// device.ErrBusy.
 func (g *Hub) covers(ctx context.Context, t credential.Token, ref device.Ref) error {
 	spelled := ref
 	if refused := t.Covers(g.hosts, audience(ref)...); refused != nil {
@@ -42,7 +43,11 @@ func (g *Hub) covers(ctx context.Context, t credential.Token, ref device.Ref) er
 		if other.Valid() != nil {
 			continue
 		}
-		if _, err := g.node.SealedIdentity(ctx, other); !errors.Is(err, device.ErrNotFound) && !errors.Is(err, device.ErrModuleNotFound) {
+		switch _, err := g.node.SealedIdentity(ctx, other); {
+		case errors.Is(err, device.ErrNotFound), errors.Is(err, device.ErrModuleNotFound):
+		case err != nil:
+			return fmt.Errorf("%w: cannot check whether the token is meant for %s: %w", device.ErrBusy, other, err)
+		default:
 			return fmt.Errorf("%w: the token is not valid for %s because its resource URI (sr) also matches another identity, %s; use the exact ID in the URI and URL-encode it once", credential.ErrAudience, strings.Join(audience(ref), "/"), other)
 		}
 	}

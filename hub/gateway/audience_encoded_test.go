@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -18,6 +19,12 @@ func TestAPolicyTokenOfOneDeviceIsNotValidForItsDecodedID(t *testing.T) {
 	}
 	if err := r.gateway.covers(t.Context(), token, device.Ref{Device: "a+b"}); err != nil {
 		t.Errorf("as the SDK for .NET spells a+b: %v", err)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	// The read of the other identity may still succeed, so nil is right too.
+	if err := r.gateway.covers(ended, token, device.Ref{Device: "a+b"}); err != nil && !errors.Is(err, device.ErrBusy) {
+		t.Errorf("when the other identity cannot be read: %v", err)
 	}
 	r.MakeDevice(t, "a%2Bb")
 	if err := r.gateway.covers(t.Context(), token, device.Ref{Device: "a+b"}); !errors.Is(err, credential.ErrAudience) {

@@ -39,7 +39,11 @@ func (l *link) Edge(ctx context.Context) (*Edge, error) {
 	}
 	l.edge.Store(e)
 	if err := l.checkEdge(); err != nil { // a change since the read above has not been checked
-		l.session.Close(ingest.ReasonDisabled)
+		reason := ingest.ReasonBusy
+		if errors.Is(err, ingest.ErrUnauthorized) {
+			reason = ingest.ReasonDisabled
+		}
+		l.session.Close(reason)
 		return nil, err
 	}
 	return e, nil

@@ -158,7 +158,9 @@ func (g *Hub) verifier(ctx context.Context, c *ingest.Credentials) (*verifier, e
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
 	}
-	if err := g.covers(ctx, t, ref); err != nil {
+	if err := g.covers(ctx, t, ref); errors.Is(err, device.ErrBusy) {
+		return nil, err
+	} else if err != nil {
 		v.unlessEdge = fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
 		if !g.coversHubModule(t, ref) {
 			return nil, v.unlessEdge
