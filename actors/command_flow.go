@@ -18,6 +18,8 @@ import (
 type commandFlow struct {
 	fetching  bool      // a receive is in flight
 	more      bool      // the queue may have more commands
+	failing   bool      // the last receive has failed
+	retrying  bool      // a fetchAgain is due
 	unsettled int       // commands that were sent and not settled
 	fetchedAt time.Time // when the newest receive was sent
 }
@@ -100,9 +102,10 @@ func (d *deviceActor) commandsReceived(m *commandsReceived) {
 	}
 	f.fetching = false
 	if err := d.node.codec.Unpack(m.Err); err != nil {
-		d.node.logger.Warn("cannot fetch a device's cloud-to-device messages", "device", d.ref.String(), "err", err)
+		d.fetchLater(err)
 		return
 	}
+	f.failing = false
 	f.unsettled += len(m.Commands)
 	f.more = f.more || m.Waiting > 0
 	for i := range m.Commands {
@@ -113,6 +116,35 @@ func (d *deviceActor) commandsReceived(m *commandsReceived) {
 		})
 	}
 	if f.more {
+		d.fetchCommands()
+	}
+}
+
+// refetchDelay is the pause after a receive that has failed.
+const refetchDelay = time.Second
+
+// fetchAgain repeats a receive that has failed.
+type fetchAgain struct{}
+
+func (*fetchAgain) toItself() {}
+
+// fetchLater schedules another receive. A failed receive may have locked nothing, and then no lock would
+// time out to announce the commands again.
+func (d *deviceActor) fetchLater(err error) {
+	node, entity := d.node, d.ref.String()
+	if !d.commands.failing {
+		node.logger.Warn("cannot fetch a device's cloud-to-device messages; trying again", "device", entity, "err", err)
+	}
+	d.commands.failing = true
+	if !d.commands.retrying {
+		d.commands.retrying = true
+		time.AfterFunc(refetchDelay, func() { node.send(entity, &fetchAgain{}) })
+	}
+}
+
+func (d *deviceActor) fetchAgain() {
+	if d.commands.retrying {
+		d.commands.retrying = false
 		d.fetchCommands()
 	}
 }

@@ -30,6 +30,10 @@ var (
 )
 
 func newMailman(t *testing.T, rules device.CommandRules) *mailman {
+	return newMailmanIn(t, rules, joinCluster)
+}
+
+func newMailmanIn(t *testing.T, rules device.CommandRules, join func(actors.ClusterNeeds) (actors.Cluster, error)) *mailman {
 	h := newHarness(t)
 	m := &mailman{&caller{h, prometheus.NewRegistry()}, newWall()}
 	// Without append time the arrival of a record is the node's clock.
@@ -37,7 +41,7 @@ func newMailman(t *testing.T, rules device.CommandRules) *mailman {
 		t.Fatal(err)
 	}
 	n, err := actors.Start(t.Context(), actors.Options{
-		Log: h.log, Cluster: joinCluster, Hub: "hub", Data: h.dir, Partitions: 2,
+		Log: h.log, Cluster: join, Hub: "hub", Data: h.dir, Partitions: 2,
 		CommitEvery: 10 * time.Millisecond, Registerer: m.registry, Clock: m.clock, Commands: rules,
 	}, false)
 	if err != nil {
@@ -204,6 +208,25 @@ func TestASessionIsGivenAWindowOfCommands(t *testing.T) {
 	if left := m.queue(calledDevice); !slices.Equal(left, []string{"id-0"}) {
 		t.Errorf("left %q", left)
 	}
+}
+
+// deafCluster passes on no notices, so actors fetch commands only for their own reasons.
+type deafCluster struct{ actors.Cluster }
+
+func (deafCluster) Notify(string, any) error { return nil }
+
+func TestAFailedFetchOfCommandsIsRepeated(t *testing.T) {
+	t.Parallel()
+	m := newMailmanIn(t, device.CommandRules{}, func(n actors.ClusterNeeds) (actors.Cluster, error) {
+		c, err := joinCluster(n)
+		return deafCluster{c}, err
+	})
+	m.post(calledDevice, "a")
+	p := m.connect(calledDevice, "s1")
+	m.deliver(p, "a")
+	m.post(calledDevice, "b")
+	m.node.FailFetch(calledDevice, "s1")
+	m.deliver(p, "b")
 }
 
 func TestACommandWhoseLockTimesOutIsDeliveredAgain(t *testing.T) {

@@ -74,6 +74,8 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 		d.methodTimedOut(m)
 	case *commandsReceived:
 		d.commandsReceived(m)
+	case *fetchAgain:
+		d.fetchAgain()
 	case *commandSettled:
 		d.commandSettled(m)
 	case partition.Notice:

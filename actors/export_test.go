@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 )
 
@@ -32,3 +33,8 @@ func (n *Node) Linked(process string, up bool) { n.linked(process, up) }
 
 // Links returns the number of other processes that messages reach.
 func (n *Node) Links() int { return n.links.count() }
+
+// FailFetch tells a device's actor that its request for commands has failed.
+func (n *Node) FailFetch(ref device.Ref, session string) {
+	n.send(ref.String(), &commandsReceived{Session: session, Err: n.codec.Pack(device.ErrBusy)})
+}
