@@ -137,6 +137,9 @@ func (o *owners) run(ctx context.Context) error {
 // followJournal passes what cores journal to their copies.
 func (o *owners) followJournal(ctx context.Context) error {
 	from, err := o.node.log.Stable(ctx, o.node.topics.Journal)
+	if ctx.Err() != nil {
+		return nil // the node was stopped right after its start
+	}
 	if err != nil {
 		return err
 	}
