@@ -311,7 +311,8 @@ func TestGroupSessionTimeout(t *testing.T) {
 
 // rebalance.timeout.ms: who does not join again in time is left behind.
 func TestGroupRebalanceTimeout(t *testing.T) {
-	slow := alone(t, dial(t), joinOptions{rebalance: time.Second})
+	t.Parallel()
+	slow := alone(t, dial(t), joinOptions{rebalance: 5 * time.Second}) // also the time for its own first sync
 	b := &member{w: dial(t), group: slow.group}
 	wait := b.joining(joinOptions{rebalance: time.Second})
 	r := wait()

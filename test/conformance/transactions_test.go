@@ -329,9 +329,10 @@ func TestTransactionErrors(t *testing.T) {
 // transaction.timeout.ms: a transaction that takes longer is aborted and its
 // owner shut out.
 func TestTransactionTimeout(t *testing.T) {
+	t.Parallel()
 	w := dial(t)
 	tp := newTopic(t, w, 1)
-	o := newOwner(t, w, name(t, "txn"), time.Second)
+	o := newOwner(t, w, name(t, "txn"), 5*time.Second) // long enough for the write on a slow disk
 	o.write(tp, 0, "late")
 	eventually(t, "the abort", func() bool { return fetchFrom(w, tp, 0, 0, fetchOptions{}).LastStableOffset == 2 })
 	if p := fetchFrom(w, tp, 0, 0, fetchOptions{committed: true}); len(p.AbortedTransactions) != 1 {
