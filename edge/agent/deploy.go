@@ -59,6 +59,7 @@ func (a *Agent) deployAll(ctx context.Context) {
 			defer close(done)
 			if docs.Agent != nil && docs.Hub != nil {
 				a.deploy(ctx, latest, docs)
+				a.repeatRemovals(latest)
 			}
 		}()
 		select {
@@ -238,28 +239,46 @@ func (a *Agent) prune(latest context.Context) {
 }
 
 // tidy deletes what the current deployment does not use: containers and sockets. A failure is
-// only logged, because the next start of the gateway cleans up again.
+// only logged, because repeatRemovals and the next start of the gateway clean up again.
 func (a *Agent) tidy(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
+	names := a.current.names()
+	for _, m := range a.unused {
+		a.unpruned = a.unpruned || !slices.Contains(names, m.Name)
+	}
+	err := errors.Join(a.removeUnused(ctx), a.o.Sockets.Keep(names), within(ctx, func(ctx context.Context) error { return a.o.Identities.EnsureModules(ctx, names) }))
+	if err != nil && ctx.Err() == nil {
+		a.events.add(slog.LevelWarn, manifest.AgentID, "cannot delete what is left of a dropped module", "err", err)
+	}
+}
+
+// removeUnused removes the modules that the current deployment does not have, and leaves only those
+// in a.unused whose removal has failed.
+func (a *Agent) removeUnused(ctx context.Context) error {
 	var errs []error
-	removed := map[[2]string]bool{}
+	var failed []manifest.Module
+	tried := map[[2]string]bool{}
 	for _, m := range a.unused {
 		key := [2]string{m.Name, string(m.Type)}
-		kept, ok := a.current.agent.Module(m.Name)
-		a.unpruned = a.unpruned || !ok
-		if ok && kept.Type == m.Type || removed[key] {
+		if kept, ok := a.current.agent.Module(m.Name); ok && kept.Type == m.Type || tried[key] {
 			continue
 		}
-		removed[key] = true
-		errs = append(errs, within(ctx, func(ctx context.Context) error { return a.supervisor.remove(ctx, m) }))
+		tried[key] = true
+		if err := within(ctx, func(ctx context.Context) error { return a.supervisor.remove(ctx, m) }); err != nil {
+			errs, failed = append(errs, err), append(failed, m)
+		}
 	}
-	a.unused = nil
-	names := a.current.names()
-	errs = append(errs, a.o.Sockets.Keep(names), within(ctx, func(ctx context.Context) error { return a.o.Identities.EnsureModules(ctx, names) }))
-	if err := errors.Join(errs...); err != nil && ctx.Err() == nil {
-		a.events.add(slog.LevelWarn, manifest.AgentID, "cannot delete what is left of a dropped module", "err", err)
+	a.unused = failed
+	return errors.Join(errs...)
+}
+
+// repeatRemovals repeats failed removals until they succeed or there are newer documents. It removes
+// nothing while the current deployment is not saved, because a restart would bring the modules back.
+func (a *Agent) repeatRemovals(latest context.Context) {
+	for failures := 0; len(a.unused) > 0 && a.saved.equal(a.current.documents) && pause.For(latest, lifecycle.Backoff(failures)); failures++ {
+		_ = a.removeUnused(latest) // tidy has logged the first failure
 	}
 }
 

@@ -41,6 +41,7 @@ type site struct {
 	steps       []string // what the agent has done
 	routes      string
 	recreated   string // the module whose identity has a new generation
+	keyErr      error  // of ModuleKey
 	identities  []string
 	instances   map[string]*instance
 	broken      map[string]string // by image: the step that fails
@@ -265,9 +266,9 @@ func (s *site) PruneModules(ctx context.Context, keep []string) error {
 
 func (s *site) ModulesChanged() <-chan struct{} { return s.changed.next() }
 
-func (s *site) ModuleKey(_ context.Context, module string) (generation string, _ credential.Key, _ error) {
-	s.with(func() { generation = map[bool]string{false: "42", true: "43"}[module == s.recreated] })
-	return generation, credential.Key{}, nil
+func (s *site) ModuleKey(_ context.Context, module string) (generation string, _ credential.Key, err error) {
+	s.with(func() { generation, err = map[bool]string{false: "42", true: "43"}[module == s.recreated], s.keyErr })
+	return generation, credential.Key{}, err
 }
 
 type sockets struct{}
@@ -320,8 +321,11 @@ func (s *site) Prepare(ctx context.Context, m manifest.Module, registries manife
 	return nil
 }
 
-func (s *site) Start(_ context.Context, spec driver.Spec) (driver.Instance, error) {
+func (s *site) Start(ctx context.Context, spec driver.Spec) (driver.Instance, error) {
 	s.step("start %s", spec.Module.Image)
+	if s.fails(spec.Module, "slow") {
+		pause.For(ctx, 10*time.Second)
+	}
 	if s.fails(spec.Module, "start") {
 		return nil, errors.New("the port is taken")
 	}
@@ -334,6 +338,9 @@ func (s *site) Start(_ context.Context, spec driver.Spec) (driver.Instance, erro
 }
 
 func (s *site) Remove(_ context.Context, name string) error {
+	if s.fails(manifest.Module{Image: "engine"}, "down") {
+		return errors.New("the engine does not answer")
+	}
 	s.step("remove %s", name)
 	return nil
 }
@@ -371,6 +378,9 @@ func (i *instance) Wait(ctx context.Context) (driver.Exit, error) {
 }
 
 func (i *instance) Stop(context.Context, time.Duration) error {
+	if i.s.fails(manifest.Module{Image: "engine"}, "down") {
+		return errors.New("the engine does not answer")
+	}
 	i.s.step("stop %s", i.spec.Module.Image)
 	i.exit(143)
 	return nil

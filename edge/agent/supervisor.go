@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/device/password"
 	"github.com/gemello/gemello/edge/agent/driver"
@@ -27,6 +29,9 @@ const (
 	shutdownGrace = 5 * time.Second
 	// killTimeout is how much longer than the grace period a driver may take to stop a module.
 	killTimeout = 15 * time.Second
+	// stopAttempts spans about two minutes of back-off. It is limited because deployments wait for a
+	// stop, and an engine that never answers again must not block them.
+	stopAttempts = 8
 	// lostExitCode stands for the exit code of a module that its driver has lost track of.
 	lostExitCode = -1
 )
@@ -162,29 +167,48 @@ func (s *supervisor) recover(ctx context.Context, a manifest.Agent) {
 // followIdentities restarts each running module whose identity has been deleted and created again.
 // The module could not sign in any more with the generation ID in its environment.
 func (s *supervisor) followIdentities(ctx context.Context, changed <-chan struct{}) {
-	for {
+	var again <-chan time.Time
+	for repeats := 0; ; repeats++ {
 		select {
 		case <-changed:
+			repeats = 0
+		case <-again:
 		case <-ctx.Done():
 			return
 		}
-		changed = s.o.Identities.ModulesChanged()
+		changed, again = s.o.Identities.ModulesChanged(), nil
 		for _, state := range s.states() {
-			name := state.Module.Name
-			generation, _, err := s.o.Identities.ModuleKey(ctx, name)
-			if err != nil || state.Status != lifecycle.Running {
-				continue
-			}
-			var restarts bool
-			s.update(func(time.Time) {
-				r := s.runs[name]
-				restarts = r != nil && r.spec.GenerationID != generation && s.machine.Restart(name)
-			})
-			if restarts {
-				s.events.add(slog.LevelInfo, manifest.AgentID, "restarting a module because its identity was created again", "module", name)
+			if !s.followIdentity(ctx, state.Module.Name) {
+				again = time.After(lifecycle.Backoff(repeats))
 			}
 		}
 	}
+}
+
+// followIdentity restarts a module that runs with an old generation ID. It reports false if it cannot
+// tell yet.
+func (s *supervisor) followIdentity(ctx context.Context, name string) bool {
+	generation, _, err := s.o.Identities.ModuleKey(ctx, name)
+	if err != nil {
+		// The creation of a missing identity is announced as another change.
+		return errors.Is(err, device.ErrModuleNotFound) || errors.Is(err, device.ErrNotFound)
+	}
+	var starting, restarts bool
+	s.update(func(time.Time) {
+		// A start in flight may have read the old generation ID.
+		if starting = s.machine.Restarting(name); starting {
+			return
+		}
+		running := slices.ContainsFunc(s.machine.States(), func(state lifecycle.State) bool {
+			return state.Module.Name == name && state.Status == lifecycle.Running
+		})
+		r := s.runs[name]
+		restarts = running && r != nil && r.spec.GenerationID != generation && s.machine.Restart(name)
+	})
+	if restarts {
+		s.events.add(slog.LevelInfo, manifest.AgentID, "restarting a module because its identity was created again", "module", name)
+	}
+	return !starting
 }
 
 func (s *supervisor) check(m manifest.Module) error {
@@ -258,6 +282,10 @@ func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Spe
 		_ = s.prepare(repair, e.Module, registries)
 	}
 	spec, err := s.spec(ctx, e.Module)
+	// A busy gateway is no fault of the module, and must not use up the attempts of a deployment.
+	for (errors.Is(err, device.ErrBusy) || errors.Is(err, device.ErrUnavailable)) && pause.For(ctx, lifecycle.MinBackoff) {
+		spec, err = s.spec(ctx, e.Module)
+	}
 	if err != nil {
 		return spec, nil, err
 	}
@@ -312,11 +340,7 @@ func (s *supervisor) watch(ctx context.Context, spec driver.Spec, instance drive
 		exit, err := instance.Wait(wanted)
 		told := wanted.Err() != nil
 		if err != nil {
-			grace := stopGrace
-			if ctx.Err() != nil {
-				grace = shutdownGrace
-			}
-			exit = end(context.WithoutCancel(ctx), instance, grace, told, err)
+			exit = end(ctx, instance, told, err)
 		}
 		s.update(func(now time.Time) {
 			exit.Description = describe(exit.Description, s.registries, maxModuleText)
@@ -338,18 +362,28 @@ func (s *supervisor) watch(ctx context.Context, spec driver.Spec, instance drive
 }
 
 // end stops an instance whose Wait has failed with err, either because the instance was told to
-// stop or because its driver has lost track of it. It returns how the instance ended.
-func end(ctx context.Context, instance driver.Instance, grace time.Duration, told bool, err error) driver.Exit {
-	ctx, cancel := context.WithTimeout(ctx, grace+killTimeout)
-	defer cancel()
-	stopErr := instance.Stop(ctx, grace)
-	if told {
-		if err = stopErr; err == nil {
-			var exit driver.Exit
-			if exit, err = instance.Wait(ctx); err == nil {
-				return exit
+// stop or because its driver has lost track of it. It returns how the instance ended. A stop that
+// fails is repeated unless ctx has ended, because a container outlives an outage of its engine's API.
+func end(ctx context.Context, instance driver.Instance, told bool, err error) driver.Exit {
+	grace := stopGrace
+	if ctx.Err() != nil {
+		grace = shutdownGrace
+	}
+	for attempt := 1; ; attempt++ {
+		step, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace+killTimeout)
+		stopErr := instance.Stop(step, grace)
+		var exit driver.Exit
+		if told {
+			if err = stopErr; err == nil {
+				exit, err = instance.Wait(step)
 			}
 		}
+		cancel()
+		if err == nil {
+			return exit
+		}
+		if stopErr == nil || attempt == stopAttempts || !pause.For(ctx, lifecycle.Backoff(attempt-1)) {
+			return driver.Exit{Code: lostExitCode, Description: err.Error()}
+		}
 	}
-	return driver.Exit{Code: lostExitCode, Description: err.Error()}
 }
