@@ -53,3 +53,39 @@ func uplinkConnectsDuringASignIn(r uplinkRig) {
 		t.Errorf("the sign-in ended with %v", err)
 	}
 }
+
+// refusingCopies stands for a node whose copies refuse every client.
+type refusingCopies struct{}
+
+func (refusingCopies) Admit(context.Context, ingest.Credentials) (https.Device, error) {
+	return nil, ingest.ErrUnauthorized
+}
+
+// The child may have a new key on the hub, so only a gateway that is offline may rely on its copy.
+func uplinkFailsToCheckARefusal(r uplinkRig) {
+	t, ctx := r.t, r.context()
+	r.edge("doubting")
+	o := r.options("doubting")
+	var cut atomic.Bool
+	o.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if cut.Load() {
+			return nil, io.EOF
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	c, node := r.run(o), hubtest.StartNode(t)
+	h, err := children.Open(ctx, children.Options{DeviceID: "doubting", Node: node.Node, Sealer: node.Sealer, Uplink: c, Requests: refusingCopies{}})
+	r.must(err)
+	t.Cleanup(func() { h.Run(t.Context()) })
+
+	conn := r.await(c)
+	cut.Store(true) // the gateway stays online, but a lookup needs another connection
+	if err := h.Verify(ctx, ingest.Credentials{DeviceID: "rekeyed"}); !errors.Is(err, device.ErrUnavailable) || errors.Is(err, ingest.ErrUnauthorized) {
+		t.Errorf("online, the sign-in ended with %v", err)
+	}
+	conn.Close(io.EOF)
+	hubtest.Eventually(t, "the gateway is offline", func() bool { return c.Current() == nil })
+	if err := h.Verify(ctx, ingest.Credentials{DeviceID: "rekeyed"}); !errors.Is(err, ingest.ErrUnauthorized) {
+		t.Errorf("offline, the sign-in ended with %v", err)
+	}
+}

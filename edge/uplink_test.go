@@ -154,6 +154,7 @@ func TestUplink(t *testing.T) {
 		"reports why it cannot connect":       uplinkReportsCauses,
 		"works behind a proxy in 1970":        uplinkBehindAProxyIn1970,
 		"connects during a sign-in":           uplinkConnectsDuringASignIn,
+		"fails to check a refusal":            uplinkFailsToCheckARefusal,
 		"is disabled with its children":       uplinkIsDisabledWithChildren,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -176,6 +176,11 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 	if isNotFound(err) && failed != nil {
 		return nil, fmt.Errorf("%w: cannot ask the hub for %s: %s", device.ErrUnavailable, ref, failed.Error())
 	}
+	// The hub may have enabled the client or given it a new key, and SDKs give up when they are refused.
+	// Without the hub, the copy decides.
+	if why == refused && errors.Is(err, ingest.ErrUnauthorized) && isTransient(failed) && h.online() {
+		return nil, fmt.Errorf("%w: cannot ask the hub whether %s has changed: %s; the gateway's copy refuses the client: %s", device.ErrUnavailable, ref, failed.Error(), err.Error())
+	}
 	return d, h.explain(ctx, ref, online || asked, err)
 }
 
@@ -206,4 +211,8 @@ func refOf(c ingest.Credentials) device.Ref {
 
 func isNotFound(err error) bool {
 	return errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound)
+}
+
+func isTransient(err error) bool {
+	return errors.Is(err, device.ErrUnavailable) || errors.Is(err, device.ErrBusy) || errors.Is(err, context.DeadlineExceeded)
 }
