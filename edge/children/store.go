@@ -42,6 +42,11 @@ func (h *Hub) store(ctx context.Context, e *uplink.Identity, before stamp) (bool
 	if current != nil && current.Identity.ETag != before.etag {
 		return false, nil
 	}
+	// The device has been removed since the hub was asked. This does not tell for a module, whose copy
+	// also goes when the same answer replaces its device.
+	if current == nil && before != absent && ref.Module == "" {
+		return false, nil
+	}
 	m := device.Mirror{IfVersion: before.twin}
 	if m.Identity, err = h.identityOf(e, current); err != nil {
 		return false, err
