@@ -208,3 +208,10 @@ func TestLinksWorkForEveryDeviceID(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageIsNoRefusalForAnIDThatLooksEncoded(t *testing.T) {
+	g := newRig(t, Limits{})
+	g.want(401, "GET", "/t/controller/v1/a%41", "")
+	g.with(func() { g.id, g.busyID = "a%41", "a%41" })
+	g.want(503, "GET", "/t/controller/v1/a%41", "")
+}

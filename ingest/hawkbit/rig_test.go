@@ -45,7 +45,8 @@ type rig struct {
 	answers  []campaign.Answer
 	refusals []ingest.Refusal
 	last     Credentials
-	outages  int // calls of Admit that fail before the hub is available
+	outages  int    // calls of Admit that fail before the hub is available
+	busyID   string // a device whose partition is unavailable
 	open     func(context.Context) (io.ReadSeeker, error)
 }
 
@@ -77,6 +78,9 @@ func (g *rig) Admit(_ context.Context, c Credentials) (Device, error) {
 	g.last = c
 	if g.outages > 0 {
 		g.outages--
+		return nil, device.ErrUnavailable
+	}
+	if g.busyID != "" && c.DeviceID == g.busyID {
 		return nil, device.ErrUnavailable
 	}
 	if c.DeviceID != g.id || "TargetToken "+c.Key != token {

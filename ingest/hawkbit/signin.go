@@ -3,6 +3,7 @@ package hawkbit
 import (
 	"context"
 	"errors"
+	"net/http"
 	"net/netip"
 	"strings"
 
@@ -31,6 +32,8 @@ func (x *exchange) signIn() error {
 		c.DeviceID = x.literalID
 		if literal, e := x.o.Hub.Admit(x.ctx, c); e == nil {
 			d, x.deviceID, err = literal, x.literalID, nil
+		} else if statusOf(e) >= http.StatusTooManyRequests {
+			err = e // the hub is busy or unavailable, and the credentials may be valid for this ID
 		}
 	}
 	x.device = d
