@@ -165,31 +165,6 @@ func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
 	return err
 }
 
-// record has the record appended that a connection has begun, whose place in the log says
-// which of two connections of a device is newer.
-func (n *Node) record(id string, k *connection) <-chan error {
-	done := make(chan error, 1)
-	over := false
-	n.connections.change(id, func(s *sessionAt) { over = s.closed })
-	switch {
-	case over:
-		// The log would have it behind the one that has taken its place.
-		done <- fmt.Errorf("a newer connection of %s has replaced this connection: %w", id, device.ErrBusy)
-		return done
-	case k.record == nil:
-		done <- nil
-		return done
-	}
-	k.record(func(offset int64, err error) {
-		if err == nil && n.owners != nil {
-			n.connections.change(id, func(s *sessionAt) { s.Offset = offset })
-			n.send(k.ref.String(), &recorded{id, offset})
-		}
-		done <- err
-	})
-	return done
-}
-
 func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Beginning, error) {
 	for range maxAttachTries {
 		info, err := n.lookup(ctx, ref)

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/device"
 )
@@ -73,6 +74,28 @@ func TestAConnectionIsVerifiedAgainUntilItsIdentityCanBeRead(t *testing.T) {
 	if reason := await(t, p.closed, "the end of the connection"); reason != actors.ClosedDisabled || refusals.Load() < 2 {
 		t.Errorf("closed as %q after %d checks, want %q after the second", reason, refusals.Load(), actors.ClosedDisabled)
 	}
+}
+
+func TestAConnectThatTheLogRefusesIsRecordedLater(t *testing.T) {
+	t.Parallel()
+	m := newMailman(t, device.CommandRules{})
+	var failed atomic.Bool
+	if err := m.node.Attach(t.Context(), calledDevice, actors.Attachment{
+		ID: "s1", Session: newPhone(), Check: func(*device.Identity) error { return nil },
+		Record: func(done func(int64, error)) {
+			if !failed.Swap(true) {
+				done(0, device.ErrUnavailable)
+				return
+			}
+			m.node.NotePresence(t.Context(), registry.Connection{Ref: calledDevice, Session: "s1", Connected: true}, done)
+		},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	m.eventually("the record of the connect", func() bool {
+		doc, err := m.node.Twin(t.Context(), calledDevice)
+		return err == nil && doc.Presence.Connected
+	})
 }
 
 // lossyCluster loses the answers to requests that an actor has handled.

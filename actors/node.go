@@ -53,6 +53,7 @@ type Node struct {
 	life        string // this process among those of the same node name
 	cluster     Cluster
 	connections connections
+	presence    presenceRetries
 	codec       *wire.Codec
 	peers       Peers   // nil: there are no other processes
 	owners      *owners // nil as well then

@@ -368,7 +368,7 @@ func (l *link) Close(_ ingest.Reason, will *ingest.Message) {
 		l.forgetShared()
 		l.open.remove(l)
 		l.node.DetachWith(l.ref, l.id, l.expiry)
-		l.node.Presence(background, registry.Connection{Ref: l.ref, Session: l.id, Expiry: l.expiry, Audit: l.audit()})
+		l.node.RecordDisconnect(background, registry.Connection{Ref: l.ref, Session: l.id, Expiry: l.expiry, Audit: l.audit()})
 	})
 }
 
