@@ -177,7 +177,7 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 		return nil, fmt.Errorf("%w: cannot ask the hub for %s: %s", device.ErrUnavailable, ref, failed.Error())
 	}
 	// The hub may have enabled the client or given it a new key, and SDKs give up when they are refused.
-	// Without the hub, the copy decides.
+	// Without the hub, the copy decides, and a hub that is silent for hubWait counts as absent.
 	if why == refused && errors.Is(err, ingest.ErrUnauthorized) && isTransient(failed) && h.online() {
 		return nil, fmt.Errorf("%w: cannot ask the hub whether %s has changed: %s; the gateway's copy refuses the client: %s", device.ErrUnavailable, ref, failed.Error(), err.Error())
 	}
@@ -214,5 +214,5 @@ func isNotFound(err error) bool {
 }
 
 func isTransient(err error) bool {
-	return errors.Is(err, device.ErrUnavailable) || errors.Is(err, device.ErrBusy) || errors.Is(err, context.DeadlineExceeded)
+	return errors.Is(err, device.ErrUnavailable) || errors.Is(err, device.ErrBusy)
 }
