@@ -87,6 +87,10 @@ func (t *term) drain(ctx context.Context) error {
 		}
 		return b.Err
 	}
+	// A reader notices only a deletion during its assignment, and the feed changes readers.
+	if anotherTopic(b.TopicID, t.sourceID) {
+		return fmt.Errorf("cannot go on reading %s because it was deleted and created again: %w", t.Source, eventlog.ErrNoTopic)
+	}
 	if b.First > t.core.Position() {
 		return nil // fetched for an earlier assignment
 	}

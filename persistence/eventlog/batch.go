@@ -15,6 +15,9 @@ import (
 type Batch struct {
 	Topic     string
 	Partition int32
+	// TopicID tells the topic from an earlier one of the same name. It is zero if the log or a
+	// Budgeted reader does not say.
+	TopicID [16]byte
 	// Records in offset order, without control records unless they were asked for.
 	// They share memory with the fetch they came in. With ReaderOptions.Packed, use Take instead.
 	Records []*Record

@@ -60,6 +60,24 @@ func TestTopicDeletedUnderAReaderStopsIt(t *testing.T) {
 	})
 }
 
+func TestABatchHasTheIDOfItsTopic(t *testing.T) {
+	everyLog(t, func(t *testing.T, u *underTest) {
+		topic := u.topic(t, "log", eventlog.TopicSpec{})
+		appendAll(t, u.appender(t, eventlog.AppenderOptions{}), &eventlog.Record{Topic: topic})
+		info, err := u.Topic(within(t), topic)
+		if err != nil || info.ID == [16]byte{} {
+			t.Fatalf("the topic is %+v, %v", info, err)
+		}
+		for _, o := range []eventlog.ReaderOptions{{}, {Packed: true, Backlog: true}} {
+			r := u.reader(t, o)
+			r.Assign(topic, 0, 0)
+			if batches, err := r.Poll(within(t)); err != nil || batches[0].TopicID != info.ID {
+				t.Errorf("with %+v: got %+v, %v; want the ID %v", o, batches, err, info.ID)
+			}
+		}
+	})
+}
+
 func TestRetentionPassingAReaderStopsIt(t *testing.T) {
 	everyLog(t, func(t *testing.T, u *underTest) {
 		topic := u.topic(t, "log", eventlog.TopicSpec{})

@@ -119,7 +119,7 @@ func (s *backlogSource) read(p *askedPartition, got *kmsg.FetchResponseTopicPart
 		return true
 	}
 	p.batch = Batch{
-		Topic: p.topic, Partition: p.partition, Assignment: p.assignment, First: p.next, Next: last.Next() + first,
+		Topic: p.topic, Partition: p.partition, TopicID: p.topicID, Assignment: p.assignment, First: p.next, Next: last.Next() + first,
 		Stable: got.LastStableOffset + first, High: got.HighWatermark + first, packed: packed,
 	}
 	p.next = p.batch.Next

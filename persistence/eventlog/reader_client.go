@@ -146,7 +146,7 @@ func (r *clientSource) batches(fetches kgo.Fetches) (batches []Batch, err error)
 				}
 			}
 			b := Batch{
-				Topic: p.Topic, Partition: p.Partition,
+				Topic: p.Topic, Partition: p.Partition, TopicID: topicID,
 				First: at.next, Next: p.Records[n-1].Offset + 1, Assignment: at.assignment,
 				Stable: p.LastStableOffset + first, High: p.HighWatermark + first,
 				Records: p.Records,

@@ -152,7 +152,7 @@ func (d *directSource) read(p *directPartition, room int) (b Batch, n int, err e
 		return b, 0, got.Err
 	}
 	b = Batch{
-		Topic: p.topic, Partition: p.partition, Assignment: p.assignment,
+		Topic: p.topic, Partition: p.partition, TopicID: topic.ID, Assignment: p.assignment,
 		First: p.next, Next: p.next, Stable: got.LastStable + first, High: got.HighWatermark + first,
 		packed: &packedRecords{raw: got.Batches, from: ask.Offset, first: first, aborted: got.Aborted, control: d.options.control},
 	}

@@ -1,0 +1,18 @@
+package host
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// A reader that is given a partition just after its topic was created again reads the new topic from
+// the old position. The core must not skip the records before that position.
+func TestATermEndsAtABatchOfAnotherTopicWithTheSameName(t *testing.T) {
+	reading := &term{Host: &Host{}, queue: newQueue(1 << 20), sourceID: [16]byte{1}}
+	reading.queue.push(eventlog.Batch{TopicID: [16]byte{2}, First: 10, Next: 15})
+	if err := reading.drain(t.Context()); !errors.Is(err, eventlog.ErrNoTopic) {
+		t.Errorf("got %v, want ErrNoTopic", err)
+	}
+}
