@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/pki"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -34,6 +35,7 @@ type Env struct {
 	TLS        *tls.Config // for mqtts, https, and admin off loopback; clone before changing
 	Listeners  *listen.Listeners
 	Monitor    *monitor.Endpoint // the handler of the metrics listener
+	Pools      *share.Registry   // the limited resources that callers share; nil lists none
 	Clock      *nodetime.Clock
 	Drain      *Drain
 	Extension  Extension

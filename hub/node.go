@@ -37,6 +37,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	defer free()
 	registry := figures.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(env.Pools)
 	guard := memory.Budget(watching, cfg, env.Listeners.Devices.Taken, env.Logger, registry)
 	env.Listeners.Devices.WaitWhile(guard.IsShort)
 	sealer, err := credential.NewSealer(env.HubKey, rand.Reader)

@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/pki"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -84,7 +85,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	env := &Env{
-		Logger: logger, Data: data, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version, Extension: o.Extension,
+		Logger: logger, Data: data, Pools: &share.Registry{}, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version, Extension: o.Extension,
 		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, Sink: o.Sink, Batches: o.Batches, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Net: o.Net,
 	}
 	if env.HubKey, err = data.HubKey(cfg); err != nil {
