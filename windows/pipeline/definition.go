@@ -45,6 +45,10 @@ type Definition struct {
 	// log. Only an edge gateway sets it, for the inputs of a pipeline module.
 	Messages bool `json:"messages,omitempty"`
 
+	// Rules is the version of the rules that gives the query its meaning; 0 is the newest. The hub
+	// sets it when it stores the definition, and when it reads a stored definition.
+	Rules windows.Rules `json:"rules,omitempty"`
+
 	// Run tells apart the runs of a pipeline that was edited or started in the past. Two runs never
 	// share state. The hub sets it for its cores only.
 	Run uint64 `json:"-"`
@@ -87,6 +91,7 @@ func (d *Definition) Hash(plan string) [32]byte {
 	n.Query, n.Inputs, n.Outputs = plan, "", "" // the plan has the topics
 	n.Functions = ""                            // and the hashes of the functions that it calls
 	n.References = ""                           // their data changes while the pipeline runs
+	n.Rules = 0                                 // an upgrade must not change the IDs of pipelines
 	b, err := json.Marshal(&n)
 	if err != nil {
 		panic(err) // a struct of strings and integers

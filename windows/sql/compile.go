@@ -47,6 +47,8 @@ type Options struct {
 	// Assume accepts calls of functions, and joins with reference data, that the options lack. Each
 	// gets a warning. The queries can be checked but not run.
 	Assume bool
+	// Rules is the version of the rules that gives the script its meaning; 0 is the newest.
+	Rules windows.Rules
 }
 
 // Compile turns a script into the plans of its outputs, in their order: one for each SELECT,
@@ -114,7 +116,8 @@ type compilation struct {
 	tooComplex *Error
 	newFeature string // see Query.NewFeature
 
-	creationTime bool // see Query.ReadsCreationTime
+	creationTime bool     // see Query.ReadsCreationTime
+	newerRules   []string // see Query.NewerRules
 
 	references   map[string]bool // names of reference data, in lower case
 	tableColumns map[expr]bool   // expressions of steps over reference data that have been checked
@@ -231,6 +234,7 @@ func (u *compilation) finish(queries []*Query) {
 			planText -= size
 		}
 		q.NewFeature, q.ReadsCreationTime = u.newFeature, u.creationTime
+		q.NewerRules = u.newerRules
 		for _, in := range q.Nodes() {
 			in.limits.shares = (len(queries) + fullShares - 1) / fullShares
 			in.hash = sync.OnceValue(func() string { return hashOfPlans(in) })

@@ -95,6 +95,10 @@ type Query struct {
 	// ReadsCreationTime says that the script uses IoTHub.CreationTimeUtc, which only nodes that
 	// support edge gateways can compile.
 	ReadsCreationTime bool
+	// Rules is the version of the rules that the query follows, and is never 0. NewerRules lists
+	// what newer versions would change in the rows of the script.
+	Rules      windows.Rules
+	NewerRules []string
 
 	partitionKey    string
 	keyOutput       string  // of a projection over records: the column that has the partition key

@@ -16,7 +16,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	}
 	queries, err := sql.Compile(d.Query, sql.Options{
 		PartitionKey: d.Key, SinglePartition: singlePartition, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
-		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages,
+		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages, Rules: d.Rules,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)

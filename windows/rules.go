@@ -1,0 +1,34 @@
+package windows
+
+// Rules is a version of the rules by which pipelines turn records into rows. A build that
+// corrects a result, or writes state that earlier builds can't read, adds a version and keeps
+// the earlier ones, for two reasons: input must replay by the rules under which it was first
+// processed, and a stored pipeline keeps the meaning of its query over an upgrade.
+//
+// The numbers are on disk (docs/internals/formats/journal.md), and nodes announce theirs to each other.
+type Rules uint32
+
+// The versions of the rules.
+const (
+	// Rules1 are the rules of the builds up to f558cfa9.
+	Rules1 Rules = 1
+	// Rules2 corrects types and functions of the SQL, bounds the output of a record, and
+	// gives each pipeline over producers' timestamps its own idle clock.
+	Rules2 Rules = 2
+	// Rules3 decompresses payloads, and lets pipelines read CSV and CBOR. They are the rules of 8f530b4f.
+	Rules3 Rules = 3
+	// Rules4 makes MIN and MAX return one of their inputs, and matches two spellings of one time
+	// in a join. It is the first version that a pipeline's definition names.
+	Rules4 Rules = 4
+
+	// NewestRules is the newest version that this build knows.
+	NewestRules = Rules4
+)
+
+// OrNewest returns r, or NewestRules if r is zero.
+func (r Rules) OrNewest() Rules {
+	if r == 0 {
+		return NewestRules
+	}
+	return r
+}
