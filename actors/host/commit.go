@@ -58,10 +58,10 @@ func (t *term) beginCommit(ctx context.Context, released bool) {
 	t.inflight, t.dirty, t.uncommitted, t.lastCommit = c, false, 0, c.started.At
 	// A stop does not cut a commit short: it would leave its outcome unknown.
 	ctx = context.WithoutCancel(ctx)
-	endRows := t.handRows(c.effects.Bytes())
+	endTurn := t.handTurn(c.effects.Bytes())
 	go func() {
 		c.err = t.produce(ctx, c)
-		endRows()
+		endTurn()
 		t.committed <- *c
 	}()
 }
@@ -117,6 +117,7 @@ func (t *term) awaitCommit(ctx context.Context) error {
 	if t.inflight == nil {
 		return nil
 	}
+	t.giveTurn()
 	return t.endCommit(<-t.committed)
 }
 

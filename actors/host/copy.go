@@ -92,12 +92,11 @@ func (h *Host) recoverCopy(ctx context.Context) (w *warm, err error) {
 		}
 		if r.Checkpoint != nil {
 			r.Copying = true
-			turns := h.group.turns.copies
-			if err := turns.Acquire(ctx, 1); err != nil {
+			if err := t.recoveryTurn.take(ctx, h.group.turns.copies, h.Source); err != nil {
 				return nil, err
 			}
 			err = t.restore(ctx, r)
-			turns.Release(1)
+			t.recoveryTurn.give()
 			if err == nil {
 				w = &warm{term: t, at: r.Checkpoint, next: r.Checkpoint.Offset}
 				break

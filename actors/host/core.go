@@ -83,6 +83,9 @@ type Restoring struct {
 	// Copying says that the owner of the core goes on committing. What can't be read as it
 	// was at the checkpoint is ErrMovedOn then.
 	Copying bool
+	// Yield lets the cores of other topics work if this core's time slice is over. The core may call
+	// it in the middle of any call from its host, which does not touch the core meanwhile.
+	Yield func()
 }
 
 // ErrMovedOn: the owner of a core has committed while its state was read for a copy.

@@ -19,6 +19,7 @@
 //
 //   - Results are written only in the transaction that also records the input position.
 //   - A core's local store is never ahead of the log.
+//   - Pipelines cores take turns by time slice, so a slow topic does not stop another topic.
 //   - A request runs at most once, and never after its caller has stopped waiting.
 //
 // The package does not inspect records, and does not depend on what a core does with them.

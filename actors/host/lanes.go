@@ -61,6 +61,10 @@ type lanes struct {
 	reading *laneReader      // nil: the goroutine is not running
 	ready   chan laneStepDue // brings that reader back
 
+	turn     *turn     // belongs to the goroutine while that runs
+	stepping bool      // the host's goroutine is in step 2
+	offered  time.Time // when the core first found a step due that it had no time for; zero: it has not
+
 	hold <-chan time.Time // ends step 3; nil: the core reads its input
 	held *laneReader      // for whom it waits
 }
@@ -74,7 +78,7 @@ const (
 )
 
 func (t *term) openLanes(ctx context.Context) {
-	t.lanes = lanes{ready: make(chan laneStepDue, 1)}
+	t.lanes = lanes{ready: make(chan laneStepDue, 1), turn: new(turn)}
 	t.lanes.ctx, t.lanes.stop = context.WithCancel(ctx)
 }
 
@@ -101,12 +105,12 @@ func (t *term) feedLanes() {
 		l.next = (l.next + 1) % len(l.readers)
 		r = l.readers[l.next]
 	}
-	l.reading = r
+	l.reading, l.offered = r, time.Time{}
 	target := t.laneTarget()
 	go func() {
 		err := r.read(ctx, target)
 		if err == nil {
-			err = t.group.turns.lanes.Acquire(ctx, 1)
+			err = l.turn.take(ctx, t.group.turns.lanes, t.Source)
 		}
 		l.ready <- laneStepDue{err}
 	}()
@@ -172,7 +176,14 @@ func (t *term) stepLane(ctx context.Context, due laneStepDue) error {
 
 // applyToLane ends the turn of a lane. It reports whether the lane has reached the target of its read.
 func (t *term) applyToLane(ctx context.Context, r *laneReader) (caughtUp bool, err error) {
-	defer t.group.turns.lanes.Release(1)
+	if t.inputTurn.held {
+		t.giveTurn()
+	}
+	t.lanes.stepping = true
+	defer func() {
+		t.lanes.stepping = false
+		t.lanes.turn.give()
+	}()
 	if r.lane.Position() < 0 {
 		return false, nil
 	}
@@ -187,22 +198,37 @@ func (t *term) applyToLane(ctx context.Context, r *laneReader) (caughtUp bool, e
 	}
 	defer t.Hooks.Noted(t.core)
 	began := time.Now()
-	for n := 1; r.lane.Position() >= 0; n++ {
+	for r.lane.Position() >= 0 {
 		if more, err := r.applyNext(ctx, t); err != nil || !more {
 			return err == nil && r.atTarget(), err
 		}
-		if t.lanesAreFull() || n%8 == 0 && time.Since(began) > laneStep {
+		if t.lanesAreFull() || time.Since(began) > laneStep {
 			break
 		}
 	}
 	return false, nil
 }
 
+// forgoLaneTurn gives back a turn for lanes that the core has left unused for long, because one
+// record keeps the core from its loop. The lanes of other cores would wait for that record. The step
+// stays due, and runs without a turn.
+func (t *term) forgoLaneTurn() {
+	switch l := &t.lanes; {
+	case len(l.ready) == 0:
+	case l.offered.IsZero():
+		l.offered = time.Now()
+	case time.Since(l.offered) > longSlice:
+		due := <-l.ready
+		l.turn.give()
+		l.ready <- due
+	}
+}
+
 // closeLanes ends the read that is under way.
 func (t *term) closeLanes() {
 	l := &t.lanes
 	if l.stop(); l.reading != nil && (<-l.ready).err == nil {
-		t.group.turns.lanes.Release(1)
+		l.turn.give()
 	}
 	for _, r := range l.readers {
 		r.close()

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,11 +23,23 @@ func (t *term) loop(ctx context.Context) error {
 	t.openLanes(ctx)
 	defer t.closeLanes()
 	for {
+		// A core keeps its turn from one batch to the next. If it queued for each small batch, a slow
+		// topic would make it fall further and further behind.
+		if t.inputTurn.held && len(t.readable()) == 0 {
+			t.giveTurn()
+		}
 		t.feedLanes()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-t.readable():
+			if err := t.drain(ctx); err != nil {
+				return err
+			}
+		case <-t.inputTurn.granted():
+			if t.inputTurn.begin(); t.readable() == nil {
+				break
+			}
 			if err := t.drain(ctx); err != nil {
 				return err
 			}
@@ -71,9 +82,52 @@ func (t *term) loop(ctx context.Context) error {
 	}
 }
 
-// drain applies one batch, in pieces: a commit need not wait for the end of a large
-// fetch.
+// openBatch is the batch that a core is applying, which can take many time slices.
+type openBatch struct {
+	eventlog.Batch
+	memory *eventlog.Piece    // nil: there is no open batch
+	piece  []*eventlog.Record // decoded, and not applied yet
+}
+
+// drain applies one batch, or as much of it as fits into the core's time slice. It works in pieces,
+// so that a commit need not wait for the end of a large fetch.
 func (t *term) drain(ctx context.Context) error {
+	if !t.tryTurn() {
+		signal(t.queue.ready)
+		return nil
+	}
+	b := &t.batch
+	if b.memory == nil {
+		if err := t.nextBatch(); err != nil || b.memory == nil {
+			return err
+		}
+	}
+	for applied := false; ; {
+		// What an earlier assignment fetched may have been applied: the two overlap.
+		for len(b.piece) > 0 && b.piece[0].Offset < t.core.Position() {
+			b.piece = b.piece[1:]
+		}
+		var err error
+		switch {
+		case len(b.piece) == 0:
+			if b.piece, err = b.Take(b.memory, pieceRecords); err == nil && len(b.piece) == 0 {
+				t.closeBatch()
+				return nil
+			}
+		case applied && t.sliceOver():
+			signal(t.queue.ready)
+			return nil
+		default:
+			applied, err = true, t.applyPiece(ctx, b.piece)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// nextBatch opens the oldest batch of the queue, if there is one that the core needs.
+func (t *term) nextBatch() error {
 	b, ok, resume := t.queue.pop()
 	if resume {
 		t.Feed.resume(t.Source, t.Partition, t.queue)
@@ -94,42 +148,26 @@ func (t *term) drain(ctx context.Context) error {
 	if b.First > t.core.Position() {
 		return nil // fetched for an earlier assignment
 	}
-	memory := t.group.buffers.piece()
-	defer t.group.buffers.givePiece(memory)
-	for {
-		piece, err := b.Take(memory, pieceRecords)
-		if err != nil {
-			return err
-		}
-		if len(piece) == 0 {
-			break
-		}
-		// What an earlier assignment fetched may have been applied: the two overlap.
-		for len(piece) > 0 && piece[0].Offset < t.core.Position() {
-			piece = piece[1:]
-		}
-		if len(piece) == 0 {
-			continue
-		}
-		if err := t.applyPiece(ctx, piece); err != nil {
-			return err
-		}
-	}
-	if b.Next > t.core.Position() {
-		t.core.Skip(b.Next)
+	t.batch = openBatch{Batch: b, memory: t.group.buffers.piece()}
+	return nil
+}
+
+// closeBatch ends the open batch, whose records have all been applied.
+func (t *term) closeBatch() {
+	if t.batch.Next > t.core.Position() {
+		t.core.Skip(t.batch.Next)
 		t.Hooks.Noted(t.core)
 	}
-	return nil
+	t.group.buffers.givePiece(t.batch.memory)
+	t.batch = openBatch{}
+	t.queue.remind()
 }
 
 // pieceRecords is how many records are applied between two looks at the clock.
 const pieceRecords = 1024
 
-// applyPiece applies a part of a batch.
+// applyPiece applies a part of a batch, up to the end of the time slice but at least one record.
 func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
-	if err := t.takeRows(ctx); err != nil {
-		return err
-	}
 	share := t.group.commitShare()
 	bytes := 0
 	t.stamp()
@@ -151,14 +189,9 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 		}
 		bytes += len(rec.Key) + len(rec.Value)
 		// One record can close a window of many groups.
-		if t.core.Effects().Bytes() >= share {
-			t.dirty = true
-			if err := t.afterApply(ctx); err != nil {
-				return err
-			}
-			if err := t.takeRows(ctx); err != nil {
-				return err
-			}
+		if t.core.Effects().Bytes() >= share || t.sliceOver() {
+			piece = piece[:i+1]
+			break
 		}
 	}
 	t.observe(piece[len(piece)-1])
@@ -166,11 +199,7 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 	t.group.metrics.bytesIn.WithLabelValues(t.Kind).Add(float64(bytes))
 	t.dirty = true
 	t.uncommitted += len(piece)
-	if err := t.afterApply(ctx); err != nil {
-		return err
-	}
-	t.giveRows()
-	return nil
+	return t.afterApply(ctx)
 }
 
 // applyInSteps goes on with a record for which Apply has returned partition.ErrFull. Between the
@@ -178,12 +207,7 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 func (t *term) applyInSteps(ctx context.Context, rec *eventlog.Record) error {
 	err := partition.ErrFull
 	for ; errors.Is(err, partition.ErrFull); err = t.apply(rec) {
-		t.dirty = true
-		if err := t.afterApply(ctx); err != nil {
-			return err
-		}
-		t.giveRows()
-		if err := cmp.Or(ctx.Err(), t.takeRows(ctx)); err != nil {
+		if err := t.betweenSteps(ctx); err != nil {
 			return err
 		}
 	}
@@ -191,6 +215,36 @@ func (t *term) applyInSteps(ctx context.Context, rec *eventlog.Record) error {
 		return t.startPlans(ctx, rec)
 	}
 	return err
+}
+
+// betweenSteps does the work of the loop that cannot wait until the core has finished a task of many
+// steps: it commits, answers requests, and passes the turn on if the time slice is over. It returns
+// when the core has a turn.
+func (t *term) betweenSteps(ctx context.Context) error {
+	t.dirty = true
+	if err := t.afterApply(ctx); err != nil {
+		return err
+	}
+	t.forgoLaneTurn()
+	for {
+		var err error
+		select {
+		case <-ctx.Done():
+			err = ctx.Err()
+		case c := <-t.committed:
+			err = t.endCommit(c)
+		case <-t.schedule.regular.C:
+			err = t.commitRegular(ctx)
+		case r := <-t.answerable():
+			t.answer(r)
+			return t.takeTurn(ctx) // a stream of requests must not keep the core from its task
+		default:
+			return t.takeTurn(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
 }
 
 // touch tells the core which keys come next.
@@ -254,15 +308,9 @@ func (t *term) tick() error {
 		return nil
 	}
 	asked, idle := t.queue.idleSince(t.core.Position())
-	if !idle {
+	if !idle || t.batch.memory != nil || !t.tryTurn() { // the loop tries again when the turn comes
 		return nil
 	}
-	if !t.tryRows() {
-		// All cores tick at the same moment. Any timer of the loop leads to another attempt.
-		t.schedule.early.Reset(rareDistance)
-		return nil
-	}
-	defer t.giveRows()
 	t.tickDue = false
 	t.timeRows(t.moment(t.group.Clocks()))
 	at := t.moment(asked)

@@ -24,10 +24,11 @@ func (o *MemoryOptions) EnsureDefaults() {
 // inputShare is a core's part of the input that waits in memory.
 func (g *Group) inputShare() int { return g.Memory.InputBytes / max(1, int(g.running.Load())) }
 
-// readable tells that batches wait, nil while memory is short or a lane is about to join: the
-// core goes on with requests, commits and changes, and the feed pauses when its queue is full.
+// readable signals that input waits. It is nil while memory is short, a lane is about to join, or
+// the core waits for its turn. The core then goes on with requests, commits and changes, and the
+// feed pauses when the queue is full.
 func (t *term) readable() <-chan struct{} {
-	if t.Kind == KindPipelines && t.group.Memory.Short() || t.lanes.held != nil {
+	if t.Kind == KindPipelines && t.group.Memory.Short() || t.lanes.held != nil || t.inputTurn.granted() != nil {
 		return nil
 	}
 	return t.queue.ready

@@ -29,7 +29,7 @@ func (t *term) startPlans(ctx context.Context, rec *eventlog.Record) error {
 		if !errors.Is(err, partition.ErrPlans) {
 			return err
 		}
-		if t.group.Now().After(last) || !pause.For(ctx, 20*time.Millisecond) {
+		if t.giveTurn(); t.group.Now().After(last) || !pause.For(ctx, 20*time.Millisecond) {
 			return fmt.Errorf("cannot process %s/%d at offset %d: %w; this node timed out waiting for the pipeline's definition", t.Source, t.Partition, rec.Offset, err)
 		}
 	}

@@ -68,6 +68,15 @@ func (q *queue) pop() (b eventlog.Batch, ok, resume bool) {
 	return b, true, resume
 }
 
+// remind signals ready if batches wait. A host calls it if it has used that signal for other input.
+func (q *queue) remind() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.batches) > 0 {
+		signal(q.ready)
+	}
+}
+
 // signal puts a token into a channel that holds one, unless the channel has its token already.
 func signal(c chan<- struct{}) {
 	select {

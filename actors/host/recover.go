@@ -72,7 +72,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 	if err != nil {
 		return Restoring{}, fmt.Errorf("cannot read the checkpoint of %s: %w", t.Name, err)
 	}
-	r := Restoring{Store: t.store}
+	r := Restoring{Store: t.store, Yield: t.yield}
 	t.rewind.Store(-1)
 	if t.begun = -1; found {
 		t.begun = rec.Offset
@@ -145,11 +145,14 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 				return err
 			}
 			entries = entries[1:]
+			if t.replayShouldPause() {
+				t.recoveryTurn.lend()
+			}
 		}
 		return nil
 	}
 	if from < c.Offset {
-		err = t.group.Log.ReadRange(ctx, t.Source, t.Partition, from, c.Offset, func(rec *eventlog.Record) error {
+		err = t.replayInput(ctx, from, c.Offset, func(rec *eventlog.Record) error {
 			if err := upTo(rec.Offset); err != nil {
 				return err
 			}
@@ -175,6 +178,36 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 		return fmt.Errorf("the local state of %s does not match its checkpoint at offset %d (move %s aside to rebuild the state from the log): %w", t.Name, c.Offset, t.group.storeOptions(t.Name).Dir, err)
 	}
 	return nil
+}
+
+// errSliceOver interrupts the reading of a replay.
+var errSliceOver = errors.New("the time slice is over")
+
+// replayInput calls visit for the input records between two offsets. When the core lends its turn
+// between two records, it first drops what it has fetched, because the turn stands for that memory.
+func (t *term) replayInput(ctx context.Context, from, to int64, visit func(*eventlog.Record) error) error {
+	for {
+		resumed := from
+		err := t.group.Log.ReadRange(ctx, t.Source, t.Partition, from, to, func(rec *eventlog.Record) error {
+			if from == resumed && t.recoveryTurn.held {
+				t.recoveryTurn.begin() // or a slow fetch would leave time for only one record
+			} else if t.replayShouldPause() {
+				return errSliceOver
+			}
+			from = rec.Offset + 1
+			return visit(rec)
+		})
+		if !errors.Is(err, errSliceOver) {
+			return err
+		}
+		t.recoveryTurn.lend()
+	}
+}
+
+// replayShouldPause reports whether a pipelines core has used up its time slice while a save or the
+// recovery of another topic waits.
+func (t *term) replayShouldPause() bool {
+	return t.Kind == KindPipelines && t.recoveryTurn.expired() && t.recoveryTurn.wantedElsewhere()
 }
 
 // journalEntries reads what a replay of the input from an offset on needs of the

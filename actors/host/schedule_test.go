@@ -62,6 +62,12 @@ func (s *scheduled) CommitParts(ctx context.Context, _ func() []eventlog.Row) er
 }
 
 func runScheduled(t *testing.T, source string, p int32, heartbeat time.Duration) *scheduled {
+	s := newScheduled(source, p, heartbeat)
+	go func() { _ = s.term.loop(t.Context()) }()
+	return s
+}
+
+func newScheduled(source string, p int32, heartbeat time.Duration) *scheduled {
 	o := GroupOptions{
 		Topics: eventlog.TopicNames{DeviceLog: "devices"}, Partitions: 8, CommitEvery: testInterval, Heartbeat: heartbeat,
 		Clock: func() (_, _ time.Time) { return time.Now(), time.Now() },
@@ -75,7 +81,6 @@ func runScheduled(t *testing.T, source string, p int32, heartbeat time.Duration)
 		Host: h, core: s, producer: s, queue: newQueue(queueLeast), committed: make(chan commit, 1),
 		marks: []journalMark{{}}, start: time.Now(), lastCommit: time.Now(),
 	}
-	go func() { _ = s.term.loop(t.Context()) }()
 	return s
 }
 

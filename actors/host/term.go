@@ -69,7 +69,10 @@ type term struct {
 	store    *store.Store
 	core     Core
 	queue    *queue // of input
+	batch    openBatch
 	lanes    lanes
+
+	inputTurn, recoveryTurn turn // see turns
 
 	// Commits.
 	inflight    *commit     // nil: none is under way
@@ -95,7 +98,6 @@ type term struct {
 	sourceID [16]byte // of the input topic; known of pipelines
 
 	behind int64            // where the input ended when the term began
-	rows   bool             // it is this core's turn to apply input
 	record partition.Record // that is applied; a local one would be allocated for each
 	keys   [][]byte         // scratch of touch
 }
@@ -128,11 +130,11 @@ func (h *Host) term(ctx context.Context, tenure *tenure, w *warm) (err error) {
 		tenure.awaitFences(ctx)
 	}
 	defer t.boundEnd(ctx)()
-	defer t.endRows()
+	defer t.inputTurn.give()
 	if w != nil {
 		err = w.promote(ctx)
 	} else {
-		err = h.recoverInTurn(ctx, func() (err error) {
+		err = t.recoverInTurn(ctx, func() (err error) {
 			if t.store, err = h.openStore(); err == nil {
 				err = t.recover(ctx)
 			}

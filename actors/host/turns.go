@@ -5,8 +5,6 @@ import (
 	"runtime"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -23,12 +21,30 @@ import (
 // one waits for a core without one, but for the log alone, so the last turn always
 // comes. Devices and pipelines have turns of their own: devices never wait for
 // queries.
+//
+// # Time slices
+//
+// A pipelines core passes its turn on when its time slice is over, so that a slow pipeline does
+// not stop the pipelines of other topics. It does so
+//
+//   - between records, where it also returns to its loop to commit and to answer (drain);
+//   - between the steps of a record that releases many rows (betweenSteps);
+//   - between calls of user functions, of which one record can make thousands (yield);
+//   - in a replay (replayInput) and in a lane (applyToLane).
+//
+// A core gives up its turn for input before it waits for a commit or for another kind of turn.
 type turns struct {
-	heavy  map[string]*semaphore.Weighted // recovering and saving, by kind of core
-	copies *semaphore.Weighted            // recovering copies, for which nobody waits
-	rows   *semaphore.Weighted            // applying input of pipelines
-	lanes  *semaphore.Weighted            // applying input of lanes, which leave processors to live input
+	heavy  map[string]*turnQueue // recovering and saving, by kind of core
+	copies *turnQueue            // recovering copies, for which nobody waits
+	input  *turnQueue            // applying input of pipelines
+	lanes  *turnQueue            // applying input of lanes, which leave processors to live input
 }
+
+const (
+	inputSlice = 10 * time.Millisecond
+	// longSlice is for work that is costly to interrupt. A replay has to fetch its input again.
+	longSlice = 250 * time.Millisecond
+)
 
 // newTurns lets so many cores of each kind have a turn; 0 is the number of
 // processors, and two at least, so that one can work while another waits for the
@@ -38,20 +54,18 @@ func newTurns(n int) *turns {
 		n = max(2, runtime.GOMAXPROCS(0))
 	}
 	return &turns{
-		heavy: map[string]*semaphore.Weighted{
-			KindDevices: semaphore.NewWeighted(int64(n)), KindPipelines: semaphore.NewWeighted(int64(n)),
-		},
-		copies: semaphore.NewWeighted(int64(max(1, n/2))),
-		lanes:  semaphore.NewWeighted(int64(max(1, n/2))),
-		rows:   semaphore.NewWeighted(int64(n)),
+		heavy:  map[string]*turnQueue{KindDevices: newTurnQueue(n, longSlice), KindPipelines: newTurnQueue(n, longSlice)},
+		copies: newTurnQueue(max(1, n/2), longSlice),
+		lanes:  newTurnQueue(max(1, n/2), longSlice),
+		input:  newTurnQueue(n, inputSlice),
 	}
 }
 
 // Turn waits for a turn of a kind of cores to recover or save, which lasts until end is
-// called.
+// called. These turns have an account of their own, so that a replay lets every save go first.
 func (g *Group) Turn(ctx context.Context, kind string) (end func(), err error) {
-	s := g.turns.heavy[kind]
-	return func() { s.Release(1) }, s.Acquire(ctx, 1)
+	var t turn
+	return t.give, t.take(ctx, g.turns.heavy[kind], "")
 }
 
 // copyRest is how long a copy works before it rests as long, and copyHurry after which time of
@@ -90,16 +104,16 @@ func (p *copyPace) rest(ctx context.Context) {
 }
 
 // recoverInTurn runs f, which recovers the core, when it is the core's turn.
-func (h *Host) recoverInTurn(ctx context.Context, f func() error) error {
-	s := h.group.turns.heavy[h.Kind]
-	if !s.TryAcquire(1) {
-		h.setStatus("starting", "waiting for other partitions to finish recovering")
-		if err := s.Acquire(ctx, 1); err != nil {
+func (t *term) recoverInTurn(ctx context.Context, f func() error) error {
+	q := t.group.turns.heavy[t.Kind]
+	if !t.recoveryTurn.try(q, t.Source) {
+		t.setStatus("starting", "waiting for other partitions to finish recovering")
+		if err := t.recoveryTurn.take(ctx, q, t.Source); err != nil {
 			return err
 		}
 	}
-	defer s.Release(1)
-	h.setStatus("recovering", "")
+	defer t.recoveryTurn.give()
+	t.setStatus("recovering", "")
 	return f()
 }
 
@@ -113,38 +127,60 @@ func (h *Host) saveInTurn(ctx context.Context, f func() error) error {
 	return f()
 }
 
-// takeRows waits for the term's turn to apply input. Cores of devices need none:
-// their rows are no more than their records.
-func (t *term) takeRows(ctx context.Context) error {
-	if t.rows || t.Kind != KindPipelines {
-		return nil
+// tryTurn reports whether the term has a turn to apply input, with time left. If not, the term is
+// queued for a turn, and must watch inputTurn.granted or call giveTurn. Devices cores need no turn,
+// because their rows are no more than their records.
+func (t *term) tryTurn() bool {
+	if t.Kind != KindPipelines {
+		return true
 	}
-	err := t.group.turns.rows.Acquire(ctx, 1)
-	t.rows = err == nil
-	return err
+	if t.inputTurn.expired() && !t.isBurst(t.core.Effects().Bytes()) {
+		t.inputTurn.requeue(false)
+	}
+	return t.inputTurn.try(t.group.turns.input, t.Source)
 }
 
-// tryRows is takeRows without the wait.
-func (t *term) tryRows() bool {
-	if t.Kind == KindPipelines && !t.rows {
-		t.rows = t.group.turns.rows.TryAcquire(1)
-		return t.rows
+// takeTurn waits for a turn to apply input, and answers requests meanwhile.
+func (t *term) takeTurn(ctx context.Context) error {
+	for !t.tryTurn() {
+		select {
+		case <-t.inputTurn.granted():
+		case r := <-t.answerable():
+			t.answer(r)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
-	return true
+	return nil
 }
 
-// giveRows ends the turn unless a burst of rows is left: that keeps it until the
-// commit which takes the rows has ended.
-func (t *term) giveRows() {
-	if t.rows && !t.isBurst(t.core.Effects().Bytes()) {
-		t.endRows()
+// giveTurn ends the turn to apply input, or the wait for it. A core with a burst of rows keeps the
+// turn until the commit that takes the rows has ended.
+func (t *term) giveTurn() {
+	if !t.inputTurn.held || !t.isBurst(t.core.Effects().Bytes()) {
+		t.inputTurn.give()
 	}
 }
 
-func (t *term) endRows() {
-	if t.rows {
-		t.rows = false
-		t.group.turns.rows.Release(1)
+// sliceOver reports whether the core should stop applying input and return to its loop.
+func (t *term) sliceOver() bool { return t.inputTurn.over.Load() }
+
+// yield lets other topics work in the middle of a call into the core: see Restoring.Yield.
+func (t *term) yield() {
+	switch {
+	case t.lanes.stepping:
+		if t.lanes.turn.over.Load() {
+			t.inputTurn.give()
+			if t.lanes.turn.held {
+				t.lanes.turn.lend()
+			}
+		}
+	case t.recoveryTurn.expired():
+		t.recoveryTurn.lend()
+	case t.inputTurn.expired():
+		t.forgoLaneTurn()
+		t.inputTurn.lend()
+		t.inputTurn.over.Store(true) // the core still owes its loop a visit
 	}
 }
 
@@ -152,12 +188,11 @@ func (t *term) endRows() {
 // commits.
 func (t *term) isBurst(bytes int) bool { return bytes >= 2*t.group.commitShare() }
 
-// handRows gives the turn to the commit that takes the burst; the returned function
-// ends it.
-func (t *term) handRows(bytes int) (end func()) {
-	if !t.rows || !t.isBurst(bytes) {
+// handTurn gives the turn to the commit that takes a burst. The returned function ends the turn.
+func (t *term) handTurn(bytes int) (end func()) {
+	if !t.inputTurn.held || !t.isBurst(bytes) {
 		return func() {}
 	}
-	t.rows = false
-	return func() { t.group.turns.rows.Release(1) }
+	held := t.inputTurn.detach()
+	return func() { t.group.turns.input.exchange(held, nil, false) }
 }

@@ -66,7 +66,7 @@ func (t *term) serveWhileWaiting(ctx context.Context, wait <-chan struct{}) erro
 	if err := t.afterApply(ctx); err != nil {
 		return err
 	}
-	t.giveRows()
+	t.giveTurn()
 	t.schedule.follows = true
 	for waiting := true; waiting || t.lanes.held != nil; {
 		t.endRest()
@@ -99,7 +99,7 @@ func (t *term) serveWhileWaiting(ctx context.Context, wait <-chan struct{}) erro
 			return err
 		}
 	}
-	err := t.takeRows(ctx)
+	err := t.takeTurn(ctx)
 	t.stamp()
 	return err
 }
