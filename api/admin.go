@@ -26,6 +26,9 @@ import (
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/api/updateapi"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/users"
 )
 
 // AdminOptions says what an Admin works with. Parties that are nil are answered
@@ -236,6 +239,13 @@ func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer leave()
+	caller := share.User(c.User.Name)
+	if c.User.May(users.Administer) {
+		caller = share.Admin(c.User.Name)
+	}
+	if err := connlimit.Identify(ctx, caller); err != nil {
+		return err
+	}
 	if err := a.dispatch(ctx, c); err != nil {
 		return cmp.Or(access.Revoked(c), withoutHints(c, err))
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/throttle"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // ServiceOptions says what a Service works with.
@@ -122,6 +124,9 @@ func (s *Service) serve(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	if err := s.authorize(c, o.right); err != nil {
+		return err
+	}
+	if err := connlimit.Identify(ctx, share.User(c.Audit.Actor)); err != nil {
 		return err
 	}
 	if err := s.take(cost(o.name, c.R.ContentLength)); err != nil {
