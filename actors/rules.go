@@ -53,7 +53,7 @@ func (n *Node) raiseRules(ctx context.Context) error {
 	if err := n.settings.RaiseRules(ctx, uint32(partition.NewestRules)); err != nil {
 		return fmt.Errorf("cannot upgrade the hub to the new pipeline processing rules: %w", err)
 	}
-	n.logger.Info("all nodes are upgraded; pipelines now use this build's processing rules", "rules", partition.NewestRules)
+	n.logger.Info("all nodes are upgraded; new and changed pipelines now use this build's processing rules", "rules", partition.NewestRules)
 	return nil
 }
 

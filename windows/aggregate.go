@@ -62,6 +62,9 @@ type Aggregate struct {
 	// Text has Min and Max order all text by its bytes; without it, text that is
 	// a number or a time is ordered as that value.
 	Text bool
+	// Unquotes gives Min and Max their meaning before Rules4: a text that is a number comes out as
+	// that number, and of two spellings of one value the first is kept.
+	Unquotes bool
 	// Share is which part of the numbers a percentile has at or below it, from 0 to 1; Desc
 	// counts from the greatest.
 	Share float64

@@ -43,7 +43,11 @@ func extremeRank(k Kind) int {
 // further reports whether v lies beyond old in the direction of sign. Among
 // numbers NaN lies beyond all others in both directions. Text that is a number
 // or a time has the place of that value, unless the column orders text as text.
+//
+// Spellings of one value, such as 1.1, "1.1" and "1.10", are ordered by their text, which is empty
+// for a value of another kind. Otherwise the result would depend on the order of the records.
 func (c *column) further(v, old *Value, sign int) bool {
+	text, oldText := v.Str(), old.Str()
 	if !c.text && (v.kind == String || old.kind == String) {
 		a, b := c.ordering(v), c.ordering(old)
 		v, old = &a, &b
@@ -54,6 +58,9 @@ func (c *column) further(v, old *Value, sign int) bool {
 	order, ok := Compare(v, old)
 	if !ok {
 		return v.isNaN() && !old.isNaN()
+	}
+	if order == 0 && !c.unquotes && !c.legacy {
+		order = strings.Compare(text, oldText)
 	}
 	return order*sign > 0
 }
@@ -76,13 +83,17 @@ func Ordering(v *Value) Value {
 	return numberOf(v)
 }
 
-// extremeText returns a minimum or maximum that is text. A number in quotes becomes the number,
-// but for a whole number beyond bigint, such as the id of a SIM card, which would lose digits.
-// A time stays as it was written.
+// extremeText returns a minimum or maximum that is text.
 func (c *column) extremeText(v Value) Value {
-	if c.legacy || c.text {
+	if c.legacy || c.text || !c.unquotes {
 		return v
 	}
+	return Unquoted(v)
+}
+
+// Unquoted converts a value for [Aggregate.Unquotes]. A number in quotes becomes the number, except
+// for a whole number beyond bigint, such as the ID of a SIM card, which would lose digits.
+func Unquoted(v Value) Value {
 	if n := numberOf(&v); n.kind != Float || strings.ContainsAny(v.Str(), ".eE") {
 		return n
 	}

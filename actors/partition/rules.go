@@ -1,22 +1,18 @@
 package partition
 
-// Rules is a version of the rules by which pipelines turn records into rows. A build that
-// corrects a result, or writes state that earlier builds can't read, adds a version and keeps
-// the earlier ones: input must replay by the rules under which it was first processed.
-//
-// The numbers are on disk (docs/internals/formats/journal.md), and nodes announce theirs to each other.
-type Rules uint32
+import "github.com/gemello/gemello/windows"
 
-// The versions of the rules.
+// Rules is a version of the rules by which pipelines turn records into rows. The version of a core
+// decides how the core reads input and what it stores. The meaning of a query has a version of its
+// own, which is in the pipeline's definition.
+type Rules = windows.Rules
+
+// The versions of the rules, which [windows.Rules] describes.
 const (
-	// Rules1 are the rules of the builds up to f558cfa9.
-	Rules1 Rules = 1
-	// Rules2 corrects types and functions of the SQL, bounds the output of a record, and
-	// gives each pipeline over producers' timestamps its own idle clock.
-	Rules2 Rules = 2
-	// Rules3 decompresses payloads, and lets pipelines read CSV and CBOR.
-	Rules3 Rules = 3
+	Rules1 = windows.Rules1
+	Rules2 = windows.Rules2
+	Rules3 = windows.Rules3
+	Rules4 = windows.Rules4
 
-	// NewestRules is the newest version that this build knows.
-	NewestRules = Rules3
+	NewestRules = windows.NewestRules
 )

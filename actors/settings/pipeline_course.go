@@ -177,6 +177,9 @@ func (s *Settings) Courses() (map[string]*Course, uint64, error) {
 				if err != nil {
 					return nil, 0, err
 				}
+				for i := range c.Previous {
+					s.fillRules(c.Previous[i].Definition)
+				}
 				byName[name] = &c
 			}
 		}

@@ -1,11 +1,15 @@
 package settings
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Rules names the version of the rules that all cores of pipelines are to follow. The version
@@ -14,7 +18,16 @@ const Rules = "rules"
 
 type rulesSetting struct {
 	Version uint32 `json:"version"`
+	// Kept is the version that the hub had before it first passed windows.Rules3, or 0. Definitions
+	// from that time name no version, and keep this one.
+	//
+	// Why not write the version into each of those definitions: that counts as applying them again,
+	// which retries suspended pipelines and creates result topics that a user has deleted.
+	Kept uint32 `json:"kept,omitempty"`
 }
+
+// implied returns the version of a stored definition that names none.
+func (r rulesSetting) implied() windows.Rules { return windows.Rules(cmp.Or(r.Kept, r.Version)) }
 
 // RulesEntry returns the setting for a version of the rules.
 func RulesEntry(version uint32) Entry {
@@ -22,17 +35,49 @@ func RulesEntry(version uint32) Entry {
 }
 
 // Rules returns the version of the rules that the hub follows.
-func (s *Settings) Rules() (uint32, error) { return parseRules(s.Get(Rules)) }
+func (s *Settings) Rules() (uint32, error) {
+	r, err := parseRules(s.Get(Rules))
+	return r.Version, err
+}
 
-func parseRules(v []byte) (uint32, error) {
+func parseRules(v []byte) (rulesSetting, error) {
 	if v == nil {
-		return 1, nil
+		return rulesSetting{Version: 1}, nil
 	}
 	var r rulesSetting
 	if err := json.Unmarshal(v, &r); err != nil || r.Version == 0 {
-		return 0, fmt.Errorf("the stored setting %s has the value %.40q, which is not a version number", Rules, v)
+		return rulesSetting{}, fmt.Errorf("the stored setting %s has the value %.40q, which is not a version number", Rules, v)
 	}
-	return r.Version, nil
+	return r, nil
+}
+
+// ParsePipeline parses a stored definition, and gives it its version of the rules.
+func (s *Settings) ParsePipeline(value []byte, d *pipeline.Definition) error {
+	if err := json.Unmarshal(value, d); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fillRules(d)
+	return nil
+}
+
+// fillRules sets the version of a stored definition that names none. s.mu must be held.
+func (s *Settings) fillRules(d *pipeline.Definition) {
+	if d != nil && d.Rules == 0 {
+		r, _ := parseRules(s.values[Rules]) // no pipeline runs while Settings.Rules returns this error
+		d.Rules = r.implied()
+	}
+}
+
+// PipelineEntry returns the setting that stores a definition. It leaves out a version before
+// windows.Rules4, so that a definition keeps the bytes that an earlier build gave it.
+func PipelineEntry(d pipeline.Definition) (Entry, error) {
+	if d.Rules < windows.Rules4 {
+		d.Rules = 0
+	}
+	v, err := json.Marshal(&d)
+	return Entry{Key: Pipeline + d.Name, Value: v}, err
 }
 
 // AdvertisedProcesses returns the names of the processes whose addresses are still valid.
@@ -48,9 +93,16 @@ func (s *Settings) AdvertisedProcesses(now time.Time) (processes []string) {
 // RaiseRules sets the version of the rules, unless the hub follows that version or a newer one.
 func (s *Settings) RaiseRules(ctx context.Context, version uint32) error {
 	return s.Transact(ctx, func(values map[string][]byte) ([]Entry, error) {
-		if now, err := parseRules(values[Rules]); err != nil || now >= version {
-			return nil, err
-		}
-		return []Entry{RulesEntry(version)}, nil
+		return RaisedRules(values[Rules], version)
 	})
+}
+
+// RaisedRules returns the entries that raise the setting [Rules] from a value, which may be nil, to a
+// version. Stored pipelines keep their versions.
+func RaisedRules(value []byte, version uint32) ([]Entry, error) {
+	now, err := parseRules(value)
+	if err != nil || now.Version >= version {
+		return nil, err
+	}
+	return []Entry{{Key: Rules, Value: fmt.Appendf(nil, `{"version":%d,"kept":%d}`, version, now.implied())}}, nil
 }

@@ -3,7 +3,6 @@ package streams
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,10 +27,13 @@ func (rn *Runner) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pi
 // StorePipelines is ApplyPipelines with a say in where the pipelines start. It refuses an edit that
 // cannot be made without a gap, where ApplyPipelines restarts the query.
 func (rn *Runner) StorePipelines(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) error {
-	defs = slices.Clone(defs)
+	defs, err := rn.withRules(defs, how)
+	if err != nil {
+		return err
+	}
 	all := make([]int, len(defs))
 	for i := range defs {
-		defs[i], all[i] = defs[i].EnsureDefaults(), i
+		all[i] = i
 		if err := rn.checkUpgrade(&defs[i]); err != nil {
 			return err
 		}
@@ -85,10 +87,12 @@ func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 	if err := rn.StorePipelines(ctx, a, how, defs...); err != nil {
 		return nil, err
 	}
-	defs = slices.Clone(defs)
+	if defs, err = rn.withRules(defs, how); err != nil {
+		return nil, err
+	}
 	var version uint64
 	for i := range defs {
-		defs[i] = withoutRows(defs[i].EnsureDefaults())
+		defs[i] = withoutRows(defs[i])
 		version = max(version, rn.Settings.Written(settings.Pipeline+defs[i].Name))
 	}
 	unconfirmed := rn.awaitSwitch(ctx, defs, max(version, rn.awaitDecisions(ctx, defs)))
@@ -127,6 +131,10 @@ func firstRefusal(list []prepared) error {
 // KeepPipelines stores pipelines in the settings without a check. A pipeline that can't run
 // is listed with the cause.
 func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pipelines.Definition) error {
+	defs, err := rn.withRules(defs, How{})
+	if err != nil {
+		return err
+	}
 	return rn.keepPipelines(ctx, a, How{lenient: true}, defs)
 }
 
@@ -140,13 +148,8 @@ func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, de
 	}
 	entries := make([]settings.Entry, len(defs))
 	overDevices := make([]bool, len(defs))
-	for i, d := range defs {
-		d = d.EnsureDefaults()
-		v, err := json.Marshal(&d)
-		if err != nil {
-			return err
-		}
-		entries[i], overDevices[i] = settings.Entry{Key: settings.Pipeline + d.Name, Value: v}, rn.reads(&d, rn.topics.DeviceLog)
+	for i := range defs {
+		overDevices[i] = rn.reads(&defs[i], rn.topics.DeviceLog)
 	}
 	done, err := rn.startTwinHistory(ctx, defs)
 	if err != nil {
@@ -163,13 +166,15 @@ func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, de
 		var starts []settings.Entry // they come first: a node that sees a pipeline must see its start
 		for i := range entries {
 			e := &entries[i]
+			if *e, err = rn.definitionEntry(&changes[i], defs[i], values); err != nil {
+				return nil, err
+			}
 			old, found := values[e.Key]
 			course, err := rn.courseEntries(&changes[i], values)
 			if err != nil {
 				return nil, err
 			}
 			starts = append(starts, course...)
-			e.Audit = nil
 			if !found {
 				e.Audit = pipelineAudit("create", defs[i].Name, a)
 			} else if !bytes.Equal(old, e.Value) || course != nil {
@@ -187,12 +192,25 @@ func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, de
 	})
 }
 
+// definitionEntry returns the setting for a definition within a transaction. It decides the version
+// of the rules again, because another node may have changed the pipeline in the meantime.
+func (rn *Runner) definitionEntry(c *change, d pipelines.Definition, values map[string][]byte) (e settings.Entry, err error) {
+	if c.how.replaces != nil && !bytes.Equal(c.how.replaces, values[settings.Pipeline+d.Name]) {
+		return e, fmt.Errorf("%w: the pipeline %q was changed at the same time; try again", device.ErrUnavailable, d.Name)
+	}
+	if d.Rules, err = rn.rulesFor(&d, c.how); err != nil {
+		return e, err
+	}
+	c.def.Rules = d.Rules
+	return settings.PipelineEntry(d)
+}
+
 // storedOverDevices reports whether a stored definition, which may be nil, reads the devices. A
 // change of such a pipeline continues at its position, so that no message falls between the old
 // query and the new one.
 func (rn *Runner) storedOverDevices(value []byte) bool {
 	var d pipelines.Definition
-	return json.Unmarshal(value, &d) == nil && rn.reads(&d, rn.topics.DeviceLog)
+	return rn.Settings.ParsePipeline(value, &d) == nil && rn.reads(&d, rn.topics.DeviceLog)
 }
 
 func pipelineAudit(action, name string, a device.Audit) *device.SettingChange {

@@ -27,6 +27,9 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if err != nil {
 		return Checked{}, err
 	}
+	if d.Rules, err = rn.rulesFor(&d, How{}); err != nil {
+		return Checked{}, err
+	}
 	noData := rn.checkReferences(&d)
 	d = withoutRows(d.EnsureDefaults())
 	if !slices.Contains(defs, d) {

@@ -2,7 +2,6 @@ package streams
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -23,9 +22,13 @@ type How struct {
 	// Restart drops the open windows of changed queries. With a start in the past, it starts a
 	// pipeline again that exists.
 	Restart bool
+	// NewRules gives a pipeline the newest SQL rules even if its query is unchanged.
+	NewRules bool
 
 	// lenient makes an edit a restart if it is not possible otherwise.
 	lenient bool
+	// replaces, unless it is nil, is the value that the pipeline's setting must still have.
+	replaces []byte
 }
 
 func (h *How) backfills() bool { return h.FromStart || !h.From.IsZero() }
@@ -67,7 +70,7 @@ func (rn *Runner) studyChanges(ctx context.Context, how How, defs []pipelines.De
 		for _, key := range []string{settings.Pipeline + d.Name, settings.PipelineCourse + d.Name} {
 			values[key] = rn.Settings.Get(key)
 		}
-		if json.Unmarshal(values[settings.Pipeline+d.Name], &stored) != nil || !rn.Settings.GraphsReady() {
+		if rn.Settings.ParsePipeline(values[settings.Pipeline+d.Name], &stored) != nil || !rn.Settings.GraphsReady() {
 			continue
 		}
 		if !how.backfills() && (stored != c.def || how.Restart) {
@@ -123,7 +126,7 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 		return nil, err
 	}
 	var stored pipelines.Definition
-	exists := json.Unmarshal(values[settings.Pipeline+name], &stored) == nil
+	exists := rn.Settings.ParsePipeline(values[settings.Pipeline+name], &stored) == nil
 	same := exists && (stored == c.def || pipelines.SameQueries(&stored, &c.def))
 	_, version := rn.Settings.Versioned("")
 	switch {
@@ -139,6 +142,9 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 	case !exists, same && !c.how.Restart:
 		return nil, nil
 	case c.how.Restart, !rn.canSwitch(c, &stored), c.how.lenient && (c.deleted != nil || len(course.Previous) >= maxPrevious):
+		if stored.Rules != c.def.Rules { // the plans may be equal, but no state may pass between the versions
+			course = settings.Course{Current: settings.Run{Number: version + 1}}
+		}
 		if !rn.restart(&course, c, same, version+1) {
 			return nil, nil
 		}
@@ -199,7 +205,7 @@ func (rn *Runner) ResumePipeline(ctx context.Context, name string, a device.Audi
 	var d pipelines.Definition
 	err := rn.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		stored := values[settings.Pipeline+name]
-		if json.Unmarshal(stored, &d) != nil {
+		if rn.Settings.ParsePipeline(stored, &d) != nil {
 			return nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
 		}
 		// Writing the definition again creates deleted result topics, and retries those that refused rows.

@@ -3,7 +3,6 @@ package streams
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"reflect"
@@ -132,7 +131,7 @@ func (rn *Runner) nextStep(ctx context.Context, name string) (*courseStep, error
 	rn.mu.Lock()
 	waiting := rn.setupErrors[name] != ""
 	rn.mu.Unlock()
-	if err != nil || waiting || json.Unmarshal(s.definition, &d) != nil {
+	if err != nil || waiting || rn.Settings.ParsePipeline(s.definition, &d) != nil {
 		return nil, err
 	}
 	var moved bool

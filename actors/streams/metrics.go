@@ -24,6 +24,7 @@ type metrics struct {
 	suspended *prometheus.GaugeVec
 	skipped   *prometheus.GaugeVec
 	cpu       *prometheus.CounterVec
+	outdated  prometheus.Gauge
 
 	now func() time.Time
 
@@ -90,11 +91,12 @@ func newMetrics(r prometheus.Registerer, now func() time.Time) *metrics {
 		suspended: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_suspended", Help: "1 if a pipeline is suspended because its output rejects rows or a user function exceeded a limit, otherwise 0."}, pipe),
 		skipped:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_skipped_records", Help: "Records that a pipeline skipped because retention deleted them while it was suspended or catching up, counted since the pipeline was created. The count survives restarts."}, pipe),
 		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Estimated processing time of a pipeline. Pipelines that share a partition split its processing time in proportion to their input records and result rows."}, pipe),
+		outdated:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "pipe_older_rules", Help: "Pipelines of the hub that keep an older version of the SQL rules, and could give other rows under the newest version."}),
 		now:       now,
 		of:        map[series]*seriesMetrics{},
 	}
 	if r != nil {
-		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.cpu)
+		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.cpu, m.outdated)
 	}
 	return m
 }

@@ -109,6 +109,9 @@ func strayText(records, topic, key string) string {
 // about its definition, what the pipeline has skipped, and its RecordRemarks.
 func (s *Status) Remarks() []string {
 	list := pipeline.Texts(s.Warnings)
+	if text := s.rulesText(); text != "" {
+		list = append(list, text)
+	}
 	if text := s.skippedText(); text != "" {
 		list = append(list, text)
 	}

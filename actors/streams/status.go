@@ -26,6 +26,7 @@ type Status struct {
 	Cause      string
 	Warnings   []pipeline.Warning // about the definition
 	Upgrade    string             // names the nodes that run an earlier build; "": there are none
+	NewerRules []string           // what the newest SQL rules would change in its rows
 	Partitions []Partition
 
 	CatchUp    CatchUp   // while the state is StateCatchingUp
@@ -117,7 +118,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		s.State, s.Cause = "waiting", err.Error()
 		return s
 	}
-	s.Warnings = t.warnings
+	s.Warnings, s.NewerRules = t.warnings, t.newerRules()
 	for _, q := range t.queries {
 		if !slices.Contains(s.Sources, q.source) {
 			s.Sources = append(s.Sources, q.source)

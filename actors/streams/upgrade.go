@@ -55,6 +55,7 @@ func newMember(d *pipelines.Definition) string {
 	known := []string{
 		"name", "query", "late", "outOfOrder", "early", "onLate", "onOutOfOrder", "onEarly", "key", "arrival",
 		"inputs", "outputs", "format", "delimiter", "header", "columns", "grace",
+		"rules", // it is not stored before all nodes are upgraded
 	}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		if !slices.Contains(known, name) {

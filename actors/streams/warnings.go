@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/fields"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
@@ -61,6 +62,7 @@ func (rn *Runner) unknownFields(ctx context.Context, d *pipelines.Definition, qu
 // dryRunWarnings returns the warnings about a definition that is tried and not applied.
 func (rn *Runner) dryRunWarnings(ctx context.Context, d pipelines.Definition) []pipeline.Warning {
 	d = d.EnsureDefaults()
+	d.Rules = rn.olderRules(&d, windows.NewestRules)
 	queries, err := pipelines.Compile(&d, true)
 	if err != nil {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -31,6 +32,14 @@ func PipelineError(e *pipeline.Error) *Error {
 func (c *Config) validateQueries() error {
 	for i := range c.Pipelines {
 		queries, err := pipelines.Compile(&c.Pipelines[i], true)
+		if err != nil {
+			// The hub may have stored the pipeline under older rules. If not, the start refuses it.
+			stored := c.Pipelines[i]
+			stored.Rules = windows.Rules3
+			if older, olderErr := pipelines.Compile(&stored, true); olderErr == nil {
+				queries, err = older, nil
+			}
+		}
 		if err == nil {
 			err = pipelines.CheckTopicNames(&c.Pipelines[i], queries)
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowstore"
@@ -69,9 +68,14 @@ func (s *Stage) makeRanked(c *sql.AnalyticCall) bool {
 			s.fail(c, "a record or an array has no order; pass one of its members instead")
 			return false
 		}
-		key = appendSortKey(key, v, sql.AnalyticOrder{Desc: c.Aggregate.Kind == windows.Max, Text: c.Aggregate.Text})
-		if v.Kind() == windows.String && !c.Aggregate.Text {
-			v = unquoted(v)
+		desc := c.Aggregate.Kind == windows.Max
+		key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: c.Aggregate.Text})
+		switch {
+		case c.Aggregate.Text:
+		case c.Aggregate.Unquotes:
+			v = windows.Unquoted(v)
+		default: // as in a window, the text decides between two spellings of one value
+			key = appendSortKey(key, windows.StringOf(v.Str()), sql.AnalyticOrder{Desc: desc, Text: true})
 		}
 	}
 	for _, o := range c.Order {
@@ -95,15 +99,6 @@ func appendSortKey(dst []byte, v windows.Value, o sql.AnalyticOrder) []byte {
 		dst[i] = ^dst[i]
 	}
 	return dst
-}
-
-// unquoted returns a text as MIN and MAX of a window return it: a number in quotes becomes the
-// number, except for a whole number beyond bigint, which would lose digits.
-func unquoted(v windows.Value) windows.Value {
-	if n, ok := windows.ParseNumber(v.Str()); ok && (n.Kind() != windows.Float || strings.ContainsAny(v.Str(), ".eE")) {
-		return n
-	}
-	return v
 }
 
 // best computes MIN, MAX and TopOne.

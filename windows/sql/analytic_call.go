@@ -141,6 +141,7 @@ func (u *compilation) analyticArguments(x *call, name string, a *AnalyticCall) (
 		a.Kind, a.Aggregate.Kind, a.SkipNulls = AnalyticTotal, kind, true
 		if count(1, 1) && (kind == windows.Min || kind == windows.Max) {
 			a.Kind, a.Aggregate.Text = AnalyticExtreme, castsToText(value)
+			a.Aggregate.Unquotes = u.unquotesExtreme(value)
 		} else if kind == windows.Sum {
 			a.Aggregate.Overflow = u.o.Overflow
 		}

@@ -87,6 +87,8 @@ type selectItem struct {
 	added bool
 	// hidden marks an item such as v * 10 AS v to the right of *, whose column v comes first.
 	hidden bool
+	// twin has the twin columns of a star's source, in the order of starTwins.wanted.
+	twin []expr
 }
 
 type sourceItem struct {

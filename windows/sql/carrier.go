@@ -41,6 +41,7 @@ type carrier struct {
 	step   *step          // that the query reads, or nil
 	byText map[string]int // places of the items
 	names  map[string]bool
+	twin   []expr // what * takes along: see starTwins
 }
 
 // carrier starts the carrier for a resolved query.
@@ -48,6 +49,7 @@ func (u *compilation) carrier(q *selectStmt, prefix string) *carrier {
 	return &carrier{
 		query:  &selectStmt{pos: q.pos, from: q.from, input: q.input, applies: q.applies, resolved: true},
 		prefix: prefix, foldCase: len(q.group) > 0, step: u.stepOf(q), byText: map[string]int{}, names: map[string]bool{},
+		twin: u.twinOfStar(q.from, u.stepOf(q)),
 	}
 }
 
@@ -203,7 +205,7 @@ func (c *carrier) liftQuery(q *selectStmt, replace replacer) *selectStmt {
 // star returns the items that * stands for, before they are lifted. If the columns of a step are
 // known, they keep their names and types, except for those that another item selects.
 func (c *carrier) star(at Pos, others []selectItem) []selectItem {
-	record := []selectItem{{pos: at, star: true, expr: &columnRef{Pos: at, own: true}}}
+	record := []selectItem{{pos: at, star: true, expr: &columnRef{Pos: at, own: true}, twin: c.twin}}
 	if c.step == nil || len(c.step.queries) > 1 {
 		return record
 	}

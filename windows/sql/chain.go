@@ -41,7 +41,7 @@ func (c *compiler) inputColumn(x *columnRef) (code, error) {
 		return varying(func(e *Env) windows.Value { return e.member(e.row[at], path[1:]) }), nil
 	}
 	if isTwin(path) {
-		return code{}, errorAt(x.Pos, "", "the rows of this step have no twin; select %s in the step that reads FROM devices", clip(pathText(path)))
+		return code{}, errNoTwin(x)
 	}
 	if len(stars) == 0 {
 		return code{}, errorAt(x.Pos, "a column that the step selects", "the step has no column %s", clip(x.path[0]))

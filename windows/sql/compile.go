@@ -59,11 +59,15 @@ func Compile(text string, o Options) ([]*Query, error) {
 	if o.PartitionKey == "" {
 		o.PartitionKey = "deviceId"
 	}
+	return newCompilation(&o).script(text)
+}
+
+// script parses and compiles a script. A compilation can do that only once.
+func (u *compilation) script(text string) ([]*Query, error) {
 	s, errs := parse(text)
 	if len(errs) > 0 {
 		return nil, (&faults{list: errs}).err()
 	}
-	u := newCompilation(&o)
 	for _, t := range s.tables {
 		u.faults.add(u.declare(t))
 	}
@@ -85,6 +89,11 @@ func Compile(text string, o Options) ([]*Query, error) {
 	}
 	if u.tooComplex != nil {
 		return nil, u.tooComplex // other faults may only follow from it
+	}
+	if t := u.starTwins; len(t.wanted) > 0 && !t.carried && u.follows(windows.Rules4, "$twin is the twin instead of NULL after a step with *") {
+		again := newCompilation(u.o)
+		again.starTwins = starTwins{wanted: t.wanted, carried: true}
+		return again.script(text)
 	}
 	if err := u.faults.err(); err != nil {
 		return nil, err

@@ -172,7 +172,9 @@ func (c *compiler) aggregate(x *call, kind windows.AggregateKind) (code, error) 
 			return code{}, err
 		}
 		a.Arg = arg
-		a.Text = (kind == windows.Min || kind == windows.Max) && castsToText(x.args[0])
+		if kind == windows.Min || kind == windows.Max {
+			a.Text, a.Unquotes = castsToText(x.args[0]), c.unquotesExtreme(x.args[0])
+		}
 	}
 	if a.Kind != windows.Sum {
 		a.Overflow = windows.OverflowNull

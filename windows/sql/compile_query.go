@@ -16,6 +16,7 @@ func (u *compilation) compile(s *selectStmt, checking bool) *Query {
 	for _, x := range c.seen {
 		u.checked[x] = true
 	}
+	c.noteLegacy(s)
 	u.faults.join(c.faults)
 	c.q.meaning = meaningOf(c.meaning)
 	return c.q

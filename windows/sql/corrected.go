@@ -59,6 +59,13 @@ func (c *compiler) corrected(x *corrected, compile func(expr) (code, error)) (co
 	if oldErr == nil && !c.differ(x) {
 		return old, nil
 	}
+	if oldErr == nil && c.legacy() {
+		// The new reading may need an aggregate that the stored windows lack.
+		if !c.checking {
+			c.follows(windows.Rules2, x.change())
+		}
+		return old, nil
+	}
 	defer func(repeats bool) { c.repeats = repeats }(c.repeats)
 	c.repeats = c.repeats && oldErr != nil
 	now, err := compile(x.now)
@@ -70,6 +77,14 @@ func (c *compiler) corrected(x *corrected, compile func(expr) (code, error)) (co
 	}
 	c.q.uses = slices.Delete(c.q.uses, before, after) // the old reading has columns that nobody meant, such as true
 	return byRules(old, now), nil
+}
+
+// change describes the new reading for [Query.NewerRules].
+func (x *corrected) change() string {
+	if l, ok := x.now.(*literal); ok && l.value.Kind() == windows.Bit {
+		return "true and false are Boolean values instead of column names"
+	}
+	return "a name that a step defines with * or with an alias can refer to another column"
 }
 
 // byRules evaluates old under Env.Legacy, and now otherwise.

@@ -26,10 +26,11 @@ type Env struct {
 	Errors []RowError
 	// Counts go up until the caller takes them.
 	Counts Counts
-	// Legacy evaluates by the rules of the builds up to f558cfa9, which gave some wrong
-	// results. Input that such a build has processed must replay to the same rows, so the caller
-	// sets Legacy until the barrier at which the corrections take effect.
+	// Legacy evaluates by windows.Rules1, the rules of the builds up to f558cfa9. It is set for a
+	// query that follows those rules, and for the replay of input that such a build has processed.
 	Legacy bool
+	// Limited applies the limits per record even under Legacy. Only such a replay runs without them.
+	Limited bool
 	// RowID, RowOrigin and RowOffset are those of the row that SetRow shows: see stage.Row.
 	RowID     uint64
 	RowOrigin int32

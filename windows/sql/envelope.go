@@ -33,6 +33,8 @@ type Envelope struct {
 	Property func(name string) (value string, ok bool)
 	// Properties yields all of them; nil: there are none.
 	Properties iter.Seq2[string, string]
+	// SentProperty is Property without the hub's message enrichments; nil: the two are the same.
+	SentProperty func(name string) (value string, ok bool)
 	// System returns a system property of the message by the name of its header in the hub's
 	// events topic, or "" if the message does not have the property. System may be nil.
 	System func(header string) string

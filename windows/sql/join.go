@@ -13,6 +13,8 @@ type Join struct {
 	Left bool
 	// Keys is the number of leading columns of each side that must be equal.
 	Keys int
+	// TimeKeys are the keys in which a string that is a time counts as that time.
+	TimeKeys []int
 	// Columns is the number of columns of each side.
 	Columns [2]int
 	// Lo and Hi bound the time of the right row minus the time of the left row, inclusively.

@@ -12,6 +12,7 @@ import (
 // Keys are not cast, with one exception. JSON has no type for times, so a column that holds a time is
 // text, while the end of a window is a datetime. If either key is known to be a time, both keys are
 // therefore compared as datetimes. In Azure Stream Analytics, TIMESTAMP BY gives its column that type.
+// For other keys, see matchesTimes.
 func (l *joinLowering) addKey(at Pos, left, right expr) {
 	keys := [2]expr{l.within(left), l.within(right)}
 	times := l.isTime(l.carriers[0], keys[0]) || l.isTime(l.carriers[1], keys[1])
@@ -96,6 +97,9 @@ func (l *joinLowering) checkKeyTypes(c *compiler) {
 	for i, at := range l.keyPos {
 		a := c.kindOf(rowColumn(at, l.carriers[0].query.items[i].alias))
 		b := c.kindOf(rowColumn(at, l.carriers[1].query.items[i].alias))
+		if slices.Contains(l.plan.TimeKeys, i) && (a == windows.String && b == windows.Datetime || a == windows.Datetime && b == windows.String) {
+			continue
+		}
 		if a != b && a != anyKind && b != anyKind && (numberKind(a) == anyKind || numberKind(b) == anyKind) {
 			l.warnings = append(l.warnings, Warning{at, "the join keys have the types " + a.String() + " and " + b.String() + ", so they are never equal; CAST one key to the type of the other"})
 		}

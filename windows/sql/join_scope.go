@@ -18,6 +18,7 @@ type joinSource struct {
 	step   *step // that a stream reads, or nil
 	// devices is set for a stream that reads the devices directly.
 	devices bool
+	twin    []expr // what source.* takes along: see starTwins
 
 	// bounds, lo and hi limit the time of a joined stream: see settleRange.
 	bounds []timeBound
@@ -77,6 +78,7 @@ func (s *joinScope) enterItem(item *sourceItem, stream bool) *joinSource {
 	if stream {
 		topic, _ := boundTo(s.o.Inputs, item.name)
 		source.step, source.devices = s.find(item.name), s.o.holdsMessages(topic)
+		source.twin = s.twinOfStar(item, source.step, source.name)
 	}
 	return s.enter(source)
 }
@@ -171,7 +173,7 @@ func (s *joinScope) everything(at Pos, taken map[string]bool) (items []selectIte
 func (s *joinSource) columns(at Pos, taken map[string]bool) (items []selectItem) {
 	unknown := func(i selectItem) bool { return i.star || taken[strings.ToLower(i.alias)] }
 	if s.step == nil || len(s.step.queries) > 1 || slices.ContainsFunc(s.step.queries[0].items, unknown) {
-		return []selectItem{{pos: at, star: true, expr: &columnRef{Pos: at, path: []string{s.name}}}}
+		return []selectItem{{pos: at, star: true, expr: &columnRef{Pos: at, path: []string{s.name}}, twin: s.twin}}
 	}
 	for _, of := range s.step.queries[0].items {
 		taken[strings.ToLower(of.alias)] = true

@@ -94,7 +94,7 @@ func (q *Query) refuseKey(e *Env) {
 // Bounded reports whether the limits apply. The builds before them had none, and what they put
 // into windows must be put there again in a replay. Queries without state have no such need.
 func (e *Env) Bounded() bool {
-	return !e.Legacy || e.query == nil || e.query.Window == nil && e.query.Input == nil
+	return !e.Legacy || e.Limited || e.query == nil || e.query.Window == nil && e.query.Input == nil
 }
 
 // ResetWork gives a new allowance of work to an environment that sees rows of its query's input.

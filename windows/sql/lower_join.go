@@ -177,6 +177,7 @@ func (l *joinLowering) lower(q *selectStmt) (*selectStmt, error) {
 	if err != nil {
 		return nil, err
 	}
+	l.plan.TimeKeys = l.timeKeys(node.operation) // the function above copies the plan later
 	lifted.input = node
 	return lifted, nil
 }

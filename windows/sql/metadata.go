@@ -43,7 +43,9 @@ func (c *compiler) metadata(x *call) (code, error) {
 	}
 	name := strings.NewReplacer("[", "", "]", "").Replace(lit.value.Str())
 	first, rest, dotted := strings.Cut(name, ".")
-	c.q.readsProperties = c.q.readsProperties || equalNames(first, "User")
+	enriched := equalNames(first, "User") &&
+		(!c.q.FromDevices || rest == "" || c.follows(windows.Rules2, "the metadata under [User] includes message enrichments"))
+	c.q.readsProperties = c.q.readsProperties || enriched
 	switch {
 	case equalNames(name, "EventId"):
 		return varying(func(e *Env) windows.Value {
@@ -51,8 +53,12 @@ func (c *compiler) metadata(x *call) (code, error) {
 		}), nil
 	case equalNames(first, "User") && rest != "":
 		return varying(func(e *Env) windows.Value {
-			if e.envelope.Property != nil {
-				if v, ok := e.envelope.Property(rest); ok {
+			property := e.envelope.Property
+			if !enriched && e.envelope.SentProperty != nil {
+				property = e.envelope.SentProperty
+			}
+			if property != nil {
+				if v, ok := property(rest); ok {
 					return windows.StringOf(v)
 				}
 			}
@@ -86,6 +92,9 @@ func (c *compiler) metadata(x *call) (code, error) {
 		b = builtinHubEnqueued
 	case equalNames(first, "IoTHub") && dotted:
 		if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
+			if !c.devices {
+				c.follows(windows.Rules2, "the metadata under IoTHub has values in the hub's events topic")
+			}
 			return varying(hubMetadata[i].value), nil
 		}
 		b = builtinAmong(rest, builtinHubDevice, builtinHubCreated)

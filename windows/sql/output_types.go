@@ -83,6 +83,9 @@ func (c *compiler) inferKind(x expr) windows.Kind {
 	case *literal:
 		return x.value.Kind()
 	case *corrected:
+		if c.legacy() {
+			return c.kindOf(x.old)
+		}
 		return c.kindOf(x.now)
 	case *castExpr:
 		return x.typ

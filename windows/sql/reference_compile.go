@@ -19,6 +19,7 @@ type tableJoin struct {
 
 	// probes are evaluated on the record, and must equal keys, which are evaluated on a row.
 	probes, keys []*Expr
+	timeKeys     bool // some of them are compared as times
 	// Without keys, the bounding box of near must meet that of the row's shape. nil: every row is tried.
 	near, shape *Expr
 	rest        *Expr // nil: the index is the whole condition
@@ -47,7 +48,7 @@ func (c *compiler) joinTable(s *selectStmt, a *applyClause) apply {
 	var rest, filter expr
 	for _, x := range conjuncts(nil, a.arg, map[expr]bool{}) {
 		if probe, key := j.sides(operandsOfEquality(x)); key != nil {
-			j.probes, j.keys = append(j.probes, c.compileExpr(probe)), append(j.keys, c.compileExpr(key))
+			c.addTableKey(j, probe, key)
 			continue
 		}
 		if near, shape := j.sides(operandsOfRelation(x)); shape != nil && j.near == nil {
@@ -103,6 +104,9 @@ func (c *compiler) tableSteps(j *tableJoin, steps []*selectStmt) {
 			a.describe(i, func(parts ...any) { writeParts(&plan, parts...) })
 			if a.table != nil {
 				j.reads = append(j.reads, a.table.references()...)
+			}
+			if a.table != nil && a.table.timeKeys { // a run under older rules must not share the step's rows
+				writeParts(&plan, "keys as times")
 			}
 		}
 		writeParts(&plan, "where ", sub.q.Where, " select ", record)

@@ -13,6 +13,7 @@ type tableKey struct {
 	column string
 	probe  string       // the text of the other side
 	kind   windows.Kind // of the other side, or anyKind
+	times  bool         // a string can match a datetime
 }
 
 // tableKeys returns what KeyWarnings needs to know about the ON condition of a join.
@@ -22,7 +23,7 @@ func (c *compiler) tableKeys(j *tableJoin, on expr) (keys []tableKey) {
 	}
 	for _, x := range conjuncts(nil, on, map[expr]bool{}) {
 		if probe, key := j.sides(operandsOfEquality(x)); len(columnPath(key)) == 1 {
-			keys = append(keys, tableKey{key.position(), columnPath(key)[0], c.text(probe), c.kindOf(probe)})
+			keys = append(keys, tableKey{key.position(), columnPath(key)[0], c.text(probe), c.kindOf(probe), c.matchesTimes(probe, key)})
 		}
 	}
 	return keys
@@ -64,7 +65,8 @@ func (k *tableKey) mismatch(reference string, t *Table) string {
 		}
 	}
 	joins := func(kind windows.Kind) bool {
-		return kind == k.kind || numberKind(kind) != anyKind && numberKind(k.kind) != anyKind
+		return kind == k.kind || numberKind(kind) != anyKind && numberKind(k.kind) != anyKind ||
+			k.times && kind == windows.String && k.kind == windows.Datetime
 	}
 	switch {
 	case !found:

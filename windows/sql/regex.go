@@ -236,7 +236,7 @@ func (c *compiler) warnOfMatch(x, with expr) {
 	if with, ok := with.(*corrected); ok {
 		one, isLiteral = with.now.(*literal)
 	}
-	if !isCall || !isLiteral || !equalNames(f.name, "REGEXMATCH") {
+	if !isCall || !isLiteral || !equalNames(f.name, "REGEXMATCH") || c.legacy() {
 		return
 	}
 	first := windows.BigintOf(1)

@@ -155,7 +155,7 @@ func rewriteClauses(s *selectStmt, whole func(expr) (expr, bool), column, having
 	}
 	c.items = nil
 	for _, item := range s.items {
-		item.expr = sub(item.expr, column)
+		item.expr, item.twin = sub(item.expr, column), list(item.twin)
 		c.items = append(c.items, item)
 	}
 	c.where = sub(s.where, column)

@@ -59,7 +59,10 @@ func (q *Query) Keep(env *Env) bool {
 }
 
 // NewEnv makes an environment for results of windows only.
-func (q *Query) NewEnv() *Env { return &Env{query: q, applied: make([]windows.Value, len(q.applies))} }
+func (q *Query) NewEnv() *Env {
+	legacy := q.Rules == windows.Rules1
+	return &Env{query: q, applied: make([]windows.Value, len(q.applies)), Legacy: legacy, Limited: legacy}
+}
 
 // AppendRow appends the output row for the record or result in env as a JSON
 // object, its members in the order of SELECT. A row with env.Errors after the

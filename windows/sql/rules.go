@@ -19,3 +19,54 @@ func (u *compilation) follows(version windows.Rules, change string) bool {
 	}
 	return false
 }
+
+// legacy reports whether the script is compiled by the first version of the rules.
+func (u *compilation) legacy() bool { return u.o.Rules == windows.Rules1 }
+
+// unquotesExtreme returns [windows.Aggregate.Unquotes] for MIN or MAX of an argument.
+func (u *compilation) unquotesExtreme(arg expr) bool {
+	switch {
+	case castsToText(arg) || !mayBeText(arg):
+		return u.o.Rules.OrNewest() < windows.Rules4
+	case u.legacy():
+		return !u.follows(windows.Rules2, "MIN and MAX order timestamps that are strings by time")
+	}
+	return !u.follows(windows.Rules4, `MIN and MAX return a string such as "1.10" unchanged instead of as a number`)
+}
+
+// mayBeText reports whether an expression can be a string, judging by its outermost operation.
+func mayBeText(x expr) bool {
+	switch x := x.(type) {
+	case *literal:
+		return x.value.Kind() == windows.String
+	case *castExpr:
+		return x.typ == windows.String
+	case *binaryExpr:
+		return x.op == "+" && !isNumberLiteral(x.x) && !isNumberLiteral(x.y)
+	case *unaryExpr:
+		return false
+	case *call:
+		if kind, ok := aggregateOf(x.name); ok {
+			return kind == windows.Min || kind == windows.Max
+		}
+		if f := functionOf(x.name); f != nil && f.numeric {
+			return false
+		}
+		kind := (&compiler{}).kindOfCall(&call{name: x.name}) // without arguments, only the name counts
+		return kind == anyKind || kind == windows.String
+	}
+	return !isCondition(x)
+}
+
+func isNumberLiteral(x expr) bool {
+	l, ok := x.(*literal)
+	return ok && isNumber(&l.value)
+}
+
+// mayBeTimeText reports whether an expression can be a string that is compared as a time.
+func mayBeTimeText(x expr) bool {
+	if l, ok := x.(*literal); ok {
+		return mayBeTime(l.value.Str())
+	}
+	return mayBeText(x) && !castsToText(x)
+}

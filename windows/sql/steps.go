@@ -46,12 +46,14 @@ type steps struct {
 	tables map[int]string
 	// stepColumns are the expressions with operands that steps select, with names such as step.column.
 	stepColumns map[expr]string
+	starTwins   starTwins
 }
 
 type step struct {
 	name    string
 	table   bool // of CREATE TABLE: the source of that name with its types
 	queries []*selectStmt
+	twins   *starTwins // of the script
 }
 
 // columns are the names that a step selects, for error messages.
@@ -108,7 +110,7 @@ func (u *compilation) define(c *cte) error {
 
 // add makes a step known to the queries after it.
 func (ss *steps) add(st *step) {
-	ss.byName[strings.ToLower(st.name)] = st
+	ss.byName[strings.ToLower(st.name)], st.twins = st, &ss.starTwins
 	for _, q := range st.queries {
 		for _, item := range q.items {
 			for _, x := range [...]expr{item.expr, released(item.expr)} {

@@ -57,6 +57,9 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	check := func(x *columnRef) (expr, error) {
 		if x.apply == 0 && x.own && len(x.path) > 0 {
+			if isTwin(x.path) && slices.ContainsFunc(inner.items, func(i selectItem) bool { return i.star }) {
+				return x, nil // compiler.inputColumn refuses it with its whole path
+			}
 			_, err := inner.column(&columnRef{Pos: x.Pos, path: x.path[:1], own: true}, st)
 			if err != nil && x.namesSource {
 				return &columnRef{Pos: x.Pos, own: true}, nil
@@ -126,6 +129,11 @@ func (s *selectStmt) column(x *columnRef, st *step) (expr, error) {
 			added = item
 		case named == nil || item.alias == name:
 			named = item
+		}
+	}
+	if isTwin(x.path) && len(stars) > 0 && !slices.Contains(stars, expr(x)) {
+		if y, err := st.twins.column(s, x); y != nil || err != nil {
+			return y, err
 		}
 	}
 	switch {

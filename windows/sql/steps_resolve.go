@@ -105,7 +105,7 @@ func (u *compilation) markHidden(q *selectStmt) {
 			item.hidden = item.hidden || named && equalNames(x.path[len(x.path)-1], item.alias) && expr(x) != item.expr
 			return x, nil
 		})
-		if item.hidden {
+		if item.hidden && !u.legacy() {
 			u.warnings = append(u.warnings, Warning{item.pos, "the column " + clip(item.alias) + " of * comes first and hides this expression; to replace that column, write the expression before *"})
 		}
 	}

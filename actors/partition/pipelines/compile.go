@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -93,6 +94,9 @@ func windowPlans(d *Definition, singlePartition bool) (map[[32]byte]int, error) 
 // meaningOf returns the meaning of a query, with that of all other parts of its union.
 func meaningOf(q *sql.Query) string {
 	meaning := q.Meaning()
+	if q.Rules >= windows.Rules4 { // a running query could pass from one earlier version to the next
+		meaning += fmt.Sprintf(" rules %d", q.Rules)
+	}
 	for _, part := range q.Union {
 		meaning += part.Meaning()
 	}

@@ -48,7 +48,7 @@ func (p *pipeline) sendRow(row *stage.Row) {
 	}
 	key := row.RecordKey
 	if x.keys >= 0 {
-		x.key = windows.AppendTuple(x.key[:0], row.Values[:x.keys]...)
+		x.key = p.segment.to.nodes[0].AppendOperatorKey(x.key[:0], row.Values[:x.keys])
 		key = x.key
 	}
 	if x.batches == nil {

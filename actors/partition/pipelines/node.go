@@ -149,7 +149,7 @@ func (n *node) take(side int, row *stage.Row) error {
 	case q.Inputs != nil && n.stage == nil:
 		return n.Row(row)
 	case q.Inputs != nil:
-		n.key = windows.AppendTuple(n.key[:0], row.Values[:q.KeyColumns]...)
+		n.key = q.AppendOperatorKey(n.key[:0], row.Values[:q.KeyColumns])
 		n.in = *row
 		n.in.Key = n.key
 		n.pipeline.handed++

@@ -15,7 +15,7 @@ import (
 //
 //  1. When all nodes of the hub know a version, one of them writes it into the settings.
 //  2. The host of each core commits, saves the state and calls [Core.Adopt], which journals
-//     the barrier. Pipelines keep their ids and open windows: one plan serves all versions.
+//     the barrier. Pipelines keep their ids and open windows, and the meaning of their queries.
 //  3. Every later checkpoint lists the core's barriers. A replay starts with the rules of its
 //     first offset and meets the later barriers in the journal.
 //
@@ -39,6 +39,15 @@ func (c *Core) Rules() partition.Rules { return c.rules }
 
 // legacy reports whether the core still has to behave as f558cfa9 did.
 func (c *Core) legacy() bool { return c.rules < partition.Rules2 }
+
+// legacy reports whether the pipeline's query has the meaning that f558cfa9 gave it.
+//
+// A pipeline with version 2 or 3 may date from f558cfa9, and have changed its meaning at the core's
+// first barrier, so its replay follows the core. A pipeline with a later version never had another
+// meaning, not even when it starts in the past and reads records from before that barrier.
+func (p *pipeline) legacy() bool {
+	return p.def.Rules == partition.Rules1 || p.def.Rules < partition.Rules4 && p.core.legacy()
+}
 
 // Barriers returns the barriers that the core has passed, the oldest first. The caller must not
 // change them.
@@ -111,11 +120,12 @@ func known(rules partition.Rules) error {
 
 // applyRules makes every environment and operator of the core follow the rules in force.
 func (c *Core) applyRules() {
-	legacy := c.legacy()
 	c.decoder.Uncompressed = c.rules < partition.Rules3
 	for i, p := range c.pipes {
-		c.scanner.Env(i).Legacy = legacy // p.env is another's while the pipeline shares its input
-		p.eachEnv(func(e *sql.Env) { e.Legacy = legacy })
+		legacy := p.legacy()
+		follow := func(e *sql.Env) { e.Legacy, e.Limited = legacy, !c.legacy() }
+		follow(c.scanner.Env(i)) // p.env is another's while the pipeline shares its input
+		p.eachEnv(follow)
 		for _, op := range p.operators {
 			op.SetLegacy(legacy)
 		}

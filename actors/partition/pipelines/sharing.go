@@ -39,6 +39,7 @@ type likeness struct {
 	time    string // TIMESTAMP BY
 	stamped bool
 	hides   bool // the payload's deviceId
+	legacy  bool
 	clocks  windows.Clocks
 }
 
@@ -47,7 +48,7 @@ func (p *pipeline) likeness(offset int64) (likeness, bool) {
 	if !p.reads(offset) || p.accepts || len(p.query.Over) > 0 || p.graph || p.calls != nil {
 		return likeness{}, false
 	}
-	return likeness{p.format, p.policy(), p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.timeline.Clocks()}, true
+	return likeness{p.format, p.policy(), p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.legacy(), p.timeline.Clocks()}, true
 }
 
 // share has the pipelines share that can, from the record at an offset on.

@@ -80,7 +80,7 @@ func (p *pipeline) windowOptions(q *sql.Query, prefix []byte) windows.Options {
 		PerKey:     len(q.Over) > 0 && !p.core.o.Merges,
 		AcceptLate: late,
 		Grace:      grace,
-		Legacy:     p.core.legacy(),
+		Legacy:     p.legacy(),
 		Reorder:    q.Reorder(),
 		Prefix:     prefix,
 		Scratch:    p.core.o.Scratch,

@@ -110,7 +110,7 @@ func (c *Core) findSender(r *partition.Record) error {
 	}
 	e.Twin = t.sender.Columns
 	if t.table.Enriched() && r.Offset >= c.EnrichedFrom() {
-		e.Property, e.Properties = t.property, t.properties
+		e.SentProperty, e.Property, e.Properties = c.property, t.property, t.properties
 	}
 	return nil
 }

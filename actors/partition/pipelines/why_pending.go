@@ -92,7 +92,7 @@ func tuplesOf(q *sql.Query, key string) (tuples [][]byte) {
 			values = all
 		}
 		if len(values) == count {
-			tuples = append(tuples, windows.AppendTuple(nil, values...))
+			tuples = append(tuples, q.AppendOperatorKey(nil, values))
 		}
 	}
 	return tuples

@@ -1,0 +1,109 @@
+package streams
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+)
+
+// Each pipeline has its own version of the SQL rules, so that an upgrade never changes its rows.
+//
+// # Invariants
+//
+//   - A new or changed query gets the hub's version, which all nodes know. During a rolling upgrade,
+//     that is still the previous version.
+//   - Any other apply keeps the pipeline's version, unless the user asks for the new rules.
+//   - A run never changes its version. Another version is an edit (see handover.go), so the open
+//     windows are recomputed, and no row mixes two meanings.
+
+// rulesFor returns the version of the rules that a definition gets if it is applied now.
+func (rn *Runner) rulesFor(d *pipelines.Definition, how How) (windows.Rules, error) {
+	version, err := rn.Settings.Rules()
+	ofHub := windows.Rules(version)
+	switch {
+	case err != nil:
+		return 0, err
+	case how.NewRules && ofHub < windows.NewestRules:
+		return 0, upgradeError(d.Name, "the new SQL rules")
+	case how.NewRules:
+		return ofHub, nil
+	}
+	if kept := rn.olderRules(d, ofHub); kept != 0 {
+		return kept, nil
+	}
+	return ofHub, nil
+}
+
+// olderRules returns the version of the stored pipeline that has a definition's name and query, if
+// that version is older than another. It returns 0 otherwise. Spacing and comments do not count, because
+// files, flags and the console give one query with different line breaks.
+func (rn *Runner) olderRules(d *pipelines.Definition, than windows.Rules) windows.Rules {
+	var stored pipelines.Definition
+	if rn.Settings.ParsePipeline(rn.Settings.Get(settings.Pipeline+d.Name), &stored) != nil || stored.Rules >= than {
+		return 0
+	}
+	reworded := stored
+	if reworded.Query = d.Query; reworded == stored || pipelines.SameQueries(&stored, &reworded) {
+		return stored.Rules
+	}
+	return 0
+}
+
+// withRules returns the definitions with their defaults, and with the versions that they get if they
+// are applied now.
+func (rn *Runner) withRules(defs []pipelines.Definition, how How) (list []pipelines.Definition, err error) {
+	for _, d := range defs {
+		if d.Rules, err = rn.rulesFor(&d, how); err != nil {
+			return nil, err
+		}
+		list = append(list, d.EnsureDefaults())
+	}
+	return list, nil
+}
+
+// UpgradePipeline applies the stored definition of a pipeline with the newest rules. restart drops
+// the open windows instead of recomputing them. It does nothing to a pipeline that has these rules.
+func (rn *Runner) UpgradePipeline(ctx context.Context, name string, restart bool, a device.Audit) ([]Applied, error) {
+	var d pipelines.Definition
+	value := rn.Settings.Get(settings.Pipeline + name)
+	if rn.Settings.ParsePipeline(value, &d) != nil {
+		return nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
+	}
+	if d.Rules >= windows.NewestRules {
+		return []Applied{{Status: rn.pipelineStatus(ctx, d, reports{})}}, nil
+	}
+	return rn.ApplyAs(ctx, a, How{NewRules: true, Restart: restart, replaces: value}, d)
+}
+
+// newerRules lists what the newest rules would change in the rows of the pipeline.
+func (t *pipelineTopics) newerRules() []string {
+	if len(t.plans[0]) == 0 {
+		return nil
+	}
+	return t.plans[0][0].NewerRules
+}
+
+// countOutdated returns how many pipelines could give other rows under the newest rules. Of the runs
+// of one pipeline, the last counts.
+func countOutdated(runs []pipelines.Definition, list []prepared) (n int) {
+	for i := range runs {
+		if last := i+1 == len(runs) || runs[i+1].Name != runs[i].Name; last && len(list[i].newerRules()) > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// rulesText says what the newest rules would change, or is "" if they would change nothing.
+func (s *Status) rulesText() string {
+	if len(s.NewerRules) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(`the pipeline keeps version %d of the SQL rules, and the newer rules can give other rows (%s); to switch, apply it with --new-rules or run "gemello pipeline upgrade %s"`,
+		s.Definition.Rules, strings.Join(s.NewerRules, "; "), s.Definition.Name)
+}
