@@ -15,6 +15,8 @@ type Outlook struct {
 	Live       []Reach            // processes that are members or are heard through the log
 	Expected   []settings.Process // the roster
 	Partitions []PartitionOutlook // by number
+
+	failureTimeout time.Duration
 }
 
 // PartitionOutlook says whether requests of this process get to a partition's owner.
@@ -42,6 +44,7 @@ func (n *Node) Outlook() Outlook {
 		return out
 	}
 	out.LogSilent, out.Live, out.Expected = n.LogSilent(), n.Reach(), n.settings.Expected()
+	out.failureTimeout = n.peers.FailureTimeout()
 	out.Partitions = make([]PartitionOutlook, n.options.Partitions)
 	for p := range n.options.Partitions {
 		owner, _ := n.owners.ownerNow(p)
@@ -67,7 +70,7 @@ func (o *Outlook) trouble(owner string, linked bool, quiet time.Duration) string
 		return PartitionUnreachable
 	case o.Live[at].NoLog:
 		return PartitionNoLog
-	case quiet > stalledAfter && !o.LogSilent && o.Live[at].Node != o.Self: // cores of this node report their own state
+	case quiet > max(stalledAfter, o.failureTimeout) && !o.LogSilent && o.Live[at].Node != o.Self: // cores of this node report their own state
 		return PartitionStalled
 	}
 	return ""

@@ -17,8 +17,9 @@ func (o *owners) step() {
 	if o.stopping {
 		return
 	}
-	now := o.since()
+	now, timeout := o.since(), o.peers.FailureTimeout()
 	o.mu.Lock()
+	o.table.SetFailureTimeout(timeout)
 	due := o.table.Steps(now, o.warm)
 	copies := make([]bool, o.node.options.Partitions)
 	for p := range copies {

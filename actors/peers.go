@@ -20,6 +20,7 @@ import (
 type Peers interface {
 	View() peers.View
 	Linked() []string
+	FailureTimeout() time.Duration
 	Subscribe(func(peers.View)) (cancel func())
 	Update(func(*peers.Member)) error
 	Request(ctx context.Context, process string, m peers.Message) ([]byte, error)

@@ -2,6 +2,7 @@ package hub
 
 import (
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/cluster"
@@ -29,6 +30,7 @@ func joinHub(cfg *config.Config, env *Env, registry prometheus.Registerer) func(
 			Hub: n.Hub, Self: n.Self, Listen: cfg.Cluster.Listen, Advertise: cfg.Cluster.Advertise, Key: env.HubKey,
 			Known:  func() []string { return slices.Concat(cfg.Cluster.Join, n.Known()) },
 			Handle: n.Handle, Link: n.Link, Now: env.Clock.Now, Logger: env.Logger, Registerer: registry,
+			FailureTimeout: time.Duration(cfg.Cluster.FailureTimeout),
 		}
 		if env.Net != nil {
 			o.Dial, o.MayPacket = env.Net.DialContext, env.Net.MayPacket

@@ -34,7 +34,7 @@ const (
 //   - A process decides only for itself. Nobody takes a partition because its owner has lost:
 //     the owner releases it. So a wrong or late decision costs time, and nothing else.
 //   - A process that dies makes nobody step aside: its last report is stale after gap, which
-//     is shorter than cutFor.
+//     is shorter than cutFor. A longer failure timeout extends both by the same amount.
 //
 // Why not a majority by gossip: two nodes would have none, nor would the last survivor of three,
 // and with one broken link among three nodes every node sees a majority.
@@ -69,7 +69,7 @@ func (t *Table) judge(now time.Duration) {
 		c.winners, c.since = winners, now
 	}
 	if !slices.Contains(winners, t.self.Process) {
-		if now-c.since >= cutFor {
+		if now-c.since >= cutFor+t.slack {
 			t.stepAside(Aside{Unreached: t.unreached(winners)}, now)
 		}
 		return
@@ -92,7 +92,7 @@ func (t *Table) judgeLog(now time.Duration) {
 	if alone && !c.alone {
 		c.aloneSince = now
 	}
-	if c.alone = alone; alone && now-c.aloneSince >= cutFor {
+	if c.alone = alone; alone && now-c.aloneSince >= cutFor+t.slack {
 		t.stepAside(Aside{NoLog: true}, now)
 	}
 }

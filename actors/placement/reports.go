@@ -89,7 +89,7 @@ func (t *Table) Reported(r Report, now time.Duration) {
 		switch {
 		case now-h.at > time.Hour && t.member(process) == nil:
 			delete(t.reports, process)
-		case !h.stale && now-max(h.at, t.echoes) > gap:
+		case !h.stale && now-max(h.at, t.echoes) > gap+t.slack:
 			h.stale = true
 			if t.member(process) != nil {
 				t.membersChanged(now)

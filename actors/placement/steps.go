@@ -73,7 +73,7 @@ func (t *Table) free(at *part, now time.Duration) (since time.Duration, ok bool)
 			since = max(since, min(report.at+gap, lastCommit+Standstill))
 		}
 	default:
-		since = lastCommit + Standstill
+		since = lastCommit + Standstill + t.slack
 	}
 	return since, now >= since && now-t.answered <= gap
 }

@@ -104,6 +104,7 @@ type Table struct {
 	answered time.Duration            // when it last did
 	reports  map[string]*heard        // by process
 	echoes   time.Duration            // since when this process has read its own reports without a gap
+	slack    time.Duration            // see SetFailureTimeout
 	cut      cut
 	arranged bool // home and heirs of the parts are up to date
 	parts    []part
@@ -146,6 +147,12 @@ func NewTable(self Member, partitions int32, standbys int, now time.Duration) *T
 	}
 	return t
 }
+
+// SetFailureTimeout sets how long a live process may be silent. The amount by which the timeout
+// exceeds gap is added to every wait that judges a live process: for its reports, its commits, its
+// access to the log, and a cut. The waits for a process that has left the members stay the same, so
+// stalls do not delay the failover after a crash.
+func (t *Table) SetFailureTimeout(timeout time.Duration) { t.slack = max(0, timeout-gap) }
 
 // Answered says that the log has answered this process.
 func (t *Table) Answered(now time.Duration) {
@@ -259,7 +266,7 @@ func (t *Table) Namesakes() []string {
 func (t *Table) Live(process string) bool { return t.member(process) != nil }
 
 // Works reports whether the log has answered lately.
-func (t *Table) Works(now time.Duration) bool { return now-t.answered <= gap }
+func (t *Table) Works(now time.Duration) bool { return now-t.answered <= gap+t.slack }
 
 // Silent reports whether it is time to ask the log for an answer.
 func (t *Table) Silent(now time.Duration) bool { return now-t.answered > gap/4 }

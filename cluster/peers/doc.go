@@ -13,8 +13,9 @@
 //
 // Guarantees:
 //
-//   - A member that shuts down leaves the view immediately, and a member that dies leaves it
-//     after 1 to 2 seconds. Members find each other again within seconds after the network
+//   - A member that shuts down leaves the view immediately, and a member whose process dies leaves
+//     it after 1 to 2 seconds. A member that only falls silent stays for the failure timeout, which
+//     grows while processes stall. Members find each other again within seconds after the network
 //     recovers.
 //   - Messages from one process are handled in order, one at a time, and at most once. Link
 //     events are ordered with the messages: up, then messages, then down.
@@ -22,7 +23,7 @@
 //     ErrBusy or ErrUnreachable, the message was not handled. After ErrBroken, the outcome is
 //     unknown.
 //   - No call blocks on a slow, frozen or dead member. A message that does not fit in the queue
-//     is rejected with ErrBusy, and a link that is silent for 3 seconds is treated as broken.
+//     is rejected with ErrBusy, and a link that is silent for the failure timeout breaks.
 //   - Queues, buffers and connections are bounded. Connections from strangers are also bounded,
 //     and are dropped and counted.
 //   - Both ports accept only peers that have the hub key. The keys in use are derived from the

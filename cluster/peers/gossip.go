@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,9 +28,11 @@ const (
 //
 // memberlist probes one member after the other each 200 ms, asks others to probe
 // one that doesn't answer, and calls it dead when it has not objected for a second.
-// The dead it forgets: two processes that were cut off from each other for longer
-// never meet again by themselves. So this one joins, again and again, the members
-// it lost and the addresses that Options.Known gives.
+// Such a member stays in the view while its link is up (see detector).
+//
+// memberlist forgets the dead: two processes that were cut off from each other
+// for longer never meet again by themselves. So this process keeps joining the members
+// that it lost and the addresses that Options.Known gives.
 //
 // memberlist calls the methods of memberEvents with its own lock held; they only
 // note what they hear.
@@ -39,6 +42,7 @@ type gossip struct {
 	transport *transport
 	list      *memberlist.Memberlist
 	linksPort int
+	linked    func() []string // Peers.Linked
 
 	mu   sync.Mutex // guards the following
 	self Member
@@ -47,8 +51,8 @@ type gossip struct {
 	updating sync.Mutex // memberlist can't take two updates at a time
 }
 
-func startGossip(o *Options, v *views, t *transport, linksPort int) (*gossip, error) {
-	g := &gossip{opts: o, views: v, transport: t, linksPort: linksPort, self: o.Self, lost: map[string]time.Time{}}
+func startGossip(o *Options, v *views, t *transport, linksPort int, linked func() []string) (*gossip, error) {
+	g := &gossip{opts: o, views: v, transport: t, linksPort: linksPort, linked: linked, self: o.Self, lost: map[string]time.Time{}}
 	c := memberlist.DefaultLANConfig()
 	c.Name = o.Self.Process
 	c.Transport = t
@@ -115,7 +119,9 @@ func (g *gossip) joinMissing(ctx context.Context) {
 func (g *gossip) joinRound(ctx context.Context, known bool) {
 	there := map[string]bool{g.transport.address.String(): true}
 	for _, m := range g.views.current().Members {
-		there[m.Gossip] = true
+		if !g.views.suspected(m.Process) {
+			there[m.Gossip] = true
+		}
 	}
 	var addresses []string
 	add := func(address string) {
@@ -213,9 +219,13 @@ func (e memberEvents) NotifyUpdate(n *memberlist.Node) {
 	}
 }
 
-// NotifyLeave is called when a member has left or died.
+// NotifyLeave is called when a member has left, or has not answered for a second.
 func (e memberEvents) NotifyLeave(n *memberlist.Node) {
-	e.views.remove(n.Name)
+	// In this order, a link that breaks at the same time is not missed.
+	e.views.suspect(n.Name)
+	if !slices.Contains(e.linked(), n.Name) {
+		e.views.removeSuspect(n.Name)
+	}
 	if n.Name == e.opts.Self.Process {
 		return
 	}

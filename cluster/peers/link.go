@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	// beatEvery is the time between signs of life, silentBeats how many of them may
-	// be missing before a link is broken, and openBeats how many a stream may take to
-	// become part of one.
-	beatEvery   = 500 * time.Millisecond
-	silentBeats = 6
-	openBeats   = 8
+	// beatEvery is the time between signs of life.
+	beatEvery = 500 * time.Millisecond
+	// openBeats is how many beats beyond the failure timeout a stream may take to become part of a link.
+	openBeats = 2
 	// Pauses between attempts to connect.
 	firstPause = 20 * time.Millisecond
 	maxPause   = 500 * time.Millisecond
 	// warnAfter is how many attempts in a row fail before the log says so.
 	warnAfter = 15
 )
+
+var errSilent = errors.New("the other node has stopped sending; it is overloaded, frozen or unreachable; if it is only slow, raise cluster.failure_timeout")
 
 // link is the way to one other process: two streams, one each way, which either side
 // opens to the other.
@@ -108,19 +108,27 @@ func (l *link) open() {
 func (l *link) tick() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	now := time.Now()
+	limit := int((l.p.detector.timeout(now) + beatEvery - 1) / beatEvery)
 	if l.out != nil {
 		l.out.ticks++
-		if l.session == nil && l.out.ticks > openBeats {
+		if l.session == nil && l.out.ticks > limit+openBeats {
 			l.breakLocked(errors.New("the other node is not responding"))
 		}
 	}
 	if l.in != nil {
 		l.silent++
 		if heard := l.in.heard(); heard != l.heard {
+			// One beat can be missed just because the two processes tick at almost the same time.
+			if missed := l.silent - 1; missed > 1 {
+				l.p.detector.stalled(time.Duration(missed)*beatEvery, now)
+			}
+			l.p.views.heard(l.process, limit)
 			l.heard, l.silent = heard, 0
 		}
-		if l.silent > silentBeats {
-			l.breakLocked(errors.New("the connection timed out, because the other node has stopped sending"))
+		if l.silent > limit {
+			l.p.detector.timedOut(l.process, now.Add(-time.Duration(l.silent)*beatEvery))
+			l.breakLocked(errSilent)
 			if l.in != nil {
 				l.in.cut()
 				l.in = nil
@@ -216,13 +224,16 @@ func (l *link) breakLocked(why error) {
 	s.failLocked()
 	l.p.metrics.links.Dec()
 	l.p.metrics.breaks.Inc()
-	l.p.opts.Logger.Log(l.p.ctx, l.level(), "lost the connection to another node", "process", l.process, "err", why)
+	l.p.opts.Logger.Log(l.p.ctx, l.level(why), "lost the connection to another node", "process", l.process, "err", why)
 	l.p.pipe.post(linkBroke(l.process))
+	l.p.views.removeSuspect(l.process)
 }
 
 // level keeps what is meant to happen out of the log.
-func (l *link) level() slog.Level {
-	if l.closed || l.p.leaving.Load() {
+func (l *link) level(why error) slog.Level {
+	// A process that shuts down leaves the gossip first, and then closes its connections.
+	left := l.p.views.suspected(l.process) && !errors.Is(why, errSilent)
+	if left || l.closed || l.p.leaving.Load() {
 		return slog.LevelDebug
 	}
 	return slog.LevelWarn
@@ -261,6 +272,7 @@ func (l *link) hear(in *inbound, e *envelope) (s *session, begun bool) {
 	if l.session == nil {
 		l.session, l.failures, begun = newSession(l), 0, true
 		l.p.metrics.links.Inc()
+		l.p.detector.linked(l.process, time.Now())
 	}
 	l.session.creditLocked(e.takenMessages, e.takenBytes)
 	return l.session, begun

@@ -5,6 +5,7 @@ import "github.com/prometheus/client_golang/prometheus"
 type metrics struct {
 	processes prometheus.Gauge
 	links     prometheus.Gauge
+	timeout   prometheus.Gauge
 	breaks    prometheus.Counter
 	messages  *prometheus.CounterVec
 	bytes     *prometheus.CounterVec
@@ -24,6 +25,8 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "gemello_cluster_processes", Help: "Nodes that this node considers alive, including itself. This is the same number as gemello_cluster_members, but only nodes in a cluster export it."}),
 		links: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "gemello_cluster_links", Help: "Open connections to other nodes."}),
+		timeout: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "gemello_cluster_failure_timeout_seconds", Help: "How long another node may currently be silent before this node treats it as failed. A value above cluster.failure_timeout means that nodes have stalled recently."}),
 		breaks: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "gemello_cluster_link_breaks_total", Help: "Connections to other nodes that broke or were closed."}),
 		messages: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -56,7 +59,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 }
 
 func (m *metrics) all() []prometheus.Collector {
-	return []prometheus.Collector{m.processes, m.links, m.breaks, m.messages, m.bytes, m.busy, m.strangers}
+	return []prometheus.Collector{m.processes, m.links, m.timeout, m.breaks, m.messages, m.bytes, m.busy, m.strangers}
 }
 
 // unregister makes room for another attempt to start.

@@ -42,6 +42,10 @@ type Options struct {
 	// Link is told when a link was made or broke, in order with Handle; nil is allowed.
 	Link func(process string, up bool)
 
+	// FailureTimeout is how long a member may be silent while no process has stalled. Zero means
+	// DefaultFailureTimeout.
+	FailureTimeout time.Duration
+
 	// Now is read once, at the start, to find the keys in use; nil means time.Now.
 	Now func() time.Time
 
@@ -79,6 +83,9 @@ func (o Options) withDefaults() (Options, error) {
 		} else if host == "" || port == 0 {
 			say("advertised address %q: specify a host and port that other nodes can reach", o.Advertise)
 		}
+	}
+	if o.FailureTimeout <= 0 {
+		o.FailureTimeout = DefaultFailureTimeout
 	}
 	if o.Known == nil {
 		o.Known = func() []string { return nil }

@@ -22,13 +22,14 @@ type Message struct {
 // Peers are the other processes of the hub, and this one's place among them. Its
 // methods may be called from any goroutine; Stop not from callbacks.
 type Peers struct {
-	opts    Options
-	metrics *metrics
-	views   *views
-	pipe    *pipe
-	gossip  *gossip
-	epochs  atomic.Uint64
-	leaving atomic.Bool
+	opts     Options
+	metrics  *metrics
+	views    *views
+	pipe     *pipe
+	gossip   *gossip
+	detector detector
+	epochs   atomic.Uint64
+	leaving  atomic.Bool
 
 	ctx    context.Context // ends when Stop begins to close links
 	cancel context.CancelFunc
@@ -56,6 +57,7 @@ func Start(o Options) (*Peers, error) {
 		return nil, fmt.Errorf("cluster: cannot register metrics: %w", err)
 	}
 	p := &Peers{opts: o, metrics: m, views: newViews(), links: map[string]*link{}, streams: map[string]*inbound{}}
+	p.detector.base = o.FailureTimeout
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if err := p.start(); err != nil {
 		p.cancel()
@@ -90,7 +92,7 @@ func (p *Peers) start() error {
 	if p.opts.Advertise != "" {
 		port = t.address.Port + 1
 	}
-	p.gossip, err = startGossip(&p.opts, p.views, t, port)
+	p.gossip, err = startGossip(&p.opts, p.views, t, port, p.Linked)
 	if err != nil {
 		return errors.Join(err, t.Shutdown(), p.pipe.close(p.ctx))
 	}
@@ -106,6 +108,7 @@ func (p *Peers) start() error {
 		}
 	})
 	p.tasks.Go(func() { p.gossip.joinMissing(p.ctx) })
+	p.tasks.Go(func() { p.watchStalls(p.ctx) })
 	return nil
 }
 

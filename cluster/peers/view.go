@@ -37,6 +37,9 @@ type views struct {
 	view    View
 	next    int
 	subs    map[int]*subscriber
+	// suspects are the members that gossip has declared dead, each with the number of beats
+	// in which its link has received something since.
+	suspects map[string]int
 }
 
 type subscriber struct {
@@ -52,7 +55,7 @@ func (s *subscriber) tell(v View) {
 }
 
 func newViews() *views {
-	return &views{changed: make(chan struct{}, 1), members: map[string]Member{}, subs: map[int]*subscriber{}}
+	return &views{changed: make(chan struct{}, 1), members: map[string]Member{}, subs: map[int]*subscriber{}, suspects: map[string]int{}}
 }
 
 func (v *views) current() View {
@@ -66,6 +69,7 @@ func (v *views) alone() bool { return len(v.current().Members) <= 1 }
 
 func (v *views) set(m Member) {
 	v.change(func() bool {
+		delete(v.suspects, m.Process)
 		if v.members[m.Process] == m {
 			return false
 		}
@@ -74,12 +78,45 @@ func (v *views) set(m Member) {
 	})
 }
 
-func (v *views) remove(process string) {
+// suspect records that gossip has declared a member dead. The next set clears the suspicion.
+func (v *views) suspect(process string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if _, member := v.members[process]; member {
+		v.suspects[process] = 0
+	}
+}
+
+func (v *views) suspected(process string) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	_, suspected := v.suspects[process]
+	return suspected
+}
+
+// heard counts a beat in which a member's link received something. It removes a suspect after more
+// than limit such beats.
+func (v *views) heard(process string, limit int) {
 	v.change(func() bool {
-		_, was := v.members[process]
-		delete(v.members, process)
-		return was
+		if _, suspected := v.suspects[process]; suspected {
+			v.suspects[process]++
+		}
+		return v.suspects[process] > limit && v.removeSuspectLocked(process)
 	})
+}
+
+// removeSuspect removes a member if it is a suspect.
+func (v *views) removeSuspect(process string) {
+	v.change(func() bool { return v.removeSuspectLocked(process) })
+}
+
+func (v *views) removeSuspectLocked(process string) bool {
+	_, suspected := v.suspects[process]
+	if suspected {
+		delete(v.suspects, process)
+		delete(v.members, process)
+	}
+	return suspected
 }
 
 func (v *views) change(f func() bool) {

@@ -11,12 +11,15 @@ func TestSubscribersSeeEachViewOnceInOrder(t *testing.T) {
 	v.set(Member{Process: "a"})
 	v.set(Member{Process: "a"}) // no change
 	v.tell()
-	v.remove("b")
-	v.remove("b")
+	v.suspect("b")
+	v.removeSuspect("b")
+	v.removeSuspect("b")
+	v.removeSuspect("a") // not a suspect
 	v.set(Member{Process: "c"})
 	v.tell() // two at once
 	cancel()
-	v.remove("a")
+	v.suspect("a")
+	v.removeSuspect("a")
 	v.tell()
 	if len(seen) != 3 {
 		t.Fatalf("saw %+v", seen)

@@ -4,6 +4,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // ClusterConfig is for several nodes of one hub. Members gossip on the port of Listen
@@ -15,6 +16,8 @@ type ClusterConfig struct {
 	Weight    int      `yaml:"weight" usage:"this node's share of the partitions relative to other nodes, from 0 to 100; a node with weight 0 only handles connections"`
 	Zone      string   `yaml:"zone" usage:"name of the node's availability zone; standby copies of its partitions are placed in another zone if possible"`
 	Standbys  int      `yaml:"standbys" usage:"number of other nodes that keep a standby copy of each partition's state for fast failover, from 0 to 2"`
+
+	FailureTimeout Duration `yaml:"failure_timeout" usage:"how long another node may be silent before this node treats it as failed, from 2s to 1m; the timeout grows up to fourfold while nodes stall, and does not delay the failover after a process has crashed"`
 }
 
 const (
@@ -39,6 +42,9 @@ func (c *Config) validateCluster() error {
 	}
 	if k.Standbys < 0 || k.Standbys > maxStandbys {
 		return c.Bad("cluster.standbys", strconv.Itoa(k.Standbys), "a number from 0 to "+strconv.Itoa(maxStandbys), "")
+	}
+	if timeout := time.Duration(k.FailureTimeout); timeout < 2*time.Second || timeout > time.Minute {
+		return c.Bad("cluster.failure_timeout", k.FailureTimeout.String(), "a duration from 2s to 1m", "")
 	}
 	if k.Zone != "" && !bridgePattern.MatchString(k.Zone) {
 		return c.Bad("cluster.zone", k.Zone, "a name of 1 to 64 letters, digits, '-', '_' or '.'", "")
@@ -80,6 +86,7 @@ func (c *Config) validateAlone() error {
 		{"cluster.weight", strconv.Itoa(k.Weight), k.Weight == usual.Weight},
 		{"cluster.zone", k.Zone, k.Zone == ""},
 		{"cluster.standbys", strconv.Itoa(k.Standbys), k.Standbys == usual.Standbys},
+		{"cluster.failure_timeout", k.FailureTimeout.String(), k.FailureTimeout == usual.FailureTimeout},
 	} {
 		if !x.usual {
 			return c.unusable(x.key, x.value, "this key only applies to a node in a cluster", "set cluster.listen to HOST:PORT, or remove "+x.key)

@@ -54,6 +54,8 @@ func TestBadClusterKeys(t *testing.T) {
 		{"tells alone", []string{"--cluster.advertise=a:1"}, []string{"cluster.advertise", "cluster.listen"}},
 		{"weight alone", []string{"--cluster.weight=0"}, []string{"cluster.weight", `"0"`, "cluster.listen"}},
 		{"zone alone", []string{"--cluster.zone=a"}, []string{"cluster.zone", "cluster.listen"}},
+		{"short timeout", append(member, "--cluster.failure_timeout=1s"), []string{"cluster.failure_timeout", `"1s"`, "2s to 1m"}},
+		{"timeout alone", []string{"--cluster.failure_timeout=5s"}, []string{"cluster.failure_timeout", "cluster.listen"}},
 		{"copies alone", []string{"--cluster.standbys=0"}, []string{"cluster.standbys", "cluster.listen"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -208,7 +208,7 @@ func Default() *Config {
 			MaxTransaction: Duration(time.Hour), // what Flink asks for
 		},
 		Listeners: ListenersConfig{MQTTS: ":8883", AMQPS: ":5671", HTTPS: ":443", Admin: "127.0.0.1:7080"},
-		Cluster:   ClusterConfig{Weight: 1, Standbys: 1},
+		Cluster:   ClusterConfig{Weight: 1, Standbys: 1, FailureTimeout: Duration(3 * time.Second)},
 		// Each commit is a transaction a partition, with a sync or more; half a
 		// second is soon enough for windows of seconds.
 		Commit: CommitConfig{Interval: Duration(500 * time.Millisecond)},

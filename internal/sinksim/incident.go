@@ -30,7 +30,7 @@ type incident struct {
 }
 
 // takeoverTime is long enough for the other nodes to take over the partitions of a node.
-const takeoverTime = 6 * time.Second
+const takeoverTime = 8 * time.Second
 
 // plan returns the incidents of all rounds. It deals them from a shuffled deck, so that even a
 // short run has every kind.
