@@ -52,6 +52,7 @@ type Manager struct {
 	ctx      context.Context // of Run; nil before Run is called
 	runs     map[string]*run // by name
 	stopping map[string]*run // the last runs of deleted sinks, until they have ended
+	silences silences
 	horizons map[string]horizon
 	watched  []sinkapi.Status // as the watch last saw the sinks
 }

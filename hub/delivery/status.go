@@ -30,10 +30,13 @@ func (m *Manager) List(ctx context.Context, match func(name, topic string) bool)
 	}
 	if len(names) > 0 {
 		reports, missing := m.collect(ctx, names)
+		m.mu.Lock()
+		silent := m.silences.observe(missing, m.o.Now())
+		m.mu.Unlock()
 		partitions := m.partitionCounts(ctx, topics)
 		for _, name := range names {
 			s := stored[name]
-			list = append(list, m.merge(s, reports[name], missing, partitions[s.Definition.Topic]))
+			list = append(list, m.merge(s, reports[name], missing, silent, partitions[s.Definition.Topic]))
 		}
 	}
 	slices.SortFunc(list, func(a, b sinkapi.Status) int { return strings.Compare(a.Name, b.Name) })
@@ -58,7 +61,8 @@ func (m *Manager) partitionCounts(ctx context.Context, topics []string) map[stri
 }
 
 // merge returns the status of a sink on all nodes. partitions is 0 if the number is not known.
-func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing []string, partitions int) sinkapi.Status {
+// missing are the nodes that sent no report, and silent are those that have sent none for a while.
+func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing, silent []string, partitions int) sinkapi.Status {
 	var sum sinks.Status
 	var failed string
 	for _, r := range reports {
@@ -92,9 +96,11 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing []st
 		out.State, out.Cause, out.Since = sinkapi.Retrying, sum.Cause, sum.Since.UTC()
 	case sum.State == sinks.StateWaiting:
 		out.State, out.Cause = sinkapi.Waiting, sum.Cause
-	case !covered && len(missing) > 0:
+	case !covered && len(silent) > 0:
 		out.State = sinkapi.Waiting
-		out.Cause = fmt.Sprintf("some partitions have no worker, because these nodes do not respond or run a release without sinks: %s", strings.Join(missing, ", "))
+		out.Cause = fmt.Sprintf("some partitions have no worker, because these nodes do not respond or run a release without sinks: %s", strings.Join(silent, ", "))
+	case !covered && len(missing) > 0:
+		m.keepState(&out)
 	case !covered:
 		out.State = sinkapi.Starting
 	}
