@@ -157,6 +157,11 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 		if ctx.Err() != nil {
 			return
 		}
+		if errors.Is(err, errPlans) {
+			// Nothing is broken: the next term recovers from the store instead of the copy.
+			h.logger.Debug("recovering a partition without its standby copy", "err", err)
+			continue
+		}
 		if errors.Is(err, errMoved) {
 			pause.For(ctx, claimWithin)
 			continue
