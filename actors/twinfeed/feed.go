@@ -21,6 +21,7 @@ type Feed struct {
 	partition int32
 	table     *twins.Table
 	reader    *reader   // of table
+	gap       gap       // that the reader has met and that is not reported yet
 	waitsFrom time.Time // zero: the core is not waiting
 	bytes     int64     // as the metrics have them
 	spilled   bool
@@ -43,17 +44,14 @@ func (f *Feed) Await(ctx context.Context, c Core, offset int64) (wait <-chan str
 	if table != f.table {
 		f.Close()
 		f.table, f.reader = table, k.newReader(f.partition, table)
-		f.reader.inexact = func(wanted, got int64) {
-			k.metrics.inexact.Inc()
-			k.group.Logger.Warn("the twin history does not cover some messages, so queries see the twins of a later time for them",
-				"topic", k.topic.Name, "partition", f.partition, "from_offset", wanted, "to_offset", got)
-		}
+		f.reader.inexact = func(wanted, got int64) { f.gap = gap{wanted, got} }
 	}
 	h, moved, err := k.head(ctx, f.partition)
 	if err != nil {
 		return nil, err
 	}
 	until, err := f.reader.advance(ctx, offset, &h, columns)
+	f.reportGap(ctx)
 	f.observe(table.Size())
 	switch {
 	case err != nil:
