@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
@@ -30,6 +31,8 @@ type RestoreOptions struct {
 	// File takes a file of the data directory.
 	File func(name string, value []byte) error
 	Now  time.Time
+	// Work receives what will act on devices, and says whether to hold it back. It is required.
+	Work *devices.RestoredWork
 }
 
 const (
@@ -42,6 +45,7 @@ const (
 // with a checkpoint from which its core goes on, and the settings.
 func Restore(ctx context.Context, in *backup.Reader, o RestoreOptions) (backup.Summary, error) {
 	h := &in.Header
+	o.Work.Now = o.Now
 	r := &restore{o: o, header: h, topics: eventlog.NamesOf(h.Hub)}
 	for _, p := range h.Positions {
 		r.first = max(r.first, device.RestoredFrom(o.Now, p.End))
@@ -161,9 +165,12 @@ func (r *restore) state(ctx context.Context, e *backup.Entry) error {
 	if err := r.finishPartitions(ctx, e.Partition); err != nil {
 		return err
 	}
-	state, view, entity, err := devices.Restored(e.Key, e.Value, r.first)
+	state, view, entity, err := devices.Restored(e.Key, e.Value, r.first, r.o.Work)
 	if err != nil {
 		return fmt.Errorf("%w: cannot decode the backed-up state of %q: %w", backup.ErrCorrupt, e.Key, err)
+	}
+	if state == nil {
+		return nil
 	}
 	key := []byte(e.Key)
 	r.batch = append(r.batch, eventlog.Record{Topic: r.topics.State, Partition: e.Partition, Key: key, Value: state})
@@ -185,7 +192,26 @@ func (r *restore) appendRestored(ctx context.Context, ref device.Ref, state []by
 	rec := registry.ControlRecord(r.topics.DeviceLog, device.KindRestored, ref.Device, state, append(
 		devices.ControlHeaders(ref, device.Audit{Actor: "restore"}),
 		partition.Header{Key: device.HeaderTaken, Value: strconv.AppendInt(nil, r.header.Created.UnixMilli(), 10)}))
-	rec.Partition = r.partition
+	r.append(ctx, rec)
+}
+
+// withdrawOffers appends the records that withdraw the partition's offers of held campaigns, and
+// waits until the records are durable.
+func (r *restore) withdrawOffers(ctx context.Context) error {
+	err := r.o.Work.EndPartition(func(id string, body []byte) {
+		key := registry.KeyIn(campaign.Key(id), r.partition, r.header.Partitions)
+		r.append(ctx, registry.ControlRecord(r.topics.DeviceLog, campaign.KindPart, key, body, []partition.Header{
+			{Key: campaign.HeaderCampaign, Value: []byte(id)}, {Key: device.HeaderAction, Value: []byte(campaign.PartSync)},
+		}))
+	})
+	if err != nil {
+		return err
+	}
+	return r.flushRestored(ctx)
+}
+
+// append adds a record to the device log.
+func (r *restore) append(ctx context.Context, rec *eventlog.Record) {
 	r.appender.Append(ctx, rec,
 		func(_ *eventlog.Record, err error) {
 			if err != nil {
@@ -194,7 +220,7 @@ func (r *restore) appendRestored(ctx context.Context, ref device.Ref, state []by
 		})
 }
 
-// flushRestored waits until the records of appendRestored are durable.
+// flushRestored waits until the appended records are durable.
 func (r *restore) flushRestored(ctx context.Context) error {
 	err := r.appender.Flush(ctx)
 	if failed := r.appendErr.Load(); failed != nil {
@@ -207,7 +233,7 @@ func (r *restore) flushRestored(ctx context.Context) error {
 }
 
 // finishPartitions writes the checkpoints of all partitions below p. Their offsets are after
-// the records of appendRestored.
+// the records of appendRestored, and before the records of withdrawOffers.
 func (r *restore) finishPartitions(ctx context.Context, p int32) error {
 	for ; r.partition < p; r.partition++ {
 		if err := r.flushRestored(ctx); err != nil {
@@ -218,6 +244,9 @@ func (r *restore) finishPartitions(ctx context.Context, p int32) error {
 			return err
 		}
 		at := log[r.partition].High
+		if err := r.withdrawOffers(ctx); err != nil {
+			return err
+		}
 		c := &eventlog.Checkpoint{
 			Core: r.core(), Offset: at, Arrival: int64(windows.Unset), Watermark: int64(windows.Unset), RewindOffset: at,
 			WrittenAt: r.o.Now.UnixMilli(), Released: true, Node: "restore",

@@ -166,9 +166,12 @@ func (reg *Registry) PartitionOf(deviceID string) int32 {
 
 // KeyIn returns a key that begins with a prefix and is hashed to partition p. Records for
 // all devices of a partition need one.
-func (reg *Registry) KeyIn(prefix string, p int32) string {
+func (reg *Registry) KeyIn(prefix string, p int32) string { return KeyIn(prefix, p, reg.Partitions()) }
+
+// KeyIn is [Registry.KeyIn] for a device log with the given number of partitions.
+func KeyIn(prefix string, p, partitions int32) string {
 	for i := 0; ; i++ {
-		if k := fmt.Sprintf("%s/%d", prefix, i); reg.PartitionOf(k) == p {
+		if k := fmt.Sprintf("%s/%d", prefix, i); eventlog.Partition([]byte(k), partitions) == p {
 			return k
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -31,12 +32,15 @@ func newRestoreCmd(a *app) *cobra.Command {
 			"serve\". If a restore is interrupted, delete the directory and restore again.\n\n" +
 			"To restore a cluster, use --kafka. With --kafka, the command writes the hub's data to Kafka, and copies the " +
 			"hub key and TLS files from the backup to the --data directory. Start the first node of the cluster with that directory.\n\n" +
+			"The command lists the campaigns, jobs and commands (cloud-to-device messages) that will act on devices when the hub " +
+			"starts. They may have been completed or cancelled since the backup. Use --hold to keep them from acting.\n\n" +
 			"With --key-file, the command rejects a backup that has been tampered with.",
 		Args: cobra.ExactArgs(1),
 	}
 	dir := cmd.Flags().String("data", "", "data directory to restore into; it must be empty or not exist yet")
 	keyFile := cmd.Flags().String("key-file", "", "file with the hub key (the hub's master secret), used to check that the backup is authentic. If the backup "+
 		"was created without --with-key, the hub key is also copied to the data directory")
+	hold := cmd.Flags().Bool("hold", false, "pause the backup's campaigns and withdraw their offers, cancel its jobs, and drop its queued commands")
 	asJSON := cmd.Flags().Bool("json", false, "print the output as JSON")
 	source := newKafkaSource(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -61,6 +65,7 @@ func newRestoreCmd(a *app) *cobra.Command {
 			return config.Usagef("restore: --data is required, because this backup contains the hub key and TLS files; specify the first node's data directory")
 		}
 		target := &restoreTarget{dir: *dir, kafka: kafka, progress: a.progress, logger: hub.NewLogger(config.LoggingConfig{Level: "warn", Format: "text"}, a.stderr)}
+		target.work.Hold = *hold
 		if key != nil {
 			switch err := r.Verify(key); {
 			case err == nil:
@@ -87,7 +92,7 @@ func newRestoreCmd(a *app) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := printBackup((&adminFlags{app: a}).printJSON, *asJSON, a.stdout, args[0], done); err != nil || *asJSON {
+		if err := printRestored(a, *asJSON, args[0], done, &target.work); err != nil || *asJSON {
 			return err
 		}
 		h := &done.Header
@@ -114,6 +119,7 @@ type restoreTarget struct {
 	logger   *slog.Logger
 	sealedBy []byte // the key that the backup was found to be sealed under
 	progress *progress
+	work     devices.RestoredWork
 }
 
 // prepare makes the directory; key goes into it unless it is nil.
@@ -181,7 +187,7 @@ func (t *restoreTarget) config() *config.Config {
 // fill writes the backup into a log.
 func (t *restoreTarget) fill(ctx context.Context, in *backup.Reader, o actors.RestoreOptions) error {
 	o.File = func(name string, value []byte) error { return t.file(&in.Header, name, value) }
-	o.Topics, o.Now = hub.TopicOptions(t.config()), time.Now()
+	o.Topics, o.Now, o.Work = hub.TopicOptions(t.config()), time.Now(), &t.work
 	_, err := actors.Restore(ctx, in, o)
 	if err == nil && t.sealedBy != nil {
 		err = in.Verify(t.sealedBy) // it is read a second time, and may be another one by then

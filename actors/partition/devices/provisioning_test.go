@@ -240,7 +240,7 @@ func TestTheOriginOfADeviceSurvivesABackup(t *testing.T) {
 	f := newFleet(t)
 	f.apply(device.KindIdentity, "d1", changeWithTwin(t, "d1", "", ""))
 	f.commit()
-	state, _, _, err := Restored("d1", f.state["d1"], 1<<50)
+	state, _, _, err := Restored("d1", f.state["d1"], 1<<50, &RestoredWork{})
 	if err != nil {
 		t.Fatal(err)
 	}

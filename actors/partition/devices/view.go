@@ -5,15 +5,18 @@ import "encoding/binary"
 // Restored returns a record of the state topic as a restored hub begins with it, and what
 // analysts see of that: the twin with its status, without keys. first is the first offset of
 // the hub's device log. entity is false for records that are of no device or module but of what a
-// partition keeps beside them; they stay as they are.
-func Restored(key string, state []byte, first int64) (restored, view []byte, entity bool, err error) {
+// partition keeps beside them; they stay as they are unless work holds them back. restored is nil
+// for a record that is left out.
+func Restored(key string, state []byte, first int64, work *RestoredWork) (restored, view []byte, entity bool, err error) {
 	if !isEntityKey(key) {
-		return state, nil, false, nil
+		restored, err = work.value(key, state)
+		return restored, nil, false, err
 	}
 	d, err := decodeState(state)
 	if err != nil {
 		return nil, nil, true, err
 	}
+	work.queue(d)
 	d.Twin.Restore(first)
 	position, _ := binary.Varint(state[1:])
 	restored, err = appendState(make([]byte, 0, len(state)+binary.MaxVarintLen64), position, d)
