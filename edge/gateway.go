@@ -33,6 +33,8 @@ type gateway struct {
 
 // open creates the parts and puts them between the node and its devices.
 func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error {
+	// An earlier start may have failed on a full disk, and its parts must not run.
+	*g = gateway{config: g.config, logger: g.logger, connection: g.connection, hubCAs: g.hubCAs}
 	restrict(role)
 	g.reportSmallDisk(p)
 	g.openUplink(p)

@@ -71,6 +71,9 @@ func applyRouting(ctx context.Context, a routingAdapter, change api.RoutingChang
 // applyPipelines makes the pipelines of the configuration those of the hub;
 // pipelines that were applied by hand stay.
 func applyPipelines(ctx context.Context, node *actors.Node, defs []pipeline.Definition) error {
+	if len(defs) == 0 {
+		return nil
+	}
 	by := device.Audit{Actor: streams.ConfigurationActor}
 	err := node.ApplyPipelines(ctx, by, defs...)
 	if !errors.Is(err, streams.ErrOwnTopic) {
@@ -89,8 +92,8 @@ func applyPipelines(ctx context.Context, node *actors.Node, defs []pipeline.Defi
 }
 
 func refusedPipeline(err error) error {
-	if err == nil {
-		return nil
+	if err == nil || errors.Is(err, device.ErrUnavailable) { // not a fault of the configuration
+		return err
 	}
 	return config.Usagef("pipelines: %v", err)
 }

@@ -43,6 +43,8 @@ type Parts struct {
 	Registerer prometheus.Registerer
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
+	// Trouble returns why the node cannot write to its disk, or nil if it can.
+	Trouble func() error
 }
 
 // Role is what a node does with the requests that reach its ports.
@@ -71,6 +73,6 @@ func (n *nodeServers) openRole(ctx context.Context, access *gateway.Hub) (*Role,
 	if n.Env.Extension.Open == nil {
 		return role, nil
 	}
-	parts := &Parts{Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, Sealer: n.sealer, Registerer: n.registry, Refused: n.refusals.note}
+	parts := &Parts{Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, Sealer: n.sealer, Registerer: n.registry, Trouble: n.disk.Trouble, Refused: n.refusals.note}
 	return role, n.Env.Extension.Open(ctx, parts, role)
 }

@@ -87,9 +87,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		defer cancel()
 		return node.Stop(ctx)
 	}
+	writes := &startWrites{disk: disk, logger: env.Logger}
 	// The embedded log deletes nothing before it has a floor, so a longer retention comes in time.
-	if err = applyRetention(ctx, log, node, cfg, env); err == nil {
-		floor.node.Store(node)
+	if err = applyRetention(ctx, log, node, cfg, env, writes, func() { floor.node.Store(node) }); err == nil {
 		err = dissolve(ctx, node, cfg)
 	}
 	var policies *gateway.Policies
@@ -97,12 +97,12 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		policies, err = gateway.OpenPolicies(ctx, node, sealer, env.Logger)
 	}
 	if err == nil {
-		err = applySections(ctx, cfg, env, node, sealer)
+		err = writes.do(ctx, func(ctx context.Context) error { return applySections(ctx, cfg, env, node, sealer) })
 	}
 	if err != nil {
 		return errors.Join(err, stop())
 	}
-	n := &nodeServers{cfg: cfg, Env: env, disk: disk, node: node, log: log, registry: registry, sealer: sealer, policies: policies, memory: guard, started: started}
+	n := &nodeServers{cfg: cfg, Env: env, disk: disk, writes: writes, node: node, log: log, registry: registry, sealer: sealer, policies: policies, memory: guard, started: started}
 	if err := n.serve(ctx); err != nil {
 		stopped := stop()
 		if errors.Is(stopped, err) {

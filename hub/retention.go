@@ -52,12 +52,15 @@ func retentionChangeOf(cfg *config.Config, data *datadir.Dir) (retentionChange, 
 }
 
 // applyRetention gives log.retention to the hub's existing topics as planRetention decides, and
-// logs every topic that differs afterwards.
+// logs every topic that differs afterwards. It calls applied when retention may begin to delete records.
 //
 // The hub's record names both the old and the new value before a topic is altered, and the
 // node's file is written last. So after a crash or a refusal by the log, no topic looks as if
 // it was set by hand, and the next start tries again.
-func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, cfg *config.Config, env *Env) error {
+//
+// On a full disk, the topics are altered first and the records follow when there is space, because
+// a shorter retention may be the only way to get that space.
+func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, cfg *config.Config, env *Env, writes *startWrites, applied func()) error {
 	if len(cfg.Log.Kafka) > 0 && cfg.Origin["log.retention_bytes"] != "" {
 		env.Logger.Warn("log.retention_bytes limits only the embedded log and has no effect with log.kafka; set retention.bytes on the topics, or use gemello log --retention-bytes")
 	}
@@ -72,10 +75,11 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 	topics, err := describeTopics(ctx, log, allHubTopics(cfg, TopicOptions(cfg)))
 	if err != nil {
 		env.Logger.Debug("cannot apply log.retention", "err", err) // checkTopics has warned
+		applied()
 		return ctx.Err()
 	}
 	plan := planRetention(cfg, topics, stored, change)
-	if err := storeGivenRetention(ctx, node, stored, plan.given); err != nil {
+	if err := writes.do(ctx, func(ctx context.Context) error { return storeGivenRetention(ctx, node, stored, plan.given) }); err != nil {
 		return err
 	}
 	done, complete := maps.Clone(plan.given), true
@@ -84,6 +88,11 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 		within, cancel := context.WithTimeout(ctx, topicConfigsTimeout)
 		err := log.AlterConfig(within, s.topic, s.name, value)
 		cancel()
+		if err != nil && len(writes.postponed) > 0 {
+			return writes.do(ctx, func(ctx context.Context) error {
+				return applyRetention(ctx, log, node, cfg, env, &startWrites{}, applied)
+			})
+		}
 		if err != nil {
 			complete = false
 			env.Logger.Warn("cannot apply log.retention to a topic; give the node's Kafka user the AlterConfigs permission on the topic, or run "+alterCommand(cfg, s.topic, s.name, value),
@@ -94,10 +103,13 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 		env.Logger.Info("applied log.retention to a topic", "topic", s.topic, "setting", s.name, "from", retentionWords(s.have), "to", retentionWords(s.want))
 	}
 	plan.report(env.Logger)
-	if err := storeGivenRetention(ctx, node, plan.given, done); err != nil || !complete || change == retentionSame {
-		return err
-	}
-	return NoteRetention(env.Data.Path, cfg.Log.Retention)
+	applied()
+	return writes.do(ctx, func(ctx context.Context) error {
+		if err := storeGivenRetention(ctx, node, plan.given, done); err != nil || !complete || change == retentionSame {
+			return err
+		}
+		return NoteRetention(env.Data.Path, cfg.Log.Retention)
+	})
 }
 
 func parseGivenRetention(value []byte) (given givenRetention, err error) {

@@ -63,13 +63,10 @@ type Options struct {
 	Net          *cutnet.Net
 }
 
-// Serve runs a node until ctx ends or it has drained. It prepares, runs and cleans up in this
+// serveOnce is one attempt of [Serve] to run a node. It prepares, runs and cleans up in this
 // order: the lock before any file, ports before keys are shown to anybody, run.json last.
-func Serve(ctx context.Context, o Options) (err error) {
+func serveOnce(ctx context.Context, o Options) (err error) {
 	cfg, logger := o.Config, o.Logger
-	if logger == nil {
-		logger = slog.New(slog.DiscardHandler)
-	}
 	if o.Clock == nil {
 		o.Clock = nodetime.New(nodetime.Options{Logger: logger})
 	}

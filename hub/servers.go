@@ -26,6 +26,7 @@ type nodeServers struct {
 	cfg      *config.Config
 	Env      *Env
 	disk     *nodeDisk
+	writes   *startWrites
 	node     *actors.Node
 	log      *eventlog.Log
 	registry *figures.Registry

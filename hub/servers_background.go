@@ -46,6 +46,7 @@ func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admi
 	}
 	g.Add(func() error { return n.node.Wait(ctx) }, stop)
 	g.Add(func() error { return n.blobJobs.Run(ctx) }, stop)
+	g.Add(func() error { return n.writes.finish(ctx) }, stop)
 	if in.batches != nil {
 		g.Add(func() error { in.batches.Run(ctx); return nil }, stop)
 	}

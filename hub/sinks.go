@@ -45,7 +45,7 @@ func (n *nodeServers) openSinks(ctx context.Context) (release func(), err error)
 		o.LogBytes = int64(n.cfg.Log.RetentionBytes)
 	}
 	if n.sinks, err = delivery.New(o); err == nil {
-		err = n.applySinks(ctx)
+		err = n.writes.do(ctx, n.applySinks)
 	}
 	if err != nil {
 		appender.Close()

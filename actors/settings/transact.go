@@ -79,9 +79,12 @@ func (s *Settings) Transact(ctx context.Context, change func(values map[string][
 			if caller.Err() != nil {
 				return fmt.Errorf("cannot change the hub settings: %w (%w)", caller.Err(), err)
 			}
+			advice := "check the log's health"
+			if errors.Is(err, errContended) {
+				advice = "check the audit log for a client that keeps changing settings"
+			}
 			return fmt.Errorf("%w: %d attempts to change the hub settings failed or were not confirmed by the log; check the current settings and try again; "+
-				"if this continues, check the log's health, and check the audit log for a client that keeps changing settings: %w",
-				device.ErrUnavailable, attempt, err)
+				"if this continues, %s: %w", device.ErrUnavailable, attempt, advice, err)
 		}
 	}
 }

@@ -26,6 +26,10 @@ const hubWait = 4 * time.Second
 
 // Options configure a Hub. The fields above Logger are required.
 type Options struct {
+	// Prepared says that an earlier start has prepared the node for copies, so Open does not have to
+	// wait until the node's partitions run.
+	Prepared bool
+
 	DeviceID string         // of the gateway
 	Key      credential.Key // of the gateway; it may sign tokens for the gateway's modules
 	Node     *actors.Node
@@ -82,8 +86,11 @@ func Open(ctx context.Context, o Options) (*Hub, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	var err error
+	if !o.Prepared {
+		err = o.Node.BeginMirror(ctx)
+	}
 	// On a slow disk, the core's recovery can outlast one request.
-	err := o.Node.BeginMirror(ctx)
 	for errors.Is(err, device.ErrUnavailable) && pause.For(ctx, time.Second) {
 		err = o.Node.BeginMirror(ctx)
 	}

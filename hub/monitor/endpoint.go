@@ -35,7 +35,7 @@ type Endpoint struct {
 // NewEndpoint returns the Endpoint of a node that is starting.
 func NewEndpoint(id Identity) *Endpoint {
 	e := &Endpoint{mux: http.NewServeMux(), id: id}
-	e.setNotRunning("the node is starting", "if the node does not become ready, read its log messages; it may be waiting for the brokers in log.kafka")
+	e.SetNotRunning("the node is starting", "if the node does not become ready, read its log messages; it may be waiting for the brokers in log.kafka, or for free disk space")
 	probes := api.Probes{Health: e}
 	e.mux.HandleFunc("GET /livez", probes.Livez)
 	e.mux.HandleFunc("GET /readyz", probes.Readyz)
@@ -48,10 +48,11 @@ func NewEndpoint(id Identity) *Endpoint {
 // until no request uses health or metrics any more.
 func (e *Endpoint) Attach(health api.Health, metrics prometheus.Gatherer) (detach func()) {
 	e.set(health, metrics)
-	return func() { e.setNotRunning("the node is stopping", "") }
+	return func() { e.SetNotRunning("the node is stopping", "") }
 }
 
-func (e *Endpoint) setNotRunning(cause, next string) {
+// SetNotRunning makes the Endpoint report why the node is not running, and what to do next.
+func (e *Endpoint) SetNotRunning(cause, next string) {
 	health := components{{
 		Name: "process", State: api.Unavailable, Critical: true, Since: time.Now(),
 		Cause: cause, Impact: "the node does not serve clients", Next: next,

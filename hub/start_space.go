@@ -1,0 +1,138 @@
+package hub
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/hub/listen"
+	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/disk"
+)
+
+// A node that starts on a full disk handles its writes in one of two ways:
+//
+//   - Writes that the node can run without are postponed (startWrites). The node must run if it can,
+//     because retention, an admin's commands and a gateway's forwarding are what frees the space.
+//   - Any other write fails the start, and Serve starts the node again when there is space. This
+//     covers every part of the node, so no part needs its own waiting loop.
+
+// Serve runs a node until ctx ends or the node has drained. If a full disk keeps the node from
+// starting, Serve waits for free space.
+func Serve(ctx context.Context, o Options) error {
+	if o.Logger == nil {
+		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	started, ready := false, o.Ready // serveOnce waits for the goroutine that sets started
+	o.Ready = func(info *datadir.RunInfo) {
+		if started = true; ready != nil {
+			ready(info)
+		}
+	}
+	// The pause grows, because a quota or a lack of inodes does not show in the free space.
+	for wait := diskLook; ; wait = min(2*wait, 10*diskLook) {
+		err := serveOnce(ctx, o)
+		if started || !blamesFullDisk(err) {
+			return err
+		}
+		if err := awaitSpace(ctx, &o, err, wait); err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// awaitSpace reports why the node has not started, and looks at the disk at an interval until there
+// is free space or ctx ends. The metrics listener answers meanwhile, so that liveness probes pass.
+func awaitSpace(ctx context.Context, o *Options, cause error, interval time.Duration) error {
+	const waiting = "the disk is full; the node is waiting for free space, and will then start"
+	o.Logger.Error(waiting, "data", o.Config.Data, "err", cause.Error())
+	endpoint := monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: o.Config.Hub, Node: o.Config.Node.Name})
+	endpoint.SetNotRunning(waiting, "free some space on the node's disk; no restart is needed")
+	_, stop, err := listen.NewBinder(o.FreePorts).ServeMetrics(o.Config, endpoint)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	d := &nodeDisk{dir: o.Config.Data}
+	if o.FreeFile != "" {
+		d.quota = disk.Steered(o.FreeFile)
+	}
+	for pause.For(ctx, interval) {
+		if free, known := d.free(); !known || free >= storeRoom {
+			break
+		}
+	}
+	return nil
+}
+
+// startWrites applies the node's configuration to the hub: at once if the log accepts writes, and
+// otherwise in the same order when the embedded log has space again. The start calls do, and then
+// hands the value to the goroutine that calls finish. The zero value postpones nothing.
+type startWrites struct {
+	disk      *nodeDisk
+	logger    *slog.Logger
+	postponed []func(context.Context) error
+}
+
+func (w *startWrites) logIsFull() bool {
+	return w.disk != nil && w.disk.log != nil && errors.Is(w.disk.log.Trouble(), disk.ErrFull)
+}
+
+// do runs or postpones a write. The write must be safe to repeat.
+func (w *startWrites) do(ctx context.Context, write func(context.Context) error) error {
+	if len(w.postponed) == 0 {
+		if !w.logIsFull() {
+			return write(ctx)
+		}
+		w.logger.Warn("the disk is full; the node starts with the hub's stored settings, and waits for free space to apply its configuration")
+	}
+	w.postponed = append(w.postponed, write)
+	return nil
+}
+
+// finish runs the postponed writes, and returns when ctx ends. An invalid configuration ends the
+// node with the error that the start would have returned.
+func (w *startWrites) finish(ctx context.Context) error {
+	for len(w.postponed) > 0 && pause.For(ctx, diskLook) {
+		if w.logIsFull() {
+			continue
+		}
+		switch err := w.runPostponed(ctx); {
+		case err == nil:
+			w.logger.Info("the disk has free space, and the node has applied its configuration")
+		case ctx.Err() != nil:
+		case errors.As(err, new(*config.UsageError)) && !blamesFullDisk(err):
+			return err
+		default:
+			w.logger.Warn("cannot apply the configuration yet; the node will try again", "err", err)
+		}
+	}
+	<-ctx.Done()
+	return nil
+}
+
+func (w *startWrites) runPostponed(ctx context.Context) error {
+	for ; len(w.postponed) > 0; w.postponed = w.postponed[1:] {
+		if err := w.postponed[0](ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// blamesFullDisk reports whether an error names a full disk as its cause. It also looks at the text,
+// because usage errors and the Kafka protocol keep only the text of a cause.
+func blamesFullDisk(err error) bool {
+	if err == nil {
+		return false
+	}
+	texts := []string{syscall.ENOSPC.Error(), syscall.EDQUOT.Error(), "; free some space", "accepts no more files"}
+	return errors.Is(err, disk.ErrFull) || slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) })
+}
