@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/soak"
 )
 
 var takeover = flag.Bool("takeover", false, "let a second node take the partitions of a live query and give them back")
@@ -207,7 +208,7 @@ func TestLiveQueryTellsWhatComesChangesAndGoes(t *testing.T) {
 // reader's rows become those of the query, and no row goes back in time.
 func TestLiveQueryKeepsUpWithRandomChangesAndRestarts(t *testing.T) {
 	seeds := []uint64{0, 1, 2}
-	if testing.Short() {
+	if !soak.On() {
 		seeds = []uint64{1}
 	}
 	for _, seed := range seeds {

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -179,7 +180,7 @@ func TestReconnectsAreNoDeliveries(t *testing.T) {
 		t.Fatalf("the first time %+v", first)
 	}
 	connections := 25
-	if testing.Short() {
+	if !soak.On() {
 		connections = 5
 	}
 	for i := range connections {

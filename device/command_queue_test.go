@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/gemello/gemello/internal/soak"
 )
 
 var queueStart = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -254,7 +256,7 @@ func (m *modelQueue) advance(now time.Time) {
 
 func TestARandomRunEndsLikeAPlainModel(t *testing.T) {
 	seeds := uint64(200)
-	if testing.Short() {
+	if !soak.On() {
 		seeds = 20
 	}
 	for seed := range seeds {

@@ -57,7 +57,7 @@ func TestTheMetricsListenerServesOnlyMetricsAndHealth(t *testing.T) {
 		t.Errorf("POST /metrics: %d", status)
 	}
 	if testing.Short() {
-		return // an idle connection is replaced only after a grace period
+		t.Skip("slow: runs in make test-all") // an idle connection is replaced only after a grace period
 	}
 	for range listen.MetricsConnections {
 		idle, err := net.Dial("tcp", address)

@@ -1,10 +1,12 @@
 package windows
 
-import "testing"
+import (
+	"github.com/gemello/gemello/internal/soak"
+)
 
-// seedCount returns how many seeds a randomized test tries: all of them, or a tenth with -short.
+// seedCount returns how many seeds a randomized test tries: all of them, or a tenth without SOAK=1.
 func seedCount(all uint64) uint64 {
-	if testing.Short() {
+	if !soak.On() {
 		return max(all/10, 1)
 	}
 	return all

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -204,7 +205,7 @@ func (s *story) follow(t *testing.T, h history, from int64, commits int, needsTw
 
 func TestReadersFindTheSameTwinsWhereverAndWheneverTheyStart(t *testing.T) {
 	log, seeds := openLog(t), uint64(5)
-	if testing.Short() {
+	if !soak.On() {
 		seeds = 1
 	}
 	for seed := range seeds {

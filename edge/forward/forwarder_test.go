@@ -13,13 +13,14 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/soak"
 )
 
 var seeds = flag.Int("seeds", 2, "how many random histories TestEveryMessageIsDeliveredOnceOrCounted tries")
 
 func TestEveryMessageIsDeliveredOnceOrCounted(t *testing.T) {
 	n := *seeds
-	if testing.Short() {
+	if !soak.On() {
 		n = 1
 	}
 	for seed := range n {

@@ -50,9 +50,6 @@ func TestBrokenReferenceFilesAreRefusedWithTheirLine(t *testing.T) {
 		{"r.json", `{"a":` + strings.Repeat("[", 64) + strings.Repeat("]", 64) + "}", "line 1: the row is nested"},
 		{"r.csv", wide + "\n" + strings.Repeat("1\n", 10_000), "line 337: the reference data exceeds the limit of 32 MiB"},
 	} {
-		if testing.Short() && len(c[1]) > 100_000 {
-			continue
-		}
 		if _, err := Reference(strings.NewReader(c[1]), Options{Name: c[0]}); err == nil || !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("%.40q: %v, want %s", c[1], err, c[2])
 		}

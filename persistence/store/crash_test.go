@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/gemello/gemello/internal/soak"
 )
 
 // crashingFS takes an image of what a disk holds after a power cut just before
@@ -63,7 +65,7 @@ func TestCrashAtEveryWriteLeavesTheStateOfOneFlush(t *testing.T) {
 	for _, survive := range []int{0, 50} {
 		t.Run(fmt.Sprintf("%d%% survive", survive), func(t *testing.T) {
 			step := 1
-			if testing.Short() || !exhaustive {
+			if !soak.On() || !exhaustive {
 				step = 9
 			}
 			crashes := 0

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
@@ -19,7 +20,7 @@ var seeds = flag.Uint64("seeds", 40, "how many seeds each property test tries")
 
 func eachSeed(t *testing.T, test func(seed uint64, random *rand.Rand)) {
 	n := *seeds
-	if testing.Short() {
+	if !soak.On() {
 		n = max(n/4, 1)
 	}
 	for seed := range n {

@@ -7,14 +7,15 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/stage"
 )
 
-var seedsFlag = flag.Int("seeds", 60, "how many seeds each property test tries; a fifth with -short")
+var seedsFlag = flag.Int("seeds", 60, "how many seeds each property test tries; a fifth without SOAK=1")
 
 func seeds() uint64 {
-	if testing.Short() {
+	if !soak.On() {
 		return uint64(*seedsFlag / 5)
 	}
 	return uint64(*seedsFlag)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -160,7 +161,7 @@ func (g *rig) checkEmpty(c container, sp *space, headers int) {
 
 func forSeeds(t *testing.T, test func(g *rig)) {
 	seeds := uint64(*seedsFlag)
-	if testing.Short() {
+	if !soak.On() {
 		seeds = max(seeds/4, 1)
 	}
 	for seed := range seeds {

@@ -175,9 +175,6 @@ func TestReferenceJoinsAreBounded(t *testing.T) {
 		{"SELECT s.a FROM s JOIN r x ON s.a = x.a JOIN r y ON s.a = y.a WHERE s.a = 2", "!one record produces more than 100000 rows"},
 		{"WITH big AS (SELECT x.a FROM r x CROSS JOIN r y CROSS JOIN r z WHERE z.a = y.a + 1) SELECT s.a FROM s JOIN big ON s.a = big.a", "!the step makes too many rows"},
 	} {
-		if testing.Short() && strings.HasPrefix(c[0], "WITH") {
-			continue
-		}
 		if got := newJoinRig(t, c[0], tables).rows(t, `{"a":1}`); !strings.HasPrefix(got, c[1]) {
 			t.Errorf("%s: %.100s", c[0], got)
 		}

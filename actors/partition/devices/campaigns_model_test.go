@@ -11,13 +11,14 @@ import (
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/internal/soak"
 )
 
 // TestCampaignsUnderFaults runs two overlapping campaigns with a runner whose records are lost,
 // repeated and delayed, while devices answer, operators intervene and cores restart.
 func TestCampaignsUnderFaults(t *testing.T) {
 	seeds := 6
-	if testing.Short() {
+	if !soak.On() {
 		seeds = 2
 	}
 	for seed := range uint64(seeds) {

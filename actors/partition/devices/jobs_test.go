@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/soak"
 )
 
 // shelved renders jobs and configurations with all that a core knows of them.
@@ -170,7 +171,7 @@ func TestAJobBeginsNoDeviceWhileItIsClosed(t *testing.T) {
 // it, that the state is what it was and that no device was changed twice.
 func TestJobsAndConfigurationsSurviveCrashes(t *testing.T) {
 	seeds := uint64(12)
-	if testing.Short() {
+	if !soak.On() {
 		seeds = 3
 	}
 	for seed := range seeds {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -173,7 +174,7 @@ func TestStepsOverOneAnotherHaveTheirOwnWindows(t *testing.T) {
 // Whatever comes, closed windows have the records, groups and rows of the result topic.
 func TestClosedWindowsAgreeWithTheirRows(t *testing.T) {
 	seeds := uint64(10)
-	if testing.Short() {
+	if !soak.On() {
 		seeds = 2
 	}
 	for name, q := range map[string]string{

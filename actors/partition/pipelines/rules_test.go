@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -33,7 +34,7 @@ func TestInputReplaysByItsRulesAcrossABarrier(t *testing.T) {
 	twin.Name, twin.Query = "twin", strings.Replace(twin.Query, "INTO hopping", "INTO twin", 1)
 	defs := []Definition{all["hopping"], twin, all["keyed"], all["projection"], chained}
 	seeds := uint64(4)
-	if testing.Short() {
+	if !soak.On() {
 		seeds = 1
 	}
 	for seed := range seeds {

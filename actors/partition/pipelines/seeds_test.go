@@ -2,7 +2,8 @@ package pipelines
 
 import (
 	"flag"
-	"testing"
+
+	"github.com/gemello/gemello/internal/soak"
 )
 
 var seedPercent = flag.Uint64("seed-percent", 50, "share of its seeds that each randomized test tries; use 100 or more after changing an operator")
@@ -12,9 +13,9 @@ var seedPercent = flag.Uint64("seed-percent", 50, "share of its seeds that each 
 const variantSeeds = 8
 
 // seedCount returns how many of its seeds a randomized test tries: -seed-percent of them, but
-// always enough for all variants, or a tenth with -short.
+// always enough for all variants, or a tenth without SOAK=1.
 func seedCount(all uint64) uint64 {
-	if testing.Short() {
+	if !soak.On() {
 		return max(all/10, 1)
 	}
 	return max(*seedPercent*all/100, min(all, variantSeeds))

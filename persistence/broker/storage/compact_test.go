@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/broker/batch"
 )
 
@@ -365,7 +366,7 @@ func TestAbortedRecordsAndIdleMarkersAreRemoved(t *testing.T) {
 // that all records give.
 func TestCompactionIsInvisibleToTables(t *testing.T) {
 	rounds := 6
-	if testing.Short() {
+	if !soak.On() {
 		rounds = 2
 	}
 	for seed := range uint64(rounds) {

@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/gemello/gemello/internal/soak"
 )
 
 func TestWhatWasAnsweredSurvivesACrashAtOnce(t *testing.T) {
 	rounds := 200
-	if testing.Short() {
+	if !soak.On() {
 		rounds = 20
 	}
 	for range rounds {

@@ -14,6 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/gemello/gemello/internal/soak"
 )
 
 // Long because the model and what compares it must be read side by side.
@@ -537,7 +539,7 @@ func newModel(parts int) *model {
 
 func TestLogIsTheModelThroughCrashesAndFailures(t *testing.T) {
 	rounds := 24
-	if testing.Short() {
+	if !soak.On() {
 		rounds = 5
 	}
 	for round := range rounds {
