@@ -17,7 +17,7 @@ LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 export PATH := $(PATH):/usr/local/go/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package image clean
+.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release soak verify torture fuzz bench console-bench kafka lint lint-go lint-js format docs check cross package image clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -28,16 +28,16 @@ build: ## bin/gemello, static
 run: build ## build, then a demonstration node on loopback
 	bin/gemello serve --demo
 
-# The flags are those of build, so that the two share compiled packages. lint runs vet.
 test: ## the quick suite, which needs only Go: every package, without the slow tests
-	CGO_ENABLED=0 $(GO) test -short -trimpath -vet=off -tags $(TAGS) -timeout $(LIMIT) ./...
+	CGO_ENABLED=0 $(GO) run -trimpath ./internal/suite -quick -tags '$(TAGS)' -timeout $(LIMIT) $(PACKAGES)
 
 # One part at a time, also with -j, because they need the same ports and the same cores. A part
 # that fails does not hide what the next one finds. The tests append their failures to
 # FAILURES_FILE, which is printed last, because CI systems often show only the end of the output.
 # The build comes first, or else the Go tests that need the binary would compile it side by side.
+# test-go comes last, so that .ci/run can compile it while the other parts wait for their nodes.
 test-all: build ## all tests: test-go, test-sdk, test-console and test-docs; with STRICT=1 a missing tool or an unlisted skip fails
-	@failed=; FAILURES_FILE=$$(mktemp); export FAILURES_FILE; for part in test-go test-sdk test-console test-docs; do \
+	@failed=; FAILURES_FILE=$$(mktemp); export FAILURES_FILE; for part in test-sdk test-console test-docs test-go; do \
 	  $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; \
 	done; head -n 200 "$$FAILURES_FILE"; rm -f "$$FAILURES_FILE"; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
 
@@ -71,6 +71,9 @@ test-swupdate: build ## update devices that run the real SWUpdate and the exampl
 test-release: ## the tests as the released binary is built: no tags, no race detector
 	CGO_ENABLED=0 $(GO) test ./...
 
+soak: ## like test-go, but randomized tests try all of their seeds; PACKAGES=./windows/... for some
+	SOAK=1 test/go.sh -timeout 2h $(PACKAGES)
+
 verify: build ## kill nodes at random, then check that nothing is lost or repeated
 	bin/gemello verify
 
@@ -97,12 +100,12 @@ kafka: ## log tests against a real Kafka: GEMELLO_KAFKA=host:port
 	@test -n "$(GEMELLO_KAFKA)" || { echo "set GEMELLO_KAFKA=host:port"; exit 2; }
 	GEMELLO_KAFKA=$(GEMELLO_KAFKA) $(GO) test -count=1 -tags $(TAGS) ./persistence/eventlog/... ./actors/... ./test/conformance
 
-lint: lint-go lint-js ## all linters
+lint: lint-go lint-js ## all linters, and the layout rules that make test also checks
+	CGO_ENABLED=0 $(GO) test -trimpath -vet=off ./internal/lint
 
-lint-go: ## gofmt, go mod tidy, layout rules, golangci-lint with vet (the first run builds it)
+lint-go: ## gofmt, go mod tidy, golangci-lint with vet (the first run builds it)
 	@out=$$(gofmt -l $$($(GO) list -f '{{.Dir}}/*.go' ./...)); test -z "$$out" || { echo "gofmt:"; echo "$$out"; exit 1; }
 	$(GO) mod tidy -diff
-	CGO_ENABLED=0 $(GO) test -trimpath -vet=off ./internal/lint
 	CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath" $(GO) tool -modfile=.ci/lint/go.mod golangci-lint run
 
 lint-js: ## tsc on the console's source; ESLint and Prettier on the files that .prettierignore does not list

@@ -1,14 +1,16 @@
-// Command suite runs all Go tests once, for make test-all:
+// Command suite runs the Go tests for make test, make test-all and make soak:
 //
-//	go run ./internal/suite [-strict] [-timeout 25m] [PACKAGES]
+//	go run ./internal/suite [-quick | -compile] [-strict] [-timeout 25m] [PACKAGES]
 //
-// Packages that have goroutines run under the race detector, and the others with the
-// invariants on. Which packages have goroutines is derived from the source, so a new
-// package cannot be forgotten. The output is that of go test, followed by the slowest
-// tests and by the skipped tests that test/allowed-skips.txt does not list. With -strict such
-// a skip fails the run.
+// With -quick it runs go test -short. Otherwise it runs all tests: those of packages that have
+// goroutines under the race detector, and the others only with the invariants on. Which packages
+// have goroutines is derived from the source, so a new package cannot be forgotten. The output is
+// that of go test, followed by the slowest tests and by the skipped tests that
+// test/allowed-skips.txt does not list. With -strict such a skip fails the run.
 //
-// If FAILURES_FILE names a file, the last lines of each failed package are appended to it.
+// If PASSED_FILE names a file, a quick run records its results there, and a full run leaves out
+// the tests that need no second run (see [results.remaining]). If FAILURES_FILE names a file, the
+// last lines of each failed package are appended to it.
 //
-// It never runs a failed test again, and never uses a cached result.
+// It never runs a failed test again, and a full run never uses a cached result.
 package main

@@ -39,6 +39,57 @@ func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
 	return packages, nil
 }
 
+// nodePackages are the packages whose tests start whole nodes, slowest first. They start before
+// the other packages, so that a run does not end with one long package on an idle machine.
+var nodePackages = []string{module + "/cmd/gemello", module + "/actors", module + "/hub", module + "/edge"}
+
+// selection divides packages by how their tests run.
+type selection struct {
+	plain, raced []string // without and with goroutines
+	// repeat has the packages whose quick tests are also the input of the race detector, because
+	// the package itself starts goroutines or takes locks. In nodePackages, the slow tests already
+	// show whole nodes to the detector.
+	repeat map[string]bool
+}
+
+// selectPackages divides the packages that match the patterns, or all packages. It leaves out
+// packages without tests.
+func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
+	s := selection{repeat: map[string]bool{}}
+	packages, err := listPackages(stderr, "./...")
+	if err != nil {
+		return s, err
+	}
+	concurrent, err := withGoroutines(packages)
+	if err != nil {
+		return s, err
+	}
+	if len(patterns) > 0 {
+		if packages, err = listPackages(stderr, patterns...); err != nil {
+			return s, err
+		}
+	}
+	for _, p := range packages {
+		tests := slices.Concat(p.TestGoFiles, p.XTestGoFiles)
+		if len(tests) == 0 {
+			continue
+		}
+		if !concurrent[p.ImportPath] {
+			s.plain = append(s.plain, p.ImportPath)
+			continue
+		}
+		s.raced = append(s.raced, p.ImportPath)
+		starts, err := startsGoroutine(p.Dir, append(tests, p.GoFiles...))
+		if err != nil {
+			return s, err
+		}
+		s.repeat[p.ImportPath] = (starts || slices.Contains(p.Imports, "sync")) && !slices.Contains(nodePackages, p.ImportPath)
+	}
+	order := slices.Concat(nodePackages, s.raced)
+	slices.SortFunc(s.raced, func(a, b string) int { return slices.Index(order, a) - slices.Index(order, b) })
+	return s, nil
+}
+
 // concurrentImports are the packages whose use shows that code is called from several
 // goroutines, even if the code starts none.
 var concurrentImports = []string{"sync", "context", "net/http"}

@@ -94,3 +94,31 @@ func TestAnAllowedSkipNeedsAReason(t *testing.T) {
 		t.Errorf("error %v, want one that names line 2", err)
 	}
 }
+
+func TestAFullRunLeavesOutOnlyTheTestsThatAreDone(t *testing.T) {
+	r := &report{}
+	r.pending = map[string][]event{}
+	for _, line := range []string{
+		"pass done TestA", "pass slow TestB", "skip slow TestSlow", "pass slow TestSameName", "fail slow TestFails",
+		"skip partly TestC/sub", "pass partly TestC", "pass partly TestD", "pass raced TestSameName",
+	} {
+		f := strings.Fields(line)
+		r.add(event{Action: f[0], Package: f[1], Test: f[2]})
+	}
+	file := filepath.Join(t.TempDir(), "passed")
+	if err := r.results().write(file); err != nil {
+		t.Fatal(err)
+	}
+	earlier, err := readResults(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	packages := []string{"done", "slow", "partly", "raced", "unknown"}
+	left, flags := earlier.remaining(packages, map[string]bool{"raced": true})
+	if !slices.Equal(left, packages[1:]) || !slices.Equal(flags, []string{"-skip", "^(TestB|TestD)$"}) {
+		t.Errorf("the packages %v run with the flags %v", left, flags)
+	}
+	if left, flags := results(nil).remaining(packages, nil); !slices.Equal(left, packages) || flags != nil {
+		t.Errorf("without results, the packages %v run with the flags %v", left, flags)
+	}
+}
