@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -381,6 +382,13 @@ func TestDevicesGoOnThroughAnotherNode(t *testing.T) {
 	var gone atomic.Bool
 	o := one.options(t, 16, 400)
 	o.TLS.RootCAs.AddCert(other.rest.Certificate())
+	var timeouts atomic.Int64
+	o.Logger = slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if err, ok := a.Value.Any().(error); ok && errors.Is(err, context.DeadlineExceeded) {
+			timeouts.Add(1)
+		}
+		return a
+	}}))
 	o.Through = func() []string {
 		if gone.Load() {
 			return []string{other.mqtt}
@@ -398,7 +406,6 @@ func TestDevicesGoOnThroughAnotherNode(t *testing.T) {
 	// Each device of the node that goes waits for an acknowledgement.
 	one.wait(func() bool { return one.waiting == there })
 	gone.Store(true)
-	lost := time.Now()
 	one.mu.Lock()
 	for _, s := range one.sessions {
 		s.Close(ingest.ReasonTakenOver)
@@ -411,8 +418,8 @@ func TestDevicesGoOnThroughAnotherNode(t *testing.T) {
 		}
 		return len(heard) == 16
 	})
-	if d := time.Since(lost); d > callTimeout/2 {
-		t.Errorf("devices have waited %v for what a lost connection can't bring", d)
+	if n := timeouts.Load(); n > 0 {
+		t.Errorf("%d devices waited until their timeout for an acknowledgement on a lost connection", n)
 	}
 	stats, err := stop()
 	if err != nil || stats.Reconnect != int64(there) || stats.Connected != 16 {

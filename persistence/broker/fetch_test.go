@@ -48,27 +48,27 @@ func partition(resp *kmsg.FetchResponse, n int32) *kmsg.FetchResponseTopicPartit
 	return nil
 }
 
+// endlessWait is a fetch wait that outlasts the test's connection. So a response proves that the
+// server did not wait for the time to run out.
+const endlessWait = int32(maxFetchWait / time.Millisecond)
+
 func TestFetchWaitsForRecordsAndNoLonger(t *testing.T) {
 	s := start(t, Options{})
 	createTopic(t, s, "events", 1)
 	w := dial(t, s)
 	req := fetchRequest("events", 0)
-	req.MaxWaitMillis = 15_000
+	req.MaxWaitMillis = endlessWait
 	req.SetVersion(12)
 	w.send(req)
 	produce(t, s, "events", 0, "a")
-	began := time.Now()
 	got := partition(w.receive(req).(*kmsg.FetchResponse), 0)
 	if got == nil || len(got.RecordBatches) == 0 || got.HighWatermark != 1 {
 		t.Errorf("got %+v", got)
 	}
-	if d := time.Since(began); d > 5*time.Second {
-		t.Errorf("it took %v", d)
-	}
 	// Nothing more comes, so the time runs out.
 	req = fetchRequest("events", 1)
 	req.MaxWaitMillis = 50
-	began = time.Now()
+	began := time.Now()
 	got = partition(ask[*kmsg.FetchResponse](w, req, 12), 0)
 	if got == nil || got.ErrorCode != 0 || len(got.RecordBatches) != 0 || got.HighWatermark != 1 {
 		t.Errorf("got %+v", got)
@@ -84,7 +84,7 @@ func TestFetchWaitsForMinBytes(t *testing.T) {
 	one := len(recordBatch("a"))
 	w := dial(t, s)
 	req := fetchRequest("events", 0, 0)
-	req.MaxWaitMillis, req.MinBytes = 15_000, int32(3*one)
+	req.MaxWaitMillis, req.MinBytes = endlessWait, int32(3*one)
 	req.SetVersion(12)
 	w.send(req)
 	produce(t, s, "events", 0, "a")
@@ -144,12 +144,8 @@ func TestFetchErrorsAreTheirPartitionsAloneAndDoNotWait(t *testing.T) {
 		"nothing and no one": {fetchRequest(""), 12, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.req.MaxWaitMillis = 10_000
-			began := time.Now()
+			c.req.MaxWaitMillis = endlessWait
 			resp := ask[*kmsg.FetchResponse](dial(t, s), c.req, c.version)
-			if d := time.Since(began); d > 5*time.Second {
-				t.Errorf("it took %v", d)
-			}
 			if c.want == nil {
 				return
 			}

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -30,14 +31,12 @@ func TestClientsThatReadNothingDoNotStarveOthers(t *testing.T) {
 			w.send(req)
 		}
 	}
-	began := time.Now()
+	eventually(t, "the memory for responses to be used up", func() bool { return testutil.ToFloat64(s.metrics.throttled) > 0 })
 	got := partition(ask[*kmsg.FetchResponse](dial(t, s), fetchRequest("events", 0), 12), 0)
 	if len(got.RecordBatches) < 3_900_000 {
 		t.Errorf("got %d bytes", len(got.RecordBatches))
 	}
-	if d := time.Since(began); d > 15*time.Second {
-		t.Errorf("it took %v", d)
-	}
+	eventually(t, "a stalled connection to be closed before its write timeout", func() bool { return testutil.ToFloat64(s.metrics.refused) > 0 })
 }
 
 func TestRequestsThatDoNotArriveDoNotStarveOthers(t *testing.T) {

@@ -79,11 +79,13 @@ func TestFetchLongPoll(t *testing.T) {
 	tp := newTopic(t, w, 1)
 	start := time.Now()
 	p := fetchFrom(w, tp, 0, 0, fetchOptions{wait: 300 * time.Millisecond, minBytes: 1})
-	if d := time.Since(start); d < 250*time.Millisecond || d > 5*time.Second || len(p.RecordBatches) != 0 {
+	if d := time.Since(start); d < 250*time.Millisecond || len(p.RecordBatches) != 0 {
 		t.Errorf("nothing to give: %d bytes after %v", len(p.RecordBatches), d)
 	}
 
-	req := fetchRequest(tp, 0, 0, fetchOptions{wait: patience, minBytes: 1})
+	// The client gives up long before this wait ends, so a response proves that the wait was cut short.
+	const endless = 10 * patience
+	req := fetchRequest(tp, 0, 0, fetchOptions{wait: endless, minBytes: 1})
 	id := w.send(12, req)
 	put(t, producer, tp, 0, "a")
 	resp := w.recv(req, id).(*kmsg.FetchResponse)
@@ -92,7 +94,7 @@ func TestFetchLongPoll(t *testing.T) {
 	}
 
 	// One batch is not enough; two are.
-	req = fetchRequest(tp, 0, 1, fetchOptions{wait: patience, minBytes: 150})
+	req = fetchRequest(tp, 0, 1, fetchOptions{wait: endless, minBytes: 150})
 	id = w.send(12, req)
 	put(t, producer, tp, 0, "b")
 	if _, _, err := w.frame(300 * time.Millisecond); err == nil {
@@ -105,11 +107,7 @@ func TestFetchLongPoll(t *testing.T) {
 	}
 
 	// An error does not wait.
-	start = time.Now()
-	code(t, "out of range", fetchFrom(w, tp, 0, 99, fetchOptions{wait: patience, minBytes: 1}).ErrorCode, kerr.OffsetOutOfRange)
-	if d := time.Since(start); d > 5*time.Second {
-		t.Errorf("an error waited %v", d)
-	}
+	code(t, "out of range", fetchFrom(w, tp, 0, 99, fetchOptions{wait: endless, minBytes: 1}).ErrorCode, kerr.OffsetOutOfRange)
 }
 
 // FetchRequest.MaxBytes and PartitionMaxBytes; KIP-74: the first batch comes

@@ -3,7 +3,6 @@ package conformance
 import (
 	"encoding/binary"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -142,13 +141,14 @@ func TestForeignBytesEndTheConnectionOnly(t *testing.T) {
 // A request that does not arrive whole keeps nobody else waiting.
 func TestHalfARequestKeepsNobodyWaiting(t *testing.T) {
 	slow := dial(t)
-	slow.write([]byte{0, 0, 1, 0, 0, 3})
-	w := dial(t)
-	start := time.Now()
-	metadata(w)
-	if d := time.Since(start); d > 5*time.Second {
-		t.Errorf("another client waited %v", d)
-	}
+	req := apiVersionsRequest()
+	req.SetVersion(3)
+	frame := slow.form.AppendRequest(nil, req, 1)
+	slow.write(frame[:6])
+	metadata(dial(t))
+	// The answer shows that the server served the other client without giving up on this request.
+	slow.write(frame[6:])
+	slow.recv(req, 1)
 }
 
 // Protocol guide, "Network": a connection's responses come in the order of its
