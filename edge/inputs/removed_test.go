@@ -49,19 +49,10 @@ func TestOnlyEmptyInputsThatNothingUsesAreDeleted(t *testing.T) {
 		r.check(sharedLog.EnsureTopics(t.Context(), eventlog.EdgeStoreTopic(name)))
 	}
 	r.options.Pipelines = onePipeline{topic: r.topic("piped")}
-	// Parallel tests share the log's cache of topic names, so a list can be slightly out of date.
-	var left []string
-	r.await("the deletion of the unused topics", func() bool {
-		if err := New(r.options).DeleteUnused(t.Context(), []string{r.topic("routed")}); err != nil {
-			t.Log(err)
-			return false
-		}
-		names, err := sharedLog.TopicNames(t.Context())
-		r.check(err)
-		left = slices.DeleteFunc(slices.Clone(topics), func(name string) bool { return !slices.Contains(names, name) })
-		return !slices.Contains(left, r.topic("drained")) && !slices.Contains(left, r.topic("new"))
-	})
-	if !slices.Equal(left, topics[:4]) {
-		t.Errorf("the topics %q are left, want %q", left, topics[:4])
+	r.check(New(r.options).DeleteUnused(t.Context(), []string{r.topic("routed")}))
+	left, err := sharedLog.TopicNames(t.Context())
+	r.check(err)
+	if got := slices.DeleteFunc(slices.Clone(topics), func(name string) bool { return !slices.Contains(left, name) }); !slices.Equal(got, topics[:4]) {
+		t.Errorf("the topics %q are left, want %q", got, topics[:4])
 	}
 }

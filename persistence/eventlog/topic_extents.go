@@ -26,7 +26,7 @@ type Extent struct {
 // Extents returns those of all topics in the order of their names. It takes the same few
 // requests for one topic and for thousands.
 func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
-	all, err := l.adm.ListTopics(ctx)
+	all, err := l.adm.ListTopics(uncached(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("cannot list topics: %w", err)
 	}

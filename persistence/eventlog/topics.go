@@ -53,7 +53,7 @@ func (l *Log) EnsureTopics(ctx context.Context, specs ...TopicSpec) error {
 	for i, s := range specs {
 		names[i] = s.Name
 	}
-	md, err := l.adm.Metadata(ctx, names...)
+	md, err := l.adm.Metadata(uncached(ctx), names...)
 	if err != nil {
 		return fmt.Errorf("cannot describe topics: %w", err)
 	}
