@@ -127,9 +127,10 @@ func TestTheRunnerCarriesOutCampaigns(t *testing.T) {
 	// A failure halts the campaign and withdraws the other offer. A higher limit lets it complete.
 	c := h.definition("a", "2,100%")
 	c.HaltAbove, c.Rate = 0, 100
-	// Create waits five seconds for the devices to be picked, and then leaves the rest to the runner.
-	begun := time.Now()
-	if v := h.must(h.node.Campaigns.Create(ctx, c, by)); v.Campaign.Total() != 12 && time.Since(begun) < 5*time.Second {
+	// Create leaves the picking of devices to the runner after five seconds, so its clock is stopped.
+	now := time.Now()
+	creator := fleet.NewCampaigns(fleet.CampaignOptions{Registry: h.node.Registry, Ready: h.node.UpdatesReady, Now: func() time.Time { return now }})
+	if v := h.must(creator.Create(ctx, c, by)); v.Campaign.Total() != 12 {
 		t.Errorf("the new campaign has %d devices", v.Campaign.Total())
 	}
 	if _, err := h.node.Campaigns.Create(ctx, c, by); !errors.Is(err, campaign.ErrExists) {

@@ -33,8 +33,6 @@ type blobUser struct {
 	*killedHub
 	key  sas.Key
 	http *http.Client
-	// interrupted counts the jobs that were last seen running before a kill.
-	interrupted int
 }
 
 // connection returns the parts of a connection string.
@@ -129,8 +127,6 @@ type blobJob struct {
 	Progress                     int
 }
 
-func (j blobJob) ended() bool { return j.Status == "completed" || j.Status == "failed" }
-
 // service calls the service API as an SDK does.
 func (u *blobUser) service(method, path string, body any) (j blobJob) {
 	u.t.Helper()
@@ -152,12 +148,11 @@ func (u *blobUser) service(method, path string, body any) (j blobJob) {
 	return j
 }
 
-// run creates a job, kills the node once the job has got somewhere, and waits for its end. On a busy
-// machine, a job can end between two polls.
-func (u *blobUser) run(job map[string]any, somewhere func(blobJob) bool) time.Duration {
+// run creates a job, kills the node once the job has got somewhere, and waits for its end.
+func (u *blobUser) run(gate *blobGate, job map[string]any, somewhere func(blobJob) bool) time.Duration {
 	u.t.Helper()
-	info, _ := u.at()
-	sas := "https://" + info.Hostnames[0] + "/registry" + u.key.Query(sas.Grant{Container: "registry", Permissions: "rwdl", Expires: time.Now().Add(time.Hour)})
+	gate.closeFor(u)
+	sas := gate.URL + "/registry" + u.key.Query(sas.Grant{Container: "registry", Permissions: "rwdl", Expires: time.Now().Add(time.Hour)})
 	job["outputBlobContainerUri"] = sas
 	if job["type"] == "import" {
 		job["inputBlobContainerUri"] = sas
@@ -173,15 +168,16 @@ func (u *blobUser) run(job map[string]any, somewhere func(blobJob) bool) time.Du
 			j = u.service("GET", "/jobs/"+j.JobID, nil)
 		}
 	}
-	await("the job gets somewhere", func(j blobJob) bool { return somewhere(j) || j.ended() })
+	await("the job gets somewhere", func(j blobJob) bool { return somewhere(j) && gate.held.Load() })
 	u.t.Logf("%s: killed when it is %s, %d %%", job["type"], j.Status, j.Progress)
-	if !j.ended() {
-		u.interrupted++
+	if j.Status != "running" {
+		u.t.Errorf("the node is killed too late: %+v", j)
 	}
 	u.kill()
+	gate.closed.Store(false)
 	u.start()
 	j.Status = ""
-	await("the job ends", blobJob.ended)
+	await("the job ends", func(j blobJob) bool { return j.Status == "completed" || j.Status == "failed" })
 	if j.Status != "completed" {
 		u.t.Fatalf("%+v", j)
 	}
@@ -250,6 +246,7 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	gate := startBlobGate(t)
 	one := newBlobUser(startKilledHub(t))
 	var text bytes.Buffer
 	for i := range *blobDevices {
@@ -260,11 +257,11 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 	if err := one.container().Write(t.Context(), "devices.txt", &text); err != nil {
 		t.Fatal(err)
 	}
-	in := one.run(map[string]any{"type": "import"}, func(j blobJob) bool { return j.Progress >= 40 })
+	in := one.run(gate, map[string]any{"type": "import"}, func(j blobJob) bool { return j.Progress >= 40 })
 	if refused := one.blob("importErrors.log"); refused != "" {
 		t.Fatal(refused)
 	}
-	out := one.run(map[string]any{"type": "export", "outputBlobName": "exported.txt"}, func(j blobJob) bool { return j.Status == "running" })
+	out := one.run(gate, map[string]any{"type": "export", "outputBlobName": "exported.txt"}, func(j blobJob) bool { return j.Status == "running" })
 	moved := one.blob("exported.txt")
 	was := exported(t, moved)
 	if len(was) != *blobDevices {
@@ -278,11 +275,11 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 	if err := two.container().Write(t.Context(), "devices.txt", strings.NewReader(moved)); err != nil {
 		t.Fatal(err)
 	}
-	again := two.run(map[string]any{"type": "import"}, func(j blobJob) bool { return j.Progress >= 40 })
+	again := two.run(gate, map[string]any{"type": "import"}, func(j blobJob) bool { return j.Progress >= 40 })
 	if refused := two.blob("importErrors.log"); refused != "" {
 		t.Fatal(refused)
 	}
-	two.run(map[string]any{"type": "export"}, func(j blobJob) bool { return j.Status == "running" })
+	two.run(gate, map[string]any{"type": "export"}, func(j blobJob) bool { return j.Status == "running" })
 	is := exported(t, two.blob("devices.txt"))
 	if !maps.Equal(was, is) {
 		different := 0
@@ -295,9 +292,6 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 			}
 		}
 		t.Errorf("%d of %d devices differ, and there are %d", different, len(was), len(is))
-	}
-	if one.interrupted+two.interrupted == 0 {
-		t.Error("every job had ended before the node was killed")
 	}
 	t.Logf("%d devices, with a kill in each: import %v, export %v, import of the export %v", *blobDevices, in, out, again)
 }

@@ -244,10 +244,7 @@ describe(
           await (await main.registry()).addModule(sibling);
           for (const moduleId of [undefined, sibling.moduleId]) {
             const opened = new Client({ ...id, moduleId }, protocol).use(async () => {});
-            // After a rejected AMQP link, two threads of the SDK clean up the same session. The
-            // loser's NullPointerException sometimes replaces the hub's error.
-            const cleanup = protocol.startsWith('AMQP') ? '|java.lang.NullPointerException' : '';
-            await assert.rejects(opened, new RegExp(`open: (UNAUTHORIZED${cleanup})`));
+            await assert.rejects(opened, /open: UNAUTHORIZED/);
           }
         },
       );

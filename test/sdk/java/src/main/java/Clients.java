@@ -10,12 +10,15 @@ import com.microsoft.azure.sdk.iot.device.Message;
 import com.microsoft.azure.sdk.iot.device.ModuleClient;
 import com.microsoft.azure.sdk.iot.device.SasTokenProvider;
 import com.microsoft.azure.sdk.iot.device.exceptions.IotHubClientException;
+import com.microsoft.azure.sdk.iot.device.transport.TransportException;
 import com.microsoft.azure.sdk.iot.device.twin.DirectMethodResponse;
 import com.microsoft.azure.sdk.iot.device.twin.Twin;
 import com.microsoft.azure.sdk.iot.device.twin.TwinCollection;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.lang.reflect.Field;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -107,7 +110,30 @@ public final class Clients {
               },
               null);
     }
-    client.open(false);
+    try {
+      client.open(false);
+    } catch (NullPointerException e) {
+      throw savedError(client, e);
+    }
+  }
+
+  /**
+   * Returns the error that ended a client's AMQP connection, or else the given exception. After the
+   * hub rejects a link, the SDK frees the connection while another thread still uses it. The
+   * NullPointerException of that race replaces the hub's error, which the SDK has already saved.
+   */
+  private static Exception savedError(InternalClient client, Exception thrown)
+      throws ReflectiveOperationException {
+    Object value = client;
+    for (String name :
+        List.of("deviceIO", "transport", "iotHubTransportConnection", "savedException")) {
+      Field field =
+          (value == client ? InternalClient.class : value.getClass()).getDeclaredField(name);
+      field.setAccessible(true);
+      value = field.get(value);
+      if (value == null) return thrown;
+    }
+    return ((TransportException) value).toIotHubClientException();
   }
 
   private static InternalClient create(Call call) throws Exception {
