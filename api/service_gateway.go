@@ -7,6 +7,8 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // ForGateway returns the part of the service API that an edge gateway offers: its own modules may
@@ -28,6 +30,9 @@ func (s *Service) ForGateway(caller func(context.Context, *http.Request) (device
 			return s.Deny("permission")
 		}
 		c.Audit.Actor = "device:" + module.String()
+		if err := connlimit.Identify(ctx, share.Device(module.Device)); err != nil {
+			return err
+		}
 		if err := s.take(cost(o.name, c.R.ContentLength)); err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func (n *nodeServers) openFiles(filters *ipFilters) (*files.Files, error) {
 		Store: store.Options{
 			Dir: n.cfg.FilesDir(n.Env.Data.Path), MaxFile: int64(c.MaxFile), MaxFolder: int64(c.MaxDevice), MaxTotal: int64(c.MaxTotal), KeepFree: int64(c.KeepFree),
 		},
-		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now,
+		Pools: n.Env.Pools, Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now,
 	}
 	if n.disk.quota != nil && c.Dir == "" {
 		o.Store.Free = n.disk.free

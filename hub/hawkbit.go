@@ -22,7 +22,7 @@ func (n *nodeServers) hawkbit(access *gateway.Hub) http.Handler {
 		Hub: gateway.Updates{Hub: access, OpenImage: n.openImage}, Poll: time.Duration(n.cfg.Updates.Poll),
 		Limits:  hawkbit.Limits{Downloads: n.cfg.Updates.MaxDownloads},
 		Refused: n.refusals.note, BeforeDownload: listen.LimitSendBuffer,
-		Logger: n.Env.Logger, Registerer: n.registry, Elapsed: n.Env.Clock.Elapsed,
+		Pools: n.Env.Pools, Logger: n.Env.Logger, Registerer: n.registry, Elapsed: n.Env.Clock.Elapsed,
 	})
 }
 

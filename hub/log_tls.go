@@ -25,7 +25,7 @@ func kafkaTLSEndpoints(cfg *config.Config, env *Env) []broker.Endpoint {
 	// The clone still asks the hub's identity for the certificate, so it sees renewals.
 	secure := env.TLS.Clone()
 	secure.ClientAuth = tls.NoClientCert
-	strangers := connlimit.New(kafkaStrangers, nil)
+	strangers := connlimit.New(kafkaStrangers, nil).Report(env.Pools, "kafka-tls-handshakes", "connections to log.listen_tls that have not signed in")
 	var all []broker.Endpoint
 	for _, socket := range l.Sockets {
 		e := broker.Endpoint{Listener: strangers.Listener(socket), Advertise: kafkaTLSAddress(cfg, env.Listeners), TLS: secure}

@@ -65,13 +65,18 @@ func (n *nodeServers) openAccess(ctx context.Context) (*intake, error) {
 
 // openProtocols creates the MQTT and AMQP servers for the node's role.
 func (n *nodeServers) openProtocols(in *intake) {
+	// MQTT handshakes, AMQP handshakes and refused MQTT clients all count toward limits.connections,
+	// and must not fill that limit together.
+	handshakes := min(n.cfg.Limits.Handshakes, max(n.cfg.Limits.Connections/4, 1))
 	in.mqtt = mqtt.New(mqtt.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
-		Limits: mqtt.Limits{Handshakes: n.cfg.Limits.Handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil})
+		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData,
+		Limits: mqtt.Limits{Handshakes: handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
 		Services: gateway.Services{Hub: in.access, Accepts: in.filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
-		Limits: peer.Limits{Handshakes: n.cfg.Limits.Handshakes}, Refused: n.refusals.note}
+		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData,
+		Limits: peer.Limits{Connections: n.cfg.Limits.Connections, Handshakes: handshakes}, Refused: n.refusals.note}
 	if n.Env.Extension.Open == nil { // no gateway connects to a gateway
 		in.batches, o.Batches = n.openBatches(in.limiter)
 	}

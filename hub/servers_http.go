@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/hub/edgeapi"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/hub/listen"
+	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/ingest/websocket"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -31,7 +32,7 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 	if err != nil {
 		return nil, err
 	}
-	devices := https.New(https.Options{Hub: n.role.Requests, Registrar: n.role.Registrar,
+	devices := https.New(https.Options{Hub: n.role.Requests, Registrar: n.role.Registrar, Pools: n.Env.Pools,
 		Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now, Refused: n.refusals.note})
 	sockets := &websocket.Handler{
 		Protocols: map[string]func(net.Conn){
@@ -43,7 +44,7 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 		Refused: n.refusals.noteSocket,
 	}
 	gateways, err := edgeapi.New(edgeapi.Options{Node: n.node, Hub: in.access, File: deployments.New(n.node, n.Env.Clock.Now).OpenFile,
-		Refused: n.refusals.note, Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now})
+		Pools: n.Env.Pools, Refused: n.refusals.note, Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now})
 	if err != nil {
 		return nil, err
 	}
@@ -91,8 +92,8 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Exports:    n.exportAdapter(),
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Updates: n.updates, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
-		Health: health, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
-		Metrics: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{}), Console: console.Handler(docs.Files),
+		Health: &monitor.SharedHealth{Health: health}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
+		Metrics: listen.LimitScrapes(n.Env.Listeners.Scrapes, n.Env.AdminToken, promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{})), Console: console.Handler(docs.Files),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	}
 	if n.role.Admin != nil {
@@ -118,15 +119,12 @@ func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Ha
 		return
 	}
 	t := n.tlsOf(name)
-	patience, refused := listen.BodyPatience, n.refusals.noteHandshake
+	refused := n.refusals.noteHandshake
 	if name == "admin" {
-		patience, refused = listen.AdminBodyPatience, nil
+		refused = nil
 	}
 	for _, socket := range l.Sockets {
-		server := &http.Server{
-			Handler: listen.GuardHTTP(h, patience), ConnContext: listen.WithPlace, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
-			ErrorLog: listen.DiscardLog,
-		}
+		server := l.HTTP.NewServer(h)
 		stop := func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			defer cancel()
@@ -138,12 +136,7 @@ func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Ha
 			context.AfterFunc(s.accepting, stop)
 		}
 		g.Add(func() error {
-			if t != nil {
-				config := t.Clone()
-				config.NextProtos = []string{"http/1.1"}
-				return s.outlive(listen.ServeLenient(server, socket, config, refused))
-			}
-			return s.outlive(server.Serve(socket))
+			return s.outlive(server.Serve(l.HTTP.Listener(socket, t, refused)))
 		}, func(error) { stop() })
 	}
 }

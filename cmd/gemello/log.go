@@ -19,7 +19,6 @@ import (
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/logusers"
 	"github.com/gemello/gemello/hub/memory"
-	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker"
 )
@@ -149,10 +148,6 @@ func (f *logFlags) run(cmd *cobra.Command) error {
 	return server.Close()
 }
 
-// metricsConnections are more than anybody needs who collects metrics; the files of
-// the process are for the log's clients.
-const metricsConnections = 100
-
 // serveMetrics gives the log a registry and shows what is in it.
 func (f *logFlags) serveMetrics(o *broker.Options) (stop func(), err error) {
 	if f.metrics == "" {
@@ -167,19 +162,7 @@ func (f *logFlags) serveMetrics(o *broker.Options) (stop func(), err error) {
 	o.Registerer = registry
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
-	server := &http.Server{
-		Handler: listen.GuardHTTP(mux, listen.BodyPatience), ConnContext: listen.WithPlace, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
-		ErrorLog: listen.DiscardLog,
-	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = server.Serve(connlimit.New(metricsConnections, nil).Listener(socket)) // until it is closed
-	}()
-	return func() {
-		server.Close()
-		<-ended
-	}, nil
+	return listen.NewBinder(false).ServeMetricsOn([]net.Listener{socket}, mux), nil
 }
 
 // options checks the flags.

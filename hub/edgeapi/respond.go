@@ -32,7 +32,7 @@ func withJSON(build func(*Server, context.Context, *rest.Call, *gateway.Edge) ([
 			return err
 		}
 		if len(body) >= minCompressed && strings.Contains(c.R.Header.Get("Accept-Encoding"), "gzip") {
-			if body, err = s.compress(ctx, body); err != nil {
+			if body, err = s.compress(ctx, e, body); err != nil {
 				return err
 			}
 			c.W.Header().Set("Content-Encoding", "gzip")
@@ -42,8 +42,8 @@ func withJSON(build func(*Server, context.Context, *rest.Call, *gateway.Edge) ([
 	}
 }
 
-func (s *Server) compress(ctx context.Context, body []byte) ([]byte, error) {
-	done, err := s.work(ctx)
+func (s *Server) compress(ctx context.Context, e *gateway.Edge, body []byte) ([]byte, error) {
+	done, err := s.work(ctx, e)
 	if err != nil {
 		return nil, err
 	}

@@ -170,7 +170,7 @@ func (s *Server) scope(ctx context.Context, c *rest.Call, e *gateway.Edge) ([]by
 	if err != nil {
 		return nil, err
 	}
-	done, err := s.work(ctx)
+	done, err := s.work(ctx, e)
 	if err != nil {
 		return nil, err
 	}

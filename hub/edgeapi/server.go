@@ -19,8 +19,10 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/edgewire"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/share"
 )
 
 const (
@@ -38,6 +40,7 @@ type Options struct {
 	File func(ctx context.Context, edgeDeviceID, sha256 string) (io.Reader, error)
 	// Refused is told of gateways and children that are refused; nil: nobody is. It must not block.
 	Refused    func(ingest.Refusal)
+	Pools      *share.Registry       // lists the shared limits; may be nil
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil registers nothing
 	Now        func() time.Time      // nil is time.Now
@@ -47,7 +50,7 @@ type Options struct {
 type Server struct {
 	o       Options
 	surface rest.Surface
-	working chan struct{}
+	working *share.Pool
 
 	mu       sync.Mutex     // guards inFlight
 	inFlight map[string]int // by gateway
@@ -60,7 +63,7 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	return &Server{o: o, surface: rest.NewSurface(o.Logger, metrics, o.Now, nil, 0, nil),
-		working: make(chan struct{}, maxWorking), inFlight: map[string]int{}}, nil
+		working: o.Pools.New(share.Options{Name: "gateway-responses", What: "responses that are being prepared for gateways", Size: maxWorking}), inFlight: map[string]int{}}, nil
 }
 
 // route is one operation.
@@ -119,6 +122,9 @@ func (s *Server) serve(ctx context.Context, c *rest.Call) error {
 		return fmt.Errorf("%w: gateway %s has %d requests in flight", device.ErrBusy, edge.ID, maxPerGateway)
 	}
 	defer s.leave(edge.ID)
+	if err := connlimit.Identify(ctx, share.Device(edge.ID)); err != nil {
+		return busy(err)
+	}
 	return route.handle(s, ctx, c, edge)
 }
 
@@ -168,11 +174,13 @@ func (s *Server) leave(gateway string) {
 
 // work waits until the node has room for work that takes memory. After a restart of the hub, all
 // gateways read their scopes at once. Work must not include waiting for the client.
-func (s *Server) work(ctx context.Context) (done func(), err error) {
-	select {
-	case s.working <- struct{}{}:
-		return func() { <-s.working }, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("%w: the node is answering many gateways", device.ErrBusy)
+func (s *Server) work(ctx context.Context, e *gateway.Edge) (done func(), err error) {
+	lease, err := s.working.Wait(ctx, share.Device(e.ID), 1)
+	if err != nil {
+		return nil, busy(err)
 	}
+	return lease.Release, nil
 }
+
+// busy turns the refusal of a pool into the error after which gateways try again.
+func busy(refused error) error { return fmt.Errorf("%w: %s", device.ErrBusy, refused.Error()) }

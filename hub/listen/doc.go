@@ -2,5 +2,5 @@
 //
 // All ports are opened before anything else starts, so a port conflict is reported immediately.
 // The sockets in [Listeners] count their connections and read the PROXY headers of load balancers.
-// [GuardHTTP] ends slow HTTP requests, and [ServeLenient] repairs slightly malformed ones.
+// An [HTTPPort] limits what HTTP requests can hold, and repairs slightly malformed requests.
 package listen

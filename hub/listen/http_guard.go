@@ -1,114 +1,104 @@
 package listen
 
 import (
-	"context"
 	"errors"
 	"io"
-	stdlog "log"
-	"net"
 	"net/http"
 	"time"
-
-	"github.com/gemello/gemello/internal/connlimit"
 )
 
-// BodyPatience is how long a listener waits for the next part of a request's body.
-// Those who write to the admin interface may stream by hand.
 const (
-	BodyPatience      = 30 * time.Second
-	AdminBodyPatience = 10 * time.Minute
+	// bodyPatience is how long a listener waits for the next part of a request's body.
+	// Those who write to the admin interface may stream by hand.
+	bodyPatience      = 30 * time.Second
+	adminBodyPatience = 10 * time.Minute
+	// strangerPatience is the time for the head of a request, and again for a stranger's whole body.
+	// Each byte of the body adds a millisecond, so that a large registration can cross a slow link.
+	strangerPatience = 10 * time.Second
+	// strangerLimit is the most time for a stranger's body, and for one write of the response.
+	strangerLimit = 30 * time.Second
 	// refusedBody is how long the rest of a body is waited for that no handler
 	// wanted: net/http reads it before it sends the answer.
 	refusedBody = 500 * time.Millisecond
 )
 
-// DiscardLog takes what net/http has to say of clients that break off.
-var DiscardLog = stdlog.New(io.Discard, "", 0) //nolint:forbidigo // net/http takes no other kind
-
-// GuardHTTP bounds how long the server waits for bodies, which net/http does not,
+// serve runs a handler. It bounds how long the server waits for the body, which net/http does not,
 // and tells the limiter of connections whose turn it is. Without it a request
 // whose body never comes is neither answered nor closed.
-func GuardHTTP(h http.Handler, patience time.Duration) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		place, _ := r.Context().Value(placeKey{}).(*connlimit.Conn)
-		if place != nil {
-			place.Serve()
-			defer place.Await()
-		}
-		if r.Body == nil || r.Body == http.NoBody {
-			h.ServeHTTP(w, r)
-			return
-		}
-		b := &patientBody{ReadCloser: r.Body, control: http.NewResponseController(w), patience: patience, place: place}
-		b.wait(patience)
+func (c *httpConn) serve(h http.Handler, w http.ResponseWriter, r *http.Request) {
+	c.phase.Store(phaseStranger)
+	c.place.Serve()
+	defer c.endRequest()
+	if r.Body != nil && r.Body != http.NoBody {
+		b := &patientBody{ReadCloser: r.Body, conn: c, began: time.Now()}
+		b.extendDeadline()
 		r.Body = b
-		defer func() {
-			if !b.ended {
-				b.wait(refusedBody)
-			}
-		}()
-		h.ServeHTTP(w, r)
-	})
+		defer b.abandon()
+	}
+	if err := c.headers().checkParsed(r.Header); err != nil {
+		w.Header().Set("Connection", "close")
+		http.Error(w, err.Error(), http.StatusRequestHeaderFieldsTooLarge)
+		return
+	}
+	if c.lenient != nil {
+		c.lenient.complete(r)
+	}
+	h.ServeHTTP(w, r)
 }
 
-// patientBody is a body each part of which has its own deadline.
+func (c *httpConn) endRequest() {
+	c.request.Release()
+	c.request = nil
+	if c.phase.Load() == phaseUpgraded {
+		// A WebSocket keeps its place until its handler has got a place from the other protocol.
+		// Otherwise nothing would limit the connections that wait in between.
+		c.place.Admit()
+		c.releaseHead()
+		return
+	}
+	c.place.Trust(false)
+	c.place.Await()
+}
+
+// patientBody is a body with deadlines: one for each part if the caller has valid credentials, and
+// otherwise one for the whole body.
 type patientBody struct {
 	io.ReadCloser
-	control  *http.ResponseController
-	patience time.Duration
-	place    *connlimit.Conn
-	ended    bool // nothing more is waited for
+	conn  *httpConn
+	began time.Time
+	read  int64
+	ended bool // nothing more is waited for
 }
 
-// wait sets the deadline of reads; 0 takes it away. A connection that knows no
-// deadlines has none.
-func (b *patientBody) wait(d time.Duration) {
-	until := time.Time{}
-	if d > 0 {
-		until = time.Now().Add(d)
+func (b *patientBody) extendDeadline() {
+	until := time.Now().Add(b.conn.port.bodyPatience)
+	if b.conn.phase.Load() != phaseIdentified {
+		until = b.began.Add(min(strangerPatience+time.Duration(b.read)*time.Millisecond, strangerLimit))
 	}
-	_ = b.control.SetReadDeadline(until)
+	_ = b.conn.SetReadDeadline(until) // a closed connection also fails the read
+}
+
+// abandon shortens the wait for the part of the body that the handler has not read.
+func (b *patientBody) abandon() {
+	if !b.ended && b.conn.phase.Load() != phaseUpgraded {
+		_ = b.conn.SetReadDeadline(time.Now().Add(refusedBody))
+	}
 }
 
 func (b *patientBody) Read(p []byte) (int, error) {
 	if b.ended {
 		return b.ReadCloser.Read(p)
 	}
-	b.wait(b.patience)
-	if b.place != nil {
-		b.place.Await()
-	}
+	b.extendDeadline()
+	b.conn.place.Await()
 	n, err := b.ReadCloser.Read(p)
-	if b.place != nil {
-		b.place.Serve()
-	}
+	b.conn.place.Serve()
+	b.read += int64(n)
 	if errors.Is(err, io.EOF) {
 		// From now on a read of the server only waits for the client to go away,
 		// which must not end the handler.
 		b.ended = true
-		b.wait(0)
+		_ = b.conn.SetReadDeadline(time.Time{})
 	}
 	return n, err
-}
-
-// placeKey is where a request's context holds the place of its connection.
-type placeKey struct{}
-
-// WithPlace is a ConnContext that lets GuardHTTP find the connection's place.
-func WithPlace(ctx context.Context, c net.Conn) context.Context {
-	if p := connlimit.Of(c); p != nil {
-		return context.WithValue(ctx, placeKey{}, p)
-	}
-	return ctx
-}
-
-// leaveOnUpgrade is a ConnState that gives a place back once a connection speaks
-// another protocol, which counts it by itself.
-func leaveOnUpgrade(c net.Conn, state http.ConnState) {
-	if state != http.StateHijacked {
-		return
-	}
-	if p := connlimit.Of(c); p != nil {
-		p.Admit()
-	}
 }

@@ -7,12 +7,15 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // pipes is a listener without a network.
@@ -38,9 +41,10 @@ func guarded(t *testing.T, places int, h http.HandlerFunc, test func(t *testing.
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		l := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
-		s := &http.Server{Handler: GuardHTTP(h, BodyPatience), ConnContext: WithPlace, ReadHeaderTimeout: 10 * time.Second}
+		port := NewBinder(false).newHTTPPort("https", places)
+		s := port.NewServer(h)
 		ended := make(chan error, 1)
-		go func() { ended <- s.Serve(connlimit.New(places, nil).Listener(l)) }()
+		go func() { ended <- s.Serve(port.Listener(port.connections.Listener(l), nil, nil)) }()
 		var open []net.Conn
 		test(t, func(request string) *bufio.Reader {
 			client, server := net.Pipe()
@@ -53,6 +57,10 @@ func guarded(t *testing.T, places int, h http.HandlerFunc, test func(t *testing.
 		})
 		for _, c := range open {
 			c.Close()
+		}
+		synctest.Wait()
+		if headers, requests := port.headers.Usage(0).Used, port.requests.Usage(0).Used; headers != 0 || requests != 0 {
+			t.Errorf("closed connections hold %d bytes of headers and %d requests", headers, requests)
 		}
 		s.Close()
 		if err := <-ended; !errors.Is(err, http.ErrServerClosed) {
@@ -75,7 +83,7 @@ func TestABodyThatNeverComesIsAnswered(t *testing.T) {
 			if _, err := io.ReadAll(r.Body); err != nil {
 				w.WriteHeader(http.StatusBadRequest)
 			}
-		}, "400", BodyPatience + time.Second},
+		}, "400", strangerPatience + time.Second},
 	} {
 		t.Run(tc.rule, func(t *testing.T) {
 			guarded(t, 10, tc.handler, func(t *testing.T, dial func(string) *bufio.Reader) {
@@ -98,7 +106,7 @@ func TestAHandlerTakesItsTimeAfterTheBody(t *testing.T) {
 		select {
 		case <-r.Context().Done():
 			t.Error("the request was ended with its body")
-		case <-time.After(10 * BodyPatience):
+		case <-time.After(10 * bodyPatience):
 		}
 		fmt.Fprint(w, string(b), err)
 	}, func(t *testing.T, dial func(string) *bufio.Reader) {
@@ -125,4 +133,80 @@ func TestSilentConnectionsLeaveRoomForRequests(t *testing.T) {
 				t.Errorf("a request waited %v for a place", waited)
 			}
 		})
+}
+
+func TestAnIdentifiedCallerHasLongerForTheBody(t *testing.T) {
+	guarded(t, 10, func(_ http.ResponseWriter, r *http.Request) {
+		began := time.Now()
+		if err := connlimit.Identify(r.Context(), share.Device("d")); err != nil {
+			t.Error(err)
+		}
+		if _, err := io.ReadAll(r.Body); err == nil || time.Since(began) != bodyPatience {
+			t.Errorf("error %v after %v of simulated time", err, time.Since(began))
+		}
+	}, func(t *testing.T, dial func(string) *bufio.Reader) {
+		wantResponse(t, dial("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n"), 200, "")
+	})
+}
+
+func wantResponse(t *testing.T, from *bufio.Reader, status int, text string) {
+	t.Helper()
+	res, err := http.ReadResponse(from, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	if body, err := io.ReadAll(res.Body); err != nil || res.StatusCode != status || !strings.Contains(string(body), text) {
+		t.Errorf("got %d %q and error %v, want %d %q", res.StatusCode, body, err, status, text)
+	}
+}
+
+func TestHeadersAreCountedWhileTheyArrive(t *testing.T) {
+	const start, refusal = "POST / HTTP/1.1\r\nHost: h\r\n", "limit of 100 headers"
+	headers := func(name string, n int) string { return strings.Repeat(name+":\r\n", n) }
+	guarded(t, 100, func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }, func(t *testing.T, dial func(string) *bufio.Reader) {
+		wantResponse(t, dial(start+headers("a-header-with-a-long-name", 99)+"\r\n"), 200, "")
+		wantResponse(t, dial(start+headers("a", 100)+"\r\n"), 431, refusal)
+		wantResponse(t, dial(start+headers("a", 10_000)), 431, refusal)
+		wantResponse(t, dial(start+"Content-Length: 4000\r\n\r\n"+headers("a", 1000)), 200, "")
+		wantResponse(t, dial(start+headers("IotHub-App-a", 1000)+headers("x-ms-meta-a", 1000)+"\r\n"), 200, "")
+
+		pipelined := dial(start + "\r\n" + start + headers("a", 10_000))
+		wantResponse(t, pipelined, 200, "")
+		wantResponse(t, pipelined, 431, refusal)
+
+		var last *bufio.Reader
+		for range 30 {
+			last = dial(start + headers("iothub-app-a", 4000))
+			synctest.Wait()
+		}
+		wantResponse(t, last, 503, "request-headers")
+		wantResponse(t, dial(start+headers("a", 30)+"\r\n"), 200, "") // from the same address
+	})
+}
+
+func FuzzHeaderCountIgnoresHowBytesArrive(f *testing.F) {
+	f.Add([]byte("GET / HTTP/1.1\r\niothub-app-a: 1\r\nb:\n\r\n"), uint8(2))
+	f.Fuzz(func(t *testing.T, head []byte, size uint8) {
+		whole, pieces := headerCount{properties: true}, headerCount{properties: true}
+		whole.observe(head)
+		for piece := range slices.Chunk(head, int(size)+1) {
+			pieces.observe(piece)
+		}
+		if whole.lines != pieces.lines || whole.unpaid != pieces.unpaid {
+			t.Errorf("%d lines and %d bytes at once, but %d and %d in pieces", whole.lines, whole.unpaid, pieces.lines, pieces.unpaid)
+		}
+	})
+}
+
+func TestTheDefaultNumberOfConnectionsFollowsTheMemory(t *testing.T) {
+	c := &config.Config{}
+	c.Limits.HTTPConnections, c.Limits.TotalMemory = 5000, 512<<20
+	if got := httpConnections(c, 4); got != 2048 {
+		t.Errorf("the default is %d", got)
+	}
+	c.Origin = map[string]string{"limits.http_connections": "flag"}
+	if got := httpConnections(c, 4); got != 5000 {
+		t.Errorf("a configured limit became %d", got)
+	}
 }

@@ -2,10 +2,8 @@ package listen
 
 import (
 	"bytes"
-	"context"
 	"crypto/tls"
 	"errors"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -15,32 +13,14 @@ import (
 	"github.com/gemello/gemello/persistence/files/rest"
 )
 
-// lenientListener speaks TLS to clients that don't encode what they put into a
-// path, as Azure's service SDK for Java does: net/http refuses a request line with
-// a percent sign that begins no escape before any handler sees it.
-type lenientListener struct {
-	net.Listener
-	config  *tls.Config
-	refused func(remote net.Addr, err error) // is told of handshakes that failed; nil: nobody is
-}
-
-// Accept returns a connection whose handshake is made by its first read.
-func (l lenientListener) Accept() (net.Conn, error) {
-	nc, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
-	}
-	c := &lenientConn{Conn: tls.Server(nc, l.config), refused: l.refused, metadata: headercase.Recorder{Prefix: rest.MetadataPrefix}}
-	c.begins.Store(true)
-	return c, nil
-}
-
-// lenientConn mends the request lines of one connection, and records how the client spells the
+// lenientConn mends the request lines of one TLS connection, and records how the client spells the
 // names of blob metadata.
+//
+// Some clients, such as Azure's service SDK for Java, don't encode what they put into a path, and
+// net/http refuses a request line with a percent sign that begins no escape.
 type lenientConn struct {
-	*tls.Conn
+	*httpConn
 	begins   atomic.Bool // the next byte is the first of a request
-	refused  func(net.Addr, error)
 	metadata headercase.Recorder
 	// The following are the reader's.
 	line []byte // of a request, while its end has not come
@@ -48,6 +28,18 @@ type lenientConn struct {
 	// state is the handler's, of which there is one at a time.
 	state *tls.ConnectionState
 }
+
+func newLenientConn(inner *httpConn) *lenientConn {
+	c := &lenientConn{httpConn: inner, metadata: headercase.Recorder{Prefix: rest.MetadataPrefix}}
+	c.begins.Store(true)
+	return c
+}
+
+// ConnectionState gives the protocols on a WebSocket the client's certificates.
+func (c *lenientConn) ConnectionState() tls.ConnectionState { return c.secure.ConnectionState() }
+
+// CloseWrite lets net/http end a response before it closes the connection.
+func (c *lenientConn) CloseWrite() error { return c.secure.CloseWrite() }
 
 // maxRequestLine is how much of a line is waited for, in bytes; a longer one is
 // passed on as it is.
@@ -60,21 +52,18 @@ func (c *lenientConn) Read(p []byte) (int, error) {
 		c.out = c.out[n:]
 		return n, nil
 	}
-	n, err := c.Conn.Read(p)
-	c.metadata.Observe(p[:n])
-	if err != nil && c.refused != nil && !c.ConnectionState().HandshakeComplete {
-		c.refused(c.RemoteAddr(), err)
-	}
+	n, err := c.readAndRecord(p)
 	if !c.begins.Load() || len(p) == 0 {
 		return n, err
+	}
+	for err == nil && bytes.IndexByte(p[:n], '\n') < 0 && len(c.line)+n < maxRequestLine {
+		c.line = append(c.line, p[:n]...)
+		n, err = c.readAndRecord(p)
 	}
 	if bytes.IndexByte(p[:n], '\n') < 0 || len(c.line) > 0 {
 		c.line = append(c.line, p[:n]...)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return 0, err // the rest may come with a later read
-		}
-		if err == nil && bytes.IndexByte(p[:n], '\n') < 0 && len(c.line) < maxRequestLine {
-			return c.Read(p)
 		}
 		if len(c.line) == 0 {
 			return n, err
@@ -88,6 +77,12 @@ func (c *lenientConn) Read(p []byte) (int, error) {
 		n = copy(p, mended)
 		c.out = mended[n:]
 	}
+	return n, err
+}
+
+func (c *lenientConn) readAndRecord(p []byte) (int, error) {
+	n, err := c.httpConn.Read(p)
+	c.metadata.Observe(p[:n])
 	return n, err
 }
 
@@ -123,34 +118,17 @@ func mendRequestLine(b []byte) []byte {
 	return append(mended, b[from+size:]...)
 }
 
-// connKey is where a request's context holds its connection.
-type connKey struct{}
+// complete gives a request the TLS state and the client's spelling of the metadata names.
+func (c *lenientConn) complete(r *http.Request) {
+	if c.state == nil {
+		c.state = new(c.ConnectionState())
+	}
+	r.TLS = c.state
+	c.metadata.Restore(r.Header)
+}
 
-// ServeLenient serves HTTP/1.1 over TLS. Handlers find the TLS state of a request,
-// which net/http sets for connections of its own alone. refused, if not nil, is told of TLS
-// handshakes that failed.
-func ServeLenient(s *http.Server, l net.Listener, config *tls.Config, refused func(net.Addr, error)) error {
-	handler := s.Handler
-	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c, ok := r.Context().Value(connKey{}).(*lenientConn); ok {
-			if c.state == nil {
-				state := c.ConnectionState()
-				c.state = &state
-			}
-			r.TLS = c.state
-			c.metadata.Restore(r.Header)
-		}
-		handler.ServeHTTP(w, r)
-	})
-	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		return context.WithValue(WithPlace(ctx, c), connKey{}, c)
-	}
-	s.ConnState = func(c net.Conn, state http.ConnState) {
-		leaveOnUpgrade(c, state)
-		if c, ok := c.(*lenientConn); ok && state == http.StateIdle {
-			c.begins.Store(true)
-			c.metadata.Reset()
-		}
-	}
-	return s.Serve(lenientListener{l, config, refused})
+// expectRequest prepares the connection for its next request.
+func (c *lenientConn) expectRequest() {
+	c.begins.Store(true)
+	c.metadata.Reset()
 }

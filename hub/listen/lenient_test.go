@@ -46,7 +46,8 @@ func TestRequestsOfALenientConnection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	port := NewBinder(false).newHTTPPort("https", 10)
+	s := port.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		b, err := io.ReadAll(r.Body)
 		if err != nil || r.TLS == nil || r.TLS.Version == 0 {
 			t.Errorf("body %q, %v, TLS %v", b, err, r.TLS)
@@ -54,9 +55,9 @@ func TestRequestsOfALenientConnection(t *testing.T) {
 		answer := r.URL.Path + " " + string(b) + "|"
 		w.Header().Set("Content-Length", strconv.Itoa(len(answer)))
 		io.WriteString(w, answer)
-	})}
+	}))
 	served := make(chan error, 1)
-	go func() { served <- ServeLenient(s, socket, identity.TLSConfig(), nil) }()
+	go func() { served <- s.Serve(port.Listener(port.connections.Listener(socket), identity.TLSConfig(), nil)) }()
 	defer func() {
 		s.Close()
 		_ = <-served

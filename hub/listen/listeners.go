@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // KafkaTLS is the name of the listener that log.listen_tls configures.
@@ -24,6 +24,8 @@ type Listener struct {
 	Port    int
 	// Loopback: no other machine reaches it.
 	Loopback bool
+	// HTTP has the limits of the listeners https and admin, and is nil for the others.
+	HTTP *HTTPPort
 }
 
 // Listeners are the ports of a node, bound before anything else starts.
@@ -31,6 +33,8 @@ type Listeners struct {
 	All []*Listener
 	// Devices bounds the connections of devices over all listeners.
 	Devices *connLimit
+	// HandshakeData is the pool for large handshakes, and Scrapes the pool for [LimitScrapes].
+	HandshakeData, Scrapes *share.Pool
 	// Balancers tell the addresses of clients, except on the admin listener.
 	Balancers *balancers
 	// Log are the sockets of the embedded log; none with Kafka.
@@ -79,12 +83,16 @@ func (l *Listener) DialAddr() string {
 	return a.String()
 }
 
-// binder opens sockets. The fields are its seams for tests.
+// binder opens sockets. Listen and goos are its seams for tests.
 type binder struct {
 	Listen func(network, addr string) (net.Listener, error)
 	goos   string
 	// freePorts: a port that is taken or refused is replaced by a free one.
 	freePorts bool
+
+	// Pools lists the limits of the listeners. It may be nil.
+	Pools                        *share.Registry
+	handshakes, headers, scrapes *share.Pool
 }
 
 func NewBinder(freePorts bool) *binder {
@@ -94,9 +102,10 @@ func NewBinder(freePorts bool) *binder {
 // Bind opens all configured ports, or none. It leaves the metrics listener to serveMetrics.
 func (b *binder) Bind(c *config.Config) (*Listeners, error) {
 	devices := newConnLimit(c.Limits.Connections)
-	bound := &Listeners{Devices: devices, Balancers: &balancers{ranges: c.Listeners.Balancers()}}
+	b.openPools()
+	bound := &Listeners{Devices: devices, HandshakeData: b.handshakes, Scrapes: b.scrapes, Balancers: &balancers{ranges: c.Listeners.Balancers()}}
 	// Who may administer the node is not kept out by strangers on the other port.
-	requests := map[string]*connlimit.Limiter{"https": connlimit.New(c.Limits.HTTPConnections, nil), "admin": connlimit.New(c.Limits.HTTPConnections, nil)}
+	ports := map[string]*HTTPPort{"https": b.newHTTPPort("https", httpConnections(c, 4)), "admin": b.newHTTPPort("admin", httpConnections(c, 2))}
 	for _, e := range c.Listeners.Entries() {
 		if e.Addr == "" || e == c.Listeners.MetricsEntry() {
 			continue
@@ -112,12 +121,13 @@ func (b *binder) Bind(c *config.Config) (*Listeners, error) {
 			bound.Close()
 			return nil, err
 		}
+		l.HTTP = ports[e.Name]
 		for i := range l.Sockets {
 			if e.Name != "admin" {
 				l.Sockets[i] = bound.Balancers.wrap(l.Sockets[i])
 			}
-			if r := requests[e.Name]; r != nil {
-				l.Sockets[i] = r.Listener(l.Sockets[i])
+			if l.HTTP != nil {
+				l.Sockets[i] = l.HTTP.connections.Listener(l.Sockets[i])
 			} else {
 				l.Sockets[i] = devices.wrap(l.Sockets[i])
 			}

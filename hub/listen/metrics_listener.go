@@ -1,12 +1,15 @@
 package listen
 
 import (
+	"context"
+	"crypto/subtle"
+	"net"
 	"net/http"
 	"sync"
-	"time"
 
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/users"
 )
 
 // MetricsConnections limits the connections to the metrics listener. At the limit, a new
@@ -26,17 +29,43 @@ func (b *binder) ServeMetrics(c *config.Config, h http.Handler) (l *Listener, st
 	if l, err = b.bindOne(c, entry); err != nil {
 		return nil, nil, err
 	}
-	server := &http.Server{
-		Handler: GuardHTTP(h, refusedBody), ConnContext: WithPlace, ErrorLog: DiscardLog, MaxHeaderBytes: 16 << 10,
-		ReadHeaderTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute,
-	}
-	limiter := connlimit.New(MetricsConnections, nil)
+	return l, b.ServeMetricsOn(l.Sockets, h), nil
+}
+
+// ServeMetricsOn serves h on open sockets, with the limits of a metrics listener, until stop is called.
+func (b *binder) ServeMetricsOn(sockets []net.Listener, h http.Handler) (stop func()) {
+	port := b.newHTTPPort("metrics", MetricsConnections)
+	mux := http.NewServeMux()
+	mux.Handle("/", h)
+	mux.Handle("/metrics", LimitScrapes(b.scrapes, "", h))
+	server := port.NewServer(mux)
 	var serving sync.WaitGroup
-	for _, socket := range l.Sockets {
-		serving.Go(func() { _ = server.Serve(limiter.Listener(socket)) }) // Serve returns when the socket is closed
+	for _, socket := range sockets {
+		serving.Go(func() { _ = server.Serve(port.Listener(port.connections.Listener(socket), nil, nil)) }) // Serve returns when the socket is closed
 	}
-	return l, func() {
+	return func() {
 		server.Close()
 		serving.Wait()
-	}, nil
+	}
+}
+
+// LimitScrapes lets requests for /metrics take turns, because each needs megabytes of memory. A
+// request with the admin token may use the pool's reserved places. The token may be empty.
+func LimitScrapes(pool *share.Pool, adminToken string, h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		caller := share.Address(r.RemoteAddr)
+		if adminToken != "" && subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+adminToken)) == 1 {
+			caller = share.Admin(users.TokenName)
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), strangerPatience)
+		defer cancel()
+		lease, err := pool.Wait(ctx, caller, 1)
+		if err != nil {
+			w.Header().Set("Retry-After", "2")
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		defer lease.Release()
+		h.ServeHTTP(w, r)
+	})
 }

@@ -15,9 +15,8 @@ import (
 	"github.com/gemello/gemello/persistence/broker"
 )
 
-// Budget divides the memory of a node, sets the collector's limit, and watches
-// both until ctx ends.
-func Budget(ctx context.Context, c *config.Config, connections func() int, logger *slog.Logger, r prometheus.Registerer) *Guard {
+// Total returns the memory that a node may use, and where that number comes from.
+func Total(c *config.Config) (int64, string) {
 	total, from := int64(c.Limits.TotalMemory), "limits.total_memory"
 	if total == 0 {
 		total, from = systemMemory(os.DirFS("/"))
@@ -26,6 +25,13 @@ func Budget(ctx context.Context, c *config.Config, connections func() int, logge
 		// Without a number nothing is divided: each part has its most.
 		total, from = 1<<40, "unknown; set limits.total_memory"
 	}
+	return total, from
+}
+
+// Budget divides the memory of a node, sets the collector's limit, and watches
+// both until ctx ends.
+func Budget(ctx context.Context, c *config.Config, connections func() int, logger *slog.Logger, r prometheus.Registerer) *Guard {
+	total, from := Total(c)
 	s := shareMemory(total, c)
 	logger.Info("memory budget of the node", "total", megabytes(total), "from", from, "windows", megabytes(s.Windows), "in_use_at_most", megabytes(s.Live()))
 	ceiling := s.ceiling()

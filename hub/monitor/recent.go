@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"github.com/gemello/gemello/api"
 )
 
@@ -32,4 +34,17 @@ func (r *RecentHealth) Components() []api.Component {
 		r.at = r.Elapsed()
 	}
 	return slices.Clone(r.last)
+}
+
+// SharedHealth lets concurrent callers share one reading of the node's health. Unlike [RecentHealth],
+// it never repeats a reading that has ended.
+type SharedHealth struct {
+	Health  api.Health
+	reading singleflight.Group
+}
+
+// Components implements api.Health.
+func (s *SharedHealth) Components() []api.Component {
+	result, _, _ := s.reading.Do("", func() (any, error) { return s.Health.Components(), nil })
+	return slices.Clone(result.([]api.Component))
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/gemello/gemello/hub/provisioning/assign"
 	"github.com/gemello/gemello/hub/provisioning/attest"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Options are what a Registrar needs. All of them are required.
@@ -194,6 +196,10 @@ func (g *Registrar) admit(ctx context.Context, a *ingest.Applicant, poll bool) (
 	p, err := g.check(ctx, a)
 	if err != nil {
 		return nil, err
+	}
+	if err := connlimit.Identify(ctx, share.Device(enrollment.Key(a.ID))); err != nil {
+		g.counted.WithLabelValues(resultRefused, "throttled").Inc()
+		return nil, &ingest.Throttled{What: "simultaneous requests (https-requests)", Wait: pollWait}
 	}
 	if wait := g.o.Throttle(enrollment.Key(a.ID), poll); wait > 0 {
 		g.counted.WithLabelValues(resultRefused, "throttled").Inc()

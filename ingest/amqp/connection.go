@@ -74,7 +74,10 @@ func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Att
 		n.s.tellRefused(n.conn, n.protocol, id, err)
 		return nil, err
 	}
-	n.conn.Trust()
+	if err := n.conn.TrustDevice(id.device); err != nil {
+		link.Close(ingest.ReasonBusy, nil)
+		return nil, err
+	}
 	if !d.begin(link) {
 		return nil, ingest.ErrClosed
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/peer"
 	"github.com/gemello/gemello/ingest/amqp/registration"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Options configure a Server. Hub, Verify and Name are required.
@@ -39,6 +40,9 @@ type Options struct {
 	Registerer prometheus.Registerer // nil registers nothing
 	Clock      func() time.Time      // nil is time.Now
 	Limits     peer.Limits
+	Pools      *share.Registry // lists the shared limits; may be nil
+	// HandshakeData is the pool for large handshakes, which listeners share. Nil gives the server its own.
+	HandshakeData *share.Pool
 	// Refused is told of each sign-in that fails; nil: nobody is. It must not block.
 	Refused func(ingest.Refusal)
 }
@@ -76,8 +80,8 @@ func New(o Options) *Server {
 		handler = registration.Handler(registration.Options{Registrar: o.Registrar, Others: handler, Clock: o.Clock})
 	}
 	s.Server = peer.New(o.Name, peer.Options{
-		Handler: handler,
-		Logger:  o.Logger, Registerer: o.Registerer, Clock: o.Clock, Limits: o.Limits, Refused: o.Refused,
+		Handler: handler, Pools: o.Pools, HandshakeData: o.HandshakeData,
+		Logger: o.Logger, Registerer: o.Registerer, Clock: o.Clock, Limits: o.Limits, Refused: o.Refused,
 	})
 	return s
 }

@@ -65,11 +65,13 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 	} else {
 		err = n.s.verify(ctx, n.credentials(id, token))
 	}
+	if err == nil {
+		err = n.conn.TrustDevice(id.device)
+	}
 	if err != nil {
 		n.s.tellRefused(n.conn, n.protocol, id, err)
 		return err
 	}
-	n.conn.Trust()
 	n.mu.Lock()
 	n.tokens[id] = token
 	n.mu.Unlock()
@@ -87,7 +89,7 @@ func (n *connection) trustCertificate() {
 	defer cancel()
 	dev, module, _ := strings.Cut(n.conn.Certificates()[0].Subject.CommonName, "/")
 	if n.s.verify(ctx, n.credentials(identity{dev, module}, "")) == nil {
-		n.conn.Trust()
+		_ = n.conn.TrustDevice(dev) // a refused connection ends with the handshake timeout
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"net/http"
 	"reflect"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/bodies"
 )
 
 // attributesProperty is the reported property that holds a device's configData.
@@ -50,13 +52,37 @@ func lastUpdated(reported *device.Section, property string) time.Time {
 	return at
 }
 
+const (
+	// maxAttributeValues limits the JSON values in configData. It leaves each value four bytes of the twin.
+	maxAttributeValues = 8192
+	// valueBytes is about the most memory that one decoded JSON value takes.
+	valueBytes = 384
+)
+
+// readAttributes returns a body that is small enough to be decoded.
+func (x *exchange) readAttributes() ([]byte, error) {
+	body, err := x.readBody(device.MaxPatchBytes)
+	if err != nil {
+		return nil, err
+	}
+	values := bodies.JSONValues(body, math.MaxInt)
+	if values > maxAttributeValues {
+		return nil, fmt.Errorf("%w: the body has %d JSON values; at most %d are allowed, so send fewer attributes", ingest.ErrTooLarge, values, maxAttributeValues)
+	}
+	return body, x.memory.Add(values * valueBytes)
+}
+
 // putAttributes applies the request's data to the device's attributes, in one of hawkBit's three modes.
 func (x *exchange) putAttributes() error {
+	body, err := x.readAttributes()
+	if err != nil {
+		return err
+	}
 	var doc struct {
 		Mode string
 		Data map[string]any
 	}
-	if err := decodeJSON(x.body, &doc); err != nil {
+	if err := decodeJSON(body, &doc); err != nil {
 		return fmt.Errorf("%w: the body is not valid configData: %w", ingest.ErrInvalid, err)
 	}
 	mode := cmp.Or(strings.ToLower(doc.Mode), "merge")
@@ -92,6 +118,9 @@ func (x *exchange) writeAttributes(mode string, data map[string]any) error {
 	text, err := json.Marshal(map[string]any{attributesProperty: patch})
 	if err != nil {
 		return fmt.Errorf("%w: cannot encode the attributes: %w", ingest.ErrInvalid, err)
+	}
+	if len(text) > device.MaxPatchBytes { // escapes can make the patch larger than the body
+		return fmt.Errorf("%w: the attributes have %d bytes as a twin patch; at most %d are allowed", ingest.ErrTooLarge, len(text), device.MaxPatchBytes)
 	}
 	return x.device.Report(x.ctx, text)
 }

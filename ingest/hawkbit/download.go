@@ -34,11 +34,11 @@ func (x *exchange) download() error {
 	if x.file != offer.Image.FileName && x.file != ingest.Unescape(path.Base(x.downloadPath(offer))) {
 		return fmt.Errorf("%w: the offer has no file named %.200q", ingest.ErrNotFound, x.file)
 	}
-	release, err := x.downloads.take(x.ctx, x.deviceID)
+	lease, err := x.beginDownload(x.ctx, x.deviceID)
 	if err != nil {
 		return err
 	}
-	defer release()
+	defer lease.Release()
 	x.metrics.downloads.Inc()
 	defer x.metrics.downloads.Dec()
 

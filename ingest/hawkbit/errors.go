@@ -10,17 +10,15 @@ import (
 
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/share"
 )
 
-var (
-	errMethod    = errors.New("method not allowed")
-	errBodies    = errors.New("too many large requests are in progress")
-	errDownloads = errors.New("too many downloads are in progress")
-)
+var errMethod = errors.New("method not allowed")
 
 // statusOf returns the HTTP status for an error.
 func statusOf(err error) int {
 	var throttled *ingest.Throttled
+	var refusal *share.Refusal
 	switch {
 	case errors.Is(err, ingest.ErrUnauthorized):
 		return http.StatusUnauthorized
@@ -32,7 +30,7 @@ func statusOf(err error) int {
 		return http.StatusRequestEntityTooLarge
 	case errors.Is(err, errMethod):
 		return http.StatusMethodNotAllowed
-	case errors.As(err, &throttled):
+	case errors.As(err, &throttled), errors.As(err, &refusal) && refusal.Held > 0:
 		return http.StatusTooManyRequests
 	}
 	return http.StatusServiceUnavailable
@@ -61,7 +59,9 @@ func (x *exchange) fail(err error) {
 		message = "the credentials are not valid for this device"
 		x.w.Header().Set("WWW-Authenticate", "TargetToken")
 	case http.StatusServiceUnavailable:
-		message = "the hub is busy or unavailable; try again later"
+		if _, ok := errors.AsType[*share.Refusal](err); !ok {
+			message = "the hub is busy or unavailable; try again later"
+		}
 		fallthrough
 	case http.StatusTooManyRequests:
 		if x.class == download && x.r.UserAgent() == swupdateAgent {

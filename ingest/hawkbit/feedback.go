@@ -3,6 +3,7 @@ package hawkbit
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -19,13 +20,38 @@ type feedback struct {
 	detail              string // the end of the details, where a log has the error
 }
 
+// logText is a JSON array of lines, joined by line breaks. As a []string, an array of empty lines
+// would take many times the size of the request.
+type logText string
+
+func (l *logText) UnmarshalJSON(array []byte) error {
+	d := json.NewDecoder(bytes.NewReader(array))
+	if first, err := d.Token(); err != nil || first == nil {
+		return err
+	} else if first != json.Delim('[') {
+		return errors.New("status.details must be an array of strings")
+	}
+	var text strings.Builder
+	var line string
+	for d.More() {
+		line = ""
+		if err := d.Decode(&line); err != nil {
+			return err
+		}
+		text.WriteString(line)
+		text.WriteByte('\n')
+	}
+	*l = logText(text.String())
+	return nil
+}
+
 // parseFeedback reads the body of a feedback request. The error is ingest.ErrInvalid.
 func parseFeedback(body []byte) (feedback, error) {
 	var doc struct {
 		Status struct {
 			Execution string
 			Result    struct{ Finished string }
-			Details   []string
+			Details   logText
 		}
 	}
 	if err := json.Unmarshal(body, &doc); err != nil {
@@ -40,7 +66,7 @@ func parseFeedback(body []byte) (feedback, error) {
 	}
 	f := feedback{
 		execution: strings.ToLower(doc.Status.Execution), finished: strings.ToLower(doc.Status.Result.Finished),
-		detail: tail(strings.Join(doc.Status.Details, "\n"), campaign.MaxDetail),
+		detail: tail(string(doc.Status.Details), campaign.MaxDetail),
 	}
 	switch f.execution {
 	case "proceeding", "download", "downloaded", "resumed", "scheduled", "rejected", "canceled":
@@ -56,21 +82,21 @@ func parseFeedback(body []byte) (feedback, error) {
 
 // rawLines returns the unescaped strings in a text of the form `: ["a","b"] } }`, and reports whether
 // the text has that form.
-func rawLines(text string) ([]string, bool) {
+func rawLines(text string) (logText, bool) {
 	const space = " \t\r\n"
 	for _, token := range []string{":", "[", `"`} {
 		var ok bool
 		if text, ok = strings.CutPrefix(strings.TrimLeft(text, space), token); !ok {
-			return nil, false
+			return "", false
 		}
 	}
 	for _, token := range []string{"}", "}", "]", `"`} {
 		var ok bool
 		if text, ok = strings.CutSuffix(strings.TrimRight(text, space), token); !ok {
-			return nil, false
+			return "", false
 		}
 	}
-	return strings.Split(text, `","`), true
+	return logText(strings.ReplaceAll(text, `","`, "\n")), true
 }
 
 // tail returns valid UTF-8 text of at most n bytes from the end of a text.
@@ -116,7 +142,11 @@ func (x *exchange) postCancelFeedback() error { return x.answer(feedback.aboutCa
 // answer passes a feedback on to the hub. Old and repeated feedback gets the status 200 too, because
 // the clients treat any other status as an error.
 func (x *exchange) answer(meaning func(feedback) campaign.RowStatus) error {
-	f, err := parseFeedback(x.body)
+	body, err := x.readBody(maxBody)
+	if err != nil {
+		return err
+	}
+	f, err := parseFeedback(body)
 	if err != nil {
 		return err
 	}

@@ -3,12 +3,12 @@ package hawkbit
 import (
 	"cmp"
 	"context"
-	"sync"
 	"time"
 
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Limits bound what devices can make the server do and hold. A zero field means its default.
@@ -35,16 +35,12 @@ func (l Limits) withDefaults() Limits {
 
 const (
 	maxBody   = 2 << 20  // bytes of one request body
-	maxBodies = 32 << 20 // bytes of all bodies in flight that are larger than smallBody
-	// smallBody is the size up to which a body is always read, so that large logs from some devices
-	// cannot keep out the outcomes of other devices.
-	smallBody = 16 << 10
+	maxBodies = 32 << 20 // bytes of all bodies in flight beyond connlimit.OwnBytes each
+
 	// maxRateKeys is how many devices a table of rate limits holds.
 	maxRateKeys = 100_000
-	// A device may have maxDeviceDownloads at a time, and fairDeviceDownloads while more than half
-	// of the slots are taken.
-	maxDeviceDownloads  = 32
-	fairDeviceDownloads = 4
+	// waitingDownloads is how many downloads of one device may wait for their turn.
+	waitingDownloads = 4
 )
 
 // class is a group of operations with a common rate limit. The classes are separate so that a device
@@ -81,63 +77,21 @@ func (x *exchange) limitRate() error {
 	return nil
 }
 
-// slots limits the downloads in progress, in total and for each device.
-type slots struct {
-	taken chan struct{} // holds a token for each download in progress
-
-	mu       sync.Mutex     // guards the following
-	requests int            // in progress or waiting
-	byDevice map[string]int // the same for each device
+// crowded reports whether three quarters of the downloads are in use. The last quarter is for the
+// devices that have seen their offer and are about to download, or that resume a download. The
+// device with the most downloads counts once, so that it cannot hold up the offers of the others.
+func (s *Server) crowded() bool {
+	u := s.downloads.Usage(1)
+	if len(u.Top) > 0 && u.Used < u.Size {
+		u.Used -= u.Top[0].Places - 1
+	}
+	return u.Used >= u.Size-u.Size/4
 }
 
-func newSlots(n int) *slots {
-	return &slots{taken: make(chan struct{}, n), byDevice: map[string]int{}}
-}
-
-// crowded reports whether three quarters of the slots are taken. The last quarter is for the devices
-// that have seen their offer and are about to download, or that resume a download.
-func (s *slots) crowded() bool { return len(s.taken) >= cap(s.taken)-cap(s.taken)/4 }
-
-// take waits for a slot until ctx ends, and returns the function that frees the slot.
-func (s *slots) take(ctx context.Context, deviceID string) (release func(), err error) {
-	if err := s.enter(deviceID); err != nil {
-		return nil, err
+// beginDownload waits for a device's turn to download, unless too many requests are waiting.
+func (s *Server) beginDownload(ctx context.Context, deviceID string) (*share.Lease, error) {
+	if s.downloads.Usage(0).Waiting >= s.o.Limits.Downloads {
+		return s.downloads.Take(share.Device(deviceID), 1)
 	}
-	select {
-	case s.taken <- struct{}{}:
-		return func() {
-			<-s.taken
-			s.leave(deviceID)
-		}, nil
-	case <-ctx.Done():
-		s.leave(deviceID)
-		return nil, errDownloads
-	}
-}
-
-func (s *slots) enter(deviceID string) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	allowed := maxDeviceDownloads
-	if s.requests > cap(s.taken)/2 {
-		allowed = fairDeviceDownloads
-	}
-	if s.byDevice[deviceID] >= allowed {
-		return &ingest.Throttled{What: "simultaneous downloads by one device", Wait: retryAfter}
-	}
-	if s.requests >= 2*cap(s.taken) {
-		return errDownloads
-	}
-	s.requests++
-	s.byDevice[deviceID]++
-	return nil
-}
-
-func (s *slots) leave(deviceID string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.requests--
-	if s.byDevice[deviceID]--; s.byDevice[deviceID] == 0 {
-		delete(s.byDevice, deviceID)
-	}
+	return s.downloads.Wait(ctx, share.Device(deviceID), 1)
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,8 @@ import (
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // hookedImage calls a function before each read.
@@ -78,12 +81,27 @@ func TestLargeBodiesAreLimited(t *testing.T) {
 	if known, chunked := post(1, maxBody+1), post(maxBody, -1); known != 413 || chunked != 413 {
 		t.Errorf("statuses = %d and %d, want 413", known, chunked)
 	}
-	g.server.bodyBytes.Add(maxBodies)
-	if large, small := post(1, smallBody+1), post(1, smallBody); large != 503 || small != 200 {
+	for i := range maxBodies / maxBody {
+		if _, err := g.server.bodies.Take(share.Device(strconv.Itoa(i)), maxBody); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if large, small := post(connlimit.OwnBytes, -1), post(1, -1); large != 503 || small != 200 {
 		t.Errorf("without memory for bodies, a large body gets %d and a small body %d", large, small)
 	}
-	if n := g.server.bodyBytes.Load(); n != maxBodies {
+	if n := g.server.bodies.Usage(0).Used; n != maxBodies {
 		t.Errorf("%d bytes are still reserved", n-maxBodies)
+	}
+}
+
+func TestAttributesThatFitNoTwinAreRefused(t *testing.T) {
+	g := newRig(t, Limits{})
+	for _, body := range []string{
+		strings.Repeat("x", 1_200_000), // these two are not JSON, so decoding them would give 400
+		`{"data":{"a":[` + strings.Repeat(`{"":0},`, maxAttributeValues/2),
+		`{"data":{"a":"` + strings.Repeat("<", 200_000) + `"}}`,
+	} {
+		g.want(413, "PUT", root+"/configData", body)
 	}
 }
 
@@ -98,7 +116,7 @@ func TestRanges(t *testing.T) {
 
 func TestBusyNodeDefersOffersAndQueuesDownloads(t *testing.T) {
 	g := newRig(t, Limits{Downloads: 1})
-	release, err := g.server.downloads.take(t.Context(), "other")
+	lease, err := g.server.beginDownload(t.Context(), "other")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,39 +135,33 @@ func TestBusyNodeDefersOffersAndQueuesDownloads(t *testing.T) {
 			queued <- res.StatusCode
 		}
 	}()
-	s := g.server.downloads
-	g.await("the download to queue", func() bool {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return s.requests == 2
-	})
+	g.await("the download to queue", func() bool { return g.server.downloads.Usage(0).Waiting == 1 })
 	g.want(503, "GET", file, "")
-	release()
+	lease.Release()
 	if status := <-queued; status != http.StatusOK {
 		t.Errorf("the queued download got status %d", status)
 	}
 }
 
 func TestOneDeviceCannotTakeAllSlots(t *testing.T) {
-	s := newSlots(100)
-	var releases []func()
+	s := New(Options{Limits: Limits{Downloads: 100}})
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
 	takeAll := func(id string) (n int) {
 		for ; ; n++ {
-			release, err := s.take(t.Context(), id)
-			if err != nil {
+			if _, err := s.beginDownload(ended, id); err != nil {
+				if status := statusOf(err); status != http.StatusTooManyRequests {
+					t.Errorf("a device over its share gets status %d", status)
+				}
 				return n
 			}
-			releases = append(releases, release)
 		}
 	}
-	if got := [3]int{takeAll("a"), takeAll("b"), takeAll("c")}; got != [3]int{maxDeviceDownloads, 19, fairDeviceDownloads} {
+	if got := [2]int{takeAll("a"), takeAll("b")}; got != [2]int{87, 11} {
 		t.Errorf("the devices got %v slots", got)
 	}
-	for _, release := range releases {
-		release()
-	}
-	if s.requests != 0 || len(s.byDevice) != 0 || len(s.taken) != 0 {
-		t.Errorf("slots are left: %d, %v", s.requests, s.byDevice)
+	if s.crowded() {
+		t.Error("two greedy devices hold up the offers of the others")
 	}
 }
 
@@ -206,7 +218,7 @@ func TestInterruptedDownloadsFreeTheirSlotAndNeverLookComplete(t *testing.T) {
 				}
 			}
 			g.awaitMetric(g.server.metrics.broken.WithLabelValues(c.reason), 1)
-			g.await("the slot to be free", func() bool { return len(g.server.downloads.taken) == 0 })
+			g.await("the slot to be free", func() bool { return g.server.downloads.Usage(0).Used == 0 })
 			if err == nil {
 				_, err = io.Copy(io.Discard, res.Body)
 			}

@@ -41,7 +41,7 @@ func (x *exchange) poll() error {
 	case offer == nil:
 	case offer.Cancelling:
 		res.Links[cancelAction] = x.link(base + cancelAction + "/" + strconv.FormatInt(offer.ID, 10))
-	case offer.Status == campaign.RowOffered && x.downloads.crowded():
+	case offer.Status == campaign.RowOffered && x.crowded():
 		// The device would report a refused download as a failure, so it begins at a later poll.
 		x.metrics.deferred.Inc()
 	case offer.Open():

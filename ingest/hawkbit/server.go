@@ -11,14 +11,16 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/bodies"
+	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Options configure a Server. Only Hub is required.
@@ -29,6 +31,7 @@ type Options struct {
 	Registerer prometheus.Registerer // nil registers nothing
 	Elapsed    func() time.Duration  // a monotonic clock for the rate limits; nil is the system's
 	Limits     Limits
+	Pools      *share.Registry // lists the shared limits; may be nil
 	// Refused is called for each request that fails to sign in. It may be nil, and must not block.
 	Refused func(ingest.Refusal)
 	// BeforeDownload may prepare the connection of a request for a long response. It may be nil.
@@ -40,8 +43,8 @@ type Server struct {
 	o         Options
 	metrics   *metrics
 	rates     [classes]*throttle.Table
-	downloads *slots
-	bodyBytes atomic.Int64    // reserved for the large bodies of requests in flight
+	downloads *share.Pool
+	bodies    *share.Pool
 	logged    throttle.Bucket // limits the log lines about failed requests
 }
 
@@ -55,7 +58,9 @@ func New(o Options) *Server {
 		started := time.Now()
 		o.Elapsed = func() time.Duration { return time.Since(started) }
 	}
-	s := &Server{o: o, metrics: newMetrics(o.Registerer), downloads: newSlots(o.Limits.Downloads)}
+	s := &Server{o: o, metrics: newMetrics(o.Registerer)}
+	s.downloads = o.Pools.New(share.Options{Name: "hawkbit-downloads", What: "image downloads", Size: int64(o.Limits.Downloads), Waiting: waitingDownloads})
+	s.bodies = o.Pools.New(share.Options{Name: "hawkbit-bodies", What: "large hawkBit requests", Bytes: true, Size: maxBodies, Largest: maxBody})
 	s.rates = [classes]*throttle.Table{
 		reads:    throttle.NewTable(o.Limits.Requests, maxRateKeys),
 		reports:  throttle.NewTable(o.Limits.Requests, maxRateKeys),
@@ -68,13 +73,13 @@ func New(o Options) *Server {
 type exchange struct {
 	*Server
 	route
-	w        http.ResponseWriter
-	r        *http.Request
-	ctx      context.Context // ends after Limits.RequestTime, which does not apply to sending an image
-	device   Device          // nil until the request has signed in
-	body     []byte
-	reserved int64 // the request's share of bodyBytes
-	status   int   // of the response; 0 until it is sent
+	w      http.ResponseWriter
+	r      *http.Request
+	ctx    context.Context  // ends after Limits.RequestTime, which does not apply to sending an image
+	device Device           // nil until the request has signed in
+	memory *connlimit.Meter // of the body; nil until the body is read
+	unread bool             // the body was refused for its size
+	status int              // of the response; 0 until it is sent
 }
 
 // ServeHTTP answers a request that Handles accepts.
@@ -83,11 +88,27 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	x := &exchange{Server: s, route: parseRoute(r.URL.EscapedPath()), w: w, r: r, ctx: ctx}
 	defer func() {
-		s.bodyBytes.Add(-x.reserved)
+		x.memory.Release()
 		s.metrics.requests.WithLabelValues(x.name, strconv.Itoa(x.status)).Inc()
 	}()
 	if err := x.serve(); err != nil {
+		x.refuse(err)
+	}
+}
+
+// refuse answers with an error. If the body was too large, refuse then reads the rest of the body,
+// because many clients do not look at the response until they have sent the whole request.
+func (x *exchange) refuse(err error) {
+	if !x.unread {
 		x.fail(err)
+		return
+	}
+	control := http.NewResponseController(x.w)
+	_ = control.EnableFullDuplex() // a handler under test may have no connection
+	x.w.Header().Set("Connection", "close")
+	x.fail(err)
+	if control.Flush() == nil {
+		_, _ = io.CopyN(io.Discard, x.r.Body, maxBody)
 	}
 }
 
@@ -103,13 +124,11 @@ func (x *exchange) serve() error {
 		x.noteRefusal(err)
 		return err
 	}
-	if err := x.limitRate(); err != nil {
+	if err := connlimit.Identify(x.ctx, share.Device(x.deviceID)); err != nil {
 		return err
 	}
-	if x.method != http.MethodGet {
-		if err := x.readBody(); err != nil {
-			return err
-		}
+	if err := x.limitRate(); err != nil {
+		return err
 	}
 	return x.handle(x)
 }
@@ -129,48 +148,26 @@ func (x *exchange) retry(call func() error) error {
 	}
 }
 
-// readBody reads the request's body into x.body.
-func (x *exchange) readBody() error {
-	tooLarge := fmt.Errorf("%w: the request body exceeds the limit of %d bytes", ingest.ErrTooLarge, maxBody)
-	size := x.r.ContentLength
-	if size > maxBody {
-		return tooLarge
-	}
-	if size < 0 {
-		size = maxBody
-	}
-	if size > smallBody {
-		x.reserved = size
-		if x.bodyBytes.Add(size) > maxBodies {
-			return errBodies
-		}
-	}
+// readBody returns the request's body, which may have at most limit bytes.
+func (x *exchange) readBody(limit int) ([]byte, error) {
 	// The listener limits only the pauses within a body, so a trickling body needs a deadline here.
 	control := http.NewResponseController(x.w)
 	stop := context.AfterFunc(x.ctx, func() { _ = control.SetReadDeadline(time.Now()) })
 	defer stop()
-	var err error
-	x.body, err = io.ReadAll(http.MaxBytesReader(x.w, contextReader{x.ctx, x.r.Body}, maxBody))
+	x.memory = &connlimit.Meter{Pool: x.bodies, Holder: share.Device(x.deviceID)}
+	body, err := bodies.Read(x.ctx, x.r, limit, x.memory)
+	if err == nil {
+		return body, nil
+	}
+	x.memory.Release()
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return tooLarge
+		x.unread = true
+		return nil, fmt.Errorf("%w: the request body exceeds the limit of %d bytes", ingest.ErrTooLarge, limit)
 	}
-	if err != nil {
-		return fmt.Errorf("%w: the request body is incomplete", ingest.ErrInvalid)
+	if _, ok := errors.AsType[*share.Refusal](err); ok {
+		return nil, err
 	}
-	return nil
-}
-
-// contextReader fails once its context has ended.
-type contextReader struct {
-	ctx context.Context
-	io.ReadCloser
-}
-
-func (r contextReader) Read(p []byte) (int, error) {
-	if err := r.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return r.ReadCloser.Read(p)
+	return nil, fmt.Errorf("%w: the request body is incomplete", ingest.ErrInvalid)
 }
 
 // respond sends a JSON body, or an empty body if value is nil. Zephyr needs the Content-Length, and

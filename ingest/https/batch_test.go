@@ -111,3 +111,16 @@ func FuzzHeaderEscapes(f *testing.F) {
 		}
 	})
 }
+
+func TestWideBatchesAreRefusedBeforeTheyAreDecoded(t *testing.T) {
+	for name, batch := range map[string]string{
+		"messages":       `[` + strings.Repeat(`{"body":""},`, 5000) + `{}]`,
+		"properties":     `[{"body":"","properties":{` + strings.Repeat(`"a":1,`, 5000) + `"a":1}}]`,
+		"a nested value": `[{"body":"","properties":{"a":[` + strings.Repeat(`{"":0},`, 5000) + `0]}}]`,
+	} {
+		var err error
+		if n := testing.AllocsPerRun(1, func() { _, err = decodeBatch([]byte(batch)) }); err == nil || n > 500 {
+			t.Errorf("%s: error %v after %v allocations", name, err, n)
+		}
+	}
+}

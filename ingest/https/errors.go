@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Errors of the HTTP layer itself.
@@ -16,8 +17,13 @@ var (
 	errRoute      = errors.New("unknown device API path")
 	errMethod     = errors.New("method not allowed")
 	errAPIVersion = errors.New("api-version is missing or unknown")
-	errFull       = errors.New("too many requests are in progress")
 )
+
+// isRefusal reports whether a shared pool had no room for a request.
+func isRefusal(err error) bool {
+	_, ok := errors.AsType[*share.Refusal](err)
+	return ok
+}
 
 // failure is a row of azure-iot-wire 12.
 type failure struct {
@@ -61,7 +67,7 @@ func classify(err error) failure {
 		return failure{status: 413, name: "MessageTooLarge"}
 	case errors.Is(err, ingest.ErrInvalid):
 		return failure{status: 400, name: "ArgumentInvalid"}
-	case errors.Is(err, device.ErrBusy), errors.Is(err, device.ErrUnavailable), errors.Is(err, errFull):
+	case errors.Is(err, device.ErrBusy), errors.Is(err, device.ErrUnavailable), isRefusal(err):
 		return failure{status: 503, name: "ServiceUnavailable", wait: retryAfter}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return failure{status: 503, name: "ServiceUnavailable", text: "the request timed out in the hub", wait: retryAfter}

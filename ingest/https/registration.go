@@ -1,8 +1,8 @@
 package https
 
 import (
-	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/netip"
@@ -13,6 +13,9 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/bodies"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // registrationRoute is a request to the provisioning service (azure-iot-wire 10.3).
@@ -105,38 +108,30 @@ func (s *Server) answerRegistration(w http.ResponseWriter, r *http.Request, rout
 	}
 	// A handler under test may have no connection.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(s.limits.RequestTime))
-	return s.register(ctx, a, r.Body)
+	return s.register(ctx, a, r)
 }
 
-const (
-	// smallRegistration is how much of a body is read without taking from the budget, so that
-	// clients which exhaust the budget cannot keep ordinary devices from registering.
-	smallRegistration = 8 << 10
-	// maxDiscarded is how much more is read of a body that is too large. Many clients do not look
-	// at the response until they have sent the whole request.
-	maxDiscarded = 8 << 20
-)
+// maxDiscarded is how much more is read of a body that is too large. Many clients do not look
+// at the response until they have sent the whole request.
+const maxDiscarded = 8 << 20
 
 // register reads the body and passes it to the registrar. A TPM authenticates with the body, so the
 // body is read before the client is known. It therefore has a budget apart from that of telemetry.
-func (s *Server) register(ctx context.Context, a *ingest.Applicant, from io.Reader) ingest.RegistrationResponse {
-	var body bytes.Buffer
-	_, err := body.ReadFrom(io.LimitReader(from, smallRegistration))
-	if err == nil && body.Len() == smallRegistration {
-		defer s.registrationBytes.Add(-ingest.MaxRegistrationBytes)
-		if s.registrationBytes.Add(ingest.MaxRegistrationBytes) > s.limits.Bytes {
-			res := ingest.RegistrationError(503000, "Too many large requests are in progress. Try again.", s.clock())
-			res.RetryAfter = retryAfter
-			return res
-		}
-		_, err = body.ReadFrom(io.LimitReader(from, ingest.MaxRegistrationBytes+1-smallRegistration))
-	}
-	switch {
+func (s *Server) register(ctx context.Context, a *ingest.Applicant, r *http.Request) ingest.RegistrationResponse {
+	meter := &connlimit.Meter{Pool: s.registrations, Holder: share.Address(r.RemoteAddr)}
+	defer meter.Release()
+	body, err := bodies.Read(ctx, r, ingest.MaxRegistrationBytes, meter)
+	switch _, tooLarge := errors.AsType[*http.MaxBytesError](err); {
+	case tooLarge:
+		meter.Release()
+		_, _ = io.CopyN(io.Discard, r.Body, maxDiscarded) // the response is the same if this fails
+		return ingest.RegistrationTooLarge(s.clock())
+	case isRefusal(err):
+		res := ingest.RegistrationError(503000, "Too many large requests are in progress: "+err.Error()+".", s.clock())
+		res.RetryAfter = retryAfter
+		return res
 	case err != nil:
 		return ingest.RegistrationError(400004, "The request body is incomplete.", s.clock())
-	case body.Len() > ingest.MaxRegistrationBytes:
-		_, _ = io.CopyN(io.Discard, from, maxDiscarded) // the response is the same if this fails
-		return ingest.RegistrationTooLarge(s.clock())
 	}
-	return s.registrar.Register(ctx, a, body.Bytes())
+	return s.registrar.Register(ctx, a, body)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/connlimit"
 )
 
 // fakeRegistrar answers with what it was asked.
@@ -68,14 +69,14 @@ func TestRegistrationRequests(t *testing.T) {
 	if h.Get("Retry-After") != "1" || h.Get("Location") != "https://example.com/0ne1/registrations/r/operations/5.op?api-version=2019-03-31" {
 		t.Errorf("headers: %v", h)
 	}
-	if n := s.registrationBytes.Load(); n != 0 {
+	if n := s.registrations.Usage(0).Used; n != 0 {
 		t.Errorf("%d bytes are still reserved", n)
 	}
 }
 
 func TestOnlyLargeRegistrationsNeedTheBudget(t *testing.T) {
 	s := New(Options{Hub: &fakeHub{}, Registrar: fakeRegistrar{}, Limits: Limits{Bytes: 1}})
-	if w := askRegistrar(s, "PUT", registerPath, smallRegistration); w.Code != 503 || w.Header().Get("Retry-After") == "" {
+	if w := askRegistrar(s, "PUT", registerPath, connlimit.OwnBytes+1); w.Code != 503 || w.Header().Get("Retry-After") == "" {
 		t.Errorf("a large request: %d %v", w.Code, w.Header())
 	}
 	if w := askRegistrar(s, "PUT", registerPath, 1000); w.Code != 202 {

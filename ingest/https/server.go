@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -16,6 +15,9 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/bodies"
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Hub admits requests.
@@ -51,6 +53,7 @@ type Options struct {
 	Registerer prometheus.Registerer // nil registers nothing
 	Clock      func() time.Time      // nil is time.Now
 	Limits     Limits
+	Pools      *share.Registry // lists the shared limits; may be nil
 	// Refused is told of each request whose device is not let in; nil: nobody is. It must
 	// not block.
 	Refused func(ingest.Refusal)
@@ -59,8 +62,8 @@ type Options struct {
 // Limits bound what clients can make the server hold. A zero field means its
 // default.
 type Limits struct {
-	// Bytes is how much memory the bodies of requests under way may take.
-	// Registration requests may take as much again. Default 64 MiB.
+	// Bytes is how much memory the bodies of requests under way may take, beyond
+	// connlimit.OwnBytes each. Registration requests may take a quarter as much again. Default 64 MiB.
 	Bytes int64
 	// RequestTime is how long a request may take, its body included. Default 30 s.
 	RequestTime time.Duration
@@ -74,11 +77,11 @@ type Server struct {
 	clock   func() time.Time
 	limits  Limits
 	metrics *metrics
-	bytes   atomic.Int64 // of bodies under way
+	bodies  *share.Pool
 	serial  atomic.Uint64
 
-	registrar         ingest.Registrar
-	registrationBytes atomic.Int64 // reserved for large registration requests
+	registrar     ingest.Registrar
+	registrations *share.Pool // of their bodies
 
 	refusals refusalLimiter
 	refused  func(ingest.Refusal) // nil: nobody is told
@@ -99,6 +102,8 @@ func New(o Options) *Server {
 	if s.limits.RequestTime <= 0 {
 		s.limits.RequestTime = 30 * time.Second
 	}
+	s.bodies = o.Pools.New(share.Options{Name: "https-bodies", What: "large HTTPS messages", Bytes: true, Size: s.limits.Bytes, Largest: maxBatchBody})
+	s.registrations = o.Pools.New(share.Options{Name: "registration-bodies", What: "large registration requests", Bytes: true, Size: s.limits.Bytes / 4, Largest: ingest.MaxRegistrationBytes})
 	return s
 }
 
@@ -157,6 +162,9 @@ func (x *exchange) serve() (status int, err error) {
 	}
 	if err := x.admit(); err != nil {
 		x.tellRefused(err)
+		return 0, err
+	}
+	if err := connlimit.Identify(x.ctx, share.Device(x.ref.Device)); err != nil {
 		return 0, err
 	}
 	return handle()
@@ -246,23 +254,18 @@ func (x *exchange) body(limit int64) (b []byte, free func(), err error) {
 	if size > limit {
 		return nil, nil, fmt.Errorf("%w: the body has %d bytes; at most %d are allowed", ingest.ErrTooLarge, size, limit)
 	}
-	if size < 0 {
-		size = limit
-	}
-	if x.bytes.Add(size) > x.limits.Bytes {
-		x.bytes.Add(-size)
-		return nil, nil, errFull
-	}
-	free = func() { x.bytes.Add(-size) }
 	if deadline, ok := x.ctx.Deadline(); ok {
 		// A handler under test may have no connection.
 		_ = http.NewResponseController(x.w).SetReadDeadline(deadline)
 	}
-	b, err = io.ReadAll(http.MaxBytesReader(x.w, x.r.Body, limit))
-	if err == nil {
-		return b, free, nil
+	meter := &connlimit.Meter{Pool: x.bodies, Holder: share.Device(x.ref.Device)}
+	if b, err = bodies.Read(x.ctx, x.r, int(limit), meter); err == nil {
+		return b, meter.Release, nil
 	}
-	free()
+	meter.Release()
+	if isRefusal(err) || errors.Is(err, context.DeadlineExceeded) {
+		return nil, nil, err
+	}
 	var tooLong *http.MaxBytesError
 	if errors.As(err, &tooLong) {
 		return nil, nil, fmt.Errorf("%w: the request body exceeds the limit of %d bytes", ingest.ErrTooLarge, limit)

@@ -21,6 +21,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/connlimit"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -275,12 +276,12 @@ func TestBodiesUnderWayAreBounded(t *testing.T) {
 		return w.Code
 	}
 	for _, tc := range []struct{ n, want int }{{100, 204}, {101, 503}, {100, 204}} {
-		if got := post(tc.n); got != tc.want {
+		if got := post(connlimit.OwnBytes + tc.n); got != tc.want {
 			t.Errorf("%d bytes: %d, want %d", tc.n, got, tc.want)
 		}
 	}
-	if s.bytes.Load() != 0 {
-		t.Errorf("%d bytes are still counted", s.bytes.Load())
+	if n := s.bodies.Usage(0).Used; n != 0 {
+		t.Errorf("%d bytes are still counted", n)
 	}
 	if got := testutil.ToFloat64(s.metrics.messages); got != 2 {
 		t.Errorf("%v messages counted", got)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // handshake leads a connection from accept to CONNACK. Then the poller takes it over,
@@ -19,7 +20,9 @@ func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, prot
 	defer s.wg.Done()
 	c.listener = listenerOf(cfg, protocol)
 	budget := &connlimit.Budget{Conn: place}
-	first := io.Reader(place) // c.nc has methods that the place has not
+	budget.Charge(&connlimit.Meter{Pool: s.handshakeData, Holder: place.Holder()})
+	budget.Allow(2 * preAuth)  // without TLS, firstPacket enforces the limit
+	first := io.Reader(budget) // c.nc has methods that the budget has not
 	if cfg != nil {
 		budget.Allow(preAuth)
 		c.nc = tls.Server(budget, cfg)
@@ -40,6 +43,7 @@ func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, prot
 	if err == nil {
 		return
 	}
+	defer budget.Lift()
 	c.release()
 	var no *refusal
 	if !errors.As(err, &no) {
@@ -62,7 +66,7 @@ func (s *Server) handshake(c *conn, place *connlimit.Conn, cfg *tls.Config, prot
 	if told := (*recorded)(nil); !errors.As(err, &told) {
 		s.tellRefused(c, no.label, err)
 	}
-	s.deny(c, no, s.refusalDelay(c, no, err))
+	s.deny(c, place.Holder(), no, s.refusalDelay(c, no, err))
 }
 
 // tellRefused passes a failed sign-in or a forced disconnect on to Options.Refused.
@@ -240,13 +244,12 @@ const maxRefusalDelay = 5 * time.Second
 // deny sends the CONNACK that says no, after a while if the client is to wait for it:
 // without a slot of the handshakes, and while too many wait the others are closed
 // without an answer.
-func (s *Server) deny(c *conn, no *refusal, after time.Duration) {
+func (s *Server) deny(c *conn, from share.Holder, no *refusal, after time.Duration) {
 	defer c.nc.Close()
+	lease, full := s.delays.Take(from, 1)
+	defer lease.Release()
 	if after > 0 {
-		select {
-		case s.delays <- struct{}{}:
-			defer func() { <-s.delays }()
-		default:
+		if full != nil {
 			return
 		}
 		s.metrics.delayed.Inc()
@@ -264,13 +267,8 @@ func (s *Server) deny(c *conn, no *refusal, after time.Duration) {
 	}
 	// A close with unread bytes would reset the connection and could take the
 	// answer with it.
-	if half, ok := c.nc.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {
-		select {
-		case s.delays <- struct{}{}:
-			_, _ = io.CopyN(io.Discard, c.nc, preAuth)
-			<-s.delays
-		default:
-		}
+	if half, ok := c.nc.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil && full == nil {
+		_, _ = io.CopyN(io.Discard, c.nc, preAuth)
 	}
 }
 

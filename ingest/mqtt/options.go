@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Options configure a Server. Only Hub is required.
@@ -17,6 +18,9 @@ type Options struct {
 	Registerer prometheus.Registerer // nil registers nothing
 	Clock      func() time.Time      // nil is time.Now; deadlines of sockets are always real
 	Limits     Limits
+	Pools      *share.Registry // lists the shared limits; may be nil
+	// HandshakeData is the pool for large handshakes, which listeners share. Nil gives the server its own.
+	HandshakeData *share.Pool
 	// Generic accepts devices that do not follow Azure's conventions (the setting mqtt.generic).
 	Generic bool
 	// Refused, if not nil, receives each failed sign-in (unless the client only fell silent

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/poller"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // ErrServerClosed is what Serve returns after Shutdown.
@@ -43,13 +44,14 @@ type Server struct {
 	coarse     atomic.Int64 // server clock of the last sweep
 
 	handshakeLimiter *connlimit.Limiter // of handshakes
-	delays           chan struct{}      // one for each refusal that is held back
-	stop             chan struct{}      // closed when Shutdown begins
-	quit             chan struct{}      // closed when it ends: flushers and sweep go
-	flushes          chan *conn         // to an idle flusher
-	outPool          sync.Pool          // *[outBuffer]byte
-	readPool         sync.Pool          // *[pooledBufferSize]byte
-	gatherPool       sync.Pool          // *gathered
+	handshakeData    *share.Pool
+	delays           *share.Pool   // one for each refusal that is held back
+	stop             chan struct{} // closed when Shutdown begins
+	quit             chan struct{} // closed when it ends: flushers and sweep go
+	flushes          chan *conn    // to an idle flusher
+	outPool          sync.Pool     // *[outBuffer]byte
+	readPool         sync.Pool     // *[pooledBufferSize]byte
+	gatherPool       sync.Pool     // *gathered
 	writes           writeQueue
 
 	flushers atomic.Int32   // that are idle
@@ -68,6 +70,9 @@ type Server struct {
 // Options.Hub must be set.
 func New(o Options) *Server {
 	o.Limits.ensureDefaults()
+	if o.HandshakeData == nil {
+		o.HandshakeData = connlimit.NewHandshakePool(o.Pools)
+	}
 	s := &Server{
 		hub:              o.Hub,
 		registrar:        o.Registrar,
@@ -80,8 +85,10 @@ func New(o Options) *Server {
 		heldUntil:        o.HeldUntil,
 		maxWriters:       runtime.GOMAXPROCS(0),
 		failures:         newFailures(o.Limits.Failures, o.Limits.FailureDelay),
-		handshakeLimiter: connlimit.New(o.Limits.Handshakes, nil),
-		delays:           make(chan struct{}, o.Limits.Handshakes),
+		handshakeLimiter: connlimit.New(o.Limits.Handshakes, nil).Report(o.Pools, "mqtt-handshakes", "MQTT connections that have not authenticated"),
+		handshakeData:    o.HandshakeData,
+		delays:           o.Pools.New(share.Options{Name: "mqtt-refusals", What: "refused MQTT connections that are still open", Size: int64(o.Limits.Handshakes)}),
+		wills:            wills{pool: newWillPool(o.Pools)},
 		stop:             make(chan struct{}),
 		quit:             make(chan struct{}),
 		flushes:          make(chan *conn),

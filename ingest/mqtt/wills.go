@@ -8,45 +8,52 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // wills are the delayed wills of clients that have disconnected. A client that resumes its
 // session within the delay cancels its will [MQTT-3.1.3-9]. They are only in memory, so
 // Shutdown publishes them without waiting.
 type wills struct {
-	mu       sync.Mutex // guards the following; nothing is called while it is held
+	pool *share.Pool
+
+	mu       sync.Mutex // guards the following; no link is called while it is held
 	byClient map[string]delayedWill
-	bytes    int
 }
 
 // maxWillBytes bounds the memory of all wills. A will beyond it is published at once.
 const maxWillBytes = 64 << 20
+
+func newWillPool(pools *share.Registry) *share.Pool {
+	return pools.New(share.Options{Name: "mqtt-wills", What: "delayed MQTT wills", Bytes: true, Size: maxWillBytes, Largest: preAuth})
+}
 
 // delayedWill is a will whose delay is not over.
 type delayedWill struct {
 	link    ingest.Link // of the connection that has ended
 	message *ingest.Message
 	due     time.Duration // server's clock
+	lease   *share.Lease
 }
 
 func (t *delayedWill) size() int { return len(t.message.Body) + len(t.message.Bag) + 256 }
 
-// add adds a will. It is false when maxWillBytes is reached.
-func (w *wills) add(client string, t delayedWill) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.bytes+t.size() > maxWillBytes {
+// add adds a will. It reports false if the device's share of maxWillBytes has no room for the will.
+func (w *wills) add(deviceID, client string, t delayedWill) bool {
+	var err error
+	if t.lease, err = w.pool.Take(share.Device(deviceID), int64(t.size())); err != nil {
 		return false
 	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	if w.byClient == nil {
 		w.byClient = make(map[string]delayedWill)
 	}
 	// One that is there belongs to a connection before, which this one went on from.
 	if old, ok := w.byClient[client]; ok {
-		w.bytes -= old.size()
+		old.lease.Release()
 	}
 	w.byClient[client] = t
-	w.bytes += t.size()
 	return true
 }
 
@@ -56,7 +63,7 @@ func (w *wills) take(client string) (t delayedWill, ok bool) {
 	defer w.mu.Unlock()
 	if t, ok = w.byClient[client]; ok {
 		delete(w.byClient, client)
-		w.bytes -= t.size()
+		t.lease.Release()
 	}
 	return t, ok
 }
@@ -69,7 +76,7 @@ func (w *wills) takeDue(now time.Duration) (due []delayedWill) {
 		if now >= t.due {
 			due = append(due, t)
 			delete(w.byClient, client)
-			w.bytes -= t.size()
+			t.lease.Release()
 		}
 	}
 	slices.SortFunc(due, func(a, b delayedWill) int { return cmp.Compare(a.due, b.due) })
@@ -99,7 +106,7 @@ func (c *conn) closeLink(reason ingest.Reason) {
 		c.link.Close(reason, will)
 		return
 	}
-	if !s.wills.add(c.clientID, delayedWill{c.link, will, s.now() + delay}) {
+	if !s.wills.add(c.id.device, c.clientID, delayedWill{link: c.link, message: will, due: s.now() + delay}) {
 		s.metrics.refuse("will_delay")
 		c.link.Close(reason, will)
 		return

@@ -119,21 +119,21 @@ func TestAStopSendsTheWillsThatWait(t *testing.T) {
 }
 
 func TestWillsThatWaitAreBounded(t *testing.T) {
-	var w wills
-	large := delayedWill{message: &ingest.Message{Body: make([]byte, maxWillBytes/2-256)}, due: 1}
+	w := wills{pool: newWillPool(nil)}
+	large := delayedWill{message: &ingest.Message{Body: make([]byte, maxWillBytes*2/5)}, due: 1}
 	for _, tt := range []struct {
 		client string
 		want   bool
 	}{{"a", true}, {"b", true}, {"c", false}} {
-		if got := w.add(tt.client, large); got != tt.want {
+		if got := w.add(tt.client, tt.client, large); got != tt.want {
 			t.Errorf("will of %s kept: %t", tt.client, got)
 		}
 	}
 	w.take("a")
-	if !w.add("c", large) {
+	if !w.add("c", "c", large) {
 		t.Error("what was taken still counts")
 	}
-	if due := w.takeDue(math.MaxInt64); len(due) != 2 || w.bytes != 0 {
-		t.Errorf("%d were due, %d bytes are left", len(due), w.bytes)
+	if due := w.takeDue(math.MaxInt64); len(due) != 2 || w.pool.Usage(0).Used != 0 {
+		t.Errorf("%d were due, %d bytes are left", len(due), w.pool.Usage(0).Used)
 	}
 }

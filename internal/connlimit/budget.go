@@ -2,6 +2,7 @@ package connlimit
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"sync/atomic"
 )
@@ -10,7 +11,8 @@ import (
 // be read before Allow or Lift.
 type Budget struct {
 	net.Conn
-	left atomic.Int64 // bytes, or unlimited
+	left  atomic.Int64 // bytes, or unlimited
+	meter atomic.Pointer[Meter]
 }
 
 const unlimited = -1 << 62
@@ -21,8 +23,15 @@ var ErrBudget = errors.New("the client sent too much data before it was authenti
 // Allow lets so many bytes come.
 func (b *Budget) Allow(bytes int64) { b.left.Store(bytes) }
 
-// Lift ends the bound, once somebody has vouched for the peer.
-func (b *Budget) Lift() { b.left.Store(unlimited) }
+// Charge has a meter count the bytes that are read from now on. The meter may be nil.
+func (b *Budget) Charge(m *Meter) { b.meter.Store(m) }
+
+// Lift ends the limit and releases the meter. Call Lift when the peer has authenticated, or when the
+// connection has ended.
+func (b *Budget) Lift() {
+	b.left.Store(unlimited)
+	b.meter.Swap(nil).Release()
+}
 
 func (b *Budget) Read(p []byte) (int, error) {
 	left := b.left.Load()
@@ -34,5 +43,8 @@ func (b *Budget) Read(p []byte) (int, error) {
 	}
 	n, err := b.Conn.Read(p[:min(int64(len(p)), left)])
 	b.left.CompareAndSwap(left, left-int64(n))
+	if refusal := b.meter.Load().Add(n); refusal != nil {
+		return 0, fmt.Errorf("%w: %w", ErrBudget, refusal)
+	}
 	return n, err
 }

@@ -2,22 +2,29 @@ package connlimit
 
 import (
 	"net"
-	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Conn is a connection that holds a place until Admit or Close.
 type Conn struct {
 	net.Conn
 	limiter *Limiter
-	from    netip.Prefix
+	from    *address
 
-	reading atomic.Int64 // since when a Read has waited, as the limiter's time; 0: none does
+	reading atomic.Int64 // when the current Read began, as the limiter's time; 0 if there is none
+	writing atomic.Int64 // the same for Write
+	waited  atomic.Int64 // the total time of the reads and writes since the peer was last trusted
 	serving atomic.Bool  // what is read is not awaited
+	trusted atomic.Bool  // a request with valid credentials is in progress
 	left    atomic.Bool  // the place was given back
 	gone    atomic.Bool  // closed for a newcomer
 }
+
+// Holder returns the peer's address as a holder of pools.
+func (c *Conn) Holder() share.Holder { return c.from.holder }
 
 // Read waits for the peer's bytes.
 func (c *Conn) Read(p []byte) (int, error) {
@@ -26,16 +33,48 @@ func (c *Conn) Read(p []byte) (int, error) {
 	}
 	c.reading.Store(int64(c.limiter.now()))
 	n, err := c.Conn.Read(p)
-	c.reading.Store(0)
+	if since := c.reading.Swap(0); !c.serving.Load() {
+		c.addWait(since)
+	}
 	return n, err
+}
+
+// Write waits until the peer takes the bytes.
+func (c *Conn) Write(p []byte) (int, error) {
+	if c.left.Load() || c.trusted.Load() {
+		return c.Conn.Write(p)
+	}
+	c.writing.Store(int64(c.limiter.now()))
+	n, err := c.Conn.Write(p)
+	c.addWait(c.writing.Swap(0))
+	return n, err
+}
+
+func (c *Conn) addWait(since int64) {
+	if since != 0 && !c.trusted.Load() {
+		c.waited.Add(int64(c.limiter.now()) - since)
+	}
 }
 
 // Serve tells that the server works for the peer and takes as long as it needs: a
 // Read may wait meanwhile without being held against the peer.
 func (c *Conn) Serve() { c.serving.Store(true) }
 
-// Await tells that it is the peer's turn again.
-func (c *Conn) Await() { c.serving.Store(false) }
+// Await tells that it is the peer's turn again. A Read that is in progress counts from now on.
+func (c *Conn) Await() {
+	if since := c.reading.Load(); since != 0 {
+		c.reading.CompareAndSwap(since, int64(c.limiter.now()))
+	}
+	c.serving.Store(false)
+}
+
+// Trust marks the start and the end of a request with valid credentials. Such a request may send
+// and receive slowly, and is replaced only if its body stops coming.
+func (c *Conn) Trust(on bool) {
+	if c.trusted.Store(on); on {
+		c.waited.Store(0)
+	}
+}
 
 // Admit gives the place back and leaves the connection open.
 func (c *Conn) Admit() {
@@ -51,16 +90,18 @@ func (c *Conn) Close() error {
 	return err
 }
 
-// awaited says since when the peer has been awaited, if it is.
-func (c *Conn) awaited() (since int64, ok bool) {
-	since = c.reading.Load()
-	return since, since != 0 && !c.serving.Load()
+// awaited returns when the server began to wait for the peer, or 0 if the server is not waiting.
+func (c *Conn) awaited() (since int64) {
+	if since = c.writing.Load(); since != 0 || c.serving.Load() {
+		return since
+	}
+	return c.reading.Load()
 }
 
 // cut closes a connection that is still awaited since then. Whoever reads from it
 // sees that and gives the place back.
 func (c *Conn) cut(since int64) bool {
-	if !c.reading.CompareAndSwap(since, 0) {
+	if !c.reading.CompareAndSwap(since, 0) && !c.writing.CompareAndSwap(since, 0) {
 		return false
 	}
 	c.gone.Store(true)

@@ -1,11 +1,12 @@
 package connlimit
 
 import (
-	"fmt"
 	"net"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/gemello/gemello/internal/share"
 )
 
 // peer is a connection from an address of its own choice.
@@ -76,37 +77,60 @@ func TestSilentConnectionsOfOneAddressKeepNobodyOut(t *testing.T) {
 	})
 }
 
-func TestWhoMakesProgressIsNotReplaced(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := New(4, nil)
-		stop := make(chan struct{})
-		var talking []net.Conn
-		for range 4 {
-			c, _ := dial(t, l, "198.51.100.1")
-			talking = append(talking, c)
-			go func() {
-				for {
-					select {
-					case <-stop:
-						return
-					case <-time.After(Patience / 2):
-						_, _ = c.Write([]byte("x"))
-					}
+func TestWhenANewcomerReplacesATricklingConnection(t *testing.T) {
+	const crowd, other = "198.51.100.1", "203.0.113.1"
+	for name, tc := range map[string]struct {
+		from     string
+		trusted  bool
+		wait     time.Duration
+		replaced uint64
+	}{
+		"not while the handshakes of its own address may be honest": {crowd, false, totalPatience - Patience/2, 0},
+		"once those handshakes have taken too long":                 {crowd, false, totalPatience + Patience, 1},
+		"at once if another address has more than its share":        {other, false, Patience / 10, 1},
+		"never if the requests have valid credentials":              {other, true, 30 * Patience, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var pools share.Registry
+				l := New(8, nil).Report(&pools, "test", "connections")
+				stop := make(chan struct{})
+				time.AfterFunc(tc.wait, func() { close(stop) })
+				for range 8 {
+					client, c := dial(t, l, crowd)
+					c.Trust(tc.trusted)
+					go func() {
+						for {
+							select {
+							case <-stop:
+								return
+							case <-time.After(Patience / 3):
+								_, _ = client.Write([]byte("x"))
+							}
+						}
+					}()
 				}
-			}()
-		}
-		give := make(chan struct{})
-		time.AfterFunc(30*Patience, func() { close(give) })
-		_, server := net.Pipe()
-		if l.Enter(peer{server, "203.0.113.1"}, give) != nil {
-			t.Error("a newcomer replaced a handshake that makes progress")
-		}
-		close(stop)
-		synctest.Wait()
-		for _, c := range talking {
-			if !isOpen(c) {
-				t.Error("a handshake was cut")
-			}
+				synctest.Wait()
+				_, server := net.Pipe()
+				entered := l.Enter(peer{server, tc.from}, stop) != nil
+				<-stop
+				u := pools.Usage(1)[0]
+				if entered != (tc.replaced > 0) || u.Refused != tc.replaced || u.Used != 8 || u.Top[0].Holder != share.Address(crowd) {
+					t.Errorf("entered: %t, usage: %+v", entered, u)
+				}
+			})
+		})
+	}
+}
+
+func TestAStrangerThatReadsNothingIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := New(1, nil)
+		_, deaf := dial(t, l, "198.51.100.1")
+		deaf.Serve()
+		go func() { _, _ = deaf.Write([]byte("response")) }()
+		if dial(t, l, "198.51.100.1"); !deaf.Replaced() {
+			t.Error("the connection was not replaced")
 		}
 	})
 }
@@ -165,9 +189,10 @@ func TestAddressesOfOneCustomerCountTogether(t *testing.T) {
 		{"2001:db8::1", "2001:db8::2:3", true},
 		{"2001:db8:0:1::1", "2001:db8:0:2::1", false},
 	} {
-		a, b := block(peer{from: tc.a}.RemoteAddr()), block(peer{from: tc.b}.RemoteAddr())
-		if (a == b) != tc.same {
-			t.Errorf("%s and %s: %s", tc.a, tc.b, fmt.Sprint(a, b))
+		l := New(2, nil)
+		a, b := l.Enter(peer{from: tc.a}, nil), l.Enter(peer{from: tc.b}, nil)
+		if (a.from == b.from) != tc.same {
+			t.Errorf("%s and %s count as %s and %s", tc.a, tc.b, a.Holder(), b.Holder())
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/files/account"
 	"github.com/gemello/gemello/persistence/files/rest"
 	"github.com/gemello/gemello/persistence/files/sas"
@@ -50,6 +51,7 @@ type Options struct {
 	// Hostnames are those of this hub, and Hosts others where [Containers] may read and write.
 	Hostnames, Hosts []string
 	Accepts          func(netip.Addr) bool // nil: all addresses may come
+	Pools            *share.Registry       // lists the shared limits; may be nil
 	Logger           *slog.Logger          // nil discards
 	Registerer       prometheus.Registerer // nil registers nothing
 	Now              func() time.Time      // nil is time.Now
@@ -104,7 +106,7 @@ func Open(o Options) (*Files, error) {
 	}
 	f.handler = rest.New(rest.Options{
 		Store: f.own, Key: f.currentKey, CheckBinding: o.CheckBinding, CheckWrite: f.CheckWrite, Hostnames: o.Hostnames, ReadOnly: f.isReserved,
-		Accepts: o.Accepts, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now,
+		Accepts: o.Accepts, Pools: o.Pools, Logger: o.Logger, Registerer: o.Registerer, Now: o.Now,
 	})
 	return f, nil
 }

@@ -34,7 +34,7 @@ type Options struct {
 type Allocator struct {
 	o      Options
 	poster *webhook.Poster
-	calls  callCounter
+	calls  callPools
 }
 
 // New returns an Allocator.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/sinks/webhook"
 )
 
@@ -32,7 +33,7 @@ func (a *Allocator) custom(ctx context.Context, r *Request, candidates []enrollm
 	if err != nil {
 		return Choice{}, err
 	}
-	response, err := a.ask(ctx, address, request)
+	response, err := a.ask(ctx, r.ID, address, request)
 	if err != nil {
 		return Choice{}, err
 	}
@@ -54,15 +55,16 @@ func (a *Allocator) custom(ctx context.Context, r *Request, candidates []enrollm
 
 // ask calls a webhook and returns its response. A failure does not repeat the body of an error
 // response, because the device sees the failure, and the body is meant for the webhook's owner.
-func (a *Allocator) ask(ctx context.Context, address string, request []byte) ([]byte, error) {
+func (a *Allocator) ask(ctx context.Context, registrationID, address string, request []byte) ([]byte, error) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return nil, webhookFailure(enrollment.CodeWebhookFailed, "has an invalid URL")
 	}
-	if !a.calls.begin(u.Host) {
-		return nil, fmt.Errorf("%w: %d calls to the allocation webhook at %s are in flight", device.ErrBusy, maxCalls, u.Host)
+	end, err := a.calls.begin(u.Host, share.Device(enrollment.Key(registrationID)))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", device.ErrBusy, err)
 	}
-	defer a.calls.end(u.Host)
+	defer end()
 	limited, cancel := context.WithTimeout(ctx, a.o.Timeout)
 	defer cancel()
 	status, response, err := a.poster.Ask(limited, address, request, maxResponse)
@@ -85,30 +87,31 @@ func webhookFailure(code int, format string, args ...any) error {
 	return &enrollment.Failure{Code: code, Message: "Custom allocation failed: the webhook " + fmt.Sprintf(format, args...)}
 }
 
-// callCounter limits the calls in flight for each host, so that a webhook which hangs does not keep
+// callPools has a pool of calls for each host, so that a webhook which hangs does not keep
 // the webhooks of other enrollments from being called.
-type callCounter struct {
+type callPools struct {
 	mu    sync.Mutex
-	hosts map[string]int
+	hosts map[string]*share.Pool // only those with calls in flight
 }
 
-func (c *callCounter) begin(host string) bool {
+func (c *callPools) begin(host string, caller share.Holder) (end func(), err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.hosts == nil {
-		c.hosts = map[string]int{}
+		c.hosts = map[string]*share.Pool{}
 	}
-	if c.hosts[host] == maxCalls {
-		return false
+	if c.hosts[host] == nil {
+		c.hosts[host] = share.New(share.Options{Name: "allocation-calls", What: "calls to the allocation webhook at " + host, Size: maxCalls})
 	}
-	c.hosts[host]++
-	return true
-}
-
-func (c *callCounter) end(host string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.hosts[host]--; c.hosts[host] == 0 {
-		delete(c.hosts, host)
+	lease, err := c.hosts[host].Take(caller, 1)
+	if err != nil {
+		return nil, err
 	}
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if lease.Release(); c.hosts[host].Usage(0).Used == 0 {
+			delete(c.hosts, host)
+		}
+	}, nil
 }

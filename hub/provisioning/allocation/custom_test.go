@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // webhookRig returns an allocator, and a request whose enrollment names a local webhook. The path and the
@@ -117,4 +118,17 @@ func FuzzWebhookResponse(f *testing.F) {
 			t.Errorf("%s gives %+v", body, c)
 		}
 	})
+}
+
+func TestOneDeviceCannotTakeAllCallsToAWebhook(t *testing.T) {
+	var calls callPools
+	granted := 0
+	for range maxCalls {
+		if _, err := calls.begin("host", share.Device("greedy")); err == nil {
+			granted++
+		}
+	}
+	if _, err := calls.begin("host", share.Device("other")); err != nil || granted != 224 {
+		t.Errorf("one device has %d calls, and another gets the error %v", granted, err)
+	}
 }

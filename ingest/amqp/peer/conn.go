@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/codec"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Conn is one connection. The first fields are set by the handshake and don't change after it.
@@ -28,17 +29,21 @@ type Conn struct {
 	head     [codec.HeaderSize]byte // the reader's
 	prolong  func(time.Duration)    // the reader's: sets the time that is left for the handshake
 	borrowed int                    // the reader's: bytes of Limits.Shared that this connection uses
+	loan     *share.Lease           // the reader's: the lease of those bytes
 
 	lastSeen atomic.Int64 // server clock of the last frame
 	running  atomic.Bool  // open was exchanged
 	busy     atomic.Bool  // the reader works or waits for the handler, not for the peer
 
-	mu         sync.Mutex // guards the following; nothing that blocks is done under it
-	space      sync.Cond  // the reader waits for messages to be settled
-	trust      func()     // nil once the peer is trusted
-	closing    bool       // nothing but what is in out will be written
-	closed     bool       // nc is closed
-	writing    bool       // a writer is at work
+	mu         sync.Mutex   // guards the following; nothing that blocks is done under it
+	space      sync.Cond    // the reader waits for messages to be settled
+	trust      func()       // nil once the peer is trusted
+	device     string       // the first device that signed in, whose shares the connection uses
+	place      *share.Lease // among the connections of that device
+	removed    bool         // the server has forgotten the connection
+	closing    bool         // nothing but what is in out will be written
+	closed     bool         // nc is closed
+	writing    bool         // a writer is at work
 	out        []byte
 	inWrite    int   // bytes that the writer has taken
 	lastSent   int64 // server clock
@@ -147,7 +152,7 @@ var errPeerClosed = errors.New("the peer has closed the connection")
 func (c *Conn) run() {
 	c.running.Store(true)
 	err := c.read()
-	c.hold(0)
+	c.holdLess(0)
 	c.end(err)
 }
 

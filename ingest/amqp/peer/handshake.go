@@ -38,6 +38,7 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 		encrypted = c.nc
 	}
 	budget.Allow(s.limits.Handshake)
+	budget.Charge(&connlimit.Meter{Pool: s.pools.handshakeData, Holder: place.Holder()})
 	if !s.add(c) {
 		place.Close()
 		return
@@ -65,6 +66,7 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 			s.remove(c)
 			s.tellRefused(c, protocol, err)
 			c.nc.Close()
+			budget.Lift()
 			place.Admit()
 			return
 		}

@@ -1,8 +1,6 @@
 package peer
 
-import (
-	"github.com/gemello/gemello/ingest/amqp/codec"
-)
+import "github.com/gemello/gemello/ingest/amqp/codec"
 
 // Delivery is a message of the peer. Payload is the handler's until Take returns.
 type Delivery struct {
@@ -43,7 +41,7 @@ func (s *session) transfer(t *codec.Transfer) error {
 		return nil
 	}
 	d, whole := l.joinLocked(t)
-	defer c.hold(c.unfinished) // the message, if it is whole, has been taken by then
+	defer c.holdLess(c.unfinished) // the message, if it is whole, has been taken by then
 	if !whole {
 		c.unlock()
 		return nil
@@ -83,8 +81,7 @@ func (l *Link) joinLocked(t *codec.Transfer) (d Delivery, whole bool) {
 		l.detachLocked(Errorf(TooLarge, "the message is larger than the limit of %d bytes", l.inbound.MaxSize))
 	case t.More && c.unfinished+size > c.s.limits.Unfinished:
 		l.detachLocked(Errorf(LimitExceeded, "the partly sent messages on this connection exceed %d bytes; finish sending some messages before starting others", c.s.limits.Unfinished))
-	case !c.hold(c.unfinished + size):
-		l.detachLocked(Errorf(LimitExceeded, "the node is receiving too many large messages at the moment; retry later, or send smaller messages"))
+	case !l.holdLocked(c.unfinished + size):
 	case t.More:
 		p.payload = append(p.payload, t.Payload...)
 		l.part = new(p)
@@ -99,25 +96,6 @@ func (l *Link) joinLocked(t *codec.Transfer) (d Delivery, whole bool) {
 		return d, true
 	}
 	return d, false
-}
-
-// ownRoom is how many bytes of messages each connection may hold whatever others do: enough
-// for the largest single message of a device.
-const ownRoom = 320 << 10
-
-// hold notes how many bytes of messages the reader holds. It reports false, and changes
-// nothing, if they need more of Limits.Shared than is left.
-func (c *Conn) hold(bytes int) bool {
-	more := max(0, bytes-ownRoom) - c.borrowed
-	if more == 0 {
-		return true
-	}
-	if used := c.s.shared.Add(int64(more)); more > 0 && used > c.s.limits.Shared {
-		c.s.shared.Add(int64(-more))
-		return false
-	}
-	c.borrowed += more
-	return true
 }
 
 // takePartLocked takes from the link what has come of its unfinished message, if it has one.

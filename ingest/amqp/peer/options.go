@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Options configure a Server. Only Handler is required.
@@ -17,12 +18,17 @@ type Options struct {
 	Registerer prometheus.Registerer // nil registers nothing
 	Clock      func() time.Time      // nil is time.Now; deadlines of sockets are always real
 	Limits     Limits
+	Pools      *share.Registry // lists the shared limits; may be nil
+	// HandshakeData is the pool for large handshakes, which listeners share. Nil gives the server its own.
+	HandshakeData *share.Pool
 	// Refused is told of each connection that fails before it was opened; nil: nobody is.
 	Refused func(ingest.Refusal)
 }
 
 // Limits bound what peers can make the server hold. A zero field means its default.
 type Limits struct {
+	// Connections is how many connections devices may have signed in on. Default 100,000.
+	Connections int
 	// Handshakes is how many connections may be between accept and open. Default 1000.
 	Handshakes int
 	// HandshakeTime is how long TLS, SASL and open may take together. Default 10 s.
@@ -50,6 +56,7 @@ type Limits struct {
 }
 
 func (l *Limits) ensureDefaults() {
+	def(&l.Connections, 100_000)
 	def(&l.Handshakes, 1000)
 	def(&l.HandshakeTime, 10*time.Second)
 	def(&l.Handshake, 256<<10)

@@ -30,7 +30,7 @@ type Server struct {
 	metrics *metrics
 	refused func(ingest.Refusal)
 	started time.Time
-	shared  atomic.Int64 // bytes of Limits.Shared in use
+	pools   pools
 	coarse  atomic.Int64 // server clock of the last sweep
 
 	handshakes *connlimit.Limiter
@@ -54,11 +54,16 @@ type Server struct {
 // peers are told.
 func New(name string, o Options) *Server {
 	o.Limits.ensureDefaults()
+	if o.HandshakeData == nil {
+		o.HandshakeData = connlimit.NewHandshakePool(o.Pools)
+	}
 	s := &Server{
 		name: name, handler: o.Handler, log: o.Logger, clock: o.Clock, limits: o.Limits, metrics: newMetrics(o.Registerer), refused: o.Refused,
 		handshakes: connlimit.New(o.Limits.Handshakes, nil), stop: make(chan struct{}), gone: make(chan struct{}), writes: make(chan *Conn),
 		listeners: make(map[net.Listener]struct{}), conns: make(map[*Conn]struct{}),
 	}
+	s.pools = newPools(&o)
+	s.handshakes.Report(o.Pools, "amqp-handshakes", "AMQP connections that have not authenticated")
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -125,6 +130,7 @@ func (s *Server) add(c *Conn) bool {
 }
 
 func (s *Server) remove(c *Conn) {
+	c.releaseDevice()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, ok := s.conns[c]; !ok {

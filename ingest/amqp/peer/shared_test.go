@@ -5,16 +5,43 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
+	"github.com/gemello/gemello/internal/share"
 )
 
 func TestConnectionsShareTheRoomForLargeMessages(t *testing.T) {
-	server := &Server{limits: Limits{Shared: 1000}}
-	a, b := &Conn{s: server}, &Conn{s: server}
-	if !a.hold(ownRoom+1000) || !b.hold(ownRoom) || b.hold(ownRoom+1) {
-		t.Error("a connection must get its own room, and no more while another has all that is shared")
+	server := New("hub", Options{Limits: Limits{Shared: 16 << 20}})
+	a, again, b := &Conn{s: server, device: "a"}, &Conn{s: server, device: "a"}, &Conn{s: server, device: "b"}
+	if a.holdMoreLocked(ownRoom+14<<20) != nil || again.holdMoreLocked(ownRoom) != nil || again.holdMoreLocked(ownRoom+1) == nil {
+		t.Error("a connection must get its own room, and no more while its device has used its share")
 	}
-	if !a.hold(0) || !b.hold(ownRoom+1000) || !b.hold(0) || server.shared.Load() != 0 {
-		t.Errorf("%d bytes are in use after all were given back", server.shared.Load())
+	if err := b.holdMoreLocked(ownRoom + 1<<20); err != nil {
+		t.Errorf("another device: %v", err)
+	}
+	a.holdLess(0)
+	b.holdLess(ownRoom)
+	if used := server.pools.messages.Usage(0).Used; used != 0 {
+		t.Errorf("%d bytes are in use after all were given back", used)
+	}
+}
+
+func TestOneDeviceCannotTakeAllConnections(t *testing.T) {
+	for connections, want := range map[int]int{16: 14, 100_000: maxDeviceConnections} {
+		server := New("hub", Options{Limits: Limits{Connections: connections}})
+		var trusted []*Conn
+		for range 2 * want {
+			if c := (&Conn{s: server}); c.TrustDevice("a") == nil {
+				trusted = append(trusted, c)
+			}
+		}
+		if err := (&Conn{s: server}).TrustDevice("b"); err != nil || len(trusted) != want {
+			t.Errorf("one device has %d of %d connections, and another gets the error %v", len(trusted), connections, err)
+		}
+		for _, c := range trusted {
+			server.remove(c)
+		}
+		if held := server.pools.connections.Held(share.Device("a")); held != 0 {
+			t.Errorf("%d closed connections still count", held)
+		}
 	}
 }
 

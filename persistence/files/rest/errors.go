@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/files/sas"
 	"github.com/gemello/gemello/persistence/files/store"
@@ -30,6 +31,9 @@ var errNotModified = &failure{http.StatusNotModified, "ConditionNotMet", "the bl
 func classify(err error) failure {
 	if f := (*failure)(nil); errors.As(err, &f) {
 		return *f
+	}
+	if refusal, ok := errors.AsType[*share.Refusal](err); ok {
+		return failure{503, "ServerBusy", refusal.Error()}
 	}
 	for _, row := range []struct {
 		is     error

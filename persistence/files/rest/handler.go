@@ -13,6 +13,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/turns"
 	"github.com/gemello/gemello/persistence/files/sas"
 	"github.com/gemello/gemello/persistence/files/store"
@@ -34,6 +36,7 @@ type Options struct {
 	ReadOnly func(container string) bool
 	// Accepts says which addresses may come; nil: all.
 	Accepts    func(netip.Addr) bool
+	Pools      *share.Registry       // lists the shared limits; may be nil
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil registers nothing
 	Now        func() time.Time      // nil is time.Now
@@ -52,14 +55,16 @@ type Handler struct {
 	now          func() time.Time
 	metrics      *metrics
 
-	folders, large turns.ByKey
-	fullLogged     atomic.Int64 // when a full disk was logged last, in Unix seconds
+	folders    turns.ByKey
+	large      *share.Pool
+	fullLogged atomic.Int64 // when a full disk was logged last, in Unix seconds
 }
 
 // New returns a Handler.
 func New(o Options) *Handler {
 	h := &Handler{store: o.Store, currentKey: o.Key, checkBinding: o.CheckBinding, writable: o.CheckWrite, hostnames: o.Hostnames, readOnly: o.ReadOnly, accepts: o.Accepts, log: o.Logger, now: o.Now, metrics: newMetrics(o.Registerer, o.Store.Used)}
-	h.folders.Limit, h.large.Limit = folderTurns, largeTurns
+	h.folders.Limit = folderTurns
+	h.large = o.Pools.New(share.Options{Name: "block-lists", What: "large block lists and blob batches", Size: largeTurns})
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
 	}
@@ -129,6 +134,9 @@ func (x *exchange) serve() (operation, error) {
 	if err := x.admit(op); err != nil {
 		return op, err
 	}
+	if err := connlimit.Identify(x.r.Context(), x.caller()); err != nil {
+		return op, err
+	}
 	if x.r.Method != http.MethodGet && x.r.Method != http.MethodHead && x.readOnly != nil && x.readOnly(x.ref.Container) {
 		return op, &failure{http.StatusForbidden, "InsufficientAccountPermissions", "the container " + x.ref.Container + " is read-only because the hub manages its content"}
 	}
@@ -187,6 +195,16 @@ func (x *exchange) admit(op operation) error {
 	since, err := x.checkBound()
 	x.store = x.store.Since(since)
 	return err
+}
+
+// caller returns the holder of an admitted request. A signature for a single blob stands for the
+// device that owns the blob's folder. Other signatures name nobody, so the address stands in.
+func (x *exchange) caller() share.Holder {
+	if x.grant == nil || x.grant.Blob == "" {
+		return share.Address(x.r.RemoteAddr)
+	}
+	folder, _, _ := strings.Cut(x.grant.Blob, "/")
+	return share.Device(folder)
 }
 
 // mayReplace reports whether the client may change a blob that there is, and not only make one.

@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
@@ -153,5 +154,31 @@ func TestOneDeviceWaitsOnlyForItsOwnBlockLists(t *testing.T) {
 	}
 	if status := get(t.Context(), "d1/f"); status != 404 || d.folders.Len() != 0 {
 		t.Errorf("afterwards: %d, with %d queues left", status, d.folders.Len())
+	}
+}
+
+func TestOneClientCannotTakeAllTurnsForLargeBlockLists(t *testing.T) {
+	d := newDirect(t, store.Options{})
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	// send makes one more request while the earlier ones are running, until one is refused.
+	var send func(address string, whenRefused func()) int
+	send = func(address string, whenRefused func()) (running int) {
+		r := (&http.Request{RemoteAddr: address, ContentLength: largeList + 1}).WithContext(gone)
+		err := inTurn(func(*exchange) error {
+			running = 1 + send(address, whenRefused)
+			return nil
+		})(&exchange{Handler: d.Handler, r: r})
+		if err != nil {
+			if f := classify(err); f.status != 503 || !strings.Contains(f.text, "block-lists") {
+				t.Errorf("the refusal is %+v", f)
+			}
+			whenRefused()
+		}
+		return running
+	}
+	other := 0
+	if greedy := send("127.0.0.1:1", func() { other = send("127.0.0.2:1", func() {}) }); greedy != 3 || other != 1 {
+		t.Errorf("the first client got %d turns and the second %d", greedy, other)
 	}
 }

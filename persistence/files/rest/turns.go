@@ -1,6 +1,6 @@
 package rest
 
-import "strings"
+import "github.com/gemello/gemello/internal/share"
 
 // A list of 50,000 blocks takes about 30 MiB while it is read, resolved or sent, and even a small
 // request can make the store load one. So requests that handle block lists take turns.
@@ -13,23 +13,22 @@ const (
 	largeList  = 64 << 10
 )
 
-// inTurn wraps an operation that may handle a block list, or that copies a blob.
+// inTurn wraps an operation that may handle a block list or a batch, or that copies a blob.
 func inTurn(do func(*exchange) error) func(*exchange) error {
 	return func(x *exchange) error {
-		if x.grant != nil && x.grant.Blob != "" {
-			folder, _, _ := strings.Cut(x.grant.Blob, "/")
-			done, err := x.folders.Take(x.r.Context(), folder)
+		if caller := x.caller(); caller.Kind == share.KindDevice {
+			done, err := x.folders.Take(x.r.Context(), caller.Name)
 			if err != nil {
 				return err
 			}
 			defer done()
 		}
 		if x.r.ContentLength > largeList {
-			done, err := x.large.Take(x.r.Context(), "")
+			lease, err := x.large.Wait(x.r.Context(), x.caller(), 1)
 			if err != nil {
 				return err
 			}
-			defer done()
+			defer lease.Release()
 		}
 		return do(x)
 	}
