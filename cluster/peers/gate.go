@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/gemello/gemello/internal/share"
 )
 
 // maxKnocking bounds the connections of one port that have not shown the key yet.
@@ -27,7 +29,8 @@ const (
 
 // gate keeps strangers from costing anything. Members show their key within
 // milliseconds, so when too many connections have not, the one that has been at it
-// for longest makes room: holding connections open locks nobody out.
+// for longest, of the address that has the most, makes room. So neither holding
+// connections open nor opening many locks a member out.
 type gate struct {
 	port    string // label of its metrics
 	metrics *metrics
@@ -47,7 +50,7 @@ func (g *gate) enter(c net.Conn) (leave func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.knocking.Len() >= maxKnocking {
-		oldest := g.knocking.Remove(g.knocking.Front()).(net.Conn)
+		oldest := g.knocking.Remove(g.replaceableLocked()).(net.Conn)
 		oldest.Close()
 		g.metrics.strangers.WithLabelValues(g.port, strangerFlood).Inc()
 	}
@@ -57,6 +60,19 @@ func (g *gate) enter(c net.Conn) (leave func()) {
 		defer g.mu.Unlock()
 		g.knocking.Remove(e)
 	}
+}
+
+// replaceableLocked returns the oldest connection of the address that has the most. g.mu must be held.
+func (g *gate) replaceableLocked() *list.Element {
+	held := map[share.Holder]int{}
+	var oldest *list.Element
+	for e, most := g.knocking.Back(), 0; e != nil; e = e.Prev() {
+		from := share.Address(e.Value.(net.Conn).RemoteAddr().String())
+		if held[from]++; held[from] >= most {
+			oldest, most = e, held[from]
+		}
+	}
+	return oldest
 }
 
 // clear closes the connections that have not shown the key.

@@ -83,3 +83,21 @@ func awaitClosed(t *testing.T, c net.Conn) {
 		t.Fatal("the connection is still open")
 	}
 }
+
+// connFrom is a connection that only has a remote address.
+type connFrom struct {
+	net.Conn
+	host byte
+}
+
+func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, c.host)} }
+
+func TestAFloodReplacesItsOwnConnections(t *testing.T) {
+	g := newGate("test", nil, nil)
+	for _, host := range []byte{1, 2, 2, 3} {
+		g.enter(connFrom{host: host})
+	}
+	if got := g.replaceableLocked(); got != g.knocking.Front().Next() {
+		t.Errorf("replaces %v, want the older connection of host 2", got.Value)
+	}
+}
