@@ -321,7 +321,8 @@ func TestGuessesAreSlowedDown(t *testing.T) {
 		wantRefusal(t, b.open(`{"code":"x"}`), 401)
 	}
 	b.clock.passed += 20 * time.Second
-	for _, body := range []string{`{"code":"x"}`, `{"token":"` + testToken + `"}`, fmt.Sprintf(`{"code":%q}`, b.code())} {
+	b.begun(b.open(fmt.Sprintf(`{"code":%q}`, b.code()))) // a valid link works, and earns no further guess
+	for _, body := range []string{`{"code":"x"}`, `{"token":"` + testToken + `"}`} {
 		w := b.open(body)
 		wantRefusal(t, w, 429, "try again in 40s")
 		if got := header(w, "Retry-After"); got != "40" {

@@ -93,11 +93,15 @@ func (g *Gate) SignIn(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	session, from := hashID(cookie, key), guesser(c.Remote())
-	if wait := g.guesses.take(from, g.signIns.elapsed()); wait > 0 {
-		return g.refuse("guesses", tooMany(fmt.Sprintf("%d sign-ins from this address have failed", maxGuesses), wait))
+	code := hashID("code", strings.TrimSpace(in.Code))
+	wait := g.guesses.take(from, g.signIns.elapsed())
+	if wait > 0 {
+		// A valid link still works, or a stranger could lock out everybody behind the same proxy.
+		if _, state := g.signIns.redeem(code, session); state != codeGood {
+			return g.refuse("guesses", tooMany(fmt.Sprintf("%d sign-ins from this address have failed", maxGuesses), wait))
+		}
 	}
 	var id identity
-	code := hashID("code", strings.TrimSpace(in.Code))
 	if secret != "" {
 		id, err = g.checkSecret(ctx, strings.TrimSpace(in.User), secret)
 	} else {
@@ -106,7 +110,9 @@ func (g *Gate) SignIn(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	g.guesses.forgive(from)
+	if wait == 0 {
+		g.guesses.forgive(from)
+	}
 	if secret != "" { // a code was counted when it was created
 		if err := g.limitWrites(id.User); err != nil {
 			return err
