@@ -93,6 +93,7 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 	}
 	datadir.WarnLooseFiles(logger, datadir.SecretFiles(cfg, data.Path))
 	binder := listen.NewBinder(o.FreePorts)
+	binder.Pools = env.Pools
 	env.Monitor = monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: cfg.Hub, Node: env.Node})
 	metrics, stopMetrics, err := binder.ServeMetrics(cfg, env.Monitor)
 	if err != nil {
