@@ -3,6 +3,7 @@ package analytic
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
@@ -46,7 +47,7 @@ func (s *Stage) anomaly(c *sql.AnalyticCall, t *track) windows.Value {
 	}
 	risk := (100 - c.Confidence) / 100
 	if c.Kind == sql.AnalyticSpikeAndDip {
-		p, above := tailProbability(s.numbers, x)
+		p, above := tailProbability(s.numbers, x, c.Robust)
 		return verdict(p < risk && (above && c.Spikes || !above && c.Dips), windows.FloatOf(p))
 	}
 	if t.martingales == nil {
@@ -70,8 +71,11 @@ func verdict(isAnomaly bool, score windows.Value) windows.Value {
 // history, and whether x lies in the upper tail.
 //
 // The bandwidth follows Silverman's rule, but estimates the standard deviation from the mean
-// absolute deviation. With squares, one large spike would hide smaller ones until it left the history.
-func tailProbability(history []float64, x float64) (p float64, above bool) {
+// absolute deviation, which a spike inflates less. A glitch such as 32767 would still hide all spikes
+// until it left the history. So if robust is set, the deviation counts for no more than the distance
+// between the quartiles, which ignores the extremes. For ordinary noise, that distance is the larger
+// of the two. The history is sorted then.
+func tailProbability(history []float64, x float64, robust bool) (p float64, above bool) {
 	// Each term is scaled down before it is added, so that sums of huge values cannot overflow.
 	n := float64(len(history))
 	var mean, deviation float64
@@ -80,6 +84,11 @@ func tailProbability(history []float64, x float64) (p float64, above bool) {
 	}
 	for _, v := range history {
 		deviation += math.Abs(v/4-mean) / n
+	}
+	if robust {
+		slices.Sort(history)
+		quarter := len(history) / 4
+		deviation = min(deviation, history[len(history)-1-quarter]/4-history[quarter]/4)
 	}
 	bandwidth := 1.06 * math.Sqrt(math.Pi/2) * math.Pow(n, -0.2) * deviation
 	var upper, lower float64

@@ -61,6 +61,8 @@ type AnalyticCall struct {
 	// Confidence is a percentage. Spikes and Dips are the mode of SpikeAndDip.
 	Confidence   float64
 	Spikes, Dips bool
+	// Robust keeps extreme values in the history of SpikeAndDip from hiding later spikes.
+	Robust bool
 }
 
 // AnalyticOrder is one expression of ORDER BY.
@@ -106,6 +108,9 @@ func (a *Analytic) describe(line planLines) {
 			text += fmt.Sprintf(" aggregate %v overflow %d text %t", c.Aggregate.Kind, c.Aggregate.Overflow, c.Aggregate.Text)
 		case AnalyticSpikeAndDip, AnalyticChangePoint:
 			text += fmt.Sprintf(" confidence %g spikes %t dips %t", c.Confidence, c.Spikes, c.Dips)
+		}
+		if c.Robust {
+			text += " robust"
 		}
 		for _, o := range c.Order {
 			text += fmt.Sprintf(" order %d desc %t text %t", o.Column, o.Desc, o.Text)

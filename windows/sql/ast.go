@@ -48,6 +48,8 @@ type selectStmt struct {
 	// parts is how many queries aggregate into the same groups, where there are windows over a
 	// union; they stand together. 0: the query has its groups alone.
 	parts int
+	// branches are those of the calls of user functions in the query.
+	branches callBranches
 	// input is the step whose rows the query reads; nil: it reads a source.
 	input *selectStmt
 	// operation is set for the node of an operator, whose items only name its columns.

@@ -42,6 +42,8 @@ type compiler struct {
 	faults faults
 	// checking says that only the faults are wanted, of a step: see compilation.check.
 	checking bool
+	// branches are those of the statement.
+	branches callBranches
 	// applies are the numbers of the APPLYs, by place.
 	applies []int
 	// tableJoins are the joins with reference data among them.

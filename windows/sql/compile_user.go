@@ -14,8 +14,8 @@ import (
 // Calls of user functions are inlined with their steps like any expression, so one call in the text
 // can be evaluated several times for one record: in WHERE, in SELECT, for each row of a later APPLY.
 // That is harmless because a call is a pure function of its arguments, clock and seed. The seed
-// consists of the record or row, the call's place in the script, and the elements of the APPLYs
-// that the call could see where the user wrote it.
+// consists of the record or row, the call's place in the script, and the part of a UNION and the
+// elements of the APPLYs that the call could see where the user wrote it.
 
 // callSite is a call of a user function in the script.
 type callSite struct {
@@ -97,7 +97,7 @@ func callsUserFunction(x expr) (found bool) {
 func (c *compiler) userFunction(x *call) (*UserFunction, error) {
 	name := x.name[4:]
 	names := slices.Sorted(maps.Keys(c.o.Functions))
-	f := &UserFunction{Name: name, Aggregate: isUserAggregate(x.name)}
+	f := &UserFunction{Name: name, Aggregate: isUserAggregate(x.name), Rules: c.o.Rules.OrNewest()}
 	switch i := slices.IndexFunc(names, func(n string) bool { return equalNames(n, name) }); {
 	case i >= 0:
 		f.Name, f.Code = names[i], c.o.Functions[names[i]]
@@ -110,9 +110,13 @@ func (c *compiler) userFunction(x *call) (*UserFunction, error) {
 	c.usesNew("user functions")
 	if c.functionHashes[f.Name] == "" {
 		c.functionHashes[f.Name] = hashOf(f.Name + "\n" + f.Code)
+		if c.regExpStatics(f.Code) {
+			c.functionHashes[f.Name] += withRegExpStatics
+		}
 	}
 	f.Hash = c.functionHashes[f.Name]
-	if used := (usedFunction{*f, c.callSites[x.Pos].number}); !slices.Contains(c.q.functions, used) {
+	f.RegExpStatics = strings.HasSuffix(f.Hash, withRegExpStatics)
+	if used := (usedFunction{*f, c.callSites[x.Pos].number, c.branches[x.Pos]}); !slices.Contains(c.q.functions, used) {
 		c.q.functions = append(c.q.functions, used)
 	}
 	return f, nil
@@ -135,12 +139,16 @@ func assumedFunction(f *UserFunction) string {
 // usedFunction is a function that a query calls at one site.
 type usedFunction struct {
 	UserFunction
-	site int
+	site, branch int
 }
 
 // planLine describes the use in a plan. The site belongs to the plan because seeds depend on it.
 func (f *usedFunction) planLine() string {
-	return "function " + f.String() + " code " + f.Hash + " call " + decimal(f.site)
+	line := "function " + f.String() + " code " + f.Hash + " call " + decimal(f.site)
+	if f.branch > 0 {
+		line += " branch " + decimal(f.branch)
+	}
+	return line
 }
 
 // UserFunctions returns the functions that the query and its inputs call, each once.
@@ -265,6 +273,7 @@ func (e *Env) elementKey(apply int) windows.Value {
 // caller returns the code that calls a function with evaluated arguments.
 func (c *compiler) caller(x *call, f *UserFunction) func(e *Env, args []windows.Value, times []windows.Tick) windows.Value {
 	site, windowed, ofRows := c.callSites[x.Pos], c.windowed, c.q.Input != nil
+	place := int64(c.branches[x.Pos])<<32 | int64(site.number)
 	var applies []int
 	for i, a := range c.q.applies {
 		if !windowed && !a.pos.after(site.lastApply) {
@@ -291,7 +300,7 @@ func (c *compiler) caller(x *call, f *UserFunction) func(e *Env, args []windows.
 			call.Clock, event = e.envelope.Enqueued, e.envelope.Event
 		}
 		call.Row = hash64(id)
-		id = appendNumbers(id, int64(event), int64(site.number))
+		id = appendNumbers(id, int64(event), place)
 		for _, i := range applies {
 			id = windows.AppendTuple(id, e.elementKey(i))
 		}

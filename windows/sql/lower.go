@@ -120,10 +120,13 @@ func (u *compilation) gather(q *selectStmt, keys []expr) (*selectStmt, error) {
 func (c *compiler) operation(s *selectStmt) {
 	q := c.q
 	for side, parts := range s.operation.sides {
-		for _, in := range c.compileParts(parts, c.checking) {
+		for part, in := range c.compileParts(parts, c.checking) {
 			c.meaning[in.meaning] = true
 			if in.Part() == 0 { // the first part of a union has the rows of all
 				q.Inputs = append(q.Inputs, Input{in, side})
+				if part > 0 && c.seedsByBranch() {
+					in.Branch, c.meaning["rows have branches"] = part, true
+				}
 			}
 		}
 	}

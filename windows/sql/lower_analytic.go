@@ -46,6 +46,7 @@ func (u *compilation) lowerAnalytic(q *selectStmt, _ *step) (*selectStmt, error)
 	columns := map[string]string{} // of the results, by the identities of the calls
 	for _, x := range calls {
 		a, _ := u.analyticCall(x, c.add) // the call is valid
+		a.Robust = a.Kind == AnalyticSpikeAndDip && u.follows(windows.Rules4, "AnomalyDetection_SpikeAndDip finds spikes after an extreme value")
 		plan.Calls, names = append(plan.Calls, a), append(names, c.name(a.Text))
 		columns[q.identity(x)] = names[len(names)-1]
 	}

@@ -99,6 +99,9 @@ type Query struct {
 	// what newer versions would change in the rows of the script.
 	Rules      windows.Rules
 	NewerRules []string
+	// Branch tells apart the parts of a UNION that feed one operator. Unless it is 0, it goes into
+	// the IDs of the query's rows, which seed the random numbers of user functions.
+	Branch int
 
 	partitionKey    string
 	keyOutput       string  // of a projection over records: the column that has the partition key

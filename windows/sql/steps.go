@@ -237,7 +237,7 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 		if err != nil {
 			return nil, err
 		}
-		m.union = m.union || i > 0
+		m.union, m.branches = m.union || i > 0, u.branchesOf(outer, inner, i)
 		if windows {
 			m.parts = len(st.queries)
 		}

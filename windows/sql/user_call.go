@@ -6,9 +6,13 @@ import "github.com/gemello/gemello/windows"
 type UserFunction struct {
 	Name string // as the options spell it, without udf. or uda.
 	Code string
-	Hash string // of Name and Code
+	Hash string // of Name, Code and RegExpStatics
 	// Aggregate is set if the query calls the function as uda.NAME.
 	Aggregate bool
+	// RegExpStatics gives the code RegExp.$1 and the other properties of the last match.
+	RegExpStatics bool
+	// Rules is the version of the rules by which the query was compiled.
+	Rules windows.Rules
 }
 
 // String returns the name by which a query calls the function.

@@ -134,6 +134,9 @@ func (n *node) begin(row *stage.Row) error {
 
 // pass gives a row to the next node, on this partition or on another.
 func (n *node) pass(row *stage.Row) error {
+	if n.query.Branch > 0 {
+		row.ID = stage.MixID(row.ID, uint64(n.query.Branch))
+	}
 	if n.rowsOut++; n.next == nil {
 		n.pipeline.sendRow(row)
 		return nil

@@ -1,0 +1,55 @@
+package sql
+
+import (
+	"maps"
+	"regexp"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// plainRegExp matches the uses of the name RegExp that cannot reach RegExp.$1 and its like.
+var plainRegExp = regexp.MustCompile(`RegExp\s*(\(|\.prototype)|instanceof\s+RegExp|\wRegExp|RegExp\w`)
+
+// withRegExpStatics ends the hash of a function that has UserFunction.RegExpStatics.
+const withRegExpStatics = "+regexp"
+
+// regExpStatics reports whether a function gets RegExp.$1 and the other properties of the last match.
+func (u *compilation) regExpStatics(code string) bool {
+	return strings.Contains(code, "RegExp") && strings.Contains(plainRegExp.ReplaceAllString(code, ""), "RegExp") &&
+		u.follows(windows.Rules4, "RegExp.$1 and similar properties describe the last match in a function")
+}
+
+// seedsByBranch reports whether the parts of a UNION get different random numbers. Each part can
+// make a row of the same record, so the record alone does not tell the rows apart.
+func (u *compilation) seedsByBranch() bool {
+	for _, code := range u.o.Functions {
+		if strings.Contains(code, "random") {
+			return u.follows(windows.Rules4, "functions get different random numbers for the parts of a UNION")
+		}
+	}
+	return false
+}
+
+// callBranches says, by the position of a call of a user function, which part of a UNION the call's
+// SELECT reads. A call before the UNION has no entry, so that its value is the same in all parts.
+type callBranches map[Pos]int
+
+// branchesOf returns the branches of a query that reads inner, the given part of a step.
+func (u *compilation) branchesOf(outer, inner *selectStmt, part int) callBranches {
+	if part == 0 || len(u.o.Functions) == 0 {
+		return inner.branches
+	}
+	branches := callBranches{}
+	visitQuery(outer, func(x expr) bool {
+		if f, ok := x.(*call); ok && isUserCall(f.name) {
+			branches[f.Pos] = part
+		}
+		return true
+	})
+	if len(branches) == 0 || !u.seedsByBranch() {
+		return inner.branches
+	}
+	maps.Copy(branches, inner.branches)
+	return branches
+}
