@@ -5,8 +5,8 @@
 //   - The result of a call depends only on the call: its code, arguments, clock and seed. Nothing
 //     that one call changes is visible to the next.
 //   - A function has no access to the network, files, the real clock or the local time zone.
-//   - A call that exceeds the limit of time, memory or recursion ends with a *sql.Runaway, also in
-//     the middle of a built-in function. The script cannot catch the first two.
+//   - A call that exceeds the limit of CPU time, memory or recursion ends with a *sql.Runaway, also
+//     in the middle of a built-in function. The script cannot catch the first two.
 //
 // The interpreter is QuickJS, translated to Go. All of its state lives in one mapped region of
 // memory (see heap), which makes these guarantees cheap: a call starts by copying a snapshot into

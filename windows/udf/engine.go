@@ -56,13 +56,15 @@ func (e *Engine) Close() {
 	}
 }
 
-// Run runs a call for at most the given time, or without a time limit if that is 0. It returns the
+// Run runs a call for at most the given CPU time, or without a time limit if that is 0. It returns the
 // result and the time that counted against the limit. The error is a *sql.Runaway if the call
 // exceeded a limit, and otherwise describes an exception or an unusable result.
 func (e *Engine) Run(c *sql.UserCall, limit time.Duration) (result windows.Value, took time.Duration, err error) {
-	took, err = e.run(limit, func(m *machine, memory int) { result = m.call(c, memory) })
+	// A call without a time limit is a replay, and earlier builds have allowed a stack of any size.
+	exemptStack := limit == 0 && c.Function.Rules.OrNewest() < windows.Rules4
+	took, err = e.run(limit, exemptStack, func(m *machine, l limits) { result = m.call(c, l) })
 	if err != nil {
-		return windows.Value{}, took, err
+		return windows.Value{}, took, withTimeHint(err, c.Args)
 	}
 	return result, took, nil
 }
@@ -70,19 +72,19 @@ func (e *Engine) Run(c *sql.UserCall, limit time.Duration) (result windows.Value
 // Check returns an error if no call of the function could succeed: its file has a syntax error,
 // throws, or does not define a function or aggregate.
 func (e *Engine) Check(f *sql.UserFunction, limit time.Duration) error {
-	_, err := e.run(limit, func(m *machine, memory int) {
-		if entry := m.enter(&sql.UserCall{Function: f}, memory); f.Aggregate {
+	_, err := e.run(limit, false, func(m *machine, l limits) {
+		if entry := m.enter(&sql.UserCall{Function: f}, l); f.Aggregate {
 			m.newAggregate(entry)
 		}
 	})
 	return err
 }
 
-// A job uses a machine with so many bytes of memory. Running it again has the same effect.
-type job func(m *machine, memory int)
+// A job uses a machine within limits. Running it again has the same effect.
+type job func(m *machine, l limits)
 
-func (e *Engine) run(limit time.Duration, j job) (time.Duration, error) {
-	took, err := e.attempt(limit, smallMemory, j)
+func (e *Engine) run(limit time.Duration, exemptStack bool, j job) (time.Duration, error) {
+	took, err := e.timed(limit, limits{memory: smallMemory, exemptStack: exemptStack}, j)
 	if !errors.Is(err, errMemory) {
 		return took, err
 	}
@@ -91,12 +93,43 @@ func (e *Engine) run(limit time.Duration, j job) (time.Duration, error) {
 	if limit > 0 {
 		limit = max(limit-took, 1)
 	}
-	more, err := e.attempt(limit, maxMemory, j)
+	more, err := e.timed(limit, limits{memory: maxMemory, exemptStack: exemptStack}, j)
 	return took + more, err
 }
 
-// attempt runs a job on a machine that no other call uses.
-func (e *Engine) attempt(limit time.Duration, memory int, j job) (took time.Duration, err error) {
+// shortCall is the wall time below which a call is charged that time, which saves a system call.
+const shortCall = time.Millisecond
+
+// timed runs a job for at most the given CPU time, or without a time limit if that is 0.
+//
+// The calling thread checks its own CPU time while it interprets code (see poll). Only the watchdog
+// can stop a built-in function, and the watchdog goes by wall time, because not every system lets
+// it read another thread's clock without cgo. If the watchdog stops a job that has CPU time left, the
+// node was short of processors, and the job runs again with more wall time.
+func (e *Engine) timed(limit time.Duration, l limits, j job) (time.Duration, error) {
+	if limit == 0 {
+		return e.attempt(0, l, j)
+	}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	for wall := limit + limit/4; ; wall *= 4 {
+		began := threadTime()
+		l.deadline = began + limit
+		took, err := e.attempt(wall, l, j)
+		if took >= shortCall {
+			took = threadTime() - began
+		}
+		if took >= limit {
+			return took, errTime
+		}
+		if !errors.Is(err, errTime) {
+			return took, err
+		}
+	}
+}
+
+// attempt runs a job on a machine that no other call uses, for at most the given wall time.
+func (e *Engine) attempt(limit time.Duration, l limits, j job) (took time.Duration, err error) {
 	var m *machine
 	select {
 	case m = <-e.idle:
@@ -108,7 +141,7 @@ func (e *Engine) attempt(limit time.Duration, memory int, j job) (took time.Dura
 	if limit > 0 {
 		m.watchdog.watch(limit)
 	}
-	err = protect(m, memory, j)
+	err = protect(m, l, j)
 	if limit > 0 {
 		var revoked bool
 		if took, revoked = m.watchdog.stop(); revoked {
@@ -116,7 +149,7 @@ func (e *Engine) attempt(limit time.Duration, memory int, j job) (took time.Dura
 		}
 	}
 	// Closing a machine is what returns its pages, and a deep stack, to the system.
-	if _, runaway := errors.AsType[*sql.Runaway](err); runaway || memory > smallMemory {
+	if _, runaway := errors.AsType[*sql.Runaway](err); runaway || l.memory > smallMemory {
 		m.close()
 		return took, err
 	}
@@ -132,7 +165,7 @@ func (e *Engine) attempt(limit time.Duration, memory int, j job) (took time.Dura
 }
 
 // protect runs a job and turns the panic that ends it into an error.
-func protect(m *machine, memory int, j job) (err error) {
+func protect(m *machine, l limits, j job) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		switch p := recover().(type) {
@@ -145,6 +178,6 @@ func protect(m *machine, memory int, j job) (err error) {
 			err = &sql.Runaway{Reason: "crashed the JavaScript engine"}
 		}
 	}()
-	j(m, memory)
+	j(m, l)
 	return nil
 }

@@ -23,6 +23,9 @@ type heap struct {
 	clock     float64 // milliseconds that Date.now returns
 	clockRead bool
 
+	usage     usage
+	boundCall uintptr // the interpreter's own classCall for bound functions
+
 	// The interpreter takes addresses, and Go's memory may move. So what is passed by address
 	// lives here.
 	allocator qjs.TJSMallocFunctions
@@ -88,9 +91,7 @@ func (h *heap) allocate(request uintptr) uintptr {
 
 // extend makes a block the last one of the heap, with the given size.
 func (h *heap) extend(block, size uintptr) {
-	if block+size > h.end {
-		panic(outOfMemory{})
-	}
+	h.require(block + size)
 	h.top, *sizeOf(block) = block+size, size
 }
 

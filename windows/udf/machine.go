@@ -18,6 +18,9 @@ import (
 //go:embed prelude.js
 var prelude string
 
+//go:embed regexp.js
+var regExpStatics string
+
 // A machine is one interpreter in a memory region of its own. It runs one call at a time, of any
 // function.
 //
@@ -75,6 +78,7 @@ func (m *machine) start() {
 	qjs.XJS_SetMaxStackSize(m.tls, m.runtime, maxDepth)
 	m.context = qjs.XJS_NewContext(m.tls, m.runtime)
 	qjs.XJS_SetContextOpaque(m.tls, m.context, addressOf(m.heap))
+	m.hookLimits()
 	clock := qjs.XJS_NewCFunction2(m.tls, m.context, callback(readClock), m.cString("now"), 0, qjs.EJS_CFUNC_generic, 0)
 	m.define(qjs.XJS_GetGlobalObject(m.tls, m.context), "gemelloClock", clock)
 	m.findEntry = m.check(qjs.XJS_EvalFunction(m.tls, m.context, m.check(m.compile(preludeName, prelude))))
@@ -95,10 +99,11 @@ func (m *machine) snapshot() []byte {
 	return bytes.Clone(m.memory[:m.heap.used()])
 }
 
-// restore returns to a snapshot, and prepares for a call that may use so many bytes in all.
-func (m *machine) restore(snapshot []byte, c *sql.UserCall, memory int) {
+// restore returns to a snapshot, and prepares for a call with the given limits.
+func (m *machine) restore(snapshot []byte, c *sql.UserCall, l limits) {
 	copy(m.memory, snapshot)
-	m.heap.end = addressOf(m.heap) + uintptr(memory)
+	m.heap.end = addressOf(m.heap) + uintptr(l.memory)
+	m.heap.usage, at[qjs.TJSContext](m.context).Finterrupt_counter = usage{limits: l}, pollEvery
 	m.heap.clock, m.heap.clockRead = float64(c.Clock.Millis()), false
 	*m.randomState() = c.Seed | 1 // the generator never leaves zero
 }
@@ -138,7 +143,7 @@ func (m *machine) runScript(f *sql.UserFunction, script value) value {
 }
 
 // load returns the program of the called function.
-func (m *machine) load(c *sql.UserCall, memory int) *program {
+func (m *machine) load(c *sql.UserCall, l limits) *program {
 	f := c.Function
 	if p := m.programs[f.Hash]; p != nil {
 		return p
@@ -146,7 +151,10 @@ func (m *machine) load(c *sql.UserCall, memory int) *program {
 	if m.empty == nil {
 		m.start()
 	}
-	m.restore(m.empty, c, memory)
+	m.restore(m.empty, c, l)
+	if f.RegExpStatics {
+		m.check(qjs.XJS_EvalFunction(m.tls, m.context, m.check(m.compile(preludeName, regExpStatics))))
+	}
 	p := &program{script: m.compileFunction(f)}
 	p.snapshot = m.snapshot()
 	p.entry = m.runScript(f, p.script)
@@ -166,9 +174,9 @@ func (m *machine) load(c *sql.UserCall, memory int) *program {
 }
 
 // enter prepares the heap for a call, and returns the entry point of the function.
-func (m *machine) enter(c *sql.UserCall, memory int) value {
-	p := m.load(c, memory)
-	m.restore(p.snapshot, c, memory)
+func (m *machine) enter(c *sql.UserCall, l limits) value {
+	p := m.load(c, l)
+	m.restore(p.snapshot, c, l)
 	if p.runsEachCall {
 		return m.runScript(c.Function, p.script)
 	}
@@ -176,8 +184,8 @@ func (m *machine) enter(c *sql.UserCall, memory int) value {
 }
 
 // call runs a call. It panics with a failure or outOfMemory.
-func (m *machine) call(c *sql.UserCall, memory int) windows.Value {
-	entry := m.enter(c, memory)
+func (m *machine) call(c *sql.UserCall, l limits) windows.Value {
+	entry := m.enter(c, l)
 	if c.Function.Aggregate {
 		return m.result(m.aggregate(entry, c))
 	}
@@ -253,13 +261,13 @@ func (m *machine) exception() error {
 	case message == "InternalError: string too long": // strings that share their parts reach 1 GiB first
 		panic(outOfMemory{})
 	case qjs.XJS_IsError(m.tls, m.context, thrown) == 0:
-		return errors.New("the function threw " + message)
+		return thrownError("the function threw " + message)
 	}
 	stack, _ := m.toString(qjs.XJS_GetPropertyStr(m.tls, m.context, thrown, m.cString("stack")), maxMessage)
 	for frame := range strings.Lines(stack) {
 		if strings.Contains(frame, ".js:") {
-			return errors.New(message + ", " + strings.TrimSpace(frame))
+			return thrownError(message + ", " + strings.TrimSpace(frame))
 		}
 	}
-	return errors.New(message)
+	return thrownError(message)
 }

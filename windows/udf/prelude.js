@@ -6,6 +6,7 @@
 
   const Native = Date;
   const proto = Native.prototype;
+  const exec = RegExp.prototype.exec; // Date must not change RegExp.$1: see regexp.js
 
   /** Defines methods that are not enumerable, like built-in ones. @param {object} target @param {object} methods */
   const define = (target, methods) => {
@@ -33,7 +34,7 @@
     function () {
       return Number.isNaN(this.getTime())
         ? 'Invalid Date'
-        : format(this.toUTCString().split(/,? /), this);
+        : format(this.toUTCString().replace(',', '').split(' '), this);
     };
   /** @param {string[]} parts */
   const date = ([weekday, day, month, year]) => `${weekday} ${month} ${day} ${year}`;
@@ -68,7 +69,7 @@
   /** Reads a text without a zone as UTC. Outside ISO 8601, the last zone in a text counts. @param {unknown} value */
   const parse = (value) => {
     const text = `${value}`;
-    const iso = ISO.exec(text);
+    const iso = exec.call(ISO, text);
     return Native.parse(iso ? text + (iso[1] ? '' : 'Z') : `UTC ${text}`);
   };
 

@@ -15,7 +15,7 @@ const watchdogStep = 100 * time.Millisecond
 // and a single String.indexOf or Array.join can run for hours.
 //
 // The watchdog counts its own steps instead of comparing with a deadline. When the whole process is
-// paused, the call is charged for one step only, and an innocent function is not blamed.
+// paused, the call is charged for one step only, and need not run again (see Engine.timed).
 type watchdog struct {
 	memory []byte
 	timer  *time.Timer
