@@ -39,7 +39,7 @@ func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool
 			}
 			if timed == nil {
 				r.Arrival += Step
-			} else if e, ok := timed.eventTime(r); ok {
+			} else if e, ok := timed.eventTime(r, Start); ok {
 				r.Arrival = max(last, e)
 			}
 		}
@@ -48,19 +48,22 @@ func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool
 }
 
 // sort puts records in the order of their event times. Those without one keep their place
-// behind the record above.
+// behind the record above. A record whose event time would be its arrival is left out: a file has no
+// arrival times, and Azure's test tools skip such a record.
 func (s *source) sort(ctx context.Context, timed *timeReader) {
-	times, order := make([]windows.Tick, len(s.records)), make([]int, len(s.records))
+	times, order := make([]windows.Tick, len(s.records)), make([]int, 0, len(s.records))
 	last := windows.MinTick
 	for i := range s.records {
 		if ctx.Err() != nil {
 			return
 		}
-		order[i] = i
-		if e, ok := timed.eventTime(&s.records[i]); ok {
+		if e, ok := timed.eventTime(&s.records[i], Start); ok {
+			if timed.followsArrival(&s.records[i], e) {
+				continue
+			}
 			last = e
 		}
-		times[i] = last
+		order, times[i] = append(order, i), last
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(times[a], times[b]) })
 	sorted := make([]Record, len(order))
@@ -90,9 +93,19 @@ type timeReader struct {
 	last     windows.Tick // the latest time so far
 }
 
-// eventTime returns the time of the first event of a record that has a time.
-func (t *timeReader) eventTime(r *Record) (at windows.Tick, ok bool) {
-	r.describe(&t.envelope, t.query, Start)
+// followsArrival reports whether a record of a topic, which has the event time at if it arrives at
+// Start, takes that time from its arrival.
+func (t *timeReader) followsArrival(r *Record, at windows.Tick) bool {
+	if t.query.FromDevices {
+		return false // a payload cannot state the arrival of a device's message
+	}
+	other, _ := t.eventTime(r, Start-windows.Day)
+	return other != at
+}
+
+// eventTime returns the time of the first event of a record that has a time, for an assumed arrival.
+func (t *timeReader) eventTime(r *Record, arrival windows.Tick) (at windows.Tick, ok bool) {
+	r.describe(&t.envelope, t.query, arrival)
 	t.findTwin(r)
 	defer func() { t.last = max(t.last, at) }()
 	t.decoder.Scan(&t.format, r.Payload, t.scanner, &t.envelope, func() bool {

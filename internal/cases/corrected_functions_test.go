@@ -1,0 +1,59 @@
+package cases
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/windows"
+)
+
+func TestFunctionsFollowTheRulesOfTheirPipeline(t *testing.T) {
+	const (
+		both  = "pair AS (SELECT v FROM s UNION SELECT v FROM s), "
+		count = " SELECT COUNT(DISTINCT id) AS r FROM named GROUP BY TumblingWindow(day, 1)"
+	)
+	for _, c := range []struct{ name, query, before, now string }{
+		{"a GUID after a UNION", "WITH " + both + "named AS (SELECT udf.guid() AS id FROM pair)" + count, "1", "2"},
+		{"a GUID before a UNION", "WITH one AS (SELECT udf.guid() AS id FROM s), named AS (SELECT id FROM one UNION SELECT id FROM one)" + count, "1", "1"},
+		{"a GUID between two UNIONs", "WITH " + both + "two AS (SELECT udf.guid() AS id FROM pair), named AS (SELECT id FROM two UNION SELECT id FROM two)" + count, "1", "2"},
+		{"a GUID after a UNION and LAG", "WITH " + both + "named AS (SELECT udf.guid() AS id, LAG(v) OVER (LIMIT DURATION(hour, 1)) AS p FROM pair)" + count, "1", "2"},
+		{"a GUID after a UNION of windows", "WITH w AS (SELECT COUNT(*) AS v FROM s GROUP BY TumblingWindow(hour, 1)), " +
+			strings.ReplaceAll(both, "FROM s", "FROM w") + "named AS (SELECT udf.guid() AS id FROM pair)" + count, "1", "2"},
+		{"RegExp.$1", "SELECT udf.digit(v) AS r FROM s", "null", "7"},
+	} {
+		for rules, want := range map[windows.Rules]string{windows.Rules3: c.before, windows.Rules4: c.now} {
+			dir := put(t, map[string]string{"case.yaml": "query: " + c.query + `
+functions:
+  guid: "() => String(Math.random())"
+  digit: "v => /([0-9])/.test(v) && Number(RegExp.$1)"
+inputs: [{v: a7}]
+expect: [{r: ` + want + "}]\n"})
+			list, err := Load(filepath.Join(dir, "case.yaml"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			list[0].Definition.Rules = rules
+			if o := list[0].Run(Options{}); !o.Passed() {
+				t.Errorf("%s under the rules %d: %v %v", c.name, rules, o.Err, o.Differences)
+			}
+		}
+	}
+}
+
+func TestAnAzureTestSkipsRecordsWithoutTheirArrivalTime(t *testing.T) {
+	dir := put(t, map[string]string{
+		"job.asaql": "SELECT v INTO out FROM in1 TIMESTAMP BY EventEnqueuedUtcTime",
+		"testConfig.json": `{"Script": "job.asaql", "TestCases": [{
+			"Inputs": [{"InputAlias": "in1", "FilePath": "in.json"}], "ExpectedOutputs": [{"OutputAlias": "out", "FilePath": "out.json"}]}]}`,
+		"in.json":  `[{"v": 1, "EventEnqueuedUtcTime": "2000-01-01T00:00:00Z"}, {"v": 2}, {"v": 3, "EventEnqueuedUtcTime": "2000-01-02T00:00:00Z"}]`,
+		"out.json": `[{"v": 1}, {"v": 3}]`,
+	})
+	list, err := Load(filepath.Join(dir, "testConfig.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o := list[0].Run(Options{}); !o.Passed() {
+		t.Error(o.Err, o.Differences)
+	}
+}
