@@ -23,6 +23,15 @@ func NewTable(r Rate, items int) *Table {
 // whose buckets are full again; if there are none, a new key is not limited:
 // many keys at once are for the limit of the whole hub.
 func (t *Table) Take(key string, at time.Duration, n int) time.Duration {
+	return t.take(key, at, n, false)
+}
+
+// Reserve is Bucket.Reserve of a key. It makes room as Take does.
+func (t *Table) Reserve(key string, at time.Duration, n int) time.Duration {
+	return t.take(key, at, n, true)
+}
+
+func (t *Table) take(key string, at time.Duration, n int, always bool) time.Duration {
 	if t.rate.N == 0 {
 		return 0
 	}
@@ -43,7 +52,7 @@ func (t *Table) Take(key string, at time.Duration, n int) time.Duration {
 		b = new(Bucket)
 		t.m[key] = b
 	}
-	return b.Take(t.rate, at, n)
+	return b.take(t.rate, at, n, always)
 }
 
 // Len counts the keys that are held.

@@ -31,11 +31,16 @@ type ThrottleConfig struct {
 	DevicePolls       string `yaml:"device_polls" usage:"rate limit for each device's HTTPS polls that find no cloud-to-device message; faster polls are delayed"`
 
 	DeviceRegistrations string `yaml:"device_registrations" usage:"rate limit for how often each device may register; its polls do not count"`
+
+	DeviceCompressedValues string `yaml:"device_compressed_values" usage:"rate limit for the values, such as JSON members or CSV cells, that each device sends in compressed messages"`
 }
 
 // DefaultThrottle lets one device do much, and the hub everything.
 func DefaultThrottle() ThrottleConfig {
-	return ThrottleConfig{Units: 1, DeviceMessages: "2500/s", DeviceRequests: "5000/s", DeviceConnections: "120/min", DevicePolls: "5/s", DeviceRegistrations: "300/min"}
+	return ThrottleConfig{
+		Units: 1, DeviceMessages: "2500/s", DeviceRequests: "5000/s", DeviceConnections: "120/min", DevicePolls: "5/s", DeviceRegistrations: "300/min",
+		DeviceCompressedValues: "250000/s",
+	}
 }
 
 // Rates are the preset's with those of the configuration in their place.

@@ -236,7 +236,7 @@ func (u *Uplink) ask(batch edgebatch.ID, messages []message) ([]message, error) 
 // append is step 3. Each part waits for the rate limits as if its senders were connected to the hub.
 func (u *Uplink) append(messages []message, answer *edgebatch.Answer) error {
 	r := u.receiver
-	for part := range slices.Chunk(messages, r.o.Limiter.PartSize()) {
+	for part := range gateway.Parts(u.ctx, r.o.Limiter, messages, func(m *message) (device.Ref, []byte) { return m.payer, m.Body }) {
 		records, counts, refused := make([]registry.Forwarded, len(part)), map[device.Ref]int{}, 0
 		for i := range part {
 			records[i] = part[i].Forwarded

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 )
 
@@ -12,7 +13,7 @@ import (
 func (l *link) PublishAll(all []ingest.Message, done func(error)) {
 	parts := ingest.NewParts(func(err error) { done(IngestError(err)) })
 	var err error
-	for part := range slices.Chunk(all, l.Limiter.PartSize()) {
+	for part := range Parts(l.ctx, l.Limiter, all, func(m *ingest.Message) (device.Ref, []byte) { return l.ref, m.Body }) {
 		l.Limiter.Messages(l.ctx, &l.usage, len(part))
 		if l.ctx.Err() != nil {
 			err = ingest.ErrClosed
@@ -30,6 +31,9 @@ var _ ingest.TryPublisher = (*link)(nil)
 
 // TryPublish implements ingest.TryPublisher.
 func (l *link) TryPublish(all []ingest.Message, done func(error)) bool {
+	if slices.ContainsFunc(all, l.Limiter.compressed.concerns) {
+		return false // counting its values takes too long for a caller that must not wait
+	}
 	return l.Limiter.tryMessages(&l.usage, len(all), func() bool {
 		return l.node.TryPublishAll(l.ctx, l.telemetry(), contentsOf(all), func(err error) { done(IngestError(err)) })
 	})

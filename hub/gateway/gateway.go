@@ -44,6 +44,7 @@ var _ ingest.Hub = (*Hub)(nil)
 
 func New(node *actors.Node, hosts []string, p *Policies, s *credential.Sealer, limiter *Limiter, accepts func(netip.Addr) bool, logger *slog.Logger) *Hub {
 	g := &Hub{node: node, policies: p, sealer: s, Limiter: limiter, Accepts: accepts, logger: logger, Now: time.Now}
+	limiter.logger = logger
 	for _, h := range hosts {
 		g.hosts = append(g.hosts, strings.ToLower(h))
 	}
@@ -302,6 +303,7 @@ func (l *link) Expires() time.Time { return l.admitted.Load().expires }
 func (l *link) audit() device.Audit { return l.admitted.Load().audit }
 
 func (l *link) Publish(m ingest.Message, done func(error)) {
+	l.Limiter.delayCompressed(l.ctx, l.ref.Device, m.Body)
 	l.Limiter.Messages(l.ctx, &l.usage, 1)
 	l.publish(l.ctx, m, done)
 }

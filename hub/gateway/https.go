@@ -85,6 +85,9 @@ func (r *request) Publish(ctx context.Context, batch []ingest.Message) error {
 	if err := r.Limiter.post(r.ref.String(), len(batch)); err != nil {
 		return err
 	}
+	if err := r.Limiter.postCompressed(r.ref.Device, batch); err != nil {
+		return err
+	}
 	done := make(chan error, 1)
 	r.node.PublishAll(ctx, registry.Telemetry{
 		DeviceID: r.ref.Device, ModuleID: r.ref.Module, Auth: r.admitted.auth, GenerationID: r.admitted.generation,

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -29,6 +30,8 @@ type Limiter struct {
 	Sleep              func(ctx context.Context, d time.Duration)
 	Stopped            <-chan struct{} // nobody sleeps on; nil: never
 	counted            *prometheus.CounterVec
+	compressed         *compressedLimit
+	logger             *slog.Logger
 }
 
 // NewLimiter makes the limiter of a validated configuration.
@@ -37,8 +40,8 @@ func NewLimiter(c *config.ThrottleConfig, registerer prometheus.Registerer) (*Li
 	if err != nil {
 		return nil, err
 	}
-	own := [5]throttle.Rate{}
-	for i, text := range [5]string{c.DeviceMessages, c.DeviceRequests, c.DeviceConnections, c.DevicePolls, c.DeviceRegistrations} {
+	own := [6]throttle.Rate{}
+	for i, text := range [6]string{c.DeviceMessages, c.DeviceRequests, c.DeviceConnections, c.DevicePolls, c.DeviceRegistrations, c.DeviceCompressedValues} {
 		if text == "" {
 			continue
 		}
@@ -52,6 +55,7 @@ func NewLimiter(c *config.ThrottleConfig, registerer prometheus.Registerer) (*Li
 		connects: throttle.NewTable(own[2], tableItems), Elapsed: func() time.Duration { return time.Since(started) },
 		posts: throttle.NewTable(own[0], tableItems), polls: throttle.NewTable(own[3], tableItems),
 		registrations: throttle.NewTable(own[4], tableItems), counted: throttledCounter(),
+		compressed: newCompressedLimit(own[5]), logger: slog.New(slog.DiscardHandler),
 	}
 	l.Sleep = l.sleepFor
 	if registerer != nil {

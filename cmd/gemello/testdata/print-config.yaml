@@ -115,6 +115,7 @@ throttle:
   device_connections: 120/min
   device_polls: 5/s
   device_registrations: 300/min
+  device_compressed_values: 250000/s
 edge:
   connection: ""
   hub_ca: ""
