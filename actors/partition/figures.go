@@ -52,6 +52,10 @@ type PipelineFigures struct {
 	Suspended   bool
 
 	GatewayAdjusted int64 `json:",omitempty"` // of Adjusted: messages that an edge gateway has forwarded
+
+	// SlowsOthers is the pipeline's share of the core's work in percent if that slows down the core's
+	// other pipelines, and otherwise 0. The core leaves it to its caller, who has a clock.
+	SlowsOthers int `json:",omitempty"`
 }
 
 // RoutingFigures count messages by what became of them.

@@ -3,7 +3,6 @@ package streams
 import (
 	"context"
 	"fmt"
-	"maps"
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
@@ -89,21 +88,7 @@ func (*getTime) toRunner()   {}
 func (rn *Runner) Answer(ctx context.Context, m Message) (any, error) {
 	switch m := m.(type) {
 	case *getReport:
-		r := &report{Follows: new(uint64)}
-		s := rn.ask(ctx, m.Source, m.Partition, &r.coreState, func(c *pipelinesCore) {
-			if m.Brief {
-				*r.Follows = rn.follows(c, m.Partition)
-				return
-			}
-			var f partition.Figures
-			c.Report(&f)
-			r.Pipelines, r.Starts, r.Skipped = f.Pipelines, c.Starts(), maps.Clone(c.skipped.byName)
-			r.Behind = c.Behind()
-		})
-		if s != nil {
-			r.Refused = s.refusals(m.Partition)
-		}
-		return r, nil
+		return rn.reportOn(ctx, m), nil
 	case *getTime:
 		r := &timeReport{}
 		now := windows.TickOf(rn.Group.Clocks().Stamp)

@@ -35,6 +35,7 @@ type pipelinesCore struct {
 	now   func() time.Time
 	began time.Time     // when the records at hand were begun; zero: there are none
 	busy  time.Duration // spent on records since the metrics were updated
+	load  loadMeter
 }
 
 // Tick implements host.Core. Where the log sets the timestamps, and before the barrier, one idle
@@ -232,16 +233,17 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 		core.Meter(windows.TickOf(core.now())) // the rates of a new pipeline include its first records
 	}
 	updated, err := core.UseReferences(plans.references)
+	core.publishReport()
 	return core.switchTwins() || changed || adopted || updated, err
 }
 
 // Began implements host.Hooks.
-func (h *pipelinesHooks) Began(host.Core) {}
+func (h *pipelinesHooks) Began(c host.Core) { c.(*pipelinesCore).publishReport() }
 
 // Noted implements host.Hooks.
 func (h *pipelinesHooks) Noted(core host.Core) {
 	if c := core.(*pipelinesCore); !c.began.IsZero() {
-		c.busy, c.began = c.busy+c.now().Sub(c.began), time.Time{}
+		c.busy, c.began = c.busy+max(0, c.now().Sub(c.began)), time.Time{}
 	}
 }
 
@@ -250,15 +252,15 @@ func (h *pipelinesHooks) Applied(*partition.Effects) {}
 
 // Look updates the metrics; those of many pipelines cost more than what they tell is worth twice
 // a second.
-func (h *pipelinesHooks) Look(c host.Core, _ bool) {
+func (h *pipelinesHooks) Look(c host.Core, caughtUp bool) {
 	now := h.runner.Group.Now()
 	if len(h.source.plan.Load().pipelines) > fewPipelines && now.Sub(h.looked) < lookEvery {
 		return
 	}
 	h.looked = now
-	var f partition.Figures
 	core := c.(*pipelinesCore)
-	core.Report(&f)
+	f := core.publishReport()
+	core.load.observe(now, f.Pipelines, !caughtUp)
 	core.Meter(windows.TickOf(now))
 	h.runner.metrics.observe(h.source.topic, h.partition, f.Pipelines, core.busy)
 	h.runner.metrics.observeSkipped(h.source.topic, h.partition, core.skipped.byName)
@@ -291,6 +293,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		return nil, 0, err
 	}
 	producerTime := s.topic != rn.topics.DeviceLog && s.topic != rn.topics.Shuffle
+	engine := &yieldingEngine{FunctionEngine: rn.functions, yield: r.Yield}
 	c := &pipelinesCore{runner: rn, source: s, partition: p, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
 		FromDevices: s.topic == rn.topics.DeviceLog, Messages: s.messages, ProducerTime: producerTime, LogTime: s.logTime,
@@ -298,8 +301,9 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		State:     r.Store, Scratch: scratch, Budget: rn.budget,
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
-		Functions: rn.functions, StepBytes: stepBytes,
+		Functions: engine, StepBytes: stepBytes,
 	}, 0)}
+	engine.core = c
 	c.restoreTwins(p, r.Checkpoint)
 	if d := rn.Delay; d > 0 {
 		c.delay = func() { pause.For(ctx, d) }

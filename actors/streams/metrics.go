@@ -23,6 +23,7 @@ type metrics struct {
 	state     *prometheus.GaugeVec
 	suspended *prometheus.GaugeVec
 	skipped   *prometheus.GaugeVec
+	slows     *prometheus.GaugeVec
 	cpu       *prometheus.CounterVec
 	outdated  prometheus.Gauge
 
@@ -41,7 +42,7 @@ type input struct{ pipeline, source string }
 type series struct{ pipeline, partition string }
 
 // seriesMetrics are the metrics with these labels, which are found once: a thousand pipelines
-// have nine in each partition.
+// have ten in each partition.
 type seriesMetrics struct {
 	last      map[string]partition.PipelineFigures // by source
 	skippedIn map[string]int64                     // by source; nil until a record is skipped
@@ -49,7 +50,7 @@ type seriesMetrics struct {
 
 	rows, cpu                       prometheus.Counter
 	windows, keys, state, suspended prometheus.Gauge
-	skipped                         prometheus.Gauge
+	skipped, slows                  prometheus.Gauge
 	delay                           prometheus.Gauge // nil before there is a watermark
 }
 
@@ -70,7 +71,7 @@ func (m *metrics) metricsOf(source string, s series) *seriesMetrics {
 		rows: m.rows.WithLabelValues(s.pipeline, s.partition), cpu: m.cpu.WithLabelValues(s.pipeline, s.partition),
 		windows: m.windows.WithLabelValues(s.pipeline, s.partition), keys: m.keys.WithLabelValues(s.pipeline, s.partition),
 		state: m.state.WithLabelValues(s.pipeline, s.partition), suspended: m.suspended.WithLabelValues(s.pipeline, s.partition),
-		skipped: m.skipped.WithLabelValues(s.pipeline, s.partition),
+		skipped: m.skipped.WithLabelValues(s.pipeline, s.partition), slows: m.slows.WithLabelValues(s.pipeline, s.partition),
 	}
 	if old != nil {
 		x.last = old.last // the counters continue from there
@@ -90,13 +91,14 @@ func newMetrics(r prometheus.Registerer, now func() time.Time) *metrics {
 		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_state_bytes", Help: "Size of the window state of a pipeline, both in memory and spilled to disk."}, pipe),
 		suspended: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_suspended", Help: "1 if a pipeline is suspended because its output rejects rows or a user function exceeded a limit, otherwise 0."}, pipe),
 		skipped:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_skipped_records", Help: "Records that a pipeline skipped because retention deleted them while it was suspended or catching up, counted since the pipeline was created. The count survives restarts."}, pipe),
+		slows:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_slows_others", Help: "1 if a pipeline takes so much processing time that it delays the other pipelines that read the same topic, otherwise 0."}, pipe),
 		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Estimated processing time of a pipeline. Pipelines that share a partition split its processing time in proportion to their input records and result rows."}, pipe),
 		outdated:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "pipe_older_rules", Help: "Pipelines of the hub that keep an older version of the SQL rules, and could give other rows under the newest version."}),
 		now:       now,
 		of:        map[series]*seriesMetrics{},
 	}
 	if r != nil {
-		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.cpu, m.outdated)
+		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.slows, m.cpu, m.outdated)
 	}
 	return m
 }
@@ -121,7 +123,7 @@ func (m *metrics) observe(source string, p int32, list []partition.PipelineFigur
 		all := partition.PipelineFigures{Watermark: windows.Unset}
 		for _, f := range x.last {
 			all.OpenWindows, all.OpenKeys, all.StateBytes = all.OpenWindows+f.OpenWindows, all.OpenKeys+f.OpenKeys, all.StateBytes+f.StateBytes
-			all.Suspended = all.Suspended || f.Suspended
+			all.Suspended, all.SlowsOthers = all.Suspended || f.Suspended, max(all.SlowsOthers, f.SlowsOthers)
 			if all.Watermark == windows.Unset || f.Watermark != windows.Unset && f.Watermark < all.Watermark {
 				all.Watermark = f.Watermark
 			}
@@ -145,6 +147,7 @@ func (m *metrics) observe(source string, p int32, list []partition.PipelineFigur
 			suspended = 1
 		}
 		x.suspended.Set(suspended)
+		x.slows.Set(float64(min(all.SlowsOthers, 1)))
 	}
 	for i := range list {
 		if work[i] > 0 {
@@ -202,7 +205,7 @@ func (m *metrics) forget(pipeline string) {
 	labels := prometheus.Labels{"pipeline": pipeline}
 	for _, v := range []interface {
 		DeletePartialMatch(prometheus.Labels) int
-	}{m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.cpu} {
+	}{m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.slows, m.cpu} {
 		v.DeletePartialMatch(labels)
 	}
 }
@@ -247,7 +250,7 @@ func (m *metrics) leave(p int32) {
 			continue
 		}
 		x.left = true
-		for _, v := range []*prometheus.GaugeVec{m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped} {
+		for _, v := range []*prometheus.GaugeVec{m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.slows} {
 			v.DeleteLabelValues(s.pipeline, s.partition)
 		}
 	}

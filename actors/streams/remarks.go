@@ -112,6 +112,9 @@ func (s *Status) Remarks() []string {
 	if text := s.rulesText(); text != "" {
 		list = append(list, text)
 	}
+	if text := s.slowsText(); text != "" {
+		list = append(list, text)
+	}
 	if text := s.skippedText(); text != "" {
 		list = append(list, text)
 	}

@@ -20,16 +20,16 @@ type FunctionEngine interface {
 	Check(f *sql.UserFunction, limit time.Duration) error
 }
 
-// Time limits of user functions. A record with many events or array elements makes many calls, whose
-// number the record's allowance of work bounds.
+// Limits of the CPU time of user functions. A record with many events or array elements makes many
+// calls, whose number the record's allowance of work bounds.
 const (
 	MaxCallTime = slowdown * time.Second
 	maxRowTime  = 10 * MaxCallTime // of all calls for one record or row
 )
 
-// recordTime is about what a record takes without user functions. It converts their time into the
+// RecordTime is about what a record takes without user functions. It converts their time into the
 // work by which the metrics divide a core's processing time among its pipelines.
-const recordTime = 250 * time.Nanosecond
+const RecordTime = 250 * time.Nanosecond
 
 // CheckFunctions refuses a definition whose queries call a function that cannot be loaded.
 func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) error {
@@ -128,7 +128,7 @@ func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
 	call.Seed ^= f.seed
 	v, took, err := c.o.Functions.Run(call, limit)
 	f.took += took
-	f.p.figures.Work += int64(took / recordTime)
+	f.p.figures.Work += int64(took / RecordTime)
 	if runaway, ok := errors.AsType[*sql.Runaway](err); ok && limit > 0 && f.step.running {
 		f.ranAway(call, runaway)
 	}

@@ -1,0 +1,43 @@
+package actors_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/windows/pipeline"
+)
+
+// The backlog would take many minutes, so all that the test waits for happens in the middle of it.
+func TestASlowPipelineStopsNoOtherTopicAndIsNamed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	h := newHarness(t)
+	h.createTopic("frames", 1)
+	h.createTopic("doors", 1)
+	h.startWith(func(o *actors.Options) { o.Memory.Turns = 1 })
+	defer h.stop()
+	slow := pipeline.Default()
+	slow.Name, slow.Query = "slow", "SELECT udf.f(v) AS r INTO decoded FROM frames"
+	slow.Functions = pipeline.FunctionsOf(map[string]string{"f": "function main(x) { for (var i = 0; i < 150000; i++) x += i % 7; return x; }"})
+	h.store(streams.How{}, slow)
+	h.apply("neighbor", "SELECT v INTO copied FROM frames")
+	h.apply("quick", "SELECT v INTO alarms FROM doors")
+	h.awaitRunning("slow", "neighbor", "quick")
+
+	record := map[string]any{"deviceId": "d", "v": 1}
+	h.produce("frames", slices.Repeat([]map[string]any{record}, 20_000)...)
+	named := func(s *streams.Status) bool {
+		return strings.Contains(strings.Join(s.Remarks(), "\n"), "slows the other pipelines that read frames")
+	}
+	h.status("slow", "is named", named)
+	h.produce("doors", record)
+	h.eventually("both pipelines have rows", func() bool { return len(h.committedRows("alarms")) == 1 && len(h.committedRows("decoded")) > 0 })
+	s := h.status("neighbor", "runs", func(s *streams.Status) bool { return s.State == "running" })
+	if named(&s) || s.Partitions[0].Lag == 0 {
+		t.Errorf("the slow pipeline's neighbor has the lag %d and the remarks %q", s.Partitions[0].Lag, s.Remarks())
+	}
+}
