@@ -34,6 +34,7 @@ type killedHub struct {
 	t    *testing.T
 	exe  string // the program, or a test binary that runs as it
 	data string
+	args []string // the command and its flags, without those that hubs and gateways share
 	http *http.Client
 
 	mu    sync.Mutex // guards the following
@@ -50,9 +51,17 @@ func startKilledHub(t *testing.T) *killedHub {
 
 // startKilledHubOf is startKilledHub for another binary and a directory that may
 // hold a hub.
-func startKilledHubOf(t *testing.T, exe, data string) *killedHub {
+func startKilledHubOf(t *testing.T, exe, data string, flags ...string) *killedHub {
 	t.Helper()
-	h := &killedHub{t: t, exe: exe, data: data, http: &http.Client{Timeout: testWithin, Transport: &http.Transport{MaxIdleConnsPerHost: 32}}}
+	// The records that a release has written must not expire, however old they are.
+	serve := []string{"serve", "--log.partitions", "2", "--commit.interval", "50ms", "--log.listen", "127.0.0.1:0", "--log.retention", "876000h"}
+	return startKilled(t, exe, data, append(serve, flags...)...)
+}
+
+// startKilled starts a hub or a gateway that ends with the test.
+func startKilled(t *testing.T, exe, data string, args ...string) *killedHub {
+	t.Helper()
+	h := &killedHub{t: t, exe: exe, data: data, args: args, http: &http.Client{Timeout: testWithin, Transport: &http.Transport{MaxIdleConnsPerHost: 32}}}
 	h.start()
 	t.Cleanup(func() {
 		h.kill()
@@ -71,7 +80,8 @@ func (h *killedHub) start() {
 		h.t.Fatal(err)
 	}
 	defer log.Close()
-	cmd := exec.Command(h.exe, "serve", "--data", h.data, "--logging.level", "warn", "--log.partitions", "2", "--commit.interval", "50ms", "--log.listen", "127.0.0.1:0",
+	cmd := exec.Command(h.exe, h.args...)
+	cmd.Args = append(cmd.Args, "--data", h.data, "--logging.level", "warn",
 		"--listeners.mqtts", "127.0.0.1:0", "--listeners.mqtt", "127.0.0.1:0", "--listeners.https", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
 	cmd.Env = append(os.Environ(), programEnv+"=1")
 	cmd.Stdout, cmd.Stderr = log, log
@@ -100,6 +110,16 @@ func (h *killedHub) kill() {
 		_ = h.cmd.Wait()         // which says that it was killed
 		h.cmd = nil
 	}
+}
+
+// cli runs a command against the node, and returns its output.
+func (h *killedHub) cli(args ...string) string {
+	h.t.Helper()
+	code, stdout, stderr := shell{}.run(h.t, append(args, "--data", h.data)...)
+	if code != exitDone {
+		h.t.Fatalf("%v: %s", args, stderr)
+	}
+	return stdout
 }
 
 func (h *killedHub) at() (*datadir.RunInfo, string) {

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -114,7 +115,7 @@ func awaitReadings(t *testing.T, h *killedHub, n int) {
 }
 
 // writeReleasedReadings leaves open windows of releasedQueries in a hub.
-func writeReleasedReadings(t *testing.T, h *killedHub, cli func(...string)) {
+func writeReleasedReadings(t *testing.T, h *killedHub) {
 	t.Helper()
 	info, _ := h.at()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(info.Kafka...))
@@ -127,14 +128,18 @@ func writeReleasedReadings(t *testing.T, h *killedHub, cli func(...string)) {
 	}
 	produceReadings(t, info.Kafka, savedReadings)
 	// Only the first pipelines over a topic read it from its start, so all come at once.
-	var specs []map[string]string
+	specs := releasedOperators(t)
 	for name, query := range releasedQueries {
-		specs = append(specs, map[string]string{"name": name, "query": query})
+		specs = append(specs, map[string]any{"name": name, "query": query})
 	}
-	h.must("PUT", "/pipelines", map[string]any{"pipelines": specs}, nil)
+	file, err := json.Marshal(map[string]any{"pipelines": specs})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.cli("pipeline", "apply", "-f", releasedInput(t, "pipelines.yaml", string(file)))
 	awaitReadings(t, h, len(savedReadings))
 	// A change of the pipelines makes the cores save their state.
-	cli("pipeline", "apply", "copied", "--query", "SELECT 1 AS n INTO copied FROM readings")
+	h.cli("pipeline", "apply", "copied", "--query", "SELECT 1 AS n INTO copied FROM readings")
 	produceReadings(t, info.Kafka, committedReadings)
 	awaitReadings(t, h, len(savedReadings)+len(committedReadings))
 }
@@ -164,11 +169,14 @@ func writeUnreadReadings(t *testing.T, exe, data string) {
 
 // checkReleasedReadings closes the windows of releasedQueries and compares their rows. A
 // pipeline whose id has changed would have lost the readings before the barrier.
-func checkReleasedReadings(t *testing.T, h *killedHub) {
+func checkReleasedReadings(t *testing.T, h *killedHub, release string) {
 	t.Helper()
 	info, _ := h.at()
 	produceReadings(t, info.Kafka, closingReadings)
 	for topic, want := range releasedResults {
+		if topic == "alarmed" && hasFeatures(release) {
+			want = []string{"map[alarms:2 k:d1 n:2]", "map[alarms:3 k:d0 n:3]"}
+		}
 		var got []string
 		for _, row := range releasedRows(t, h, topic, float64(len(savedReadings)+len(committedReadings)+len(unreadReadings))) {
 			for _, column := range []string{"earliest", "latest"} {

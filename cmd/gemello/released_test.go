@@ -46,8 +46,13 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 				if release != firstRelease {
 					checkReleasedFiles(t, h)
 					if !first {
-						checkReleasedReadings(t, h)
+						checkReleasedReadings(t, h, release)
 					}
+				}
+				if hasFeatures(release) && !first {
+					checkReleasedOperators(t, h)
+					checkReleasedSinkPosition(t, h)
+					checkReleasedGateway(t, h, release)
 				}
 				h.kill()
 			}
@@ -81,7 +86,7 @@ func TestWindowsOfAReleaseAreRebuiltFromItsLog(t *testing.T) {
 	h := startWithoutStores()
 	releasedRows(t, h, "copied", float64(len(committedReadings)+len(unreadReadings)))
 	h.kill()
-	checkReleasedReadings(t, startWithoutStores())
+	checkReleasedReadings(t, startWithoutStores(), "f558cfa9")
 }
 
 // TestBackupsOfReleasesRestoreWhole restores the backup that each release made of its hub, and
@@ -107,18 +112,16 @@ func TestBackupsOfReleasesRestoreWhole(t *testing.T) {
 // checkReleased looks for what both a data directory and a backup hold.
 func checkReleased(t *testing.T, h *killedHub, release string) {
 	t.Helper()
-	must := func(args ...string) string {
-		t.Helper()
-		code, stdout, stderr := shell{}.run(t, append(args, "--data", h.data)...)
-		if code != exitDone {
-			t.Fatalf("%v: %s", args, stderr)
-		}
-		return stdout
-	}
+	must := h.cli
 	// Devices with what lets them in.
 	ids := map[string]string{}
 	for _, row := range h.rows("SELECT deviceId, status FROM devices") {
 		ids[fmt.Sprint(row["deviceId"])] = fmt.Sprint(row["status"])
+	}
+	if hasFeatures(release) {
+		checkReleasedFeatures(t, h, release)
+		delete(ids, releasedGateway)
+		delete(ids, releasedChild)
 	}
 	if want := "map[fleet-1:enabled fleet-2:enabled fleet-3:enabled fleet-4:enabled off:disabled own:enabled print:enabled waits:enabled]"; fmt.Sprint(ids) != want {
 		t.Errorf("devices %v, want %s", ids, want)

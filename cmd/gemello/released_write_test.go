@@ -42,17 +42,12 @@ func TestWriteReleasedData(t *testing.T) {
 	if exe == "" || commit == "" {
 		t.Skip(releaseEnv + " and " + releaseCommitEnv + " name no release to write with")
 	}
-	h := startKilledHubOf(t, exe, filepath.Join(t.TempDir(), "data"))
+	h := startKilledHubOf(t, exe, filepath.Join(t.TempDir(), "data"), "--routing.private_webhooks")
 	key, err := credential.ParseKey(movedKey)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cli := func(args ...string) {
-		t.Helper()
-		if code, _, stderr := (shell{}).run(t, append(args, "--data", h.data)...); code != exitDone {
-			t.Fatalf("%v: %s", args, stderr)
-		}
-	}
+	cli := h.cli
 	// All cores answer once a device of each partition was made.
 	for _, id := range []string{"own", "waits", "fleet-1", "fleet-2", "fleet-3", "fleet-4"} {
 		h.must("PUT", "/devices/"+id, map[string]any{"deviceId": id, "authentication": map[string]any{
@@ -101,7 +96,9 @@ webhooks:
 	}
 	writeReleasedFiles(t, h, key)
 	writeReleasedSession(t, h, key)
-	writeReleasedReadings(t, h, cli)
+	writeReleasedFeatures(t, h, commit)
+	gateway := writeReleasedGateway(t, h, key)
+	writeReleasedReadings(t, h)
 	writeReleasedTopics(t, h)
 	cli("pipeline", "apply", "metered", "--key", "meter", "--query", "SELECT meter, COUNT(*) AS n INTO metered FROM meters GROUP BY meter, TumblingWindow(minute, 5)")
 	for deadline := time.Now().Add(testWithin); ; <-time.After(20 * time.Millisecond) {
@@ -118,7 +115,7 @@ webhooks:
 			for _, part := range p.Partitions {
 				open += part.OpenWindows
 			}
-			ready = ready && p.State == "running" && (open > 0 || p.Name == "copied")
+			ready = ready && p.State == "running" && (open > 0 || p.Name == "copied" || p.Name == "paired" || p.Name == "visits")
 		}
 		if ready {
 			break
@@ -129,6 +126,7 @@ webhooks:
 	}
 	cli("backup", filepath.Join("testdata", "released", commit+".backup"), "--with-key")
 	h.kill()
+	writeReleasedBacklog(t, gateway, key, commit)
 	writeUnreadReadings(t, exe, h.data)
 	if err := os.Remove(filepath.Join(h.data, datadir.RunFile)); err != nil {
 		t.Fatal(err)
@@ -210,7 +208,7 @@ func packDir(dir, file string) error {
 	}
 	w := tar.NewWriter(z)
 	err = filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
+		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
 		info, err := d.Info()

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/hubtest"
+)
+
+// The gateway in the data of releases since 8f530b4f, and its child.
+const (
+	releasedGateway = "gw1"
+	releasedChild   = "behind"
+)
+
+func releasedGatewayArchive(release string) string {
+	return filepath.Join("testdata", "released", "gateway", release+".tar.gz")
+}
+
+// startReleasedGateway starts a gateway of the hub, with the hub's binary.
+func startReleasedGateway(t *testing.T, h *killedHub, data string) *killedHub {
+	t.Helper()
+	info, _ := h.at()
+	_, port, err := net.SplitHostPort(info.Listen["https"][0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	connection := h.cli("connection-string", "--device", releasedGateway, "--hostname", "127.0.0.1:"+port)
+	return startKilled(t, h.exe, data, "edge", "run", "--connection", releasedInput(t, "connection.txt", connection), "--hub-ca", info.CA,
+		"--listeners.amqps", "127.0.0.1:0", "--edge.engine", filepath.Join(data, "no-engine"))
+}
+
+// writeReleasedGateway returns a gateway that knows its child.
+func writeReleasedGateway(t *testing.T, h *killedHub, key credential.Key) *killedHub {
+	t.Helper()
+	h.cli("device", "create", releasedGateway, "--edge")
+	h.cli("device", "create", releasedChild, "--parent", releasedGateway, "--primary-key", movedKey, "--secondary-key", movedKey)
+	gateway := startReleasedGateway(t, h, filepath.Join(t.TempDir(), "gw"))
+	gateway.connect(device.Ref{Device: releasedChild}, key).close()
+	return gateway
+}
+
+// writeReleasedBacklog fills a gateway whose hub is down, then kills the gateway and archives it.
+func writeReleasedBacklog(t *testing.T, gateway *killedHub, key credential.Key, release string) {
+	t.Helper()
+	child := gateway.connect(device.Ref{Device: releasedChild}, key)
+	for i := range 3 {
+		child.send(fmt.Sprintf(`{"text":"stored-%d"}`, i+1))
+	}
+	child.close()
+	backlog := regexp.MustCompile(`backlog +3 messages`)
+	hubtest.Eventually(t, "the backlog", func() bool {
+		_, status, _ := shell{}.run(t, "edge", "status", "--data", gateway.data)
+		return backlog.MatchString(status)
+	})
+	gateway.kill()
+	if err := os.Remove(filepath.Join(gateway.data, datadir.RunFile)); err != nil {
+		t.Fatal(err)
+	}
+	if err := packDir(gateway.data, releasedGatewayArchive(release)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkReleasedGateway checks that the gateway's backlog reaches the hub once and in order, and
+// that a new message follows the backlog.
+func checkReleasedGateway(t *testing.T, h *killedHub, release string) {
+	t.Helper()
+	data := filepath.Join(t.TempDir(), "gw")
+	if err := unpackDir(releasedGatewayArchive(release), data); err != nil {
+		t.Fatal(err)
+	}
+	key, err := credential.ParseKey(movedKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	gateway := startReleasedGateway(t, h, data)
+	defer gateway.kill()
+	child := gateway.connect(device.Ref{Device: releasedChild}, key)
+	defer child.close()
+	child.send(`{"text":"stored-4"}`)
+	text := regexp.MustCompile(`stored-\d`)
+	var got []string
+	hubtest.Eventually(t, "the child's messages", func() bool {
+		got = text.FindAllString(h.cli("tail", "--telemetry", "--from", "start", "--follow=false"), -1)
+		return slices.Contains(got, "stored-4")
+	})
+	if want := []string{"stored-1", "stored-2", "stored-3", "stored-4"}; !slices.Equal(got, want) {
+		t.Errorf("the hub received %q, want %q", got, want)
+	}
+}
