@@ -113,11 +113,11 @@ func TestDistances(t *testing.T) {
 }
 
 func FuzzShapes(f *testing.F) {
-	for _, text := range []string{"POINT(1 2)", "POLYGON((0 0,1 0,1 1),(0 0,0 0,0 0,0 0))", "GEOMETRYCOLLECTION(POINT(1 2),LINESTRING(0 0,0 0))", "POINT(NaN 1)", "POLYGON EMPTY"} {
+	for _, text := range []string{"POINT(1 2)", "POLYGON((0 0,1 0,1 1),(0 0,0 0,0 0,0 0))", "GEOMETRYCOLLECTION(POINT(1 2),LINESTRING(0 0,0 0))", "POINT(NaN 1)", "POLYGON EMPTY", "SRID=4326;POINT ZM (1 2 3 4)"} {
 		f.Add(text, "LINESTRING(0 0,3 3)")
 	}
 	f.Fuzz(func(t *testing.T, a, b string) {
-		x, errX := FromWKT(a)
+		x, errX := FromExtendedWKT(a)
 		y, errY := FromWKT(b)
 		if errX != nil || errY != nil {
 			return

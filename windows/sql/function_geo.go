@@ -49,7 +49,7 @@ func ofPoints(create func([]*geo.Shape) (windows.Value, error)) func(*Env, expr,
 	return func(e *Env, x expr, a []windows.Value) windows.Value {
 		points := make([]*geo.Shape, len(a))
 		for i := range a {
-			if points[i] = e.shape(x, a[i]); points[i] == nil {
+			if points[i] = e.shape(x, a[i], plainShapes); points[i] == nil {
 				return windows.Value{}
 			}
 		}
@@ -61,17 +61,48 @@ func ofPoints(create func([]*geo.Shape) (windows.Value, error)) func(*Env, expr,
 	}
 }
 
+// shapeForms says which spellings of shapes a function reads.
+type shapeForms int
+
+const (
+	plainShapes    shapeForms = iota
+	exportedShapes            // also those of geo.FromExtendedWKT and geo.FromLooseGeoJSON
+)
+
+// shapeForms returns the spellings that a geospatial function of two shapes reads.
+func (c *compiler) shapeForms(x *call, args []code) shapeForms {
+	for i, arg := range args {
+		f, isCall := x.args[i].(*call)
+		plain := isCall && isGeoFunction(functionName(f.name)) || constantShape(arg, plainShapes) != nil
+		if !plain && !c.follows(windows.Rules4, "geospatial functions read shapes with Z or M values, an SRID or a single ring") {
+			return plainShapes
+		}
+	}
+	if c.o.Rules.OrNewest() < windows.Rules4 {
+		return plainShapes // all calls share the shapes of a join
+	}
+	return exportedShapes
+}
+
+// constantShape returns the shape of a constant argument, or nil.
+func constantShape(arg code, forms shapeForms) (s *geo.Shape) {
+	if arg.constant() {
+		s, _ = (&Env{query: &Query{limits: limits{shares: 1}}}).readShape(arg.value(), forms)
+	}
+	return s
+}
+
 // shape reads a GeoJSON record, or text in GeoJSON or WKT. It returns nil for NULL, and with a row
 // error for any other value that is no geometry.
-func (e *Env) shape(x expr, v windows.Value) *geo.Shape {
-	s, reason := e.readShape(v)
+func (e *Env) shape(x expr, v windows.Value, forms shapeForms) *geo.Shape {
+	s, reason := e.readShape(v, forms)
 	if reason != "" {
 		e.fail(x, v, reason)
 	}
 	return s
 }
 
-func (e *Env) readShape(v windows.Value) (s *geo.Shape, reason string) {
+func (e *Env) readShape(v windows.Value, forms shapeForms) (s *geo.Shape, reason string) {
 	if v.IsNull() || !e.spend(len(v.Str())*parseWork) || !e.copies(&v) {
 		return nil, ""
 	}
@@ -82,9 +113,14 @@ func (e *Env) readShape(v windows.Value) (s *geo.Shape, reason string) {
 		}
 	}
 	var err error
-	if v.Kind() == windows.String {
+	switch isText := v.Kind() == windows.String; {
+	case isText && forms == exportedShapes:
+		s, err = geo.FromExtendedWKT(v.Str())
+	case isText:
 		s, err = geo.FromWKT(v.Str())
-	} else {
+	case forms == exportedShapes:
+		s, err = geo.FromLooseGeoJSON(&v)
+	default:
 		s, err = geo.FromGeoJSON(&v)
 	}
 	if err != nil {
@@ -99,7 +135,8 @@ func (c *compiler) relation(x *call, name string) (code, error) {
 	if err != nil {
 		return code{}, err
 	}
-	first, second, holds := c.shapeOf(x, 0, args[0]), c.shapeOf(x, 1, args[1]), relations[name]
+	forms := c.shapeForms(x, args)
+	first, second, holds := c.shapeOf(x, 0, args[0], forms), c.shapeOf(x, 1, args[1], forms), relations[name]
 	return fold(func(e *Env) windows.Value {
 		a, b := first(e), second(e)
 		if a == nil || b == nil || !e.spend(nodeWork) {
@@ -124,19 +161,17 @@ func (c *compiler) relation(x *call, name string) (code, error) {
 
 // shapeOf returns the function that reads an argument of a call as a shape. A constant is read only
 // once, and a column of reference data once for each version.
-func (c *compiler) shapeOf(x *call, i int, arg code) func(*Env) *geo.Shape {
-	read := func(e *Env) *geo.Shape { return e.shape(x, arg.eval(e)) }
-	if arg.constant() {
-		if s, _ := (&Env{query: &Query{limits: limits{shares: 1}}}).readShape(arg.value()); s != nil {
-			return func(*Env) *geo.Shape { return s }
-		}
+func (c *compiler) shapeOf(x *call, i int, arg code, forms shapeForms) func(*Env) *geo.Shape {
+	read := func(e *Env) *geo.Shape { return e.shape(x, arg.eval(e), forms) }
+	if s := constantShape(arg, forms); s != nil {
+		return func(*Env) *geo.Shape { return s }
 	}
 	for _, j := range c.tableJoins {
 		if c.windowed || !usesOf(x.args[i], j.number).rowAlone() {
 			continue
 		}
 		at, slot := slices.Index(c.applies, j.number), len(j.shapes)
-		j.shapes = append(j.shapes, c.expression(x.args[i], arg))
+		j.shapes, j.forms = append(j.shapes, c.expression(x.args[i], arg)), forms
 		return func(e *Env) *geo.Shape {
 			if at < len(e.joins) { // not while a table is being indexed
 				if s := &e.joins[at]; s.row >= 0 && s.shapes[slot][s.row] != nil {
@@ -150,16 +185,16 @@ func (c *compiler) shapeOf(x *call, i int, arg code) func(*Env) *geo.Shape {
 }
 
 // shapes returns the value of an expression for each row as a shape, or nil where it is none.
-func (t *Table) shapes(at int, x *Expr) []*geo.Shape {
+func (t *Table) shapes(at int, x *Expr, forms shapeForms) []*geo.Shape {
 	list := make([]*geo.Shape, len(t.rows))
-	t.eachRow(at, func(env *Env, row int) { list[row], _ = env.readShape(x.Eval(env)) })
+	t.eachRow(at, func(env *Env, row int) { list[row], _ = env.readShape(x.Eval(env), forms) })
 	return list
 }
 
 // nearRows returns the rows whose shapes may meet the shape that x gives for the record.
-func (e *Env) nearRows(scratch []int32, tree *geo.Index, x *Expr) []int32 {
+func (e *Env) nearRows(scratch []int32, tree *geo.Index, x *Expr, forms shapeForms) []int32 {
 	v := x.Eval(e)
-	s, reason := e.readShape(v)
+	s, reason := e.readShape(v, forms)
 	if reason != "" {
 		e.refuse(x.text, reason)
 	}

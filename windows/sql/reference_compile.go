@@ -27,8 +27,9 @@ type tableJoin struct {
 	// filter has the conditions of WHERE that need no APPLY. The WHERE of a step ends up there,
 	// although it comes before the join, so ON must not fail for the records that it drops.
 	filter  *Expr
-	columns int     // uses of the table's columns
-	shapes  []*Expr // arguments of geospatial functions that depend on the row alone
+	columns int        // uses of the table's columns
+	shapes  []*Expr    // arguments of geospatial functions that depend on the row alone
+	forms   shapeForms // that those functions read
 }
 
 // tableStep is one query of a step over reference data. Its first APPLY reads a table.
