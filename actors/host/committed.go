@@ -37,18 +37,27 @@ func (h *Host) ReadCommitted(ctx context.Context) error {
 	if h.Committed() != nil {
 		return nil
 	}
-	g := h.group
-	rec, _, found, err := g.Log.LastCommitted(ctx, g.Topics.Checkpoints, g.BookPartition(h.Partition), []byte(h.Name))
-	if err != nil {
-		return fmt.Errorf("cannot read the checkpoint of %s: %w", h.Name, err)
-	}
-	if !found {
-		return nil
-	}
-	c, err := eventlog.DecodeCheckpoint(rec.Value)
-	if err != nil {
-		return fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", h.Name, rec.Offset, err)
+	c, err := h.LastCheckpoint(ctx)
+	if c == nil {
+		return err
 	}
 	h.news.newest.CompareAndSwap(nil, c)
 	return nil
+}
+
+// LastCheckpoint reads the newest checkpoint from the log. It returns nil if the core has never committed.
+func (h *Host) LastCheckpoint(ctx context.Context) (*eventlog.Checkpoint, error) {
+	g := h.group
+	rec, _, found, err := g.Log.LastCommitted(ctx, g.Topics.Checkpoints, g.BookPartition(h.Partition), []byte(h.Name))
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the checkpoint of %s: %w", h.Name, err)
+	}
+	if !found {
+		return nil, nil
+	}
+	c, err := eventlog.DecodeCheckpoint(rec.Value)
+	if err != nil {
+		return nil, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", h.Name, rec.Offset, err)
+	}
+	return c, nil
 }

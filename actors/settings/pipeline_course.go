@@ -37,6 +37,39 @@ type Course struct {
 	From       *windows.Tick `json:"from,omitempty"`
 
 	Resumes uint64 `json:"resumes,omitempty"` // how often the pipeline was told to resume
+
+	// Widths has the sources that have gained partitions, by topic. KeysMoved is the event time after
+	// which each key is in one partition again, or nil while that is not known.
+	Widths    map[string]Width `json:"widths,omitempty"`
+	KeysMoved *windows.Tick    `json:"keysMoved,omitempty"`
+	Gaps      []Gap            `json:"gaps,omitempty"`
+}
+
+// Width is the number of partitions of a source for which a pipeline was last recomputed.
+type Width struct {
+	TopicID    string `json:"topicId"`
+	Partitions int32  `json:"partitions"`
+}
+
+// Gap is a warning that a run could not recompute its state exactly.
+type Gap struct {
+	Text  string    `json:"text"`
+	Until time.Time `json:"until"` // when the status stops showing it
+}
+
+// ReferenceTime says that the rows with times before Passed were joined with earlier versions of
+// reference data than the version ID.
+type ReferenceTime struct {
+	ID     uint64       `json:"id"`
+	Passed windows.Tick `json:"passed,omitempty"`
+}
+
+// Hold makes the current run, whose definition is given, wait for a new run that takes over from it.
+func (c *Course) Hold(d pipeline.Definition, number uint64) {
+	old := c.Current
+	old.Definition = &d
+	c.Current = Run{Number: number, Edited: true, Regroups: old.Regroups}
+	c.Previous, c.Deciding = append(c.Previous, old), number
 }
 
 // Run is one run of a pipeline. It writes the rows whose times are in (After, Until].
@@ -56,6 +89,11 @@ type Run struct {
 	Begun  bool                  `json:"begun,omitempty"`  // the run has caught up on all partitions
 	// Heeds has the IDs of the queries of earlier runs, whose idle clocks also move this run's.
 	Heeds []string `json:"heeds,omitempty"`
+	// References says when the earlier runs switched their reference data, by the key of the reference.
+	References map[string][]ReferenceTime `json:"references,omitempty"`
+
+	Single   []string `json:"single,omitempty"`   // sources for which the run keeps its plan for one partition
+	Regroups bool     `json:"regroups,omitempty"` // see pipeline.Definition.Regroup
 }
 
 // RunStart is where a run begins in one partition.
@@ -107,10 +145,10 @@ func (c *Course) Runs(current pipeline.Definition) []pipeline.Definition {
 	list := make([]pipeline.Definition, 0, len(c.Previous)+1)
 	for i := range c.Previous {
 		d := *c.Previous[i].Definition
-		d.Run = c.Previous[i].Number
+		d.Run, d.Regroup = c.Previous[i].Number, c.Previous[i].Regroups
 		list = append(list, d)
 	}
-	if current.Run = c.Current.Number; c.Deciding == 0 {
+	if current.Run, current.Regroup = c.Current.Number, c.Current.Regroups; c.Deciding == 0 {
 		list = append(list, current)
 	}
 	return list

@@ -148,6 +148,9 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 		if !rn.restart(&course, c, same, version+1) {
 			return nil, nil
 		}
+		if course.Gaps = nil; c.deleted != nil && !c.how.Restart {
+			rn.noteGap(&course, nil, "retention had deleted records of its open windows, so the changed query started without those windows")
+		}
 	default:
 		if err := edit(&course, c, stored, version+1); err != nil {
 			return nil, err
@@ -190,11 +193,9 @@ func edit(course *settings.Course, c *change, stored pipelines.Definition, numbe
 		return fmt.Errorf("pipeline %q: %d earlier versions of the pipeline still have rows to write; wait for them, or apply the pipeline with --restart: %w",
 			c.def.Name, len(course.Previous), pipelines.ErrDefinition)
 	}
-	old := course.Current
-	old.Definition = &stored
+	course.Hold(stored, number)
 	// What has suspended the old query would suspend it again, so it must not have to go on.
-	course.Current = settings.Run{Number: number, Edited: true, Inherits: c.suspended && len(course.Previous) == 0}
-	course.Previous, course.Deciding = append(course.Previous, old), number
+	course.Current.Inherits = c.suspended && len(course.Previous) == 1
 	course.Resumes++
 	return nil
 }

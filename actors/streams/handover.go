@@ -82,7 +82,7 @@ func (rn *Runner) steer(ctx context.Context) (wait time.Duration) {
 		switch {
 		case c.Deciding != 0:
 			wait = decideEvery
-		case len(c.Previous) == 0 && (c.Current.Starts == nil || c.Current.Begun):
+		case len(c.Previous) == 0 && (c.Current.Starts == nil || c.Current.Begun) && !c.Current.Regroups:
 			continue
 		case wait == 0:
 			wait = settleEvery
@@ -133,6 +133,9 @@ func (rn *Runner) nextStep(ctx context.Context, name string) (*courseStep, error
 	rn.mu.Unlock()
 	if err != nil || waiting || rn.Settings.ParsePipeline(s.definition, &d) != nil {
 		return nil, err
+	}
+	if rn.reconciled.Load() < rn.Settings.Written(settings.PipelineCourse+name) {
+		return nil, nil // this node may not know all partitions of the sources yet
 	}
 	var moved bool
 	if course.Deciding != 0 {
@@ -238,6 +241,9 @@ func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipeli
 	if err != nil {
 		return false, err
 	}
+	if slices.ContainsFunc(before.sourceTopics(), func(topic string) bool { return held[topic] == nil }) {
+		return false, nil // the cores of a source that has gained partitions are being replaced
+	}
 	after, err := rn.topicsOf(d)
 	if err != nil {
 		return false, err
@@ -279,6 +285,8 @@ func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipeli
 	if err := rn.placeRun(ctx, course, d, held, at, history); err != nil {
 		return false, err
 	}
+	rn.noteDeletedVersions(course, cores, d.Name, after.plans[0], at)
+	run.References = referenceTimes(cores, d)
 	old.Until, old.IDs, run.After = &at, ids, &at
 	if heeds := slices.Concat(old.Heeds, ids); slices.ContainsFunc(cores, func(c committedCore) bool { return !c.logTime && c.topic != rn.topics.Shuffle }) {
 		run.Heeds = heeds[max(0, len(heeds)-maxHeeds):]
@@ -299,6 +307,12 @@ func (rn *Runner) placeRun(ctx context.Context, course *settings.Course, d *pipe
 	if run.Starts = map[string][]settings.RunStart{}; course.Origin == nil {
 		course.Origin = map[string][]int64{}
 	}
+	// The rewind points of the old run cover neither a longer window nor state behind the shuffle topic.
+	lookback, shuffled := longestLookback(t.plans[0]), len(held[rn.topics.Shuffle]) > 0
+	beyondRewind := lookback > longestLookback(before.plans[0]) || shuffled && lookback > 0
+	if d.Arrival == "read" && beyondRewind && after != windows.Unset {
+		rn.noteGap(course, t.plans[0], "with arrival: read, the log does not say when earlier records were read, so the first rows after %s may be missing or partial", after)
+	}
 	for _, topic := range t.sourceTopics() {
 		there, err := rn.log.Offsets(ctx, topic)
 		if errors.Is(err, eventlog.ErrNoTopic) {
@@ -311,7 +325,7 @@ func (rn *Runner) placeRun(ctx context.Context, course *settings.Course, d *pipe
 		if err != nil {
 			return err
 		}
-		origin := course.Origin[topic]
+		origin, deleted := course.Origin[topic], false
 		for p, offset := range offsets {
 			start := settings.RunStart{Offset: offset, End: offset}
 			if p < len(held[topic]) {
@@ -324,9 +338,16 @@ func (rn *Runner) placeRun(ctx context.Context, course *settings.Course, d *pipe
 			if start.Offset = max(start.Offset, origin[p]); topic == rn.topics.DeviceLog && history != nil {
 				start.Offset = max(start.Offset, history[p])
 			}
+			if oldest := there[int32(p)].Start; oldest > origin[p] {
+				deleted = deleted || start.Offset < oldest || start.Offset == oldest && beyondRewind
+			}
 			offsets[p], run.Starts[topic] = start.Offset, append(run.Starts[topic], start)
 		}
-		if course.Origin[topic] = origin; longestLookback(t.plans[0]) > longestLookback(before.plans[0]) {
+		if deleted {
+			rn.noteGap(course, t.plans[0], "retention had deleted older records of topic %s, so the first rows after the switch may be missing or partial; "+
+				"keep the topic's records for at least %s", topic, lookback.Duration())
+		}
+		if course.Origin[topic] = origin; deleted || lookback > longestLookback(before.plans[0]) {
 			retained, err := rn.retainedSince(ctx, topic, offsets, there)
 			if err != nil {
 				return err

@@ -2,6 +2,7 @@ package streams
 
 import (
 	"context"
+	"slices"
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
@@ -112,6 +113,13 @@ func dutyOf(course *settings.Course, number uint64, topic string, p int32) pipel
 		duty.Until = *run.Until
 	}
 	duty.Begun, duty.Heeds, duty.Inherits = run.Begun, run.Heeds, run.Inherits
+	duty.Edited, duty.Backfills = run.Edited, !run.Edited && run.Starts != nil && !run.Begun
+	duty.Single, duty.References = slices.Contains(run.Single, topic), pipelines.ReferenceHistory{}
+	for key, times := range run.References {
+		for _, t := range times {
+			duty.References[key] = append(duty.References[key], pipelines.ReferenceVersion{ID: t.ID, Passed: t.Passed})
+		}
+	}
 	if start, ok := run.Start(topic, p); ok {
 		duty.Start = start.Offset
 		if start.After != nil {

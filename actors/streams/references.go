@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -165,20 +167,12 @@ func (rn *Runner) newestReferences(defs []pipelines.Definition) (newest map[stri
 
 // checkpointReferences lists the versions that the pipelines of a checkpoint may need.
 func (c *pipelinesCore) checkpointReferences(cp *eventlog.Checkpoint) {
-	kept := c.KeptReferences(func(name string) int64 {
-		rewind := cp.Offset
-		for i := range cp.Pipelines {
-			if p := &cp.Pipelines[i]; strings.HasPrefix(p.ID, name+"@") {
-				rewind = min(rewind, p.Rewind)
-			}
-		}
-		return rewind
-	})
+	kept := c.KeptReferences(func(name string) pipelines.ReferenceNeed { return c.referenceNeed(cp, name) })
 	cp.References = nil
 	for key, versions := range kept {
 		r := eventlog.ReferenceVersions{Key: key}
 		for _, v := range versions {
-			r.Versions = append(r.Versions, eventlog.ReferenceVersion(v))
+			r.Versions = append(r.Versions, eventlog.ReferenceVersion{ID: v.ID, From: v.From, Reached: int64(v.Reached), Passed: int64(v.Passed)})
 		}
 		cp.References = append(cp.References, r)
 	}
@@ -190,7 +184,7 @@ func referencesOf(cp *eventlog.Checkpoint) pipelines.ReferenceHistory {
 	history := pipelines.ReferenceHistory{}
 	for _, r := range cp.References {
 		for _, v := range r.Versions {
-			history[r.Key] = append(history[r.Key], pipelines.ReferenceVersion(v))
+			history[r.Key] = append(history[r.Key], pipelines.ReferenceVersion{ID: v.ID, From: v.From, Reached: windows.Tick(v.Reached), Passed: windows.Tick(v.Passed)})
 		}
 	}
 	return history
@@ -234,13 +228,18 @@ func (u *referenceUsers) Declared() (map[string]pipeline.Reference, error) {
 
 func (u *referenceUsers) Needed(ctx context.Context) (map[string]uint64, error) {
 	u.mu.Lock()
-	var sources []*source
-	for _, s := range u.sources {
-		sources = append(sources, s)
-	}
+	sources := maps.Clone(u.sources)
 	u.mu.Unlock()
 	needed := map[string]uint64{}
 	for _, s := range sources {
+		// The cores of a source that is about to start may need any version.
+		for _, d := range s.plan.Load().pipelines {
+			for _, name := range d.References.Names() {
+				if t, _ := u.topicsOf(&d); slices.ContainsFunc(t.queries, func(q queryTopics) bool { return sources[q.source] == nil }) {
+					needed[pipeline.ReferenceKey(d.Name, name)] = 0
+				}
+			}
+		}
 		for key := range s.plan.Load().references {
 			if _, known := needed[key]; !known {
 				needed[key] = math.MaxUint64

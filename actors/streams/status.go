@@ -75,7 +75,7 @@ func (rn *Runner) Pipeline(ctx context.Context, name string) (Status, []*sql.Que
 	for _, d := range defs {
 		if d.Name == name {
 			s := rn.pipelineStatus(ctx, d, reports{})
-			queries, err := pipelines.Compile(&d, len(s.Sources) == 0 || !slices.Contains(s.Sources, rn.topics.Shuffle))
+			queries, err := pipelines.Compile(rn.asRunning(d), len(s.Sources) == 0 || !slices.Contains(s.Sources, rn.topics.Shuffle))
 			return s, queries, err
 		}
 	}
@@ -135,6 +135,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		s.Sources = append(s.Sources, rn.topics.Shuffle)
 	}
 	course := rn.Settings.Course(d.Name)
+	s.Warnings = slices.Concat(s.Warnings, gapWarnings(&course, rn.Group.Now()))
 	s.Handover, s.Backfilled = handoverOf(&course), !course.Backfilled.IsZero()
 	if s.Cause != "" {
 		s.State = "waiting"

@@ -92,11 +92,12 @@ func (rn *Runner) renew(ctx context.Context, l *lastTime, d pipelines.Definition
 	if err != nil {
 		return err
 	}
-	if l.queries == nil || l.time.Definition != d {
-		queries, err := pipelines.Compile(&d, !merged)
-		if err != nil {
-			return err
-		}
+	// The plan also changes without the definition, when a source gains partitions.
+	queries, err := rn.compile(rn.asRunning(d), !merged)
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(l.queries, queries) || l.time.Definition != d {
 		l.queries, l.time = queries, Time{Definition: d}
 	}
 	t := Time{Definition: d, Now: now, Steps: l.time.Steps, Began: rn.Began(ctx, &d)}

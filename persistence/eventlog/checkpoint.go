@@ -42,9 +42,11 @@ type Checkpoint struct {
 	// EnrichedFrom is the first input offset, plus one, from which the queries of a pipelines core
 	// see message enrichments; 0: they see none.
 	EnrichedFrom uint64
-	WrittenAt    int64 // Unix milliseconds
-	Released     bool  // the owner has shut down and released the partition
-	Node         string
+	// Partitions is the number of partitions of a pipelines core's source; 0: the writer did not say.
+	Partitions int32
+	WrittenAt  int64 // Unix milliseconds
+	Released   bool  // the owner has shut down and released the partition
+	Node       string
 }
 
 // Barrier is the input offset from which a core follows a version of the rules.
@@ -63,6 +65,8 @@ type ReferenceVersions struct {
 type ReferenceVersion struct {
 	ID   uint64
 	From int64
+	// Reached and Passed are event times at From, or 0. They are stored only together with Partitions.
+	Reached, Passed int64
 }
 
 // PipelineClock is the part of a checkpoint that belongs to one pipeline.
@@ -94,6 +98,7 @@ const (
 	checkpointVersion5 = 5 // the core numbers its events
 	checkpointVersion6 = 6 // pipelines have reference data; there are no events
 	checkpointVersion7 = 7 // the core writes or reads the twin history
+	checkpointVersion8 = 8 // with the partitions of the source, and the times of reference data
 	checkpointReleased = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
 	// two empty strings, the flags.
@@ -108,6 +113,9 @@ const (
 
 // version is the first one that holds all of the checkpoint.
 func (c *Checkpoint) version() byte {
+	if c.Partitions > 0 {
+		return checkpointVersion8
+	}
 	if c.TwinHistory != "" || c.EnrichedFrom > 0 {
 		return checkpointVersion7
 	}
@@ -205,13 +213,21 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 			b = appendNumbering(append(b, 1), c.Events)
 		}
 	}
+	if version >= checkpointVersion8 {
+		b = binary.AppendUvarint(b, uint64(c.Partitions))
+		for _, r := range c.References {
+			for _, v := range r.Versions {
+				b = binary.AppendVarint(binary.AppendVarint(b, v.Reached), v.Passed)
+			}
+		}
+	}
 	return seal(b, start)
 }
 
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
 // ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
-	w := newDecoder("checkpoint", checkpointVersion7, b)
+	w := newDecoder("checkpoint", checkpointVersion8, b)
 	c := new(Checkpoint)
 	c.Released = w.flags(checkpointReleased)&checkpointReleased != 0
 	c.Core = w.str()
@@ -267,7 +283,7 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 		for range w.count(referenceMinBytes) {
 			r := ReferenceVersions{Key: w.str()}
 			for range w.count(referenceMinBytes) {
-				r.Versions = append(r.Versions, ReferenceVersion{w.uvarint(), w.varint()})
+				r.Versions = append(r.Versions, ReferenceVersion{ID: w.uvarint(), From: w.varint()})
 			}
 			c.References = append(c.References, r)
 		}
@@ -276,6 +292,18 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 		c.TwinHistory, c.EnrichedFrom = w.str(), w.uvarint()
 		if w.flags(1) == 1 {
 			c.Events = decodeNumbering(w)
+		}
+	}
+	if w.err == nil && b[0] >= checkpointVersion8 {
+		partitions := w.uvarint()
+		if partitions == 0 || partitions > math.MaxInt32 {
+			w.fail("the checkpoint has an invalid number of partitions: %d is out of range", partitions)
+		}
+		c.Partitions = int32(partitions)
+		for _, r := range c.References {
+			for i := range r.Versions {
+				r.Versions[i].Reached, r.Versions[i].Passed = w.varint(), w.varint()
+			}
 		}
 	}
 	if err := w.end(); err != nil {

@@ -135,7 +135,10 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 		Core: "hub.d.3", Offset: 1000, RewindOffset: 1000, WrittenAt: 1_700_000_000_000, Node: "n1",
 		TwinHistory: "\x01\x09\x01\x01\x00\x00\x05\x00\x64\x28", Events: &Numbering{From: 40, First: 39, Next: 50},
 	}
-	for i, want := range []*Checkpoint{want, &second, &third, &fourth, &fifth, &sixth, &seventh} {
+	eighth := sixth
+	eighth.Partitions = 4
+	eighth.References = []ReferenceVersions{{Key: "t/sites", Versions: []ReferenceVersion{{ID: 6, From: 20}, {ID: 7, From: 950, Reached: 20, Passed: 15}}}}
+	for i, want := range []*Checkpoint{want, &second, &third, &fourth, &fifth, &sixth, &seventh, &eighth} {
 		b := pageExample(t, "checkpoint.md", i)
 		if int(b[0]) != i+1 {
 			t.Errorf("example %d is of version %d", i+1, b[0])

@@ -31,7 +31,7 @@ type Definition struct {
 	// Functions is the code of udf.NAME and uda.NAME. In YAML and flags, each is the name of a file.
 	Functions Functions `json:"functions,omitempty" yaml:"functions" usage:"JavaScript files of the functions that the query calls as udf.NAME or uda.NAME, such as hex2Int=hex2Int.js"`
 	// References are the tables that the query may join.
-	References References `json:"references,omitempty" yaml:"references" usage:"reference data that the query joins: CSV or JSON files, or compacted topics, such as sites=sites.csv,limits=topic:limits"`
+	References References `json:"references,omitempty" yaml:"references" usage:"reference data that the query joins: CSV or JSON files, or compacted topics, such as sites=sites.csv,limits=topic:limits; sites:id=text declares the type of a column"`
 	// Format and the settings of CSV say how payloads are read: see Payload.
 	Format    Format  `json:"format,omitempty" yaml:"format" usage:"format of the input payloads: json, csv or cbor; gzip and deflate are detected automatically"`
 	Delimiter string  `json:"delimiter,omitempty" yaml:"delimiter" usage:"character between the cells of a CSV line, or comma, semicolon, tab, space or pipe (default: comma)"`
@@ -52,6 +52,10 @@ type Definition struct {
 	// Run tells apart the runs of a pipeline that was edited or started in the past. Two runs never
 	// share state. The hub sets it for its cores only.
 	Run uint64 `json:"-"`
+
+	// Regroup says that the records of one key may be in several partitions, because the source has
+	// gained partitions. The hub sets it for its cores only.
+	Regroup bool `json:"-"`
 
 	// Assume is for checking a bare script: the functions and reference data that the query uses
 	// are assumed to exist. Such a definition cannot run.

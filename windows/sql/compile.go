@@ -26,6 +26,9 @@ type Options struct {
 	// SinglePartition says that the source has one partition only, so that
 	// any grouping is whole.
 	SinglePartition bool
+	// Regroup says that the records of one key may be in several partitions of a topic, so that even
+	// groups by the partition key need a shuffle.
+	Regroup bool
 	// Inputs and Outputs are the topics of names in the text; other names are those of
 	// topics. Through an input that is bound to the devices a script reads as it did in
 	// Azure: members of the payload go before the hub's columns.

@@ -106,7 +106,7 @@ func (c *compiler) stages(s *selectStmt) error {
 			whole = whole || err == nil && f.builtin == builtinPartition
 		}
 	}
-	c.q.TwoStages = !whole && c.q.partitionKeyAt < 0
+	c.q.TwoStages = !whole && (c.q.partitionKeyAt < 0 || c.regroups())
 	return nil
 }
 

@@ -8,13 +8,17 @@ import "slices"
 
 // noteKeyOutput finds the column of a projection that has the partition key of its records.
 func (c *compiler) noteKeyOutput(s *selectStmt) {
-	if s.input != nil || len(s.group) > 0 {
+	if s.input != nil || len(s.group) > 0 || c.regroups() {
 		return
 	}
 	if i := slices.IndexFunc(s.items, func(i selectItem) bool { return !i.star && c.isPartitionKey(i.expr) }); i >= 0 {
 		c.q.keyOutput = s.items[i].alias
 	}
 }
+
+// regroups reports whether the query must not rely on the partition key: see [Options.Regroup]. A query
+// with a watermark for each key does rely on it, because a shuffle would make all keys wait for the slowest.
+func (c *compiler) regroups() bool { return c.o.Regroup && !c.q.FromDevices && len(c.q.Over) == 0 }
 
 // together reports whether the rows of each group of a window over rows come from one partition.
 func (q *Query) together() bool {

@@ -64,7 +64,7 @@ func (c *Core) queriesOf(d *Definition) ([]*sql.Query, error) {
 			return queries, nil
 		}
 	}
-	return c.o.Compile(d, c.o.SinglePartition || c.o.Merges)
+	return c.o.Compile(d, c.o.SinglePartition || c.o.Merges || c.dutyOf(d).Single)
 }
 
 // runs reports whether a segment is this core's.

@@ -16,7 +16,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)
 	}
 	queries, err := sql.Compile(d.Query, sql.Options{
-		PartitionKey: d.Key, SinglePartition: singlePartition, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
+		PartitionKey: d.Key, SinglePartition: singlePartition, Regroup: d.Regroup, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
 		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages, Rules: d.Rules,
 	})
 	if err != nil {

@@ -250,6 +250,11 @@ func (c *Core) applyRecord(r *partition.Record) error {
 			return err
 		}
 	}
+	if len(c.references.ahead) > 0 {
+		if err := c.passReferences(r.Offset); err != nil {
+			return err
+		}
+	}
 	if c.o.Merges {
 		err := c.merge(r)
 		switch {

@@ -45,6 +45,13 @@ type Duty struct {
 	ArrivalFrom int64
 	Heeds       []string
 
+	// Edited says that the run recomputes the state of an earlier run, and References when that run
+	// switched its reference data on other cores. A run that Backfills starts with the newest data instead.
+	Edited, Backfills bool
+	References        ReferenceHistory
+	// Single says that the run keeps its plan for one partition, although the source has gained more.
+	Single bool
+
 	Held     bool   // the run must stand still
 	Outgoing bool   // the run is not the pipeline's newest
 	Resumes  uint64 // changes when a user resumes the pipeline
@@ -143,6 +150,9 @@ func (c *Core) steer(defs []Definition, version uint64, refused map[string]strin
 		run, duty := RunOf(&d), c.dutyOf(&d)
 		stops := duty.Held || c.parks && refused[d.Name] != ""
 		l, mine := old[run], running[run]
+		if duty.Backfills && l == nil && len(mine) == 0 {
+			c.forgetReferences(func(key string) bool { return strings.HasPrefix(key, d.Name+"/") })
+		}
 		switch {
 		case l != nil && c.sameQueries(l.core.pipes, d):
 			l.def = d

@@ -60,8 +60,8 @@ func TestAHubWithOnePartitionMergesASourceWithSeveral(t *testing.T) {
 	}
 }
 
-// The operators then move to the shuffle topic, where they start without state. A join has
-// written the row of the first record by then, and loses that of the second.
+// Without the edit that a hub makes once all nodes are upgraded, the operators move to the shuffle
+// topic and start without state. A join has written the row of the first record by then, and loses that of the second.
 func TestOperatorsGoOnWhenTheirSourceGetsASecondPartition(t *testing.T) {
 	const join = "SELECT a.v INTO o FROM s a JOIN s b ON a.site = b.site AND DATEDIFF(second, a, b) BETWEEN 0 AND 0"
 	for query, want := range map[string]int{

@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/windows"
 	spec "github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -18,7 +20,7 @@ import (
 //
 //  1. When the hub has a newer version, the host makes a barrier and calls [Core.UseReferences],
 //     which journals the switch. Pipelines keep their windows, since no plan depends on the data.
-//  2. Each checkpoint lists the versions from a pipeline's rewind point on ([Core.KeptReferences]).
+//  2. Each checkpoint lists the versions that a rebuild or an edit may need ([Core.KeptReferences]).
 //     The hub deletes the versions that no checkpoint lists any more.
 //  3. A replay starts with the version of its first offset ([Core.StartReferences]), and meets the
 //     later switches in the journal.
@@ -34,6 +36,7 @@ import (
 type references struct {
 	byKey  map[string]*reference
 	tables map[string]*sql.Tables // by pipeline
+	ahead  []referenceSwitch      // by offset
 }
 
 // reference is one reference of a pipeline.
@@ -49,6 +52,9 @@ type reference struct {
 type ReferenceVersion struct {
 	ID   uint64
 	From int64
+	// No input before From has a time after Reached. The rows of windows and operators with times before
+	// Passed were joined with earlier versions. Each is 0 if it is not known.
+	Reached, Passed windows.Tick
 }
 
 // ReferenceHistory has the versions of references by [spec.ReferenceKey], each list the oldest first.
@@ -143,9 +149,13 @@ func (c *Core) UseReferences(newest map[string]uint64) (bool, error) {
 		if !c.tablesOf(pipeline).Has(name) { // only a replay can do without
 			return false, fmt.Errorf("cannot switch to a version of the reference data %s that has been deleted", key)
 		}
-		r.versions, r.switched = append(r.versions, ReferenceVersion{id, c.position}), true
+		v := ReferenceVersion{ID: id, From: c.position}
+		if len(r.versions) > 0 && c.rules >= partition.Rules4 { // earlier checkpoints have no room for the time
+			v.Passed = c.joinedUpTo(pipeline)
+		}
+		r.versions, r.switched = append(r.versions, v), true
 		c.effects.Journal = append(c.effects.Journal, partition.Entry{
-			Position: c.position, Kind: partition.EntryReference, Payload: append(binary.AppendUvarint(nil, id), key...),
+			Position: c.position, Kind: partition.EntryReference, Time: v.Passed, Payload: append(binary.AppendUvarint(nil, id), key...),
 		})
 	}
 	c.unsaved++
@@ -175,7 +185,7 @@ func (c *Core) replayReference(e partition.Entry) error {
 	case r == nil: // the pipeline no longer has the reference
 		return nil
 	case id > r.newest():
-		r.versions = append(r.versions, ReferenceVersion{id, e.Position})
+		r.versions = append(r.versions, ReferenceVersion{ID: id, From: e.Position, Passed: e.Time})
 	case id < r.active || !slices.ContainsFunc(r.versions, func(v ReferenceVersion) bool { return v.ID == id }):
 		return nil
 	}
@@ -194,6 +204,8 @@ func (c *Core) StartReferences(kept, saved ReferenceHistory, from int64) error {
 		for i, v := range kept[key] {
 			if saved == nil && (i == 0 || v.From < from) || v.ID == stored {
 				start = v.ID
+			} else if saved == nil {
+				c.references.ahead = append(c.references.ahead, referenceSwitch{key, v})
 			}
 		}
 		c.reference(key).versions = slices.Clone(kept[key])
@@ -201,6 +213,7 @@ func (c *Core) StartReferences(kept, saved ReferenceHistory, from int64) error {
 			return err
 		}
 	}
+	slices.SortStableFunc(c.references.ahead, func(a, b referenceSwitch) int { return cmp.Compare(a.From, b.From) })
 	return nil
 }
 
@@ -216,22 +229,4 @@ func (c *Core) ReachReferences(kept ReferenceHistory) error {
 		}
 	}
 	return nil
-}
-
-// KeptReferences returns the versions that a rebuild may need, and forgets the older ones. rewind
-// gives the oldest offset from which a pipeline would be rebuilt.
-func (c *Core) KeptReferences(rewind func(pipeline string) int64) ReferenceHistory {
-	if len(c.references.byKey) == 0 {
-		return nil
-	}
-	kept := make(ReferenceHistory, len(c.references.byKey))
-	for key, r := range c.references.byKey {
-		if pipeline, _ := spec.SplitReferenceKey(key); len(r.versions) > 1 {
-			for from := rewind(pipeline); len(r.versions) > 1 && r.versions[1].From <= from; {
-				r.versions = r.versions[1:]
-			}
-		}
-		kept[key] = slices.Clone(r.versions)
-	}
-	return kept
 }

@@ -63,7 +63,7 @@ func (r *referenceRig) checkpoint(save bool) {
 		r.commit()
 	}
 	kept := ReferenceHistory{}
-	maps.Copy(kept, r.core.KeptReferences(func(string) int64 { return r.last.clocks[0].Rewind }))
+	maps.Copy(kept, r.core.KeptReferences(func(string) ReferenceNeed { return ReferenceNeed{r.last.clocks[0].Rewind, windows.MaxTick} }))
 	if r.kept[r.last] = kept; len(kept) > 0 {
 		maps.DeleteFunc(r.tables, func(id uint64, _ *sql.Table) bool { return id < kept["p/r"][0].ID })
 	}
@@ -184,7 +184,7 @@ func TestUnusedVersionsDoNotPileUpOnASilentPartition(t *testing.T) {
 	for range 10 {
 		r.update()
 	}
-	if got := r.kept[r.last]["p/r"]; !slices.Equal(got, []ReferenceVersion{{1, 0}, {11, 1}}) {
+	if got := r.kept[r.last]["p/r"]; !slices.Equal(got, []ReferenceVersion{{ID: 1}, {ID: 11, From: 1, Reached: partitiontest.Base + 1}}) {
 		t.Error(got)
 	}
 }

@@ -1,0 +1,201 @@
+package streams
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// How pipelines keep their state when their source gains partitions.
+//
+// The state is then in the wrong place for two reasons. A plan for one partition has no shuffle, so
+// its operators must move to the shuffle topic. And producers send a key to another partition than
+// before, so a query by the partition key would see two halves of that key.
+//
+// # Steps
+//
+//  1. Before a node starts the cores of a source, it compares the number of partitions with that in
+//     the checkpoint of partition 0. So it also notices growth that happened while the hub was down.
+//  2. It edits each affected pipeline without changing the query (see handover.go). The old run keeps
+//     its plan, and thereby its state. The new run recomputes the later rows from the log.
+//  3. The new run regroups: it shuffles even the rows that are grouped by the partition key.
+//  4. When no row depends on records from before the move of the keys any more, a second edit returns
+//     to the cheaper plan.
+//
+// # Invariant
+//
+// No core runs with the new number of partitions before step 2 is in its plan. It would not find
+// the IDs of its checkpoint among its queries, and would drop their state.
+//
+// Why not move the state: each operator would need a way to split its state by key, and no
+// transaction covers two cores.
+
+// keysMoveFor is how long producers may go on with the old number of partitions. Kafka clients refresh
+// their metadata every five minutes by default.
+const keysMoveFor = 10 * time.Minute
+
+// followGrowth makes steps 1 and 2 for a source whose cores have not started. It reports whether they
+// may start with the source's plan. If not, the settings have changed, so another Reconcile follows.
+func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.TopicInfo) (ready bool, err error) {
+	if info.Partitions < 2 || s.topic == rn.topics.DeviceLog || s.topic == rn.topics.Shuffle {
+		return true, nil
+	}
+	cp, err := s.hosts[0].LastCheckpoint(ctx)
+	if err != nil || cp == nil {
+		return err == nil, err
+	}
+	plan := s.plan.Load()
+	width := settings.Width{TopicID: hex.EncodeToString(info.ID[:]), Partitions: info.Partitions}
+	var grown []string
+	if cp.Partitions > 0 && cp.Partitions < info.Partitions && bytes.HasPrefix(cp.PlanHash[:], info.ID[:]) {
+		for i := range cp.Pipelines {
+			grown = append(grown, pipelines.NameOf(cp.Pipelines[i].ID))
+		}
+	}
+	switch grown = slices.Compact(grown); {
+	case len(grown) > 0:
+		err = rn.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, _ error) {
+			for _, name := range grown {
+				more, err := rn.growthEntries(values, name, s.topic, cp.Partitions, width)
+				if err != nil {
+					return nil, err
+				}
+				entries = append(entries, more...)
+			}
+			return entries, nil
+		})
+	case cp.SettingsVersion > plan.version: // another node may have made step 2
+		err = rn.Settings.CatchUp(ctx)
+	}
+	if err != nil {
+		return false, fmt.Errorf("cannot prepare the pipelines for the %d partitions of topic %s: %w", info.Partitions, s.topic, err)
+	}
+	ready = true
+	for i := range plan.pipelines {
+		name := plan.pipelines[i].Name
+		if planned := plan.courses[name]; rn.Settings.Course(name).Widths[s.topic] == width && (planned == nil || planned.Widths[s.topic] != width) {
+			rn.Group.Logger.Info("a source topic has gained partitions, so the pipeline recomputes its state from the log",
+				"pipeline", name, "topic", s.topic, "partitions", info.Partitions)
+			ready = false
+		}
+	}
+	return ready, nil
+}
+
+// growthEntries returns the settings of step 2 for one pipeline, whose source had a number of partitions
+// before. It returns none if the pipeline is not affected, or if another node has made the step.
+func (rn *Runner) growthEntries(values map[string][]byte, name, topic string, before int32, width settings.Width) ([]settings.Entry, error) {
+	var stored pipelines.Definition
+	course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
+	if err != nil || rn.Settings.ParsePipeline(values[settings.Pipeline+name], &stored) != nil {
+		return nil, err
+	}
+	if known := course.Widths[topic]; known.TopicID == width.TopicID {
+		before = max(before, known.Partitions)
+	}
+	affected := func(d pipelines.Definition) bool {
+		single, several, regrouped := rn.countShuffles(d, topic)
+		return several != regrouped || before == 1 && single != several
+	}
+	if before >= width.Partitions || !slices.ContainsFunc(append(course.Runs(stored), stored), affected) {
+		return nil, nil
+	}
+	if _, version := rn.Settings.Versioned(""); course.Deciding == 0 {
+		course.Hold(stored, version+1)
+	}
+	for i := 0; before == 1 && i < len(course.Previous); i++ {
+		course.Previous[i].Single = append(course.Previous[i].Single, topic)
+	}
+	if _, several, regrouped := rn.countShuffles(stored, topic); several != regrouped {
+		course.Current.Regroups, course.KeysMoved = true, nil
+	}
+	if course.Widths == nil {
+		course.Widths = map[string]settings.Width{}
+	}
+	course.Widths[topic] = width
+	e, err := course.Entry(name)
+	return []settings.Entry{e}, err
+}
+
+// countShuffles counts the shuffles in the queries of a definition that read a topic: for one partition,
+// for several, and for a run that regroups. All are 0 if the definition cannot run over several.
+func (rn *Runner) countShuffles(d pipelines.Definition, topic string) (single, several, regrouped int) {
+	count := func(queries []*sql.Query) (n int) {
+		for _, q := range queries {
+			reads := slices.ContainsFunc(q.Leaves(), func(leaf *sql.Query) bool { return leaf.Source == topic })
+			for _, node := range q.Nodes() {
+				if reads && (node.TwoStages || node.Exchange) {
+					n++
+				}
+			}
+		}
+		return n
+	}
+	d.Regroup = false
+	t, err := rn.topicsOf(&d)
+	if err != nil || t.several != nil {
+		return 0, 0, 0
+	}
+	d.Regroup = true
+	queries, err := rn.compile(&d, false)
+	if err != nil {
+		queries = t.plans[1]
+	}
+	return count(t.plans[0]), count(t.plans[1]), count(queries)
+}
+
+// keepSinglePlans takes the shuffle topic from the sources of the runs that do without it, because they
+// keep their plan for one partition.
+func (rn *Runner) keepSinglePlans(runs settings.Runs, list []prepared) {
+	for i := range list {
+		p, d := &list[i], &runs.Definitions[i]
+		course, at := runs.Courses[d.Name], slices.Index(p.sources, rn.topics.Shuffle)
+		if course == nil || p.err != nil || at < 0 {
+			continue
+		}
+		if !slices.ContainsFunc(p.queries, func(q queryTopics) bool {
+			return q.united || q.twoStages && p.widths[slices.Index(p.sources, q.source)] != 1 && !dutyOf(course, d.Run, q.source, 0).Single
+		}) {
+			p.sources, p.widths = slices.Delete(p.sources, at, at+1), slices.Delete(p.widths, at, at+1)
+		}
+	}
+}
+
+// endRegrouping makes step 4 for a course whose only run has caught up, and reports whether the course
+// has changed. number is that of the next run.
+func endRegrouping(course *settings.Course, d *pipelines.Definition, queries []*sql.Query, cores []committedCore, now time.Time, number uint64) bool {
+	if !course.Current.Regroups || now.Sub(course.Switched) < keysMoveFor {
+		return false
+	}
+	reached := windows.MinTick
+	for _, core := range cores {
+		for _, at := range core.entries(d.Name) {
+			reached = max(reached, windows.Tick(at.Watermark), windows.Tick(at.MaxTs))
+		}
+	}
+	switch {
+	case course.KeysMoved == nil:
+		course.KeysMoved = &reached
+	case oldestNeeded(queries, reached) > *course.KeysMoved:
+		course.Hold(*d, number)
+		course.Current.Regroups, course.KeysMoved = false, nil
+	default:
+		return false
+	}
+	return true
+}
+
+// asRunning returns a stored definition as the pipeline's current run compiles it.
+func (rn *Runner) asRunning(d pipelines.Definition) *pipelines.Definition {
+	d.Regroup = rn.Settings.Course(d.Name).Current.Regroups
+	return &d
+}
