@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -209,4 +210,44 @@ func TestTheDefaultNumberOfConnectionsFollowsTheMemory(t *testing.T) {
 	if got := httpConnections(c, 4); got != 5000 {
 		t.Errorf("a configured limit became %d", got)
 	}
+}
+
+func TestOneDeviceCannotKeepAllConnectionsBusy(t *testing.T) {
+	guarded(t, 32, func(w http.ResponseWriter, r *http.Request) {
+		if err := connlimit.Identify(r.Context(), share.Device(r.Host)); err != nil {
+			http.Error(w, err.Error(), http.StatusTooManyRequests)
+		} else if r.Host == "greedy" {
+			<-r.Context().Done()
+		}
+	}, func(t *testing.T, dial func(string) *bufio.Reader) {
+		var last *bufio.Reader
+		for range 32 {
+			last = dial("GET / HTTP/1.1\r\nHost: greedy\r\n\r\n")
+			synctest.Wait()
+		}
+		wantResponse(t, last, 429, "device greedy already uses 21")
+		wantResponse(t, dial("GET / HTTP/1.1\r\nHost: other\r\n\r\n"), 200, "")
+	})
+}
+
+func TestAnUpgradeKeepsItsPlaceUntilItIsHandedOver(t *testing.T) {
+	var limiter atomic.Pointer[connlimit.Limiter]
+	guarded(t, 1, func(w http.ResponseWriter, _ *http.Request) {
+		c, _, err := http.NewResponseController(w).Hijack()
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		limiter.Store(httpConnOf(c).port.connections)
+		io.WriteString(c, "x") // blocks until the client reads
+	}, func(t *testing.T, dial func(string) *bufio.Reader) {
+		client := dial("GET / HTTP/1.1\r\nHost: h\r\n\r\n")
+		synctest.Wait()
+		during := limiter.Load().Taken()
+		_, err := client.ReadByte()
+		synctest.Wait()
+		if after := limiter.Load().Taken(); err != nil || during != 1 || after != 0 {
+			t.Errorf("%d places during the hand-over and %d afterwards, error %v", during, after, err)
+		}
+	})
 }
