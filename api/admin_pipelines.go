@@ -35,6 +35,7 @@ func (a *Admin) pipelineRoutes() []adminRoute {
 		{"pipelines/{pipeline}/resume", noPipelines, methods{"POST": {"resume_pipeline", users.Operate, a.resumePipeline}}},
 		{"pipelines/{pipeline}/time", noPipelines, methods{"GET": {"pipeline_time", users.ReadHub, a.pipelineTime}}},
 		{"pipelines/{pipeline}/try", noPipelines, methods{"POST": {"try_pipeline", users.ReadHub, a.tryPipeline}}},
+		{"pipelines/{pipeline}/upgrade", noPipelines, methods{"POST": {"upgrade_pipeline", users.Operate, a.upgradePipeline}}},
 		{"pipelines/{pipeline}/why", noPipelines, methods{"GET": {"why_pipeline", users.ReadHub, a.whyPipeline}}},
 		{"topics/{topic}/fields", noPipelines, methods{"GET": {"list_fields", users.ReadTopics, a.sourceFields}}},
 	}

@@ -21,6 +21,7 @@ type fakePipelines struct {
 	audit device.Audit
 	time  PipelineTime
 	check PipelineCheck
+	how   ApplyOptions
 
 	events []TrialEvent
 	tried  TrialEnd
@@ -49,7 +50,13 @@ func (f *fakePipelines) Resume(ctx context.Context, name string, _ device.Audit)
 	return f.Get(ctx, name)
 }
 
-func (f *fakePipelines) Apply(_ context.Context, defs []pipeline.Definition, _ ApplyOptions, a device.Audit) ([]Pipeline, error) {
+func (f *fakePipelines) Upgrade(ctx context.Context, name string, restart bool, _ device.Audit) (Pipeline, error) {
+	f.how = ApplyOptions{Restart: restart}
+	return f.Get(ctx, name)
+}
+
+func (f *fakePipelines) Apply(_ context.Context, defs []pipeline.Definition, o ApplyOptions, a device.Audit) ([]Pipeline, error) {
+	f.how = o
 	var list []Pipeline
 	for _, d := range defs {
 		if strings.Contains(d.Query, "SELEC ") {
@@ -151,6 +158,18 @@ func TestAdminPipelines(t *testing.T) {
 		t.Errorf("delete: %d", w.Code)
 	}
 	wantAdminError(t, b.call("DELETE", "/api/v1/pipelines/temp", ""), 404, "NotFound")
+}
+
+func TestAdminSwitchesAPipelineToNewRules(t *testing.T) {
+	b := newAdminBench(t)
+	wantAdminError(t, b.call("PUT", "/api/v1/pipelines/p?newRules=soon", `{"query":"q"}`), 400, "ArgumentInvalid")
+	wantAdminError(t, b.call("POST", "/api/v1/pipelines/p/upgrade", ""), 404, "NotFound")
+	if w := b.call("PUT", "/api/v1/pipelines/p?newRules=true", `{"query":"q"}`); w.Code != 200 || !b.pipelines.how.NewRules {
+		t.Errorf("apply: %d with %+v", w.Code, b.pipelines.how)
+	}
+	if w := b.call("POST", "/api/v1/pipelines/p/upgrade?restart=true", ""); w.Code != 200 || !b.pipelines.how.Restart {
+		t.Errorf("upgrade: %d with %+v", w.Code, b.pipelines.how)
+	}
 }
 
 func TestBodiesAreReadAsEditorsSaveThem(t *testing.T) {

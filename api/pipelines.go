@@ -23,6 +23,8 @@ type Pipelines interface {
 	Apply(ctx context.Context, defs []pipeline.Definition, o ApplyOptions, a device.Audit) ([]Pipeline, error)
 	// Resume lets a suspended pipeline go on where it has stopped.
 	Resume(ctx context.Context, name string, a device.Audit) (Pipeline, error)
+	// Upgrade applies the stored definition of a pipeline with the newest SQL rules.
+	Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (Pipeline, error)
 	Delete(ctx context.Context, name string, a device.Audit) error
 	// Check says what Apply would do. It changes nothing.
 	Check(ctx context.Context, d pipeline.Definition) (PipelineCheck, error)
@@ -55,6 +57,10 @@ type Pipeline struct {
 	CatchUp    *PipelineCatchUp    `json:"catchUp,omitempty"`    // while the state is catching-up
 	Switch     *PipelineSwitch     `json:"switch,omitempty"`     // of the newest edit
 	Backfilled bool                `json:"backfilled,omitempty"` // it was started in the past
+	// Rules is the version of the SQL rules that the pipeline follows. NewerRules lists what the newest
+	// version would change in its rows.
+	Rules      int      `json:"rules,omitempty"`
+	NewerRules []string `json:"newerRules,omitempty"`
 	// Skipped is the sum over the partitions.
 	Skipped int64 `json:"skipped,omitempty"`
 	// Starts and WarningDetails are only in the answer of Apply. Remarks has the warnings as text.

@@ -19,6 +19,7 @@ type ApplyOptions struct {
 	FromStart bool      // with the oldest record
 	From      time.Time // with the rows of this time
 	Restart   bool      // changed queries drop their open windows
+	NewRules  bool      // unchanged queries get the newest SQL rules too
 }
 
 // PipelineCatchUp is the progress of a pipeline that is reading records from the past, in offsets of
@@ -62,12 +63,36 @@ func applyOptionsOf(q url.Values, now time.Time) (o ApplyOptions, err error) {
 			return o, err
 		}
 	}
-	if q.Has("restart") {
-		if o.Restart, err = strconv.ParseBool(q.Get("restart")); err != nil {
-			return o, fmt.Errorf("%w: restart must be true or false, not %.40q", device.ErrArgument, q.Get("restart"))
-		}
+	if o.Restart, err = applyFlag(q, "restart"); err != nil {
+		return o, err
 	}
-	return o, nil
+	o.NewRules, err = applyFlag(q, "newRules")
+	return o, err
+}
+
+// applyFlag reads a Boolean query parameter, which is false if it is missing.
+func applyFlag(q url.Values, name string) (bool, error) {
+	on, err := strconv.ParseBool(q.Get(name))
+	if err != nil && q.Has(name) {
+		return false, fmt.Errorf("%w: %s must be true or false, not %.40q", device.ErrArgument, name, q.Get(name))
+	}
+	return on, nil
+}
+
+func (a *Admin) upgradePipeline(ctx context.Context, c *rest.Call) error {
+	name, err := pipelineName(c)
+	if err != nil {
+		return err
+	}
+	restart, err := applyFlag(c.R.URL.Query(), "restart")
+	if err != nil {
+		return err
+	}
+	p, err := a.o.Pipelines.Upgrade(ctx, name, restart, c.Audit)
+	if err != nil {
+		return err
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(p))
 }
 
 func (a *Admin) resumePipeline(ctx context.Context, c *rest.Call) error {

@@ -40,7 +40,21 @@ func (p pipelinesAdapter) List(ctx context.Context) ([]api.Pipeline, error) {
 }
 
 func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition, o api.ApplyOptions, a device.Audit) ([]api.Pipeline, error) {
-	applied, err := p.node.ApplyAs(ctx, a, streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart}, defs...)
+	applied, err := p.node.ApplyAs(ctx, a, streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules}, defs...)
+	return p.answer(ctx, applied, err)
+}
+
+func (p pipelinesAdapter) Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (api.Pipeline, error) {
+	applied, err := p.node.UpgradePipeline(ctx, name, restart, a)
+	list, err := p.answer(ctx, applied, err)
+	if err != nil {
+		return api.Pipeline{}, err
+	}
+	return list[0], nil
+}
+
+// answer converts the result of an apply. It returns at least one pipeline, or an error.
+func (p pipelinesAdapter) answer(ctx context.Context, applied []streams.Applied, err error) ([]api.Pipeline, error) {
 	var bad *sql.Error
 	if errors.As(err, &bad) {
 		return nil, fmt.Errorf("%w: %w", api.ErrSQL, err)
@@ -188,6 +202,7 @@ func several(topics []string) []string {
 func apiPipeline(s *streams.Status) api.Pipeline {
 	d := s.Definition.EnsureDefaults()
 	p := api.Pipeline{PipelineSpec: api.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, Remarks: s.Remarks()}
+	p.Rules, p.NewerRules = int(d.Rules), s.NewerRules
 	if p.Backfilled = s.Backfilled; s.State == streams.StateCatchingUp {
 		p.CatchUp = &api.PipelineCatchUp{Done: s.CatchUp.Done, Left: s.CatchUp.Left, Percent: s.CatchUp.Percent()}
 	}

@@ -171,6 +171,7 @@ var examples = map[string]string{
 	"pipeline show":           "gemello pipeline show recent",
 	"pipeline time":           "gemello pipeline time recent",
 	"pipeline delete":         "gemello pipeline delete recent",
+	"pipeline upgrade":        "gemello pipeline upgrade recent",
 	"pipeline resume":         "gemello pipeline resume recent",
 	"pipeline explain":        "gemello pipeline explain recent",
 	"pipeline reference set":  "gemello pipeline reference set too-hot limits limits.csv",

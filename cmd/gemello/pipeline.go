@@ -26,7 +26,7 @@ func newPipelineCmd(a *app) *cobra.Command {
 	return commandGroup("pipeline", "Create, inspect and test SQL pipelines",
 		newPipelineApplyCmd(a), newPipelineListCmd(a), newPipelineShowCmd(a), newPipelineTimeCmd(a), newPipelineDeleteCmd(a), newPipelineResumeCmd(a),
 		newPipelineExplainCmd(a), newPipelineWhyCmd(a), newPipelineTryCmd(a), newPipelineTestCmd(a), newPipelineCheckCmd(a),
-		newPipelineReferenceCmd(a))
+		newPipelineReferenceCmd(a), newPipelineUpgradeCmd(a))
 }
 
 func newPipelineApplyCmd(a *app) *cobra.Command {
@@ -37,7 +37,8 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 			"in a YAML file, which has the same format as the pipelines section of the configuration file.\n" +
 			"Without -f and --query, or with -f -, the command reads standard input.\n\n" +
 			"A new pipeline starts with new messages, unless --from is given. A changed query recomputes\n" +
-			"its open windows from the log, so that no row is missing or repeated.\n\n" +
+			"its open windows from the log, so that no row is missing or repeated. A new or changed query\n" +
+			"follows the newest SQL rules. An unchanged query keeps its rules, unless --new-rules is given.\n\n" +
 			"Warnings go to standard error, for example when the query reads a field that no recent\n" +
 			"record has, or when time policies are set without TIMESTAMP BY.",
 		Args: cobra.MaximumNArgs(1),
@@ -67,7 +68,7 @@ func newPipelineApplyCmd(a *app) *cobra.Command {
 				if err := json.Unmarshal(out, &p); err != nil {
 					return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 				}
-				if err := checkStartedInPast(start, &p); err != nil {
+				if err := checkStartFlags(start, &p); err != nil {
 					return err
 				}
 				name := pipelines[i].Name

@@ -38,7 +38,7 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
-				{"note", config.OneLine(pipelineNotes(&p))},
+				{"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
 			} {
 				if line[1] != "" {
 					w.printf("%s\t%s\n", line[0], line[1])

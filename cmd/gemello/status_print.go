@@ -200,6 +200,7 @@ func (s *nodeSummary) printPipelines(b *strings.Builder) {
 			fmt.Fprintf(b, "  %s is %s: %s\n", p.Name, p.State, config.OneLine(p.Cause))
 		}
 	}
+	s.printOlderRules(b)
 }
 
 // printProblems prints the components that are not available. Without the log every core waits

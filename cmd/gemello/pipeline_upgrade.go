@@ -1,0 +1,80 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/config"
+)
+
+func newPipelineUpgradeCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "upgrade NAME", Short: "Switch a pipeline to the newest SQL rules",
+		Long: "Switch a pipeline to the newest SQL rules. When you upgrade gemello, a pipeline keeps the rules\n" +
+			"that it had, and \"gemello pipeline list\" says if the newer rules can give other rows.\n\n" +
+			"The command does the same as \"pipeline apply --new-rules\" with the stored query and settings,\n" +
+			"so it also works for pipelines from the configuration file. The pipeline recomputes its open\n" +
+			"windows from the log.",
+		Args: cobra.ExactArgs(1),
+	}
+	f := addAdminFlags(a, cmd)
+	restart := cmd.Flags().Bool("restart", false, "drop the open windows instead of recomputing them")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var raw json.RawMessage
+			query := url.Values{"restart": {strconv.FormatBool(*restart)}}
+			if err := c.Call(ctx, "POST", pipelinePath(args[0])+"/upgrade", query, nil, nil, &raw); err != nil {
+				return fmt.Errorf("cannot upgrade the pipeline %s: %w", args[0], err)
+			}
+			if f.json {
+				return f.printRaw(raw)
+			}
+			var p api.Pipeline
+			if err := json.Unmarshal(raw, &p); err != nil {
+				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
+			}
+			for _, start := range p.Starts {
+				fmt.Fprintf(a.stderr, "%s: %s\n", p.Name, config.OneLine(start.Text))
+			}
+			for _, r := range p.Remarks {
+				fmt.Fprintf(a.stderr, "%s: warning: %s\n", p.Name, config.OneLine(r))
+			}
+			_, err := fmt.Fprintf(a.stdout, "%s follows version %d of the SQL rules\n", p.Name, p.Rules)
+			return err
+		})
+	}
+	return cmd
+}
+
+// rulesOf returns the version of a pipeline's SQL rules as text, or "" if the node is too old to say.
+func rulesOf(p *api.Pipeline) string {
+	if p.Rules == 0 {
+		return ""
+	}
+	return "version " + strconv.Itoa(p.Rules)
+}
+
+// printOlderRules names the pipelines that could give other rows under the newest SQL rules.
+func (s *nodeSummary) printOlderRules(b *strings.Builder) {
+	var names []string
+	for i := range s.Pipelines {
+		if p := &s.Pipelines[i]; len(p.NewerRules) > 0 {
+			names = append(names, p.Name)
+		}
+	}
+	const most = 10
+	if len(names) > most {
+		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+	}
+	if len(names) > 0 {
+		fmt.Fprintf(b, "  newer SQL rules can give other rows for: %s\n"+
+			"  run \"gemello pipeline list\" for details; to switch a pipeline, apply it with --new-rules\n", config.OneLine(strings.Join(names, ", ")))
+	}
+}
