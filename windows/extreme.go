@@ -44,8 +44,8 @@ func extremeRank(k Kind) int {
 // numbers NaN lies beyond all others in both directions. Text that is a number
 // or a time has the place of that value, unless the column orders text as text.
 //
-// Spellings of one value, such as 1.1, "1.1" and "1.10", are ordered by their text, which is empty
-// for a value of another kind. Otherwise the result would depend on the order of the records.
+// The result must not depend on the order of the records. So two spellings of one value, such as
+// "1.1" and "1.10", are ordered by their bytes, and the number 1.1 beats both in either direction.
 func (c *column) further(v, old *Value, sign int) bool {
 	text, oldText := v.Str(), old.Str()
 	if !c.text && (v.kind == String || old.kind == String) {
@@ -60,6 +60,9 @@ func (c *column) further(v, old *Value, sign int) bool {
 		return v.isNaN() && !old.isNaN()
 	}
 	if order == 0 && !c.unquotes && !c.legacy {
+		if text == "" || oldText == "" {
+			return oldText != ""
+		}
 		order = strings.Compare(text, oldText)
 	}
 	return order*sign > 0

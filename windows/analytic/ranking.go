@@ -71,11 +71,11 @@ func (s *Stage) makeRanked(c *sql.AnalyticCall) bool {
 		desc := c.Aggregate.Kind == windows.Max
 		key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: c.Aggregate.Text})
 		switch {
-		case c.Aggregate.Text:
+		case c.Aggregate.Text || v.Kind() != windows.String:
 		case c.Aggregate.Unquotes:
 			v = windows.Unquoted(v)
 		default: // as in a window, the text decides between two spellings of one value
-			key = appendSortKey(key, windows.StringOf(v.Str()), sql.AnalyticOrder{Desc: desc, Text: true})
+			key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: true})
 		}
 	}
 	for _, o := range c.Order {

@@ -130,7 +130,7 @@ var correctedScripts = []struct {
 	{"5480fdb9", "SELECT level AS v FROM level", []string{`{}`}, `{"v":null}`, `{"v":null}`},
 	// Numbers in quotes
 	{"8cc98227", "SELECT AVG(c) AS a, SUM(c) AS b, MAX(c) AS m, PERCENTILE_CONT(0.5) OVER (ORDER BY c) AS p, COUNT(DISTINCT c) AS n, TopOne(c) OVER (ORDER BY c DESC) AS o FROM s GROUP BY" + byMinute,
-		[]string{`{"c":"9.5"}`, `{"c":"10.5"}`}, `{"a":10,"b":20,"m":10.5,"p":10,"n":2,"o":"10.5"}`, `! ! {"a":null,"b":null,"m":"10.5","p":null,"n":2,"o":"9.5"}`},
+		[]string{`{"c":"9.5"}`, `{"c":"10.5"}`}, `{"a":10,"b":20,"m":"10.5","p":10,"n":2,"o":"10.5"}`, `! ! {"a":null,"b":null,"m":"10.5","p":null,"n":2,"o":"9.5"}`},
 	{"a1f330a5", "SELECT c * 2 AS a, SQRT(c) AS b, -c AS d, c + 1 AS e, c + c AS f, DATEADD(second, c, '1970-01-01') AS g FROM s", []string{`{"c":"16"}`, `{"c":"x"}`},
 		`{"a":32,"b":4,"d":-16,"e":17,"f":"1616","g":"1970-01-01T00:00:16.0000000Z"} !`, `! !`},
 	{"dccef6f7", "SELECT JSON_PARSE(b) AS p FROM s", []string{`{"b":"oops"}`, `{"b":5}`}, `{"p":null} {"p":null}`, `! !`},

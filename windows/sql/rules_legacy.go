@@ -43,8 +43,21 @@ func legacyColumns(items []selectItem) string {
 		return "* includes the column that APPLY adds"
 	case star >= 0 && star < len(items)-1:
 		return "a column of * hides a later column of the same name"
+	case star >= 0 && slices.ContainsFunc(items, selectItem.changesCase):
+		return "a column hides a column of * whose name differs only in case"
 	}
 	return ""
+}
+
+// changesCase reports whether an item's alias is the name of one of its columns in another case.
+func (i selectItem) changesCase() (found bool) {
+	walk(i.expr, func(x expr) {
+		if path := columnPath(x); len(path) > 0 {
+			name := path[len(path)-1]
+			found = found || name != i.alias && equalNames(name, i.alias)
+		}
+	})
+	return found
 }
 
 // legacyExpr returns what changes about the outermost operation of an expression, or "".

@@ -289,10 +289,18 @@ func (g generator) aggregates() []aggregate {
 				return nil
 			}
 			v := first(rows, 0, sign)[0]
-			if n, ok := number(v); ok {
-				return n
+			var spellings []string
+			for _, row := range rows {
+				if rank(row[0], v) != 0 {
+					continue
+				}
+				text, isText := row[0].(string)
+				if !isText {
+					return row[0]
+				}
+				spellings = append(spellings, text)
 			}
-			return v
+			return slices.MinFunc(spellings, func(a, b string) int { return sign * cmp.Compare(a, b) })
 		}
 	}
 	return []aggregate{
