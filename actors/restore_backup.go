@@ -296,6 +296,15 @@ func (r *restore) writeSettings(ctx context.Context) error {
 	if !slices.ContainsFunc(r.settings, func(s eventlog.Record) bool { return string(s.Key) == settings.IDScope }) {
 		entries = append(entries, settings.NewIDScopeEntry())
 	}
+	var rules []byte
+	if i := slices.IndexFunc(r.settings, func(s eventlog.Record) bool { return string(s.Key) == settings.Rules }); i >= 0 {
+		rules = r.settings[i].Value
+	}
+	raised, err := settings.RaisedRules(rules, uint32(partition.NewestRules))
+	if err != nil {
+		return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
+	}
+	entries = append(entries, raised...)
 	if r.o.Begin == nil {
 		entries = append(entries, settings.RestoredEntries(r.first)...)
 	}
