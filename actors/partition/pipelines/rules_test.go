@@ -76,7 +76,11 @@ func (r *rig) checkRules(offset int64) {
 	for _, p := range c.pipes {
 		var envs []*sql.Env
 		p.eachEnv(func(e *sql.Env) { envs = append(envs, e) })
-		if slices.ContainsFunc(envs, func(e *sql.Env) bool { return e.Legacy != (c.Rules() == partition.Rules1) }) {
+		legacy := c.Rules() == partition.Rules1
+		if own := p.def.Rules; own == partition.Rules1 || own >= partition.Rules4 {
+			legacy = own == partition.Rules1
+		}
+		if slices.ContainsFunc(envs, func(e *sql.Env) bool { return e.Legacy != legacy }) {
 			r.t.Fatalf("an environment of %s does not follow rules %d at offset %d", p.id, c.Rules(), offset)
 		}
 	}

@@ -1,0 +1,94 @@
+package actors_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
+)
+
+// storedBefore is a definition as the builds up to 8f530b4f store it.
+const storedBefore = `{"name":"p","query":"SELECT *, v * 10 AS v INTO o FROM tele","late":50000000,"outOfOrder":0,"early":3000000000,` +
+	`"onLate":"adjust","onOutOfOrder":"adjust","onEarly":"side_output","key":"deviceId","arrival":"record"}`
+
+// upgradedHub starts a node on a hub that has the pipeline storedBefore and the given setting of the
+// rules. It returns the pipeline as a user would apply it.
+func upgradedHub(t *testing.T, rules settings.Entry) (*harness, pipeline.Definition) {
+	t.Helper()
+	h := newHarness(t)
+	h.start()
+	h.createTopic("tele", 1)
+	if err := h.node.Runner.Settings.Put(t.Context(), rules, settings.Entry{Key: settings.Pipeline + "p", Value: []byte(storedBefore)}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := h.node.UpgradePipeline(t.Context(), "p", false, device.Audit{}); !errors.Is(err, pipeline.ErrDefinition) {
+		t.Errorf("new rules before all nodes are upgraded: %v", err)
+	}
+	h.stop()
+	h.start()
+	d := pipeline.Default()
+	d.Name, d.Query = "p", "SELECT *, v * 10 AS v INTO o FROM tele"
+	return h, d
+}
+
+func (h *harness) wantRules(when string, rules windows.Rules, noted bool) {
+	h.t.Helper()
+	s := h.caughtUp("p")
+	if remarks := strings.Join(s.Remarks(), "; "); s.Definition.Rules != rules || strings.Contains(remarks, "--new-rules") != noted {
+		h.t.Errorf("%s: version %d with the remarks %q, want version %d", when, s.Definition.Rules, remarks, rules)
+	}
+}
+
+func (h *harness) wantSetting(key, want string) {
+	h.t.Helper()
+	if got := h.node.Setting(key); string(got) != want {
+		h.t.Errorf("the setting %s is %s, want %s", key, got, want)
+	}
+}
+
+func TestAPipelineKeepsItsRulesUntilItIsUpgraded(t *testing.T) {
+	h, d := upgradedHub(t, settings.Entry{Key: settings.Rules})
+	defer h.stop()
+	h.store(streams.How{}, d)
+	h.wantSetting(settings.Rules, `{"version":4,"kept":1}`)
+	h.wantSetting(settings.Pipeline+"p", storedBefore)
+	h.produce("tele", map[string]any{"deviceId": "d", "v": 1})
+	h.wantRules("after the same apply", windows.Rules1, true)
+
+	if _, err := h.node.UpgradePipeline(t.Context(), "p", true, device.Audit{}); err != nil {
+		t.Fatal(err)
+	}
+	h.store(streams.How{}, d)
+	h.wantSetting(settings.Pipeline+"p", strings.TrimSuffix(storedBefore, "}")+`,"rules":4}`)
+	h.produce("tele", map[string]any{"deviceId": "d", "v": 2})
+	h.wantRules("after the switch", windows.Rules4, false)
+	var got []string
+	for _, row := range h.rows("o", 2) {
+		got = append(got, fmt.Sprint(row["v"]))
+	}
+	if !slices.Equal(got, []string{"10", "2"}) {
+		t.Errorf("rows %v, want 10 under the old rules and 2 under the new rules", got)
+	}
+}
+
+func TestOnlyAChangedQueryGetsTheNewRules(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	h, d := upgradedHub(t, settings.RulesEntry(3))
+	defer h.stop()
+	h.wantRules("after the upgrade", windows.Rules3, false)
+	d.Query, d.Early = "-- scaled\n"+d.Query+"\n", windows.Hour
+	h.store(streams.How{}, d)
+	h.wantRules("with a comment and another setting", windows.Rules3, false)
+	d.Query += "WHERE v > 0"
+	h.store(streams.How{}, d)
+	h.wantRules("with another query", windows.Rules4, false)
+}
