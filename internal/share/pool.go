@@ -3,7 +3,6 @@ package share
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 	"sync"
 )
@@ -28,6 +27,15 @@ type Options struct {
 	Largest int64
 	// Waiting is how many calls of [Pool.Wait] may be blocked for one holder. Zero means 64.
 	Waiting int
+	// PerHolder is the most places that one holder may have, even if more are free. It suits places
+	// that are so costly that a pool has only two or three. Zero means no such limit.
+	PerHolder int64
+	// Overdraft lets one lease of an admin and one other lease at a time grow beyond their shares.
+	// These places do not come out of the pool, so the caller must limit the size of a lease.
+	//
+	// A pool needs an overdraft if one request can be larger than a share, or if leases wait to grow
+	// with [Lease.Await]. Such leases could otherwise wait for each other forever.
+	Overdraft bool
 }
 
 // Pool divides a fixed number of places among holders. It is safe for concurrent use.
@@ -59,11 +67,13 @@ type Pool struct {
 	waiters []*waiter        // oldest first
 	waiting map[Holder]int   // the number of waiters of each holder
 	refused uint64
+	// overdrawn has the leases that use an overdraft, by whether their holder is an admin.
+	overdrawn map[bool]*Lease
 }
 
-// waiter is a blocked call of [Pool.Wait].
+// waiter is a blocked call of [Lease.Await].
 type waiter struct {
-	holder  Holder
+	lease   *Lease
 	places  int64
 	granted chan struct{} // closed once the places are charged to the holder
 }
@@ -72,13 +82,16 @@ type waiter struct {
 func New(o Options) *Pool {
 	o.Largest = max(o.Largest, 1)
 	o.Waiting = cmp.Or(o.Waiting, 64)
-	return &Pool{options: o, held: map[Holder]int64{}, waiting: map[Holder]int{}}
+	return &Pool{options: o, held: map[Holder]int64{}, waiting: map[Holder]int{}, overdrawn: map[bool]*Lease{}}
 }
+
+// Open returns a lease without places, which can grow.
+func (p *Pool) Open(h Holder) *Lease { return &Lease{pool: p, holder: h} }
 
 // Take grants n places to the holder, or returns a [*Refusal] at once. A request for zero places
 // always succeeds, and gives a lease that can grow.
 func (p *Pool) Take(h Holder, n int64) (*Lease, error) {
-	l := &Lease{pool: p, holder: h}
+	l := p.Open(h)
 	if err := l.Grow(n); err != nil {
 		return nil, err
 	}
@@ -89,34 +102,11 @@ func (p *Pool) Take(h Holder, n int64) (*Lease, error) {
 // waiting holder that has the fewest places is served first. Wait returns a [*Refusal] if ctx ends,
 // if too many calls of the holder are already waiting, or if n exceeds what an empty pool grants.
 func (p *Pool) Wait(ctx context.Context, h Holder, n int64) (*Lease, error) {
-	lease := &Lease{pool: p, holder: h, places: n}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.admits(h, n) {
-		p.charge(h, n)
-		return lease, nil
+	l := p.Open(h)
+	if err := l.Await(ctx, n); err != nil {
+		return nil, err
 	}
-	if p.waiting[h] >= p.options.Waiting || !p.withinShare(0, n, p.size(h)) {
-		return nil, p.refuse(h, n, nil)
-	}
-	w := &waiter{holder: h, places: n, granted: make(chan struct{})}
-	p.waiters = append(p.waiters, w)
-	p.waiting[h]++
-
-	p.mu.Unlock()
-	select {
-	case <-w.granted:
-	case <-ctx.Done():
-	}
-	p.mu.Lock()
-
-	select {
-	case <-w.granted:
-		return lease, nil
-	default:
-		p.dequeue(slices.Index(p.waiters, w))
-		return nil, p.refuse(h, n, ctx.Err())
-	}
+	return l, nil
 }
 
 // Held returns the number of places that the holder has.
@@ -149,7 +139,7 @@ func (p *Pool) admits(h Holder, n int64) bool {
 
 // withinShare applies the rule of [Pool] to a holder that has held places and asks for n more.
 func (p *Pool) withinShare(held, n, free int64) bool {
-	if n > free {
+	if n > free || p.options.PerHolder > 0 && held+n > p.options.PerHolder {
 		return false
 	}
 	held, free = held+n, free-n
@@ -172,7 +162,7 @@ func (p *Pool) wake() {
 	for {
 		next := -1
 		for i, w := range p.waiters {
-			if p.admits(w.holder, w.places) && (next < 0 || p.held[w.holder] < p.held[p.waiters[next].holder]) {
+			if w.lease.mayGrow(w.places) && (next < 0 || p.held[w.lease.holder] < p.held[p.waiters[next].lease.holder]) {
 				next = i
 			}
 		}
@@ -181,14 +171,14 @@ func (p *Pool) wake() {
 		}
 		w := p.waiters[next]
 		p.dequeue(next)
-		p.charge(w.holder, w.places)
+		w.lease.grow(w.places)
 		close(w.granted)
 	}
 }
 
 // dequeue removes the waiter at index i. p.mu must be held.
 func (p *Pool) dequeue(i int) {
-	h := p.waiters[i].holder
+	h := p.waiters[i].lease.holder
 	p.waiters = slices.Delete(p.waiters, i, i+1)
 	if p.waiting[h]--; p.waiting[h] == 0 {
 		delete(p.waiting, h)
@@ -200,46 +190,3 @@ func (p *Pool) refuse(h Holder, n int64, cause error) *Refusal {
 	p.refused++
 	return &Refusal{Pool: p.options, Holder: h, Held: p.held[h], Asked: n, cause: cause}
 }
-
-// Lease is a number of places that a holder has taken from a [Pool]. It is safe for concurrent use.
-type Lease struct {
-	pool   *Pool
-	holder Holder
-	places int64
-}
-
-// Grow takes n more places, or returns a [*Refusal] and leaves the lease as it was. Grow never
-// waits, because callers that hold places while they wait for more could block each other forever.
-func (l *Lease) Grow(n int64) error {
-	if n <= 0 {
-		return nil
-	}
-	p := l.pool
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.admits(l.holder, n) {
-		return p.refuse(l.holder, n, nil)
-	}
-	p.charge(l.holder, n)
-	l.places += n
-	return nil
-}
-
-// Shrink returns n places to the pool, or all places if the lease has fewer. It does nothing for
-// a nil lease.
-func (l *Lease) Shrink(n int64) {
-	if l == nil {
-		return
-	}
-	p := l.pool
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if n = min(n, l.places); n > 0 {
-		l.places -= n
-		p.charge(l.holder, -n)
-		p.wake()
-	}
-}
-
-// Release returns all places to the pool. It may be called more than once, and on a nil lease.
-func (l *Lease) Release() { l.Shrink(math.MaxInt64) }

@@ -40,10 +40,17 @@ type Reporter interface {
 func (p *Pool) Usage(top int) Usage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	o := p.options
+	o, used, held := p.options, p.used, p.held
+	if len(p.overdrawn) > 0 {
+		held = maps.Clone(held)
+		for _, l := range p.overdrawn {
+			used += l.over
+			held[l.holder] += l.over
+		}
+	}
 	return Usage{
 		Name: o.Name, What: o.What, Bytes: o.Bytes, Size: o.Size, Reserved: o.Reserved,
-		Used: p.used, Waiting: len(p.waiters), Refused: p.refused, Holders: len(p.held), Top: Top(p.held, top),
+		Used: used, Waiting: len(p.waiters), Refused: p.refused, Holders: len(held), Top: Top(held, top),
 	}
 }
 
