@@ -13,12 +13,8 @@ import (
 	"github.com/gemello/gemello/persistence/broker/access"
 )
 
-const (
-	// maxAccountConnections keeps one account from taking the connections that the hub needs.
-	maxAccountConnections = 256
-	// refreshTimeout limits how long a login waits for Options.RefreshAccounts.
-	refreshTimeout = 5 * time.Second
-)
+// refreshTimeout limits how long a login waits for Options.RefreshAccounts.
+const refreshTimeout = 5 * time.Second
 
 // errAccountsUnknown closes the connection without an answer. Clients retry after that, whereas
 // many of them give up after an authentication error.
@@ -36,8 +32,8 @@ type account struct {
 }
 
 // SetAccounts replaces the accounts, which belong to the named hub, and closes the connections of
-// accounts that were deleted or have a new secret. It ignores an account with the name of one of
-// Options.Users.
+// accounts that were deleted or have a new secret. It also removes the members of their consumer
+// groups. It ignores an account with the name of one of Options.Users.
 //
 // An account never gets more rights on a topic than each of Options.Users who can write to the
 // hub's topics. Such a user can create accounts, and could otherwise use one to reach the topics
@@ -51,7 +47,7 @@ func (s *Server) SetAccounts(hub string, all []access.Account) {
 		}
 		next.byName[a.Name] = account{&a, a.Principal()}
 	}
-	s.guard.accounts.Store(next)
+	previous := s.guard.accounts.Swap(next)
 
 	var revoked []*conn
 	s.mu.Lock()
@@ -69,6 +65,12 @@ func (s *Server) SetAccounts(hub string, all []access.Account) {
 	for _, c := range revoked {
 		c.cut()
 	}
+	s.owners.owners.Range(func(group, owner any) bool {
+		if a, ok := previous.byName[owner.(groupOwner).User]; ok && next.of(a.principal) == nil {
+			s.groups.expel(group.(string))
+		}
+		return true
+	})
 }
 
 // of returns the account of a principal, or nil if the account is gone or has a new secret.
@@ -91,22 +93,16 @@ func (s *Server) findAccount(ctx context.Context, name string) (*access.Account,
 	return s.guard.accounts.Load().byName[name].Account, nil
 }
 
-// admitAccount admits a connection that has proved the secret of an account. It checks the account
+// admitUser admits a connection that has proved the secret of a user. It checks an account
 // while it holds the server's lock, so SetAccounts cannot miss a login that is in flight.
-func (s *Server) admitAccount(c *conn, p access.Principal) error {
+func (s *Server) admitUser(c *conn, p access.Principal) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.guard.accounts.Load().of(p) == nil {
+	if p.Account != "" && s.guard.accounts.Load().of(p) == nil {
 		return access.ErrCredentials
 	}
-	open := 0
-	for other := range s.conns {
-		if other != c && other.session.principal() == p {
-			open++
-		}
-	}
-	if open >= maxAccountConnections {
-		return fmt.Errorf("user %s already has %d connections, which is the maximum; close some of its clients", p.Name, open)
+	if err := s.seat(c, p); err != nil {
+		return err
 	}
 	c.session.admit(p)
 	return nil
@@ -131,9 +127,9 @@ func (s *Server) accountAllowed(p access.Principal, op kmsg.ACLOperation, resour
 	case kmsg.ACLResourceTypeGroup:
 		switch op {
 		case kmsg.ACLOperationDescribe:
-			return a.May >= access.Write || s.mayUseGroup(a.Name, name)
+			return a.May >= access.Write || s.MayUseGroup(a.Name, name)
 		case kmsg.ACLOperationRead, kmsg.ACLOperationDelete:
-			return s.mayUseGroup(a.Name, name)
+			return s.MayUseGroup(a.Name, name)
 		}
 	}
 	return false

@@ -72,15 +72,14 @@ func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
 			err = errors.New("cannot re-authenticate with a different SASL mechanism; open a new connection")
 		}
 	}
-	if done && err == nil && e.Principal().Account != "" {
-		err = s.admitAccount(r.conn, e.Principal())
+	if done && err == nil {
+		err = s.admitUser(r.conn, e.Principal())
 	}
 	if err != nil {
 		return s.saslFailed(r, resp, e, err)
 	}
 	resp.SASLAuthBytes = answer
 	if done {
-		session.admit(e.Principal())
 		session.login = login{mechanism: e.Mechanism()}
 		if limited := connlimit.Of(r.conn.nc); limited != nil {
 			limited.Admit()

@@ -10,9 +10,11 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // maxInflight bounds the requests of a connection that are not answered yet.
@@ -56,6 +58,7 @@ type conn struct {
 	nc      net.Conn
 	via     *endpoint // that the client came by
 	session session
+	place   atomic.Pointer[share.Lease] // in the pool of connections; see Server.seat
 
 	// fetch holds a value while a fetch is under way. That fetch alone, on whichever
 	// goroutine it is, uses the next two.
@@ -105,7 +108,7 @@ func (c *conn) run() {
 	writer.Wait()
 	// A parked fetch sees that the connection has ended.
 	c.fetch <- struct{}{}
-	c.sessions.endAll(c.server)
+	c.sessions.endAll()
 	c.mu.Lock()
 	c.closed = true
 	// Those not finished are dropped when they are.

@@ -119,9 +119,7 @@ func TestClientThatReadsNothingIsCutOff(t *testing.T) {
 		return err != nil
 	})
 	eventually(t, "its memory to come back", func() bool {
-		s.fetches.mu.Lock()
-		defer s.fetches.mu.Unlock()
-		return s.fetches.free == s.opts.MaxFetchBytes
+		return s.pools.fetches.Usage(0).Used == 0
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/broker/storage"
 )
 
@@ -37,10 +38,10 @@ type fetching struct {
 	plan      fetchPlan
 	committed bool
 	minBytes  int
-	want      int64     // bytes of records, at most
-	deadline  time.Time // zero: answer at once
-	starved   bool      // no room to look
-	memory    lease     // for what was read and once more for its frame
+	want      int64        // bytes of records, at most
+	deadline  time.Time    // zero: answer at once
+	starved   bool         // no room to look
+	memory    *share.Lease // for what was read and once more for its frame
 	buf       []byte
 	got       []fetched // one for each partition of the plan
 	total     int       // bytes of records in got
@@ -59,7 +60,7 @@ func (s *Server) fetch(r *request) (kmsg.Response, error) {
 	if !r.conn.beginFetch() {
 		return nil, r.ctx.Err()
 	}
-	plan, refused := r.conn.sessions.plan(s, req)
+	plan, refused := r.conn.sessions.plan(r.conn, req)
 	if refused == nil && len(plan.partitions) > maxFetchPartitions {
 		refused = kerr.InvalidRequest
 	}
@@ -73,7 +74,7 @@ func (s *Server) fetch(r *request) (kmsg.Response, error) {
 		server: s, request: r, plan: plan,
 		committed: req.IsolationLevel == 1,
 		minBytes:  int(req.MinBytes),
-		memory:    lease{budget: s.fetches},
+		memory:    s.pools.fetches.Open(r.conn.holder()),
 	}
 	if req.MaxWaitMillis > 0 && len(plan.partitions) > 0 {
 		f.deadline = time.Now().Add(min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait))
@@ -105,14 +106,15 @@ func (s *Server) fetch(r *request) (kmsg.Response, error) {
 // that is an answer.
 func (f *fetching) look() bool {
 	s := f.server
-	share := min(2*max(f.want, oneBatch), s.opts.MaxFetchBytes/fetchShare)
-	f.memory.upTo(share - f.memory.n)
-	least := 2 * min(f.want, oneBatch)
-	if f.memory.n < least && !f.memory.try(least-f.memory.n) {
+	most := min(2*max(f.want, oneBatch), s.opts.MaxFetchBytes/fetchShare)
+	f.memory.GrowUpTo(int(most - f.memory.Places()))
+	// Even a fetch that asks for one byte gets a whole batch.
+	if f.want > 0 && !f.memory.TryGrow(2*oneBatch-f.memory.Places()) {
+		f.memory.Release()
 		f.starved = true
 		return false
 	}
-	return f.readAll(int(min(f.want, f.memory.n/2)))
+	return f.readAll(int(min(f.want, f.memory.Places()/2)))
 }
 
 // readAll reads at most n bytes of all partitions together, or one batch that
@@ -130,7 +132,7 @@ func (f *fetching) readAll(n int) bool {
 		n = max(0, n-len(f.got[i].Batches))
 		done = done || f.got[i].code != 0
 	}
-	f.memory.settle(2 * int64(f.total))
+	f.memory.Resize(2 * int64(f.total))
 	if f.total == 0 {
 		f.forget()
 	}
@@ -174,7 +176,7 @@ func (f *fetching) read(p *fetchPartition, n int) fetched {
 func (f *fetching) forget() {
 	f.server.buffers.put(f.buf)
 	f.buf = nil
-	f.memory.release()
+	f.memory.Release()
 }
 
 // answer sends what the last look found, or what has changed of it for the

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/broker/storage"
 )
 
@@ -18,7 +19,7 @@ const (
 	// maxSessionPartitions bounds the partitions that sessions of all
 	// connections remember together. A client without a session names all
 	// partitions each time.
-	maxSessionPartitions = 1 << 20
+	maxSessionPartitions = 1 << 17
 )
 
 // fetchSessions are the incremental fetch sessions (KIP-227) of a connection.
@@ -33,6 +34,7 @@ type fetchSession struct {
 	ids        bool // topics are named by id (version 13 on)
 	partitions []*fetchPartition
 	index      map[fetchKey]*fetchPartition
+	places     *share.Lease // one for each partition
 }
 
 // fetchKey names a partition as the client does.
@@ -60,6 +62,9 @@ func (p *fetchPartition) storage() storage.TopicPartition {
 	return storage.TopicPartition{Topic: p.name, Partition: p.key.partition}
 }
 
+// misnamed reports whether the name is too long for a topic. Sessions do not keep such names.
+func (p *fetchPartition) misnamed() bool { return len(p.key.topic) > maxTopicName }
+
 // fetchPlan is what a request asks for once its session is known.
 type fetchPlan struct {
 	session    *fetchSession // nil: none, all partitions are answered
@@ -81,18 +86,18 @@ func requestedPartitions(req *kmsg.FetchRequest) []*fetchPartition {
 }
 
 // plan finds or begins the session of a request.
-func (f *fetchSessions) plan(s *Server, req *kmsg.FetchRequest) (fetchPlan, *kerr.Error) {
+func (f *fetchSessions) plan(c *conn, req *kmsg.FetchRequest) (fetchPlan, *kerr.Error) {
 	asked := requestedPartitions(req)
 	if req.Version < 7 || req.SessionEpoch == -1 {
 		if req.Version >= 7 {
-			f.end(s, req.SessionID)
+			f.end(req.SessionID)
 		}
 		return fetchPlan{full: true, partitions: asked}, nil
 	}
 	ids := req.Version >= 13
 	if req.SessionEpoch == 0 {
-		f.end(s, req.SessionID)
-		session := f.begin(s, asked, ids)
+		f.end(req.SessionID)
+		session := f.begin(c, asked, ids)
 		return fetchPlan{session: session, full: true, partitions: asked}, nil
 	}
 	i := slices.IndexFunc(f.open, func(o *fetchSession) bool { return o.id == req.SessionID })
@@ -106,12 +111,12 @@ func (f *fetchSessions) plan(s *Server, req *kmsg.FetchRequest) (fetchPlan, *ker
 	case session.ids != ids:
 		return fetchPlan{}, kerr.FetchSessionTopicIDError
 	}
-	if !session.update(s, asked, req.ForgottenTopics) {
-		f.end(s, session.id)
+	if !session.update(asked, req.ForgottenTopics) {
+		f.end(session.id)
 		return fetchPlan{}, kerr.FetchSessionIDNotFound
 	}
 	if len(session.partitions) == 0 {
-		f.end(s, session.id)
+		f.end(session.id)
 		return fetchPlan{full: true}, nil
 	}
 	session.epoch = nextSessionEpoch(session.epoch)
@@ -119,15 +124,16 @@ func (f *fetchSessions) plan(s *Server, req *kmsg.FetchRequest) (fetchPlan, *ker
 }
 
 // begin returns a new session; nil if there is nothing to remember or no room.
-func (f *fetchSessions) begin(s *Server, asked []*fetchPartition, ids bool) *fetchSession {
-	if len(asked) == 0 {
+func (f *fetchSessions) begin(c *conn, asked []*fetchPartition, ids bool) *fetchSession {
+	if len(asked) == 0 || slices.ContainsFunc(asked, (*fetchPartition).misnamed) {
 		return nil
 	}
 	session := &fetchSession{ids: ids, epoch: 1, index: make(map[fetchKey]*fetchPartition, len(asked))}
 	if len(f.open) == maxSessions {
-		f.end(s, f.open[0].id)
+		f.end(f.open[0].id)
 	}
-	if !s.remember(len(asked)) {
+	session.places = c.server.pools.sessions.Open(c.holder())
+	if session.places.Grow(int64(len(asked))) != nil {
 		return nil
 	}
 	for session.id == 0 || slices.ContainsFunc(f.open, func(o *fetchSession) bool { return o.id == session.id }) {
@@ -139,17 +145,17 @@ func (f *fetchSessions) begin(s *Server, asked []*fetchPartition, ids bool) *fet
 			session.partitions = append(session.partitions, p)
 		}
 	}
-	s.remember(len(session.partitions) - len(asked))
+	session.places.Resize(int64(len(session.partitions)))
 	f.open = append(f.open, session)
 	return session
 }
 
 // update adds, changes and forgets partitions; false if there is no room.
-func (f *fetchSession) update(s *Server, asked []*fetchPartition, forgotten []kmsg.FetchRequestForgottenTopic) bool {
+func (f *fetchSession) update(asked []*fetchPartition, forgotten []kmsg.FetchRequestForgottenTopic) bool {
 	for _, p := range asked {
 		known := f.index[p.key]
 		if known == nil {
-			if !s.remember(1) {
+			if p.misnamed() || f.places.Grow(1) != nil {
 				return false
 			}
 			f.index[p.key] = p
@@ -170,7 +176,7 @@ func (f *fetchSession) update(s *Server, asked []*fetchPartition, forgotten []km
 	}
 	if gone > 0 {
 		f.partitions = slices.DeleteFunc(f.partitions, func(p *fetchPartition) bool { return f.index[p.key] == nil })
-		s.remember(-gone)
+		f.places.Shrink(int64(gone))
 	}
 	return true
 }
@@ -190,30 +196,20 @@ func (f *fetchSession) rotate() {
 	f.partitions = append(rest, later...)
 }
 
-func (f *fetchSessions) end(s *Server, id int32) {
+func (f *fetchSessions) end(id int32) {
 	f.open = slices.DeleteFunc(f.open, func(o *fetchSession) bool {
 		if o.id != id {
 			return false
 		}
-		s.remember(-len(o.partitions))
+		o.places.Release()
 		return true
 	})
 }
 
-func (f *fetchSessions) endAll(s *Server) {
+func (f *fetchSessions) endAll() {
 	for len(f.open) > 0 {
-		f.end(s, f.open[0].id)
+		f.end(f.open[0].id)
 	}
-}
-
-// remember counts partitions that sessions hold; false if they would be too
-// many.
-func (s *Server) remember(n int) bool {
-	if s.remembered.Add(int64(n)) > maxSessionPartitions && n > 0 {
-		s.remembered.Add(-int64(n))
-		return false
-	}
-	return true
 }
 
 func nextSessionEpoch(epoch int32) int32 {

@@ -85,11 +85,11 @@ func TestSessionsAreBoundedAndEnd(t *testing.T) {
 	if got := ask[*kmsg.FetchResponse](w, inSession(fetchRequest("events", 0), last, -1), 12); got.SessionID != 0 || partition(got, 0) == nil {
 		t.Errorf("got %+v", got)
 	}
-	if n := s.remembered.Load(); n != maxSessions-1 {
+	if n := s.pools.sessions.Usage(0).Used; n != maxSessions-1 {
 		t.Errorf("%d partitions are remembered", n)
 	}
 	w.nc.Close()
-	eventually(t, "sessions to end with their connection", func() bool { return s.remembered.Load() == 0 })
+	eventually(t, "sessions to end with their connection", func() bool { return s.pools.sessions.Usage(0).Used == 0 })
 }
 
 func TestSessionGivesEachPartitionItsTurn(t *testing.T) {

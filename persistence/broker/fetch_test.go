@@ -207,9 +207,7 @@ func TestFetchMemoryComesBack(t *testing.T) {
 		w.nc.Close()
 	}
 	eventually(t, "the budget to be whole", func() bool {
-		s.fetches.mu.Lock()
-		defer s.fetches.mu.Unlock()
-		return s.fetches.free == budget
+		return s.pools.fetches.Usage(0).Used == 0
 	})
 }
 

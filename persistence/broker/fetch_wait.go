@@ -28,7 +28,7 @@ func (f *fetching) wait() {
 		if time.Until(f.deadline) <= 0 {
 			f.deadline = time.Time{}
 		}
-		if f.look() || ctx.Err() != nil {
+		if f.look() || ctx.Err() != nil && !f.starved {
 			return
 		}
 		if f.starved {
@@ -50,7 +50,7 @@ func (f *fetching) wait() {
 func (f *fetching) awaitRoom() {
 	ctx, cancel := context.WithTimeout(f.request.ctx, max(time.Until(f.deadline), roomTimeout))
 	defer cancel()
-	if f.server.awaitRoom(ctx, &f.memory, 2*min(f.want, oneBatch)) != nil {
+	if f.server.awaitRoom(ctx, f.server.pools.fetches, f.memory, 2*oneBatch) != nil {
 		f.want = 0
 	}
 	f.starved = false

@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/persistence/broker/access"
 )
 
 // frame is one request as it arrived, decoded as far as all requests are alike.
@@ -18,7 +21,7 @@ type frame struct {
 	header  header
 	handler *handler
 	rest    []byte // after headerStart
-	// release gives back what the frame takes of the budget, and rest if it is
+	// release gives back what the frame takes of the pool, and rest if it is
 	// to be used again.
 	release func()
 }
@@ -31,8 +34,8 @@ const (
 	// anything of it has arrived; from there on room grows with what arrives.
 	firstRead = 64 << 10
 	// unauthenticatedFrame bounds requests of those who have not said who they
-	// are.
-	unauthenticatedFrame = 64 << 10
+	// are. Such requests take nothing from the pool of requests.
+	unauthenticatedFrame = freeFrame
 	// decoded is how many bytes in memory a byte of a request may become, other
 	// than of records: an empty topic takes three bytes on the wire.
 	decoded = 32
@@ -42,8 +45,6 @@ const (
 	frameTimeout = 30 * time.Second
 	roomTimeout  = 20 * time.Second
 )
-
-var errBusy = errors.New("cannot accept the Kafka request, because the requests in progress have reached the server's memory limit")
 
 // readFrame reads the next request whole. Only as much memory is taken as has
 // arrived.
@@ -106,15 +107,21 @@ func (s *Server) frameLimit(c *conn, h *handler) int64 {
 	switch {
 	case !s.guard.admits(c):
 		return unauthenticatedFrame
-	case h.key == kmsg.Produce:
+	case h.key == kmsg.Produce && !s.onlyReads(c):
 		return int64(s.opts.MaxRequestBytes)
 	}
 	return int64(max(s.opts.MaxRequestBytes/16, freeFrame))
 }
 
-// readLarge reads a request that the budget is asked for.
+// onlyReads reports whether the client is an account that cannot write to any topic.
+func (s *Server) onlyReads(c *conn) bool {
+	a := s.guard.accounts.Load().of(c.session.principal())
+	return a != nil && a.May < access.Write
+}
+
+// readLarge reads a request that the pool is asked for.
 func (s *Server) readLarge(c *conn, src *bufio.Reader, f frame, size int) (frame, error) {
-	held := &lease{budget: s.inflight}
+	held := s.pools.requests.Open(c.holder())
 	produce := f.handler.key == kmsg.Produce
 	weight := int64(decoded)
 	if produce {
@@ -127,13 +134,13 @@ func (s *Server) readLarge(c *conn, src *bufio.Reader, f frame, size int) (frame
 	buf := []byte(nil)
 	defer c.reading.End()
 	fail := func(err error) (frame, error) {
-		held.release()
+		held.Release()
 		s.buffers.put(buf)
 		c.unreserve(size)
 		return frame{}, err
 	}
 	for {
-		if err := s.makeRoom(c, held, int64(room)*weight-held.n); err != nil {
+		if err := s.makeRoom(c, held, int64(room)*weight-held.Places()); err != nil {
 			return fail(err)
 		}
 		grown := s.buffers.get(room)
@@ -157,7 +164,7 @@ func (s *Server) readLarge(c *conn, src *bufio.Reader, f frame, size int) (frame
 	}
 	f.rest = buf
 	f.release = func() {
-		held.release()
+		held.Release()
 		c.unreserve(size)
 		if produce {
 			s.buffers.put(buf)
@@ -166,14 +173,11 @@ func (s *Server) readLarge(c *conn, src *bufio.Reader, f frame, size int) (frame
 	return f, nil
 }
 
-// makeRoom takes n bytes of the budget. A connection that waits too long is
+// makeRoom takes n bytes of the pool. A connection that waits too long is
 // closed, and what it holds comes back.
-func (s *Server) makeRoom(c *conn, held *lease, n int64) error {
+func (s *Server) makeRoom(c *conn, held *share.Lease, n int64) error {
 	c.reading.End() // it is not the client that keeps others waiting
 	ctx, cancel := context.WithTimeout(c.ctx, roomTimeout)
 	defer cancel()
-	if s.awaitRoom(ctx, held, n) != nil {
-		return errBusy
-	}
-	return nil
+	return s.awaitRoom(ctx, s.pools.requests, held, n)
 }

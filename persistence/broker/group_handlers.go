@@ -93,7 +93,11 @@ func (g *groups) options() group.Options {
 				g.members.Delete(name)
 			}
 		},
-		Topics: groupTopics{g.server},
+		Topics:   groupTopics{g.server},
+		MaxBytes: g.server.opts.MaxGroupBytes,
+		Pools:    g.server.opts.Pools,
+		Refused:  g.server.warnRefused,
+		Owner:    g.server.owners.holder,
 	}
 }
 
@@ -257,7 +261,7 @@ func (r *request) groupClient() group.Client {
 	if h, _, err := net.SplitHostPort(host); err == nil {
 		host = h
 	}
-	return group.Client{ID: r.header.clientID, Host: "/" + host}
+	return group.Client{ID: r.header.clientID, Host: "/" + host, Holder: r.conn.holder()}
 }
 
 func (s *Server) syncGroup(r *request) (kmsg.Response, error) {

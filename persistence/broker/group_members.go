@@ -28,6 +28,14 @@ func (g *groups) restore() {
 	g.arm()
 }
 
+// expel removes all members of a group. Their sessions could otherwise last for half an hour.
+func (g *groups) expel(name string) {
+	g.mu.Lock()
+	done := g.answered(g.c.Expel(time.Now(), name))
+	g.mu.Unlock()
+	done()
+}
+
 // changed takes over what the coordinator wants stored, and reports whether
 // there is anything. The lock must be held.
 func (g *groups) changed() bool {

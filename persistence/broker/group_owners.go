@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/broker/access"
 	"github.com/gemello/gemello/persistence/broker/storage"
 )
@@ -69,6 +71,13 @@ func (o *groupOwners) of(group string) (groupOwner, bool) {
 	return owner, ok
 }
 
+// holder returns the holder that a restored group is charged to. The log does not store who created
+// a group without an owner.
+func (o *groupOwners) holder(group string) share.Holder {
+	owner, _ := o.of(group)
+	return share.User(cmp.Or(owner.User, "(unknown)"))
+}
+
 // groupInUse reports whether a group has members or offsets, or was claimed a moment ago.
 func (s *Server) groupInUse(group string) bool {
 	if owner, ok := s.owners.of(group); ok && time.Since(owner.claimed) < claimLasts {
@@ -77,8 +86,8 @@ func (s *Server) groupInUse(group string) bool {
 	return s.groups.active(group) || len(s.log.CommittedOffsets(group)) > 0
 }
 
-// mayUseGroup reports whether an account owns a group or can claim it.
-func (s *Server) mayUseGroup(user, group string) bool {
+// MayUseGroup reports whether an account owns a group or can claim it.
+func (s *Server) MayUseGroup(user, group string) bool {
 	named := s.namedFor(group)
 	owner, owned := s.owners.of(group)
 	switch {
@@ -119,7 +128,7 @@ func (s *Server) mayReadGroup(r *request, name string) bool {
 func (s *Server) claimGroup(ctx context.Context, user, group string) error {
 	s.owners.changing.Lock()
 	defer s.owners.changing.Unlock()
-	if !s.mayUseGroup(user, group) {
+	if !s.MayUseGroup(user, group) {
 		return errors.New("another user has just taken the group")
 	}
 	var owned, unused []string

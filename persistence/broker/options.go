@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/broker/access"
 )
 
@@ -90,6 +91,10 @@ type Options struct {
 	// MaxFetchBytes bounds the records that responses under way hold in memory;
 	// 0 is 128 MiB.
 	MaxFetchBytes int64
+	// MaxGroupBytes bounds the memory of the members of all consumer groups; 0 is 64 MiB.
+	MaxGroupBytes int
+	// Pools lists the pools that divide these limits among the clients. It may be nil.
+	Pools *share.Registry
 	// IdleTimeout ends a connection that asks nothing; 0 is 10 minutes. A
 	// twentieth of it is enough when there are MaxConnections.
 	// WriteTimeout ends one that does not read its responses, and a tenth of it

@@ -207,9 +207,7 @@ func TestLargeRequestsOfAConnectionAreOneAfterTheOther(t *testing.T) {
 		}
 	}
 	eventually(t, "the budget to be whole", func() bool {
-		s.inflight.mu.Lock()
-		defer s.inflight.mu.Unlock()
-		return s.inflight.free == s.opts.MaxInflightBytes
+		return s.pools.requests.Usage(0).Used == 0
 	})
 }
 

@@ -2,50 +2,52 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // stepBytes is how much of a large read or write is one step.
 const stepBytes = 256 << 10
 
-// awaitRoom takes n bytes of a budget. While there is no room, connections that
-// hold some and don't come on are ended, the one that has stood still longest
-// first.
-func (s *Server) awaitRoom(ctx context.Context, l *lease, n int64) error {
-	if l.try(n) {
+// awaitRoom grows a lease of a pool by n bytes. While it waits, it closes connections that have
+// stalled in the middle of a request or response.
+func (s *Server) awaitRoom(ctx context.Context, pool *share.Pool, l *share.Lease, n int64) error {
+	if l.TryGrow(n) {
 		return nil
 	}
 	s.metrics.throttled.Inc()
-	patience := s.opts.WriteTimeout / 10
-	for {
-		round, cancel := context.WithTimeout(ctx, patience/4)
-		err := l.take(round, n)
-		cancel()
-		if err == nil {
-			return nil
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	s.tasks.Go(func() {
+		patience := s.opts.WriteTimeout / 10
+		for sleep(ctx, patience/4) {
+			if c := s.stalled(pool, l.Holder(), patience); c != nil {
+				s.metrics.refused.Inc()
+				s.opts.Logger.Debug("closed a stalled Kafka client connection to free memory for other clients", "remote", c.nc.RemoteAddr().String())
+				c.abort()
+			}
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if c := s.stalled(patience); c != nil {
-			s.metrics.refused.Inc()
-			s.opts.Logger.Debug("closed a stalled Kafka client connection to free memory for other clients", "remote", c.nc.RemoteAddr().String())
-			c.abort()
-		}
+	})
+	err := l.Await(ctx, n)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		s.warnRefused(err)
 	}
+	return err
 }
 
-// stalled returns the connection whose step has stood still longest, if that is
-// longer than patience.
-func (s *Server) stalled(patience time.Duration) *conn {
+// stalled returns the connection whose step has stood still longest, if that is longer than
+// patience. It spares holders that have less of the pool than the waiting holder, so that a greedy
+// client cannot have the slow connections of other clients closed.
+func (s *Server) stalled(pool *share.Pool, waiting share.Holder, patience time.Duration) *conn {
 	var worst *conn
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.conns {
 		for _, step := range []*nodetime.Since{&c.reading, &c.writing} {
-			if lasts, ok := step.Lasts(); ok && lasts > patience {
+			if lasts, ok := step.Lasts(); ok && lasts > patience && pool.Held(c.holder()) >= pool.Held(waiting) {
 				worst, patience = c, lasts
 			}
 		}

@@ -52,9 +52,7 @@ func TestRequestsThatDoNotArriveDoNotStarveOthers(t *testing.T) {
 		go func() { _, _ = w.nc.Write(append(b, make([]byte, 1<<20+1)...)) }()
 	}
 	eventually(t, "the budget to be used up", func() bool {
-		s.inflight.mu.Lock()
-		defer s.inflight.mu.Unlock()
-		return s.inflight.free < 0
+		return s.pools.requests.Usage(0).Waiting > 0
 	})
 	produce(t, s, "events", 0, string(make([]byte, 500_000)))
 }

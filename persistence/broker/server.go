@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -28,13 +27,10 @@ type Server struct {
 	endpoints []endpoint // at least one
 	password  string     // of nodeUser
 
-	log      *storage.Log
-	metrics  *metrics
-	inflight *budget // of requests
-	fetches  *budget // of responses to fetches
-	// remembered counts the partitions that fetch sessions hold.
-	remembered atomic.Int64
-	buffers    buffers
+	log     *storage.Log
+	metrics *metrics
+	pools   *pools
+	buffers buffers
 
 	table   table
 	configs []topicConfig // by name
@@ -101,8 +97,7 @@ func Start(ctx context.Context, o Options) (server *Server, err error) {
 		informed: make(chan struct{}),
 		conns:    make(map[*conn]struct{}),
 		configs:  topicConfigs(),
-		inflight: newBudget(o.MaxInflightBytes),
-		fetches:  newBudget(o.MaxFetchBytes),
+		pools:    newPools(o),
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	if err := s.start(ctx); err != nil {
@@ -224,14 +219,13 @@ func (s *Server) accept(e *endpoint) {
 }
 
 // serveConn serves a connection on a goroutine of its own; false if the server
-// is closed. The connection's slot is given back at its end.
+// is closed or the client has used its share. The connection's slot is given back at its end.
 func (s *Server) serveConn(nc net.Conn, e *endpoint) bool {
 	c := newConn(s, nc, e)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed {
-		c.cancel()
-		nc.Close()
+	if s.closed || s.seat(c, c.session.principal()) != nil {
+		c.cut()
 		return false
 	}
 	s.conns[c] = struct{}{}
@@ -242,6 +236,7 @@ func (s *Server) serveConn(nc net.Conn, e *endpoint) bool {
 		s.metrics.connections.Dec()
 		s.mu.Lock()
 		delete(s.conns, c)
+		c.place.Load().Release()
 		s.mu.Unlock()
 		<-s.slots
 	})

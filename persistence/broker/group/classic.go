@@ -193,7 +193,7 @@ func (g *classic) remove(id string) {
 		delete(g.static, *m.instance)
 	}
 	g.count(m.protocols, -1)
-	g.c.bytes -= m.cost
+	g.c.charge(g.name, -m.cost)
 	if g.leader == id {
 		g.leader = ""
 		if len(g.members) > 0 {
@@ -212,15 +212,16 @@ func (g *classic) count(protocols []kmsg.JoinGroupRequestProtocol, by int) {
 
 // charge counts what the member is remembered by.
 func (g *classic) charge(m *member) {
-	g.c.bytes -= m.cost
-	m.cost = len(m.assignment) + costOf(m.id, m.instance, m.protocols)
-	g.c.bytes += m.cost
+	g.c.charge(g.name, -m.cost)
+	m.cost = len(m.assignment) + len(m.clientID) + costOf(m.id, m.instance, m.protocols)
+	g.c.charge(g.name, m.cost)
 }
 
-const memberOverhead = 256
+// The approximate memory of a member with one protocol, and of each further protocol, without their texts.
+const memberOverhead, protocolOverhead = 256, 96
 
 func costOf(id string, instance *string, protocols []kmsg.JoinGroupRequestProtocol) int {
-	n := memberOverhead + len(id)
+	n := memberOverhead + len(id) + protocolOverhead*max(len(protocols)-1, 0)
 	if instance != nil {
 		n += len(*instance)
 	}
@@ -233,7 +234,7 @@ func costOf(id string, instance *string, protocols []kmsg.JoinGroupRequestProtoc
 func (g *classic) dropPending(id string) {
 	if _, ok := g.pending[id]; ok {
 		delete(g.pending, id)
-		g.c.bytes -= memberOverhead + len(id)
+		g.c.charge(g.name, -memberOverhead-len(id))
 	}
 }
 

@@ -150,7 +150,7 @@ func (g *consumer) fence(m *consumerMember, now time.Time) {
 			delete(g.owners, p)
 		}
 	}
-	g.c.bytes -= m.cost
+	g.c.charge(g.name, -m.cost)
 	g.epoch++
 	if len(g.members) == 0 {
 		g.emptied = now

@@ -160,10 +160,10 @@ func (g *consumer) joining(from Client, req *kmsg.JoinGroupRequest) (*consumerMe
 func (g *consumer) subscribeClassic(m *consumerMember, sub kmsg.ConsumerMemberMetadata, side *classicSide) (changed bool, err *kerr.Error) {
 	topics := subscribedTopics(sub)
 	cost := subscriptionCost(m.id, topics, "") + side.cost()
-	if g.c.bytes-m.cost+cost > g.c.opts.MaxBytes || cost > maxSubscription {
+	if !g.c.fits(g.name, cost-m.cost) || cost > maxSubscription {
 		return false, kerr.GroupMaxSizeReached
 	}
-	g.c.bytes += cost - m.cost
+	g.c.charge(g.name, cost-m.cost)
 	changed = !slices.Equal(topics, m.topics) || m.pattern != ""
 	m.cost, m.topics, m.pattern, m.regex, m.assignor = cost, topics, "", nil, ""
 	m.rack, m.classic = sub.Rack, side

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"regexp/syntax"
@@ -46,6 +47,7 @@ func (c *Coordinator) consumerHeartbeat(now time.Time, from Client, req *kmsg.Co
 		return err, why
 	}
 	joins := req.MemberEpoch == 0
+	c.vacate(req.Group, from.Holder)
 	e := c.groups[req.Group]
 	g, ok := (*consumer)(nil), false
 	if e != nil {
@@ -67,7 +69,7 @@ func (c *Coordinator) consumerHeartbeat(now time.Time, from Client, req *kmsg.Co
 			c.drop(e)
 		}
 		g = newConsumer(c, req.Group, now)
-		if e = c.put(req.Group, g); e == nil {
+		if e = c.put(req.Group, g, from.Holder); e == nil {
 			return kerr.CoordinatorNotAvailable, ""
 		}
 	}
@@ -87,6 +89,8 @@ func checkConsumerHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) (regex *reg
 		why = "GroupId or MemberId is too long."
 	case isEmpty(req.InstanceID):
 		why = "InstanceId can't be empty."
+	case req.RackID != nil && len(*req.RackID) > maxLabel:
+		why = "RackId is too long."
 	case isEmpty(req.RackID):
 		why = "RackId can't be empty."
 	case req.MemberID == "" && (req.Version >= 1 || req.MemberEpoch != 0):
@@ -265,11 +269,14 @@ func (g *consumer) subscribe(m *consumerMember, from Client, req *kmsg.ConsumerG
 	if req.SubscribedTopicRegex != nil {
 		pattern = *req.SubscribedTopicRegex
 	}
-	cost := subscriptionCost(m.id, topics, pattern)
-	if g.c.bytes-m.cost+cost > g.c.opts.MaxBytes || cost > maxSubscription {
+	cost := subscriptionCost(m.id, topics, pattern) + len(from.ID)
+	if instance := cmp.Or(req.InstanceID, m.instance); instance != nil {
+		cost += len(*instance)
+	}
+	if !g.c.fits(g.name, cost-m.cost) || cost > maxSubscription {
 		return false, kerr.GroupMaxSizeReached
 	}
-	g.c.bytes += cost - m.cost
+	g.c.charge(g.name, cost-m.cost)
 	m.cost = cost
 	before := *m
 	changed = !slices.Equal(topics, m.topics) || pattern != m.pattern

@@ -86,7 +86,7 @@ func (c *client) beat() error {
 }
 
 func (c *client) send(req *kmsg.ConsumerGroupHeartbeatRequest) *kmsg.ConsumerGroupHeartbeatResponse {
-	r := c.w.c.ConsumerHeartbeat(c.w.now, Client{"app", "/10.0.0.1"}, req)
+	r := c.w.c.ConsumerHeartbeat(c.w.now, Client{ID: "app", Host: "/10.0.0.1"}, req)
 	c.w.take(c.w.c.Replies())
 	if r.ErrorCode == 0 {
 		c.take(r)
@@ -181,7 +181,7 @@ func TestConsumerGroupReconciles(t *testing.T) {
 	t.Run("when the last is silent", func(t *testing.T) {
 		w.pass(45 * time.Second)
 		state("Empty")
-		if w.c.bytes != 0 || w.c.Active("g") {
+		if w.c.bytes() != 0 || w.c.Active("g") {
 			t.Fatal("something is left")
 		}
 		if !errors.Is(x.beat(), kerr.UnknownMemberID) {
@@ -530,8 +530,8 @@ func TestConsumerRandomMembers(t *testing.T) {
 			t.Fatalf("seed %d: state %s", seed, s)
 		}
 		w.pass(time.Hour)
-		if groups, _ := w.c.Members(); groups != 0 || w.c.bytes != 0 || len(w.c.due) != 0 {
-			t.Fatalf("seed %d: %d groups, %d bytes left", seed, groups, w.c.bytes)
+		if groups, _ := w.c.Members(); groups != 0 || w.c.bytes() != 0 || len(w.c.due) != 0 {
+			t.Fatalf("seed %d: %d groups, %d bytes left", seed, groups, w.c.bytes())
 		}
 	}
 }

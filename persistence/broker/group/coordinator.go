@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Ticket names a request that waits; the host chooses it, never 0.
@@ -20,15 +22,18 @@ type Reply struct {
 }
 
 // Client is who sends a request.
-type Client struct{ ID, Host string }
+type Client struct {
+	ID, Host string
+	Holder   share.Holder
+}
 
 // Coordinator is all groups of a broker. It is not safe for concurrent use.
 type Coordinator struct {
 	opts   Options
 	groups map[string]*entry
 	due    dueHeap
-	// bytes is what all members are remembered by; see Options.MaxBytes.
-	bytes int
+	// places and memory divide Options.MaxGroups and Options.MaxBytes among the clients.
+	places, memory *share.Pool
 	// first is what generations of new classic groups come after, last the
 	// highest of any group so far.
 	first, last int32
@@ -46,6 +51,8 @@ type entry struct {
 	index int       // in due; -1: not there
 	// active is what Options.Activity was told last.
 	active bool
+	// place and memory are what the group has taken from the coordinator's pools.
+	place, memory *share.Lease
 }
 
 // group is what classic and consumer groups have in common.
@@ -74,7 +81,9 @@ type group interface {
 
 // New returns a coordinator without groups.
 func New(o Options) *Coordinator {
-	return &Coordinator{opts: o.ensureDefaults(), groups: make(map[string]*entry)}
+	c := &Coordinator{opts: o.ensureDefaults(), groups: make(map[string]*entry)}
+	c.places, c.memory = newPools(c.opts)
+	return c
 }
 
 // StartAfter makes classic groups that are new from here on begin with a
@@ -202,17 +211,25 @@ func (c *Coordinator) drop(e *entry) {
 	case *consumer:
 		g.unsave()
 	}
+	c.release(e)
+}
+
+// release removes a group from memory, and returns its places to the pools.
+func (c *Coordinator) release(e *entry) {
+	e.place.Release()
+	e.memory.Release()
 	delete(c.groups, e.name)
 }
 
-// put makes g the group of the name; nil if there are too many groups.
-func (c *Coordinator) put(name string, g group) *entry {
+// put makes g the group of the name; nil if the holder has too many groups.
+func (c *Coordinator) put(name string, g group, h share.Holder) *entry {
 	e := c.groups[name]
 	if e == nil {
-		if len(c.groups) >= c.opts.MaxGroups && !c.evict() {
+		place := c.takePlace(h)
+		if place == nil {
 			return nil
 		}
-		e = &entry{name: name, index: -1}
+		e = &entry{name: name, index: -1, place: place, memory: c.memory.Open(h)}
 		c.groups[name] = e
 	}
 	e.group = g

@@ -77,8 +77,8 @@ func TestDelete(t *testing.T) {
 	w.join(joinReq("")) // an id given out does not keep the group
 	check(nil)
 	w.c.Forget("g")
-	if groups, _ := w.c.Members(); groups != 0 || w.c.bytes != 0 {
-		t.Fatalf("%d groups, %d bytes", groups, w.c.bytes)
+	if groups, _ := w.c.Members(); groups != 0 || w.c.bytes() != 0 {
+		t.Fatalf("%d groups, %d bytes", groups, w.c.bytes())
 	}
 }
 

@@ -88,13 +88,13 @@ func FuzzCoordinator(f *testing.F) {
 					w.crash()
 				}
 			}
-			if w.c.bytes < 0 || w.c.bytes > 4000+1024 {
-				t.Fatalf("%d bytes are remembered", w.c.bytes)
+			if w.c.bytes() < 0 || w.c.bytes() > 4000+1024 {
+				t.Fatalf("%d bytes are remembered", w.c.bytes())
 			}
 		}
 		w.pass(2 * time.Hour)
-		if n, members := w.c.Members(); n != 0 || members != 0 || w.c.bytes != 0 || len(w.c.due) != 0 {
-			t.Fatalf("all are gone, but %d groups, %d members, %d bytes, %d deadlines", n, members, w.c.bytes, len(w.c.due))
+		if n, members := w.c.Members(); n != 0 || members != 0 || w.c.bytes() != 0 || len(w.c.due) != 0 {
+			t.Fatalf("all are gone, but %d groups, %d members, %d bytes, %d deadlines", n, members, w.c.bytes(), len(w.c.due))
 		}
 		w.allAnswered()
 	})

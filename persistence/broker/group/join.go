@@ -8,6 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// maxLabel limits the length of a protocol type and of a rack, which are not charged to a share.
+const maxLabel = 255
+
 // Join takes a JoinGroup request of version 0 to 9.
 func (c *Coordinator) Join(now time.Time, from Client, req *kmsg.JoinGroupRequest, t Ticket) []Reply {
 	w := waiter{t, req.Version}
@@ -19,7 +22,11 @@ func (c *Coordinator) Join(now time.Time, from Client, req *kmsg.JoinGroupReques
 	case session < c.opts.MinSessionTimeout || session > c.opts.MaxSessionTimeout:
 		c.refuseJoin(w, req.MemberID, kerr.InvalidSessionTimeout)
 		return c.take()
+	case len(req.ProtocolType) > maxLabel:
+		c.refuseJoin(w, req.MemberID, kerr.InconsistentGroupProtocol)
+		return c.take()
 	}
+	c.vacate(req.Group, from.Holder)
 	e := c.groups[req.Group]
 	g, ok := (*classic)(nil), false
 	if e != nil {
@@ -36,7 +43,7 @@ func (c *Coordinator) Join(now time.Time, from Client, req *kmsg.JoinGroupReques
 			return c.take()
 		}
 		g = newClassic(c, req.Group, now)
-		if e = c.put(req.Group, g); e == nil {
+		if e = c.put(req.Group, g, from.Holder); e == nil {
 			c.refuseJoin(w, "", kerr.CoordinatorNotAvailable)
 			return c.take()
 		}
@@ -62,7 +69,7 @@ func (g *classic) joinGroup(now time.Time, from Client, req *kmsg.JoinGroupReque
 		g.c.refuseJoin(w, "", kerr.GroupMaxSizeReached)
 	case !g.accepts(req.ProtocolType, protocols):
 		g.c.refuseJoin(w, req.MemberID, kerr.InconsistentGroupProtocol)
-	case g.c.bytes+costOf(req.MemberID, req.InstanceID, protocols) > g.c.opts.MaxBytes:
+	case !g.c.fits(g.name, len(from.ID)+costOf(req.MemberID, req.InstanceID, protocols)):
 		g.c.refuseJoin(w, req.MemberID, kerr.GroupMaxSizeReached)
 	case req.MemberID == "":
 		g.joinUnknown(now, from, req, protocols, w)
@@ -90,7 +97,7 @@ func (g *classic) joinUnknown(now time.Time, from Client, req *kmsg.JoinGroupReq
 	// A client that never reads its answer must not leave members behind, so
 	// it has to come back with the id.
 	g.pending[id] = g.wake(now.Add(millis(req.SessionTimeoutMillis)))
-	g.c.bytes += memberOverhead + len(id)
+	g.c.charge(g.name, memberOverhead+len(id))
 	g.c.refuseJoin(w, id, kerr.MemberIDRequired)
 }
 

@@ -93,8 +93,8 @@ func TestMemberIDIsRequired(t *testing.T) {
 		id := w.joined(w.join(joinReq(""))).MemberID
 		w.pass(10 * time.Second)
 		w.want(w.joined(w.join(joinReq(id))).ErrorCode, kerr.UnknownMemberID)
-		if w.c.bytes != 0 {
-			t.Fatalf("%d bytes left", w.c.bytes)
+		if w.c.bytes() != 0 {
+			t.Fatalf("%d bytes left", w.c.bytes())
 		}
 	})
 	t.Run("and an id given is waited for", func(t *testing.T) {
@@ -245,8 +245,8 @@ func TestMaxBytes(t *testing.T) {
 		t.Fatalf("pending ids without end: %v", last)
 	}
 	w.pass(time.Minute)
-	if w.c.bytes != 0 {
-		t.Fatalf("%d bytes left", w.c.bytes)
+	if w.c.bytes() != 0 {
+		t.Fatalf("%d bytes left", w.c.bytes())
 	}
 	w.want(w.joined(w.join(joinReq(""))).ErrorCode, kerr.MemberIDRequired)
 }

@@ -108,9 +108,13 @@ func (g *classic) leave(id string, instance *string) *kerr.Error {
 	} else if err := g.check(id, instance); err != nil {
 		return err
 	}
-	m := g.byID[id]
+	g.expel(g.byID[id])
+	return nil
+}
+
+// expel removes a member and answers its waiting requests.
+func (g *classic) expel(m *member) {
 	g.endWait(m, kerr.UnknownMemberID)
 	g.endSyncWait(m, kerr.UnknownMemberID)
-	g.remove(id)
-	return nil
+	g.remove(m.id)
 }

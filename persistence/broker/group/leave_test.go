@@ -24,8 +24,8 @@ func TestLeave(t *testing.T) {
 		l, f := w.pair()
 		w.leave(leaver(f, ""), leaver(l, ""))
 		w.state("Empty")
-		if w.c.bytes != 0 {
-			t.Fatalf("%d bytes left", w.c.bytes)
+		if w.c.bytes() != 0 {
+			t.Fatalf("%d bytes left", w.c.bytes())
 		}
 	})
 	t.Run("of the one that is waited for ends the wait", func(t *testing.T) {

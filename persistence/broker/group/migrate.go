@@ -51,14 +51,14 @@ func (c *Coordinator) upgrade(now time.Time, e *entry) (*consumer, *kerr.Error, 
 	for _, m := range old.members {
 		old.endWait(m, kerr.RebalanceInProgress)
 		old.endSyncWait(m, kerr.RebalanceInProgress)
-		c.bytes -= m.cost
+		c.charge(e.name, -m.cost)
 	}
 	for id := range old.pending {
 		old.dropPending(id)
 	}
 	for _, m := range g.members {
 		m.cost = subscriptionCost(m.id, m.topics, "") + m.classic.cost()
-		c.bytes += m.cost
+		c.charge(e.name, m.cost)
 		g.change(m)
 		g.touch(m, now)
 	}
@@ -85,7 +85,7 @@ func (c *Coordinator) downgrade(now time.Time, e *entry, g *consumer) {
 	for _, id := range sortedKeys(g.members) {
 		m := g.members[id]
 		g.unsaveMember(m)
-		c.bytes -= m.cost
+		c.charge(e.name, -m.cost)
 		n := &member{
 			id: id, clientID: m.clientID, host: m.host, instance: m.instance, rebalance: m.rebalance,
 			session: m.classic.session, protocols: m.classic.protocols, assignment: g.assignmentOf(m),

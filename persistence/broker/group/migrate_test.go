@@ -201,8 +201,8 @@ func TestAGroupMovesMemberByMember(t *testing.T) {
 	w.state("Stable")
 	w.leave(leaver(x.id, ""), leaver(y.id, ""))
 	w.pass(time.Hour)
-	if len(w.saved) != 0 || w.c.bytes != 0 {
-		t.Errorf("%d are still stored, %d bytes counted", len(w.saved), w.c.bytes)
+	if len(w.saved) != 0 || w.c.bytes() != 0 {
+		t.Errorf("%d are still stored, %d bytes counted", len(w.saved), w.c.bytes())
 	}
 }
 
@@ -391,8 +391,8 @@ func TestRandomMembersOfBothProtocols(t *testing.T) {
 			t.Fatalf("seed %d: %d of 8 partitions", seed, total)
 		}
 		w.pass(time.Hour)
-		if groups, _ := w.c.Members(); groups != 0 || w.c.bytes != 0 || len(w.c.due) != 0 || len(w.saved) != 0 {
-			t.Fatalf("seed %d: %d groups, %d bytes, %d stored", seed, groups, w.c.bytes, len(w.saved))
+		if groups, _ := w.c.Members(); groups != 0 || w.c.bytes() != 0 || len(w.c.due) != 0 || len(w.saved) != 0 {
+			t.Fatalf("seed %d: %d groups, %d bytes, %d stored", seed, groups, w.c.bytes(), len(w.saved))
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"hash/crc32"
 	"strings"
 	"time"
+
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Options say how groups behave.
@@ -33,6 +35,12 @@ type Options struct {
 	// MaxBytes bounds what all members together are remembered by: ids,
 	// subscriptions and assignments; 0 is 64 MiB.
 	MaxBytes int
+	// Pools lists the pools that divide MaxGroups and MaxBytes among the clients. It may be nil.
+	Pools *share.Registry
+	// Refused is called when a client has used its share of a pool. It may be nil.
+	Refused func(error)
+	// Owner returns the holder that a restored group is charged to. Nil means the zero holder.
+	Owner func(group string) share.Holder
 	// EmptyRetention is how long a group without members is remembered; 0 is 10
 	// minutes. Then it is known by its offsets, if it has any.
 	EmptyRetention time.Duration
@@ -67,6 +75,12 @@ func (o Options) ensureDefaults() Options {
 	o.EmptyRetention = cmp.Or(o.EmptyRetention, 10*time.Minute)
 	if o.Activity == nil {
 		o.Activity = func(string, bool) {}
+	}
+	if o.Refused == nil {
+		o.Refused = func(error) {}
+	}
+	if o.Owner == nil {
+		o.Owner = func(string) share.Holder { return share.Holder{} }
 	}
 	if o.NewID == nil {
 		o.NewID = NewID

@@ -120,15 +120,15 @@ func randomMembers(t *testing.T, seed uint64) {
 	check := func() {
 		g := w.c.classic("g")
 		if g == nil {
-			if w.c.bytes != 0 {
-				t.Fatalf("no group, %d bytes", w.c.bytes)
+			if w.c.bytes() != 0 {
+				t.Fatalf("no group, %d bytes", w.c.bytes())
 			}
 			return
 		}
 		bytes := 0
 		supports := make(map[string]int)
 		for _, m := range g.members {
-			bytes += len(m.assignment) + costOf(m.id, m.instance, m.protocols)
+			bytes += len(m.assignment) + len(m.clientID) + costOf(m.id, m.instance, m.protocols)
 			for _, p := range m.protocols {
 				supports[p.Name]++
 			}
@@ -145,8 +145,8 @@ func randomMembers(t *testing.T, seed uint64) {
 		for id := range g.pending {
 			bytes += memberOverhead + len(id)
 		}
-		if bytes != w.c.bytes || len(supports) != len(g.supports) || len(g.byID) != len(g.members) {
-			t.Fatalf("%d bytes, counted %d; protocols %v, counted %v", bytes, w.c.bytes, supports, g.supports)
+		if bytes != w.c.bytes() || len(supports) != len(g.supports) || len(g.byID) != len(g.members) {
+			t.Fatalf("%d bytes, counted %d; protocols %v, counted %v", bytes, w.c.bytes(), supports, g.supports)
 		}
 		if len(g.members) > 0 && g.byID[g.leader] == nil {
 			t.Fatalf("leader %q is no member", g.leader)
@@ -248,8 +248,8 @@ func randomMembers(t *testing.T, seed uint64) {
 		}
 	}
 	w.pass(time.Hour)
-	if groups, n := w.c.Members(); groups != 0 || n != 0 || w.c.bytes != 0 || len(w.c.due) != 0 {
-		t.Fatalf("all are gone, but %d groups, %d members, %d bytes, %d deadlines", groups, n, w.c.bytes, len(w.c.due))
+	if groups, n := w.c.Members(); groups != 0 || n != 0 || w.c.bytes() != 0 || len(w.c.due) != 0 {
+		t.Fatalf("all are gone, but %d groups, %d members, %d bytes, %d deadlines", groups, n, w.c.bytes(), len(w.c.due))
 	}
 	w.allAnswered()
 }

@@ -87,8 +87,8 @@ func TestSessionTimeout(t *testing.T) {
 		w.pair()
 		w.pass(2 * time.Minute)
 		w.state("Empty")
-		if w.c.Active("g") || w.c.bytes != 0 {
-			t.Fatalf("active %v, %d bytes", w.c.Active("g"), w.c.bytes)
+		if w.c.Active("g") || w.c.bytes() != 0 {
+			t.Fatalf("active %v, %d bytes", w.c.Active("g"), w.c.bytes())
 		}
 	})
 }

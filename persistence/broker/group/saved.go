@@ -94,12 +94,12 @@ func (c *Coordinator) restore(now time.Time, name string, saved map[string][]byt
 	default:
 		return fmt.Errorf("unknown consumer group type %q", kind.Kind)
 	}
-	e := c.put(name, g)
+	e := c.put(name, g, c.opts.Owner(name))
 	if e == nil {
 		return fmt.Errorf("the limit of %d consumer groups is reached", len(c.groups))
 	}
 	if err := fill(); err != nil {
-		delete(c.groups, name)
+		c.release(e)
 		return err
 	}
 	c.schedule(e)

@@ -196,7 +196,7 @@ func (g *consumer) restore(now time.Time, saved map[string][]byte) error {
 		}
 	}
 	for _, m := range g.members {
-		g.c.bytes += m.cost
+		g.c.charge(g.name, m.cost)
 	}
 	return nil
 }

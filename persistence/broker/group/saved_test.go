@@ -125,8 +125,8 @@ func TestWhatCannotBeRestored(t *testing.T) {
 		}
 	}
 	w.state("Stable")
-	if g := w.c.classic("g"); w.c.bytes != g.members[0].cost+g.members[1].cost {
-		t.Errorf("%d bytes are counted", w.c.bytes)
+	if g := w.c.classic("g"); w.c.bytes() != g.members[0].cost+g.members[1].cost {
+		t.Errorf("%d bytes are counted", w.c.bytes())
 	}
 }
 
@@ -144,7 +144,7 @@ func TestConsumersOutliveTheCoordinator(t *testing.T) {
 	if x.epoch != epoch || !maps.Equal(x.owned, had) {
 		t.Errorf("epoch %d with %v, then %d with %v", epoch, had, x.epoch, x.owned)
 	}
-	w.c.ConsumerHeartbeat(w.now, Client{"app", "/10.0.0.1"}, x.request())
+	w.c.ConsumerHeartbeat(w.now, Client{ID: "app", Host: "/10.0.0.1"}, x.request())
 	if again := w.c.Unsaved(); len(again) != 0 {
 		t.Errorf("what had not changed was stored again: %v", again)
 	}

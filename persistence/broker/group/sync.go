@@ -104,7 +104,7 @@ func (g *classic) assign(now time.Time, assignments []kmsg.SyncGroupRequestGroup
 	for _, m := range g.members {
 		kept += m.cost
 	}
-	if g.c.bytes+size > g.c.opts.MaxBytes || kept+size > maxSaved {
+	if !g.c.fits(g.name, size) || kept+size > maxSaved {
 		// As when Kafka's record of the assignment is too large.
 		for _, m := range g.members {
 			g.endSyncWait(m, kerr.UnknownServerError)

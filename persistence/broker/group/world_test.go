@@ -96,7 +96,7 @@ func (w *world) pass(d time.Duration) {
 func (w *world) join(req *kmsg.JoinGroupRequest) Ticket {
 	w.t.Helper()
 	w.last++
-	w.take(w.c.Join(w.now, Client{"app", "/10.0.0.1"}, req, w.last))
+	w.take(w.c.Join(w.now, Client{ID: "app", Host: "/10.0.0.1"}, req, w.last))
 	return w.last
 }
 
