@@ -13,14 +13,19 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // methodsPerDevice bounds the calls of one device, waiting for it or under way.
 // It is below the device actor's mailbox, so that their answers fit.
 const methodsPerDevice = 64
 
-// methodBytes bounds the payloads of all calls that this node holds.
-const methodBytes = 64 << 20
+// newMethodPool returns the pool for the payloads of all calls that this node holds.
+func newMethodPool(r *share.Registry) *share.Pool {
+	return r.New(share.Options{
+		Name: "method-calls", What: "direct method calls", Bytes: true, Size: 64 << 20, Reserved: 8 << 20, Largest: device.MaxMethodPayload + methodOverhead,
+	})
+}
 
 // methodOverhead is what a call counts for beside its payload, in bytes.
 const methodOverhead = 512
@@ -220,12 +225,11 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 	if err := c.Check(); err != nil {
 		return none, err
 	}
-	size := int64(len(c.Payload) + methodOverhead)
-	if n.methodBytes.Add(size) > methodBytes {
-		n.methodBytes.Add(-size)
-		return none, fmt.Errorf("%w: this node has too many direct method calls in progress", device.ErrBusy)
+	memory, err := n.methodBytes.Take(share.FromContext(ctx), int64(len(c.Payload)+methodOverhead))
+	if err != nil {
+		return none, fmt.Errorf("%w: %w", device.ErrBusy, err)
 	}
-	defer n.methodBytes.Add(-size)
+	defer memory.Release()
 	if c.ConnectTimeout > 0 {
 		// Nobody waits for a device that does not exist.
 		if _, err := n.SealedIdentity(ctx, ref); err != nil {

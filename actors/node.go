@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -69,7 +70,7 @@ type Node struct {
 
 	methodBase  uint64        // a random start for the ids of method calls
 	methodSeq   atomic.Uint64 // calls so far
-	methodBytes atomic.Int64  // of the payloads of calls in flight
+	methodBytes *share.Pool   // of the payloads of calls in flight
 	underWay    methodsUnderWay
 	replyWaits  atomic.Int64 // messages with answers that wait for their link
 
@@ -88,7 +89,7 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 	o = o.EnsureDefaults()
 	n := &Node{
 		options: o, log: o.Log, topics: eventlog.NamesOf(o.Hub), logger: o.Logger,
-		metrics: newMethodMetrics(o.Registerer),
+		metrics: newMethodMetrics(o.Registerer), methodBytes: newMethodPool(o.Pools),
 	}
 	n.connections = connections{node: n, of: map[string]*connection{}, telling: map[int32]context.CancelFunc{}}
 	n.reconciled.moved = make(chan struct{})
@@ -192,7 +193,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Shuffle: eventlog.ShuffleTopic(n.options.Hub, n.options.Partitions, n.options.Topics),
 		Twins:   n.twins, CurrentTwin: n.Registry.Twin,
 		Enrichments:  func() []twinhistory.Enrichment { return n.Router.Plan().Routing.BuiltinEnrichments(n.options.Hub) },
-		CorrectClock: n.CorrectClock, Delay: n.options.PipelineDelay, Registerer: n.options.Registerer,
+		CorrectClock: n.CorrectClock, Delay: n.options.PipelineDelay, Pools: n.options.Pools, Registerer: n.options.Registerer,
 	})
 	if n.cluster, err = n.options.Cluster(ClusterNeeds{
 		Members:     n.members(),
@@ -223,7 +224,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.Indexer = queries.NewIndexer(queries.IndexerOptions{Registry: n.Registry, Settings: n.settings, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer})
 	n.Queries = queries.NewQueries(n.Registry, n.Indexer)
 	n.Configurator = fleet.NewConfigurator(n.Registry, n.settings, n.Queries, n.now, n.logger)
-	n.Live = queries.NewLive(n.Registry, n.log, n.topics.DeviceLog, n.options.Live, n.logger, n.options.Registerer)
+	n.Live = queries.NewLive(n.Registry, n.log, n.topics.DeviceLog, n.options.Live, n.options.Pools, n.logger, n.options.Registerer)
 	n.Registry.Run(n.ctx, n.Router, n.Live, n.notify)
 	if n.owners != nil {
 		n.joined()

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -94,6 +95,8 @@ type Options struct {
 
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
+	// Pools lists the limits that the node's callers share. It may be nil.
+	Pools *share.Registry
 	// Clock reads the wall clock and the stamp that a record gets at that moment; nil: that
 	// of Log.
 	Clock func() (at, stamp time.Time)

@@ -91,22 +91,6 @@ func TestTimeOfPipelinesAgreesWithTheirRows(t *testing.T) {
 	if err != nil || rows != 20 || end.Records != 60 || end.Rows != 20 || end.Cut != "" {
 		t.Errorf("%d rows, %+v, %v", rows, end, err)
 	}
-	held, release := make(chan struct{}, 2), make(chan struct{})
-	for range 2 {
-		go func() {
-			_, _ = h.node.TryWatched(t.Context(), d, start, func(*trial.Progress) error {
-				held <- struct{}{}
-				<-release
-				return errors.New("enough")
-			})
-		}()
-	}
-	<-held
-	<-held
-	if _, err := h.node.TryWatched(t.Context(), d, start, nil); !errors.Is(err, device.ErrBusy) {
-		t.Errorf("a third one: %v", err)
-	}
-	close(release)
 
 	// A check says what applying would do.
 	running := pipelines.Definition{Name: "one", Late: windows.Hour, Early: pipelines.DefaultEarly, Query: "SELECT deviceId, COUNT(*) AS n INTO rows_one FROM tele TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)"}

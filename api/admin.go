@@ -28,7 +28,6 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
 )
 
 // AdminOptions says what an Admin works with. Parties that are nil are answered
@@ -92,6 +91,10 @@ type AdminOptions struct {
 	Peers        Peers // nil: there are no other nodes
 	// AuditTopic is the device log, of which the audit trail is a view.
 	AuditTopic string
+	// Node is the name of this node.
+	Node string
+	// Pools lists the limits that the node's callers share, to which the Admin adds its own. It may be nil.
+	Pools *share.Registry
 
 	// Stopping is closed when the node stops. Answers without an end, for which an orderly
 	// shutdown would wait, end then. nil: never.
@@ -113,8 +116,7 @@ const minToken = 16
 type Admin struct {
 	rest.Surface
 	o     AdminOptions
-	tails chan struct{}
-	moves chan struct{} // one token for each export and import under way
+	pools adminPools
 	mover *Mover
 	open  openCalls
 
@@ -148,8 +150,7 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 		origins:  http.NewCrossOriginProtection(),
 		Surface:  rest.NewSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
 		o:        o,
-		tails:    make(chan struct{}, maxTails),
-		moves:    make(chan struct{}, maxMoves),
+		pools:    newAdminPools(o.Pools),
 		document: document,
 	}
 	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.Random, Trouble: o.Trouble})
@@ -239,13 +240,12 @@ func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer leave()
-	caller := share.User(c.User.Name)
-	if c.User.May(users.Administer) {
-		caller = share.Admin(c.User.Name)
-	}
+	caller := holderOf(c.User)
 	if err := connlimit.Identify(ctx, caller); err != nil {
 		return err
 	}
+	ctx = c.ChargeTo(ctx, caller, a.pools.bodies)
+	defer c.ReleaseBodies()
 	if err := a.dispatch(ctx, c); err != nil {
 		return cmp.Or(access.Revoked(c), withoutHints(c, err))
 	}
@@ -277,6 +277,11 @@ func (a *Admin) dispatch(ctx context.Context, c *rest.Call) error {
 	if err := await(ctx, c, a.o.Queries); err != nil {
 		return err
 	}
+	place, err := a.pools.admit(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer place.Release()
 	return o.handle(ctx, c)
 }
 

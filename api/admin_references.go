@@ -133,6 +133,11 @@ func decodeWithRows(c *rest.Call, limit int64, into any) error {
 	if err != nil {
 		return err
 	}
+	var list struct{ Pipelines rest.Elements }
+	_ = rest.DecodeText(b, 1, &list) // the last step reports mistakes
+	if n := len(list.Pipelines); n > maxPipelines {
+		return fmt.Errorf("%w: the request lists %d pipelines; expected 1 to %d", device.ErrArgument, n, maxPipelines)
+	}
 	if size := int64(len(b)); size > limit {
 		type part struct{ References byteCount }
 		var parts struct {

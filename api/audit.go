@@ -146,7 +146,7 @@ func (a *Admin) auditTrail(ctx context.Context, c *rest.Call) error {
 	}
 	lines, read := 0, 0
 	request := TailRequest{Topic: a.o.AuditTopic, Partition: -1, FromStart: true, Since: q.since, From: maps.Clone(q.after)}
-	return a.stream(ctx, c, request, func(w *lineWriter, r *TopicRecord) error {
+	return a.stream(ctx, c, request, "", func(w *lineWriter, r *TopicRecord) error {
 		read++
 		q.after[r.Partition] = r.Offset + 1
 		if l, ok := auditOf(r); ok && q.wants(&l) {

@@ -31,14 +31,9 @@ func (a *Admin) backup(_ context.Context, c *rest.Call) error {
 			return fmt.Errorf("%w: the parameter 'key' must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
-	done, err := a.beginMove()
-	if err != nil {
-		return err
-	}
-	defer done()
 	a.Log.Info("backup started", "key", withKey, "address", c.R.RemoteAddr, "request", c.RequestID)
 	w := &binaryStream{c: c, control: http.NewResponseController(c.W)}
-	err = a.o.Backups.Backup(c.R.Context(), w, withKey)
+	err := a.o.Backups.Backup(c.R.Context(), w, withKey)
 	if err == nil || c.Status == 0 {
 		return err
 	}

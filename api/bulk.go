@@ -74,12 +74,9 @@ type bulkResult struct {
 
 // bulkDevices carries out the items of a request independently of each other.
 func (s *Service) bulkDevices(ctx context.Context, c *rest.Call) error {
-	var records []importRecord
+	var records rest.Bulk[importRecord]
 	if err := c.Decode(maxBulkBody, &records); err != nil {
 		return err
-	}
-	if len(records) > rest.MaxBulk {
-		return rest.ErrTooMany
 	}
 	// The request itself has been counted as one.
 	if err := s.take(throttle.Registry, len(records)-1); err != nil {

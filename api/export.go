@@ -26,13 +26,8 @@ type Moves interface {
 	ImportReported(ctx context.Context, ref device.Ref, patch []byte, a device.Audit) error
 }
 
-const (
-	// maxMoves bounds the exports and imports under way: each keeps hundreds of
-	// lines in memory.
-	maxMoves = 4
-	// exportPage is short, since a core does nothing else while it makes one.
-	exportPage = 250
-)
+// exportPage is short, since a core does nothing else while it makes one.
+const exportPage = 250
 
 // exportLine is a device or module as the cloud's export job writes it
 // (azure-iot-wire 5.7), with its reported properties beside. The line has no importMode, so the
@@ -90,22 +85,7 @@ func (a *Admin) exportDevices(_ context.Context, c *rest.Call) error {
 			return fmt.Errorf("%w: the parameter 'keys' must be true or false, not %.20q", device.ErrArgument, v)
 		}
 	}
-	done, err := a.beginMove()
-	if err != nil {
-		return err
-	}
-	defer done()
 	a.Log.Info("devices exported", "keys", keys, "address", c.R.RemoteAddr, "request", c.RequestID)
 	w := newLineWriter(c)
 	return w.close(a.mover.Export(c.R.Context(), keys, w.line))
-}
-
-// beginMove takes one of the places for exports and imports; done gives it back.
-func (a *Admin) beginMove() (done func(), err error) {
-	select {
-	case a.moves <- struct{}{}:
-		return func() { <-a.moves }, nil
-	default:
-		return nil, fmt.Errorf("%w: %d exports, imports and backups are already in progress; retry when one has finished", device.ErrBusy, maxMoves)
-	}
 }

@@ -124,6 +124,7 @@ func (a *Admin) figureRoutes() []adminRoute {
 	return []adminRoute{
 		{"statistics", a.o.Hub == nil, map[string]adminOperation{"GET": {"statistics", users.ReadHub, a.statistics}}},
 		{"refusals", a.o.Refusals == nil, map[string]adminOperation{"GET": {"list_refusals", users.ReadHub, a.listRefusals}}},
+		{"pools", false, map[string]adminOperation{"GET": {"list_pools", users.Administer, a.listPools}}},
 		{"metrics", a.o.Figures == nil, map[string]adminOperation{"GET": {"figures", users.ReadHub, a.figures}}},
 	}
 }

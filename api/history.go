@@ -100,11 +100,6 @@ func (a *Admin) twinHistory(_ context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	done, err := a.beginMove()
-	if err != nil {
-		return err
-	}
-	defer done()
 	w := newLineWriter(c)
 	_, err = a.o.Histories.TwinHistory(c.R.Context(), id, func(step *device.TwinStep) error {
 		if step.Time.Before(s.from) || !s.to.IsZero() && step.Time.After(s.to) {
@@ -121,11 +116,11 @@ func (a *Admin) past(c *rest.Call, id string, conditions ...func(*device.TwinSte
 	if a.o.Histories == nil {
 		return nil, rest.ErrNotYet
 	}
-	done, err := a.beginMove()
+	place, err := take(c.R.Context(), a.pools.transfers)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
+	defer place.Release()
 	found := make([]*device.Document, len(conditions))
 	known := make([]bool, len(conditions))
 	whole, err := a.o.Histories.TwinHistory(c.R.Context(), id, func(step *device.TwinStep) error {

@@ -37,11 +37,6 @@ func (a *Admin) importDevices(_ context.Context, c *rest.Call) error {
 	default:
 		return fmt.Errorf("%w: the import mode must be create or createOrUpdate, not %.40q", device.ErrArgument, mode)
 	}
-	done, err := a.beginMove()
-	if err != nil {
-		return err
-	}
-	defer done()
 	body := &patientBody{c: c, control: http.NewResponseController(c.W)}
 	report, err := a.mover.Import(c.R.Context(), body, ImportOptions{Line: first, Overwrite: overwrite, Audit: c.Audit})
 	if err != nil {

@@ -33,8 +33,6 @@ import (
 const (
 	maxFollowed = 16
 	maxLiveBody = 256 << 10
-	// maxLive bounds the streams of a node. Each holds at most maxFollowed feeds.
-	maxLive = 64
 	// livePace is how long an event may wait for company before it is sent.
 	livePace = 20 * time.Millisecond
 	// liveCompany is what needs no more company.
@@ -56,20 +54,11 @@ type liveFollow struct {
 var followName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
 
 func (a *Admin) liveRoutes() []adminRoute {
-	open := make(chan struct{}, maxLive)
-	return []adminRoute{{"live", false, map[string]adminOperation{"POST": {"live", users.SignedIn, func(_ context.Context, c *rest.Call) error {
-		select {
-		case open <- struct{}{}:
-			defer func() { <-open }()
-		default:
-			return fmt.Errorf("%w: this node has reached its limit of %d open console pages; close a browser tab", device.ErrBusy, maxLive)
-		}
-		return a.live(c)
-	}}}}}
+	return []adminRoute{{"live", false, map[string]adminOperation{"POST": {"live", users.SignedIn, a.live}}}}
 }
 
 // live answers POST /live.
-func (a *Admin) live(c *rest.Call) error {
+func (a *Admin) live(_ context.Context, c *rest.Call) error {
 	var in struct {
 		Follow map[string]liveFollow `json:"follow"`
 	}

@@ -72,12 +72,7 @@ var errFound = errors.New("the topic exists")
 const topicEvery = 2 * time.Second
 
 func (a *Admin) followTopic(ctx context.Context, u users.User, q *topicQuery, f *liveFeed, again bool) error {
-	release, err := a.takeTail()
-	if err != nil {
-		return err
-	}
-	defer release()
-	r, err := q.request(a.o.Topics)
+	r, err := q.request()
 	if err != nil {
 		return err
 	}
@@ -93,13 +88,22 @@ func (a *Admin) followTopic(ctx context.Context, u users.User, q *topicQuery, f 
 			r.From[p.Partition] = p.Next
 		}
 	}
+	places, err := a.openReader(ctx, &r, q.Where)
+	if err != nil {
+		return err
+	}
+	defer places.release()
 	finding, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	if err := a.o.Topics.Find(finding, r.Topic); err != nil {
 		return err
 	}
 	t := &topicFollower{ctx: ctx, feed: f, rate: recordRate{rate: q.Rate}, left: a.Metrics.Skipped, since: time.Now()}
-	r.Progress, r.Rest = t.progress, func() time.Duration { return t.rate.rest(time.Now()) }
+	r.Progress = func(p TailProgress) error {
+		places.search.Release()
+		return t.progress(p)
+	}
+	r.Rest = func() time.Duration { return t.rate.rest(time.Now()) }
 	return a.o.Topics.Tail(ctx, r, func(record *TopicRecord) error {
 		if record = a.viewOf(u, r.Topic, record); record == nil {
 			return nil

@@ -133,6 +133,7 @@ type openCall struct {
 }
 
 func (o *openCalls) invoke(c *rest.Call, hub Methods, ref device.Ref, m device.MethodCall, raw []byte) (device.MethodResult, error) {
+	c.ReleaseBodies() // The call can last for minutes, and the pool of method calls counts its payload.
 	limit := m.ConnectTimeout + m.ResponseTimeout + methodGrace
 	if c.R.Header.Get("Request-Id") == "" {
 		ctx, cancel := context.WithTimeout(c.R.Context(), limit)

@@ -35,7 +35,7 @@ type Pipelines interface {
 	// Try runs a definition over the records of its sources since a time. It changes nothing.
 	Try(ctx context.Context, d pipeline.Definition, since time.Time) (Trial, error)
 	// TryEvents tells the same as it comes. What is too much is cut. The error is that of
-	// tell, or wraps device.ErrBusy when enough trials run.
+	// tell.
 	TryEvents(ctx context.Context, d pipeline.Definition, since time.Time, tell func(TrialEvent) error) (TrialEnd, error)
 	// Why says how the result row of a group key and window end came about, or
 	// why there is none (yet).

@@ -18,8 +18,8 @@ import (
 
 // renewal asks for new keys; PolicyKey says which of the two.
 type renewal struct {
-	PolicyKey string       `json:"policyKey"`
-	Devices   []renewedRef `json:"devices"`
+	PolicyKey string                `json:"policyKey"`
+	Devices   rest.Bulk[renewedRef] `json:"devices"`
 }
 
 // renewedRef names a device or module of a renewal.
@@ -64,9 +64,6 @@ func (s *Service) renewKeys(ctx context.Context, c *rest.Call) error {
 	primary, secondary, err := in.keys()
 	if err != nil {
 		return err
-	}
-	if len(in.Devices) > rest.MaxBulk {
-		return rest.ErrTooMany
 	}
 	in.Devices = once(in.Devices)
 	// The request itself has been counted as one.

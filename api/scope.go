@@ -29,6 +29,7 @@ type reportRequest struct {
 	Latest      []string         `json:"latest,omitempty"` // names of series
 	Refusals    *refusalsRequest `json:"refusals,omitempty"`
 	FileStorage bool             `json:"fileStorage,omitempty"`
+	Pools       bool             `json:"pools,omitempty"`
 }
 
 // FileStorageRequest returns the request that [Admin.Report] answers with [Files.StorageReport].
@@ -52,6 +53,8 @@ func (a *Admin) Report(request []byte) ([]byte, error) {
 		return rest.Marshal(a.o.Figures.Latest().Of(r.Latest)), nil
 	case r.Refusals != nil && a.o.Refusals != nil:
 		return rest.Marshal(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit)), nil
+	case r.Pools:
+		return rest.Marshal(a.ownPools()), nil
 	case r.FileStorage && a.o.Files != nil:
 		return a.o.Files.StorageReport()
 	}

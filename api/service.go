@@ -44,6 +44,8 @@ type ServiceOptions struct {
 	Skew time.Duration
 	// Throttle counts operations; nil: they are not limited.
 	Throttle Throttle
+	// Pools lists the limits that the policies share. It may be nil.
+	Pools *share.Registry
 	// Accepts says whether an address may use the interface; nil: all may.
 	Accepts    func(netip.Addr) bool
 	Now        func() time.Time      // nil: time.Now
@@ -67,6 +69,7 @@ type Service struct {
 	configurations Configurations
 	provisioning   *provisioning.Service
 	open           openCalls
+	pools          commonPools
 	policies       Policies
 	queries        Queries
 	live           LiveQueries
@@ -92,7 +95,7 @@ func NewService(o ServiceOptions) (*Service, error) {
 	s := &Service{
 		Surface: rest.NewSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
 		hub:     o.Hub, methods: o.Methods, commands: o.Commands, files: o.Files, policies: o.Policies, sealer: o.Sealer, skew: o.Skew, queries: o.Queries, live: o.Live, jobs: o.Jobs, blobJobs: o.BlobJobs, configurations: o.Configurations,
-		throttle: o.Throttle, accepts: o.Accepts,
+		throttle: o.Throttle, accepts: o.Accepts, pools: newCommonPools(o.Pools, "service"),
 	}
 	s.provisioning = provisioning.NewService(
 		provisioning.Options{Catalog: o.Provisioning, Sealer: o.Sealer, Hostnames: o.Hostnames, Logger: s.Log},
@@ -129,12 +132,19 @@ func (s *Service) serve(ctx context.Context, c *rest.Call) error {
 	if err := connlimit.Identify(ctx, share.User(c.Audit.Actor)); err != nil {
 		return err
 	}
+	ctx = c.ChargeTo(ctx, share.User(c.Audit.Actor), s.pools.bodies)
+	defer c.ReleaseBodies()
 	if err := s.take(cost(o.name, c.R.ContentLength)); err != nil {
 		return err
 	}
 	if err := await(ctx, c, s.queries); err != nil {
 		return err
 	}
+	place, err := s.pools.admit(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer place.Release()
 	return o.handle(ctx, c)
 }
 

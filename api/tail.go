@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"sync"
 	"time"
@@ -12,14 +11,10 @@ import (
 
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/users"
 )
 
 const (
-	// maxTails bounds how many topics are read for clients at a time; each holds
-	// a consumer and its buffers.
-	maxTails = 32
 	// tailFlush is how long a record may wait for company before it is sent.
 	tailFlush = 20 * time.Millisecond
 	// tailStart is how long the first record, or an error, may take before the
@@ -46,7 +41,7 @@ func (a *Admin) tailTopic(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	request, err := q.request(a.o.Topics)
+	request, err := q.request()
 	if err != nil {
 		return err
 	}
@@ -55,7 +50,7 @@ func (a *Admin) tailTopic(ctx context.Context, c *rest.Call) error {
 	if q.Rate > 0 || !c.User.MayRead(a.o.HubName, q.Topic) {
 		limit, request.Limit = request.Limit, 0
 	}
-	return a.stream(ctx, c, request, func(w *lineWriter, r *TopicRecord) error {
+	return a.stream(ctx, c, request, q.Where, func(w *lineWriter, r *TopicRecord) error {
 		if r = a.viewOf(c.User, q.Topic, r); r == nil || !w.pass(q.Rate) {
 			return nil
 		}
@@ -83,27 +78,14 @@ func (a *Admin) endless(c *rest.Call) (context.Context, context.CancelFunc) {
 // errEnough ends a stream before the topic does.
 var errEnough = errors.New("the stream ended because the requested number of records has been read")
 
-// errTails refuses to read one topic more.
-var errTails = fmt.Errorf("%w: this node has reached its limit of %d topic readers; stop a gemello tail command or close a console page", device.ErrBusy, maxTails)
-
-// takeTail counts a request against the limit of concurrent readers of topics.
-func (a *Admin) takeTail() (release func(), err error) {
-	select {
-	case a.tails <- struct{}{}:
-		return func() { <-a.tails }, nil
-	default:
-		return nil, errTails
-	}
-}
-
 // stream lets write send the lines that records become. ctx bounds the search for the
 // topic alone.
-func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, write func(*lineWriter, *TopicRecord) error) error {
-	release, err := a.takeTail()
+func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, condition string, write func(*lineWriter, *TopicRecord) error) error {
+	places, err := a.openReader(ctx, &request, condition)
 	if err != nil {
 		return err
 	}
-	defer release()
+	defer places.release()
 	// The writer begins the answer when records are late, and a status can't be taken back.
 	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
 		return err
@@ -118,6 +100,7 @@ func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, w
 		request.Rest = w.rest
 	}
 	request.Progress = func(p TailProgress) error {
+		places.search.Release()
 		w.progress(p.Skipped)
 		return ctx.Err()
 	}

@@ -124,7 +124,7 @@ func TestTailFollowsUntilTheClientGoes(t *testing.T) {
 		return client.Do(r)
 	}
 	var open1 []*http.Response
-	for range maxTails {
+	for range 31 { // seven eighths of the places that are open to an admin
 		resp, err := open()
 		if err != nil {
 			t.Fatal(err)

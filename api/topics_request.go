@@ -75,8 +75,8 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 	return t, err
 }
 
-// request checks the query and compiles its condition.
-func (t *topicQuery) request(topics Topics) (r TailRequest, err error) {
+// request checks the query. It leaves the condition to [Admin.openReader].
+func (t *topicQuery) request() (r TailRequest, err error) {
 	r = TailRequest{Topic: t.Topic, Partition: -1, FromStart: t.start, Since: t.Since, Last: t.Last, Limit: t.limit, Follow: t.follow, Telemetry: t.telemetry}
 	if err := topicname.Check(t.Topic); err != nil {
 		return r, fmt.Errorf("%w: invalid topic name %.40q: %w; a topic name must have %s", device.ErrArgument, t.Topic, err, topicname.Allowed)
@@ -105,8 +105,5 @@ func (t *topicQuery) request(topics Topics) (r TailRequest, err error) {
 			r.From[p.Partition] = p.Next + 1
 		}
 	}
-	if t.Where != "" {
-		r.Accept, err = topics.Condition(t.Topic, t.Where)
-	}
-	return r, err
+	return r, nil
 }

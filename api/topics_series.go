@@ -26,19 +26,22 @@ func (a *Admin) topicSeries(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
-	request, err := (&topicQuery{Topic: c.Path[3], Since: q.Since(), start: true}).request(a.o.Topics)
+	request, err := (&topicQuery{Topic: c.Path[3], Since: q.Since(), start: true}).request()
 	if err != nil {
-		return err
-	}
-	release, err := a.takeTail()
-	if err != nil {
-		return err
-	}
-	defer release()
-	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
 		return err
 	}
 	deadline := a.Now().Add(a.Timeout * 2 / 3)
+	places, err := a.openReader(ctx, &request, "")
+	if err != nil {
+		return err
+	}
+	defer places.release()
+	if places.search, err = waitFor(ctx, a.pools.searches, a.Timeout); err != nil {
+		return err
+	}
+	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
+		return err
+	}
 	request.Progress = func(p TailProgress) error {
 		if !p.Begun && a.Now().After(deadline) {
 			return errEnough

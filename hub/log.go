@@ -29,7 +29,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	o := logOptions(cfg, env)
 	o.Registerer, o.ReadBytes = registry, shares.Readers
 	bo := broker.Options{
-		Dir: env.Data.Join("log"), SyncWrites: true,
+		Dir: env.Data.Join("log"), SyncWrites: true, Pools: env.Pools,
 		Reserved:  EmbeddedAccess(cfg.Hub),
 		Retention: time.Duration(cfg.Log.Retention), RetentionBytes: int64(cfg.Log.RetentionBytes),
 		MaxTransactionTimeout: time.Duration(cfg.Log.MaxTransaction),

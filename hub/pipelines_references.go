@@ -19,14 +19,7 @@ import (
 const maxShownReference = 4 << 20
 
 // referencesAdapter is the reference data of pipelines as the admin API sees it.
-type referencesAdapter struct {
-	node    *actors.Node
-	reading chan struct{} // holds a token while a file is read, which takes several times its size
-}
-
-func newReferencesAdapter(node *actors.Node) referencesAdapter {
-	return referencesAdapter{node, make(chan struct{}, 1)}
-}
+type referencesAdapter struct{ node *actors.Node }
 
 func apiReference(s *streams.ReferenceStatus) api.Reference {
 	r := api.Reference{Name: s.Name, File: s.File, Topic: s.Topic, KeptVersions: len(s.Versions), Problem: s.Problem}
@@ -70,13 +63,8 @@ func (r referencesAdapter) Get(name, reference string, limit int) (api.Reference
 }
 
 func (r referencesAdapter) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (api.Reference, error) {
-	select {
-	case r.reading <- struct{}{}:
-	case <-ctx.Done():
-		return api.Reference{}, fmt.Errorf("another upload of reference data is still in progress: %w", device.ErrBusy)
-	}
 	rows, err := recordfile.Reference(content, recordfile.Options{Name: file})
-	if <-r.reading; err != nil {
+	if err != nil {
 		return api.Reference{}, fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
 	confirmed, err := r.node.SetReference(ctx, a, name, reference, file, rows)

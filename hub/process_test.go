@@ -22,6 +22,12 @@ import (
 // whole process.
 const nodeEnv = "GEMELLO_TEST_RUN_NODE"
 
+// smallNodeEnv gives that node smallMemory.
+const (
+	smallNodeEnv = "GEMELLO_TEST_SMALL_NODE"
+	smallMemory  = 512 << 20
+)
+
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(nodeEnv); dir != "" {
 		os.Exit(runNode(dir))
@@ -39,6 +45,10 @@ func runNode(dir string) int {
 	}()
 	c := testConfig(dir)
 	c.Commit.Interval = config.Duration(50 * time.Millisecond)
+	if os.Getenv(smallNodeEnv) != "" {
+		c.Limits.TotalMemory = smallMemory
+		c.Log.ListenTLS, c.Listeners.Metrics = "127.0.0.1:0", "127.0.0.1:0" // which have pools of their own
+	}
 	err := Serve(ctx, Options{Config: c, Logger: NewLogger(c.Logging, os.Stderr), Ready: func(*datadir.RunInfo) { fmt.Println("ready") }})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -71,7 +71,7 @@ func (n *nodeServers) service(limiter *gateway.Limiter, filters *ipFilters) (*ap
 		Hub: n.node, Methods: n.node, Commands: n.node, Files: n.node, Jobs: n.node, BlobJobs: n.blobJobs, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Provisioning: n.provisioning.catalog,
 		Policies: n.policies, Sealer: n.sealer, Hostnames: n.cfg.Hostnames, Skew: gateway.ClockSkew,
-		Throttle: limiter, Accepts: filters.Accepts(ipfilter.Service),
+		Throttle: limiter, Pools: n.Env.Pools, Accepts: filters.Accepts(ipfilter.Service),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	})
 }
@@ -80,11 +80,11 @@ func (n *nodeServers) service(limiter *gateway.Limiter, filters *ipFilters) (*ap
 func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.Health) (*api.Admin, error) {
 	o := api.AdminOptions{
 		Stopping:  ctx.Done(),
-		Authority: n.Env.Identity, Users: n.accounts(),
+		Authority: n.Env.Identity, Users: n.accounts(), Node: n.Env.Node, Pools: n.Env.Pools,
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
-		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: newReferencesAdapter(n.node), Sinks: n.sinks, TopicManager: n.topicManager(),
+		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: referencesAdapter{n.node}, Sinks: n.sinks, TopicManager: n.topicManager(),
 		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs, Deployments: deployments.New(n.node, n.Env.Clock.Now),
 		Campaigns:  campaignsAdapter{n.node.Campaigns, n.updates, n.updatesURL()},
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},

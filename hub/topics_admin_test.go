@@ -95,6 +95,11 @@ func TestTopicsAndTheirReaders(t *testing.T) {
 		if r := d.Readers; len(r) != 3 || r[0].Name != "count" || r[1].Name != "ana-notebook" || r[1].Lag == nil || *r[1].Lag != 2 {
 			t.Errorf("readers %+v", r)
 		}
+		other := answerOf[struct{ Secret string }](n, "POST", "/users", `{"name":"ana-maria","role":"viewer"}`).Secret
+		maria := kadm.NewClient(kafkaClientAt(t, n.info.KafkaTLS, secure, kgo.SASL(scram.Auth{User: "ana-maria", Pass: other}.AsSha256Mechanism())))
+		if err := maria.CommitAllOffsets(ctx, "ana-maria-billing", offsets); err != nil {
+			t.Fatal(err)
+		}
 		_, seen := n.do("GET", n.info.Admin+"/api/v1/topics/orders", "", "Authorization", "Bearer "+secret)
 		if !strings.Contains(seen, "ana-notebook") || strings.Contains(seen, "billing") || strings.Contains(seen, `"count"`) {
 			t.Errorf("a viewer with --topics sees %s", seen)

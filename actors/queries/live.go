@@ -6,19 +6,19 @@ import (
 	"crypto/rand"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // LiveOptions bound the live queries of a node.
 type LiveOptions struct {
 	Queries    int // open at a time; 0: 64
-	Rows       int // in the results of all queries, of which key and checksum are kept; 0: 1,000,000
+	Rows       int // in the results of all queries, of which key and checksum are kept; 0: 1,200,000
 	QueueBytes int // of events of one query that its reader has not taken; 0: 4 MiB
 	// Pending bounds the changed documents of a partition that the live queries have not
 	// evaluated yet; 0: 16,384. When there are more, the partition is scanned again.
@@ -27,7 +27,7 @@ type LiveOptions struct {
 
 func (o LiveOptions) orDefaults() LiveOptions {
 	o.Queries = cmp.Or(o.Queries, 64)
-	o.Rows = cmp.Or(o.Rows, 1_000_000)
+	o.Rows = cmp.Or(o.Rows, 1_200_000) // so that one caller can follow a million devices
 	o.QueueBytes = cmp.Or(o.QueueBytes, 4<<20)
 	o.Pending = cmp.Or(o.Pending, 16<<10)
 	return o
@@ -55,8 +55,9 @@ type Live struct {
 	deviceLog string // topic
 	logger    *slog.Logger
 	metrics   *liveMetrics
-	feeds     []*liveFeed // by partition
-	rowCount  atomic.Int64
+	feeds     []*liveFeed    // by partition
+	places    *share.Pool    // of LiveOptions.Queries
+	rows      *share.Pool    // of LiveOptions.Rows
 	feedGroup sync.WaitGroup // of the feeds' goroutines
 	ctx       context.Context
 	cancel    context.CancelFunc
@@ -67,15 +68,17 @@ type Live struct {
 }
 
 // NewLive returns a Live over the devices of a registry, which must call it as its
-// [registry.Watcher]. r may be nil.
-func NewLive(reg *registry.Registry, log *eventlog.Log, deviceLog string, o LiveOptions, logger *slog.Logger, r prometheus.Registerer) *Live {
+// [registry.Watcher]. pools and r may be nil.
+func NewLive(reg *registry.Registry, log *eventlog.Log, deviceLog string, o LiveOptions, pools *share.Registry, logger *slog.Logger, r prometheus.Registerer) *Live {
 	l := &Live{LiveOptions: o.orDefaults(), name: rand.Text(), registry: reg, log: log, deviceLog: deviceLog, logger: logger, metrics: newLiveMetrics(), queries: map[*LiveQuery]struct{}{}}
+	l.places = pools.New(share.Options{Name: "live-queries", What: "live queries", Size: int64(l.Queries), Reserved: int64(l.Queries / 8), Largest: 2})
+	l.rows = pools.New(share.Options{Name: "live-query-rows", What: "rows in live queries", Size: int64(l.Rows), Reserved: int64(l.Rows / 8)})
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	for p := range reg.Partitions() {
 		l.feeds = append(l.feeds, newLiveFeed(l, p))
 	}
 	if r != nil {
-		l.metrics.register(prometheus.WrapRegistererWithPrefix("gemello_", r), func() float64 { return float64(l.rowCount.Load()) })
+		l.metrics.register(prometheus.WrapRegistererWithPrefix("gemello_", r), func() float64 { return float64(l.rows.Usage(0).Used) })
 	}
 	return l
 }

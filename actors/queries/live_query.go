@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // LiveQuery is a query whose result is kept up to date: it has an event for each row that is
@@ -17,6 +18,8 @@ type LiveQuery struct {
 	query  *query.Query
 	search *search       // for findRows
 	ready  chan struct{} // holds one token when there is something to take
+	place  *share.Lease
+	rows   *share.Lease // the feeds return the rows when they drop the query
 
 	mu          sync.Mutex // guards the following; nothing blocks while it is held
 	events      []query.Event
@@ -39,6 +42,8 @@ func (l *Live) Follow(ctx context.Context, q *query.Query, after []device.LogPos
 	for p := range s.positions {
 		s.positions[p] = -1
 	}
+	caller := share.FromContext(ctx)
+	s.place, s.rows = l.places.Open(caller), l.rows.Open(caller)
 	if err := l.add(s); err != nil {
 		return nil, err
 	}
@@ -53,11 +58,11 @@ func (l *Live) Follow(ctx context.Context, q *query.Query, after []device.LogPos
 func (l *Live) add(s *LiveQuery) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch {
-	case l.stopped:
+	if l.stopped {
 		return fmt.Errorf("the node is shutting down: %w", device.ErrUnavailable)
-	case len(l.queries) >= l.Queries:
-		return fmt.Errorf("this node has reached its limit of %d live queries: %w", l.Queries, device.ErrBusy)
+	}
+	if err := s.place.Grow(1); err != nil {
+		return fmt.Errorf("%w: %w", device.ErrBusy, err)
 	}
 	l.queries[s] = struct{}{}
 	return nil
@@ -134,6 +139,7 @@ func (lq *LiveQuery) Close() {
 	delete(l.queries, lq)
 	l.mu.Unlock()
 	if known {
+		lq.place.Release()
 		lq.live.metrics.queries.Dec()
 	}
 	for _, f := range l.feeds {
@@ -215,13 +221,12 @@ func (lq *LiveQuery) wakeLocked() {
 	}
 }
 
-// reserveRows reserves n rows of the node's limit, or releases them when n is negative. It
+// reserveRows reserves n rows of the caller's share, or releases them when n is negative. It
 // is false when the limit is reached.
 func (lq *LiveQuery) reserveRows(n int) bool {
-	l := lq.live
-	if l.rowCount.Add(int64(n)) <= int64(l.Rows) || n <= 0 {
+	if n < 0 {
+		lq.rows.Shrink(int64(-n))
 		return true
 	}
-	l.rowCount.Add(int64(-n))
-	return false
+	return lq.rows.Grow(int64(n)) == nil
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/fields"
 	"github.com/gemello/gemello/windows/pipeline"
@@ -27,7 +28,7 @@ const (
 	fieldPartitions  = 32
 	fieldConcurrency = 4 // partitions that are read at a time
 	fieldTimeout     = 3 * time.Second
-	maxSampling      = 2 // samples that a node takes at a time
+	maxSampling      = 3 // samples that a node takes at a time
 )
 
 // Fields returns the fields of the newest records of a source, which is sql.DevicesSource or a
@@ -42,12 +43,11 @@ func (rn *Runner) Fields(ctx context.Context, source string, format pipeline.Pay
 	}
 	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
 	defer cancel()
-	select {
-	case rn.sampling <- struct{}{}:
-		defer func() { <-rn.sampling }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	place, err := rn.sampling.Wait(ctx, share.FromContext(ctx), 1)
+	if err != nil {
+		return nil, err
 	}
+	defer place.Release()
 	sample, err := rn.sampleFields(ctx, topic, format)
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return nil, fmt.Errorf("%w: topic %q does not exist", device.ErrNoObject, topic)

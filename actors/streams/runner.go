@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/udf"
@@ -42,6 +43,7 @@ type Options struct {
 	// to delay nothing else.
 	Delay time.Duration
 
+	Pools      *share.Registry       // may be nil
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 }
 
@@ -61,9 +63,7 @@ type Runner struct {
 	beginnings beginnings
 	seen       settings.SeenTopics
 	ctx        context.Context // ends when hosts must stop
-	trying     chan struct{}   // holds a token while a trial runs: one at a time
-	watched    chan struct{}   // the same of trials that somebody watches
-	sampling   chan struct{}   // holds a token for each sample of fields that is being taken
+	sampling   *share.Pool     // the samples of fields that are being taken
 
 	reconciled atomic.Uint64                 // version of the settings that the sources have been given
 	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
@@ -81,9 +81,10 @@ type Runner struct {
 func New(ctx context.Context, o Options) *Runner {
 	return &Runner{
 		Options: o, log: o.Group.Log, topics: o.Group.Topics, budget: windows.NewBudget(o.StateBudget),
-		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx, trying: make(chan struct{}, 1), watched: make(chan struct{}, maxWatched),
+		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx,
 		references: references.New(references.Options{Settings: o.Settings, Log: o.Group.Log, Now: o.Group.Now, Logger: o.Group.Logger, Registerer: o.Registerer}),
-		sampling:   make(chan struct{}, maxSampling), sources: map[string]*source{}, setupErrors: map[string]string{},
+		sampling:   o.Pools.New(share.Options{Name: "field-samples", What: "samples of a topic's fields", Size: maxSampling, Reserved: 1}),
+		sources:    map[string]*source{}, setupErrors: map[string]string{},
 		functions: udf.NewEngine(),
 	}
 }

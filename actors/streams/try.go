@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
-// Bounds of one trial, which is held in memory.
+// Bounds of one trial, which is held in memory. The admin API limits how many run at a time.
 const (
 	maxTried      = 200_000  // records
 	maxTriedBytes = 64 << 20 // of those, with keys and headers
@@ -71,12 +71,6 @@ func (t *Tried) keep(p *trial.Progress) error {
 // writes nothing, and no pipeline knows of it. Windows that are open now give no rows. A trial
 // beyond the bounds is an error that wraps device.ErrArgument.
 func (rn *Runner) Try(ctx context.Context, d pipelines.Definition, since time.Time) (*Tried, error) {
-	select {
-	case rn.trying <- struct{}{}:
-		defer func() { <-rn.trying }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 	ctx, cancel := context.WithTimeoutCause(ctx, tryTimeout, errTrialTimeout)
 	defer cancel()
 	t, err := rn.try(ctx, d, since)

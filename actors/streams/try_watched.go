@@ -3,20 +3,17 @@ package streams
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Bounds of trials that are watched. What is beyond them is cut, not refused.
 const (
-	maxWatched    = 2 // at a time
 	tryReading    = 8 * time.Second
 	maxTriedWrite = 64 << 20 // bytes of rows
 )
@@ -37,15 +34,9 @@ type TrialEnd struct {
 
 // TryWatched is Try for who looks on: tell gets what is written as it comes. Where there are
 // more records than a trial takes, it runs up to the instant that it has all partitions until.
-// The error is device.ErrBusy if others look on already, or that of tell.
+// An error of tell ends the trial and is returned.
 func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since time.Time, tell func(*trial.Progress) error) (TrialEnd, error) {
 	var end TrialEnd
-	select {
-	case rn.watched <- struct{}{}:
-		defer func() { <-rn.watched }()
-	default:
-		return end, fmt.Errorf("%d dry runs are already in progress; retry when one has finished: %w", maxWatched, device.ErrBusy)
-	}
 	running, stop := context.WithTimeoutCause(ctx, tryTimeout, errTrialTimeout)
 	defer stop()
 	o, sources, err := rn.trialOf(running, d)

@@ -2,9 +2,6 @@ package edgeadmin
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
 
 	"github.com/gemello/gemello/api/rest"
@@ -74,11 +71,9 @@ func (h handlers) deploy(ctx context.Context, c *rest.Call) error {
 
 func (h handlers) putFile(ctx context.Context, c *rest.Call) error {
 	// Call.Body would remove a byte order mark, and so change the hash.
-	content, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, MaxFileBytes))
-	if _, tooLong := errors.AsType[*http.MaxBytesError](err); tooLong {
+	content, err := c.RawBody(MaxFileBytes)
+	if err != nil {
 		return err
-	} else if err != nil {
-		return fmt.Errorf("%w: the request body is incomplete", device.ErrFormat)
 	}
 	if err := h.deployments.PutFile(ctx, c.Path[4], content, c.Audit); err != nil {
 		return err

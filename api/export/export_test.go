@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/share"
 )
 
 type exporterFunc func(context.Context, Request, io.Writer) (int64, error)
@@ -29,7 +30,8 @@ func (f exporterFunc) Export(ctx context.Context, r Request, w io.Writer) (int64
 func serve(t *testing.T, stop context.Context, export exporterFunc) func(query, accept string) *http.Response {
 	route := Routes(Options{
 		Exporter: export, Logger: slog.New(slog.DiscardHandler), Now: time.Now,
-		Endless: func(*rest.Call) (context.Context, context.CancelFunc) { return context.WithCancel(stop) },
+		TakeFilter: func(context.Context, string) (*share.Lease, error) { return nil, nil },
+		Endless:    func(*rest.Call) (context.Context, context.CancelFunc) { return context.WithCancel(stop) },
 	})[0]
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithCancel(r.Context())

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/topicname"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/users"
@@ -50,18 +51,21 @@ type Options struct {
 	Exporter Exporter
 	// Endless returns a context that ends when the client has left or the node stops.
 	Endless func(*rest.Call) (context.Context, context.CancelFunc)
-	Logger  *slog.Logger
-	Now     func() time.Time
+	// TakeFilter takes the memory for a filter condition, which may be empty.
+	TakeFilter func(ctx context.Context, condition string) (*share.Lease, error)
+	Pools      *share.Registry // may be nil
+	Logger     *slog.Logger
+	Now        func() time.Time
 }
 
 type handler struct {
 	Options
-	running chan struct{} // one token for each export
+	running *share.Pool
 }
 
 // Routes returns the route of exports.
 func Routes(o Options) []rest.Route {
-	h := &handler{o, make(chan struct{}, maxExports)}
+	h := &handler{o, o.Pools.New(share.Options{Name: "topic-exports", What: "topic exports", Size: maxExports, Reserved: 1})}
 	return []rest.Route{{Method: "GET", Path: "topics/{topic}/export", Name: "export_topic", Right: users.ReadTopics, Missing: o.Exporter == nil, Handle: h.export}}
 }
 
@@ -71,12 +75,16 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
-	select {
-	case h.running <- struct{}{}:
-		defer func() { <-h.running }()
-	case <-ctx.Done():
-		return fmt.Errorf("%w: this node is already running %d exports; try again when one of them has finished", device.ErrBusy, maxExports)
+	place, err := h.running.Wait(ctx, share.FromContext(ctx), 1)
+	if err != nil {
+		return err
 	}
+	defer place.Release()
+	filter, err := h.TakeFilter(ctx, r.Where)
+	if err != nil {
+		return err
+	}
+	defer filter.Release()
 	ctx, cancel := h.Endless(c)
 	defer cancel()
 	w := &response{c: c, request: &r, control: http.NewResponseController(c.W), now: h.Now, framed: strings.Contains(c.R.Header.Get("Accept"), FramesType)}

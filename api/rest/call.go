@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/users"
 )
@@ -76,6 +76,8 @@ type Call struct {
 	Status    int // of the response; 0 until its header is written
 	// User is who makes a request to the admin API. It is set before the handler runs.
 	User users.User
+
+	bodies *share.Lease // nil until the caller is known
 }
 
 // NewCall splits the path and settles the request id.
@@ -127,20 +129,6 @@ func requestID(s string) string {
 	return s
 }
 
-// Body reads the request's body, which has at most limit bytes. A byte order mark in
-// front goes: clients send files as an editor saved them.
-func (c *Call) Body(limit int64) ([]byte, error) {
-	if c.R.ContentLength > limit {
-		return nil, &http.MaxBytesError{Limit: limit}
-	}
-	b, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, limit))
-	var tooLong *http.MaxBytesError
-	if err != nil && !errors.As(err, &tooLong) {
-		return nil, fmt.Errorf("%w: the request body is incomplete", device.ErrFormat)
-	}
-	return bytes.TrimPrefix(b, []byte("\ufeff")), err
-}
-
 // Decode reads a JSON body; unknown members are ignored.
 func (c *Call) Decode(limit int64, into any) error {
 	b, err := c.Body(limit)
@@ -176,8 +164,8 @@ func DecodeJSON(b []byte, into any) error {
 	err := json.Unmarshal(b, into)
 	var kind *json.UnmarshalTypeError
 	switch {
-	case err == nil:
-		return nil
+	case err == nil, errors.Is(err, ErrTooMany):
+		return err
 	case errors.As(err, &kind):
 		return fmt.Errorf("%w: the field %q cannot be a JSON %s", device.ErrArgument, kind.Field, kind.Value)
 	}
@@ -220,6 +208,9 @@ func SetETag(h http.Header, etag string) { h["ETag"] = []string{`"` + etag + `"`
 
 // Reply writes a JSON answer.
 func (c *Call) Reply(status int, body []byte) error {
+	if err := c.chargeResponse(len(body)); err != nil {
+		return err
+	}
 	h := c.W.Header()
 	h.Set("Content-Type", JSONType)
 	h.Set("Cache-Control", "no-store")

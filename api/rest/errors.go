@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/device/throttle"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -89,6 +90,7 @@ func rowOf(err error) Failure {
 	var tooLong *http.MaxBytesError
 	var full *Throttled
 	var refusal *Refusal
+	var overShare *share.Refusal
 	switch {
 	case errors.As(err, &refusal):
 		f := refusal.Failure
@@ -203,7 +205,7 @@ func rowOf(err error) Failure {
 		return Failure{Status: 412, Number: 412001, Name: "PreconditionFailed"}
 	case errors.As(err, &full):
 		return Failure{Status: 429, Number: 429001, Name: "ThrottlingException", Wait: full.Wait}
-	case errors.Is(err, device.ErrBusy):
+	case errors.Is(err, device.ErrBusy), errors.As(err, &overShare):
 		return Failure{Status: 429, Number: 429001, Name: "ThrottlingException"}
 	case errors.Is(err, ErrNotYet), errors.Is(err, errors.ErrUnsupported):
 		return Failure{Status: 501, Number: 501000, Name: "NotImplemented"}

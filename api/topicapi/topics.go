@@ -18,6 +18,8 @@ type Manager interface {
 	Delete(ctx context.Context, topic string, force bool, by device.Audit) error
 	// Port describes the Kafka port on which clients read a topic.
 	Port(ctx context.Context, topic string) (Port, error)
+	// OwnsGroup reports whether a consumer group belongs to a user.
+	OwnsGroup(user, group string) bool
 }
 
 // Settings is the body of a request that creates or changes a topic. Empty members keep their

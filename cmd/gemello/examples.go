@@ -157,6 +157,7 @@ var examples = map[string]string{
 	"configuration delete": "gemello configuration delete net-a",
 	"ipfilter list":        "gemello ipfilter list",
 	"ipfilter set":         "gemello ipfilter set 'accept 10.0.0.0/8' 'reject 0.0.0.0/0' 'reject ::/0'",
+	"pools":                "gemello pools",
 	"refusals":             "gemello refusals sensor-1",
 	"metrics":              "gemello metrics rows --since 6h",
 	"audit": "gemello audit --since 2h\n" +

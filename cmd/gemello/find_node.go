@@ -28,7 +28,7 @@ var readOnlyCommands = []string{
 	"enrollment-group list", "enrollment-group show", "linked-hub list", "provisioning show", "registration list", "registration show",
 	"index list", "ipfilter list", "job list", "job rows", "job show", "metrics", "pipeline explain", "pipeline list",
 	"pipeline reference list", "pipeline reference show",
-	"pipeline show", "pipeline time", "pipeline try", "pipeline why", "policy list", "policy show-connection-string",
+	"pipeline show", "pipeline time", "pipeline try", "pipeline why", "policy list", "policy show-connection-string", "pools",
 	"query", "refusals", "route list", "route test", "sink list", "sink show", "status", "tail", "token", "topic connect", "topic export", "topic list", "topic show",
 	"trust", "twin diff", "twin get", "twin log", "update list", "update show", "user list",
 }

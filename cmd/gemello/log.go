@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/logusers"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/broker"
 )
@@ -159,7 +160,8 @@ func (f *logFlags) serveMetrics(o *broker.Options) (stop func(), err error) {
 	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	o.Registerer = registry
+	o.Registerer, o.Pools = registry, &share.Registry{}
+	registry.MustRegister(o.Pools)
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	return listen.NewBinder(false).ServeMetricsOn([]net.Listener{socket}, mux), nil

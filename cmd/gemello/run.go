@@ -44,7 +44,7 @@ func sections() []section {
 		{"Edge", list{newEdgeCmd}},
 		{"Streams", list{newPipelineCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Operations", list{
-			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
+			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newPoolsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
 			newRestoreCmd, newUserCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,
 		}},
 		{toolsSection, list{newSimulateCmd, newTrustCmd, newBenchCmd, newVerifyCmd, newVersionCmd}},

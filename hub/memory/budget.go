@@ -51,7 +51,8 @@ func Budget(ctx context.Context, c *config.Config, connections func() int, logge
 func (g *Guard) Cores(o actors.Options) actors.Options {
 	s := &g.Shares
 	o.StateBudget, o.CommitBytes = s.Windows, int(s.Rows/3)
-	o.CacheBytes = min(48<<20, s.Stores) // Pebble takes the memtables of all stores out of the cache
+	o.CacheBytes = min(48<<20, s.Stores)             // Pebble takes the memtables of all stores out of the cache
+	o.Live.QueueBytes = int(min(4<<20, s.Total/512)) // for each of about 64 live queries
 	o.Appender.MaxBytes = int(s.Appends)
 	o.Memory = host.MemoryOptions{Turns: s.turns(), InputBytes: int(s.Input), Short: g.IsShort}
 	return o
@@ -63,6 +64,7 @@ func (s Shares) BoundLog(o *broker.Options) {
 	o.CacheBytes = min(32<<20, s.Log/4)
 	rest := s.Log - 2*o.CacheBytes
 	o.MaxInflightBytes, o.MaxFetchBytes = rest*2/3, rest/3
+	o.MaxGroupBytes = int(min(64<<20, s.Log/4))
 }
 
 // Component tells health how the node gets by with its memory.

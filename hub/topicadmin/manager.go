@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/users"
 )
 
 // Manager implements topicapi.Manager. All fields are required.
@@ -27,6 +28,8 @@ type Manager struct {
 	Node   *actors.Node
 	Topics api.Topics
 	Sinks  sinkapi.Sinks
+	// Users returns the users of the hub.
+	Users func() *users.Directory
 	// Declared returns the columns of a topic that are known without reading a record.
 	Declared func(topic string) []rows.Column
 	// KafkaPort returns the port on which clients should read.

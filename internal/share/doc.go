@@ -7,6 +7,7 @@
 //     [Lease], or returns a [Refusal] that names the limit.
 //   - A [Holder] is the caller that a lease is charged to: an admin, another user, a device or,
 //     for a request without credentials, an address.
+//   - [NewContext] passes the holder of a request to the code that serves it.
 //   - A [Registry] lists the pools of a node for the admin API and the metrics.
 //
 // Every pool of a node has a row in docs/reference/limits.md.

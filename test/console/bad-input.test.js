@@ -50,6 +50,8 @@ test('a node that has no room for more readers', async (t) => {
   const tail = () => fetch(`${n.home}/api/v1/topics/gemello.device-log/records?follow=true`, { headers: { authorization: `Bearer ${n.token}` }, signal: over.signal });
   const answers = await Promise.all(Array.from({ length: 33 }, tail));
   ok(answers.some((a) => a.status === 429), 'there is room for 33');
+  const pools = await visit('#/hub/pools', {}, n);
+  await pools.locator('tr', { hasText: 'topic-readers' }).getByText('admin admin (31)').waitFor();
   const page = await visit('#/telemetry', {}, n);
   await page.getByRole('textbox', { name: 'Condition' }).fill('temperature > 2');
   await page.getByText(/limit of \d+ topic readers|limiting requests/).first().waitFor();

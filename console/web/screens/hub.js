@@ -13,6 +13,7 @@ import { deadLetters } from './hub-dead-letters.js';
 import { figures } from './hub-figures.js';
 import { files } from './hub-files.js';
 import { partitions } from './hub-partitions.js';
+import { pools } from './hub-pools.js';
 import { routes } from './hub-routes.js';
 import { sinks } from './hub-sinks.js';
 import { users } from './hub-users.js';
@@ -31,6 +32,7 @@ const all = [
   { name: 'partitions', title: 'Partitions', open: partitions, needs: 'cluster' },
   { name: 'figures', title: 'Metrics', open: figures, needs: 'figures' },
   { name: 'audit', title: 'Audit log', open: audit, needs: 'audit' },
+  { name: 'pools', title: 'Pools', open: pools, needs: 'list_pools' },
 ];
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
@@ -48,7 +50,7 @@ export function open(page, place, signal) {
   });
   hub.watch(redraw, signal);
   page.querySelector('.sections [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
-  keys(signal, Object.fromEntries(sections.map((s, i) => [String((i + 1) % 10), [`go to Hub > ${s.title}`, () => go('hub', s.name)]])));
+  keys(signal, Object.fromEntries(sections.slice(0, 10).map((s, i) => [String((i + 1) % 10), [`go to Hub > ${s.title}`, () => go('hub', s.name)]])));
   if (section) section.open(inside, place, signal);
   else if (all.some((s) => s.name === place.id)) inside.append(empty('Your role does not include this section. Choose one of the sections above.'));
   else inside.append(problem(new Error(`The hub has no section “${place.id}”. Choose one of the sections above.`)));

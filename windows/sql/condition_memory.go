@@ -1,0 +1,47 @@
+package sql
+
+import "strings"
+
+// Estimates of the memory that compiling takes at its peak, in bytes.
+const (
+	tokenMemory       = 512
+	instructionMemory = 256      // of a regular expression
+	classMemory       = 32 << 10 // of a Unicode class such as \pL, which has hundreds of ranges
+	// maxParsedClasses keeps the estimate itself cheap.
+	maxParsedClasses = 32
+)
+
+// ConditionMemory estimates how many bytes it takes to compile and evaluate a WHERE condition,
+// without compiling it. The length of the text says little, because a short pattern of REGEXMATCH
+// can expand to 100,000 instructions.
+func ConditionMemory(text string) int64 {
+	const largest = 2 * maxCompileWork * instructionMemory
+	tokens, _ := tokenize(text) // Compile reports the error before it takes any memory.
+	size := int64(len(tokens)) * tokenMemory
+	var inMatch []bool // for each open parenthesis, whether it belongs to REGEXMATCH
+	for i := range tokens {
+		switch t := &tokens[i]; {
+		case size >= largest, t.upper() == "SELECT": // The text is a script, whose steps can multiply.
+			return largest
+		case t.is("("):
+			inMatch = append(inMatch, i > 0 && strings.EqualFold(tokens[i-1].text, "REGEXMATCH"))
+		case t.is(")") && len(inMatch) > 0:
+			if inMatch[len(inMatch)-1] {
+				size += patternMemory(&tokens[i-2], &tokens[i-1])
+			}
+			inMatch = inMatch[:len(inMatch)-1]
+		}
+	}
+	return size
+}
+
+// patternMemory estimates the memory of a REGEXMATCH call whose arguments end with two tokens.
+func patternMemory(before, last *token) int64 {
+	classes := int64(strings.Count(strings.ToLower(last.text), `\p`))
+	instructions := maxRegexSize // for a pattern that is computed, or read from a record
+	if before.is(",") && last.kind == tokString && classes <= maxParsedClasses {
+		r, _ := parseRegex(last.text)
+		instructions = r.size
+	}
+	return int64(instructions)*instructionMemory + classes*classMemory
+}
