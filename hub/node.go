@@ -46,6 +46,11 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	}
 	poster := webhook.New(webhook.Options{Private: cfg.Routing.PrivateWebhooks})
 	defer poster.Close()
+	if len(cfg.Log.Kafka) == 0 {
+		if err := checkSpaceForLog(disk, env.Data.Join("log"), env.Logger); err != nil {
+			return err
+		}
+	}
 	var floor retentionFloor
 	options, closeLog, err := openLog(ctx, cfg, env, disk, guard.Shares, registry, &floor)
 	if err != nil {

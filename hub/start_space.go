@@ -3,7 +3,9 @@ package hub
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -72,6 +74,20 @@ func awaitSpace(ctx context.Context, o *Options, cause error, interval time.Dura
 	return nil
 }
 
+// checkSpaceForLog is called before the embedded log is opened, which can block on a full disk
+// without a message. It returns an error if there is no space to create a log.
+func checkSpaceForLog(d *nodeDisk, dir string, logger *slog.Logger) error {
+	trouble := d.Trouble()
+	if !errors.Is(trouble, disk.ErrFull) {
+		return nil
+	}
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return trouble
+	}
+	logger.Warn("the disk is full, so opening the log may have to wait for free space", "dir", dir)
+	return nil
+}
+
 // startWrites applies the node's configuration to the hub: at once if the log accepts writes, and
 // otherwise in the same order when the embedded log has space again. The start calls do, and then
 // hands the value to the goroutine that calls finish. The zero value postpones nothing.
@@ -101,7 +117,7 @@ func (w *startWrites) do(ctx context.Context, write func(context.Context) error)
 // node with the error that the start would have returned.
 func (w *startWrites) finish(ctx context.Context) error {
 	for len(w.postponed) > 0 && pause.For(ctx, diskLook) {
-		if w.logIsFull() {
+		if w.disk.Trouble() != nil {
 			continue
 		}
 		switch err := w.runPostponed(ctx); {

@@ -57,7 +57,9 @@ func TestANodeStartsOnAFullDisk(t *testing.T) {
 	// An existing hub runs, and applies its configuration later.
 	cfg := testConfig(data)
 	cfg.Log.Retention = config.Duration(48 * time.Hour)
-	cfg.Pipelines = []pipeline.Definition{pipeline.Definition{Name: "p", Query: "SELECT n INTO o FROM devices"}.EnsureDefaults()}
+	d := pipeline.Default()
+	d.Name, d.Query = "p", "SELECT n INTO o FROM devices"
+	cfg.Pipelines = []pipeline.Definition{d}
 	cfg.Routes = []config.RouteConfig{{Name: "postponed", Condition: "a = '1'", Endpoints: []string{"events"}, Enabled: true}}
 	steer = configtest.File(t, "free", "0")
 	n := startTestNode(t, Options{Config: cfg, FreeFile: steer})
