@@ -14,6 +14,7 @@ import (
 type Batch struct {
 	chunk  []byte // keys and values are cut from it
 	bytes  int64
+	undone int // points that normalize has removed
 	points []point
 	ranges []span
 	disk   overflow // without a path, all values stay in memory
@@ -57,7 +58,7 @@ func (b *Batch) DeleteRange(lo, hi []byte) {
 }
 
 // Len returns the number of changes collected.
-func (b *Batch) Len() int { return len(b.points) + len(b.ranges) }
+func (b *Batch) Len() int { return len(b.points) + b.undone + len(b.ranges) }
 
 // Bytes returns the size of the keys and values collected.
 func (b *Batch) Bytes() int64 { return b.bytes }
@@ -67,6 +68,7 @@ func (b *Batch) Reset() {
 	b.disk.remove()
 	clear(b.points)
 	clear(b.ranges)
+	b.undone = 0
 	b.chunk, b.bytes, b.points, b.ranges = b.chunk[:0], 0, b.points[:0], b.ranges[:0]
 }
 
@@ -85,7 +87,7 @@ func (b *Batch) copy(p []byte) []byte {
 // normalize returns the net effect of the batch: points in key order, one a key
 // and none that a later range delete covers, and disjoint range deletes in key
 // order. Applying the range deletes first and the points after is the same as
-// applying the batch in turn.
+// applying the batch in turn. It works in place, because a batch can have millions of points.
 func (b *Batch) normalize() ([]point, []span) {
 	slices.SortFunc(b.points, func(x, y point) int {
 		if c := bytes.Compare(x.key, y.key); c != 0 {
@@ -93,7 +95,7 @@ func (b *Batch) normalize() ([]point, []span) {
 		}
 		return cmp.Compare(y.seq, x.seq)
 	})
-	points := slices.CompactFunc(slices.Clone(b.points), func(x, y point) bool { return bytes.Equal(x.key, y.key) })
+	points := slices.CompactFunc(b.points, func(x, y point) bool { return bytes.Equal(x.key, y.key) })
 	fragments := fragment(b.ranges)
 	i := 0
 	points = slices.DeleteFunc(points, func(p point) bool {
@@ -102,6 +104,7 @@ func (b *Batch) normalize() ([]point, []span) {
 		}
 		return i < len(fragments) && bytes.Compare(fragments[i].lo, p.key) <= 0 && fragments[i].seq > p.seq
 	})
+	b.points, b.undone = points, b.undone+len(b.points)-len(points)
 	return points, join(fragments)
 }
 
