@@ -39,6 +39,7 @@ type commit struct {
 	checkpoint eventlog.Checkpoint
 	started    Reading // its records are stamped so
 	numbers    eventNumbers
+	piece      bool // it was begun in the middle of a step
 
 	// The outcome.
 	err       error
@@ -54,6 +55,9 @@ type journalMark struct{ position, journal int64 }
 // meanwhile (design 3.5).
 func (t *term) beginCommit(ctx context.Context, released bool) {
 	c := &commit{effects: t.core.Take(t.group.buffers.effects()), started: t.group.Clocks(), numbers: t.numbers}
+	if t.step.paused {
+		c.piece, t.step.divided = true, true
+	}
 	t.checkpoint(c, released)
 	t.inflight, t.dirty, t.uncommitted, t.lastCommit = c, false, 0, c.started.At
 	// A stop does not cut a commit short: it would leave its outcome unknown.
@@ -134,7 +138,9 @@ func (t *term) endCommit(c commit) error {
 	t.journalSeq, t.numbers = c.checkpoint.JournalSeq, c.numbers
 	if c.journaled {
 		t.journalNext = c.journalAt
-		t.mark(journalMark{c.checkpoint.Offset, c.journalAt})
+		if !c.piece { // a piece repeats older rewind points, which may need its entries
+			t.mark(journalMark{c.checkpoint.Offset, c.journalAt})
+		}
 	}
 	t.group.metrics.commitSeconds.WithLabelValues(t.Kind).Observe(t.group.Now().Sub(c.started.At).Seconds())
 	t.group.metrics.rowsOut.WithLabelValues(t.Kind).Add(float64(c.effects.Len()))
@@ -148,7 +154,7 @@ func (t *term) endCommit(c commit) error {
 // maybeFlush flushes when a restart would have to replay too much.
 func (t *term) maybeFlush(ctx context.Context) error {
 	unsaved := t.core.Unsaved()
-	if unsaved == 0 || unsaved < t.group.FlushRecords && t.group.Now().Sub(t.lastFlush) < flushEvery {
+	if t.step.paused || unsaved == 0 || unsaved < t.group.FlushRecords && t.group.Now().Sub(t.lastFlush) < flushEvery {
 		return nil
 	}
 	return t.flush(ctx, false)
@@ -158,19 +164,28 @@ func (t *term) maybeFlush(ctx context.Context) error {
 // committed point, in one atomic step with the applied offset (design 3.3). A
 // store that can't be written lags on; replay covers it.
 func (t *term) flush(ctx context.Context, release bool) error {
-	if err := t.awaitCommit(ctx); err != nil {
+	checkpoint, err := t.commitAll(ctx, release)
+	if err != nil {
 		return err
+	}
+	t.lastFlush = t.group.Now()
+	return t.saveInTurn(context.WithoutCancel(ctx), func() error { return t.save(checkpoint) })
+}
+
+// commitAll commits all effects, waits for the outcome, and returns the checkpoint.
+func (t *term) commitAll(ctx context.Context, release bool) (*eventlog.Checkpoint, error) {
+	if err := t.awaitCommit(ctx); err != nil {
+		return nil, err
 	}
 	t.beginCommit(ctx, release)
 	checkpoint := t.inflight.checkpoint
 	if err := t.awaitCommit(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	if release && t.within != nil {
 		t.within.released(t.Host)
 	}
-	t.lastFlush = t.group.Now()
-	return t.saveInTurn(context.WithoutCancel(ctx), func() error { return t.save(&checkpoint) })
+	return &checkpoint, nil
 }
 
 func (t *term) save(checkpoint *eventlog.Checkpoint) error {

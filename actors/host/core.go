@@ -86,6 +86,9 @@ type Restoring struct {
 	// Yield lets the cores of other topics work if this core's time slice is over. The core may call
 	// it in the middle of any call from its host, which does not touch the core meanwhile.
 	Yield func()
+	// Pause is Yield between two pieces of a long step. If mayCommit is set, the host also commits and
+	// answers requests, but it neither saves nor changes the core. An error must end the step.
+	Pause func(mayCommit bool) error
 }
 
 // ErrMovedOn: the owner of a core has committed while its state was read for a copy.

@@ -154,6 +154,9 @@ func (t *term) stepLane(ctx context.Context, due laneStepDue) error {
 		return cmp.Or(ctx.Err(), due.err)
 	}
 	caughtUp, err := t.applyToLane(ctx, r)
+	if err == nil {
+		err = t.afterStep(ctx)
+	}
 	if err != nil || !caughtUp {
 		return err
 	}

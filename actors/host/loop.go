@@ -22,6 +22,9 @@ func (t *term) loop(ctx context.Context) error {
 	defer t.startSchedule()()
 	t.openLanes(ctx)
 	defer t.closeLanes()
+	if err := t.repeatStep(ctx); err != nil {
+		return err
+	}
 	for {
 		// A core keeps its turn from one batch to the next. If it queued for each small batch, a slow
 		// topic would make it fall further and further behind.
@@ -77,6 +80,9 @@ func (t *term) loop(ctx context.Context) error {
 		if err := t.tick(); err != nil {
 			return err
 		}
+		if err := t.afterStep(ctx); err != nil {
+			return err
+		}
 		t.endRest()
 		t.planEarly()
 	}
@@ -114,7 +120,7 @@ func (t *term) drain(ctx context.Context) error {
 				t.closeBatch()
 				return nil
 			}
-		case applied && t.sliceOver():
+		case applied && (t.sliceOver() || t.Kind == KindPipelines && !t.inputTurn.held):
 			signal(t.queue.ready)
 			return nil
 		default:
@@ -179,9 +185,6 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 		if errors.Is(err, partition.ErrPlans) {
 			err = t.startPlans(ctx, rec)
 		}
-		if errors.Is(err, partition.ErrFull) {
-			err = t.applyInSteps(ctx, rec)
-		}
 		if err != nil {
 			if err := t.applyAfterWait(ctx, rec, err, t.serveWhileWaiting); err != nil {
 				return err
@@ -189,7 +192,7 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 		}
 		bytes += len(rec.Key) + len(rec.Value)
 		// One record can close a window of many groups.
-		if t.core.Effects().Bytes() >= share || t.sliceOver() {
+		if t.core.Effects().Bytes() >= share || t.sliceOver() || t.step.pending() {
 			piece = piece[:i+1]
 			break
 		}
@@ -199,52 +202,10 @@ func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {
 	t.group.metrics.bytesIn.WithLabelValues(t.Kind).Add(float64(bytes))
 	t.dirty = true
 	t.uncommitted += len(piece)
-	return t.afterApply(ctx)
-}
-
-// applyInSteps goes on with a record for which Apply has returned partition.ErrFull. Between the
-// steps, the host commits as it does between records.
-func (t *term) applyInSteps(ctx context.Context, rec *eventlog.Record) error {
-	err := partition.ErrFull
-	for ; errors.Is(err, partition.ErrFull); err = t.apply(rec) {
-		if err := t.betweenSteps(ctx); err != nil {
-			return err
-		}
-	}
-	if errors.Is(err, partition.ErrPlans) { // a function has suspended the record's pipeline meanwhile
-		return t.startPlans(ctx, rec)
-	}
-	return err
-}
-
-// betweenSteps does the work of the loop that cannot wait until the core has finished a task of many
-// steps: it commits, answers requests, and passes the turn on if the time slice is over. It returns
-// when the core has a turn.
-func (t *term) betweenSteps(ctx context.Context) error {
-	t.dirty = true
-	if err := t.afterApply(ctx); err != nil {
+	if err := t.afterStep(ctx); err != nil {
 		return err
 	}
-	t.forgoLaneTurn()
-	for {
-		var err error
-		select {
-		case <-ctx.Done():
-			err = ctx.Err()
-		case c := <-t.committed:
-			err = t.endCommit(c)
-		case <-t.schedule.regular.C:
-			err = t.commitRegular(ctx)
-		case r := <-t.answerable():
-			t.answer(r)
-			return t.takeTurn(ctx) // a stream of requests must not keep the core from its task
-		default:
-			return t.takeTurn(ctx)
-		}
-		if err != nil {
-			return err
-		}
-	}
+	return t.afterApply(ctx)
 }
 
 // touch tells the core which keys come next.

@@ -72,7 +72,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 	if err != nil {
 		return Restoring{}, fmt.Errorf("cannot read the checkpoint of %s: %w", t.Name, err)
 	}
-	r := Restoring{Store: t.store, Yield: t.yield}
+	r := Restoring{Store: t.store, Yield: t.yield, Pause: t.betweenPieces}
 	t.rewind.Store(-1)
 	if t.begun = -1; found {
 		t.begun = rec.Offset

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"testing"
@@ -58,9 +59,11 @@ var slowWork = map[string]func(context.Context, *working) error{
 		pause.For(ctx, slowCall)
 		return nil
 	},
-	"steps of one record": func(ctx context.Context, _ *working) error {
-		pause.For(ctx, slowCall)
-		return partition.ErrFull
+	"pieces of one record": func(ctx context.Context, w *working) (err error) {
+		for err == nil && pause.For(ctx, slowCall) {
+			err = w.term.betweenPieces(true)
+		}
+		return cmp.Or(err, ctx.Err())
 	},
 	"function calls for one record": func(ctx context.Context, w *working) error {
 		for pause.For(ctx, slowCall) {
@@ -92,7 +95,7 @@ func TestATopicKeepsUpBesideManySlowPartitions(t *testing.T) {
 }
 
 func TestABusyCoreCommitsAndAnswers(t *testing.T) {
-	for _, name := range []string{"records", "steps of one record"} {
+	for _, name := range []string{"records", "pieces of one record"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := runWorking(t, newTurns(1), "slow", 1000, func(w *working) error { return slowWork[name](t.Context(), w) })

@@ -50,7 +50,8 @@ import (
 // # Invariants
 //
 //   - store ≤ checkpoint ≤ position, in offsets of the input.
-//   - An effect is in the log if and only if its input lies below the checkpoint.
+//   - An effect is in the log if and only if its input lies below the checkpoint, or the
+//     checkpoint counts it as written in an unfinished step (see Repeater).
 //   - Recovery gives the same state as before, byte for byte: the core reads no clock,
 //     and what the clocks had a say in is journaled.
 //
@@ -71,6 +72,7 @@ type term struct {
 	queue    *queue // of input
 	batch    openBatch
 	lanes    lanes
+	step     longStep
 
 	inputTurn, recoveryTurn turn // see turns
 
@@ -163,7 +165,9 @@ func (h *Host) term(ctx context.Context, tenure *tenure, w *warm) (err error) {
 	t.Hooks.Began(t.core)
 	h.setStatus("running", "")
 	h.logger.Debug("running", "position", next)
-	err = t.loop(ctx)
+	if err = t.loop(ctx); t.step.abandoned {
+		return nil
+	}
 	if ctx.Err() == nil || err != nil && !errors.Is(err, context.Canceled) {
 		t.abandonCommit()
 		return err

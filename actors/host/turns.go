@@ -28,7 +28,7 @@ import (
 // not stop the pipelines of other topics. It does so
 //
 //   - between records, where it also returns to its loop to commit and to answer (drain);
-//   - between the steps of a record that releases many rows (betweenSteps);
+//   - between the pieces of a record or tick that releases many rows (betweenPieces);
 //   - between calls of user functions, of which one record can make thousands (yield);
 //   - in a replay (replayInput) and in a lane (applyToLane).
 //

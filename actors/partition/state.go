@@ -13,10 +13,6 @@ var ErrPlans = errors.New("the record belongs to a pipeline that has not started
 // host waits for the devices core first.
 var ErrWait = errors.New("the twins for the record have not been read yet")
 
-// ErrFull: the record causes more work than fits one step, and the core has done a part of it. The
-// host may commit, and then applies the same record again.
-var ErrFull = errors.New("the record has not been applied completely yet")
-
 // PrefixEnd returns the first key after all that begin with k; nil: there is none.
 func PrefixEnd(k []byte) []byte {
 	end := append([]byte(nil), k...)

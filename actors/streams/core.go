@@ -53,9 +53,6 @@ func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
 	return c.Core.Tick(estimate, wall)
 }
 
-// stepBytes is small beside a core's share of the memory for commits.
-const stepBytes = 1 << 20
-
 // Apply implements host.Core.
 func (c *pipelinesCore) Apply(r *partition.Record) error {
 	if c.AwaitsTwins(r.Offset) {
@@ -100,6 +97,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 			Rewind: p.Rewind, RewindM: int64(p.RewindAt.Newest), RewindW: int64(p.RewindAt.Watermark), RewindA: int64(p.RewindAt.Arrival),
 			Guard: eventlogGuard(p.Clocks.Guard), RewindGuard: eventlogGuard(p.RewindAt.Guard),
 			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason, Lane: eventlogLane(p.Lane), Skips: p.Skips,
+			Written: eventlogWritten(p.Written), Cause: eventlogCause(p.Cause),
 		})
 	}
 	if c.IdlesApart() { // the partition's idle clock must not resume from a pipeline's
@@ -133,6 +131,7 @@ func pipelineClocks(cp *eventlog.Checkpoint) []pipelines.Clock {
 			Rewind:      p.Rewind,
 			RewindAt:    clocksOf(p.RewindA, p.RewindM, p.RewindW, p.RewindGuard),
 			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: reason, Lane: laneOf(p.Lane), Skips: p.Skips,
+			Written: writtenOf(p.Written), Cause: stepCauseOf(p.Cause),
 		}
 	}
 	return list
@@ -204,6 +203,9 @@ func (h *pipelinesHooks) Reapplied(c *eventlog.Checkpoint) bool {
 // core, for which a partition that was just taken must not wait without need.
 func (h *pipelinesHooks) Differs(c host.Core) bool {
 	c.(*pipelinesCore).direct(h.source.plan.Load()) // duties alone need no barrier
+	if c.(*pipelinesCore).Unfinished() {
+		return len(h.runner.refusedBy(h.source, h.partition)) > 0
+	}
 	if c.(*pipelinesCore).Rules() < h.runner.hubRules() || c.(*pipelinesCore).switchesEnrichments() {
 		return true
 	}
@@ -217,7 +219,9 @@ func (h *pipelinesHooks) Differs(c host.Core) bool {
 func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	core, plans := c.(*pipelinesCore), h.source.plan.Load()
 	refused := h.runner.refusedBy(h.source, h.partition)
-	core.direct(plans)
+	if core.direct(plans); core.Unfinished() {
+		return core.SuspendRefused(refused)
+	}
 	adopted, err := core.Adopt(h.runner.hubRules())
 	if err != nil {
 		return false, err
@@ -294,14 +298,16 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 	}
 	producerTime := s.topic != rn.topics.DeviceLog && s.topic != rn.topics.Shuffle
 	engine := &yieldingEngine{FunctionEngine: rn.functions, yield: r.Yield}
-	c := &pipelinesCore{runner: rn, source: s, partition: p, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
+	var c *pipelinesCore
+	c = &pipelinesCore{runner: rn, source: s, partition: p, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
 		FromDevices: s.topic == rn.topics.DeviceLog, Messages: s.messages, ProducerTime: producerTime, LogTime: s.logTime,
 		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
 		State:     r.Store, Scratch: scratch, Budget: rn.budget,
 		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
-		Functions: engine, StepBytes: stepBytes,
+		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks,
+		Pause: func(mayCommit bool) error { return c.pauseIn(r.Pause, mayCommit) },
 	}, 0)}
 	engine.core = c
 	c.restoreTwins(p, r.Checkpoint)
@@ -360,10 +366,14 @@ func splitFrom(c *eventlog.Checkpoint) int64 {
 // refusedBy returns the causes of a core's suspended pipelines by name.
 func (rn *Runner) refusedBy(s *source, p int32) map[string]string {
 	by, refused := map[string]string{}, s.refusals(p)
-	if len(refused) == 0 {
+	plan := s.plan.Load()
+	if len(refused) == 0 && len(plan.stopped) == 0 {
 		return by
 	}
-	for _, d := range s.plan.Load().pipelines {
+	for _, d := range plan.pipelines {
+		if cause := plan.stopped[d.Name]; cause != "" && s.topic != rn.topics.Shuffle {
+			by[d.Name] = cause
+		}
 		t, err := rn.topicsOf(&d)
 		if err != nil {
 			continue

@@ -84,6 +84,8 @@ type PipelineClock struct {
 	Reason             string // why suspended
 	Lane               Lane
 	Skips              string // the function calls that fail without running, in the core's own format
+	Written            Written
+	Cause              StepCause // of the core; only the first entry has it
 }
 
 // Guard is a look at the node's clocks: the wall clock, and the arrival clock of

@@ -22,6 +22,22 @@ type Lane struct {
 	Resumes uint64
 }
 
+// Written is what the log has of the step at a pipeline's position, which is a record or an advance
+// of the idle clock. The pipeline discards that much when it repeats the step.
+type Written struct {
+	Outputs uint64 // of the pipeline
+	Letters uint64 // dead letters about events that no pipeline can read
+	Reached int64  // no output is later
+}
+
+// StepCause describes, as a journal entry, the step that a core was in the middle of. The Kind 0 means
+// that the core was between two steps.
+type StepCause struct {
+	Kind    byte
+	Time    int64
+	Payload string
+}
+
 // Flags of a pipeline entry. Some of them announce further fields.
 const (
 	pipelineSuspended = 1 << iota
@@ -30,12 +46,14 @@ const (
 	pipelineHeld
 	pipelineHalted
 	pipelineSkips
+	pipelineWritten
+	pipelineCause
 
 	pipelineFlags = 1<<iota - 1
 )
 
 func (p *PipelineClock) flags() (flags byte) {
-	for i, set := range [...]bool{p.Suspended, p.Lane.Used, p.Lane.Behind, p.Lane.Held, p.Lane.Halted, p.Skips != ""} {
+	for i, set := range [...]bool{p.Suspended, p.Lane.Used, p.Lane.Behind, p.Lane.Held, p.Lane.Halted, p.Skips != "", p.Written != Written{}, p.Cause.Kind != 0} {
 		if set {
 			flags |= 1 << i
 		}
@@ -58,6 +76,12 @@ func (p *PipelineClock) appendFlagged(b []byte) []byte {
 	if p.Skips != "" {
 		b = appendStr(b, p.Skips)
 	}
+	if w := p.Written; w != (Written{}) {
+		b = binary.AppendVarint(binary.AppendUvarint(binary.AppendUvarint(b, w.Outputs), w.Letters), w.Reached)
+	}
+	if c := p.Cause; c.Kind != 0 {
+		b = appendStr(binary.AppendVarint(append(b, c.Kind), c.Time), c.Payload)
+	}
 	return b
 }
 
@@ -76,6 +100,16 @@ func (p *PipelineClock) decodeFlagged(w *decoder, flags byte) {
 	if flags&pipelineSkips != 0 {
 		if p.Skips = w.str(); p.Skips == "" {
 			w.fail("the checkpoint announces skipped function calls, but lists none")
+		}
+	}
+	if flags&pipelineWritten != 0 {
+		if p.Written = (Written{w.uvarint(), w.uvarint(), w.varint()}); p.Written == (Written{}) {
+			w.fail("the checkpoint announces the outputs of an unfinished step, but counts none")
+		}
+	}
+	if flags&pipelineCause != 0 {
+		if p.Cause = (StepCause{w.flags(0xff), w.varint(), w.str()}); p.Cause.Kind == 0 {
+			w.fail("the checkpoint announces an unfinished step, but does not name its kind")
 		}
 	}
 }

@@ -28,6 +28,7 @@ type Stage struct {
 	calls  []sql.AnalyticCall
 	queues int // of each history
 	out    stage.Output
+	work   stage.Work
 
 	waiting   *rowstore.Reorder
 	histories *rowstore.Map[history]
@@ -50,7 +51,7 @@ type Stage struct {
 
 // New returns a stage without state.
 func New(plan *sql.Analytic, storage stage.Storage, out stage.Output) *Stage {
-	s := &Stage{calls: plan.Calls, out: out, waiting: rowstore.NewReorder(storage.Part('r'))}
+	s := &Stage{calls: plan.Calls, out: out, work: storage.Work, waiting: rowstore.NewReorder(storage.Part('r'))}
 	for i := range s.calls {
 		s.queues += queuesOf(&s.calls[i])
 	}
@@ -86,6 +87,9 @@ func (s *Stage) Advance(watermark windows.Tick) error {
 			break
 		}
 		s.forget(e)
+		if err := s.work.Done(); err != nil {
+			return err
+		}
 	}
 	return s.failure()
 }

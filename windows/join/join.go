@@ -39,6 +39,7 @@ type Stage struct {
 	plan *sql.Join
 	env  *sql.Env
 	out  stage.Output
+	work stage.Work
 
 	buffer    *rowstore.Reorder
 	kept      [2]*rowstore.Rows
@@ -72,7 +73,7 @@ type container interface {
 // New returns an empty join. The environment belongs to the join's node, and evaluates its condition.
 func New(plan *sql.Join, env *sql.Env, storage stage.Storage, out stage.Output) *Stage {
 	s := &Stage{
-		plan: plan, env: env, out: out,
+		plan: plan, env: env, out: out, work: storage.Work,
 		buffer:    rowstore.NewReorder(storage.Part('b')),
 		kept:      [2]*rowstore.Rows{rowstore.NewRows(storage.Part('l')), rowstore.NewRows(storage.Part('r'))},
 		witnesses: rowstore.NewRows(storage.Part('w')),
@@ -139,6 +140,9 @@ func (s *Stage) Advance(watermark windows.Tick) error {
 			err = s.release()
 		} else {
 			err = s.settle(deadline)
+		}
+		if err == nil {
+			err = s.work.Done()
 		}
 		if err != nil {
 			return err
@@ -227,8 +231,8 @@ func (s *Stage) settle(deadline windows.Tick) error {
 	if row == nil {
 		return s.err()
 	}
-	if !s.unmatched(row, deadline) {
-		return nil
+	if unmatched, err := s.unmatched(row, deadline); err != nil || !unmatched {
+		return err
 	}
 	if err := s.err(); err != nil { // the search may have missed a match
 		return err

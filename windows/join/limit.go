@@ -35,7 +35,7 @@ const (
 
 	// A pair counts once more for each bytesPerRow of its size, and a comparison counts once more
 	// for each workPerComparison that the condition takes. The size has bytesPerColumn for
-	// each name and number, because all rows of a hot key may be in memory at once, as JSON.
+	// each name and number, because the rows are written as JSON.
 	bytesPerRow       = 128
 	bytesPerColumn    = 12
 	workPerComparison = 256

@@ -18,7 +18,7 @@ func (s *Stage) pair(side int, row *stage.Row) (err error) {
 	}
 	m := meter{stage: s, side: side, row: row, now: row.Time}
 	others.Scan(row.Key, from, to, func(_ rowstore.Ref, other *stage.Row) bool {
-		if !m.compare(other) || !m.mayEmit() {
+		if err = s.work.Done(); err != nil || !m.compare(other) || !m.mayEmit() {
 			return false
 		}
 		l, r := row, other
@@ -44,27 +44,28 @@ func (s *Stage) pair(side int, row *stage.Row) (err error) {
 
 // unmatched reports whether a left row has no match. A row whose search exceeds the limit of its key
 // does not count as unmatched.
-func (s *Stage) unmatched(row *stage.Row, deadline windows.Tick) bool {
+func (s *Stage) unmatched(row *stage.Row, deadline windows.Tick) (_ bool, err error) {
 	if isNoKey(row.Key) {
-		return true
+		return true, nil
 	}
 	from, to := s.span(row)
 	m := meter{stage: s, side: left, row: row, now: deadline}
 	found := false
 	for _, others := range [...]*rowstore.Rows{s.witnesses, s.kept[right]} {
-		if found {
+		if found || err != nil {
 			break
 		}
 		others.ScanBack(row.Key, from, to, func(_ rowstore.Ref, other *stage.Row) bool {
 			if found = s.plan.Condition == nil || !m.compare(other); !found {
 				s.join(row, other)
 				found = s.holds(&m, others == s.witnesses) // pair has reported the errors of the other rows
+				err = s.work.Done()
 			}
-			return !found
+			return !found && err == nil
 		})
 	}
 	m.finish()
-	return !found
+	return !found, err
 }
 
 func isNoKey(key []byte) bool { return len(key) > 0 && key[0] == noKey[0] }

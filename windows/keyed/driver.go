@@ -70,6 +70,9 @@ func (d *driver[V]) Advance(watermark windows.Tick) error {
 	for {
 		limit := min(d.waiting.Oldest(), watermark)
 		for d.keys.Due(limit) {
+			if err := d.opt.Storage.Work.Done(); err != nil {
+				return err
+			}
 			if e, at := d.keys.Next(limit); e != nil {
 				if err := d.fire(e, at); err != nil {
 					return err
@@ -81,6 +84,9 @@ func (d *driver[V]) Advance(watermark windows.Tick) error {
 			return d.err()
 		}
 		if err := d.take(row); err != nil {
+			return err
+		}
+		if err := d.opt.Storage.Work.Done(); err != nil {
 			return err
 		}
 	}

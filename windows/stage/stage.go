@@ -10,8 +10,8 @@ import "github.com/gemello/gemello/windows"
 //   - Rows arrive in any order, but never with a time before the last watermark.
 //   - After Advance(w), the stage never emits a row with a time before w. One watermark therefore
 //     serves all stages of a partition, which are advanced from the leaves to the root.
-//   - The output depends only on the rows. It does not depend on the steps in which the watermark
-//     advanced, on when Save was called, or on the memory budget.
+//   - The output and its order depend only on the rows. They do not depend on the steps in which the
+//     watermark advanced, on when Save was called, or on the memory budget.
 //   - Once the watermark is w, all later output depends only on rows that are no older than w
 //     minus the operator's reach. A lost store is rebuilt by replaying the input from there.
 //
@@ -73,6 +73,21 @@ type Storage struct {
 	// Unsaved, unless it is nil, counts the bytes that the next Save of the core will write. A
 	// core is saved early when they are many, because a Save collects them in memory.
 	Unsaved *int64
+	// Work is how the stage lets its core pause in a long Advance.
+	Work Work
+}
+
+// Work counts a unit of work that may emit nothing, such as a row, a timer or a comparison. Every loop
+// of Advance must report its rounds, unless each round emits. The core may commit meanwhile, and may
+// call Size but no other method of the stage. A nil Work does nothing.
+type Work func() error
+
+// Done reports one unit. An error must end Advance.
+func (w Work) Done() error {
+	if w == nil {
+		return nil
+	}
+	return w()
 }
 
 // Part returns the storage of one of several structures within a stage.

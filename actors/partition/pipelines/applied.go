@@ -67,7 +67,7 @@ func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.
 		return err
 	}
 	a.active, a.reason, a.late = true, "", false
-	outputs, out, given := c.effects.Len(), p.figures.Out, p.yield.of(r).given
+	outputs, tally, out, given := c.effects.Len(), p.tally, p.figures.Out, p.yield.of(r).given
 	each := func() error { return p.take(r, over, event, ts, before) }
 	if !p.writes && p.env.Bounded() {
 		each = func() error { return p.gather(r) }
@@ -82,7 +82,9 @@ func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.
 		for p.writes && c.effects.Len() > outputs {
 			c.effects.Drop()
 		}
-		p.figures.Out = out
+		if p.figures.Out = out; p.writes {
+			p.tally = tally
+		}
 	}
 	p.valid(r) // the array itself may be what failed
 	from, n := 0, len(p.query.Args)

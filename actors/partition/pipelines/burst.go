@@ -10,7 +10,7 @@ import (
 // burst is what the windows of a pipeline have given in one step of the watermark.
 //
 // A record is in as many rows as its windows overlap, and one step of the watermark can close all
-// of them before the host gets to commit. With a long text in MAX or TopOne, one message would
+// of them at once. With a long text in MAX or TopOne, one message would
 // then give gigabytes. So once a step has given more than a record may give, a group whose row is
 // too large to repeat in all of its windows is left out of the rest of that step, with a dead letter.
 //
@@ -32,7 +32,7 @@ const (
 
 // writeOverlapping writes a row of windows that overlap more than harmlessOverlap.
 func (p *pipeline) writeOverlapping(q *sql.Query, env *sql.Env, res *windows.Result) error {
-	b, e := &p.burst, p.core.effects
+	b, step := &p.burst, p.core.pieces
 	if w := p.timeline.Watermark(nil); b.position != p.core.position || b.watermark != w {
 		*b = burst{position: p.core.position, watermark: w}
 	}
@@ -40,11 +40,11 @@ func (p *pipeline) writeOverlapping(q *sql.Query, env *sql.Env, res *windows.Res
 		p.figures.RowErrors++
 		return nil
 	}
-	before := e.Bytes()
+	before := step.bytes
 	if err := p.write(q, env, res); err != nil {
 		return err
 	}
-	size, limit := e.Bytes()-before, maxRepeated/q.Overlap()
+	size, limit := step.bytes-before, maxRepeated/q.Overlap()
 	if b.bytes += size; b.bytes <= q.MaxOutput() || size <= limit {
 		return nil
 	}

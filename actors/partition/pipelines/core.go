@@ -1,7 +1,6 @@
 package pipelines
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -38,9 +37,15 @@ type Options struct {
 	Shuffle                       string
 	ShufflePartitions, Partitions int32
 	Merges                        bool
-	// StepBytes is about how much output and state the operators on that topic may make in one call of
-	// Apply: see pipeline.leap. 0: there is no limit.
-	StepBytes int64
+
+	// Pause is called in the middle of a step, after about PieceBytes of output or as much work: see
+	// pieces. If mayCommit is set, Pause may call Take, Clock and the methods that only report. An
+	// error ends the step, and the core must then be thrown away. nil: the core never pauses.
+	Pause      func(mayCommit bool) error
+	PieceBytes int64
+	// Deleted reports whether the next Switch will drop a run, which then need not finish a long step.
+	// It may be nil.
+	Deleted func(Run) bool
 
 	// Compile is [Compile], or what has its queries already: cores can share them. nil: Compile.
 	Compile func(d *Definition, singlePartition bool) ([]*sql.Query, error)
@@ -118,6 +123,12 @@ type Core struct {
 
 	stepping []*pipeline // with user functions, that have taken part in the current step: see calls
 
+	// Of steps that are committed in pieces.
+	pieces     *pieces
+	letters    tally // of the dead letters that belong to no pipeline
+	unfinished Cause // see Unfinished
+	divided    bool  // finishStep has to clean up after pieces
+
 	applied applied    // of the event that a pipeline is making rows of
 	unread  yield      // counts the events of the current record that no pipeline can read
 	omitted []*letters // where events of the current record have no dead letter yet
@@ -137,6 +148,7 @@ func New(o Options, position int64) *Core {
 	}
 	c := &Core{o: o, position: position, effects: &partition.Effects{}, stamp: windows.Unset, quiet: windows.Unset, quietRead: windows.Unset}
 	c.rules, c.barriers = partition.NewestRules, []Barrier{{Rules: partition.NewestRules}}
+	c.pieces = &pieces{}
 	c.byLog, c.recorded = o.LogTime, windows.Unset
 	c.property = func(name string) (string, bool) { return propertyOf(c.headers, c.readsMessages(), name) }
 	c.system = c.systemProperty
@@ -183,8 +195,13 @@ func (c *Core) rescan() {
 	c.guard.limit = c.limit()
 }
 
-// Position returns the offset of the next record.
-func (c *Core) Position() int64 { return c.position }
+// Position returns the offset of the first record that is not completely applied.
+func (c *Core) Position() int64 {
+	if c.midStep() {
+		return c.pieces.position
+	}
+	return c.position
+}
 
 // Skip moves past offsets that hold no data records.
 func (c *Core) Skip(next int64) { c.position = max(c.position, next) }
@@ -210,6 +227,10 @@ func (c *Core) Effects() *partition.Effects { return c.effects }
 
 // Take returns the effects so far and goes on with next.
 func (c *Core) Take(next *partition.Effects) *partition.Effects {
+	paused := c.pieces.core // this core, or that of a lane
+	if paused != nil {
+		paused.commitPiece()
+	}
 	if !c.suppressed && !c.rested {
 		for _, p := range c.pipes {
 			p.tell()
@@ -220,6 +241,9 @@ func (c *Core) Take(next *partition.Effects) *partition.Effects {
 	}
 	e := c.effects
 	c.effects, c.rare.found = next, false
+	if paused != nil {
+		paused.effects = next
+	}
 	return e
 }
 
@@ -231,17 +255,9 @@ func (c *Core) Unsaved() int64 { return max(c.unsaved, c.unsavedBytes/bytesPerRe
 const bytesPerRecord = 80
 
 // Apply handles the record at the core's position. An error means that state
-// could not be read or spilled; the core must be thrown away, but for partition.ErrPlans,
-// partition.ErrWait and partition.ErrFull.
+// could not be read or spilled; the core must be thrown away, but for partition.ErrPlans
+// and partition.ErrWait.
 func (c *Core) Apply(r *partition.Record) error {
-	err := c.applyRecord(r)
-	if len(c.stepping) == 0 || err != nil && !errors.Is(err, partition.ErrFull) {
-		return err
-	}
-	return cmp.Or(c.endStep(r.Offset, true), err)
-}
-
-func (c *Core) applyRecord(r *partition.Record) error {
 	if c.twins.table != nil && c.AwaitsTwins(r.Offset) {
 		return partition.ErrWait
 	}
@@ -255,13 +271,14 @@ func (c *Core) applyRecord(r *partition.Record) error {
 			return err
 		}
 	}
+	c.beginStep(r.Offset, nil)
+	return c.finishStep(c.applyRecord(r))
+}
+
+func (c *Core) applyRecord(r *partition.Record) error {
 	if c.o.Merges {
 		err := c.merge(r)
-		switch {
-		case errors.Is(err, partition.ErrPlans):
-		case errors.Is(err, partition.ErrFull):
-			c.position = r.Offset
-		default:
+		if !errors.Is(err, partition.ErrPlans) {
 			c.position = r.Offset + 1
 			c.unsaved++
 		}
@@ -337,7 +354,7 @@ func (c *Core) refuse(r *partition.Record, reason, detail string) {
 	if c.countRefused(r, reason, detail); c.reportedElsewhere(r.Offset) {
 		return
 	}
-	c.deadLetter(&c.unread.of(r).letters, r, partition.Refusal{Reason: reason, Detail: detail})
+	c.deadLetter(&c.letters, &c.unread.of(r).letters, r, partition.Refusal{Reason: reason, Detail: detail})
 }
 
 // Stamp says that what is applied from now on is read at wall time now, when the
@@ -349,7 +366,11 @@ func (c *Core) Stamp(idle, now windows.Tick) {
 	if len(c.watches) > 0 {
 		c.watching(now)
 	}
-	if c.stamps && now > c.stamp {
+	repeats := c.unfinished.Kind == partition.EntryArrival
+	if repeats { // the record has been read before
+		now = c.unfinished.Time
+	}
+	if c.stamps && (repeats || now > c.stamp && !c.Unfinished()) {
 		c.stamp = now
 		c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: c.position, Kind: partition.EntryArrival, Time: now})
 	}
@@ -361,6 +382,9 @@ func (c *Core) Stamp(idle, now windows.Tick) {
 // arrival of its own.
 func (c *Core) Tick(a, wall windows.Tick) error {
 	c.rested = c.suppressed
+	if c.Unfinished() { // the partition is idle, so compaction has removed the record of that step
+		c.forgetPieces()
+	}
 	if c.o.Merges {
 		return c.rest() // time is what the upstreams say
 	}
@@ -383,8 +407,7 @@ func (c *Core) Tick(a, wall windows.Tick) error {
 		if !e.due {
 			continue
 		}
-		c.effects.Journal = append(c.effects.Journal, e.entry)
-		if err := c.Replay(e.entry); err != nil {
+		if err := c.tick(e.entry); err != nil {
 			return err
 		}
 	}
@@ -400,26 +423,16 @@ func (c *Core) Replay(e partition.Entry) error {
 	}
 	switch e.Kind {
 	case partition.EntryIdle, partition.EntryIdleRead:
-		if e.Kind == partition.EntryIdleRead {
-			c.stamp = max(c.stamp, e.Time)
-		}
-		for _, p := range c.pipes {
-			if p.stamped() != (e.Kind == partition.EntryIdleRead) || !p.reads(e.Position) {
-				continue
-			}
-			p.figures.IdleTicks++
-			if err := p.advance(e.Time); err != nil {
-				return err
-			}
-		}
-		return c.endStep(e.Position, false)
+		c.beginStep(e.Position, new(e))
+		return c.finishStep(c.idleAll(e))
 	case partition.EntryArrival:
 		c.stamp = max(c.stamp, e.Time)
 		return nil
 	case partition.EntryGuard:
 		return c.judgeBy(e)
 	case partition.EntryIdleOf:
-		return c.idleOf(e)
+		c.beginStep(e.Position, new(e))
+		return c.finishStep(c.idleOf(e))
 	case partition.EntryReference:
 		return c.replayReference(e)
 	case partition.EntryRules:

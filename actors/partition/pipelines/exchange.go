@@ -51,7 +51,7 @@ func (p *pipeline) sendRow(row *stage.Row) {
 		x.key = p.segment.to.nodes[0].AppendOperatorKey(x.key[:0], row.Values[:x.keys])
 		key = x.key
 	}
-	if x.batches == nil {
+	if len(x.batches) == 0 {
 		x.batches = make([]rowBatch, c.o.ShufflePartitions)
 	}
 	to := int32(stage.Hash(key) % uint64(len(x.batches)))
@@ -64,6 +64,10 @@ func (p *pipeline) sendRow(row *stage.Row) {
 		b.rows = b.rows[:from]
 		p.rowError(row.Time, true, row.RecordKey, fmt.Sprintf(
 			"the row has %d bytes, and at most %d can be sent to another partition; select fewer or shorter columns", size, c.o.MaxRow))
+		return
+	}
+	if !c.pieces.admit(&p.tally, len(b.rows)-from) {
+		b.rows = b.rows[:from]
 		return
 	}
 	p.wrote()

@@ -1,7 +1,6 @@
 package pipelines
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/gemello/gemello/windows"
@@ -23,11 +22,13 @@ func (p *pipeline) fire(over []byte) (err error) {
 	case err != nil || len(p.stages) == 0:
 	case len(p.nodes) == 1 && p.op != nil: // the usual query, which is worth a direct call
 		err = p.op.Fire(p.timeline.Watermark(nil), p.node.emit)
+	case p.horizon != nil:
+		err = p.advanceInStrides(p.timeline.Watermark(nil))
 	default:
 		err = p.advanceStages(p.timeline.Watermark(nil))
 	}
 	if err != nil {
-		return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
+		return p.stagesFailed(err)
 	}
 	return nil
 }
@@ -46,6 +47,37 @@ func (p *pipeline) fireKey(over []byte) error {
 		}
 	}
 	return nil
+}
+
+// strideBits divides event time into strides of a little less than a second.
+const strideBits = 23
+
+// advanceInStrides advances all stages to the end of each stride in which one of them has work, and
+// then to w. If the watermark jumped by hours at once, each stage would have to store all that the
+// stage before it emits, and none would forget expired rows on the way.
+func (p *pipeline) advanceInStrides(w windows.Tick) error {
+	for last := w >> strideBits; p.stride < last; {
+		if !p.stagesDue(last << strideBits) {
+			p.stride = last
+			break
+		}
+		quiet, due := p.stride, last
+		for try := quiet + 1; try < due; try = due - (due-quiet)/2 {
+			if p.stagesDue(try << strideBits) {
+				due = try
+			} else {
+				quiet = try
+			}
+		}
+		p.stride = due
+		if err := p.advanceStages(due << strideBits); err != nil {
+			return err
+		}
+		if err := p.work(); err != nil {
+			return err
+		}
+	}
+	return p.advanceStages(w)
 }
 
 func (p *pipeline) advanceStages(w windows.Tick) error {
@@ -67,7 +99,7 @@ func (p *pipeline) revise(a windows.Tick) error {
 		return nil
 	}
 	if err := p.op.FireDirty(p.node.emit); err != nil {
-		return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
+		return p.stagesFailed(err)
 	}
 	return nil
 }
@@ -102,7 +134,10 @@ func (p *pipeline) closes(a windows.Tick) bool {
 	if p.crosses(a) && p.op.Dirty() {
 		return true
 	}
-	w := a - p.lateness()
+	return p.stagesDue(a - p.lateness())
+}
+
+func (p *pipeline) stagesDue(w windows.Tick) bool {
 	return slices.ContainsFunc(p.stages, func(s stage.Stage) bool { return s.Due(w) })
 }
 

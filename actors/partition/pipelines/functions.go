@@ -61,8 +61,9 @@ func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) 
 // in the middle of a step:
 //
 //  1. The rest of the step does not call functions of that definition any more.
-//  2. At the end of the step, the core takes back what the definition's pipelines wrote in it, and
-//     suspends them before the step. Their state is discarded; resuming rebuilds it.
+//  2. At the end of the step, the core takes back what the definition's pipelines wrote in it and
+//     is not committed yet (see pieces), and suspends them before the step.
+//     Their state is discarded; resuming rebuilds it.
 //  3. The record or row is added to the pipelines' skips, which checkpoints keep. When the step is
 //     repeated after resuming, and in every replay, its calls fail at once and it is a dead letter.
 //
@@ -84,6 +85,7 @@ type stepLog struct {
 	clocks           windows.Clocks // before the step
 	figures          partition.PipelineFigures
 	outputs          [][2]int   // ranges of the core's effects
+	from             int        // where the range begins that the running part writes
 	batches          []rowBatch // that waited in the exchange before the step
 	halted           bool       // a function of the definition has run away
 	cause            string     // set in the pipeline whose function that was
@@ -128,6 +130,7 @@ func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
 	call.Seed ^= f.seed
 	v, took, err := c.o.Functions.Run(call, limit)
 	f.took += took
+	c.pieces.cost += int64(took / timePerByte)
 	f.p.figures.Work += int64(took / RecordTime)
 	if runaway, ok := errors.AsType[*sql.Runaway](err); ok && limit > 0 && f.step.running {
 		f.ranAway(call, runaway)
@@ -165,14 +168,52 @@ func (p *pipeline) tracked(work func() error) error {
 		s.entered, s.clocks, s.figures = true, p.timeline.Clocks(), p.figures
 		s.batches, c.stepping = append(s.batches, p.exchange.batches...), append(c.stepping, p)
 	}
-	from := c.effects.Len()
-	s.running = true
+	s.running, s.from = true, c.effects.Len()
 	err := work()
 	s.running = false
-	if to := c.effects.Len(); to > from {
-		s.outputs = append(s.outputs, [2]int{from, to})
-	}
+	s.endRange(c.effects.Len())
 	return err
+}
+
+func (s *stepLog) endRange(to int) {
+	if to > s.from {
+		s.outputs = append(s.outputs, [2]int{s.from, to})
+	}
+}
+
+// halted reports whether the pipeline will be suspended at the end of the step.
+func (p *pipeline) halted() bool { return p.calls != nil && p.calls.step.halted }
+
+// takeBack removes from the effects what halted pipelines have written in the step.
+func (c *Core) takeBack() {
+	var outputs [][2]int
+	for _, p := range c.stepping {
+		if s := &p.calls.step; s.halted {
+			outputs, p.figures, p.exchange.batches = append(outputs, s.outputs...), s.figures, slices.Clone(s.batches)
+		}
+	}
+	if outputs != nil {
+		c.effects.Retract(outputs)
+	}
+	for _, p := range c.pipes { // also those that the step has not reached
+		if p.halted() {
+			p.sendBatches() // the rows of earlier steps count as sent
+		}
+	}
+}
+
+// cutStepLogs prepares for a commit in the middle of the step, after which the effects are empty.
+func (c *Core) cutStepLogs() {
+	for _, p := range c.stepping {
+		if s := &p.calls.step; s.running {
+			s.endRange(c.effects.Len())
+		}
+	}
+	c.takeBack()
+	for _, p := range c.stepping {
+		s := &p.calls.step
+		s.outputs, s.from, s.batches, s.figures = s.outputs[:0], 0, nil, p.figures
+	}
 }
 
 // endStep ends a step that began at a position, and suspends the definitions whose functions ran
@@ -182,28 +223,14 @@ func (c *Core) endStep(position int64, isRecord bool) error {
 		return nil
 	}
 	var culprits []*pipeline
-	var outputs [][2]int
 	for _, p := range c.stepping {
-		s := &p.calls.step
-		if s.cause != "" {
+		if p.calls.step.cause != "" {
 			culprits = append(culprits, p)
-		}
-		if s.halted {
-			outputs, p.figures = append(outputs, s.outputs...), s.figures
 		}
 	}
 	stepped := c.stepping
 	if culprits != nil {
-		c.effects.Retract(outputs)
-		for _, p := range c.pipes { // also those that the step has not reached
-			if p.calls == nil || !p.calls.step.halted {
-				continue
-			}
-			if s := &p.calls.step; s.entered {
-				p.exchange.batches = slices.Clone(s.batches)
-			}
-			p.sendBatches() // the rows of earlier steps count as sent
-		}
+		c.takeBack()
 		stepped = slices.Clone(c.pipes)
 	}
 	for _, p := range culprits {

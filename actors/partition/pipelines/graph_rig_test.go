@@ -151,8 +151,7 @@ func (s *scene) run(t *testing.T, query string, f faults) (rows []string) {
 	}
 	var cores [shuffles]*rig
 	for p := range cores {
-		cores[p] = newRig(t, Options{Source: "shuffle", Merges: true, Partition: int32(p), Partitions: shuffles, Shuffle: "shuffle", ShufflePartitions: shuffles,
-			StepBytes: int64(p) * 150}, f.budget) // the first core has no limit
+		cores[p] = newRig(t, Options{Source: "shuffle", Merges: true, Partition: int32(p), Partitions: shuffles, Shuffle: "shuffle", ShufflePartitions: shuffles}, f.budget)
 		drive(cores[p], []step{apply})
 	}
 	for more := true; more; {

@@ -51,7 +51,7 @@ func (c *Core) limit() windows.Tick {
 // ahead takes a newer look before a record whose timestamp lies beyond the limit.
 func (c *Core) ahead(r *partition.Record) {
 	g := &c.guard
-	if r.ByLog || g.now == (windows.Guard{}) || !c.looks() {
+	if r.ByLog || g.now == (windows.Guard{}) || !c.looks() || c.Unfinished() {
 		return
 	}
 	// The wall clock may have been set back.

@@ -127,14 +127,30 @@ func (c *Core) TickApart(idle, wall windows.Tick, peers Peers) error {
 	}
 	c.rose = false
 	for _, e := range steps {
-		c.effects.Journal = append(c.effects.Journal, e)
-		if err := c.idleOf(e); err != nil {
+		if err := c.tick(e); err != nil {
 			return err
 		}
 	}
 	err := c.Tick(windows.Unset, wall) // for pipelines whose arrival is the first read
 	c.quiet = idle
 	return err
+}
+
+// idleAll applies a journal entry that moves the clocks of all pipelines with one kind of arrival time.
+func (c *Core) idleAll(e partition.Entry) error {
+	read := e.Kind == partition.EntryIdleRead
+	if read {
+		c.stamp = max(c.stamp, e.Time)
+	}
+	for _, p := range c.pipes {
+		if p.stamped() == read && p.reads(e.Position) {
+			p.figures.IdleTicks++
+			if err := p.advance(e.Time); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // idleOf applies a journal entry that moves the clocks of the pipelines that it names.
@@ -147,7 +163,8 @@ func (c *Core) idleOf(e partition.Entry) error {
 	for tag := range slices.Chunk(e.Payload, tagBytes) {
 		named[[tagBytes]byte(tag)] = true
 	}
-	// On the shuffle topic, the entry is a part of a leap, which says nothing about the senders of other runs.
+	// On the shuffle topic, the entry is from 8f530b4f, which divided large steps of the watermark in this
+	// way. It says nothing about the senders of other runs.
 	for _, p := range slices.DeleteFunc(slices.Clone(c.pipes), func(p *pipeline) bool { return c.o.Merges || !p.heeds(named) }) {
 		named[p.tag] = true
 	}
@@ -165,7 +182,7 @@ func (c *Core) idleOf(e partition.Entry) error {
 			}
 		}
 	}
-	return c.endStep(e.Position, false)
+	return nil
 }
 
 // idleClock returns the pipeline's idle clock, Unset before its first record. It is the

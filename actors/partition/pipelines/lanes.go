@@ -125,6 +125,7 @@ func (l *lane) open() error {
 func (l *lane) newCore(position int64) *Core {
 	c := New(l.main.o, position)
 	c.lane, c.duties, c.version, c.twins.enrichedFrom = l, l.main.duties, l.main.version, l.main.twins.enrichedFrom
+	c.pieces = l.main.pieces
 	return c
 }
 
@@ -162,6 +163,7 @@ func (c *Core) park(d Definition, pipes []*pipeline) (*lane, error) {
 	l := &lane{main: c, def: d, position: c.position, began: c.position, reached: windows.Unset}
 	l.core = l.newCore(c.position)
 	l.core.rules, l.core.barriers, l.core.stamp, l.core.guard.now = c.rules, c.barriers, c.stamp, c.guard.now
+	l.core.letters, l.core.divided = c.letters, c.divided
 	for _, p := range pipes {
 		p.core, p.laned = l.core, true
 	}
@@ -172,15 +174,14 @@ func (c *Core) park(d Definition, pipes []*pipeline) (*lane, error) {
 }
 
 // halt suspends the run of a pipeline until a user resumes it. It must be called at the end of a
-// step whose output for that run was taken back: of the record at position, or of a tick there.
+// step whose uncommitted output for that run was taken back: of the record at position, or of a tick there.
 // The state of the run is discarded, because it is half-way through the step. before returns the
 // clocks that a pipeline had before the step.
 func (c *Core) halt(p *pipeline, position int64, cause string, before func(*pipeline) windows.Clocks) error {
 	if err := c.part(); err != nil {
 		return err
 	}
-	l, run := c.lane, RunOf(&p.def)
-	pipes := slices.DeleteFunc(slices.Clone(c.pipes), func(o *pipeline) bool { return RunOf(&o.def) != run })
+	l, pipes := c.lane, c.pipesOf(RunOf(&p.def))
 	if l == nil {
 		var err error
 		if l, err = c.park(p.def, pipes); err != nil {
@@ -195,6 +196,7 @@ func (c *Core) halt(p *pipeline, position int64, cause string, before func(*pipe
 			l.reached = max(l.reached, o.reached())
 			l.clocks = append(l.clocks, Clock{
 				ID: o.id, From: o.from, Clocks: before(o), Rewind: o.rewound.offset, RewindAt: o.rewound.clocks, Lane: Lane{Used: true, Born: o.born},
+				Written: o.written(),
 			})
 		}
 	}
@@ -213,6 +215,9 @@ func (p *pipeline) reached() windows.Tick {
 	if w != windows.Unset && p.timeMode() == windows.ByEventPerKey {
 		w += p.def.OutOfOrder // the newest time of a key that the timeline has forgotten
 	}
+	if p.tally.committed > 0 {
+		w = max(w, p.tally.reached)
+	}
 	return max(w, p.timeline.Newest())
 }
 
@@ -221,7 +226,7 @@ func (l *lane) duty() Duty { return l.main.dutyOf(&l.def) }
 // appendClocks appends the lane's entries of a checkpoint.
 func (l *lane) appendClocks(clocks []Clock) []Clock {
 	if !l.core.suppressed {
-		l.position = l.core.position
+		l.position = l.core.Position()
 		l.clocks, _ = l.core.AppendClocks(l.clocks[:0])
 		for _, p := range l.core.pipes {
 			l.reached = max(l.reached, p.reached())
@@ -247,7 +252,7 @@ func (l *lane) load(checkpoint []Clock, ids []string) {
 		}
 		l.position, l.reached = at.Lane.Position, at.Lane.Reached
 		l.stopped = stopped{at.Lane.Held, at.Reason, at.Lane.Halted, at.Lane.Resumes}
-		at.Suspended, at.Reason, at.Lane = false, "", Lane{Used: true, Born: at.Lane.Born}
+		at.Suspended, at.Reason, at.Cause, at.Lane = false, "", Cause{}, Lane{Used: true, Born: at.Lane.Born}
 		l.clocks = append(l.clocks, at)
 	}
 }

@@ -16,12 +16,14 @@ func catchUp(r *rig) {
 		from, journal := f.Position(), r.journal
 		for offset := from; offset <= r.core.Position(); offset++ {
 			for ; len(journal) > 0 && journal[0].Position <= offset; journal = journal[1:] {
-				if journal[0].Position >= from {
-					r.check(f.Replay(journal[0]))
+				if journal[0].Position >= from && r.recovers(f.Replay(journal[0])) {
+					catchUp(r)
+					return
 				}
 			}
-			if offset < r.core.Position() {
-				r.check(f.Apply(&r.log[offset]))
+			if offset < r.core.Position() && r.recovers(f.Apply(&r.log[offset])) {
+				catchUp(r)
+				return
 			}
 		}
 		r.check(f.Skip(r.core.Position()))

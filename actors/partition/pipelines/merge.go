@@ -74,7 +74,7 @@ func (c *Core) merge(r *partition.Record) error {
 	}
 	// A replay has all pipelines of its checkpoint that still exist, and cannot switch to others. The
 	// record's settings may well be newer than the checkpoint's, if they changed nothing on this core.
-	if s.settings > c.version && !c.suppressed {
+	if s.settings > c.version && !c.suppressed && !c.Unfinished() {
 		return partition.ErrPlans
 	}
 	return nil // its pipeline is gone
@@ -89,7 +89,7 @@ func (p *pipeline) lateShuffled(s *shuffled, r *partition.Record, detail string)
 	if c.suppressed {
 		return
 	}
-	partition.DeadLetter(c.effects, c.o.Late, partition.Refusal{
+	c.writeLetter(&p.tally, c.o.Late, partition.Refusal{
 		Reason: partition.ReasonPastGrace, Pipeline: p.def.Name, Source: c.o.Source, Partition: c.o.Partition, Offset: r.Offset,
 		Detail:  detail,
 		Arrival: r.Arrival, EventTime: s.time, Timestamp: s.time, Watermark: p.timeline.Watermark(nil), Timed: true,
@@ -129,7 +129,7 @@ func (p *pipeline) hear(s *shuffled, offset int64) error {
 	if least == windows.Unset || least <= p.timeline.Arrival() {
 		return nil
 	}
-	return p.leap(least, offset)
+	return p.advance(least)
 }
 
 // absent is the watermark of an upstream that there is not.

@@ -63,6 +63,9 @@ func (n *node) Result(res *windows.Result) (err error) {
 			return err
 		}
 	}
+	if err := p.work(); err != nil || p.deleted {
+		return err
+	}
 	before := p.given()
 	switch {
 	case n.next == nil && p.sender == nil:
@@ -107,6 +110,11 @@ func (n *node) handOn(res *windows.Result) error {
 func (n *node) Row(row *stage.Row) error {
 	if check := n.pipeline.interrupt; check != nil {
 		if err := check(); err != nil {
+			return err
+		}
+	}
+	if n.stage != nil {
+		if err := n.pipeline.work(); err != nil || n.pipeline.deleted {
 			return err
 		}
 	}
@@ -207,12 +215,12 @@ func (n *node) takeOne(row *stage.Row, id uint64) error {
 func (n *node) project(row *stage.Row, id uint64) error {
 	p, q, env := n.pipeline, n.query, n.env
 	if n.next == nil && p.sender == nil {
-		before := p.core.effects.Bytes()
+		before := p.core.pieces.bytes
 		n.at.End = row.Time
 		if err := p.write(q, env, &n.at); err != nil || !n.limited {
 			return err
 		}
-		return n.give(row, p.core.effects.Bytes()-before)
+		return n.give(row, p.core.pieces.bytes-before)
 	}
 	out := &n.out
 	out.Values = q.AppendValues(out.Values[:0], env)

@@ -14,8 +14,8 @@ import (
 // record could be repeated 10,000 times.
 //
 // The events of a record have its offset, arrival and key and are taken in the
-// order of its text, each by all pipelines before the next. Nothing is committed
-// between them, so a record counts as a whole or not at all. A rebuild can only
+// order of its text, each by all pipelines before the next. No checkpoint has a
+// position between them, so a record counts as a whole. A rebuild can only
 // begin with a whole record: a rewind mark made by its fifth event has the clocks
 // from before the first.
 //
@@ -102,7 +102,7 @@ func (c *Core) unreadable(r *partition.Record, fault *payload.Error) error {
 	default:
 		c.badCompression = true
 	}
-	c.deadLetter(&c.unread.of(r).letters, r, f)
+	c.deadLetter(&c.letters, &c.unread.of(r).letters, r, f)
 	return c.pass(r)
 }
 

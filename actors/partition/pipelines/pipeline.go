@@ -94,6 +94,12 @@ type pipeline struct {
 
 	handed int64 // rows that went from one node to a stage or to another partition
 
+	// See pieces.
+	tally   tally
+	settled windows.Clocks // at the last checkpoint between steps; in a lane, before the current step
+	deleted bool           // it has given up a step
+	stride  windows.Tick   // number of the last stride that the stages have passed
+
 	burst burst // of the current step of the watermark
 	yield yield // of the current record, where it has several events or rows
 

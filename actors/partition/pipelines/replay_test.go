@@ -166,22 +166,24 @@ func crashed(t testing.TB, o Options, r *rand.Rand, steps []step, f faults) *rig
 func (g *rig) crashing(r *rand.Rand, steps []step, f faults) {
 	reached := 0 // steps that the newest commit holds
 	i := 0
-	defer func() { g.between = nil }()
-	g.between = func() { // within a leap, all earlier steps are done
-		if f.commit == 0 || r.IntN(2) == 0 {
-			return
+	killedIn := -1 // a step is killed only once, so that it ends
+	between := func() error {
+		if r.IntN(4) > 0 {
+			return nil
 		}
-		if reached = i; f.flush > 0 && r.IntN(3) == 0 {
-			g.flush()
-		} else {
-			g.commit()
+		g.commit()
+		if reached = i; killedIn == i || r.IntN(f.every) > 0 {
+			return nil
 		}
-		if r.IntN(max(f.every/8, 1)) == 0 {
-			g.crash(f.ending)
-		}
+		killedIn = i
+		return killed{f.ending}
 	}
 	for ; i < len(steps); i++ {
+		if f.commit > 0 {
+			g.between = between
+		}
 		g.step(steps[i])
+		g.between = nil
 		if steps[i].record == nil && steps[i].tick == 0 {
 			reached = i + 1
 		}

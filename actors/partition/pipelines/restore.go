@@ -20,6 +20,8 @@ type Clock struct {
 	Reason      string
 	Lane        Lane
 	Skips       string // see calls
+	Written     Written
+	Cause       Cause // of the core; only its first entry has it
 }
 
 // Clock returns the pipelines' clocks and the settings version that they are of,
@@ -32,15 +34,19 @@ func (c *Core) AppendClocks(clocks []Clock) (_ []Clock, version uint64) {
 	for _, p := range c.pipes {
 		now := p.timeline.Clocks()
 		pc := Clock{
-			ID: p.id, From: p.from, Clocks: now, Rewind: c.position, RewindAt: now,
-			Suspended: p.suspended, Reason: p.cause, Lane: Lane{Used: p.laned, Born: p.born}, Skips: p.skips,
+			ID: p.id, From: p.from, Clocks: now, Rewind: c.Position(), RewindAt: now,
+			Suspended: p.suspended, Reason: p.cause, Lane: Lane{Used: p.laned, Born: p.born}, Skips: p.skips, Written: p.written(),
 		}
-		if !p.suspended {
+		switch {
+		case p.suspended:
+		case c.midStep():
+			p.beforeStep(&pc)
+		default:
 			oldest, open := p.oldest()
 			m := p.rewind.point(oldest, open, c.position, now)
 			m = p.heard(m)
 			pc.Rewind, pc.RewindAt, p.rewound = m.offset, m.clocks, m
-			pc.OpenWindows = p.openWindows()
+			pc.OpenWindows, p.settled = p.openWindows(), now
 		}
 		clocks = append(clocks, pc)
 	}
@@ -49,6 +55,9 @@ func (c *Core) AppendClocks(clocks []Clock) (_ []Clock, version uint64) {
 	}
 	if len(c.lanes) > 0 { // the entries of a pipeline belong together
 		slices.SortStableFunc(clocks, func(a, b Clock) int { return strings.Compare(NameOf(a.ID), NameOf(b.ID)) })
+	}
+	if c.lane == nil && len(clocks) > 0 {
+		clocks[0].Cause = c.cause()
 	}
 	return clocks, c.version
 }
@@ -193,7 +202,8 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 			continue
 		}
 		p.from, p.suspended, p.cause = at.From, at.Suspended, at.Reason
-		p.laned, p.born, p.skips, p.rewound = at.Lane.Used, at.Lane.Born, at.Skips, rewindMark{at.Rewind, at.RewindAt}
+		p.laned, p.born, p.skips = at.Lane.Used, at.Lane.Born, at.Skips
+		p.resumeAt(at)
 		if err := fill(p, at); err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}
@@ -216,7 +226,8 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 
 // Check compares the pipelines with the clocks of a checkpoint at the present
 // position; a difference means that the saved state is not that of the log. Lanes
-// are not replayed, so they take their positions from the checkpoint.
+// are not replayed, so they take their positions from the checkpoint. A checkpoint in the middle of a
+// step has no clocks to compare, and makes the core [Core.Unfinished].
 func (c *Core) Check(checkpoint []Clock) error {
 	suppressed := c.suppressed
 	c.suppressed = true
@@ -227,13 +238,19 @@ func (c *Core) Check(checkpoint []Clock) error {
 	for _, l := range c.lanes {
 		l.load(checkpoint, idsOf(l.core.pipes))
 	}
+	c.forgetPieces()
+	if len(checkpoint) > 0 && checkpoint[0].Cause.Kind != 0 && len(c.pipes)+len(c.lanes) > 0 {
+		c.unfinished, c.divided = checkpoint[0].Cause, true
+	}
 	for i := range checkpoint {
 		want := &checkpoint[i]
 		for _, p := range c.pipes {
 			if p.id != want.ID || p.suspended {
 				continue
 			}
-			p.rewound = rewindMark{want.Rewind, want.RewindAt}
+			if p.resumeAt(want); c.Unfinished() {
+				continue
+			}
 			got, open := p.timeline.Clocks(), p.openWindows()
 			if got != want.Clocks || open != want.OpenWindows {
 				return fmt.Errorf("pipeline %q: recovery does not match the checkpoint: the recovered state has the clocks %+v and %d open windows, but the checkpoint has %+v and %d", p.def.Name, got, open, want.Clocks, want.OpenWindows)

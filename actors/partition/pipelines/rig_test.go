@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"testing"
@@ -15,8 +16,7 @@ import (
 // recovers from the store or, when that is lost, from the log alone. What a
 // commit did not reach is gone after a crash.
 type rig struct {
-	leaps   int    // how often a record needed another step
-	between func() // is called between those steps
+	between func() error // is called between the pieces of a step, and may return a killed
 
 	t       testing.TB
 	options Options
@@ -68,6 +68,13 @@ func newRig(t testing.TB, o Options, budget int64) *rig {
 func (r *rig) fresh(position int64) {
 	o := r.options
 	o.State = r.store
+	o.PieceBytes = cmp.Or(o.PieceBytes, 3*workBytes)
+	o.Pause = func(mayCommit bool) error {
+		if !mayCommit || r.between == nil {
+			return nil
+		}
+		return r.between()
+	}
 	if r.budget > 0 {
 		o.Budget, o.Scratch = windows.NewBudget(r.budget), partitiontest.MemoryScratch{Memory: partitiontest.Memory{}}
 	}
@@ -97,13 +104,9 @@ func (r *rig) feed(rec partition.Record) {
 	if r.apart {
 		r.core.sharing.retryIn = -1
 	}
-	err := r.core.Apply(&rec)
-	for ; errors.Is(err, partition.ErrFull); err = r.core.Apply(&rec) {
-		if r.leaps++; r.between != nil {
-			r.between()
-		}
+	for r.recovers(r.core.Apply(&rec)) {
+		r.look(r.clocks)
 	}
-	r.check(err)
 	r.checkRules(rec.Offset)
 	partitiontest.Scribble(rec.Key, rec.Value)
 }
@@ -117,7 +120,26 @@ func (r *rig) look(g windows.Guard) {
 
 func (r *rig) tick(a windows.Tick) {
 	r.t.Helper()
-	r.check(r.core.Tick(a, a))
+	if r.recovers(r.core.Tick(a, a)) {
+		r.tick(a)
+	}
+}
+
+// killed is the error by which a test crashes the core in the middle of a step.
+type killed struct{ store ending }
+
+func (killed) Error() string { return "killed" }
+
+// recovers checks the outcome of a step. If the core was killed, it recovers and reports true.
+func (r *rig) recovers(err error) bool {
+	r.t.Helper()
+	k, ok := errors.AsType[killed](err)
+	if ok {
+		r.crash(k.store)
+	} else {
+		r.check(err)
+	}
+	return ok
 }
 
 func (r *rig) commit() {
@@ -231,5 +253,11 @@ func (r *rig) crash(e ending) {
 	}
 	r.core.Suppress(false)
 	r.check(r.core.Check(r.last.clocks))
-	r.change()
+	if !r.core.Unfinished() {
+		r.change()
+		return
+	}
+	_, err = r.core.SuspendRefused(r.refused)
+	r.check(err)
+	r.recovers(r.core.RepeatTick())
 }

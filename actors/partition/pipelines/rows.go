@@ -43,9 +43,12 @@ func (p *pipeline) project(r *partition.Record) error {
 		}
 	}
 	p.noteRecordInput(r)
+	before := e.Bytes()
 	e.Done(topic, b, from, mid)
-	p.figures.Out++
-	p.wrote()
+	if p.core.keepOutput(&p.tally, before) {
+		p.figures.Out++
+		p.wrote()
+	}
 	return nil
 }
 
@@ -92,19 +95,21 @@ func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error 
 		return nil
 	}
 	p.noteWindowInput(res)
+	before := e.Bytes()
 	e.Done(p.into, b, from, mid)
-	p.figures.Out++
 	if len(b)-from > p.core.o.MaxRow {
 		e.Drop()
-		p.figures.Out--
 		p.windowError(q, env, res, p.core.tooLarge(len(b)-from))
 		return nil
 	}
-	p.wrote()
 	if res.Kind != windows.Final || res.Revision > 0 {
 		e.WithHeaders(
 			partition.Header{Key: "kind", Value: []byte(res.Kind.String())},
 			partition.Header{Key: "rev", Value: fmt.Append(nil, res.Revision)})
+	}
+	if p.core.keepOutput(&p.tally, before) {
+		p.figures.Out++
+		p.wrote()
 	}
 	if len(res.Errors) > 0 {
 		p.aggregateErrors(q, env, res)
@@ -138,7 +143,7 @@ func (p *pipeline) rowError(t windows.Tick, ofOperator bool, key []byte, text st
 	if ofOperator {
 		where = "in the row with the time"
 	}
-	partition.DeadLetter(p.core.effects, p.core.o.DeadLetter, partition.Refusal{
+	p.core.writeLetter(&p.tally, p.core.o.DeadLetter, partition.Refusal{
 		Reason: partition.ReasonRowError, Detail: fmt.Sprintf("%s %s: %s", where, t, text), Pipeline: p.def.Name,
 		Source: p.core.o.Source, Partition: p.core.o.Partition, Offset: p.core.position - 1, Key: key,
 		Arrival: p.timeline.Arrival(),
@@ -165,7 +170,7 @@ func (p *pipeline) refuse(r *partition.Record, reason, text string) {
 		return
 	}
 	p.figures.DeadLetters++
-	p.core.deadLetter(&p.yield.of(r).letters, r, partition.Refusal{Reason: reason, Detail: text, Pipeline: p.def.Name})
+	p.core.deadLetter(&p.tally, &p.yield.of(r).letters, r, partition.Refusal{Reason: reason, Detail: text, Pipeline: p.def.Name})
 }
 
 // aside writes a row of the late topic.
@@ -173,7 +178,7 @@ func (p *pipeline) aside(r *partition.Record, reason string, event, ts windows.T
 	if p.core.suppressed || p.mutesLetter(r, reason) {
 		return
 	}
-	partition.DeadLetter(p.core.effects, p.core.o.Late, partition.Refusal{
+	p.core.writeLetter(&p.tally, p.core.o.Late, partition.Refusal{
 		Reason: reason, Pipeline: p.def.Name, Source: p.core.o.Source, Partition: p.core.o.Partition, Offset: r.Offset,
 		Event: r.Event, Key: r.Key, Payload: r.Value, Arrival: r.Arrival,
 		EventTime: event, Timestamp: ts, Watermark: p.timeline.Watermark(p.over), Timed: true,

@@ -127,8 +127,11 @@ func (p *pipeline) send(res *windows.Result) error {
 	mid := len(b)
 	s := p.shuffled(shufflePartial, res.Last)
 	s.partial = res.Partial
+	before := e.Bytes()
 	e.Done(topic, s.append(b), from, mid)
-	p.wrote()
+	if c.keepOutput(&p.tally, before) {
+		p.wrote()
+	}
 	return nil
 }
 
@@ -162,7 +165,7 @@ func (p *pipeline) passed(w windows.Tick) windows.Tick {
 // since it was sent last. A core that was restored repeats it, but not before something has
 // come: its first commit is made before it learns that the topic is gone.
 func (p *pipeline) tell() {
-	if p.sendBatches(); p.sender == nil || p.suspended {
+	if p.sendBatches(); p.sender == nil || p.suspended || p.core.midStep() {
 		return
 	}
 	w := p.timeline.Watermark(nil)

@@ -41,12 +41,12 @@ func (n *node) keyedOptions(storage stage.Storage) keyed.Options {
 
 // open makes the stages of a pipeline, without state.
 func (p *pipeline) open() (err error) {
-	p.stages, p.operators = nil, nil
+	p.stages, p.operators, p.stride = nil, nil, windows.Unset>>strideBits
 	c := p.core
 	for i, n := range p.nodes {
 		switch q := n.query; {
 		case q.Operator != nil:
-			n.stage, err = n.newStage(stage.Storage{Prefix: p.stagePrefix(i), Budget: c.o.Budget, Scratch: c.o.Scratch, Store: c.o.State, Unsaved: &c.main().unsavedBytes})
+			n.stage, err = n.newStage(stage.Storage{Prefix: p.stagePrefix(i), Budget: c.o.Budget, Scratch: c.o.Scratch, Store: c.o.State, Unsaved: &c.main().unsavedBytes, Work: p.work})
 		case q.Window != nil:
 			n.op, err = windows.New(p.windowOptions(q, p.windowPrefix(i)))
 			n.stage, p.operators = sliced{n.op, n}, append(p.operators, n.op)

@@ -64,8 +64,11 @@ func (p *pipeline) appendSteps(dst []StepTime) []StepTime {
 			continue
 		}
 		s := StepTime{
-			Step: Step{p.selectAt, n.place}, Watermark: mark, Open: n.op.Open(nil, MaxOpen),
+			Step: Step{p.selectAt, n.place}, Watermark: mark,
 			Closed: append([]ClosedWindow(nil), n.closed.list...), Since: n.closed.since, Sends: n.next == nil && p.segment.partials,
+		}
+		if !p.core.midStep() { // otherwise, the operator may be in the middle of a change
+			s.Open = n.op.Open(nil, MaxOpen)
 		}
 		if s.Sends {
 			s.From = p.shuffled(shuffleWatermark, 0).from

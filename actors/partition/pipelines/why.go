@@ -114,6 +114,8 @@ func (p *pipeline) why(n *node, key string, end windows.Tick, lag int64) Why {
 	var b strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	switch explainer, ok := n.stage.(stage.Explainer); {
+	case p.core.midStep() && n.stage != nil: // the stage may be in the middle of a change
+		say("Partition %d is still writing the rows that the watermark %s has released. Ask again when it has finished.", w.Partition, instant(mark))
 	case ok:
 		p.whyPending(say, &w, n, explainer, clocks, key, end)
 	case n.op != nil:

@@ -9,7 +9,7 @@ import (
 
 // yield is what one record has made a pipeline give so far.
 //
-// The host looks at the size of a core's effects only between records, and one record can hold
+// The host cannot commit between the events of a record, and one record can hold
 // 10,000 events, of which APPLY can make thousands of rows each. So the rows of a record are
 // bounded in number and in bytes, and its dead letters in number. An event whose rows would go
 // beyond the bound is a dead letter. The bounds depend on the record and the query alone, so a
@@ -57,11 +57,12 @@ const MaxLetters = 10
 type letters struct {
 	written, omitted int
 	first            *partition.Refusal // of the omitted ones
+	tally            *tally             // that counts their dead letter
 }
 
 // deadLetter writes a dead letter for a record or event, or counts the event in l if its record
 // has had enough of them.
-func (c *Core) deadLetter(l *letters, r *partition.Record, f partition.Refusal) {
+func (c *Core) deadLetter(t *tally, l *letters, r *partition.Record, f partition.Refusal) {
 	if c.suppressed {
 		return
 	}
@@ -71,13 +72,13 @@ func (c *Core) deadLetter(l *letters, r *partition.Record, f partition.Refusal) 
 		if l.written == MaxLetters {
 			if l.omitted++; l.omitted == 1 {
 				first := f
-				l.first, c.omitted = &first, append(c.omitted, l)
+				l.first, l.tally, c.omitted = &first, t, append(c.omitted, l)
 			}
 			return
 		}
 		l.written++
 	}
-	partition.DeadLetter(c.effects, c.o.DeadLetter, f)
+	c.writeLetter(t, c.o.DeadLetter, f)
 }
 
 // summarize writes the dead letters that stand for the omitted ones of a record.
@@ -88,7 +89,7 @@ func (c *Core) summarize(r *partition.Record) {
 			f.Detail = fmt.Sprintf("%d more events of this record were rejected, starting with event %d: %s", l.omitted, f.Event, f.Detail)
 			f.Event, f.Events, f.Payload = 0, l.omitted, r.Value
 		}
-		partition.DeadLetter(c.effects, c.o.DeadLetter, f)
+		c.writeLetter(l.tally, c.o.DeadLetter, f)
 		*l = letters{}
 	}
 	c.omitted = c.omitted[:0]
