@@ -115,6 +115,9 @@ func (s *Status) Remarks() []string {
 	if text := s.slowsText(); text != "" {
 		list = append(list, text)
 	}
+	if text := s.heldBackText(); text != "" {
+		list = append(list, text)
+	}
 	if text := s.skippedText(); text != "" {
 		list = append(list, text)
 	}

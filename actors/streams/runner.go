@@ -160,10 +160,11 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 		rn.Group.Retire(s.hosts)
 	}
 	rn.widen(widths)
+	stopped := rn.sendersToStop(ctx)
 	for topic, list := range wanted {
 		plan := &sourcePlan{
 			version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.enriches(),
-			courses: runs.Courses, parks: rn.Settings.GraphsReady(),
+			courses: runs.Courses, parks: rn.Settings.GraphsReady(), stopped: stopped,
 		}
 		if err := rn.ensureSource(ctx, topic, plan, there); err != nil {
 			for _, d := range list {

@@ -1,0 +1,45 @@
+package streams
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+func TestTheOtherSideOfASuspendedJoinStopsAtTheLimit(t *testing.T) {
+	const cause, stopped = "f ran away", "f ran away" + stoppedToo
+	for name, c := range map[string]struct {
+		left, right, shuffle string // why the pipeline is suspended there
+		bytes                int64
+		want                 string
+	}{
+		"nothing is suspended":      {bytes: 1 << 30},
+		"at the limit":              {left: cause, bytes: 64 << 20},
+		"above the limit":           {left: cause, bytes: 64<<20 + 1, want: stopped},
+		"the size is unknown later": {left: cause, right: stopped, want: stopped},
+		"after resuming":            {left: stopped, right: stopped, bytes: 1 << 30},
+		"the join itself":           {shuffle: cause, bytes: 1 << 30},
+	} {
+		var cores []committedCore
+		for topic, reason := range map[string]string{"left": c.left, "right": c.right, "shuffle": c.shuffle} {
+			entries := []eventlog.PipelineClock{{ID: "other@1"}, {ID: "p@1", Suspended: reason != "", Reason: reason}}
+			cores = append(cores, committedCore{topic: topic, Checkpoint: &eventlog.Checkpoint{Pipelines: entries}})
+		}
+		if got := overHeldBack(cores, "shuffle", func(string) int64 { return c.bytes }); got["p"] != c.want || got["other"] != "" {
+			t.Errorf("%s: got %q, want %q for p alone", name, got, c.want)
+		}
+	}
+}
+
+func TestTheStatusWarnsOfRowsThatWaitForASuspendedInput(t *testing.T) {
+	s := Status{Partitions: []Partition{{}, {Merges: true, Figures: partition.PipelineFigures{StateBytes: 3 << 19}}}}
+	if got := s.Remarks(); len(got) != 0 {
+		t.Errorf("a running join has the remarks %q", got)
+	}
+	s.Partitions[0].Figures.Suspended = true
+	if got := s.Remarks(); len(got) != 1 || !strings.HasPrefix(got[0], "1.5 MiB of rows are waiting") {
+		t.Errorf("a suspended join has the remarks %q", got)
+	}
+}
