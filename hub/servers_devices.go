@@ -89,7 +89,7 @@ func (n *nodeServers) openProtocols(in *intake) {
 
 // openBatches creates the receiver of the messages that edge gateways forward.
 func (n *nodeServers) openBatches(limiter *gateway.Limiter) (*forwarded.Receiver, amqp.OpenBatches) {
-	o := forwarded.Options{Node: n.node, Limiter: limiter, Refused: n.refusals.note, Logger: n.Env.Logger, Registerer: n.registry}
+	o := forwarded.Options{Node: n.node, Limiter: limiter, Pools: n.Env.Pools, Refused: n.refusals.note, Logger: n.Env.Logger, Registerer: n.registry}
 	if n.Env.Batches != nil {
 		o.Node = n.Env.Batches(n.node)
 	}

@@ -9,14 +9,15 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/edgebatch"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Node is what a Receiver needs of an *actors.Node.
@@ -35,6 +36,7 @@ type Options struct {
 	Node       Node
 	Limiter    *gateway.Limiter
 	Refused    func(ingest.Refusal)  // is told of each sender whose messages are refused; may be nil, must not block
+	Pools      *share.Registry       // lists the shared limits; may be nil
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil registers nothing
 }
@@ -50,7 +52,7 @@ const (
 type Receiver struct {
 	o       Options
 	metrics *metrics
-	room    *semaphore.Weighted
+	room    *share.Pool
 
 	mu sync.Mutex // guards uplinks, and Uplink.idle
 	// uplinks has each gateway's open uplink, and its ended uplinks whose appends have not settled.
@@ -65,7 +67,9 @@ func New(o Options) *Receiver {
 	if o.Refused == nil {
 		o.Refused = func(ingest.Refusal) {}
 	}
-	return &Receiver{o: o, metrics: newMetrics(o.Registerer), room: semaphore.NewWeighted(maxDecoded), uplinks: map[string][]*Uplink{}}
+	room := o.Pools.New(share.Options{Name: "gateway-batches", What: "batches from gateways", Bytes: true,
+		Size: maxDecoded, Largest: edgebatch.MaxPayload + decodedOverhead*edgebatch.MaxMessages})
+	return &Receiver{o: o, metrics: newMetrics(o.Registerer), room: room, uplinks: map[string][]*Uplink{}}
 }
 
 // Open begins an uplink of a gateway that has signed in, and ends the gateway's earlier uplinks on this

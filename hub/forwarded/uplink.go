@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/edgebatch"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // Uplink is a link on which a gateway sends batches, one at a time.
@@ -121,11 +122,11 @@ func (u *Uplink) take(payload []byte) (answer edgebatch.Answer, err error) {
 			return answer, err
 		}
 	}
-	batch, weight, err := u.decode(payload, header.Size)
+	batch, lease, err := u.decode(payload, header.Size)
 	if err != nil {
 		return answer, err
 	}
-	defer r.room.Release(weight)
+	defer lease.Release()
 	messages, err := u.judge(batch, self)
 	if err == nil && batch.Repeat {
 		messages, err = u.lacking(batch.ID, messages, confirmed)
@@ -139,21 +140,24 @@ func (u *Uplink) take(payload []byte) (answer edgebatch.Answer, err error) {
 	return answer, err
 }
 
-// decode waits for memory and decodes a batch. The caller must release weight from the receiver's room.
-func (u *Uplink) decode(payload []byte, size int) (batch *edgebatch.Batch, weight int64, err error) {
+// decode waits for memory and decodes a batch. The caller must release the lease.
+func (u *Uplink) decode(payload []byte, size int) (*edgebatch.Batch, *share.Lease, error) {
 	r := u.receiver
 	most := int64(size + decodedOverhead*edgebatch.MaxMessages)
-	if !r.room.TryAcquire(most) {
+	if room := r.room.Usage(0); room.Used+most > room.Size {
 		r.metrics.delayed.Inc()
-		if r.room.Acquire(u.ctx, most) != nil {
-			return nil, 0, errEnded
-		}
 	}
-	if batch, err = edgebatch.Decode(payload); err == nil {
-		weight = int64(size + decodedOverhead*len(batch.Messages))
+	lease, err := r.room.Wait(u.ctx, share.Device(u.gateway), most)
+	if err != nil {
+		return nil, nil, errEnded // a gateway has one batch at a time, so only the link's end stops the wait
 	}
-	r.room.Release(most - weight)
-	return batch, weight, err
+	batch, err := edgebatch.Decode(payload)
+	if err != nil {
+		lease.Release()
+		return nil, nil, err
+	}
+	lease.Shrink(int64(decodedOverhead * (edgebatch.MaxMessages - len(batch.Messages))))
+	return batch, lease, nil
 }
 
 // begin marks the uplink as busy. It first waits for the gateway's earlier uplinks on this node, also

@@ -233,7 +233,7 @@ func TestARepeatWaitsForTheEarlierAttempts(t *testing.T) {
 		close(stall)
 		attempts.Wait()
 		n.wantReadings(2500)
-		if u.Close(); len(n.receiver.uplinks) > 0 || !n.receiver.room.TryAcquire(maxDecoded) {
+		if u.Close(); len(n.receiver.uplinks) > 0 || n.receiver.room.Usage(0).Used != 0 {
 			t.Errorf("%d gateways are still registered, or memory was not released", len(n.receiver.uplinks))
 		}
 	})
