@@ -105,6 +105,9 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 	}
 	c.skipped.store(cp)
 	c.checkpointReferences(cp)
+	if c.Rules() >= partition.Rules4 { // nodes of earlier releases cannot read such a checkpoint
+		cp.Partitions = int32(len(c.source.hosts))
+	}
 }
 
 // Check implements host.Core. The host calls it whenever a replay has reached a checkpoint.

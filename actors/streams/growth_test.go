@@ -11,7 +11,7 @@ import (
 )
 
 func TestRegroupingEndsWhenNoWindowHasMovedKeys(t *testing.T) {
-	d := pipelines.Definition{Name: "p", Query: "SELECT COUNT(*) AS n INTO o FROM s GROUP BY deviceId, Tumbling(hour, 1)"}
+	d := pipelines.Definition{Name: "p", Early: windows.Minute, Query: "SELECT COUNT(*) AS n INTO o FROM s GROUP BY deviceId, Tumbling(hour, 1)"}
 	queries, err := pipelines.Compile(&d, true)
 	if err != nil {
 		t.Fatal(err)

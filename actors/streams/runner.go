@@ -117,6 +117,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	there := map[string]bool{}   // topics of results
 	widths := map[string]int32{} // of sources
 	list := rn.prepare(ctx, defs, false)
+	rn.keepSinglePlans(runs, list)
 	rn.awaitReferences(defs, list)
 	rn.reconcileTwins(ctx, defs, list, version)
 	rn.logWarnings(defs, list)

@@ -83,7 +83,7 @@ func (rn *Runner) running() map[pipelines.Run]runningPipeline {
 }
 
 // widen ends the cores of sources that have got more partitions, or were made again with fewer, so
-// that ensureSource starts one for each. They keep their state.
+// that ensureSource starts one for each. They keep their state: see growth.go.
 func (rn *Runner) widen(widths map[string]int32) {
 	rn.mu.Lock()
 	var changed []*source
@@ -131,6 +131,9 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	s.plan.Store(p)
 	for i := range info.Partitions {
 		s.hosts = append(s.hosts, host.New(rn.Group, rn.pipelinesHost(s, i, info.Partitions)))
+	}
+	if ready, err := rn.followGrowth(ctx, s, info); !ready {
+		return err
 	}
 	return rn.begin(s)
 }

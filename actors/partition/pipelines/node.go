@@ -36,6 +36,7 @@ type node struct {
 	emit    func(*windows.Result) error
 
 	closed closed // windows of op
+	past   pastTables
 
 	// For the pipeline's graph. Leaves do not count rowsIn, and the node that writes the output does
 	// not count rowsOut: see counts.
@@ -170,6 +171,9 @@ func (n *node) take(side int, row *stage.Row) error {
 	env.RowID, env.RowOrigin, env.RowOffset = row.ID, row.Origin, row.Offset
 	if !q.Applies() {
 		return n.takeOne(row, row.ID)
+	}
+	if err := n.useReferencesAt(row.Time); err != nil {
+		return err
 	}
 	id := row.ID
 	err := q.EachApplied(env, func() error {

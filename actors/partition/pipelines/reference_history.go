@@ -128,11 +128,12 @@ type pastTables struct {
 
 // useReferencesAt lets the node join a row with the versions that held for rows of its time. A version
 // that has been deleted is replaced by the current version.
-func (n *node) useReferencesAt(past *pastTables, t windows.Tick) error {
+func (n *node) useReferencesAt(t windows.Tick) error {
 	p, c := n.pipeline, n.pipeline.core
 	if p.duty == nil || !p.duty.Edited || p.def.References == "" {
 		return nil
 	}
+	past := &n.past
 	if past.keys == nil {
 		for _, name := range p.def.References.Names() {
 			past.keys = append(past.keys, spec.ReferenceKey(p.def.Name, name))
