@@ -31,6 +31,8 @@ type Reference struct {
 	Name  string `json:"name"`
 	File  string `json:"file,omitempty"`
 	Topic string `json:"topic,omitempty"`
+	// Types are those that the pipeline declares.
+	Types pipeline.ColumnTypes `json:"types,omitempty"`
 	// Version counts from 1, and is 0 while there is no data.
 	Version      int       `json:"version"`
 	Updated      time.Time `json:"updated,omitzero"`
@@ -40,7 +42,7 @@ type Reference struct {
 	Problem      string    `json:"problem,omitempty"`
 	// Pending says, after an upload, that some partitions have not confirmed the version yet.
 	Pending bool `json:"pending,omitempty"`
-	// Warnings name, after an upload, the join keys that match nothing in the data.
+	// Warnings name, after an upload, the doubtful cells, and the join keys and shapes that match nothing.
 	Warnings []string `json:"warnings,omitempty"`
 
 	Columns []ReferenceColumn `json:"columns,omitempty"`

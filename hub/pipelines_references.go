@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/actors"
@@ -22,7 +23,7 @@ const maxShownReference = 4 << 20
 type referencesAdapter struct{ node *actors.Node }
 
 func apiReference(s *streams.ReferenceStatus) api.Reference {
-	r := api.Reference{Name: s.Name, File: s.File, Topic: s.Topic, KeptVersions: len(s.Versions), Problem: s.Problem}
+	r := api.Reference{Name: s.Name, File: s.File, Topic: s.Topic, Types: s.Types, KeptVersions: len(s.Versions), Problem: s.Problem}
 	if n := len(s.Versions); n > 0 {
 		v := s.Versions[n-1]
 		r.File, r.Version, r.Updated, r.RowCount, r.Bytes = v.File, v.Number, v.Created, v.Rows, v.Bytes
@@ -63,16 +64,20 @@ func (r referencesAdapter) Get(name, reference string, limit int) (api.Reference
 }
 
 func (r referencesAdapter) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (api.Reference, error) {
-	rows, err := recordfile.Reference(content, recordfile.Options{Name: file})
+	types, err := r.node.ReferenceTypes(ctx, name, reference)
+	if err != nil {
+		return api.Reference{}, err
+	}
+	data, err := recordfile.Reference(content, recordfile.Options{Name: file, Types: types})
 	if err != nil {
 		return api.Reference{}, fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
-	confirmed, err := r.node.SetReference(ctx, a, name, reference, file, rows)
+	confirmed, err := r.node.SetReference(ctx, a, name, reference, file, data.Rows)
 	if err != nil {
 		return api.Reference{}, err
 	}
 	s, err := r.node.Reference(name, reference)
 	out := apiReference(&s)
-	out.Pending, out.Warnings = !confirmed, pipeline.Texts(r.node.ReferenceWarnings(name))
+	out.Pending, out.Warnings = !confirmed, slices.Concat(data.Warnings, pipeline.Texts(r.node.ReferenceWarnings(name)))
 	return out, err
 }

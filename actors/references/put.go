@@ -35,6 +35,10 @@ type Upload struct {
 	// Configured says that a node's configuration supplies the rows, which it does at every start.
 	// They are ignored unless they have changed, so that a restart does not undo a later upload.
 	Configured bool
+	// FormerDigest is that of [pipeline.Reference]. With KeepsFormer, a version with that digest stays in
+	// force, because the pipeline keeps the meaning that it had in an earlier release.
+	FormerDigest string
+	KeepsFormer  bool
 
 	after *uint64 // if set, the ID that the newest version must have; 0: there must be none
 }
@@ -55,12 +59,12 @@ func (s *Store) Put(ctx context.Context, by *device.Audit, uploads ...Upload) er
 	list := make([]prepared, len(uploads))
 	for i, u := range uploads {
 		p := &list[i]
-		p.Upload, p.chunks = u, split(u.Rows)
+		p.Upload, p.chunks = u, u.Rows.Chunks()
 		p.version = Version{Format: format, File: pipeline.BaseName(u.File), Topic: u.Topic, Rows: u.Rows.Len(), Bytes: len(u.Rows), Chunks: []string{}}
 		for _, chunk := range p.chunks {
-			p.version.Chunks = append(p.version.Chunks, digestOf(chunk))
+			p.version.Chunks = append(p.version.Chunks, pipeline.DigestOf(chunk))
 		}
-		p.version.Digest = digestOf(strings.Join(p.version.Chunks, ""))
+		p.version.Digest = pipeline.DigestOf(strings.Join(p.version.Chunks, ""))
 	}
 	encoded := map[string][]byte{}
 	if err := s.encode(list, s.current(), func(key string) bool { return s.o.Settings.Get(key) != nil }, encoded); err != nil {
@@ -83,6 +87,10 @@ func (p *prepared) changes(newest *Version) bool {
 	switch {
 	case newest == nil || newest.Topic != p.Topic:
 		return true
+	case newest.Digest == p.FormerDigest && p.KeepsFormer:
+		return false
+	case p.Configured && p.FormerDigest != "" && newest.Configured == p.FormerDigest:
+		return newest.Digest == p.FormerDigest // otherwise a user has replaced the data since
 	case p.Configured:
 		return newest.Configured != p.version.Digest
 	}

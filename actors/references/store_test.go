@@ -97,9 +97,9 @@ func randomRows(n int) (rows []string) {
 
 func TestAChangedRowChangesFewChunks(t *testing.T) {
 	rows := randomRows(20_000)
-	before := split(pipeline.Rows(strings.Join(rows, "")))
+	before := pipeline.Rows(strings.Join(rows, "")).Chunks()
 	text := strings.Join(slices.Insert(rows, 7, "{}\n"), "")
-	after := split(pipeline.Rows(text))
+	after := pipeline.Rows(text).Chunks()
 	if strings.Join(after, "") != text || len(after) < 5 {
 		t.Fatalf("%d chunks do not give the rows", len(after))
 	}
@@ -183,4 +183,23 @@ func TestATopicBecomesVersions(t *testing.T) {
 	r.keeper = r.newKeeper(r) // another node takes over
 	r.after(time.Minute)
 	r.expect(2, "{\"n\":3}\n")
+}
+
+func TestAnUnchangedFileKeepsItsTypesOverAnUpgrade(t *testing.T) {
+	for name, c := range map[string]struct {
+		newest                  Version
+		configured, keeps, want bool
+	}{
+		"applied again":              {Version{Digest: "former"}, false, true, false},
+		"applied with the new rules": {Version{Digest: "former"}, false, false, true},
+		"a changed file":             {Version{Digest: "other"}, false, true, true},
+		"a start":                    {Version{Digest: "former", Configured: "former"}, true, true, false},
+		"a start with the new rules": {Version{Digest: "former", Configured: "former"}, true, false, true},
+		"a start does not undo set":  {Version{Digest: "other", Configured: "former"}, true, false, false},
+	} {
+		p := prepared{Upload: Upload{Configured: c.configured, FormerDigest: "former", KeepsFormer: c.keeps}, version: Version{Digest: "new"}}
+		if got := p.changes(&c.newest); got != c.want {
+			t.Errorf("%s: a new version is stored: %t", name, got)
+		}
+	}
 }

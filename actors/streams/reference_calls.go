@@ -16,7 +16,7 @@ import (
 type ReferenceStatus struct {
 	pipeline.Reference
 	Versions []*references.Version // the oldest first; empty while there is no data
-	Problem  string                // with its topic
+	Problem  string                // with its topic, or with the shapes in its rows
 }
 
 // definitionOf returns the stored definition of a pipeline.
@@ -33,11 +33,17 @@ func (rn *Runner) definitionOf(name string) (pipelines.Definition, error) {
 	return pipelines.Definition{}, fmt.Errorf("%w: %q", ErrNoPipeline, name)
 }
 
-func (rn *Runner) referenceStatus(name string, r pipeline.Reference) ReferenceStatus {
-	key := pipeline.ReferenceKey(name, r.Name)
+func (rn *Runner) referenceStatus(d *pipelines.Definition, r pipeline.Reference) ReferenceStatus {
+	key := pipeline.ReferenceKey(d.Name, r.Name)
 	s := ReferenceStatus{Reference: r, Problem: rn.references.Problem(key)}
-	if rn.storedVersion(name, r) != nil {
+	if rn.storedVersion(d.Name, r) != nil {
 		s.Versions = rn.references.Versions(key)
+	}
+	queries, _ := rn.compile(d, true) // a pipeline that does not compile reads no shapes
+	for _, f := range sql.ShapeFaults(queries, rn.tablesOf(d)) {
+		if s.Problem == "" && strings.EqualFold(f.Reference, r.Name) {
+			s.Problem = f.Message(r.Topic == "") // not every user may read the topic
+		}
 	}
 	return s
 }
@@ -46,7 +52,7 @@ func (rn *Runner) referenceStatus(name string, r pipeline.Reference) ReferenceSt
 func (rn *Runner) References(name string) (list []ReferenceStatus, err error) {
 	d, err := rn.definitionOf(name)
 	for _, r := range d.References.List() {
-		list = append(list, rn.referenceStatus(name, r))
+		list = append(list, rn.referenceStatus(&d, r))
 	}
 	return list, err
 }
@@ -65,7 +71,16 @@ func (rn *Runner) Reference(name, reference string) (ReferenceStatus, error) {
 		}
 		return ReferenceStatus{}, fmt.Errorf("%w: the pipeline %q has no reference %.70q; %s", device.ErrNoObject, name, reference, hint)
 	}
-	return rn.referenceStatus(name, r), nil
+	return rn.referenceStatus(&d, r), nil
+}
+
+// ReferenceTypes returns the declared types of a reference, by which an upload must be read.
+func (rn *Runner) ReferenceTypes(ctx context.Context, name, reference string) (pipeline.ColumnTypes, error) {
+	if err := rn.Settings.CatchUp(ctx); err != nil { // the pipeline may just have been applied on another node
+		return nil, err
+	}
+	s, err := rn.Reference(name, reference)
+	return s.Types, err
 }
 
 // ReferenceData returns the rows of a version, and its columns.
@@ -116,11 +131,20 @@ func (rn *Runner) ReferenceWarnings(name string) []pipeline.Warning {
 	return rn.keyWarnings(&d, queries)
 }
 
-// keyWarnings returns warnings about the join keys that match nothing in a definition's reference
-// data, which is that of its rows or else the stored data.
+// keyWarnings returns warnings about the join keys and shapes that match nothing in a definition's
+// reference data.
 func (rn *Runner) keyWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {
+	for _, w := range sql.ReferenceWarnings(queries, rn.tablesOf(d)) {
+		list = append(list, pipeline.Warning{Kind: pipeline.QueryWarning, Line: w.Line, Column: w.Column, Message: w.Msg})
+	}
+	return list
+}
+
+// tablesOf returns the function that loads a definition's reference data by name: the rows that the
+// definition carries, or else the stored data.
+func (rn *Runner) tablesOf(d *pipelines.Definition) func(name string) *sql.Table {
 	tables := map[string]*sql.Table{}
-	for _, w := range sql.KeyWarnings(queries, func(name string) *sql.Table {
+	return func(name string) *sql.Table {
 		r, _ := d.References.Find(name)
 		if _, loaded := tables[r.Name]; loaded {
 			return tables[r.Name]
@@ -132,8 +156,5 @@ func (rn *Runner) keyWarnings(d *pipelines.Definition, queries []*sql.Query) (li
 			tables[r.Name], _ = rn.references.Table(v)
 		}
 		return tables[r.Name]
-	}) {
-		list = append(list, pipeline.Warning{Kind: pipeline.QueryWarning, Line: w.Line, Column: w.Column, Message: w.Msg})
 	}
-	return list
 }

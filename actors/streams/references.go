@@ -83,8 +83,12 @@ func (rn *Runner) storeReferences(ctx context.Context, a device.Audit, defs []pi
 			if r.Loaded {
 				uploads = append(uploads, references.Upload{
 					Key: pipeline.ReferenceKey(d.Name, r.Name), File: r.File, Topic: r.Topic, Rows: r.Rows, Configured: a.Actor == ConfigurationActor && r.Topic == "",
+					FormerDigest: r.FormerDigest, KeepsFormer: d.Rules.OrNewest() < windows.Rules4,
 				})
 			}
+		}
+		for _, w := range d.References.Warnings() {
+			rn.Group.Logger.Warn("a file of reference data may not be read as you intended", "pipeline", d.Name, "warning", w)
 		}
 		*d = withoutRows(*d)
 	}

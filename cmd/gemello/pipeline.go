@@ -202,9 +202,12 @@ func (f *adminFlags) readPipelines(cmd *cobra.Command, args []string, file, quer
 			}
 			return nil, e
 		}
+		f.app.warnOfReferences(*p)
 		return []pipeline.Definition{*p}, nil
 	}
-	return parsePipelines(file, text)
+	defs, err := parsePipelines(file, text)
+	f.app.warnOfReferences(defs...)
+	return defs, err
 }
 
 // parsePipelines reads a configuration file's pipelines section, a bare list or

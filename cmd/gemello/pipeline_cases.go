@@ -114,6 +114,9 @@ func (t *caseRun) add(out *bufio.Writer, o *cases.Outcome, took time.Duration) e
 		t.differ++
 	}
 	t.refused += o.Refused()
+	for _, w := range o.Warnings() {
+		fmt.Fprintf(t.app.stderr, "%s: warning: %s\n", o.Case, config.OneLine(w))
+	}
 	if err := o.Print(out); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,22 +42,25 @@ func newReferenceSetCmd(a *app) *cobra.Command {
 	}
 	f := addAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		var rows pipeline.Rows
-		var err error
-		q := url.Values{}
-		if args[2] == "-" {
-			rows, err = recordfile.Reference(a.stdin, recordfile.Options{})
-		} else {
-			rows, err = recordfile.ReadReference(args[2], recordfile.Options{})
-			q.Set("file", pipeline.BaseName(args[2]))
-		}
-		if err != nil {
-			return config.Usagef("pipeline reference set: cannot read the reference data, so the pipeline keeps its current version: %v", err)
-		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			types, err := c.referenceTypes(ctx, args[0], args[1])
+			if err != nil {
+				return fmt.Errorf("cannot replace the reference data: %w", err)
+			}
+			var data pipeline.Reference
+			q := url.Values{}
+			if args[2] == "-" {
+				data, err = recordfile.Reference(a.stdin, recordfile.Options{Types: types})
+			} else {
+				data, err = recordfile.ReadReference(args[2], recordfile.Options{Types: types})
+				q.Set("file", pipeline.BaseName(args[2]))
+			}
+			if err != nil {
+				return config.Usagef("pipeline reference set: cannot read the reference data, so the pipeline keeps its current version: %v", err)
+			}
 			ctx, cancel := context.WithTimeout(ctx, 2*client.Timeout)
 			defer cancel()
-			resp, err := c.Request(ctx, "PUT", referencePath(args), q, nil, rows.Array())
+			resp, err := c.Request(ctx, "PUT", referencePath(args), q, nil, data.Rows.Array())
 			if err != nil {
 				return fmt.Errorf("cannot replace the reference data: %w", err)
 			}
@@ -65,6 +69,7 @@ func newReferenceSetCmd(a *app) *cobra.Command {
 			if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(&r); err != nil {
 				return fmt.Errorf("cannot decode the reference in the node's response: %w", err)
 			}
+			r.Warnings = slices.Concat(data.Warnings, r.Warnings)
 			for _, w := range r.Warnings {
 				fmt.Fprintf(a.stderr, "%s: warning: %s\n", args[0], config.OneLine(w))
 			}
@@ -79,6 +84,28 @@ func newReferenceSetCmd(a *app) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// referenceTypes returns the types that a pipeline declares for a reference.
+func (c *adminClient) referenceTypes(ctx context.Context, name, reference string) (pipeline.ColumnTypes, error) {
+	var out struct{ References []api.Reference }
+	err := c.Call(ctx, "GET", pipelinePath(name)+"/references", nil, nil, nil, &out)
+	for i := range out.References {
+		if r := &out.References[i]; strings.EqualFold(r.Name, reference) {
+			return r.Types, err
+		}
+	}
+	return nil, err
+}
+
+// warnOfReferences prints the warnings about the reference files of pipelines. The node cannot give
+// them, because it gets only the rows.
+func (a *app) warnOfReferences(defs ...pipeline.Definition) {
+	for i := range defs {
+		for _, w := range defs[i].References.Warnings() {
+			fmt.Fprintf(a.stderr, "%s: warning: %s\n", defs[i].Name, config.OneLine(w))
+		}
+	}
 }
 
 func newReferenceListCmd(a *app) *cobra.Command {

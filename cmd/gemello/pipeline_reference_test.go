@@ -51,4 +51,11 @@ func TestReferenceDataIsUploadedReplacedAndShown(t *testing.T) {
 	if got := n.must(t, "pipeline", "reference", "show", "p", "sites"); !strings.Contains(got, "id nvarchar(max)") || !strings.Contains(got, `{"id":"d1","site":"west"}`) {
 		t.Errorf("show: %s", got)
 	}
+
+	// A declared type also holds for later uploads.
+	n.must(t, "pipeline", "apply", "-f", write("p.yaml", "name: p\nreferences: {sites: {file: new.json, types: {id: text}}}\nquery: SELECT site INTO o FROM devices d JOIN sites s ON d.deviceId = s.id\n"))
+	n.must(t, "pipeline", "reference", "set", "p", "sites", write("digits.csv", "id,site\n1,east\n"))
+	if got := n.must(t, "pipeline", "reference", "show", "p", "sites"); !strings.Contains(got, `{"id":"1","site":"east"}`) {
+		t.Errorf("show: %s", got)
+	}
 }

@@ -61,11 +61,12 @@ func (d *Driver) define(ctx context.Context, module string, s *settings) (pipeli
 		if err != nil {
 			return def, err
 		}
-		rows, err := recordfile.Reference(bytes.NewReader(content), recordfile.Options{Name: f.Name})
+		data, err := recordfile.Reference(bytes.NewReader(content), recordfile.Options{Name: f.Name, Types: f.Types})
 		if err != nil {
 			return def, manifest.Unreadable("the reference data %.128q: %v", f.Name, err)
 		}
-		references = append(references, pipeline.Reference{Name: name, File: f.Name, Loaded: true, Rows: rows})
+		data.Name = name
+		references = append(references, data)
 	}
 	def.Functions, def.References = pipeline.FunctionsOf(code), pipeline.ReferencesOf(references...)
 	return def, d.bind(ctx, module, &def)

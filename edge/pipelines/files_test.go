@@ -18,7 +18,7 @@ func TestOnlyIntactFilesAreUsedAndCached(t *testing.T) {
 		}
 		return io.NopCloser(strings.NewReader(served)), nil
 	}}
-	f := file{"q.sql", hashOf([]byte("SELECT 1"))}
+	f := file{Name: "q.sql", SHA256: hashOf([]byte("SELECT 1"))}
 	expect := func(step, want string) {
 		t.Helper()
 		content, err := c.read(t.Context(), f)

@@ -28,6 +28,8 @@ type settings struct {
 type file struct {
 	Name   string `json:"file"` // informs the user, and suggests the format of reference data
 	SHA256 string `json:"sha256"`
+	// Types are the declared types of reference data.
+	Types pipeline.ColumnTypes `json:"types"`
 }
 
 // parseSettings reads the settings of a module. Their names are those of the admin API, and ignore
@@ -112,7 +114,9 @@ func parseFile(value json.RawMessage) (f file, err error) {
 	d := json.NewDecoder(bytes.NewReader(value))
 	d.DisallowUnknownFields()
 	switch err := d.Decode(&f); {
-	case err != nil, f == file{}:
+	case err != nil && bytes.Contains(value, []byte(`"types"`)):
+		return f, err
+	case err != nil, f.Name == "" && f.SHA256 == "":
 		return f, errors.New(`a file must be an object such as {"file": "FILE"}`)
 	case f.SHA256 == "":
 		return f, manifest.Unreadable(`the file %.128q has no sha256; deploy with "gemello edge deploy", which uploads the file to the hub`, f.Name)

@@ -41,7 +41,7 @@ func TestSettings(t *testing.T) {
 		Late: windows.Day, OutOfOrder: 2 * windows.Second, Early: windows.Minute, OnLate: "accept", OnOutOfOrder: "drop", OnEarly: "clamp", Grace: windows.Hour,
 		Format: pipeline.CSV, Delimiter: ";", Header: "false", Columns: pipeline.ColumnsOf("a", "b"), Messages: true,
 	}.EnsureDefaults()
-	if s.definition != want || *s.query != (file{"f.txt", aHash}) || len(s.hashes()) != 3 {
+	if s.definition != want || s.query.Name != "f.txt" || s.query.SHA256 != aHash || len(s.hashes()) != 3 {
 		t.Errorf("got %+v", s)
 	}
 	for text, cause := range badSettings {

@@ -25,12 +25,20 @@ func decodeReferences(file, path string, n *yaml.Node) (pipeline.References, err
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, v := resolveAlias(n.Content[i]), resolveAlias(n.Content[i+1])
 		r, kind, value := pipeline.Reference{Name: key.Value}, "file", v
-		if v.Kind == yaml.MappingNode && len(v.Content) == 2 {
-			kind, value = v.Content[0].Value, resolveAlias(v.Content[1])
+		for j, sources := 0, 0; v.Kind == yaml.MappingNode && j+1 < len(v.Content); j += 2 {
+			if member := v.Content[j]; member.Value == "types" {
+				if err := v.Content[j+1].Decode(&r.Types); err != nil {
+					return "", Usagef("%s:%d: %s.%s: %v", file, member.Line, path, r.Name, err)
+				}
+			} else if sources++; sources == 1 {
+				kind, value = member.Value, resolveAlias(v.Content[j+1])
+			} else {
+				kind = ""
+			}
 		}
 		switch {
 		case value.Kind != yaml.ScalarNode || isNull(value) || value.Value == "" || kind != "file" && kind != "topic":
-			return "", wrong(path+"."+r.Name, v, "the name of a CSV or JSON file, or {topic: NAME}")
+			return "", wrong(path+"."+r.Name, v, "the name of a CSV or JSON file, or {topic: NAME}, or {file: NAME, types: {COLUMN: text}}")
 		case kind == "topic":
 			r.Topic = value.Value
 		default:
@@ -46,15 +54,29 @@ func decodeReferences(file, path string, n *yaml.Node) (pipeline.References, err
 	return pipeline.ReferencesOf(list...), nil
 }
 
-// parseReferences reads a flag of the form name=file.csv,name=topic:T.
+// parseReferences reads a flag of the form name=file.csv,name:column=type,name=topic:T.
 func parseReferences(text string) (pipeline.References, error) {
 	var pairs pipeline.Names
 	if pairs.UnmarshalText([]byte(text)) != nil {
 		return "", errors.New("comma-separated name=FILE or name=topic:TOPIC pairs, with each name only once")
 	}
 	var list []pipeline.Reference
-	for _, name := range SortedPaths(pairs.Map()) {
-		r := pipeline.Reference{Name: name, File: pairs.Map()[name]}
+	sources, types := pairs.Map(), map[string]pipeline.ColumnTypes{}
+	for _, key := range SortedPaths(sources) {
+		if name, column, isType := strings.Cut(key, ":"); isType {
+			declared := types[name]
+			if sources[name] == "" {
+				return "", fmt.Errorf("a pair %s=FILE beside the type of %s", name, key)
+			}
+			if err := declared.Declare(column, sources[key]); err != nil {
+				return "", fmt.Errorf("types such as %s=text (%w)", key, err)
+			}
+			types[name] = declared
+			delete(sources, key)
+		}
+	}
+	for _, name := range SortedPaths(sources) {
+		r := pipeline.Reference{Name: name, File: sources[name], Types: types[name]}
 		if topic, ok := strings.CutPrefix(r.File, "topic:"); ok {
 			r.File, r.Topic = "", topic
 		} else if err := loadReference(&r); err != nil {
@@ -66,8 +88,9 @@ func parseReferences(text string) (pipeline.References, error) {
 }
 
 func loadReference(r *pipeline.Reference) (err error) {
-	r.Loaded = true
-	r.Rows, err = recordfile.ReadReference(r.File, recordfile.Options{})
+	name := r.Name
+	*r, err = recordfile.ReadReference(r.File, recordfile.Options{Types: r.Types})
+	r.Name = name
 	return err
 }
 
@@ -82,6 +105,13 @@ func referencesNode(references pipeline.References) *yaml.Node {
 				file = r.File
 			}
 			value = scalarNode(file)
+		}
+		if len(r.Types) > 0 {
+			types := Mapping{}
+			for column, kind := range r.Types {
+				types[column] = string(kind)
+			}
+			value = &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle, Content: []*yaml.Node{scalarNode("file"), value, scalarNode("types"), types.node()}}
 		}
 		n.Content = append(n.Content, scalarNode(r.Name), value)
 	}

@@ -87,7 +87,7 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 				if content.Format == JSON || content.Format == CSV {
 					content.Format = "" // the file's name and content decide, since Format is often a leftover
 				}
-				c.References = append(c.References, Reference{in.InputAlias, content})
+				c.References = append(c.References, Reference{Name: in.InputAlias, Content: content})
 			} else {
 				c.Inputs = append(c.Inputs, Input{Name: in.InputAlias, Content: content})
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/csvrows"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 var (
@@ -50,7 +51,8 @@ type csvColumn struct {
 	grouped               example // such as 1.234,5
 	formatted             example // such as (3.25)
 
-	text bool // no value is a number
+	declared pipeline.ColumnType
+	text     bool // no value is a number
 }
 
 // observe notes what kind a value is of.
@@ -90,10 +92,14 @@ func tooLong(number string) bool {
 }
 
 // settleTypes decides which columns are text, and refuses numbers that can be read in two ways.
-func (t *table) settleTypes(allText bool) error {
+func (t *table) settleTypes(allText bool, types pipeline.ColumnTypes) error {
 	commas := slices.ContainsFunc(t.columns, func(c csvColumn) bool { return c.comma.line > 0 })
 	for i := range t.columns {
 		c := &t.columns[i]
+		if c.declared = types.Of(strings.TrimSpace(t.header.Cells[i].Text)); c.declared != "" {
+			c.text = c.declared == pipeline.TextColumn
+			continue
+		}
 		if c.text = allText || c.codes; c.text {
 			continue
 		}

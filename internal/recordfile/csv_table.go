@@ -1,11 +1,13 @@
 package recordfile
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/internal/csvrows"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // csvOptions say how a CSV text is read.
@@ -14,7 +16,9 @@ type csvOptions struct {
 	usual        rune // the delimiter of a table with one column
 	allText      bool // no value is a number
 	reference    bool // see Options
-	leastColumns int  // a text with fewer is errNoTable
+	former       bool // see Options
+	types        pipeline.ColumnTypes
+	leastColumns int // a text with fewer is errNoTable
 }
 
 var errNoTable = errors.New("the text is not a table in CSV format")
@@ -49,16 +53,30 @@ func splitCSV(b []byte, o csvOptions) (Records, error) {
 	if len(t.columns) < o.leastColumns {
 		return Records{}, errNoTable
 	}
-	if err := t.settleTypes(o.allText); err != nil {
+	if err := t.settleTypes(o.allText, o.types); err != nil {
 		return Records{}, err
 	}
+	var typed []referenceColumn
+	if o.reference && !o.former {
+		if typed, err = t.referenceColumns(); err != nil {
+			return Records{}, err
+		}
+	}
 	var all Records
+	var former []byte
 	limits := Options{reference: o.reference}
 	err = t.eachRow(func(r *csvrows.Row) error {
 		b := append(make([]byte, 0, 24*len(t.columns)), '{')
 		for i := range t.columns {
-			if c := &t.columns[i]; c.member != nil {
+			switch c := &t.columns[i]; {
+			case c.member == nil:
+			case typed == nil:
 				b = append(c.appendValue(append(b, c.member...), r.Cells[i]), ',')
+			default:
+				from := len(b) + len(c.member)
+				b = append(typed[i].appendValue(append(b, c.member...), r.Cells[i], r.Line), ',')
+				former = c.appendValue(former[:0], r.Cells[i])
+				all.retyped = all.retyped || !bytes.Equal(former, b[from:len(b)-1])
 			}
 		}
 		b[len(b)-1] = '}'
@@ -71,6 +89,7 @@ func splitCSV(b []byte, o csvOptions) (Records, error) {
 	if errors.Is(err, errEnough) {
 		err = nil
 	}
+	all.warnings = warningsOf(typed)
 	return all, err
 }
 

@@ -26,13 +26,13 @@ func TestReferenceFilesAreReadAsTheyAreSaved(t *testing.T) {
 		{"r.json", "[\n  {\"id\": \"a\",\n \"max\": 1.5}, // the first\n]"},
 		{"", `{"id":"a","max":1.5}`},
 	} {
-		if got, err := Reference(strings.NewReader(c[1]), Options{Name: c[0]}); err != nil || got != "{\"id\":\"a\",\"max\":1.5}\n" {
-			t.Errorf("%q: %q, %v", c[1], got, err)
+		if got, err := Reference(strings.NewReader(c[1]), Options{Name: c[0]}); err != nil || got.Rows != "{\"id\":\"a\",\"max\":1.5}\n" {
+			t.Errorf("%q: %q, %v", c[1], got.Rows, err)
 		}
 	}
 	for name, text := range map[string]string{"r.csv": "id,max\n", "r.json": "[]"} {
-		if got, err := Reference(strings.NewReader(text), Options{Name: name}); err != nil || got != "" {
-			t.Errorf("%q: %q, %v", text, got, err)
+		if got, err := Reference(strings.NewReader(text), Options{Name: name}); err != nil || got.Rows != "" {
+			t.Errorf("%q: %q, %v", text, got.Rows, err)
 		}
 	}
 }
@@ -56,6 +56,69 @@ func TestBrokenReferenceFilesAreRefusedWithTheirLine(t *testing.T) {
 	}
 }
 
+func TestAColumnOfReferenceDataHasOneType(t *testing.T) {
+	for _, c := range []struct {
+		cells      string // the column's name and its cells
+		declared   pipeline.ColumnType
+		want, note string
+	}{
+		{`id|4711|fan-2`, "", `"4711" "fan-2"`, ""},
+		{`id|4711|"fan-2"`, "", `"4711" "fan-2"`, ""},
+		{`id|4711|"007"`, "", `"4711" "007"`, "line 3"},
+		{`id|4711|boiler`, "", `"4711" "boiler"`, "line 3"},
+		{`most|80|about 90`, "", `"80" "about 90"`, "line 3"},
+		{`id|"1"|"2"`, "", `"1" "2"`, ""},
+		{`v|1.1|1.10|2.0`, "", `"1.1" "1.10" "2.0"`, "line 3"},
+		{`firmware|1.9|1.10`, "", `"1.9" "1.10"`, ""},
+		{`price|1.10|2.25|3`, "", `1.10 2.25 3`, ""},
+		{`price|1.5|2.50`, "", `1.5 2.50`, "line 3"},
+		{`most|950|"72,5"|"80"|"1,450"|N/A`, "", `950 72.5 80 1.450 null`, ""},
+		{`most|9.5|"1,450"|"1,234,567"|"1,234.5"`, "", `9.5 1450 1234567 1234.5`, ""},
+		{`most|950|"1,450"`, "", `950 1450`, `line 3: "1,450" in the column "most" may have a thousands separator`},
+		{`most|950|-|80 °C`, "", `950 "-" "80 °C"`, "line 3"},
+		{`most|"72,5"|"80,5"`, "", `"72,5" "80,5"`, "line 2"},
+		{`most|"72,5"|007|000`, pipeline.NumberColumn, `72.5 7 0`, ""},
+		{`id|1|2.50|`, pipeline.TextColumn, `"1" "2.50" null`, ""},
+		{`most|1|high`, pipeline.NumberColumn, ``, `line 3: the column "most" is declared as number`},
+	} {
+		name, _, _ := strings.Cut(c.cells, "|")
+		o := Options{Name: "r.csv"}
+		if c.declared != "" {
+			o.Types = pipeline.ColumnTypes{name: c.declared}
+		}
+		r, err := Reference(strings.NewReader("k,"+strings.ReplaceAll(c.cells, "|", "\nx,")), o)
+		got := strings.TrimSpace(strings.NewReplacer(`{"k":"x","`+name+`":`, "", "}\n", " ").Replace(string(r.Rows)))
+		note := strings.Join(r.Warnings, "\n")
+		if err != nil {
+			note = err.Error()
+		}
+		if got != c.want || !strings.HasPrefix(note, c.note) || c.note == "" && note != "" {
+			t.Errorf("%s: got %s with %q, want %s with %q", c.cells, got, note, c.want, c.note)
+		}
+	}
+}
+
+func TestDeclaredTypesApplyToJSON(t *testing.T) {
+	var list pipeline.References
+	err := json.Unmarshal([]byte(`{"r": {"types": {"FW": "text", "max": "float"}, "rows": [{"fw": 1.10, "x": {"fw": 1}, "Max": "7"}]}}`), &list)
+	if err != nil || list.List()[0].Rows != `{"fw":"1.10","x":{"fw":1},"Max":7}`+"\n" {
+		t.Fatal(list, err)
+	}
+	if stored, err := json.Marshal(list.Declared()); err != nil || string(stored) != `{"r":{"types":{"fw":"text","max":"number"}}}` {
+		t.Errorf("stored as %s, %v", stored, err)
+	}
+	if _, err := Reference(strings.NewReader(`{"fw":1}`), Options{Types: list.List()[0].Types}); err == nil || !strings.Contains(err.Error(), `"max", but the data has no such column`) {
+		t.Error(err)
+	}
+}
+
+func TestAFileHasTheDigestOfItsFormerRows(t *testing.T) {
+	r, err := Reference(strings.NewReader("id\n4711\nfan-2"), Options{Name: "r.csv"})
+	if want := pipeline.Rows(`{"id":4711}` + "\n" + `{"id":"fan-2"}` + "\n").Digest(); err != nil || r.FormerDigest != want {
+		t.Errorf("got %q, %v, want %q", r.FormerDigest, err, want)
+	}
+}
+
 // Whatever is accepted must survive the way to a node, and load there.
 func FuzzReferenceFile(f *testing.F) {
 	for _, text := range []string{"a,b\n1,x", "sep=;\na;b\n1,5;\"x\"\"\"", "[{\"a\":[1,{\"b\":\"\\u00e9<\"}]},]", "{\"a\":1e999}\n{}", "\xff\xfea\x00,\x00b\x00"} {
@@ -67,7 +130,12 @@ func FuzzReferenceFile(f *testing.F) {
 		if csv {
 			name = "r.csv"
 		}
-		rows, err := Reference(bytes.NewReader(data), Options{Name: name})
+		options := Options{Name: name}
+		if len(data)%2 == 0 {
+			options.Types = pipeline.ColumnTypes{"a": pipeline.NumberColumn, "b": pipeline.TextColumn}
+		}
+		read, err := Reference(bytes.NewReader(data), options)
+		rows := read.Rows
 		if err != nil {
 			return
 		}

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -30,6 +32,9 @@ func (r Rows) Array() []byte {
 
 // RowsBuilder collects rows and enforces their limits. The zero value is ready to use.
 type RowsBuilder struct {
+	Types ColumnTypes // to which the values are converted
+
+	seen   map[string]bool // the declared columns that a row had
 	text   strings.Builder
 	row    bytes.Buffer
 	values int
@@ -42,6 +47,15 @@ func (b *RowsBuilder) Add(row []byte) error {
 		return fmt.Errorf("the row is not valid JSON: %w", err)
 	}
 	row = b.row.Bytes()
+	if len(b.Types) > 0 && row[0] == '{' {
+		if b.seen == nil {
+			b.seen = map[string]bool{}
+		}
+		var err error
+		if row, err = b.Types.convert(row, b.seen); err != nil {
+			return err
+		}
+	}
 	values, depth := measure(row)
 	switch {
 	case row[0] != '{':
@@ -66,6 +80,16 @@ var ErrReferenceSize = errors.New("the reference data exceeds the limit")
 
 // Rows returns the rows that were added.
 func (b *RowsBuilder) Rows() Rows { return Rows(b.text.String()) }
+
+// CheckColumns returns an error if there are rows, and none of them has one of the declared columns.
+func (b *RowsBuilder) CheckColumns() error {
+	for _, column := range slices.Sorted(maps.Keys(b.Types)) {
+		if !b.seen[column] && b.text.Len() > 0 {
+			return fmt.Errorf("a type is declared for the column %q, but the data has no such column; correct the name, or remove it from types", column)
+		}
+	}
+	return nil
+}
 
 // measure returns the number of values inside a valid JSON text, and its deepest nesting.
 func measure(text []byte) (values, deepest int) {

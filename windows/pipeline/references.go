@@ -16,12 +16,18 @@ const MaxReferences = 32
 // Reference is a table that a pipeline's query may join: the rows of a file, or the newest
 // record of each key of a compacted topic.
 type Reference struct {
-	Name  string `json:"name"`
-	File  string `json:"file,omitempty"` // that the rows were read from; it only informs
-	Topic string `json:"topic,omitempty"`
+	Name  string      `json:"name"`
+	File  string      `json:"file,omitempty"` // that the rows were read from; it only informs
+	Topic string      `json:"topic,omitempty"`
+	Types ColumnTypes `json:"types,omitempty"`
 	// Loaded says that Rows are the data. Without it, a hub uses the data that it has stored.
 	Loaded bool `json:"loaded,omitempty"`
 	Rows   Rows `json:"-"`
+	// Warnings name the cells of the file whose types are doubtful. They stay in the process that has read it.
+	Warnings []string `json:"warnings,omitempty"`
+	// FormerDigest is the digest of the rows that the releases up to 8f530b4f made of the same file, if
+	// those rows differ. A hub recognizes by this digest that the file has not changed.
+	FormerDigest string `json:"formerDigest,omitempty"`
 }
 
 // ReferenceKey identifies a reference among those of all pipelines.
@@ -101,9 +107,19 @@ func (r References) Find(name string) (Reference, bool) {
 func (r References) Declared() References {
 	list := r.List()
 	for i, one := range list {
-		list[i] = Reference{Name: one.Name, File: BaseName(one.File), Topic: one.Topic}
+		list[i] = Reference{Name: one.Name, File: BaseName(one.File), Topic: one.Topic, Types: one.Types}
 	}
 	return ReferencesOf(list...)
+}
+
+// Warnings returns the warnings about the files of the references.
+func (r References) Warnings() (all []string) {
+	for _, one := range r.List() {
+		for _, w := range one.Warnings {
+			all = append(all, "the reference "+one.Name+": "+w)
+		}
+	}
+	return all
 }
 
 // BaseName returns the name of a reference file without its directory, on any system.
@@ -122,6 +138,9 @@ func (r References) String() string {
 			one.File = "topic:" + one.Topic
 		}
 		pairs = append(pairs, one.Name+"="+one.File)
+		for _, column := range slices.Sorted(maps.Keys(one.Types)) {
+			pairs = append(pairs, one.Name+":"+column+"="+string(one.Types[column]))
+		}
 	}
 	return strings.Join(pairs, ",")
 }
@@ -131,6 +150,9 @@ type referenceJSON struct {
 	File  string          `json:"file,omitempty"`
 	Topic string          `json:"topic,omitempty"`
 	Rows  json.RawMessage `json:"rows,omitempty"`
+	Types json.RawMessage `json:"types,omitempty"`
+
+	FormerDigest string `json:"formerDigest,omitempty"`
 }
 
 // MarshalJSON writes an object with a member for each reference.
@@ -139,7 +161,10 @@ func (r References) MarshalJSON() ([]byte, error) {
 	for _, one := range r.List() {
 		j := referenceJSON{File: BaseName(one.File), Topic: one.Topic}
 		if one.Loaded {
-			j.Rows = one.Rows.Array()
+			j.Rows, j.FormerDigest = one.Rows.Array(), one.FormerDigest
+		}
+		if len(one.Types) > 0 {
+			j.Types, _ = json.Marshal(one.Types) // strings
 		}
 		all[one.Name] = j
 	}
@@ -157,11 +182,15 @@ func (r *References) UnmarshalJSON(b []byte) error {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		j := all[name]
 		one := Reference{Name: name, File: j.File, Topic: j.Topic, Loaded: j.Rows != nil && string(j.Rows) != "null"}
-		if one.Loaded {
-			var err error
-			if one.Rows, err = rowsOfArray(j.Rows); err != nil {
-				return fmt.Errorf("%w: the reference %.70q: %w", ErrDefinition, name, err)
-			}
+		var err error
+		if j.Types != nil {
+			err = one.Types.UnmarshalJSON(j.Types)
+		}
+		if one.FormerDigest = j.FormerDigest; one.Loaded && err == nil {
+			one.Rows, err = rowsOfArray(j.Rows, one.Types)
+		}
+		if err != nil {
+			return fmt.Errorf("%w: the reference %.70q: %w", ErrDefinition, name, err)
 		}
 		list = append(list, one)
 	}
@@ -169,12 +198,12 @@ func (r *References) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-func rowsOfArray(array []byte) (Rows, error) {
+func rowsOfArray(array []byte, types ColumnTypes) (Rows, error) {
 	d := json.NewDecoder(bytes.NewReader(array))
 	if t, err := d.Token(); err != nil || t != json.Delim('[') {
 		return "", fmt.Errorf("rows must be an array of objects, but is %.40s", array)
 	}
-	var b RowsBuilder
+	b := RowsBuilder{Types: types}
 	var row json.RawMessage
 	for n := 1; d.More(); n++ {
 		err := d.Decode(&row)
@@ -185,7 +214,7 @@ func rowsOfArray(array []byte) (Rows, error) {
 			return "", fmt.Errorf("row %d: %w", n, err)
 		}
 	}
-	return b.Rows(), nil
+	return b.Rows(), b.CheckColumns()
 }
 
 // validate checks the names, and that no reference is both a topic and a file.
@@ -211,6 +240,8 @@ func (r References) validate(inputs Names) *Error {
 			return wrong(one.Name, "a name that no input and no other reference has; names ignore case")
 		case one.Topic != "" && (one.File != "" || one.Loaded):
 			return wrong(one.Name, "either the rows of a file or a topic, not both")
+		case one.Topic != "" && len(one.Types) > 0:
+			return wrong(one.Name, "types for a file only; the JSON in a topic has its own types, which CAST can change")
 		case len(one.Topic) > 249 || len(BaseName(one.File)) > 255:
 			return wrong(one.Name, "a topic name of at most 249 characters, or a file name of at most 255")
 		}
