@@ -285,6 +285,7 @@ func (b *build) put(p *partition, raw []byte, next, maxTime int64) {
 	p.bytes += int64(len(raw))
 	if p.open.first < 0 {
 		p.open = mark{first: base, maxTime: maxTime, own: b.own(maxTime)}
+		p.began = b.now
 	}
 	p.open.next = next
 	p.open.maxTime = max(p.open.maxTime, maxTime)

@@ -76,11 +76,15 @@ func (m moment) own(date int64) int64 { return m.now - max(0, min(m.now, m.wall,
 func (m run) ownOf(date int64) int64 { return m.own - max(0, m.maxTime-date) }
 
 // divide ends the growing run of a partition whose records are asked for their own
-// time one by one, if the wall clock was set since the last of them.
+// time one by one, if the wall clock was set since the last of them. It also ends a run that
+// has grown for too long: see runSpan.
 func (b *build) divide(p *partition) {
 	const same = 10_000 // ms
 	ahead := b.wall - b.now
-	if p.conf.Load().minLag <= 0 || p.grew && max(ahead-p.ahead, p.ahead-ahead) < same {
+	conf := p.conf.Load()
+	stepped := !p.grew || max(ahead-p.ahead, p.ahead-ahead) >= same
+	aged := conf.delete && b.now-p.began >= runSpan(conf.retention).Milliseconds()
+	if !aged && (!stepped || conf.minLag <= 0 && !conf.delete) {
 		return
 	}
 	p.ahead, p.grew = ahead, true

@@ -13,15 +13,17 @@ type partition struct {
 	gone bool // its topic was deleted
 	partitionValue
 	ahead     int64 // ms, of the wall clock from own time when it grew last
+	began     int64 // ms, own time at which the growing run began, if it grew
 	grew      bool  // since the log was opened
 	producers map[int64]*producer
 	// unstable are the first offsets of open transactions, ascending.
 	unstable []int64
 	dirty    bool // listed in the build
 
-	published atomic.Pointer[positions] // read by anyone
-	conf      atomic.Pointer[config]    // read by anyone
-	tail      []cachedBatch             // guarded by tailCache.mu
+	published atomic.Pointer[positions]   // read by anyone
+	conf      atomic.Pointer[config]      // read by anyone
+	oldest    atomic.Pointer[datedOffset] // retention's note of the first batch
+	tail      []cachedBatch               // guarded by tailCache.mu
 
 	watchMu sync.Mutex    // guards watch
 	watch   chan struct{} // nil: nobody waits

@@ -13,7 +13,8 @@ import (
 // includes deletion: those that are old enough, those that are too much for
 // their topic, and, while there is too much in all, the oldest there are. It
 // stops at Options.Floor and at the last stable offset. The run that is still
-// growing is deleted for its age only, with all that is in it.
+// growing is deleted for its age only, with all that is in it. See runSpan for
+// how slow topics lose their records on time.
 //
 // A run that is due and that the floor holds back counts as deleted for the bound
 // over all, and Options.HeldBack is called, so that the floor can move. Making up
@@ -162,6 +163,9 @@ func (l *Log) retain(now int64) error {
 				}
 				if err := r.expire(db); err != nil {
 					return err
+				}
+				if age >= 0 {
+					r.trim(db, l.time.date(r.before).UnixMilli(), runSpan(age).Milliseconds())
 				}
 				all = append(all, r)
 				if !t.conf.keepsAll() {

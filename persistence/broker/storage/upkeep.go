@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/gemello/gemello/internal/pause"
 )
@@ -28,13 +29,21 @@ func (l *Log) upkeepLoop() {
 	if l.opts.Housekeeping < 0 {
 		return
 	}
-	for {
+	for round := pause.NextTick(l.opts.Housekeeping); ; {
+		var early <-chan time.Time
+		if span := l.shortestRunSpan(); span < l.opts.Housekeeping {
+			early = pause.NextTick(span)
+		}
+		var err error
 		select {
 		case <-l.stop:
 			return
-		case <-pause.NextTick(l.opts.Housekeeping):
+		case <-early:
+			err = l.retain(l.now())
+		case <-round:
+			err = l.keepUp(l.now())
+			round = pause.NextTick(l.opts.Housekeeping)
 		}
-		err := l.keepUp(l.now())
 		if err != nil && !errors.Is(err, ErrClosed) && !errors.Is(err, errStorage) && !errors.Is(err, errNoDatabase) {
 			l.opts.Logger.Error("retention or compaction of the log failed", "err", err)
 		}
