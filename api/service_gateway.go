@@ -12,7 +12,8 @@ import (
 )
 
 // ForGateway returns the part of the service API that an edge gateway offers: its own modules may
-// call direct methods, with or without an api-version. Every other request is answered with 501.
+// call direct methods, with or without an api-version, except on $edgeAgent. Every other request is
+// answered with 501.
 // caller authenticates a request and returns the module that sent it. Its error wraps
 // device.ErrUnavailable or device.ErrBusy if it cannot decide now.
 func (s *Service) ForGateway(caller func(context.Context, *http.Request) (device.Ref, error)) http.Handler {
@@ -32,6 +33,10 @@ func (s *Service) ForGateway(caller func(context.Context, *http.Request) (device
 		c.Audit.Actor = "device:" + module.String()
 		if err := connlimit.Identify(ctx, share.Device(module.Device)); err != nil {
 			return err
+		}
+		// The agent's methods read the logs of other modules and restart them.
+		if o.name == "invoke_module_method" && c.Word(3, "$edgeAgent") {
+			return fmt.Errorf("%w: a module cannot call the methods of $edgeAgent; call them through the hub", rest.ErrForbidden)
 		}
 		if err := s.take(cost(o.name, c.R.ContentLength)); err != nil {
 			return err

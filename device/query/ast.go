@@ -82,6 +82,7 @@ type Path struct {
 	// property is the name that a route's path has as a whole where it leads to a
 	// property, and system the same without its $ and in lower case.
 	property, system string
+	systemOnly       bool // the path was written as {$name}
 }
 
 // Step is one name or array index of a path.

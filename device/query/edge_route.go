@@ -9,10 +9,10 @@ import (
 // ParseEdgeRoute reads the condition of a route on an edge gateway. It is ParseRoute with three
 // additions from Azure IoT Edge:
 //
-//	{$name}   the same as $name
+//	{$name}   the system property; unlike $name, never an application property of that name
 //	a || b    joins two strings, and binds like +
 //	a ?? b    a, or b if a is undefined; binds more loosely than OR
-func ParseEdgeRoute(text string) (*Route, error) { return parseRoute(withoutBraces(text), true) }
+func ParseEdgeRoute(text string) (*Route, error) { return parseRoute(text, true) }
 
 // bracedName matches a string, which must stay as it is, or a system property in braces.
 var bracedName = sync.OnceValue(func() *regexp.Regexp {

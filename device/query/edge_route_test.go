@@ -7,13 +7,18 @@ import (
 
 func TestEdgeRouteConditions(t *testing.T) {
 	m := &Message{
-		System:   func(name string) (string, bool) { return "filter", name == "connectionmoduleid" },
-		Property: func(name string) (string, bool) { return "high", name == "level" },
-		Body:     `{"n":5,"nothing":null,"long":"` + strings.Repeat("x", maxJoined) + `"}`,
+		System: func(name string) (string, bool) { return "filter", name == "connectionmoduleid" },
+		Property: func(name string) (string, bool) {
+			return "high", name == "level" || name == "$outputName" || name == "$dt-subject"
+		},
+		Body: `{"n":5,"nothing":null,"long":"` + strings.Repeat("x", maxJoined) + `"}`,
 	}
 	for condition, want := range map[string]Verdict{
-		"{$connectionModuleId} = 'filter' AND {$body.n}=5": Yes,
-		"length('{$a}') = 4": Yes,
+		"{$connectionModuleId} = 'filter' AND {$body.n}=5":    Yes,
+		"{$outputName} = 'high'":                              Unknown,
+		"is_defined({$dt-subject})":                           No,
+		"$outputName = 'high'":                                Yes,
+		"length('{$a}') = 4":                                  Yes,
 		"level || '-' || $connectionModuleId = 'HIGH-filter'": Yes,
 		"level||missing = 'high'":                             Unknown,
 		"level || $body.n = 'high5'":                          Unknown,

@@ -73,6 +73,8 @@ type parser struct {
 	taken int // where the token ends that was taken last
 	// pathEnd is where the path ends that was read last.
 	pathEnd int
+	// written is a route's condition with its braces, which the lexer sees as spaces.
+	written string
 }
 
 func newParser(text string, route bool) (*parser, error) { return newParserOf(text, route, MaxText) }

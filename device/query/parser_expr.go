@@ -330,6 +330,7 @@ func (p *parser) pathFrom(first token) (*Path, error) {
 	p.pathEnd = p.taken
 	if p.route {
 		out.resolveRoute()
+		out.systemOnly = p.lexer.edge && out.system != "" && strings.HasSuffix(p.written[:first.at], "{")
 		return out, nil
 	}
 	out.Steps = p.withoutCollection(out.Steps, plain)

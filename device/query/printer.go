@@ -91,6 +91,9 @@ func appendName(b []byte, name string, first bool) []byte {
 }
 
 func (p *Path) print(b []byte, _ int) []byte {
+	if p.systemOnly {
+		return append(b, "{"+p.property+"}"...)
+	}
 	for i, s := range p.Steps {
 		if s.IsIndex {
 			b = append(b, '[')

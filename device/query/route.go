@@ -15,10 +15,15 @@ func parseRoute(text string, edge bool) (*Route, error) {
 	if strings.TrimSpace(text) == "" {
 		return &Route{&Const{OfBool(true)}}, nil
 	}
+	written := text
+	if edge {
+		text = withoutBraces(text)
+	}
 	p, err := newParser(text, true)
 	if err != nil {
 		return nil, err
 	}
+	p.written = written
 	p.lexer.edge = edge // the first token has been read, but no condition begins with an operator
 	x, err := p.expr()
 	if err == nil {
@@ -121,7 +126,7 @@ func (m *Message) Lookup(p *Path) Value {
 			return OfString(v)
 		}
 	}
-	if p.property != "" && m.Property != nil {
+	if p.property != "" && !p.systemOnly && m.Property != nil {
 		if v, ok := m.Property(p.property); ok {
 			return OfString(v)
 		}

@@ -26,12 +26,15 @@ var (
 		BlkioDeviceWriteIOps BlkioWeight BlkioWeightDevice CapDrop ConsoleSize CpuCount CpuPercent CpuPeriod CpuQuota
 		CpuShares CpusetCpus CpusetMems Dns DnsOptions DnsSearch GroupAdd Init KernelMemory KernelMemoryTCP Memory
 		MemoryReservation MemorySwap MemorySwappiness NanoCpus PidsLimit PortBindings PublishAllPorts ReadonlyRootfs
-		RestartPolicy ShmSize Ulimits`)
+		RestartPolicy ShmSize`)
+	harmlessEndpoint = strings.Fields(`Aliases DNSNames EndpointID Gateway GlobalIPv6Address GlobalIPv6PrefixLen
+		GwPriority IPAMConfig IPAddress IPPrefixLen IPv6Gateway MacAddress`)
+	harmlessUlimits = strings.Fields(`as core cpu data fsize locks memlock msgqueue nofile nproc rss rttime sigpending stack`)
 
 	checkedConfig = strings.Fields(`Env HostConfig Labels NetworkingConfig Volumes`)
 	checkedHost   = strings.Fields(`Binds CapAdd Capabilities Cgroup CgroupParent CgroupnsMode DeviceCgroupRules
 		DeviceRequests Devices ExtraHosts IpcMode LogConfig MaskedPaths Mounts NetworkMode OomKillDisable OomScoreAdj
-		PidMode Privileged ReadonlyPaths Runtime SecurityOpt Sysctls Tmpfs UTSMode UsernsMode VolumeDriver VolumesFrom`)
+		PidMode Privileged ReadonlyPaths Runtime SecurityOpt Sysctls Tmpfs UTSMode Ulimits UsernsMode VolumeDriver VolumesFrom`)
 )
 
 // policy checks createOptions against edge.allow. It keeps the first error.
@@ -72,14 +75,20 @@ func (p *policy) config(v object) object {
 				p.malformed(name, "a list of NAME=value")
 			}
 		case "Labels":
-			p.object(name, v)
+			// Podman splits NAME=value at the first '=', so such a name could replace a label of the gateway.
+			if slices.ContainsFunc(names(p.object(name, v)), func(s string) bool { return strings.Contains(s, "=") }) {
+				p.malformed(name, "an object whose names do not contain '='")
+			}
 		case "Volumes":
 			p.needIf(slices.ContainsFunc(names(p.object(name, v)), hasSeparator), name, allow.Binds)
 		case "NetworkingConfig":
 			networking := p.members(name, v, "EndpointsConfig")
 			p.needIf(!only(networking, "EndpointsConfig"), name, allow.OtherOptions)
-			for _, network := range names(p.object(name+".EndpointsConfig", networking["EndpointsConfig"])) {
-				p.network(name+".EndpointsConfig", network)
+			at := name + ".EndpointsConfig"
+			endpoints := p.object(at, networking["EndpointsConfig"])
+			for _, network := range names(endpoints) {
+				p.network(at, network)
+				p.endpoint(at, endpoints[network])
 			}
 			config[name] = networking
 		default:
@@ -131,6 +140,10 @@ func (p *policy) host(v any) object {
 			p.network(at, p.text(at, v))
 		case "PidMode", "IpcMode", "UTSMode", "UsernsMode", "CgroupnsMode", "Cgroup":
 			p.needIf(!slices.Contains([]string{"", "private", "shareable", "none"}, p.text(at, v)), at, allow.HostNamespaces)
+		case "Ulimits":
+			for _, limit := range p.list(at, v) {
+				p.ulimit(at, limit)
+			}
 		case "LogConfig":
 			p.logs(at, v)
 		case "ExtraHosts":
@@ -149,6 +162,32 @@ func (p *policy) network(at, name string) {
 		p.need(at, allow.HostNamespaces, "")
 	}
 	p.needIf(!slices.Contains([]string{"", "default", "bridge", "none"}, name), at, allow.HostNetwork)
+}
+
+// endpoint checks the settings of the container on one network.
+func (p *policy) endpoint(parent string, v any) {
+	settings := p.members(parent, v, slices.Concat(harmlessEndpoint, []string{"NetworkID", "DriverOpts"})...)
+	for _, name := range names(settings) {
+		at := parent + "." + name
+		switch v := settings[name]; name {
+		case "NetworkID": // Docker prefers it to the name of the entry
+			p.network(at, p.text(at, v))
+		case "DriverOpts": // can set sysctls
+			p.needIf(!isEmpty(v), at, allow.Privileged)
+		default:
+			p.needIf(!slices.Contains(harmlessEndpoint, name) && !isEmpty(v), at, allow.OtherOptions)
+		}
+	}
+}
+
+// ulimit checks an entry of Ulimits. Above 0, rtprio and nice let a container run ahead of the host's
+// processes. Podman accepts other spellings of these names, so an unknown name is restricted too.
+func (p *policy) ulimit(at string, v any) {
+	limit := p.members(at, v, "Name", "Soft", "Hard")
+	given := p.text(at, limit["Name"])
+	name := strings.TrimPrefix(strings.ToLower(given), "rlimit_")
+	off := (name == "rtprio" || name == "nice") && isZero(limit["Soft"]) && isZero(limit["Hard"])
+	p.needIf(!off && !slices.Contains(harmlessUlimits, name), fmt.Sprintf("%s %q", at, given), allow.Privileged)
 }
 
 // bind checks an entry of Binds, which is SOURCE:TARGET with an optional :MODE.

@@ -12,13 +12,19 @@ import (
 
 func hostConfig(members string) string { return `{"HostConfig":{` + members + `}}` }
 
+func endpointConfig(members string) string {
+	return `{"NetworkingConfig":{"EndpointsConfig":{"":{` + members + `}}}}`
+}
+
 // restricted lists createOptions by the value of edge.allow that they need.
 var restricted = map[string][]string{
 	allow.Privileged: {
 		hostConfig(`"Privileged":true`), `{"hostconfig":{"PRIVILEGED":true}}`, `{"HoſtConfig":{"Privileg\u0065d":true}}`,
 		hostConfig(`"SecurityOpt":["seccomp=unconfined"]`), hostConfig(`"MaskedPaths":[]`), hostConfig(`"ReadonlyPaths":[]`),
 		hostConfig(`"Sysctls":{"kernel.shmmax":"1"}`), hostConfig(`"Runtime":"other"`), hostConfig(`"CgroupParent":"/"`),
-		hostConfig(`"OomScoreAdj":-1000`),
+		hostConfig(`"OomScoreAdj":-1000`), endpointConfig(`"DriverOpts":{"com.docker.network.endpoint.sysctls":"a=1"}`),
+		hostConfig(`"Ulimits":[{"Name":"rtprio","Soft":99,"Hard":99}]`), hostConfig(`"ulimits":[{"name":"RLIMIT_NICE","hard":40}]`),
+		hostConfig(`"Ulimits":[{"Name":"host"}]`),
 	},
 	allow.Binds: {
 		hostConfig(`"Binds":["/:/host"]`), hostConfig(`"Binds":["./x:/x:ro"]`), hostConfig(`"Binds":["/srv:/x:rshared"]`),
@@ -32,13 +38,13 @@ var restricted = map[string][]string{
 		hostConfig(`"Devices":[{"PathOnHost":"/dev/sda"}]`), hostConfig(`"DeviceCgroupRules":["b *:* rwm"]`), hostConfig(`"DeviceRequests":[{"Count":-1}]`),
 	},
 	allow.Capabilities: {hostConfig(`"CapAdd":["SYS_ADMIN"]`), hostConfig(`"capadd":"ALL"`)},
-	allow.HostNetwork:  {hostConfig(`"NetworkMode":"host"`), hostConfig(`"NetworkMode":"3fa9"`), `{"NetworkingConfig":{"endpointsconfig":{"host":{}}}}`},
+	allow.HostNetwork:  {hostConfig(`"NetworkMode":"host"`), hostConfig(`"NetworkMode":"3fa9"`), `{"NetworkingConfig":{"endpointsconfig":{"host":{}}}}`, endpointConfig(`"networkid":"plant"`)},
 	allow.HostNamespaces: {
 		hostConfig(`"PidMode":"host"`), hostConfig(`"IpcMode":"container:x"`), hostConfig(`"UTSMode":"host"`), hostConfig(`"UsernsMode":"host"`),
 		hostConfig(`"CgroupnsMode":"host"`), hostConfig(`"NetworkMode":"container:x"`), hostConfig(`"NetworkMode":"ns:/proc/1/ns/net"`),
 	},
 	allow.OtherOptions: {
-		`{"Privileged":true}`, `{"Binds":["/:/host"]}`, hostConfig(`"Annotations":{"run.oci.keep_original_groups":"1"}`),
+		endpointConfig(`"Links":["db:db"]`), `{"Privileged":true}`, `{"Binds":["/:/host"]}`, hostConfig(`"Annotations":{"run.oci.keep_original_groups":"1"}`),
 		hostConfig(`"LogConfig":{"Type":"syslog"}`), hostConfig(`"LogConfig":{"Type":"json-file","Config":{"path":"/etc/cron.d/x"}}`),
 	},
 }
@@ -67,6 +73,8 @@ func TestAcceptedOptions(t *testing.T) {
 	narrow := allow.List{"binds:/srv", "devices:/dev/ttyUSB0", "capabilities:NET_RAW"}
 	for _, options := range []string{
 		`{}`, `{"HostConfig":null,"Cmd":["-v"],"User":"1000","Env":["A="],"ExposedPorts":{"80/tcp":{}},"Volumes":{"/data":{}}}`,
+		endpointConfig(`"Aliases":["db"],"NetworkID":"","DriverOpts":null,"Links":[]`), `{"Labels":{"a":"b=c"}}`,
+		hostConfig(`"Ulimits":[{"Name":"nofile","Soft":1024,"Hard":2048},{"Name":"rtprio","Soft":0,"Hard":0}]`),
 		hostConfig(`"Memory":67108864,"PortBindings":{"80/tcp":[{"HostPort":"8080"}]},"CapDrop":["ALL"],"SecurityOpt":["no-new-privileges"]`),
 		hostConfig(`"Privileged":false,"Binds":[],"Devices":null,"NetworkMode":"bridge","PidMode":"","Isolation":"","Tmpfs":{"/tmp":"rw,size=1m"}`),
 		hostConfig(`"LogConfig":{"Type":"json-file","Config":{"max-size":"1m"}},"Mounts":[{"Type":"tmpfs","Target":"/t"}]`),
@@ -82,7 +90,7 @@ func TestMalformedOptions(t *testing.T) {
 	for _, options := range []string{
 		`[]`, `{"HostConfig":[]}`, `{"HostConfig":{},"hostconfig":{"Privileged":true}}`, hostConfig(`"Privileged":false,"privileged":true`),
 		hostConfig(`"Devices":[{"PathOnHost":"/dev/null","pathonhost":"/dev/sda"}]`), hostConfig(`"Binds":[1]`), hostConfig(`"PidMode":["host"]`),
-		`{"Env":["AWS_*"]}`, `{"Labels":"x"}`,
+		`{"Env":["AWS_*"]}`, `{"Labels":"x"}`, `{"Labels":{"gemello.gateway=x":""}}`,
 	} {
 		if _, err := checkOptions([]byte(options), allow.List{"devices:/dev/null"}); manifest.Code(err) != manifest.CodeUnreadable {
 			t.Errorf("%s: %v", options, err)
