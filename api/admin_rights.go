@@ -104,17 +104,21 @@ func (a *Admin) keepCredentials(ctx context.Context, c *rest.Call, ref device.Re
 	// The provisioning record says which group may replace the credentials, and which revocations apply.
 	in.Provisioning = nil
 	var current authenticationJSON
+	var stored *device.Identity
 	e, err := a.o.Hub.Identity(ctx, ref)
 	switch {
 	case err == nil && !create:
 		d, _ := deviceOf(nil, e) // which fails only when it opens keys
-		current = d.Authentication
+		current, stored = d.Authentication, &e.Identity
 		if match == "" || match == "*" {
 			match = e.Identity.ETag
 		}
 	case err == nil || isNotFound(err) && match == "":
 		create = true
 	default:
+		return "", false, err
+	}
+	if err := a.keepKeysFromGateways(ctx, c, ref, in, stored); err != nil {
 		return "", false, err
 	}
 	wanted := in.Authentication

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
@@ -52,6 +53,37 @@ func (k collection) adminOnlyChange(ctx context.Context, d *document.Enrollment,
 		part = "allocation policy, hubs or webhook"
 	}
 	return part, stored.ETag, nil
+}
+
+// KeySource names an enrollment or a group that would give its keys to a device that was created by
+// hand, once the device registers. It returns empty text if there is none. KeySource reads all
+// enrollments, because they are not indexed by device ID.
+func KeySource(ctx context.Context, catalog Catalog, deviceID string) (string, error) {
+	if catalog.IDScope() == "" {
+		return "", nil // provisioning is not available yet
+	}
+	groups, err := catalog.Groups(ctx)
+	if err != nil {
+		return "", err
+	}
+	for i := range groups {
+		if g := &groups[i]; g.AdoptExisting && g.Attestation != enrollment.X509 {
+			return "the enrollment group " + g.ID, nil
+		}
+	}
+	const pageSize = 1000
+	for after := ""; ; {
+		found, err := catalog.Enrollments(ctx, after, pageSize)
+		if err != nil || len(found) == 0 {
+			return "", err
+		}
+		for i := range found {
+			if e := &found[i]; strings.EqualFold(cmp.Or(e.DeviceID, e.ID), deviceID) && e.Attestation != enrollment.X509 {
+				return "the enrollment " + e.ID, nil
+			}
+		}
+		after = enrollment.Key(found[len(found)-1].ID)
+	}
 }
 
 // sameThumbprints compares both thumbprints, because either of them may admit a device.
