@@ -58,7 +58,7 @@ func lowestLevel(method, path string) int {
 		case (method == "PUT" || method == "DELETE") && !in(first, "provisioning linked-hubs"):
 			return operator
 		}
-	case method == "GET" && (path == "files" || in(first, "status statistics cluster refusals metrics devices twins jobs updates campaigns configurations indexes pipelines routing ip-filter sinks edge")),
+	case method == "GET" && (path == "files" || in(first, "status health statistics cluster refusals metrics devices twins jobs updates campaigns configurations indexes pipelines routing ip-filter sinks edge")),
 		method == "POST" && (in(path, "query routing/test configurations/testQueries campaign-plan") || first == "pipelines" && in(last, "check try")):
 		return viewer
 	case in(first, "devices twins jobs updates campaigns configurations indexes pipelines edge"), method == "PUT" && path == "topics/{topic}":

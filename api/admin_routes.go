@@ -89,6 +89,7 @@ func (a *Admin) allRoutes() []adminRoute {
 	return joinRoutes(slices.Concat(mount(a.gate.Routes()), a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.referenceRoutes(), a.figureRoutes(), a.fileRoutes(), a.mountedRoutes(), []adminRoute{
 		{"openapi.json", false, methods{"GET": {"openapi", users.SignedIn, a.openAPI}}},
 		{"status", a.o.Status == nil, methods{"GET": {"status", users.ReadHub, a.status}}},
+		{"health", false, methods{"GET": {"health", users.ReadHub, a.health}}},
 		{"ca", a.o.Authority == nil, methods{"GET": {"get_ca", users.SignedIn, a.getCA}}},
 		{"cluster", a.o.Cluster == nil, methods{"GET": {"cluster", users.ReadHub, a.cluster}}},
 		{"cluster/nodes/{node}", a.o.Roster == nil, methods{"DELETE": {"forget_node", users.Administer, a.forgetNode}}},

@@ -1,13 +1,16 @@
 package api
 
 import (
+	"cmp"
+	"context"
 	"net/http"
 	"slices"
 
 	"github.com/gemello/gemello/api/rest"
 )
 
-// Probes answers the health checks of a node. They need no credentials.
+// Probes answers the health checks of a node. They need no credentials, so they never show
+// the Detail of a component.
 type Probes struct {
 	Health Health // nil: the node has no components and is available
 }
@@ -79,4 +82,14 @@ func (p Probes) Healthz(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
 	w.Write(rest.Marshal(r))
+}
+
+// health is /healthz for users: its causes may quote records and other servers.
+func (a *Admin) health(_ context.Context, c *rest.Call) error {
+	r := Probes{a.o.Health}.report()
+	for i := range r.Components {
+		component := &r.Components[i]
+		component.Cause = cmp.Or(component.Detail, component.Cause)
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(r))
 }

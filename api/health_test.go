@@ -53,3 +53,17 @@ func TestProbesAndMetricsAreOpen(t *testing.T) {
 		t.Errorf("%v refusals were counted", n)
 	}
 }
+
+func TestOnlyUsersSeeTheDetailsOfHealth(t *testing.T) {
+	b := newAdminBench(t, func(o *AdminOptions) {
+		o.Health = fakeHealth{{Name: "sink s", State: Unavailable, Critical: true, Cause: "retrying", Detail: "cannot store pulse 181"}}
+	})
+	for _, path := range []string{"/healthz", "/readyz"} {
+		if body := b.call("GET", path, "", "Authorization", "").Body.String(); !strings.Contains(body, `"cause":"retrying"`) || strings.Contains(body, "pulse") {
+			t.Errorf("%s: %s", path, body)
+		}
+	}
+	if w := b.call("GET", "/api/v1/health", ""); w.Code != 200 || !strings.Contains(w.Body.String(), `"cause":"cannot store pulse 181"`) {
+		t.Errorf("with credentials: %d %s", w.Code, w.Body)
+	}
+}

@@ -71,6 +71,9 @@ type Component struct {
 	Cause  string    `json:"cause,omitempty"`  // in words
 	Impact string    `json:"impact,omitempty"` // what does not work because of it
 	Next   string    `json:"next,omitempty"`   // what to do about it
+	// Detail replaces Cause for users who may read the hub. Anyone can read the other fields, so
+	// text that may quote a record or another server's answer belongs here.
+	Detail string `json:"-"`
 	// Critical says that the node should get no traffic (readyz) while this
 	// component is unavailable.
 	Critical bool `json:"critical,omitempty"`

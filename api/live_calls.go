@@ -112,8 +112,8 @@ func (a *Admin) statusMember(ctx context.Context, c *rest.Call, member string) (
 	switch member {
 	case "health":
 		w := &innerAnswer{}
-		Probes{a.o.Health}.Healthz(w, a.inner(ctx, c, w, nil, nil).R)
-		return w.body.Bytes(), nil
+		err := a.health(ctx, a.inner(ctx, c, w, nil, nil))
+		return w.body.Bytes(), err
 	case "pipelines":
 		answer, err := a.get(ctx, c, nil, member)
 		if err != nil {

@@ -18,6 +18,9 @@ import (
 // one that does not.
 const answerWithin = 2 * time.Second
 
+// seeStatus ends a cause whose error is left out of the health checks.
+const seeStatus = "; gemello status shows the error"
+
 // healthAdapter tells how the cores and the intake fare.
 type healthAdapter struct{ n *nodeServers }
 
@@ -27,7 +30,7 @@ func (h healthAdapter) Components() []api.Component {
 	list := []api.Component{h.n.Env.Drain.component(h.n.started)}
 	if err := h.n.node.IntakeError(); err != nil {
 		list = append(list, api.Component{
-			Name: "intake", State: api.Unavailable, Critical: true, Cause: err.Error(),
+			Name: "intake", State: api.Unavailable, Critical: true, Cause: "the log does not accept writes" + seeStatus, Detail: err.Error(),
 			Impact: "device messages are not acknowledged", Next: "check the log's disk space, its brokers and the node's permissions",
 		})
 	}
@@ -83,8 +86,10 @@ func coreComponent(s *host.Status, others, hadOthers bool) api.Component {
 		c.Impact = fmt.Sprintf("partition %d is not serving requests yet", s.Partition)
 	default:
 		c.State, c.Cause = api.Unavailable, s.State
-		if s.Cause != "" {
-			c.Cause = s.State + ": " + s.Cause
+		if s.Cause == noLogCause {
+			c.Cause += ": " + noLogCause
+		} else if s.Cause != "" {
+			c.Cause, c.Detail = s.State+seeStatus, s.State+": "+s.Cause
 		}
 		c.Impact = fmt.Sprintf("partition %d of %s is not being processed", s.Partition, s.Source)
 		c.Next = "fix the cause; the node retries automatically"

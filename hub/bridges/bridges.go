@@ -87,7 +87,7 @@ func (b *Bridges) Components() []api.Component {
 	for _, s := range b.manager.Status() {
 		c := api.Component{Name: "bridge " + s.Name, State: api.Available, Since: s.Since}
 		if s.State == bridge.Disconnected {
-			c.State, c.Cause = api.Unavailable, s.Cause
+			c.State, c.Cause, c.Detail = api.Unavailable, "the bridge is disconnected; gemello status shows the error", s.Cause
 			c.Impact = "this node receives no messages from " + s.Broker
 			c.Next = "check the broker and the bridge's address and credentials; the bridge retries automatically"
 		}

@@ -144,16 +144,28 @@ func (m *Manager) Components() (list []api.Component) {
 	defer m.mu.Unlock()
 	for i := range m.watched {
 		s := &m.watched[i]
-		c := api.Component{Name: "sink " + s.Name, State: api.Degraded, Since: s.Since, Cause: s.Cause, Next: "run gemello sink show " + s.Name}
-		if s.Cause != "" {
-			c.Impact = "records wait in topic " + s.Topic + " until the sink works again, or until retention deletes them"
-		}
-		if s.Lost > 0 || s.RetentionUsed >= warnAt {
-			c.Cause = strings.TrimPrefix(c.Cause+"; "+s.Warning, "; ")
-		}
+		c := componentOf(s)
 		if c.Cause != "" && (m.runs[s.Name] != nil || s.State == sinkapi.Failed) { // not deleted since the last look
 			list = append(list, c)
 		}
 	}
 	return list
+}
+
+// componentOf describes the problem of a sink. The component has no cause if there is no problem.
+// A sink's errors and warnings can quote its destination, so they appear only in the detail.
+func componentOf(s *sinkapi.Status) api.Component {
+	c := api.Component{Name: "sink " + s.Name, State: api.Degraded, Since: s.Since, Detail: s.Cause, Next: "run gemello sink show " + s.Name}
+	if s.Cause != "" {
+		c.Cause = "the sink cannot deliver records"
+		c.Impact = "records wait in topic " + s.Topic + " until the sink works again, or until retention deletes them"
+	}
+	if s.Lost > 0 || s.RetentionUsed >= warnAt {
+		loss := "retention will soon delete undelivered records"
+		if s.Lost > 0 {
+			loss = "retention has deleted undelivered records"
+		}
+		c.Cause, c.Detail = strings.TrimPrefix(c.Cause+"; "+loss, "; "), strings.TrimPrefix(c.Detail+"; "+s.Warning, "; ")
+	}
+	return c
 }
