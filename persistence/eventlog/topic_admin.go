@@ -28,6 +28,9 @@ func (l *Log) ResetConfig(ctx context.Context, topic, name string) error {
 	if err != nil {
 		return fmt.Errorf("cannot reset %s on topic %s: %w", name, topic, err)
 	}
+	if name == ConfigRetention {
+		l.fitSegments(ctx, topic, 0)
+	}
 	return nil
 }
 

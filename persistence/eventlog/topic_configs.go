@@ -83,7 +83,7 @@ func (l *Log) DescribeConfigs(ctx context.Context, topics ...string) (map[string
 	return all, err
 }
 
-// AlterConfig changes one setting of a topic, and leaves its other settings as they are.
+// AlterConfig changes one setting of a topic. With the retention, it also changes segment.ms.
 func (l *Log) AlterConfig(ctx context.Context, topic, name, value string) error {
 	answers, err := l.adm.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: name, Value: &value}}, topic)
 	for _, a := range answers {
@@ -95,6 +95,9 @@ func (l *Log) AlterConfig(ctx context.Context, topic, name, value string) error 
 	}
 	if err != nil {
 		return fmt.Errorf("cannot set %s on topic %s: %w", name, topic, err)
+	}
+	if retention, err := strconv.ParseInt(value, 10, 64); err == nil && name == ConfigRetention {
+		l.fitSegments(ctx, topic, retention)
 	}
 	return nil
 }

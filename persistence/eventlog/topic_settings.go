@@ -1,16 +1,47 @@
 package eventlog
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 const compactedSegmentBytes = 64 << 20
+
+const configSegmentAge = "segment.ms"
+
+// segmentAge returns the segment.ms for a retention in ms, where 0 is the broker's default. Kafka
+// deletes only whole segments, and by default a slow topic writes to one segment for a week.
+func segmentAge(retention int64) string {
+	age := time.Hour.Milliseconds()
+	if retention > 0 {
+		age = min(age, max(retention/10, time.Second.Milliseconds()))
+	}
+	return strconv.FormatInt(age, 10)
+}
+
+// fitSegments adapts the segment.ms of a topic on an external broker to a new retention in ms. A
+// refusal is only logged, because hosted brokers restrict that setting.
+func (l *Log) fitSegments(ctx context.Context, topic string, retention int64) {
+	if l.opts.Broker != nil {
+		return
+	}
+	var err error
+	if retention < 0 {
+		err = l.ResetConfig(ctx, topic, configSegmentAge)
+	} else {
+		err = l.AlterConfig(ctx, topic, configSegmentAge, segmentAge(retention))
+	}
+	if err != nil {
+		l.opts.Logger.Warn("the broker may keep the records of a slow topic for longer than their retention", "topic", topic, "err", err)
+	}
+}
 
 func (s TopicSpec) configs(o Options) map[string]*string {
 	c := make(map[string]*string)
@@ -22,6 +53,9 @@ func (s TopicSpec) configs(o Options) map[string]*string {
 		set("segment.bytes", strconv.Itoa(compactedSegmentBytes))
 	} else {
 		set("cleanup.policy", "delete")
+		if s.Retention >= 0 && o.Broker == nil {
+			set(configSegmentAge, segmentAge(s.Retention.Milliseconds()))
+		}
 	}
 	if s.Retention != 0 {
 		ms := s.Retention.Milliseconds()
@@ -56,7 +90,7 @@ func (s TopicSpec) configs(o Options) map[string]*string {
 // better with these, and works without them.
 var (
 	// optionalConfigs are the settings to do without when an answer names none.
-	optionalConfigs = []string{"flush.messages", "min.compaction.lag.ms", "segment.bytes"}
+	optionalConfigs = []string{"flush.messages", "min.compaction.lag.ms", "segment.bytes", configSegmentAge}
 	// removableConfigs are those to do without when an answer names them. Not among them
 	// are the policy and the retention, without which records would be lost, and
 	// min.insync.replicas, which somebody asked for.
