@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
@@ -40,4 +41,31 @@ func TestNoPipelineWritesATopicOfTheHub(t *testing.T) {
 		s, _, err := n.Pipeline(t.Context(), "p")
 		return err == nil && s.State == "waiting" && strings.Contains(s.Cause, "only the hub writes to this topic") && len(s.Partitions) == 0
 	})
+}
+
+func TestOnlyStoredPipelinesWriteToReservedNames(t *testing.T) {
+	r := newRig(t)
+	n := r.run(t.TempDir(), actors.Options{})
+	defer n.end()
+	into := func(topic string) pipelines.Definition {
+		return pipelines.Definition{Name: "p", Query: "SELECT * INTO [" + topic + "] FROM devices", Early: pipelines.DefaultEarly}
+	}
+	if err := n.KeepPipelines(t.Context(), device.Audit{}, into("old.device-log")); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.ApplyPipelines(t.Context(), device.Audit{}, into("old.device-log")); err != nil {
+		t.Fatalf("the stored pipeline: %v", err)
+	}
+	for _, topic := range []string{"plant.device-log", "__consumer_offsets", "old.settings"} {
+		if err := n.ApplyPipelines(t.Context(), device.Audit{}, into(topic)); err == nil || !strings.Contains(err.Error(), "is reserved") {
+			t.Errorf("pipeline into %s: %v", topic, err)
+		}
+		err := n.ChangeRouting(t.Context(), "change", "routing", device.Audit{}, func(r *devices.Routing) error {
+			r.Routes = []devices.Route{{Name: "r", Source: devices.SourceTelemetry, Endpoints: []string{"topic:" + topic}}}
+			return nil
+		})
+		if !errors.Is(err, devices.ErrRouting) || !strings.Contains(err.Error(), "is reserved") {
+			t.Errorf("route to %s: %v", topic, err)
+		}
+	}
 }

@@ -5,12 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // Routing returns the routing of the settings.
@@ -34,12 +37,21 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 				return nil, fmt.Errorf("cannot parse the stored setting %s: %w", Setting, err)
 			}
 		}
+		before := rt.topicsOf(&r)
 		if err := change(&r); err != nil {
 			return nil, err
 		}
 		r = r.Canonical()
 		if err := r.Validate(rt.Limits, rt.Hub+"."); err != nil {
 			return nil, err
+		}
+		for _, topic := range rt.topicsOf(&r) {
+			if slices.Contains(before, topic) {
+				continue // an earlier release may have accepted the name
+			}
+			if err := rt.checkNewTopic(ctx, topic); err != nil {
+				return nil, fmt.Errorf("%w: a route cannot write to topic %s: %w; choose another name", devices.ErrRouting, topic, err)
+			}
 		}
 		v, err := json.Marshal(&r)
 		if err != nil {
@@ -88,4 +100,21 @@ func (rt *Router) awaitRouting(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// topicsOf returns the topics that the router creates for the endpoints of r.
+func (rt *Router) topicsOf(r *devices.Routing) []string {
+	topics := r.Topics()
+	for _, hook := range r.Hooks() {
+		topics = append(topics, rt.webhookPrefix()+hook)
+	}
+	return topics
+}
+
+// checkNewTopic checks the topic of a new endpoint. The topic of a webhook is meant to be the hub's own.
+func (rt *Router) checkNewTopic(ctx context.Context, topic string) error {
+	if strings.HasPrefix(topic, rt.webhookPrefix()) {
+		return eventlog.CheckNewTopic(topic, func(string) bool { return false })
+	}
+	return rt.Log.CheckNewTopic(ctx, rt.Hub, topic)
 }

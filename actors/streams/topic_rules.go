@@ -2,9 +2,13 @@ package streams
 
 import (
 	"cmp"
+	"context"
+	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -42,6 +46,31 @@ func (rn *Runner) refuseTopics(d *pipelines.Definition, queries []*sql.Query) er
 		return ownTopicError{err}
 	}
 	return nil
+}
+
+// refuseNewOutputs refuses a definition that is being applied if it adds an output with a reserved
+// name. An output that the stored pipeline already has stays allowed, because earlier releases
+// accepted such names, and a node applies the pipelines of its configuration at every start.
+func (rn *Runner) refuseNewOutputs(ctx context.Context, d *pipelines.Definition, queries []*sql.Query) error {
+	return pipelines.RefuseTopics(d, queries, func(topic string, output bool) (cause, expected string) {
+		if !output {
+			return "", ""
+		}
+		if err := rn.log.CheckNewTopic(ctx, rn.Hub, topic); err != nil && !rn.storedWrites(d.Name, topic) {
+			return "is not allowed, because " + err.Error(), "a different topic name"
+		}
+		return "", ""
+	})
+}
+
+// storedWrites reports whether the stored pipeline of that name writes to a topic.
+func (rn *Runner) storedWrites(name, topic string) bool {
+	var stored pipelines.Definition
+	if json.Unmarshal(rn.Settings.Get(settings.Pipeline+name), &stored) != nil {
+		return false
+	}
+	uses := sql.TopicUses(stored.Query, sql.Options{Inputs: stored.Inputs.Map(), Outputs: stored.Outputs.Map()})
+	return slices.ContainsFunc(uses, func(u sql.TopicUse) bool { return u.Output && u.Topic == topic })
 }
 
 // unreadable is the pipelines.TopicRule of trials, which write nothing: it refuses the inputs

@@ -167,6 +167,9 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 		if p.err = p.refused; p.err == nil && apply {
 			p.err = pipelines.CheckFunctions(&defs[i], p.plans[0], rn.functions)
 		}
+		if p.err == nil && apply {
+			p.err = rn.refuseNewOutputs(ctx, &defs[i], p.plans[0])
+		}
 		if p.err != nil {
 			continue
 		}

@@ -17,6 +17,7 @@ import (
 // Deleting a topic or changing its retention destroys data, and is left to admins.
 func accountsOf(hub string, hubs []string, values map[string][]byte, logger *slog.Logger) []access.Account {
 	own := ownTopicsOf(hub, hubs)
+	isHub := func(name string) bool { return name == hub || slices.Contains(hubs, name) }
 	var all []access.Account
 	for key, value := range values {
 		name, ok := strings.CutPrefix(key, users.SettingPrefix)
@@ -33,6 +34,7 @@ func accountsOf(hub string, hubs []string, values map[string][]byte, logger *slo
 			Verifiers: map[string]access.Verifier{access.ScramSHA256: access.Verifier(a.SHA256), access.ScramSHA512: access.Verifier(a.SHA512)},
 			Reads:     func(topic string) bool { return !own.hides(topic) && a.MayRead(hub, topic) },
 			Writes:    func(topic string) bool { return !own.has(topic) },
+			Creates:   func(topic string) bool { return eventlog.CheckNewTopic(topic, isHub) == nil },
 		}
 		switch {
 		case a.May(users.Administer):

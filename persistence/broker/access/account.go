@@ -19,6 +19,8 @@ type Account struct {
 	May Right
 	// Reads and Writes limit those rights to some topics. They must not block. Nil means none.
 	Reads, Writes func(topic string) bool
+	// Creates, if not nil, limits which of the writable topics the account may create.
+	Creates func(topic string) bool
 }
 
 // Principal returns the identity of a connection that has logged in to the account. The identity
@@ -29,7 +31,7 @@ func (a *Account) Principal() Principal {
 
 // OnTopic reports whether the account may perform an operation on a topic.
 func (a *Account) OnTopic(op kmsg.ACLOperation, topic string) bool {
-	if a.Reads == nil || !a.Reads(topic) {
+	if a.Reads == nil || !a.Reads(topic) || op == kmsg.ACLOperationCreate && a.Creates != nil && !a.Creates(topic) {
 		return false
 	}
 	switch op {
