@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/lifecycle"
+	"github.com/gemello/gemello/internal/redact"
 )
 
 // Status is a snapshot of the deployment and its modules. It contains no secret.
@@ -62,17 +63,11 @@ const (
 	maxModuleText  = 300
 )
 
-// minMasked is the length of the shortest password that describe removes. Masking a shorter
-// password would garble the text, and thereby give the password away.
-const minMasked = 4
-
 // describe makes the text of an error fit for a twin: one line of limited length. It also removes
 // registry passwords, because an engine or a registry may repeat them in its errors.
 func describe(text string, registries manifest.Registries, limit int) string {
 	for _, r := range registries {
-		if len(r.Password) >= minMasked {
-			text = strings.ReplaceAll(text, r.Password, "***")
-		}
+		text = redact.Text(text, r.Password)
 	}
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {

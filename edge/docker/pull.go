@@ -11,10 +11,10 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/internal/redact"
 )
 
 // pullSilence is how long a pull may report no progress. A pull as a whole has no time limit,
@@ -61,12 +61,8 @@ func (d *Driver) Prepare(ctx context.Context, m manifest.Module, registries mani
 		}
 		d.pulls.WithLabelValues("failed").Inc()
 		// The text comes from a registry, which may repeat what it was sent.
-		cause := err.Error()
-		for _, secret := range []string{r.auth, base64.StdEncoding.EncodeToString([]byte(account.Username + ":" + account.Password)), oneLine(account.Password)} {
-			if ok && secret != "" {
-				cause = strings.ReplaceAll(cause, secret, "***")
-			}
-		}
+		basic := base64.StdEncoding.EncodeToString([]byte(account.Username + ":" + account.Password))
+		cause := redact.Text(err.Error(), r.auth, basic, account.Password, oneLine(account.Password))
 		return fmt.Errorf("cannot pull the image %s: %.500s", m.Image, cause)
 	}
 	d.pulls.WithLabelValues("pulled").Inc()

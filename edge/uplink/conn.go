@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/edgewire"
+	"github.com/gemello/gemello/internal/redact"
 )
 
 const (
@@ -157,11 +158,11 @@ func (n *Conn) wait() {
 // putToken sends a new token and waits for the hub's verdict.
 func (n *Conn) putToken() error {
 	defer n.watchdog("accept the token")()
-	replyTo := "cbs"
+	replyTo, token := "cbs", n.client.token()
 	err := n.tokens.Send(n.ctx, &amqp.Message{
 		Properties:            &amqp.MessageProperties{MessageID: n.name(), ReplyTo: &replyTo},
 		ApplicationProperties: map[string]any{"operation": "put-token", "type": "servicebus.windows.net:sastoken", "name": n.client.audience()},
-		Value:                 n.client.token(),
+		Value:                 token,
 	}, nil)
 	if err != nil {
 		return n.failure(err)
@@ -175,7 +176,7 @@ func (n *Conn) putToken() error {
 	}
 	if status := int(integer(m.ApplicationProperties["status-code"])); status != http.StatusOK {
 		text, _ := m.ApplicationProperties["status-description"].(string)
-		return fromStatus(status, text)
+		return fromStatus(status, redact.Text(text, redact.Signature(token)))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/edgewire"
+	"github.com/gemello/gemello/internal/redact"
 )
 
 // stallTimeout is how long the body of a response may deliver no data.
@@ -59,7 +60,7 @@ func (c *Client) doOnce(ctx context.Context, method, path string, body []byte) (
 	response, err := c.requests.Do(r)
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("%w (%s)", ErrOffline, withoutURL(err).Error())
+		return nil, fmt.Errorf("%w (%s)", ErrOffline, redact.Text(withoutURL(err).Error(), redact.Signature(r.Header.Get("Authorization"))))
 	}
 	c.clock.learn(response)
 	response.Body = &watchedBody{response.Body, cancel}
@@ -101,6 +102,8 @@ func (c *Client) call(ctx context.Context, method, path string, request any) (io
 	}
 	defer response.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(response.Body, 4<<10)) // the status is enough if the text is cut off
+	// The error page of a proxy may repeat the request's headers.
+	text = []byte(redact.Text(string(text), redact.Signature(response.Request.Header.Get("Authorization"))))
 	switch code := response.Header.Get("iothub-errorcode"); {
 	case code == edgewire.NotEdgeCode:
 		return nil, &hubError{ErrNotEdge, errorText(text)}

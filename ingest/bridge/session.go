@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/redact"
 )
 
 const (
@@ -91,7 +92,8 @@ func (s *session) run(ctx context.Context) {
 		if !s.mayConnect() {
 			continue
 		}
-		err := s.serve(ctx)
+		password, _ := s.bridge.password() // serve reports a file that cannot be read
+		err := redact.Error(s.serve(ctx), string(password))
 		wasSubscribed := s.subscribed.Swap(false)
 		switch {
 		case err == nil:

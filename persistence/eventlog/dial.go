@@ -47,6 +47,7 @@ type dialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 // might finish before its deadline.
 type dialer struct {
 	next     dialFunc
+	password string
 	spacing  time.Duration
 	burst    int
 	logger   *slog.Logger
@@ -70,7 +71,7 @@ type brokerPace struct {
 }
 
 func newDialer(o Options) *dialer {
-	d := &dialer{next: o.DialContext, spacing: usualSpacing, burst: usualBurst, logger: o.Logger, brokers: map[string]*brokerPace{}}
+	d := &dialer{next: o.DialContext, password: o.SASL.Password, spacing: usualSpacing, burst: usualBurst, logger: o.Logger, brokers: map[string]*brokerPace{}}
 	if strings.EqualFold(o.SASL.Mechanism, AWSIAM) {
 		d.spacing, d.burst = iamSpacing, 1
 	}
@@ -102,7 +103,8 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	if err != nil {
 		return nil, err
 	}
-	return &signInWatch{Conn: conn, rejected: func() { d.slowDown(address, started, time.Now()) }}, nil
+	conn = &signInWatch{Conn: conn, rejected: func() { d.slowDown(address, started, time.Now()) }}
+	return &signInRedactor{Conn: conn, password: d.password}, nil
 }
 
 func (d *dialer) paceOf(address string) *brokerPace {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
+	"github.com/gemello/gemello/internal/redact"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -94,19 +95,20 @@ func (t *tokenSource) fetch(ctx context.Context) (token string, life time.Durati
 	req.SetBasicAuth(url.QueryEscape(t.sasl.User), url.QueryEscape(t.sasl.Password))
 	resp, err := t.client.Do(req)
 	if err != nil {
-		return "", 0, fmt.Errorf("cannot get an OAuth token from log.sasl.token_url: %w", err)
+		return "", 0, fmt.Errorf("cannot get an OAuth token from log.sasl.token_url: %w", redact.Error(err, t.sasl.Password))
 	}
+	status := redact.Text(resp.Status, t.sasl.Password)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxToken))
 	if err != nil {
 		return "", 0, fmt.Errorf("cannot read the response of log.sasl.token_url %s: %w", t.sasl.TokenURL, err)
 	}
 	if resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests {
-		return "", 0, fmt.Errorf("log.sasl.token_url %s returned %s", t.sasl.TokenURL, resp.Status)
+		return "", 0, fmt.Errorf("log.sasl.token_url %s returned %s", t.sasl.TokenURL, status)
 	}
 	token, life, err = parseToken(body)
 	if err != nil || resp.StatusCode != http.StatusOK {
-		return "", 0, &SignInError{fmt.Errorf("log.sasl.token_url %s returned %s (%w); check the URL, log.sasl.user and the client secret", t.sasl.TokenURL, resp.Status, err)}
+		return "", 0, &SignInError{fmt.Errorf("log.sasl.token_url %s returned %s (%w); check the URL, log.sasl.user and the client secret", t.sasl.TokenURL, status, redact.Error(err, t.sasl.Password))}
 	}
 	return token, life, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
+	"github.com/gemello/gemello/internal/redact"
 	"github.com/gemello/gemello/sinks/definition"
 )
 
@@ -29,6 +30,7 @@ type bucket struct {
 	client       *minio.Client
 	transport    *http.Transport
 	name, prefix string
+	secrets      []string
 }
 
 func newBucket(u *url.URL, def *definition.Sink, o *Options) (*bucket, error) {
@@ -48,7 +50,7 @@ func newBucket(u *url.URL, def *definition.Sink, o *Options) (*bucket, error) {
 	if err != nil || endpoint.Scheme != "https" && endpoint.Scheme != "http" || endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" {
 		return nil, errors.New("the S3 endpoint must have the form https://HOST[:PORT] or http://HOST[:PORT]")
 	}
-	b := &bucket{o: o, transport: newTransport(), name: u.Host, prefix: strings.Trim(path.Clean("/"+u.Path), "/")}
+	b := &bucket{o: o, transport: newTransport(), name: u.Host, prefix: strings.Trim(path.Clean("/"+u.Path), "/"), secrets: []string{access, secret}}
 	b.client, err = minio.New(endpoint.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(access, secret, ""), Secure: endpoint.Scheme == "https", Region: def.S3Region,
 		Transport: b.transport, MaxRetries: 2, // the worker retries as well, and shows the error meanwhile
@@ -104,7 +106,7 @@ func (b *bucket) explain(err error) error {
 	case response.StatusCode == http.StatusForbidden:
 		remedy = "; check --s3-access-key and --s3-secret-key, and that the key may write to the bucket"
 	}
-	return fmt.Errorf("cannot write to the S3 bucket %s at %s: %w%s", b.name, b.client.EndpointURL().Host, err, remedy)
+	return fmt.Errorf("cannot write to the S3 bucket %s at %s: %w%s", b.name, b.client.EndpointURL().Host, redact.Error(err, b.secrets...), remedy)
 }
 
 func (b *bucket) close() { b.transport.CloseIdleConnections() }

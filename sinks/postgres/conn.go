@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gemello/gemello/internal/redact"
 )
 
 // maxConnections is the number of connections that one sink opens on one node.
@@ -63,7 +65,7 @@ func (p *pool) use(ctx context.Context, f func(*conn) error) error {
 	} else {
 		c.close()
 	}
-	return explain(err)
+	return redact.Error(explain(err), p.settings["password"])
 }
 
 func (p *pool) get(ctx context.Context) (*conn, error) {
@@ -80,7 +82,7 @@ func (p *pool) get(ctx context.Context) (*conn, error) {
 	}
 	pg, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
-		return nil, connectError(config, err)
+		return nil, redact.Error(connectError(config, err), config.Password)
 	}
 	return &conn{PgConn: pg}, nil
 }

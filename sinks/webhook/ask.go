@@ -21,14 +21,14 @@ func (p *Poster) Ask(ctx context.Context, address string, body []byte, limit int
 	req.Header.Set("User-Agent", "gemello")
 	resp, err := p.client.Do(req)
 	if err != nil {
-		return 0, nil, redact(err, secretsOf(req.URL, ""))
+		return 0, nil, withoutSecrets(err, secretsOf(req.URL, ""))
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode/100 != 2 {
 		return resp.StatusCode, nil, nil
 	}
 	if response, err = io.ReadAll(io.LimitReader(resp.Body, int64(limit)+1)); err != nil {
-		return 0, nil, redact(err, secretsOf(req.URL, ""))
+		return 0, nil, withoutSecrets(err, secretsOf(req.URL, ""))
 	}
 	if len(response) > limit {
 		return 0, nil, fmt.Errorf("the response is larger than %d bytes", limit)

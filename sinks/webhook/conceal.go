@@ -1,15 +1,13 @@
 package webhook
 
 import (
-	"cmp"
+	"encoding/base64"
 	"errors"
 	"net/url"
-	"slices"
 	"strings"
-)
 
-// shortestKey is the length from which a part of an address may be a key.
-const shortestKey = 4
+	"github.com/gemello/gemello/internal/redact"
+)
 
 // Shown returns what of an address may be shown: its host. Path and query may
 // hold keys, and are "/…" when there are any.
@@ -27,12 +25,14 @@ func Shown(address string) string {
 // Rest stands for the part of an address that is not shown.
 const Rest = "/…"
 
-// secretsOf lists the texts of an address and of an authorization that must not
-// be repeated, longer ones first.
+// secretsOf lists the parts of an address and of an authorization that an error must not repeat.
 func secretsOf(u *url.URL, authorization string) []string {
-	all := []string{u.RequestURI(), u.EscapedPath(), u.Path, u.RawQuery, authorization}
-	if _, credential, ok := strings.Cut(authorization, " "); ok { // after the name of the scheme
+	all := []string{u.RequestURI(), authorization}
+	if scheme, credential, ok := strings.Cut(authorization, " "); ok {
 		all = append(all, strings.Fields(credential)...)
+		if pair, err := base64.StdEncoding.DecodeString(strings.TrimSpace(credential)); err == nil && strings.EqualFold(scheme, "Basic") {
+			all = append(all, strings.SplitN(string(pair), ":", 2)...) // some services take the key as the user name
+		}
 	}
 	all = append(all, strings.Split(u.EscapedPath(), "/")...)
 	all = append(all, strings.Split(u.Path, "/")...)
@@ -46,32 +46,22 @@ func secretsOf(u *url.URL, authorization string) []string {
 			all = append(all, plain)
 		}
 	}
-	all = slices.DeleteFunc(all, func(s string) bool { return len(s) < shortestKey })
-	slices.SortFunc(all, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
-	return slices.Compact(all)
+	return all
 }
 
-// redactedError is an error whose text was changed.
-type redactedError struct {
-	text string
-	err  error
+// Redact removes the keys in a webhook's address from a text that quotes the webhook's response.
+func Redact(text, address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return redact.Text(text, address)
+	}
+	return redact.Text(text, secretsOf(u, "")...)
 }
 
-func (e redactedError) Error() string   { return e.text }
-func (e redactedError) Is(t error) bool { return errors.Is(e.err, t) }
-
-// redact takes secrets out of an error's text. One of the client begins with the
-// whole address.
-func redact(err error, secrets []string) error {
+// withoutSecrets removes secrets from an error, and the address with which the HTTP client's errors begin.
+func withoutSecrets(err error, secrets []string) error {
 	if of, ok := errors.AsType[*url.Error](err); ok {
 		err = of.Err
 	}
-	return redactedError{without(err.Error(), secrets), err}
-}
-
-func without(text string, secrets []string) string {
-	for _, s := range secrets {
-		text = strings.ReplaceAll(text, s, "…")
-	}
-	return text
+	return redact.Error(err, secrets...)
 }

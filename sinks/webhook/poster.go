@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/gemello/gemello/internal/redact"
 )
 
 // Options configure a Poster.
@@ -109,7 +111,7 @@ func (p *Poster) send(ctx context.Context, address, authorization string, header
 	maps.Copy(req.Header, header)
 	secrets := secretsOf(req.URL, authorization)
 	if retryAfter, err = p.post(req, authorization, secrets); err != nil {
-		return retryAfter, redact(err, secrets)
+		return retryAfter, withoutSecrets(err, secrets)
 	}
 	return 0, nil
 }
@@ -131,7 +133,7 @@ func (p *Poster) post(req *http.Request, authorization string, secrets []string)
 	}
 	// Many receivers that don't know a path repeat it. It is taken out before the
 	// rest is cut and quoted, which would hide it from the search.
-	err = fmt.Errorf("%s: %.*q", resp.Status, maxQuoted, without(string(answer), secrets))
+	err = fmt.Errorf("%s: %.*q", resp.Status, maxQuoted, redact.Text(string(answer), secrets...))
 	switch resp.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
 		return 0, fmt.Errorf("%w: %w", ErrRefused, err)

@@ -1,12 +1,14 @@
 package webhook
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -165,5 +167,20 @@ func TestBodies(t *testing.T) {
 		if !strings.HasSuffix(got, `"Body":`+c.want+`}]`) || !strings.HasPrefix(got, `[{"Id":"0:1","Source":"Telemetry","EnqueuedTimeUtc":"2026-01-02T03:04:05.0000000Z","Properties":{}`) {
 			t.Errorf("%s: %s", c.name, got)
 		}
+	}
+}
+
+func TestErrorsOmitEscapedSecrets(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.WriteHeader(http.StatusForbidden)
+		_, password, _ := r.BasicAuth()
+		fmt.Fprintf(w, "bad %s, see %s", strings.ReplaceAll(password, "/", `\/`), url.QueryEscape(r.RequestURI))
+	}))
+	defer s.Close()
+	p := New(Options{Private: true})
+	defer p.Close()
+	err := p.Post(t.Context(), s.URL+"/in?code=NFZ4kKvN7xI0Vng=", "Basic "+base64.StdEncoding.EncodeToString([]byte("u:q83vEj/RWeJC")), nil)
+	if want := `403 Forbidden: "bad ***, see ***"`; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/gemello/gemello/internal/redact"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -38,6 +39,7 @@ type sink struct {
 	url           *url.URL
 	authorization string
 	signer        signer
+	signingKeys   []string // are never sent, but the receiver knows them and may repeat them
 	template      template // nil: the row is posted in an envelope
 	quiet         *quiet   // nil: every row is posted
 	poster        *Poster
@@ -55,7 +57,7 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 	if strings.ContainsFunc(d.Authorization, unicode.IsControl) {
 		return nil, errors.New("the authorization value must be one line without control characters")
 	}
-	s := &sink{address: d.Webhook, authorization: d.Authorization, now: o.Now}
+	s := &sink{address: d.Webhook, authorization: d.Authorization, signingKeys: strings.Fields(d.Secret), now: o.Now}
 	s.url, _ = url.Parse(d.Webhook) // CheckURL has parsed it
 	var err error
 	if s.signer, err = parseSecrets(d.Secret); err != nil {
@@ -133,6 +135,7 @@ func (s *sink) post(ctx context.Context, a *alert) error {
 		return sinks.Refused(err)
 	}
 	retryAfter, err := s.poster.send(ctx, s.address, s.authorization, s.signer.headers(a.id, s.now(), body), body)
+	err = redact.Error(err, s.signingKeys...)
 	switch {
 	case err == nil:
 		return nil

@@ -2,6 +2,7 @@ package allocation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -38,6 +39,9 @@ func (a *Allocator) custom(ctx context.Context, r *Request, candidates []enrollm
 		return Choice{}, err
 	}
 	host, c, err := decodeResponse(response)
+	if failure, ok := errors.AsType[*enrollment.Failure](err); ok {
+		failure.Message = webhook.Redact(failure.Message, address)
+	}
 	if err != nil {
 		return Choice{}, err
 	}
@@ -48,9 +52,9 @@ func (a *Allocator) custom(ctx context.Context, r *Request, candidates []enrollm
 	case host != enrollment.OwnHub && contains(candidates, c.Hub):
 		return c, nil
 	case host != enrollment.OwnHub && contains(a.o.Links.List(), c.Hub):
-		return Choice{}, webhookFailure(enrollment.CodeWebhookNamedNoHub, "named the hub %.255q, which is not among the enrollment's hubs", host)
+		return Choice{}, webhookFailure(enrollment.CodeWebhookNamedNoHub, "named the hub %.255q, which is not among the enrollment's hubs", webhook.Redact(host, address))
 	}
-	return Choice{}, webhookFailure(enrollment.CodeWebhookNamedNoHub, "named the hub %.255q, which is not linked", host)
+	return Choice{}, webhookFailure(enrollment.CodeWebhookNamedNoHub, "named the hub %.255q, which is not linked", webhook.Redact(host, address))
 }
 
 // ask calls a webhook and returns its response. A failure does not repeat the body of an error

@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/redact"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -81,6 +82,7 @@ type request struct {
 	method, collection, id string
 	etag                   string // without quotes; empty: no condition
 	body                   []byte
+	keys                   credential.Keys // the device keys in body
 }
 
 func (r request) String() string { return r.method + " /" + r.collection + "/" + r.id }
@@ -126,7 +128,11 @@ func (c *client) send(ctx context.Context, r request) (body []byte, retryAfter t
 	if err != nil {
 		return nil, 0, c.unreachable(err)
 	}
-	req.Header.Set("Authorization", credential.Sign(c.name, c.now().Add(tokenLifetime), c.key, c.policy))
+	token := credential.Sign(c.name, c.now().Add(tokenLifetime), c.key, c.policy)
+	defer func() {
+		err = redact.Error(err, redact.Signature(token), c.key.Reveal(), r.keys.Primary.Reveal(), r.keys.Secondary.Reveal())
+	}()
+	req.Header.Set("Authorization", token)
 	req.Header.Set("User-Agent", "gemello")
 	req.Header.Set("Accept", "application/json")
 	if r.body != nil {

@@ -139,3 +139,15 @@ func TestTheStoredFormat(t *testing.T) {
 	_, err := decodeLink("a.test", []byte(`{"version":2}`))
 	wantText(t, err, "unknown version 2")
 }
+
+func TestErrorsOmitTheTokenThatAHubRepeats(t *testing.T) {
+	r := newRig(t)
+	r.handle(func(w http.ResponseWriter, req *http.Request) {
+		w.WriteHeader(http.StatusInternalServerError)
+		_, _ = w.Write([]byte(`{"Message":"` + req.Header.Get("Authorization") + `"}`))
+	})
+	_, warning, err := r.Add(t.Context(), change{ConnectionString: connectionString(otherHub), CA: &r.ca}, device.Audit{})
+	if err != nil || !strings.Contains(warning, "sig=***&") {
+		t.Errorf("got the warning %q and the error %v", warning, err)
+	}
+}

@@ -46,7 +46,7 @@ func (h *remote) put(ctx context.Context, d *Device) (Device, error) {
 	if err != nil {
 		return Device{}, err
 	}
-	return h.device(ctx, request{method: http.MethodPut, collection: devices, id: d.DeviceID, etag: d.ETag, body: body})
+	return h.device(ctx, request{method: http.MethodPut, collection: devices, id: d.DeviceID, etag: d.ETag, body: body, keys: d.Keys})
 }
 
 // device makes a request whose response is a device.

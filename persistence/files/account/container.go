@@ -11,9 +11,11 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/redact"
 	"github.com/gemello/gemello/persistence/files/sas"
 )
 
@@ -78,7 +80,7 @@ func (c *Container) do(ctx context.Context, method, blob string, q url.Values, h
 	for n := 1; ; n++ {
 		r, err := http.NewRequestWithContext(ctx, method, u.String(), bytes.NewReader(body))
 		if err != nil {
-			return nil, err
+			return nil, redact.Error(err, query.Get("sig"))
 		}
 		r.Header = h.Clone()
 		if r.Header == nil {
@@ -92,13 +94,15 @@ func (c *Container) do(ctx context.Context, method, blob string, q url.Values, h
 		if err == nil && a.StatusCode < 300 {
 			return a, nil
 		}
+		_, signature, _ := strings.Cut(r.Header.Get("Authorization"), ":")
+		secrets := []string{query.Get("sig"), signature}
 		passing := true
 		if err == nil {
 			a.Body.Close()
 			passing = a.StatusCode >= 500 && a.StatusCode != http.StatusNotImplemented || a.StatusCode == http.StatusTooManyRequests
-			err = &Error{a.StatusCode, a.Header.Get("x-ms-error-code"), what}
+			err = &Error{a.StatusCode, redact.Text(a.Header.Get("x-ms-error-code"), secrets...), what}
 		} else if e := (*url.Error)(nil); errors.As(err, &e) {
-			err = fmt.Errorf("%s: %w", what, e.Err) // its URL has the signature
+			err = fmt.Errorf("%s: %w", what, redact.Error(e.Err, secrets...)) // its URL has the signature
 		}
 		if !passing || n == attempts || !pause.For(ctx, time.Duration(n)*time.Second) {
 			return nil, err

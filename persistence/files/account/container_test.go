@@ -153,3 +153,16 @@ func TestRedirectsAreNotFollowedAndErrorsHaveNoSignature(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestErrorsOmitTheSignatureThatAServiceRepeats(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("x-ms-error-code", r.URL.RawQuery)
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	defer server.Close()
+	address := &url.URL{Scheme: "http", Host: server.Listener.Addr().String(), Path: "/c", RawQuery: "sig=q83vEj%2FRWeJC%3D"}
+	c := &Container{URL: address, Client: server.Client()}
+	if _, err := c.Stat(t.Context(), "b"); err == nil || !strings.HasSuffix(err.Error(), "403 sig=***") {
+		t.Errorf("got %v", err)
+	}
+}
