@@ -100,7 +100,7 @@ func TestADeviceKeepsItsProvisioningRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	line, err := exportOf(testSealer(t), &d, true)
+	line, err := exportOf(testSealer(t), &d, true, "")
 	if err != nil {
 		t.Fatal(err)
 	}

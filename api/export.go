@@ -30,13 +30,13 @@ type Moves interface {
 const exportPage = 250
 
 // exportLine is a device or module as the cloud's export job writes it
-// (azure-iot-wire 5.7), with its reported properties beside. The line has no importMode, so the
-// import decides whether it overwrites an existing device.
+// (azure-iot-wire 5.7), with its reported properties beside.
 type exportLine struct {
 	ID             string             `json:"id"`
 	ModuleID       string             `json:"moduleId,omitempty"`
 	ManagedBy      string             `json:"managedBy,omitempty"`
 	ETag           string             `json:"eTag"`
+	ImportMode     importMode         `json:"importMode,omitempty"`
 	Status         string             `json:"status"` // the .NET SDK requires it for modules, too
 	StatusReason   *string            `json:"statusReason"`
 	Authentication authenticationJSON `json:"authentication"`
@@ -54,7 +54,7 @@ type exportProperties struct {
 	Reported json.RawMessage `json:"reported"`
 }
 
-func exportOf(s *credential.Sealer, d *device.Document, keys bool) ([]byte, error) {
+func exportOf(s *credential.Sealer, d *device.Document, keys bool, mode importMode) ([]byte, error) {
 	e, err := deviceOf(s, d.Entry)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool) ([]byte, erro
 		desired = password.Open(s, desired)
 	}
 	return rest.Marshal(exportLine{
-		ID: e.DeviceID, ModuleID: d.Identity.ModuleID, ManagedBy: d.Identity.ManagedBy, ETag: e.ETag, Status: e.Status, StatusReason: e.StatusReason,
+		ID: e.DeviceID, ModuleID: d.Identity.ModuleID, ManagedBy: d.Identity.ManagedBy, ETag: e.ETag, ImportMode: mode, Status: e.Status, StatusReason: e.StatusReason,
 		Authentication: e.Authentication, TwinETag: t.ETag(), Tags: t.Tags.AppendDocument(nil),
 		Properties:   exportProperties{desired, t.Reported.AppendDocument(nil)},
 		Capabilities: e.Capabilities, DeviceScope: e.DeviceScope, ParentScopes: e.ParentScopes, Provisioning: e.Provisioning,
@@ -87,5 +87,5 @@ func (a *Admin) exportDevices(_ context.Context, c *rest.Call) error {
 	}
 	a.Log.Info("devices exported", "keys", keys, "address", c.R.RemoteAddr, "request", c.RequestID)
 	w := newLineWriter(c)
-	return w.close(a.mover.Export(c.R.Context(), keys, w.line))
+	return w.close(a.mover.export(c.R.Context(), keys, "create", w.line))
 }

@@ -37,7 +37,13 @@ func NewMover(o MoverOptions) *Mover {
 
 // Export passes all devices and their modules to line, which must not keep them: partition
 // by partition, a device before its modules. keys says whether symmetric keys are in them.
+// As in Azure's export jobs, the lines have no importMode, so an import job restores existing devices.
 func (m *Mover) Export(ctx context.Context, keys bool, line func([]byte) error) error {
+	return m.export(ctx, keys, "", line)
+}
+
+// export is Export with an import mode for every line.
+func (m *Mover) export(ctx context.Context, keys bool, mode importMode, line func([]byte) error) error {
 	for p := range m.o.Moves.Partitions() {
 		after := device.Ref{}
 		for {
@@ -53,7 +59,7 @@ func (m *Mover) Export(ctx context.Context, keys bool, line func([]byte) error) 
 				if page[i].ComesWithDevice() {
 					continue
 				}
-				text, err := exportOf(m.o.Sealer, &page[i], keys)
+				text, err := exportOf(m.o.Sealer, &page[i], keys, mode)
 				if err == nil {
 					err = line(text)
 				}

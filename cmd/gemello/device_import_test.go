@@ -32,6 +32,7 @@ func TestExportAndImportKeepDevicesWithKeysAndTwins(t *testing.T) {
 	for _, part := range []string{
 		`"primaryKey":"` + movedKey + `"`, `"primaryThumbprint":"` + movedPrint + `"`, `"status":"disabled"`, `"statusReason":"new"`,
 		`"tags":{"site":"a"}`, `"desired":{"rate":5}`, `"reported":{"fw":"1.2"}`, `"deviceScope":"` + movedScope + `"`, `"iotEdge":true`,
+		`"importMode":"create"`,
 	} {
 		if !strings.Contains(first, part) {
 			t.Errorf("the export lacks %s:\n%s", part, first)
