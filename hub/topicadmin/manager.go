@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,8 +52,8 @@ func (m *Manager) Port(ctx context.Context, topic string) (topicapi.Port, error)
 
 // Create implements topicapi.Manager.
 func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, by device.Audit) error {
-	if eventlog.OwnTopic(m.Config.Hub, topic) || strings.HasPrefix(topic, "__") || strings.HasSuffix(topic, "."+eventlog.TopicDeviceLog) {
-		return fmt.Errorf("%w: the topic name %s is reserved; choose another name", device.ErrArgument, topic)
+	if err := m.Log.CheckNewTopic(ctx, m.Config.Hub, topic); err != nil {
+		return fmt.Errorf("%w: cannot create topic %s: %w; choose another name", device.ErrArgument, topic, err)
 	}
 	switch _, err := m.Log.Topic(ctx, topic); {
 	case err == nil:
@@ -150,7 +151,7 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 	if err := m.Topics.Find(ctx, topic); err != nil {
 		return err
 	}
-	if err := m.checkOtherHubs(ctx, topic); err != nil {
+	if err := m.checkOtherHubs(ctx, topic, force); err != nil {
 		return err
 	}
 	if !force {
@@ -168,11 +169,15 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 	return explain(m.Log.DeleteTopics(ctx, topic))
 }
 
-// checkOtherHubs refuses a topic that belongs to another hub on the same log.
-func (m *Manager) checkOtherHubs(ctx context.Context, topic string) error {
+// checkOtherHubs refuses a topic that belongs to another hub on the same log. A device log without
+// checkpoints belongs to no hub: a pipeline of an earlier release has created it, and force deletes it.
+func (m *Manager) checkOtherHubs(ctx context.Context, topic string, force bool) error {
 	names, err := m.Log.TopicNames(ctx)
 	for _, name := range names {
 		if hub, ok := strings.CutSuffix(name, "."+eventlog.TopicDeviceLog); ok && hub != m.Config.Hub && eventlog.OwnTopic(hub, topic) {
+			if force && !slices.Contains(names, eventlog.HubTopic(hub, eventlog.TopicCheckpoints)) {
+				continue
+			}
 			return fmt.Errorf("%w: topic %s belongs to the hub %s, which shares this log", device.ErrArgument, topic, hub)
 		}
 	}
