@@ -96,8 +96,12 @@ type nodeHealth struct {
 	Components []api.Component `json:"components"`
 }
 
-// health reads /healthz, which answers with the same body whether all is well or not.
+// health reads the node's health report. A node of an earlier release has only /healthz, which
+// answers with the same body whether all is well or not.
 func (c *adminClient) health(ctx context.Context, out *nodeHealth) error {
+	if c.Call(ctx, http.MethodGet, "/health", nil, nil, nil, out) == nil {
+		return nil
+	}
 	resp, err := c.Probe(ctx, "/healthz")
 	if err != nil {
 		return err
