@@ -18,7 +18,10 @@ export function pools(page, _place, signal) {
   let reading = {};
   const redraw = view(page, signal, () => {
     const { value, error } = reading;
-    return [error ? problem(error) : null, value ? sheet(value) : !error && waiting('Loading pools')];
+    return [
+      error ? problem(error) : null,
+      value ? sheet(value) : !error && waiting('Loading pools'),
+    ];
   });
   const ask = () => get('pools', { query: { scope: 'cluster' }, signal });
   repeat(signal, ask, (now) => {
@@ -29,15 +32,26 @@ export function pools(page, _place, signal) {
 
 /** @param {PoolList} list */
 function sheet(list) {
-  const numbers = ['Used', 'Size', 'Waiting', 'Refused'].map((title) => h('th', { class: 'n' }, title));
-  const head = h('tr', {}, h('th', {}, 'Pool'), h('th', {}, 'Node'), numbers, h('th', {}, 'Largest holders'));
+  const numbers = ['Used', 'Size', 'Waiting', 'Refused'].map((title) =>
+    h('th', { class: 'n' }, title),
+  );
+  const head = h(
+    'tr',
+    {},
+    h('th', {}, 'Pool'),
+    h('th', {}, 'Node'),
+    numbers,
+    h('th', {}, 'Largest holders'),
+  );
   const table = h('table', {}, h('thead', {}, head), h('tbody', {}, list.pools.map(row)));
   const missing = list.missingNodes?.join(', ');
   return h(
     'section',
     { class: 'sheet', key: 'pools', 'aria-label': 'Pools' },
     h('h2', {}, 'Pools', h('small', {}, 'Users, services and devices share these limits.')),
-    missing ? h('p', { class: 'body bad' }, `These nodes did not report their pools: ${missing}.`) : null,
+    missing
+      ? h('p', { class: 'body bad' }, `These nodes did not report their pools: ${missing}.`)
+      : null,
     h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Usage' }, table),
     command('pools'),
   );
@@ -46,9 +60,17 @@ function sheet(list) {
 /** @param {Pool} pool */
 function row(pool) {
   const amount = (/** @type {number} */ n) => (pool.unit === 'bytes' ? bytes(n) : count(n));
-  const holders = pool.holders.slice(0, SHOWN_HOLDERS).map((c) => `${c.kind} ${c.name} (${amount(c.used)})`);
-  if (pool.holderCount > holders.length) holders.push(`${count(pool.holderCount - holders.length)} more`);
-  const numbers = [amount(pool.used), amount(pool.size + pool.reserved), count(pool.waiting), count(pool.refused)];
+  const holders = pool.holders
+    .slice(0, SHOWN_HOLDERS)
+    .map((c) => `${c.kind} ${c.name} (${amount(c.used)})`);
+  if (pool.holderCount > holders.length)
+    holders.push(`${count(pool.holderCount - holders.length)} more`);
+  const numbers = [
+    amount(pool.used),
+    amount(pool.size + pool.reserved),
+    count(pool.waiting),
+    count(pool.refused),
+  ];
   return h(
     'tr',
     { key: `${pool.name} ${pool.node}` },
