@@ -38,6 +38,9 @@ func (s *Service) ForGateway(caller func(context.Context, *http.Request) (device
 		if o.name == "invoke_module_method" && c.Word(3, "$edgeAgent") {
 			return fmt.Errorf("%w: a module cannot call the methods of $edgeAgent; call them through the hub", rest.ErrForbidden)
 		}
+		// All modules belong to one device, so each gets a share of its own.
+		ctx = c.ChargeTo(ctx, share.Device(module.String()), s.pools.bodies)
+		defer c.ReleaseBodies()
 		if err := s.take(cost(o.name, c.R.ContentLength)); err != nil {
 			return err
 		}

@@ -77,7 +77,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Topics:  TopicOptions(cfg),
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: webhookSender{poster, sealer}},
 		Sealer: sealer, Logger: env.Logger, Registerer: registry,
-		FlushRecords: env.FlushRecords, NewTerm: env.NewTerm,
+		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm,
 	})
 	if env.Extension.Cores != nil {
 		env.Extension.Cores(&cores)
