@@ -51,7 +51,7 @@ func TestNobodyTakesAWholePool(t *testing.T) {
 	t.Cleanup(rig.client.CloseIdleConnections)
 	rig.prepareUsers()
 
-	cases := slices.Concat(userPoolCases(), kafkaPoolCases())
+	cases := slices.Concat(userPoolCases(), kafkaPoolCases(), devicePoolCases())
 	page, err := os.ReadFile("../docs/reference/limits.md")
 	if err != nil {
 		t.Fatal(err)
