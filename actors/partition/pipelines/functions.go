@@ -66,6 +66,8 @@ func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) 
 //     Their state is discarded; resuming rebuilds it.
 //  3. The record or row is added to the pipelines' skips, which checkpoints keep. When the step is
 //     repeated after resuming, and in every replay, its calls fail at once and it is a dead letter.
+//     A pipeline that has committed outputs of the step must repeat exactly those. So its skip names
+//     the one call, and only that call and the later ones for the same record or row fail.
 //
 // Whether a call exceeds the time limit depends on the machine, so only the first run of a step
 // decides that. A replay has no time limit: each of its calls has finished before, or is skipped.
@@ -75,6 +77,9 @@ type calls struct {
 
 	row  uint64        // for which functions were called last
 	took time.Duration // by the calls for that row
+
+	skipping   []uint64 // rows that have had a skipped call in the step skippingIn
+	skippingIn uint64
 
 	step stepLog
 }
@@ -88,6 +93,7 @@ type stepLog struct {
 	from             int        // where the range begins that the running part writes
 	batches          []rowBatch // that waited in the exchange before the step
 	halted           bool       // a function of the definition has run away
+	skips            string     // of the pipeline before it was halted
 	cause            string     // set in the pipeline whose function that was
 }
 
@@ -115,10 +121,11 @@ func (p *pipeline) bindFunctions() {
 // Call implements sql.Functions.
 func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
 	c := f.p.core
+	call.Seed ^= f.seed
 	switch {
 	case f.step.halted:
 		return windows.Value{}, errHalted
-	case f.p.skips != "" && strings.Contains(f.p.skips, skipOf(call.Row)):
+	case f.p.skips != "" && f.skipped(call):
 		return windows.Value{}, errSkipped
 	case call.Row != f.row:
 		f.row, f.took = call.Row, 0
@@ -127,7 +134,6 @@ func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
 	if !c.suppressed {
 		limit = min(MaxCallTime, max(maxRowTime-f.took, 1))
 	}
-	call.Seed ^= f.seed
 	v, took, err := c.o.Functions.Run(call, limit)
 	f.took += took
 	c.pieces.cost += int64(took / timePerByte)
@@ -138,15 +144,36 @@ func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
 	return v, err
 }
 
-// skipOf returns the entry of a row in a pipeline's skips.
+// skipped reports whether the pipeline's skips apply to a call.
+func (f *calls) skipped(call *sql.UserCall) bool {
+	if serial := f.p.core.pieces.serial; f.skippingIn != serial {
+		f.skipping, f.skippingIn = nil, serial
+	}
+	if strings.Contains(f.p.skips, skipOf(call.Row)) || slices.Contains(f.skipping, call.Row) {
+		return true
+	}
+	if !strings.Contains(f.p.skips, skipOf(call.Seed)) {
+		return false
+	}
+	f.skipping = append(f.skipping, call.Row)
+	return true
+}
+
+// skipOf returns the entry of a row, or of the seed of one call, in a pipeline's skips.
 func skipOf(row uint64) string { return fmt.Sprintf("%016x,", row) }
 
 func (f *calls) ranAway(call *sql.UserCall, runaway *sql.Runaway) {
 	f.step.cause = fmt.Sprintf("the function %s %s", call.Function, runaway.Reason)
-	skip := skipOf(call.Row)
 	for _, p := range f.p.core.pipes {
 		if p.calls != nil && RunOf(&p.def) == RunOf(&f.p.def) {
-			p.calls.step.halted = true
+			p.calls.step.halted, p.calls.step.skips = true, p.skips
+			skip := skipOf(call.Row)
+			if p.tally.committed > 0 {
+				if p != f.p {
+					continue
+				}
+				skip = skipOf(call.Seed)
+			}
 			p.skips = p.skips[max(0, len(p.skips)-(maxSkips-1)*len(skip)):] + skip
 		}
 	}

@@ -178,6 +178,22 @@ func TestARunawayFunctionKeepsTheCommittedPieces(t *testing.T) {
 	}
 }
 
+// The first event of a record releases the crowd, and a function runs away on the second event.
+func TestASkipDoesNotChangeTheCommittedPartOfARecord(t *testing.T) {
+	d := Definition{Query: "SELECT MIN(udf.f(v + 15)) AS v INTO o FROM s GROUP BY v, Tumbling(second, 5)", Functions: spec.FunctionsOf(map[string]string{"f": "x => x"})}
+	g := newCrowd(t, d, Options{Functions: &unluckyEngine{t: t}})
+	g.killAfter(2*crowd, kept)
+	releases["record"](g)
+	resume(g)
+	g.crash(lost)
+	g.tick(afterCrowd + windows.Hour)
+	g.commit()
+	rows := g.results()
+	if different := len(slices.Compact(slices.Sorted(slices.Values(rows)))); len(rows) != crowd+1 || different != crowd+1 {
+		t.Errorf("%d rows, of which %d differ; want those of the crowd and of the first event", len(rows), different)
+	}
+}
+
 func TestAJoinPausesWhileItFindsNoPairs(t *testing.T) {
 	g, pauses := newCrowd(t, Definition{Query: "SELECT a.v INTO o" + crowdJoin + " AND a.v > b.v + 1000"}, Options{}), 0
 	g.between = func() error {

@@ -48,7 +48,7 @@ func (p *pipeline) beforeStep(at *Clock) {
 	at.OpenWindows = uint64(min(len(p.stages), 1)) // so that an edit does not retire the run yet
 	// A skip counts only together with its suspension.
 	if p.halted() {
-		at.Skips = p.skips[:len(p.skips)-len(skipOf(0))]
+		at.Skips = p.calls.step.skips
 	}
 }
 
