@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
 )
 
 // A pipeline can be suspended on one source partition while it runs on the others. Its watermark on
@@ -30,7 +31,7 @@ const (
 )
 
 // sendersToStop returns the pipelines that must stop on all source partitions, with the causes.
-func (rn *Runner) sendersToStop(ctx context.Context) map[string]string {
+func (rn *Runner) sendersToStop(ctx context.Context, courses map[string]*settings.Course) map[string]string {
 	rn.mu.Lock()
 	shuffle := rn.sources[rn.topics.Shuffle]
 	rn.mu.Unlock()
@@ -48,7 +49,7 @@ func (rn *Runner) sendersToStop(ctx context.Context) map[string]string {
 		return plan.stopped // the next Reconcile tries again
 	}
 	seen := reports{}
-	return overHeldBack(cores, rn.topics.Shuffle, func(name string) (bytes int64) {
+	return overHeldBack(cores, courses, rn.topics.Shuffle, func(name string) (bytes int64) {
 		if !shuffled[name] {
 			return 0
 		}
@@ -65,7 +66,7 @@ func (rn *Runner) sendersToStop(ctx context.Context) map[string]string {
 
 // overHeldBack is sendersToStop for given checkpoints. heldBack returns the size of a pipeline's state
 // on the shuffle topic.
-func overHeldBack(cores []committedCore, shuffle string, heldBack func(name string) int64) map[string]string {
+func overHeldBack(cores []committedCore, courses map[string]*settings.Course, shuffle string, heldBack func(name string) int64) map[string]string {
 	causes, stopped := map[string]string{}, map[string]bool{}
 	for _, core := range cores {
 		for i := range core.Pipelines {
@@ -74,6 +75,9 @@ func overHeldBack(cores []committedCore, shuffle string, heldBack func(name stri
 				continue
 			}
 			name := pipelines.NameOf(at.ID)
+			if course := courses[name]; course != nil && at.Lane.Halted && at.Lane.Resumes != course.Resumes {
+				continue // a user has just resumed it
+			}
 			if _, cause := splitReason(at.Reason); strings.HasSuffix(cause, stoppedToo) {
 				stopped[name] = true
 			} else {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -13,21 +14,24 @@ func TestTheOtherSideOfASuspendedJoinStopsAtTheLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		left, right, shuffle string // why the pipeline is suspended there
 		bytes                int64
+		resumes              uint64
 		want                 string
 	}{
 		"nothing is suspended":      {bytes: 1 << 30},
 		"at the limit":              {left: cause, bytes: 64 << 20},
 		"above the limit":           {left: cause, bytes: 64<<20 + 1, want: stopped},
 		"the size is unknown later": {left: cause, right: stopped, want: stopped},
+		"at the resume":             {left: cause, right: stopped, resumes: 1, bytes: 1 << 30},
 		"after resuming":            {left: stopped, right: stopped, bytes: 1 << 30},
 		"the join itself":           {shuffle: cause, bytes: 1 << 30},
 	} {
 		var cores []committedCore
 		for topic, reason := range map[string]string{"left": c.left, "right": c.right, "shuffle": c.shuffle} {
-			entries := []eventlog.PipelineClock{{ID: "other@1"}, {ID: "p@1", Suspended: reason != "", Reason: reason}}
+			entries := []eventlog.PipelineClock{{ID: "other@1"}, {ID: "p@1", Suspended: reason != "", Reason: reason, Lane: eventlog.Lane{Halted: reason == cause}}}
 			cores = append(cores, committedCore{topic: topic, Checkpoint: &eventlog.Checkpoint{Pipelines: entries}})
 		}
-		if got := overHeldBack(cores, "shuffle", func(string) int64 { return c.bytes }); got["p"] != c.want || got["other"] != "" {
+		courses := map[string]*settings.Course{"p": {Resumes: c.resumes}}
+		if got := overHeldBack(cores, courses, "shuffle", func(string) int64 { return c.bytes }); got["p"] != c.want || got["other"] != "" {
 			t.Errorf("%s: got %q, want %q for p alone", name, got, c.want)
 		}
 	}

@@ -161,7 +161,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 		rn.Group.Retire(s.hosts)
 	}
 	rn.widen(widths)
-	stopped := rn.sendersToStop(ctx)
+	stopped := rn.sendersToStop(ctx, runs.Courses)
 	for topic, list := range wanted {
 		plan := &sourcePlan{
 			version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.enriches(),
