@@ -47,15 +47,18 @@ type datedOffset struct{ offset, date int64 }
 // trim makes the expired batches at the front of the oldest run due, once the first batch is
 // overdue by slack. wallBefore is r.before on the wall clock. Both arguments are in ms.
 //
-// A batch has no own time, so two estimates must agree that it has expired. Its distance from the
+// A batch has no own time, so three estimates must agree that it has expired. Its distance from the
 // run's newest timestamp is wrong if a producer has dated a record in the future. Its distance from
-// the wall clock is wrong if that clock is ahead.
+// the wall clock is wrong if that clock is ahead. Both are wrong if the run spans a step of the
+// clock or a time in which the log was closed, as the runs of earlier releases can. The batch's
+// distance from own time includes neither. That estimate can delay the deletion of a batch, but only
+// until the whole run is due.
 func (r *retained) trim(db pebble.Reader, wallBefore, slack int64) {
 	if len(r.front) == 0 {
 		return
 	}
 	m := r.front[0]
-	expired := func(date int64) bool { return date < wallBefore && m.ownOf(date) < r.before }
+	expired := func(date int64) bool { return date < min(wallBefore, r.before) && m.ownOf(date) < r.before }
 	// The note saves reading a batch of every partition in every round.
 	if oldest := r.p.oldest.Load(); oldest != nil && oldest.offset == m.first && !expired(oldest.date+slack) {
 		return

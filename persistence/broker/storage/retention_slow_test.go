@@ -56,3 +56,26 @@ func TestAShortenedRetentionTrimsALongRun(t *testing.T) {
 		c.move(11 * time.Second)
 	}
 }
+
+// Earlier releases did not end a run at a restart or at a step of the clock, so the timestamps in
+// a run can be much further apart than the own times of its records.
+func TestTrimmingDoesNotCountAStepOfTheClockWithinARun(t *testing.T) {
+	m := newMachine()
+	l := open(t, m.options(vfs.NewMem()))
+	defer l.Close()
+	tp := at("a", 0)
+	mustCreate(t, l, "a", 1, "retention.ms", "86400000", "message.timestamp.after.max.ms", "864000000")
+	put(t, l, tp, keyed{ms: m.now().UnixMilli()}, "", kv{key: "before the step"})
+	put(t, l, tp, keyed{ms: m.now().Add(3 * day).UnixMilli()}, "", kv{key: "after the step"})
+	m.set = 3 * day
+	for _, step := range []struct {
+		passed time.Duration
+		start  int64
+	}{{time.Minute, 0}, {23 * time.Hour, 0}, {25 * time.Hour, 2}} {
+		m.passed = step.passed
+		mustKeepUp(t, l)
+		if got := starts(t, l, tp)[0]; got != step.start {
+			t.Fatalf("after %v the log begins at %d, want %d", step.passed, got, step.start)
+		}
+	}
+}
