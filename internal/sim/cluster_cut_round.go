@@ -24,6 +24,11 @@ const (
 	// sharedWithin bounds the wait for the partitions to be shared, which begins half a minute
 	// after the last node has come.
 	sharedWithin = time.Minute
+	// calmTimeout is the longest failure timeout with which a cut is served within servedAfter. The
+	// timeout counts twice: until the links break, and again until a node steps aside.
+	calmTimeout = 5 * time.Second
+	// calmWithin is how long the longest failure timeout takes to shrink back to its default.
+	calmWithin = 90 * time.Second
 )
 
 // cut cuts links for a while. If the cut is long enough for the hub to adapt, cut checks that the
@@ -63,6 +68,21 @@ func (r *clusterRun) cut(ctx context.Context, p plan) error {
 		r.verdict.find(&r.verdict.Wrong, "%s after the end of the incident \"%s\", %s", healWithin, p, apart)
 	}
 	return nil
+}
+
+// awaitCalm waits while the stalls of earlier rounds extend a node's failure timeout beyond calmTimeout.
+func (r *clusterRun) awaitCalm(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, calmWithin)
+	defer cancel()
+	extended := func(n *node) bool {
+		return n.metricSum(ctx, "gemello_cluster_failure_timeout_seconds") > calmTimeout.Seconds()
+	}
+	if !slices.ContainsFunc(r.nodes, extended) {
+		return
+	}
+	r.history.add("verify", "waiting until the failure timeout of every node is at most %s", calmTimeout)
+	for pause.For(ctx, time.Second) && slices.ContainsFunc(r.nodes, extended) {
+	}
 }
 
 // aim returns the plan changed so that partitions have to move. A node that is cut off from all

@@ -20,6 +20,9 @@ const wholeWithin = time.Minute
 
 // round lets everybody send, makes the incident happen and waits until all is well.
 func (r *clusterRun) round(ctx context.Context, i int, p plan) error {
+	if p.kind == Cut && p.lasts > servedAfter {
+		r.awaitCalm(ctx)
+	}
 	ctx, cancel := context.WithTimeout(ctx, roundWithin+p.lasts)
 	defer cancel()
 	start, from := time.Now(), r.base.Add(time.Duration(i)*roundSpan)

@@ -132,7 +132,12 @@ func (n *node) fenced(ctx context.Context) error {
 }
 
 // replayed reads how many records the process has replayed so far.
-func (n *node) replayed(ctx context.Context) (sum float64) {
+func (n *node) replayed(ctx context.Context) float64 {
+	return n.metricSum(ctx, "core_replayed_records_total{")
+}
+
+// metricSum adds up the series whose names contain part. It returns 0 if the node does not answer.
+func (n *node) metricSum(ctx context.Context, part string) (sum float64) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(n.admin, "/api/v1")+"/metrics", nil)
 	if err != nil {
 		return 0
@@ -144,7 +149,7 @@ func (n *node) replayed(ctx context.Context) (sum float64) {
 	defer resp.Body.Close()
 	for lines := bufio.NewScanner(resp.Body); lines.Scan(); {
 		name, value, _ := strings.Cut(lines.Text(), " ")
-		if strings.Contains(name, "core_replayed_records_total{") {
+		if strings.Contains(name, part) {
 			v, _ := strconv.ParseFloat(value, 64)
 			sum += v
 		}
