@@ -62,6 +62,9 @@ export type TimeWindow = components["schemas"]["TimeWindow"];
 export type Explanation = components["schemas"]["Explanation"];
 export type PipelineGraph = components["schemas"]["PipelineGraph"];
 export type PipelineStage = components["schemas"]["PipelineStage"];
+export type PoolList = components["schemas"]["PoolList"];
+export type Pool = components["schemas"]["Pool"];
+export type PoolHolder = components["schemas"]["PoolHolder"];
 export type Provisioning = components["schemas"]["Provisioning"];
 export type Enrollment = components["schemas"]["Enrollment"];
 export type EnrollmentGroup = components["schemas"]["EnrollmentGroup"];
@@ -981,6 +984,10 @@ export interface components {
                 /** @description True while the previous query is still running. */
                 pending: boolean;
             };
+            /** @description Version of the SQL rules that the pipeline follows. */
+            rules?: number;
+            /** @description What the newest SQL rules would change in the rows of the pipeline. */
+            newerRules?: string[];
             /** @description True if the pipeline was started in the past. */
             backfilled?: boolean;
             cause?: string;
@@ -1202,6 +1209,42 @@ export interface components {
                 };
             };
         };
+        PoolList: {
+            pools: components["schemas"]["Pool"][];
+            /** @description With `scope=cluster`, the nodes that did not respond within 2 seconds or run an earlier version. */
+            missingNodes?: string[];
+        };
+        Pool: {
+            node: string;
+            name: string;
+            /** @description What the pool limits. */
+            description: string;
+            /**
+             * @description What a place of the pool is.
+             * @enum {unknown}
+             */
+            unit: "items" | "bytes";
+            /** @description Places that all callers share. */
+            size: number;
+            /** @description Further places that only admins can use. */
+            reserved: number;
+            /** @description Places in use. In some pools, one large request can exceed the size. */
+            used: number;
+            /** @description Requests that are waiting for places. */
+            waiting: number;
+            /** @description Requests that were refused since the node started. */
+            refused: number;
+            /** @description Number of callers that have places. */
+            holderCount: number;
+            /** @description The ten callers with the most places, largest first. */
+            holders: components["schemas"]["PoolHolder"][];
+        };
+        PoolHolder: {
+            /** @enum {unknown} */
+            kind: "admin" | "user" | "device" | "address";
+            name: string;
+            used: number;
+        };
         Provisioning: {
             idScope: string;
             /** @description The host name at which devices register. */
@@ -1384,6 +1427,12 @@ export interface components {
                 rows?: JSONObject[];
                 /** @description The name of the file that the rows were read from. */
                 file?: string;
+                /** @description The types of columns by name: `text` or `number`. They apply to `rows` and to later uploads. */
+                types?: {
+                    [key: string]: string;
+                };
+                /** @description In a request only. The command line sets it if earlier releases read the same file with other types, so that a pipeline with earlier SQL rules keeps its data. */
+                formerDigest?: string;
                 /** @description A compacted topic whose newest record of each key is a row. */
                 topic?: string;
             };
@@ -1392,6 +1441,10 @@ export interface components {
             name: string;
             file?: string;
             topic?: string;
+            /** @description The declared types of columns. */
+            types?: {
+                [key: string]: string;
+            };
             /** @description The number of the newest version, or 0 if there is no data yet. */
             version: number;
             /** Format: date-time */
@@ -1401,11 +1454,11 @@ export interface components {
             bytes: number;
             /** @description The number of stored versions, including the old ones that a recovery may need. */
             keptVersions: number;
-            /** @description Why the topic, or some of its records, cannot be used. */
+            /** @description Why the topic, some of its records, or the shapes of some rows cannot be used. */
             problem?: string;
             /** @description After an upload: some partitions have not confirmed the version yet. */
             pending?: boolean;
-            /** @description After an upload: the join keys that match nothing in the data. */
+            /** @description After an upload: the cells whose types are doubtful, and the join keys and shapes that match nothing. */
             warnings?: string[];
             columns?: {
                 name: string;
