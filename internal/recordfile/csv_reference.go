@@ -16,7 +16,9 @@ var (
 	likeAmount = regexp.MustCompile(`(?i)^([^\pL\d]+|#.*[!?]|none|null|nil|n[./]?a\.?|tbd|unknown|unlimited|[+-]?inf(inity)?|[<>~=+\p{Sc}]+ ?[\d.,]+|-?[\d.,]+[ %°\x{a0}\p{Sc}]\D*)$`)
 	// likeVersionName matches the names of columns that hold versions.
 	likeVersionName = regexp.MustCompile(`(?i)firmware|revision|release|(^|[^n])version|(^|[^a-z])(fw|sw|ver|rev)($|[^a-z])`)
-	pointGroups     = regexp.MustCompile(`^-?[1-9]\d{0,2}(\.\d{3}){2,}$`)
+	// surelyVersionName leaves out the names that a measurement may have, such as release_pressure.
+	surelyVersionName = regexp.MustCompile(`(?i)(firmware|revision|(^|[^n])version|(^|[^a-z])fw)$`)
+	pointGroups       = regexp.MustCompile(`^-?[1-9]\d{0,2}(\.\d{3}){2,}$`)
 )
 
 // referenceColumn decides the type of a column of reference data. A join compares its keys without a
@@ -43,12 +45,15 @@ type referenceColumn struct {
 	word         example // neither a number nor like an amount
 	ids          bool    // a word has a digit
 	padded       example // such as 1.10
-	noVersions   bool    // there is a number that no version looks like, such as 0.05
+	noVersions   bool    // there is a number that no version looks like, such as -0.5
+	zeroFirst    bool    // there is a fraction such as 0.05, which few versions have
+	zeroLast     bool    // there is a fraction that a number would shorten, such as 2.0
 	fractions    map[string]bool
 
-	text    bool
-	decimal byte // the separator that the file uses, or 0 if that is not known
-	guesses bool // a comma of unknown meaning separates thousands, because commas also separate the cells
+	text     bool
+	decimal  byte // the separator that the file uses, or 0 if that is not known
+	borrowed bool // only other columns show the separator
+	guesses  bool // a comma of unknown meaning separates thousands, because commas also separate the cells
 
 	warning  example // its text is the complete sentence
 	doubtful int     // cells with a warning
@@ -73,10 +78,12 @@ func (c *referenceColumn) observe(v csvrows.Cell, line int) {
 	c.unquoted, c.measures = c.unquoted || !v.Quoted, c.measures || strings.ContainsAny(s, "-.,")
 	c.point, c.comma = c.point || separator == '.', c.comma || separator == ','
 	_, fraction, _ := strings.Cut(s, ".")
-	c.noVersions = c.noVersions || strings.ContainsAny(s, "-,eE") || len(fraction) > 1 && fraction[0] == '0' || len(c.fractions) == maxFractions
+	c.noVersions = c.noVersions || strings.ContainsAny(s, "-,eE") || len(c.fractions) == maxFractions
 	if fraction == "" || c.noVersions {
 		return
 	}
+	c.zeroFirst = c.zeroFirst || len(fraction) > 1 && fraction[0] == '0'
+	c.zeroLast = c.zeroLast || strings.HasSuffix(fraction, "0")
 	if c.fractions == nil {
 		c.fractions = map[string]bool{}
 	}
@@ -136,7 +143,7 @@ func (t *table) referenceColumns() ([]referenceColumn, error) {
 	for i := range columns {
 		c := &columns[i]
 		if !c.point && !c.comma {
-			c.point, c.comma = point, comma
+			c.point, c.comma, c.borrowed = point, comma, point != comma
 		}
 		if c.point && !c.comma {
 			c.decimal = '.'
@@ -159,9 +166,11 @@ func (c *referenceColumn) isText() bool {
 		return true
 	case c.word.line > 0 && likeVersionName.MatchString(c.name):
 		return true
+	case c.zeroLast && !c.noVersions && surelyVersionName.MatchString(c.name):
+		return true
 	case c.padded.line == 0 || c.noVersions:
 		return false
-	case likeVersionName.MatchString(c.name):
+	case !c.zeroFirst && likeVersionName.MatchString(c.name):
 		return true
 	}
 	twice, shorter := false, false
@@ -171,7 +180,7 @@ func (c *referenceColumn) isText() bool {
 	}
 	if twice {
 		c.warn(c.padded, "looks like a version, so the whole column is read as text")
-	} else if shorter {
+	} else if shorter && !c.zeroFirst {
 		c.warn(c.padded, "may be a version, but is read as a number")
 	}
 	return twice
@@ -209,8 +218,8 @@ func (c *referenceColumn) appendValue(dst []byte, v csvrows.Cell, line int) []by
 	case c.decimal == ',' && !hasComma && !v.Quoted && c.declared == "":
 		number = s
 		c.warn(example{s, line}, "may have a thousands separator, but is read with a decimal point")
-	case c.decimal != 0, !hasComma && !v.Quoted:
-	case c.guesses:
+	case c.decimal != 0 && (!c.borrowed || !v.Quoted), !hasComma && !v.Quoted:
+	case c.guesses, c.borrowed:
 		c.warn(example{s, line}, "may have a thousands separator or a decimal separator, and is read as "+number)
 	default:
 		number = ""

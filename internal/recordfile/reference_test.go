@@ -70,6 +70,10 @@ func TestAColumnOfReferenceDataHasOneType(t *testing.T) {
 		{`id|"1"|"2"`, "", `"1" "2"`, ""},
 		{`v|1.1|1.10|2.0`, "", `"1.1" "1.10" "2.0"`, "line 3"},
 		{`firmware|1.9|1.10`, "", `"1.9" "1.10"`, ""},
+		{`firmware|1.05|1.10`, "", `"1.05" "1.10"`, ""},
+		{`firmware|1.5|2.0`, "", `"1.5" "2.0"`, ""},
+		{`v|1.05|1.1|1.10`, "", `"1.05" "1.1" "1.10"`, "line 4"},
+		{`release_pressure|1.05|1.10|2.0`, "", `1.05 1.10 2.0`, ""},
 		{`price|1.10|2.25|3`, "", `1.10 2.25 3`, ""},
 		{`price|1.5|2.50`, "", `1.5 2.50`, "line 3"},
 		{`most|950|"72,5"|"80"|"1,450"|N/A`, "", `950 72.5 80 1.450 null`, ""},
@@ -95,6 +99,13 @@ func TestAColumnOfReferenceDataHasOneType(t *testing.T) {
 		if got != c.want || !strings.HasPrefix(note, c.note) || c.note == "" && note != "" {
 			t.Errorf("%s: got %s with %q, want %s with %q", c.cells, got, note, c.want, c.note)
 		}
+	}
+}
+
+func TestASeparatorThatOnlyAnotherColumnExplainsGetsAWarning(t *testing.T) {
+	r, err := Reference(strings.NewReader("rpm,heat\n950,80\n\"1,450\",\"72,5\""), Options{Name: "r.csv"})
+	if err != nil || len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], `line 3: "1,450"`) || !strings.Contains(r.Warnings[0], "is read as 1.450") {
+		t.Errorf("got the warnings %q, %v", r.Warnings, err)
 	}
 }
 
