@@ -75,6 +75,13 @@ func (q *Queue) Send(m Message) bool {
 	return true
 }
 
+// waitingBytes returns the size of the messages that wait.
+func (q *Queue) waitingBytes() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.bytes
+}
+
 // flush sends what can go, and reports whether that was all.
 func (q *Queue) flush() bool {
 	q.mu.Lock()

@@ -14,12 +14,14 @@ type Requests struct {
 	// open in the answer's ids is filled in.
 	Answer func(m *codec.Message, reply func(*codec.Message))
 
+	sending sync.Mutex // held from the check for room until the answer is queued
+
 	mu     sync.Mutex // guards the following
 	queues []*Queue
 }
 
 // Bounds of a node: requests of the peer under way, their size, and the bytes of answers that it
-// hasn't given credit for.
+// hasn't given credit for, on all links together.
 const (
 	requestCredit = 100
 	requestSize   = 64 << 10
@@ -58,9 +60,32 @@ func (r *Requests) take(from *Link, d Delivery) {
 			a.Properties.CorrelationID = m.Properties.MessageID
 		}
 		if q := r.queueFor(from, m.Properties.ReplyTo); q != nil {
-			q.Send(Message{Payload: a.Append(nil), Settled: true})
+			r.send(q, Message{Payload: a.Append(nil), Settled: true})
 		}
 	})
+}
+
+// send queues an answer if there is room. Otherwise the answer is sent only if its link has credit,
+// so a link that nobody reads does not block the other links.
+func (r *Requests) send(q *Queue, m Message) {
+	r.sending.Lock()
+	defer r.sending.Unlock()
+	if r.waitingBytes()+len(m.Payload) <= answerBytes {
+		q.Send(m)
+	} else {
+		q.Link.Send(m)
+	}
+}
+
+// waitingBytes returns the size of the answers that wait on all links.
+func (r *Requests) waitingBytes() (n int) {
+	r.mu.Lock()
+	queues := slices.Clone(r.queues)
+	r.mu.Unlock()
+	for _, q := range queues {
+		n += q.waitingBytes()
+	}
+	return n
 }
 
 // queueFor finds the link by which an answer leaves: many clients name the same address in each of
