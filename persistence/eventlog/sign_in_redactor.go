@@ -20,11 +20,11 @@ var sentToken = regexp.MustCompile(`(?:auth=Bearer |"x-amz-security-token":")([^
 // of a sign-in. franz-go logs that rejection, and returns it from whichever request has opened the
 // connection, so the connection is the only place that sees every rejection.
 //
-// Requests and responses alternate until the sign-in is over. After that, all bytes pass unchanged.
+// franz-go writes each request in one call, and reads all outstanding responses before it
+// re-authenticates. So the next response after a SASLAuthenticate request belongs to that request.
 type signInRedactor struct {
 	net.Conn
 	password string
-	signedIn atomic.Bool
 	awaited  atomic.Pointer[signInAttempt] // nil unless the next response is to SASLAuthenticate
 	unread   []byte                        // only Read uses it
 }
@@ -36,18 +36,12 @@ type signInAttempt struct {
 
 // Write looks at the request's API key and version, which follow the size.
 func (c *signInRedactor) Write(request []byte) (int, error) {
-	if !c.signedIn.Load() && len(request) >= 8 {
-		switch kmsg.Key(binary.BigEndian.Uint16(request[4:])) {
-		case kmsg.ApiVersions, kmsg.SASLHandshake:
-		case kmsg.SASLAuthenticate:
-			attempt := &signInAttempt{int16(binary.BigEndian.Uint16(request[6:])), []string{c.password}}
-			if match := sentToken.FindSubmatch(request); match != nil {
-				attempt.secrets = append(attempt.secrets, string(match[1]))
-			}
-			c.awaited.Store(attempt)
-		default:
-			c.signedIn.Store(true)
+	if len(request) >= 8 && kmsg.Key(binary.BigEndian.Uint16(request[4:])) == kmsg.SASLAuthenticate {
+		attempt := &signInAttempt{int16(binary.BigEndian.Uint16(request[6:])), []string{c.password}}
+		if match := sentToken.FindSubmatch(request); match != nil {
+			attempt.secrets = append(attempt.secrets, string(match[1]))
 		}
+		c.awaited.Store(attempt)
 	}
 	return c.Conn.Write(request)
 }

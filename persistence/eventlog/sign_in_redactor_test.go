@@ -21,11 +21,16 @@ func TestARejectedSignInOmitsTheSecrets(t *testing.T) {
 		client, server := net.Pipe()
 		go func() {
 			defer server.Close()
+			_, _ = server.Read(make([]byte, 1024)) // the Metadata request
 			if _, err := server.Read(make([]byte, 1024)); err == nil {
 				_, _ = server.Write(rejection("neither opensesame nor eyJhbGciOi… is valid"))
 			}
 		}()
 		conn := &signInRedactor{Conn: client, password: "opensesame"}
+		// An earlier request makes the sign-in a re-authentication.
+		if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, &kmsg.MetadataRequest{}, 0)); err != nil {
+			t.Fatal(err)
+		}
 		request := &kmsg.SASLAuthenticateRequest{Version: version, SASLAuthBytes: []byte("n,,\x01auth=Bearer eyJhbGciOiJub25l\x01\x01")}
 		if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 0)); err != nil {
 			t.Fatal(err)
