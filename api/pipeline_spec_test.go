@@ -34,7 +34,8 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 		Format:     pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
 	}
 	for i, v := 0, reflect.ValueOf(d); i < v.NumField(); i++ {
-		if v.Field(i).IsZero() && v.Type().Field(i).Tag.Get("json") != "-" && v.Type().Field(i).Name != "Messages" { // only a gateway sets Messages
+		// Only a gateway sets Messages, and only the hub sets Rules.
+		if f := v.Type().Field(i); v.Field(i).IsZero() && f.Tag.Get("json") != "-" && f.Name != "Messages" && f.Name != "Rules" {
 			t.Fatalf("%s is not tried", v.Type().Field(i).Name)
 		}
 	}

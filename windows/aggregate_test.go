@@ -78,7 +78,8 @@ func TestAggregateNumbers(t *testing.T) {
 	}
 }
 
-// Semantics 7: text that is a number orders as that number, below all other text.
+// Semantics 7: text that is a number orders as that number, below all other text. Before Rules4,
+// such a text also comes out as the number.
 func TestExtremesOfNumbersInQuotes(t *testing.T) {
 	s, b, f := StringOf, BigintOf, FloatOf
 	for _, c := range []struct {
@@ -98,7 +99,7 @@ func TestExtremesOfNumbersInQuotes(t *testing.T) {
 			s("2025-10-26T02:50+02:00"), s("2025-10-26T02:10+01:00"), s("2025-10-26T02:10+01:00"), s("2025-10-26T02:50+02:00")},
 	} {
 		for _, asText := range []bool{false, true} {
-			o, err := New(Options{Window: Window{Size: 30, Hop: 10}, Aggregates: []Aggregate{{Kind: Min, Text: asText}, {Kind: Max, Text: asText}}})
+			o, err := New(Options{Window: Window{Size: 30, Hop: 10}, Aggregates: []Aggregate{{Kind: Min, Text: asText, Unquotes: true}, {Kind: Max, Text: asText, Unquotes: true}}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -122,7 +123,7 @@ func TestExtremesOfNumbersInQuotes(t *testing.T) {
 // State whose extremes were kept when all text was ordered by its bytes goes on.
 func TestExtremesKeptAsTextAreMerged(t *testing.T) {
 	options := func(asText bool) Options {
-		return Options{Window: Window{Size: 10, Hop: 10}, Aggregates: []Aggregate{{Kind: Max, Text: asText}}}
+		return Options{Window: Window{Size: 10, Hop: 10}, Aggregates: []Aggregate{{Kind: Max, Text: asText, Unquotes: true}}}
 	}
 	old, _ := New(options(true))
 	for _, v := range []string{"9.5", "10.2"} {

@@ -61,6 +61,7 @@ cluster:
   weight: 1
   zone: ""
   standbys: 1
+  failure_timeout: 3s
 commit:
   interval: 500ms
 limits:
@@ -115,6 +116,7 @@ throttle:
   device_connections: 120/min
   device_polls: 5/s
   device_registrations: 300/min
+  device_compressed_values: 250000/s
   device_compressed_values: 250000/s
 edge:
   connection: ""
