@@ -94,7 +94,7 @@ func (s suite) runFull() error {
 	// their property tests spend a third of their time on garbage collection.
 	plain := plainBuild(s.tags)
 	plain.env = append(plain.env, "GOGC=400")
-	plainLeft, plainFlags := earlier.remaining(p.plain, nil)
+	plainLeft, plainFlags := earlier.remaining(p.plain, map[string]bool{withVariants: true})
 
 	// The second command runs even if the first fails, so that one run shows all failures.
 	r := &report{out: s.stdout}

@@ -43,6 +43,10 @@ func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
 // the other packages, so that a run does not end with one long package on an idle machine.
 var nodePackages = []string{module + "/cmd/gemello", module + "/actors", module + "/hub", module + "/edge"}
 
+// withVariants is the package whose randomized tests derive variants, such as the number of
+// partitions, from their seeds. A quick run has too few seeds to reach all variants.
+const withVariants = module + "/actors/partition/pipelines"
+
 // selection divides packages by how their tests run.
 type selection struct {
 	plain, raced []string // without and with goroutines

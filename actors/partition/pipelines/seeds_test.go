@@ -2,6 +2,7 @@ package pipelines
 
 import (
 	"flag"
+	"testing"
 
 	"github.com/gemello/gemello/internal/soak"
 )
@@ -12,11 +13,14 @@ var seedPercent = flag.Uint64("seed-percent", 50, "share of its seeds that each 
 // seed, such as the number of partitions.
 const variantSeeds = 8
 
-// seedCount returns how many of its seeds a randomized test tries: -seed-percent of them, but
-// always enough for all variants, or a tenth without SOAK=1.
+// seedCount returns how many of its seeds a randomized test tries: a tenth with -short,
+// otherwise also enough for all variants, and -seed-percent of them with SOAK=1.
 func seedCount(all uint64) uint64 {
-	if !soak.On() {
+	if testing.Short() {
 		return max(all/10, 1)
+	}
+	if !soak.On() {
+		return max(all/10, min(all, variantSeeds))
 	}
 	return max(*seedPercent*all/100, min(all, variantSeeds))
 }
