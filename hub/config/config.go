@@ -137,9 +137,9 @@ type CommitConfig struct {
 // LimitsConfig bounds what a node takes in and keeps in memory.
 type LimitsConfig struct {
 	Connections int `yaml:"connections" usage:"maximum number of open device connections on this node"`
-	Handshakes  int `yaml:"handshakes" usage:"maximum number of connections that have not authenticated yet"`
+	Handshakes  int `yaml:"handshakes" usage:"maximum number of connections that have not authenticated yet, for MQTT and AMQP separately; at most a quarter of limits.connections"`
 	// HTTPConnections does not count what became a WebSocket.
-	HTTPConnections int  `yaml:"http_connections" usage:"maximum number of connections to the HTTPS listener, and separately to the admin listener; at the limit, a new connection replaces an idle one"`
+	HTTPConnections int  `yaml:"http_connections" usage:"maximum number of connections to the HTTPS listener, and separately to the admin listener; at the limit, a new connection replaces an idle one; unless set, at most four HTTPS and two admin connections per MiB of memory"`
 	AppendBytes     Size `yaml:"append_bytes" usage:"size of the buffer for messages that are being written to the log; senders wait while it is full"`
 	TotalMemory     Size `yaml:"total_memory" usage:"total memory that the node can use, at least 128MiB; 0 uses the cgroup limit, or the machine's memory if there is no such limit"`
 	Memory          Size `yaml:"memory" usage:"target size of the heap; garbage collection runs more often near this size; the node raises the target if it needs more memory"`
