@@ -89,6 +89,7 @@ func kafkaPoolCases() []poolCase {
 			}
 		}},
 		{pool: "kafka-groups", testedBy: "persistence/broker/group.TestGroupsAreShared"},
+		{pool: "kafka-offsets", testedBy: "persistence/broker.TestCommittedOffsetsAreShared"},
 		{pool: "kafka-connections", testedBy: "persistence/broker.TestConnectionsAreShared"},
 	}
 }

@@ -87,6 +87,9 @@ func (s *Server) offsetCommit(r *request) (kmsg.Response, error) {
 			if len(offsets) == 0 {
 				return nil
 			}
+			if err := s.chargeOffsets(r.conn, req.Group, offsets); err != nil {
+				return err
+			}
 			return s.log.CommitOffsets(ctx, req.Group, offsets)
 		}, kmsg.OffsetCommit)
 	}

@@ -28,8 +28,10 @@ type pools struct {
 	requests    *share.Pool // bytes of large requests
 	fetches     *share.Pool // bytes of the responses to fetches
 	sessions    *share.Pool // partitions that fetch sessions remember
+	offsets     *share.Pool // bytes of the offsets that accounts have committed
 
-	warned atomic.Pointer[time.Time]
+	offsetShares offsetShares
+	warned       atomic.Pointer[time.Time]
 }
 
 func newPools(o Options) *pools {
@@ -49,6 +51,7 @@ func newPools(o Options) *pools {
 		sessions: o.Pools.New(share.Options{
 			Name: "kafka-fetch-sessions", What: "partitions in Kafka fetch sessions", Size: maxSessionPartitions, Reserved: maxSessionPartitions / 4,
 		}),
+		offsets: o.Pools.New(share.Options{Name: "kafka-offsets", What: "committed Kafka offsets", Bytes: true, Size: offsetPoolBytes, Largest: 64 << 10}),
 	}
 }
 

@@ -140,6 +140,9 @@ func (s *Server) txnOffsetCommit(r *request) (kmsg.Response, error) {
 			if len(offsets) == 0 {
 				return nil
 			}
+			if err := s.chargeOffsets(r.conn, req.Group, offsets); err != nil {
+				return err
+			}
 			return s.log.AddOffsets(ctx, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group, offsets, req.Version >= 5)
 		}, kmsg.TxnOffsetCommit)
 	}
