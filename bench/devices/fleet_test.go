@@ -383,7 +383,7 @@ func TestDevicesGoOnThroughAnotherNode(t *testing.T) {
 	o := one.options(t, 16, 400)
 	o.TLS.RootCAs.AddCert(other.rest.Certificate())
 	var timeouts atomic.Int64
-	o.Logger = slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+	o.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if err, ok := a.Value.Any().(error); ok && errors.Is(err, context.DeadlineExceeded) {
 			timeouts.Add(1)
 		}
