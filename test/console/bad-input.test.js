@@ -63,7 +63,9 @@ test('a node that has no room for more readers', async (t) => {
 test('a sign-in after too many wrong ones says how long it waits', async (t) => {
   const n = await own(t);
   for (let i = 0; i < 10; i++) await fetch(`${n.home}/api/v1/session`, { method: 'POST', body: '{"code":"wrong"}' });
-  const page = await stranger(`#${(await n.call('POST', 'sign-in-codes')).code}`, { from: n.home });
+  // A valid link would still work, so this one only has the right form.
+  const wrong = [...(await n.call('POST', 'sign-in-codes')).code].reverse().join('');
+  const page = await stranger(`#${wrong}`, { from: n.home });
   await page.getByRole('status').getByText(/limiting requests.*10 sign-ins from this address have failed.*try again in \d+s/).waitFor();
 });
 
