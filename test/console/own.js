@@ -22,7 +22,7 @@ export async function own(t, { embedded = false, directory = 'data', args = [] }
     /** The node's run.json. @type {any} */
     info: null,
     async start() {
-      const child = running = spawn(process.env.GEMELLO ?? 'gemello', ['serve', '--data', data, '--listeners.admin', admin, '--listeners.mqtts', '127.0.0.1:0', '--listeners.https', '127.0.0.1:0', '--log.listen', '127.0.0.1:0', '--logging.level', 'error', ...args], { stdio: 'ignore', env: { ...process.env, ...(embedded && { GEMELLO_CONSOLE: '' }) } });
+      const child = running = spawn(process.env.GEMELLO ?? 'gemello', ['serve', '--data', data, '--listeners.admin', admin, '--listeners.mqtts', '127.0.0.1:0', '--listeners.https', '127.0.0.1:0', '--listeners.amqps', '127.0.0.1:0', '--log.listen', '127.0.0.1:0', '--logging.level', 'error', ...args], { stdio: 'ignore', env: { ...process.env, ...(embedded && { GEMELLO_CONSOLE: '' }) } });
       const info = await until(() => {
         try {
           const found = JSON.parse(readFileSync(join(data, 'run.json'), 'utf8'));
