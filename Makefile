@@ -35,9 +35,8 @@ test: ## the quick suite, which needs only Go: every package, without the slow t
 # that fails does not hide what the next one finds. The tests append their failures to
 # FAILURES_FILE, which is printed last, because CI systems often show only the end of the output.
 # The build comes first, or else the Go tests that need the binary would compile it side by side.
-# test-go comes last, so that .ci/run can compile it while the other parts wait for their nodes.
 test-all: build ## all tests: test-go, test-sdk, test-console and test-docs; with STRICT=1 a missing tool or an unlisted skip fails
-	@failed=; FAILURES_FILE=$$(mktemp); export FAILURES_FILE; for part in test-sdk test-console test-docs test-go; do \
+	@failed=; FAILURES_FILE=$$(mktemp); export FAILURES_FILE; for part in test-go test-sdk test-console test-docs; do \
 	  $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; \
 	done; head -n 200 "$$FAILURES_FILE"; rm -f "$$FAILURES_FILE"; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
 

@@ -52,27 +52,14 @@ func haveCCompiler() bool {
 	return err == nil
 }
 
-func (b build) command(stderr io.Writer, verb, packages []string) *exec.Cmd {
-	cmd := exec.Command("go", slices.Concat(verb, b.flags, packages)...)
-	cmd.Env, cmd.Stderr = append(os.Environ(), b.env...), stderr
-	return cmd
-}
-
-// compile puts the packages and their tests into the build cache, without linking them.
-func (b build) compile(stderr io.Writer, packages []string) error {
-	if len(packages) == 0 {
-		return nil
-	}
-	return b.command(stderr, []string{"list", "-export", "-test"}, packages).Run()
-}
-
 // test runs go test on the packages, if there are any, and adds the results to r.
 func (b build) test(r *report, stderr io.Writer, flags, packages []string) error {
 	if len(packages) == 0 {
 		return nil
 	}
 	fmt.Fprintf(r.out, "%s (%d packages)\n", b.name, len(packages))
-	cmd := b.command(stderr, append([]string{"test", "-json", "-vet=off"}, flags...), packages)
+	cmd := exec.Command("go", slices.Concat([]string{"test", "-json", "-vet=off"}, flags, b.flags, packages)...)
+	cmd.Env, cmd.Stderr = append(os.Environ(), b.env...), stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {
 		return err

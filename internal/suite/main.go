@@ -19,17 +19,16 @@ const (
 
 // suite is one call of the command.
 type suite struct {
-	stdout, stderr  io.Writer
-	strict, compile bool
-	tags, timeout   string
-	passedFile      string
-	patterns        []string
+	stdout, stderr io.Writer
+	strict         bool
+	tags, timeout  string
+	passedFile     string
+	patterns       []string
 }
 
 func main() {
 	s := suite{stdout: os.Stdout, stderr: os.Stderr, passedFile: os.Getenv("PASSED_FILE")}
 	quick := flag.Bool("quick", false, "leave out the slow tests and the race detector")
-	flag.BoolVar(&s.compile, "compile", false, "only compile the tests that run under the race detector")
 	flag.BoolVar(&s.strict, "strict", false, "fail on an unlisted skip, and if the race detector is not available")
 	flag.StringVar(&s.tags, "tags", "invariants", "build tags")
 	flag.StringVar(&s.timeout, "timeout", "25m", "time limit of each package")
@@ -87,9 +86,6 @@ func (s suite) runFull() error {
 		return err
 	}
 	racedLeft, racedFlags := earlier.remaining(p.raced, p.repeat)
-	if s.compile {
-		return race.compile(s.stderr, racedLeft)
-	}
 	// The packages without goroutines have small heaps and allocate a lot. With the default GOGC,
 	// their property tests spend a third of their time on garbage collection.
 	plain := plainBuild(s.tags)
