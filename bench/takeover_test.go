@@ -22,14 +22,19 @@ func answeringFrom(t *testing.T, n int64) *nodeProcess {
 // answeringIf returns a node that answers the patches, counted from 1, for which ready returns true.
 func answeringIf(t *testing.T, ready func(patch int64) bool) *nodeProcess {
 	var asked atomic.Int64
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return nodeServing(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPatch || r.URL.Path != "/api/v1/twins/d" {
 			t.Errorf("%s %s", r.Method, r.URL)
 		}
 		if !ready(asked.Add(1)) {
 			http.Error(w, `{"error":{"code":"ServiceUnavailable","message":"partition 3 moves to another process"}}`, http.StatusServiceUnavailable)
 		}
-	}))
+	})
+}
+
+// nodeServing returns a node whose admin API is the handler.
+func nodeServing(t *testing.T, handler http.HandlerFunc) *nodeProcess {
+	s := httptest.NewServer(handler)
 	t.Cleanup(s.Close)
 	admin, err := client.New(client.Options{URL: s.URL})
 	if err != nil {
@@ -42,6 +47,16 @@ func answeringIf(t *testing.T, ready func(patch int64) bool) *nodeProcess {
 	t.Cleanup(p.Kill)
 	t.Cleanup(admin.Close)
 	return &nodeProcess{process: &process{p}, admin: admin, timeout: time.Minute}
+}
+
+func TestAnImportIsCheckedByItsReport(t *testing.T) {
+	node := nodeServing(t, func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte(`{"imported":1}`)) })
+	if err := node.importDevices(t.Context(), []string{"a"}, bareDevice); err != nil {
+		t.Error(err)
+	}
+	if err := node.importDevices(t.Context(), []string{"a", "b"}, bareDevice); err == nil {
+		t.Error("a missing device went unnoticed")
+	}
 }
 
 func TestTheFirstAnswerOfAnyNodeEndsATakeover(t *testing.T) {

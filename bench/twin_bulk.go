@@ -272,16 +272,12 @@ func (n *nodeProcess) importDevices(ctx context.Context, ids []string, line func
 			body = line(body, id)
 		}
 		ids = ids[k:]
-		var answer []byte
-		if err := n.call(ctx, http.MethodPost, "/import", body, &answer); err != nil {
-			return err
-		}
 		var r struct {
 			Imported int
 			Failed   int
 			Refused  json.RawMessage
 		}
-		if err := json.Unmarshal(answer, &r); err != nil {
+		if err := n.call(ctx, http.MethodPost, "/import", body, &r); err != nil {
 			return err
 		}
 		if r.Imported != k {
