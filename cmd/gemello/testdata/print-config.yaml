@@ -117,7 +117,6 @@ throttle:
   device_polls: 5/s
   device_registrations: 300/min
   device_compressed_values: 250000/s
-  device_compressed_values: 250000/s
 edge:
   connection: ""
   hub_ca: ""
