@@ -35,6 +35,8 @@ func raceBuild(tags string) (build, error) {
 			"-trimpath", "-tags", tags, "-race",
 			"-gcflags=all=-dwarf=false -d=checkptr=0",
 			"-gcflags=" + module + "/...=-dwarf=false",
+			// Its generic code is compiled into our packages, and must keep its exemptions from the check.
+			"-gcflags=github.com/cockroachdb/swiss=-dwarf=false",
 			"-gcflags=modernc.org/libquickjs=-dwarf=false -race=false",
 			"-gcflags=github.com/klauspost/compress/...=-dwarf=false -race=false",
 		},
