@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -129,7 +130,9 @@ func TestTheRunnerCarriesOutCampaigns(t *testing.T) {
 	c.HaltAbove, c.Rate = 0, 100
 	// Create leaves the picking of devices to the runner after five seconds, so its clock is stopped.
 	now := time.Now()
-	creator := fleet.NewCampaigns(fleet.CampaignOptions{Registry: h.node.Registry, Ready: h.node.UpdatesReady, Now: func() time.Time { return now }})
+	creator := fleet.NewCampaigns(fleet.CampaignOptions{
+		Registry: h.node.Registry, Ready: h.node.UpdatesReady, Now: func() time.Time { return now }, Logger: slog.New(slog.DiscardHandler),
+	})
 	if v := h.must(creator.Create(ctx, c, by)); v.Campaign.Total() != 12 {
 		t.Errorf("the new campaign has %d devices", v.Campaign.Total())
 	}
