@@ -93,6 +93,10 @@ func (r *report) endTest(e event) {
 		}
 		r.skips = append(r.skips, s)
 	}
+	// Among parallel tests, the report of a data race can be attributed to a test that has passed.
+	if slices.ContainsFunc(r.pending[e.Package], func(line event) bool { return line.Test == e.Test && strings.Contains(line.Output, "DATA RACE") }) {
+		return
+	}
 	r.pending[e.Package] = slices.DeleteFunc(r.pending[e.Package], func(line event) bool { return line.Test == e.Test })
 }
 
