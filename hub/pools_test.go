@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime/debug"
@@ -41,7 +42,7 @@ func TestNobodyTakesAWholePool(t *testing.T) {
 	}
 	data := filepath.Join(t.TempDir(), "data")
 	presetCertificates(t, testConfig(data))
-	node := startProcess(t, data, "export "+smallNodeEnv+"=1")
+	node := startProcess(t, data, "export "+smallNodeEnv+"=1 && exec '"+withoutRaceDetector(t)+"'")
 	info, err := datadir.ReadRunInfo(data)
 	if err != nil {
 		t.Fatal(err)
@@ -91,6 +92,21 @@ func TestNobodyTakesAWholePool(t *testing.T) {
 	}
 }
 
+// withoutRaceDetector returns a build of this test binary that takes as much memory as a real node.
+func withoutRaceDetector(t *testing.T) string {
+	t.Helper()
+	if info, ok := debug.ReadBuildInfo(); ok && !slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return os.Args[0]
+	}
+	binary := filepath.Join(t.TempDir(), "hub.test")
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-trimpath", "-vet=off", "-buildvcs=false", "-ldflags", "-s -w", "-tags", "invariants", "-o", binary)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return binary
+}
+
 func (r *poolRig) pools() []api.Pool {
 	r.t.Helper()
 	return answerOf[api.PoolList](r.testNode, "GET", "/pools", "").Pools
@@ -106,13 +122,13 @@ func (r *poolRig) pool(name string) api.Pool {
 	return all[i]
 }
 
-// peakMemory returns the node's largest resident size. The race detector multiplies that size, and
-// only Linux reports it, so the fallback is all memory that the Go runtime has ever mapped.
+// peakMemory returns the node's largest resident size. Only Linux reports that size, so the
+// fallback is all memory that the Go runtime has ever mapped.
 func (r *poolRig) peakMemory(node *process) int64 {
 	r.t.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", node.cmd.Process.Pid))
 	text, field, unit := string(status), "VmHWM:", 1024.0
-	if build, ok := debug.ReadBuildInfo(); err != nil || ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+	if err != nil {
 		_, text = r.do(http.MethodGet, r.info.Admin+"/metrics", "", "Authorization", "Bearer "+r.secret)
 		field, unit = "go_memstats_sys_bytes", 1
 	}

@@ -28,6 +28,8 @@ func (r *poolRig) prepareUsers() {
 	}
 	r.must("PUT", "/topics/small", "")
 	r.must("PUT", "/topics/large", "")
+	r.must("PUT", "/pipelines/joined", `{"query":"SELECT r.site INTO sites FROM small s JOIN r ON s.text = r.text",
+		"references":{"r":{"file":"r.csv","rows":[{"text":"x","site":"north"}]}}}`)
 	r.produceAs("bob", "small", 1, 10)
 	r.produceAs("bob", "large", 24, 500_000) // more than the buffers of a socket take
 }
@@ -156,7 +158,7 @@ func userPoolCases() []poolCase {
 		read      = "/topics/small/records?from=start"
 		record    = "xxxxxxxxxx"
 		pipeline  = `{"query":"SELECT text INTO copies FROM small"}`
-		reference = "/pipelines/nowhere/references/r?file=r.csv"
+		reference = "/pipelines/joined/references/r"
 		rows      = `{"query":"SELECT deviceId FROM devices"}`
 	)
 	costly := "&where=" + url.QueryEscape("REGEXMATCH(text,'(?:"+strings.Repeat("abcdefghi", 11)+"){999}')>0")
@@ -175,7 +177,7 @@ func userPoolCases() []poolCase {
 		adminCase("admin-bodies", "vera", 64, unfinished("POST", "/routing/test", 2<<20-1), query, "offline-1"),
 		adminCase("pipeline-checks", "vera", 4, unfinished("POST", "/pipelines/p/check", 0), post("/pipelines/p/check", pipeline), `"errors":[]`),
 		adminCase("dry-runs", "vera", 4, unfinished("POST", try, 0), post(try, pipeline), record),
-		adminCase("reference-data", "otto", 4, unfinished("PUT", reference, 0), get(reference), "NotFound"),
+		adminCase("reference-data", "otto", 4, unfinished("PUT", reference+"?file=r.csv", 0), get(reference), "north"),
 		serviceCase("service-queries", 12, unfinished("POST", "/devices/query", 0)),
 		serviceCase("service-bodies", 16, unfinished("POST", "/devices", 4<<20-1)),
 		{pool: "method-calls", greedy: func(r *poolRig) {
