@@ -90,6 +90,7 @@ func kafkaPoolCases() []poolCase {
 		}},
 		{pool: "kafka-groups", testedBy: "persistence/broker/group.TestGroupsAreShared"},
 		{pool: "kafka-offsets", testedBy: "persistence/broker.TestCommittedOffsetsAreShared"},
+		{pool: "kafka-transactional-ids", testedBy: "persistence/broker.TestTransactionalIDsAreShared"},
 		{pool: "kafka-connections", testedBy: "persistence/broker.TestConnectionsAreShared"},
 	}
 }

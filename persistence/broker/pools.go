@@ -29,8 +29,10 @@ type pools struct {
 	fetches     *share.Pool // bytes of the responses to fetches
 	sessions    *share.Pool // partitions that fetch sessions remember
 	offsets     *share.Pool // bytes of the offsets that accounts have committed
+	txns        *share.Pool // bytes of the transactional IDs of accounts
 
 	offsetShares offsetShares
+	txnShares    txnShares
 	warned       atomic.Pointer[time.Time]
 }
 
@@ -52,6 +54,9 @@ func newPools(o Options) *pools {
 			Name: "kafka-fetch-sessions", What: "partitions in Kafka fetch sessions", Size: maxSessionPartitions, Reserved: maxSessionPartitions / 4,
 		}),
 		offsets: o.Pools.New(share.Options{Name: "kafka-offsets", What: "committed Kafka offsets", Bytes: true, Size: offsetPoolBytes, Largest: 64 << 10}),
+		txns:    o.Pools.New(share.Options{Name: "kafka-transactional-ids", What: "Kafka transactional IDs", Bytes: true, Size: txnPoolBytes, Largest: 64 << 10}),
+
+		txnShares: txnShares{minIdle: txnMinIdle},
 	}
 }
 

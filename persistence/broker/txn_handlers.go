@@ -57,6 +57,10 @@ func (s *Server) initProducerID(r *request) (kmsg.Response, error) {
 	case id != "" && req.TransactionTimeoutMillis <= 0:
 		resp.ErrorCode = kerr.InvalidTransactionTimeout.Code
 	default:
+		if err := s.chargeTxn(r, id); err != nil {
+			resp.ErrorCode = s.code(err, kmsg.InitProducerID)
+			break
+		}
 		producer, epoch := req.ProducerID, req.ProducerEpoch
 		if id == "" {
 			producer, epoch = -1, -1 // an idempotent producer always gets a new one

@@ -414,6 +414,25 @@ func (l *Log) expireTxns(ctx context.Context) error {
 	})
 }
 
+// ExpireOldestTxns forgets the n least recently used of the given transactional IDs. It keeps every
+// ID that has an open transaction or was used within minIdle.
+func (l *Log) ExpireOldestTxns(ctx context.Context, ids []string, n int, minIdle time.Duration) error {
+	return l.change(ctx, func(b *build) error {
+		var idle []*txn
+		for _, id := range ids {
+			if t := b.st.txns[id]; t != nil && t.state != txnOngoing && b.now-t.updated >= minIdle.Milliseconds() {
+				idle = append(idle, t)
+			}
+		}
+		slices.SortFunc(idle, func(x, y *txn) int { return cmp.Or(cmp.Compare(x.updated, y.updated), cmp.Compare(x.id, y.id)) })
+		for _, t := range idle[:min(n, len(idle))] {
+			delete(b.st.txns, t.id)
+			b.delete(keyTxn(t.id))
+		}
+		return nil
+	})
+}
+
 func (t *txn) late(now int64) bool {
 	return t.state == txnOngoing && now-t.started > t.timeout
 }
