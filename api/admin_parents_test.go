@@ -42,3 +42,21 @@ func TestOperatorsCannotShowKeysToAGateway(t *testing.T) {
 	b.expect(b.as(oli, "PUT", "devices/adopted", "{"+scope+"}"), 403, "the enrollment group g")
 	b.expect(b.call("PUT", "/api/v1/devices/valve", "{"+scope+"}"), 200, parents)
 }
+
+// An operator may reuse the ID of a deleted device for a child. The gateway receives the child's keys,
+// so they must not be the keys of the deleted device.
+func TestAChildThatReplacesADeviceHasNewKeys(t *testing.T) {
+	b := newProvisioningBench(t)
+	oli := b.createLevels()[operator]
+	create := func(id, body string) (d deviceInput) {
+		if err := json.Unmarshal(b.expect(b.call("PUT", "/api/v1/devices/"+id, body), 201).Body.Bytes(), &d); err != nil {
+			t.Fatal(err)
+		}
+		return d
+	}
+	scope := `"deviceScope":"` + create("desk", `{"capabilities":{"iotEdge":true}}`).DeviceScope + `"`
+	keys := create("valve", "{}").Authentication.SymmetricKey
+	b.expect(b.as(oli, "DELETE", "devices/valve", ""), 204)
+	b.expect(b.as(oli, "PUT", "devices/valve", "{"+scope+"}"), 201, `"primaryKey":null`)
+	b.expect(b.call("GET", "/api/v1/devices/valve", ""), 200, scope, `"primaryKey":"`, "!"+text(keys.Primary), "!"+text(keys.Secondary))
+}
