@@ -19,6 +19,10 @@ var (
 	// surelyVersionName leaves out the names that a measurement may have, such as release_pressure.
 	surelyVersionName = regexp.MustCompile(`(?i)(firmware|revision|(^|[^n])version|(^|[^a-z])fw)$`)
 	pointGroups       = regexp.MustCompile(`^-?[1-9]\d{0,2}(\.\d{3}){2,}$`)
+	// likeHexID matches a number that may also be a hexadecimal ID, such as 12e3. likePower matches the
+	// spellings that are usual for a number, such as 1e6.
+	likeHexID = regexp.MustCompile(`^\d+e\d+$`)
+	likePower = regexp.MustCompile(`^[1-9]e[1-9]\d?$`)
 )
 
 // referenceColumn decides the type of a column of reference data. A join compares its keys without a
@@ -29,7 +33,7 @@ var (
 //
 //  1. A declared type holds.
 //  2. A column without any unquoted number is text.
-//  3. Whole numbers beside other IDs, such as 4711 and fan-2, are text.
+//  3. Whole numbers beside other IDs, such as 4711 and fan-2 or 12e3, are text.
 //  4. Versions that a number would change, such as 1.10 beside 1.1, are text.
 //  5. Otherwise all cells that can be read as numbers are numbers, also the quoted cells.
 //
@@ -44,6 +48,8 @@ type referenceColumn struct {
 	point, comma bool    // there is a number in which that character must be decimal
 	word         example // neither a number nor like an amount
 	ids          bool    // a word has a digit
+	hexID        example // such as 12e3
+	power        example // such as 1e6
 	padded       example // such as 1.10
 	noVersions   bool    // there is a number that no version looks like, such as -0.5
 	zeroFirst    bool    // there is a fraction such as 0.05, which few versions have
@@ -77,8 +83,15 @@ func (c *referenceColumn) observe(v csvrows.Cell, line int) {
 	}
 	c.unquoted, c.measures = c.unquoted || !v.Quoted, c.measures || strings.ContainsAny(s, "-.,")
 	c.point, c.comma = c.point || separator == '.', c.comma || separator == ','
-	_, fraction, _ := strings.Cut(s, ".")
-	c.noVersions = c.noVersions || strings.ContainsAny(s, "-,eE") || len(c.fractions) == maxFractions
+	if strings.Contains(s, "e") {
+		if likePower.MatchString(s) {
+			c.power.note(s, line)
+		} else if likeHexID.MatchString(s) {
+			c.hexID.note(s, line)
+		}
+	}
+	whole, fraction, _ := strings.Cut(s, ".")
+	c.noVersions = c.noVersions || whole == "" || strings.ContainsAny(s, "-,eE") || len(c.fractions) == maxFractions
 	if fraction == "" || c.noVersions {
 		return
 	}
@@ -107,6 +120,8 @@ func readNumber(s string, decimal byte) (number string, separator byte) {
 		separator = unclearSeparator
 	case IsNumber(s):
 		return s, '.'
+	case (last == 0 || s[:last] == "-") && IsNumber("0"+s[last:]): // such as .097
+		return s[:last] + "0" + s[last:], '.'
 	case withComma.MatchString(s), grouped.MatchString(s) && strings.Contains(s, "."):
 		decimal, separator = s[last], s[last]
 	case grouped.MatchString(s):
@@ -164,6 +179,12 @@ func (c *referenceColumn) isText() bool {
 			c.warn(c.word, "is not a number, so the whole column is read as text")
 		}
 		return true
+	case c.hexID.line > 0 && !c.measures:
+		c.warn(c.hexID, "looks like an ID, so the whole column is read as text")
+		return true
+	case c.power.line > 0 && !c.measures:
+		c.warn(c.power, "may be an ID, but is read as a number")
+		return false
 	case c.word.line > 0 && likeVersionName.MatchString(c.name):
 		return true
 	case c.zeroLast && !c.noVersions && surelyVersionName.MatchString(c.name):
