@@ -52,6 +52,7 @@ test('a node that has no room for more readers', async (t) => {
   ok(answers.some((a) => a.status === 429), 'there is room for 33');
   const pools = await visit('#/hub/pools', {}, n);
   await pools.locator('tr', { hasText: 'topic-readers' }).getByText('admin admin (31)').waitFor();
+  await pools.locator('tbody tr:first-child', { hasText: 'topic-readers' }).waitFor();
   const page = await visit('#/telemetry', {}, n);
   await page.getByRole('textbox', { name: 'Condition' }).fill('temperature > 2');
   await page.getByText(/limit of \d+ topic readers|limiting requests/).first().waitFor();

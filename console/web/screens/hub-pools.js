@@ -43,7 +43,9 @@ function sheet(list) {
     numbers,
     h('th', {}, 'Largest holders'),
   );
-  const table = h('table', {}, h('thead', {}, head), h('tbody', {}, list.pools.map(row)));
+  // The list is longer than a screen, so the pools that have refused a caller come first.
+  const sorted = [...list.pools].sort((a, b) => Math.sign(b.refused) - Math.sign(a.refused));
+  const table = h('table', {}, h('thead', {}, head), h('tbody', {}, sorted.map(row)));
   const missing = list.missingNodes?.join(', ');
   return h(
     'section',

@@ -48,6 +48,7 @@ export function policies(p) {
     p.format && [h('dt', {}, 'Payload format'), h('dd', {}, describeFormat(p))],
     p.grace && [h('dt', {}, 'Grace period'), h('dd', { class: 'm' }, p.grace)],
     p.key && p.key !== 'deviceId' && [h('dt', {}, 'Partition key'), h('dd', { class: 'm' }, p.key)],
+    p.rules ? [h('dt', {}, 'SQL rules'), h('dd', {}, `version ${p.rules}`)] : null,
     p.functions && [h('dt', {}, 'Functions'), h('dd', { class: 'm' }, Object.keys(p.functions).join(', '))],
     Object.entries({ ...p.inputs, ...p.outputs }).map(([name, topic]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, topic)])));
 }

@@ -133,7 +133,9 @@ test('a pipeline with older SQL rules is switched to the new rules', async () =>
   const p = pipeline({ rules: 3, newerRules: ['MIN and MAX return a string unchanged'] });
   const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p), 'POST pipelines/p/upgrade': (/** @type {any} */ _, /** @type {any} */ a) => a.json(Object.assign(p, { rules: 4, newerRules: [] })) }, '#/pipelines/p');
   const button = page.getByRole('button', { name: 'Switch to the new rules' });
+  await page.getByText('version 3', { exact: true }).waitFor();
   await button.click();
+  await page.getByText('version 4', { exact: true }).waitFor();
   await button.waitFor({ state: 'detached' });
   await node.close();
 });
