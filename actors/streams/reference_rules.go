@@ -1,0 +1,23 @@
+package streams
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/windows"
+)
+
+// newerRules lists what the newest rules would change in a pipeline's query and in its reference data.
+func (rn *Runner) newerRules(d *pipelines.Definition, t *pipelineTopics) []string {
+	changes := slices.Clone(t.newerRules())
+	if d.Rules.OrNewest() >= windows.Rules4 {
+		return changes
+	}
+	for _, r := range d.References.List() {
+		// Data with declared types has already been read by the new rules.
+		if v := rn.storedVersion(d.Name, r); v != nil && len(r.Types) == 0 && rn.references.HasFormerTypes(v) {
+			changes = append(changes, "columns of the reference "+r.Name+" get other types when its CSV file is applied again")
+		}
+	}
+	return changes
+}
