@@ -190,8 +190,8 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.Registry = registry.New(o)
 	n.Runner = streams.New(n.ctx, streams.Options{
 		Group: n.group, Feed: feeding[1], Settings: n.settings, Hub: n.options.Hub, StateBudget: n.options.StateBudget,
-		Shuffle: eventlog.ShuffleTopic(n.options.Hub, n.options.Partitions, n.options.Topics),
-		Twins:   n.twins, CurrentTwin: n.Registry.Twin,
+		Shuffles: eventlog.ShuffleTopics(n.options.Hub, n.options.Partitions, n.options.Topics),
+		Twins:    n.twins, CurrentTwin: n.Registry.Twin,
 		Enrichments:  func() []twinhistory.Enrichment { return n.Router.Plan().Routing.BuiltinEnrichments(n.options.Hub) },
 		CorrectClock: n.CorrectClock, Delay: n.options.PipelineDelay, Pools: n.options.Pools, Registerer: n.options.Registerer,
 	})

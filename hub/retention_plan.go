@@ -122,8 +122,8 @@ func inferGivenRetention(cfg *config.Config, topics map[string]eventlog.TopicCon
 			continue
 		}
 		// This topic is created later than the others, perhaps with today's configuration.
-		if have, _ := topics[names.Shuffle].Number(eventlog.ConfigRetention); have == time.Duration(cfg.Log.Retention).Milliseconds() {
-			given[names.Shuffle] = []int64{have}
+		if have, _ := topics[names.Shuffles[0]].Number(eventlog.ConfigRetention); have == time.Duration(cfg.Log.Retention).Milliseconds() {
+			given[names.Shuffles[0]] = []int64{have}
 		}
 		return given
 	}

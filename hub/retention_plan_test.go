@@ -52,7 +52,9 @@ func TestWhichTopicsGetTheConfiguredRetention(t *testing.T) {
 				}
 				topics[s.topic] = eventlog.TopicConfigs{s.name: value}
 			}
-			delete(topics, "gemello.shuffle")
+			for _, name := range eventlog.NamesOf(cfg.Hub).Shuffles {
+				delete(topics, name)
+			}
 			delete(topics, "gemello.twin-history")
 			names := func(list []retentionSetting) string {
 				var short []string

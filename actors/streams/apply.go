@@ -139,6 +139,9 @@ func (rn *Runner) KeepPipelines(ctx context.Context, a device.Audit, defs ...pip
 }
 
 func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, defs []pipelines.Definition) error {
+	if err := rn.assignShuffles(ctx, defs); err != nil {
+		return err
+	}
 	changes, err := rn.studyChanges(ctx, how, defs) // before anything is stored, because it may refuse
 	if err != nil {
 		return err
@@ -193,7 +196,8 @@ func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, de
 }
 
 // definitionEntry returns the setting for a definition within a transaction. It decides the version
-// of the rules again, because another node may have changed the pipeline in the meantime.
+// of the rules and the shuffle topic again, because another node may have changed the pipeline in the
+// meantime.
 func (rn *Runner) definitionEntry(c *change, d pipelines.Definition, values map[string][]byte) (e settings.Entry, err error) {
 	if c.how.replaces != nil && !bytes.Equal(c.how.replaces, values[settings.Pipeline+d.Name]) {
 		return e, fmt.Errorf("%w: the pipeline %q was changed at the same time; try again", device.ErrUnavailable, d.Name)
@@ -201,7 +205,11 @@ func (rn *Runner) definitionEntry(c *change, d pipelines.Definition, values map[
 	if d.Rules, err = rn.rulesFor(&d, c.how); err != nil {
 		return e, err
 	}
-	c.def.Rules = d.Rules
+	var stored pipelines.Definition
+	if rn.Settings.ParsePipeline(values[settings.Pipeline+d.Name], &stored) == nil && stored.Query == d.Query {
+		d.Shuffle = stored.Shuffle
+	}
+	c.def.Rules, c.def.Shuffle = d.Rules, d.Shuffle
 	return settings.PipelineEntry(d)
 }
 

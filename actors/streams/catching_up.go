@@ -151,7 +151,7 @@ func (rn *Runner) began(ctx context.Context, d *pipelines.Definition, course *se
 	applied := rn.Settings.ChangedAt(settings.PipelineStart + d.Name)
 	for _, core := range cores {
 		switch entries := core.entries(d.Name); {
-		case core.topic == rn.topics.Shuffle:
+		case rn.isShuffle(core.topic):
 		case core.topic == rn.topics.DeviceLog && !applied.IsZero():
 			began = max(began, windows.TickOf(applied))
 		case len(entries) == 0:

@@ -30,6 +30,7 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if d.Rules, err = rn.rulesFor(&d, How{}); err != nil {
 		return Checked{}, err
 	}
+	d.Shuffle = rn.storedShuffle(d.Name)
 	noData := rn.checkReferences(&d)
 	d = withoutRows(d.EnsureDefaults())
 	if !slices.Contains(defs, d) {

@@ -299,7 +299,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 	if err != nil {
 		return nil, 0, err
 	}
-	producerTime := s.topic != rn.topics.DeviceLog && s.topic != rn.topics.Shuffle
+	producerTime := s.topic != rn.topics.DeviceLog && !rn.isShuffle(s.topic)
 	engine := &yieldingEngine{FunctionEngine: rn.functions, yield: r.Yield}
 	var c *pipelinesCore
 	c = &pipelinesCore{runner: rn, source: s, partition: p, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
@@ -307,7 +307,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		FromDevices: s.topic == rn.topics.DeviceLog, Messages: s.messages, ProducerTime: producerTime, LogTime: s.logTime,
 		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
 		State:     r.Store, Scratch: scratch, Budget: rn.budget,
-		Partitions: partitions, Shuffle: rn.topics.Shuffle, ShufflePartitions: rn.Group.Partitions, Merges: s.topic == rn.topics.Shuffle,
+		Partitions: partitions, Shuffles: rn.topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.isShuffle(s.topic),
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
 		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks,
 		Pause: func(mayCommit bool) error { return c.pauseIn(r.Pause, mayCommit) },
@@ -374,7 +374,7 @@ func (rn *Runner) refusedBy(s *source, p int32) map[string]string {
 		return by
 	}
 	for _, d := range plan.pipelines {
-		if cause := plan.stopped[d.Name]; cause != "" && s.topic != rn.topics.Shuffle {
+		if cause := plan.stopped[d.Name]; cause != "" && !rn.isShuffle(s.topic) {
 			by[d.Name] = cause
 		}
 		t, err := rn.topicsOf(&d)
@@ -382,7 +382,7 @@ func (rn *Runner) refusedBy(s *source, p int32) map[string]string {
 			continue
 		}
 		for topic, cause := range refused {
-			if t.writes(topic, rn.topics.Shuffle) {
+			if t.writes(topic) {
 				by[d.Name] = cause
 			}
 		}

@@ -101,7 +101,7 @@ func (rn *Runner) studyStored(ctx context.Context, c *change) error {
 	for _, core := range cores {
 		for _, at := range core.entries(name) {
 			c.suspended, c.behind = c.suspended || at.Suspended, c.behind || at.Lane.Behind
-			if core.topic == rn.topics.Shuffle || at.Rewind >= core.Offset {
+			if rn.isShuffle(core.topic) || at.Rewind >= core.Offset {
 				continue
 			}
 			there, err := logs.of(ctx, rn, core.topic)

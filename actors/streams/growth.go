@@ -46,7 +46,7 @@ const keysMoveFor = 10 * time.Minute
 // followGrowth makes steps 1 and 2 for a source whose cores have not started. It reports whether they
 // may start with the source's plan. If not, the settings have changed, so another Reconcile follows.
 func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.TopicInfo) (ready bool, err error) {
-	if info.Partitions < 2 || s.topic == rn.topics.DeviceLog || s.topic == rn.topics.Shuffle {
+	if info.Partitions < 2 || s.topic == rn.topics.DeviceLog || rn.isShuffle(s.topic) {
 		return true, nil
 	}
 	cp, err := s.hosts[0].LastCheckpoint(ctx)
@@ -158,7 +158,7 @@ func (rn *Runner) countShuffles(d pipelines.Definition, topic string) (single, s
 func (rn *Runner) keepSinglePlans(runs settings.Runs, list []prepared) {
 	for i := range list {
 		p, d := &list[i], &runs.Definitions[i]
-		course, at := runs.Courses[d.Name], slices.Index(p.sources, rn.topics.Shuffle)
+		course, at := runs.Courses[d.Name], slices.Index(p.sources, p.shuffle.Name)
 		if course == nil || p.err != nil || at < 0 {
 			continue
 		}

@@ -288,7 +288,7 @@ func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipeli
 	rn.noteDeletedVersions(course, cores, d.Name, after.plans[0], at)
 	run.References = referenceTimes(cores, d)
 	old.Until, old.IDs, run.After = &at, ids, &at
-	if heeds := slices.Concat(old.Heeds, ids); slices.ContainsFunc(cores, func(c committedCore) bool { return !c.logTime && c.topic != rn.topics.Shuffle }) {
+	if heeds := slices.Concat(old.Heeds, ids); slices.ContainsFunc(cores, func(c committedCore) bool { return !c.logTime && !rn.isShuffle(c.topic) }) {
 		run.Heeds = heeds[max(0, len(heeds)-maxHeeds):]
 	}
 	if run.Inherits {
@@ -308,7 +308,7 @@ func (rn *Runner) placeRun(ctx context.Context, course *settings.Course, d *pipe
 		course.Origin = map[string][]int64{}
 	}
 	// The rewind points of the old run cover neither a longer window nor state behind the shuffle topic.
-	lookback, shuffled := longestLookback(t.plans[0]), len(held[rn.topics.Shuffle]) > 0
+	lookback, shuffled := longestLookback(t.plans[0]), len(held[before.shuffle.Name]) > 0
 	beyondRewind := lookback > longestLookback(before.plans[0]) || shuffled && lookback > 0
 	if d.Arrival == "read" && beyondRewind && after != windows.Unset {
 		rn.noteGap(course, t.plans[0], "with arrival: read, the log does not say when earlier records were read, so the first rows after %s may be missing or partial", after)
@@ -355,9 +355,9 @@ func (rn *Runner) placeRun(ctx context.Context, course *settings.Course, d *pipe
 			course.Began = new(max(*course.Began, retained))
 		}
 	}
-	for _, h := range held[rn.topics.Shuffle] {
+	for _, h := range held[before.shuffle.Name] {
 		if run.Inherits {
-			run.Starts[rn.topics.Shuffle] = append(run.Starts[rn.topics.Shuffle], settings.RunStart{Offset: -1, After: &h.written})
+			run.Starts[t.shuffle.Name] = append(run.Starts[t.shuffle.Name], settings.RunStart{Offset: -1, After: &h.written})
 		}
 	}
 	return nil

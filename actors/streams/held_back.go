@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -32,10 +33,16 @@ const (
 
 // sendersToStop returns the pipelines that must stop on all source partitions, with the causes.
 func (rn *Runner) sendersToStop(ctx context.Context, courses map[string]*settings.Course) map[string]string {
-	rn.mu.Lock()
-	shuffle := rn.sources[rn.topics.Shuffle]
-	rn.mu.Unlock()
-	if shuffle == nil || !shuffle.plan.Load().parks {
+	causes := map[string]string{}
+	for _, shuffle := range rn.shuffleSources() {
+		maps.Copy(causes, rn.heldBackOn(ctx, shuffle, courses))
+	}
+	return causes
+}
+
+// heldBackOn is sendersToStop for the pipelines of one shuffle topic.
+func (rn *Runner) heldBackOn(ctx context.Context, shuffle *source, courses map[string]*settings.Course) map[string]string {
+	if !shuffle.plan.Load().parks {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, heldBackTimeout)
@@ -49,7 +56,7 @@ func (rn *Runner) sendersToStop(ctx context.Context, courses map[string]*setting
 		return plan.stopped // the next Reconcile tries again
 	}
 	seen := reports{}
-	return overHeldBack(cores, courses, rn.topics.Shuffle, func(name string) (bytes int64) {
+	return overHeldBack(cores, courses, shuffle.topic, func(name string) (bytes int64) {
 		if !shuffled[name] {
 			return 0
 		}

@@ -54,13 +54,14 @@ func (rn *Runner) olderRules(d *pipelines.Definition, than windows.Rules) window
 	return 0
 }
 
-// withRules returns the definitions with their defaults, and with the versions that they get if they
-// are applied now.
+// withRules returns the definitions with their defaults, their stored shuffle topics, and the versions
+// that they get if they are applied now.
 func (rn *Runner) withRules(defs []pipelines.Definition, how How) (list []pipelines.Definition, err error) {
 	for _, d := range defs {
 		if d.Rules, err = rn.rulesFor(&d, how); err != nil {
 			return nil, err
 		}
+		d.Shuffle = rn.storedShuffle(d.Name)
 		list = append(list, d.EnsureDefaults())
 	}
 	return list, nil

@@ -26,12 +26,11 @@ func (c *pipelinesCore) referenceNeed(cp *eventlog.Checkpoint, name string) pipe
 	// No edit switches before this watermark. That of the shuffle topic counts too, because an edit
 	// of a pipeline that is suspended there takes over from where it has stopped.
 	rn, plan, watermark := c.runner, c.source.plan.Load(), newestWatermark(cp, name)
-	rn.mu.Lock()
-	shuffle := rn.sources[rn.topics.Shuffle]
-	rn.mu.Unlock()
-	for i := 0; shuffle != nil && shuffle != c.source && i < len(shuffle.hosts); i++ {
-		if merged := newestWatermark(shuffle.hosts[i].Committed(), name); merged > windows.MinTick {
-			watermark = min(watermark, merged)
+	for _, shuffle := range rn.shuffleSources() {
+		for i := 0; shuffle != c.source && i < len(shuffle.hosts); i++ {
+			if merged := newestWatermark(shuffle.hosts[i].Committed(), name); merged > windows.MinTick {
+				watermark = min(watermark, merged)
+			}
 		}
 	}
 	if course := plan.courses[name]; course != nil && course.Current.After != nil && (len(course.Previous) > 0 || !course.Current.Begun) {

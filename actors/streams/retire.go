@@ -92,7 +92,7 @@ func (rn *Runner) hasFinished(ctx context.Context, course *settings.Course, name
 		if waits {
 			silent = append(silent, core)
 			// A core of the shuffle topic gets nothing more once its senders have finished.
-			everywhere = everywhere && (core.logTime && floor > last || core.topic == rn.topics.Shuffle && len(silent) > 1)
+			everywhere = everywhere && (core.logTime && floor > last || rn.isShuffle(core.topic) && len(silent) > 1)
 		}
 	}
 	if !everywhere && (!anywhere || rn.Group.Now().Sub(course.Switched) < silentFor) {

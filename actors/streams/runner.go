@@ -28,7 +28,7 @@ type Options struct {
 	Feed     *host.Feed
 	Settings *settings.Settings
 	Hub      string
-	Shuffle  eventlog.TopicSpec // made when the first pipeline needs it
+	Shuffles []eventlog.TopicSpec // each is made when the first pipeline needs it
 	Twins    *twinfeed.Keeper
 	// Enrichments returns those of the built-in endpoint in the node's routing.
 	Enrichments func() []twinhistory.Enrichment

@@ -123,8 +123,8 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		return err
 	}
 	s = &source{topic: topic, refused: map[refusedTopic]refusal{}}
-	s.messages = topic != rn.topics.Shuffle && slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool { return d.Messages })
-	if topic != rn.topics.DeviceLog && topic != rn.topics.Shuffle {
+	s.messages = !rn.isShuffle(topic) && slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool { return d.Messages })
+	if topic != rn.topics.DeviceLog && !rn.isShuffle(topic) {
 		// If the log does not tell, each core learns it from its first record.
 		s.logTime, _ = rn.log.StampsRecords(ctx, topic)
 	}
@@ -159,7 +159,7 @@ func (rn *Runner) sinkFailed(s *source, p int32, err *eventlog.SinkError) bool {
 	found := false
 	for _, d := range s.plan.Load().pipelines {
 		t, e := rn.topicsOf(&d)
-		if e == nil && t.writes(err.Topic, rn.topics.Shuffle) {
+		if e == nil && t.writes(err.Topic) {
 			found = true
 		}
 	}
@@ -203,7 +203,7 @@ func (rn *Runner) retrySinks(s *source, defs []pipelines.Definition, there map[s
 		for _, q := range t.queries {
 			applied[q.into] = max(applied[q.into], written)
 			if q.twoStages {
-				applied[rn.topics.Shuffle] = max(applied[rn.topics.Shuffle], written)
+				applied[t.shuffle.Name] = max(applied[t.shuffle.Name], written)
 			}
 		}
 	}

@@ -181,7 +181,7 @@ func (rn *Runner) starts(ctx context.Context, s *Status, before *pipelines.Defin
 	course := rn.Settings.Course(s.Definition.Name)
 	t, _ := rn.topicsOf(&s.Definition) // without queries there are no sources
 	for _, topic := range s.Sources {
-		if topic == rn.topics.Shuffle {
+		if rn.isShuffle(topic) {
 			continue
 		}
 		name := "topic " + topic

@@ -75,7 +75,7 @@ func (rn *Runner) Pipeline(ctx context.Context, name string) (Status, []*sql.Que
 	for _, d := range defs {
 		if d.Name == name {
 			s := rn.pipelineStatus(ctx, d, reports{})
-			queries, err := pipelines.Compile(rn.asRunning(d), len(s.Sources) == 0 || !slices.Contains(s.Sources, rn.topics.Shuffle))
+			queries, err := pipelines.Compile(rn.asRunning(d), len(s.Sources) == 0 || !slices.ContainsFunc(s.Sources, rn.isShuffle))
 			return s, queries, err
 		}
 	}
@@ -132,7 +132,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 	rn.mu.Unlock()
 	sources, merged, _ := rn.sourcesOf(&d) // its topics are known
 	if s.Inputs = slices.Clone(s.Sources); merged {
-		s.Sources = append(s.Sources, rn.topics.Shuffle)
+		s.Sources = append(s.Sources, t.shuffle.Name)
 	}
 	course := rn.Settings.Course(d.Name)
 	s.Warnings = slices.Concat(s.Warnings, gapWarnings(&course, rn.Group.Now()))
@@ -147,7 +147,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		for i, r := range seen.of(ctx, rn, src) {
 			skipped := r.Skipped[d.Name]
 			p := Partition{
-				Source: src.topic, Partition: int32(i), Merges: src.topic == rn.topics.Shuffle,
+				Source: src.topic, Partition: int32(i), Merges: rn.isShuffle(src.topic),
 				Start: r.Starts[d.Name], Position: r.Position, Lag: r.Lag + skipped.Current, Skipped: skipped,
 			}
 			p.Figures.Watermark, p.Figures.Arrival = windows.Unset, windows.Unset
@@ -163,7 +163,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 				running++
 			}
 			for topic, cause := range r.Refused {
-				if t.writes(topic, rn.topics.Shuffle) {
+				if t.writes(topic) {
 					suspended = cmp.Or(suspended, cause)
 				}
 			}

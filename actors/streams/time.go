@@ -161,12 +161,12 @@ func (rn *Runner) sourcesOf(d *pipelines.Definition) (sources []*source, merged 
 	}
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
-	for _, topic := range append(topics, rn.topics.Shuffle) {
+	for _, topic := range append(topics, t.shuffle.Name) {
 		s := rn.sources[topic]
 		if s == nil || !slices.ContainsFunc(s.plan.Load().pipelines, runs) {
 			continue
 		}
-		sources, merged = append(sources, s), merged || topic == rn.topics.Shuffle
+		sources, merged = append(sources, s), merged || rn.isShuffle(topic)
 	}
 	return sources, merged, nil
 }

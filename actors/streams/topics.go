@@ -20,6 +20,7 @@ import (
 type pipelineTopics struct {
 	queries []queryTopics
 	several error
+	shuffle eventlog.TopicSpec // for the queries that need one
 	// refused says why a hub can't run the queries although they compile: see refuseTopics.
 	refused  error
 	warnings []pipeline.Warning // about the definition
@@ -35,8 +36,8 @@ type queryTopics struct {
 }
 
 // writes reports whether rows or partials of the pipeline go to a topic.
-func (t *pipelineTopics) writes(topic, shuffle string) bool {
-	return slices.ContainsFunc(t.queries, func(q queryTopics) bool { return q.into == topic || q.twoStages && topic == shuffle })
+func (t *pipelineTopics) writes(topic string) bool {
+	return slices.ContainsFunc(t.queries, func(q queryTopics) bool { return q.into == topic || q.twoStages && topic == t.shuffle.Name })
 }
 
 // compiledTopics caches the topics of pipelines, which are known only after their queries
@@ -64,7 +65,7 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 		return pipelineTopics{}, err
 	}
 	several, err := pipelines.Compile(d, false)
-	t = pipelineTopics{several: err, plans: [2][]*sql.Query{queries, several}}
+	t = pipelineTopics{several: err, shuffle: rn.shuffleOf(d), plans: [2][]*sql.Query{queries, several}}
 	t.refused, t.warnings = cmp.Or(rn.refuseTopics(d, queries), rn.refuseReferenceTopics(d)), pipelines.Warnings(d, queries)
 	for i, q := range queries {
 		for _, leaf := range q.Leaves() {
@@ -174,7 +175,7 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 			continue
 		}
 		for _, q := range p.queries {
-			names = append(names, q.source, q.into, rn.Shuffle.Name)
+			names = append(names, q.source, q.into, p.shuffle.Name)
 		}
 	}
 	if len(names) == 0 {
@@ -230,11 +231,11 @@ func (rn *Runner) findTopicsOf(p *prepared, topics eventlog.Topics) (missing []e
 			add(q.source, info.Partitions)
 		}
 		if q.united || q.twoStages && info.Partitions != 1 {
-			add(rn.Shuffle.Name, 0)
-			if _, err := topics.Info(rn.Shuffle.Name); errors.Is(err, eventlog.ErrNoTopic) {
-				missing = append(missing, rn.Shuffle)
+			add(p.shuffle.Name, 0)
+			if _, err := topics.Info(p.shuffle.Name); errors.Is(err, eventlog.ErrNoTopic) {
+				missing = append(missing, p.shuffle)
 			} else if err == nil {
-				p.results = append(p.results, rn.Shuffle.Name)
+				p.results = append(p.results, p.shuffle.Name)
 			}
 		}
 		if _, err := topics.Info(q.into); errors.Is(err, eventlog.ErrNoTopic) {
@@ -257,7 +258,7 @@ func (rn *Runner) createResults(ctx context.Context, list []prepared, missing []
 	for _, s := range missing {
 		err := rn.log.EnsureTopics(ctx, s)
 		for i := range list {
-			if err != nil && list[i].err == nil && list[i].writes(s.Name, rn.Shuffle.Name) {
+			if err != nil && list[i].err == nil && list[i].writes(s.Name) {
 				list[i].err = fmt.Errorf("cannot create the topic %q: %w", s.Name, err)
 			}
 		}

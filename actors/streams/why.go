@@ -70,7 +70,7 @@ func (rn *Runner) whyOf(ctx context.Context, s *Status, q *sql.Query, question *
 		topic = rn.topics.DeviceLog
 	}
 	if q.Shuffles() {
-		topic = rn.topics.Shuffle
+		topic = rn.shuffleOf(&s.Definition).Name
 	}
 	rn.mu.Lock()
 	src := rn.sources[topic]

@@ -3,6 +3,7 @@ package eventlog
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -25,22 +26,31 @@ const (
 	TopicSinkAlerts  = "sink-alerts"
 )
 
+// ShuffleTopicCount is how many shuffle topics a hub can have.
+const ShuffleTopicCount = 8
+
 // HubTopic returns the full name of one of a hub's topics.
 func HubTopic(hub, topic string) string { return hub + "." + topic }
 
 // TopicNames are the full names of a hub's topics.
 type TopicNames struct {
-	DeviceLog, Checkpoints, Journal, State, Twins, Settings, Events, DeadLetter, Late, Shuffle, TwinHistory string
+	DeviceLog, Checkpoints, Journal, State, Twins, Settings, Events, DeadLetter, Late, TwinHistory string
+
+	Shuffles [ShuffleTopicCount]string
 }
 
 // NamesOf returns the names of the topics of a hub.
 func NamesOf(hub string) TopicNames {
 	name := func(topic string) string { return HubTopic(hub, topic) }
+	shuffles := [ShuffleTopicCount]string{name(TopicShuffle)}
+	for i := 1; i < len(shuffles); i++ { // clients recognize a shuffle topic by the end of its name
+		shuffles[i] = name(strconv.Itoa(i+1) + "." + TopicShuffle)
+	}
 	return TopicNames{
 		DeviceLog: name(TopicDeviceLog), Checkpoints: name(TopicCheckpoints), Journal: name(TopicJournal),
 		State: name(TopicState), Twins: name(TopicTwins), Settings: name(TopicSettings),
 		Events: name(TopicEvents), DeadLetter: name(TopicDeadLetter), Late: name(TopicLate),
-		Shuffle: name(TopicShuffle), TwinHistory: name(TopicTwinHistory),
+		TwinHistory: name(TopicTwinHistory), Shuffles: shuffles,
 	}
 }
 
@@ -104,11 +114,14 @@ func HubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
 	}
 }
 
-// ShuffleTopic returns what the topic for groups over several partitions must be. It is made when
+// ShuffleTopics returns what the topics for groups over several partitions must be. Each is made when
 // the first pipeline needs it: a hub may run where it can't make topics.
-func ShuffleTopic(hub string, partitions int32, o HubTopicOptions) TopicSpec {
+func ShuffleTopics(hub string, partitions int32, o HubTopicOptions) (specs []TopicSpec) {
 	retention := cmp.Or(o.Retention, defaultRetention) // of the messages that the partials come from
-	return TopicSpec{Name: NamesOf(hub).Shuffle, Partitions: partitions, Retention: max(retention, o.ReplayHorizon), MaxMessageBytes: o.MaxMessageBytes, Internal: true}
+	for _, name := range NamesOf(hub).Shuffles {
+		specs = append(specs, TopicSpec{Name: name, Partitions: partitions, Retention: max(retention, o.ReplayHorizon), MaxMessageBytes: o.MaxMessageBytes, Internal: true})
+	}
+	return specs
 }
 
 // TwinHistoryTopic returns the topic that has every version of each twin. The first query that needs
@@ -133,5 +146,6 @@ func SinkAlertsTopic(hub string) TopicSpec {
 
 // AllHubTopics returns the topics that a hub starts with, and those that it creates on demand.
 func AllHubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
-	return append(HubTopics(hub, partitions, o), ShuffleTopic(hub, partitions, o), TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub))
+	all := append(HubTopics(hub, partitions, o), ShuffleTopics(hub, partitions, o)...)
+	return append(all, TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub))
 }

@@ -49,6 +49,10 @@ type Definition struct {
 	// sets it when it stores the definition, and when it reads a stored definition.
 	Rules windows.Rules `json:"rules,omitempty"`
 
+	// Shuffle says which of the hub's shuffle topics the pipeline uses, counted from 0. The hub sets it
+	// when it stores the definition.
+	Shuffle uint8 `json:"shuffle,omitempty"`
+
 	// Run tells apart the runs of a pipeline that was edited or started in the past. Two runs never
 	// share state. The hub sets it for its cores only.
 	Run uint64 `json:"-"`

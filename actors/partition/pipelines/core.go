@@ -32,9 +32,9 @@ type Options struct {
 	Late       string // topic of late, out-of-order and early records
 	MaxRow     int    // bytes of key and value; 0: 900 KiB
 
-	// Shuffle is the topic of partials, which has ShufflePartitions; Partitions is how many
-	// the source has. Merges says that the source is that topic.
-	Shuffle                       string
+	// Shuffles are the topics of partials, by Definition.Shuffle, and each has ShufflePartitions.
+	// Partitions is how many the source has. Merges says that the source is one of those topics.
+	Shuffles                      []string
 	ShufflePartitions, Partitions int32
 	Merges                        bool
 

@@ -94,7 +94,7 @@ func (p *pipeline) sendBatch(to int32) {
 	e, b := p.core.effects, &p.exchange.batches[to]
 	s := p.shuffled(shuffleRows, b.newest)
 	s.partial = b.rows
-	topic, room := e.Topic(p.core.o.Shuffle), e.Room()
+	topic, room := e.Topic(p.shuffleTopic()), e.Room()
 	e.Done(topic, s.append(room), len(room), len(room))
 	e.Place(to)
 	// If a function runs away, its step goes back to the rows that waited before: see stepLog.batches.

@@ -145,13 +145,13 @@ func (s *scene) run(t *testing.T, query string, f faults) (rows []string) {
 	}
 	for _, source := range s.sources {
 		for p := range s.partitions {
-			o := Options{Source: source, Partition: int32(p), Partitions: int32(s.partitions), SinglePartition: s.partitions == 1, Shuffle: "shuffle", ShufflePartitions: shuffles}
+			o := Options{Source: source, Partition: int32(p), Partitions: int32(s.partitions), SinglePartition: s.partitions == 1, Shuffles: []string{"shuffle"}, ShufflePartitions: shuffles}
 			drive(newRig(t, o, f.budget), append([]step{apply}, s.steps(source, p)...))
 		}
 	}
 	var cores [shuffles]*rig
 	for p := range cores {
-		cores[p] = newRig(t, Options{Source: "shuffle", Merges: true, Partition: int32(p), Partitions: shuffles, Shuffle: "shuffle", ShufflePartitions: shuffles}, f.budget)
+		cores[p] = newRig(t, Options{Source: "shuffle", Merges: true, Partition: int32(p), Partitions: shuffles, Shuffles: []string{"shuffle"}, ShufflePartitions: shuffles}, f.budget)
 		drive(cores[p], []step{apply})
 	}
 	for more := true; more; {

@@ -37,7 +37,7 @@ func newBackfill(t *testing.T, partitions int32, topics []string, defs ...Defini
 	b := &backfill{t: t, wall: backfillNow, cores: map[string][]*idleRig{}, progress: map[string]*Progress{}, shuffle: newShuffle(t, defs[0], 1)}
 	b.shuffle.steps[0] = nil
 	start := func(o Options) *rig {
-		o.Shuffle, o.ShufflePartitions = "shuffle", 1
+		o.Shuffles, o.ShufflePartitions = []string{"shuffle"}, 1
 		g := newRig(t, o, 0)
 		g.sent = b.shuffle.take
 		g.look(windows.Guard{Wall: b.wall, Idle: b.wall})
@@ -296,7 +296,7 @@ func TestPartialsOfClosedWindowsGoToTheLateTopic(t *testing.T) {
 	b := newBackfill(t, 2, []string{"s"}, d)
 	b.write("s", 0, 1, 101)
 	b.wait(5)
-	added := newRig(t, Options{Source: "s", Partition: 2, Partitions: 3, ProducerTime: true, Shuffle: "shuffle", ShufflePartitions: 1}, 0)
+	added := newRig(t, Options{Source: "s", Partition: 2, Partitions: 3, ProducerTime: true, Shuffles: []string{"shuffle"}, ShufflePartitions: 1}, 0)
 	added.sent = b.shuffle.take
 	added.plans([]Definition{d}, nil)
 	b.cores["s"] = append(b.cores["s"], &idleRig{rig: added, stood: windows.Unset})

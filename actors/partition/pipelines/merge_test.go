@@ -51,7 +51,7 @@ func TestAShuffledRecordIsReadAsItWasWritten(t *testing.T) {
 // The least watermark of all partitions closes windows. One that is there no more, since the topic was
 // made again with fewer, must not hold it for ever.
 func TestPartitionsThatAreGoneHoldNoWindows(t *testing.T) {
-	o := Options{Source: "h.shuffle", Merges: true, Partitions: 1, Shuffle: "h.shuffle", ShufflePartitions: 1}
+	o := Options{Source: "h.shuffle", Merges: true, Partitions: 1, Shuffles: []string{"h.shuffle"}, ShufflePartitions: 1}
 	d := Definition{Name: "p", Query: "SELECT COUNT(*) AS n INTO o FROM s GROUP BY TumblingWindow(second, 1)", Early: windows.Hour}
 	c := New(o, 0)
 	if _, err := c.Switch([]Definition{d}, 1, nil); err != nil {

@@ -27,13 +27,13 @@ type fleet struct {
 func newFleet(t *testing.T, query string, partitions int32) *fleet {
 	t.Helper()
 	f := &fleet{t: t, def: Definition{Name: "p", Query: query, Late: 5 * windows.Second, OutOfOrder: 2 * windows.Second, Early: windows.Minute}}
-	o := Options{Source: "s", Partitions: partitions, SinglePartition: partitions == 1, Shuffle: "shuffle", ShufflePartitions: 1, DeadLetter: "dead", Late: "late"}
+	o := Options{Source: "s", Partitions: partitions, SinglePartition: partitions == 1, Shuffles: []string{"shuffle"}, ShufflePartitions: 1, DeadLetter: "dead", Late: "late"}
 	for p := range partitions {
 		o.Partition = p
 		f.cores = append(f.cores, f.core(o))
 	}
 	f.next = make([]int64, partitions)
-	f.merges = f.core(Options{Source: "shuffle", Merges: true, Shuffle: "shuffle", ShufflePartitions: 1, Partitions: 1})
+	f.merges = f.core(Options{Source: "shuffle", Merges: true, Shuffles: []string{"shuffle"}, ShufflePartitions: 1, Partitions: 1})
 	return f
 }
 

@@ -21,7 +21,7 @@ func siteReading(offset int64) partition.Record {
 // onlyMerger returns the core of a shuffle topic with one partition, which gets what the senders and
 // the core itself commit. Its rows are those of the topic o.
 func onlyMerger(t *testing.T, defs []Definition, senders ...*rig) *rig {
-	m := newRig(t, Options{Source: "shuffle", Merges: true, SinglePartition: true, Partitions: 1, Shuffle: "shuffle", ShufflePartitions: 1}, 0)
+	m := newRig(t, Options{Source: "shuffle", Merges: true, SinglePartition: true, Partitions: 1, Shuffles: []string{"shuffle"}, ShufflePartitions: 1}, 0)
 	m.plans(defs, nil)
 	for _, r := range append(senders, m) {
 		r.sent = func(o partition.Output) {
@@ -37,7 +37,7 @@ func onlyMerger(t *testing.T, defs []Definition, senders ...*rig) *rig {
 }
 
 func senderOptions(p, partitions int32) Options {
-	return Options{Source: "s", Partition: p, Partitions: partitions, SinglePartition: partitions == 1, Shuffle: "shuffle", ShufflePartitions: 1}
+	return Options{Source: "s", Partition: p, Partitions: partitions, SinglePartition: partitions == 1, Shuffles: []string{"shuffle"}, ShufflePartitions: 1}
 }
 
 func TestAHubWithOnePartitionMergesASourceWithSeveral(t *testing.T) {

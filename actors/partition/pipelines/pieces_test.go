@@ -114,7 +114,7 @@ func TestEveryOperatorWritesAStepInPiecesExactlyOnce(t *testing.T) {
 }
 
 func TestASenderTellsItsWatermarkAfterTheLastPiece(t *testing.T) {
-	o := Options{Partitions: 2, Shuffle: "shuffle", ShufflePartitions: 1}
+	o := Options{Partitions: 2, Shuffles: []string{"shuffle"}, ShufflePartitions: 1}
 	g := newCrowd(t, Definition{Query: crowdQueries["tumbling"]}, o)
 	g.commit()
 	var kinds []byte
@@ -228,7 +228,7 @@ func TestNoPieceIsCommittedBeforeAllNodesAreUpgraded(t *testing.T) {
 // 8f530b4f divided a step on the shuffle topic by journal entries before the step's record.
 func TestACheckpointWithAPartlyAdvancedWatermarkOpens(t *testing.T) {
 	defs := []Definition{{Name: "p", Early: windows.Hour, Query: "SELECT LAG(v) OVER (LIMIT DURATION(second, 5)) AS v INTO o FROM s"}}
-	sender := newRig(t, Options{Source: "s", Partitions: 1, Shuffle: "shuffle", ShufflePartitions: 1}, 0)
+	sender := newRig(t, Options{Source: "s", Partitions: 1, Shuffles: []string{"shuffle"}, ShufflePartitions: 1}, 0)
 	var sent []partition.Record
 	sender.sent = func(o partition.Output) {
 		sent = append(sent, partition.Record{Offset: int64(len(sent)), Value: slices.Clone(o.Value)})
@@ -241,7 +241,7 @@ func TestACheckpointWithAPartlyAdvancedWatermarkOpens(t *testing.T) {
 	}
 	sender.commit()
 	for _, store := range []ending{kept, lost} {
-		g := newRig(t, Options{Source: "shuffle", Merges: true, Partitions: 1, Shuffle: "shuffle", ShufflePartitions: 1, PieceBytes: testPiece}, 0)
+		g := newRig(t, Options{Source: "shuffle", Merges: true, Partitions: 1, Shuffles: []string{"shuffle"}, ShufflePartitions: 1, PieceBytes: testPiece}, 0)
 		g.sent = func(o partition.Output) { g.rows = append(g.rows, string(o.Value)) }
 		g.plans(defs, nil)
 		g.apply(sent[0])

@@ -37,7 +37,7 @@ func TestOnlyTheFirstRowOfAPipelineAfterASilenceIsRare(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newRig(t, Options{Source: "s", Partitions: 2, Shuffle: "shuffle", ShufflePartitions: 1}, 0)
+			r := newRig(t, Options{Source: "s", Partitions: 2, Shuffles: []string{"shuffle"}, ShufflePartitions: 1}, 0)
 			var defs []Definition
 			for i, q := range c.queries {
 				defs = append(defs, Definition{Name: fmt.Sprint("p", i), Query: q, Early: DefaultEarly})

@@ -89,7 +89,7 @@ func (r *rig) checkRules(offset int64) {
 func TestAMergingCorePassesTheBarrierBeforeItsSenders(t *testing.T) {
 	d := Definition{Name: "p", Query: sites + "GROUP BY site, TumblingWindow(second, 10)", Early: windows.Hour}
 	topic := newShuffle(t, d, 1)
-	sender := newLegacyRig(t, Options{Source: "s", Partitions: 2, Shuffle: "shuffle", ShufflePartitions: 1})
+	sender := newLegacyRig(t, Options{Source: "s", Partitions: 2, Shuffles: []string{"shuffle"}, ShufflePartitions: 1})
 	sender.sent = topic.take
 	sender.plans([]Definition{d}, nil)
 	merging := newLegacyRig(t, Options{Source: "shuffle", Merges: true, Partitions: 1})

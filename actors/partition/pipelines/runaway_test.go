@@ -66,7 +66,7 @@ func TestARunawayFunctionSuspendsItsPipelineAndBecomesADeadLetter(t *testing.T) 
 			SELECT LAG(v) OVER (PARTITION BY site LIMIT DURATION(hour, 1)) AS v INTO o FROM s`},
 	} {
 		run := func(e *unluckyEngine, end ending) (outputs []string) {
-			r := newRig(t, Options{Source: "s", Functions: e, SinglePartition: c.partitions == 0, Partitions: max(c.partitions, 1), Shuffle: "shuffle", ShufflePartitions: 2}, 0)
+			r := newRig(t, Options{Source: "s", Functions: e, SinglePartition: c.partitions == 0, Partitions: max(c.partitions, 1), Shuffles: []string{"shuffle"}, ShufflePartitions: 2}, 0)
 			r.sent = func(o partition.Output) { outputs = append(outputs, describeOutput(t, o)...) }
 			r.plans([]Definition{
 				{Name: "a", Query: "SELECT v INTO before FROM s", Early: windows.Hour},

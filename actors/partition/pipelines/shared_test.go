@@ -61,7 +61,7 @@ func TestSharingShowsInNothing(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 18))
 		o := Options{Source: "s", SinglePartition: true, ProducerTime: seed%4 == 0}
 		if seed%5 == 0 {
-			o.Partitions, o.ShufflePartitions, o.Shuffle, o.SinglePartition = 2, 2, "shuffle", false
+			o.Partitions, o.ShufflePartitions, o.Shuffles, o.SinglePartition = 2, 2, []string{"shuffle"}, false
 		}
 		steps := stream(r, 400, plans)
 		if o.ProducerTime {

@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Groups whose records lie in several partitions take two stages, joined by the shuffle topic
+// Groups whose records lie in several partitions take two stages, joined by a shuffle topic
 // of the hub.
 //
 // # Steps
@@ -120,7 +120,7 @@ func (p *pipeline) send(res *windows.Result) error {
 		return nil
 	}
 	e := c.effects
-	topic := e.Topic(c.o.Shuffle)
+	topic := e.Topic(p.shuffleTopic())
 	b := e.Room()
 	from := len(b)
 	b = append(b, res.Key...)
@@ -134,6 +134,8 @@ func (p *pipeline) send(res *windows.Result) error {
 	}
 	return nil
 }
+
+func (p *pipeline) shuffleTopic() string { return p.core.o.Shuffles[p.def.Shuffle] }
 
 func (p *pipeline) shuffled(kind byte, t windows.Tick) shuffled {
 	parts := int32(p.segment.parts)
@@ -175,7 +177,7 @@ func (p *pipeline) tell() {
 	}
 	p.told = passed
 	e := p.core.effects
-	topic := e.Topic(p.core.o.Shuffle)
+	topic := e.Topic(p.shuffleTopic())
 	s := p.shuffled(shuffleWatermark, w)
 	for to := range p.core.o.ShufflePartitions {
 		b := e.Room()

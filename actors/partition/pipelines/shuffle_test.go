@@ -57,7 +57,7 @@ func unitedRows(t *testing.T, r *rand.Rand, d Definition, sources []spreadSource
 		for p, steps := range s.records {
 			partitions := int32(len(s.records))
 			g := newRig(t, Options{
-				Source: s.name, Partition: int32(p), Partitions: partitions, SinglePartition: partitions == 1, Shuffle: "shuffle", ShufflePartitions: shuffles,
+				Source: s.name, Partition: int32(p), Partitions: partitions, SinglePartition: partitions == 1, Shuffles: []string{"shuffle"}, ShufflePartitions: shuffles,
 			}, f.budget)
 			g.sent = topic.take
 			g.crashing(r, append([]step{{defs: []Definition{d}}}, steps...), f)
@@ -67,7 +67,7 @@ func unitedRows(t *testing.T, r *rand.Rand, d Definition, sources []spreadSource
 	topic.rows = nil
 	var cores [shuffles]*rig
 	for p := range cores {
-		cores[p] = newRig(t, Options{Source: "shuffle", Merges: true, Partition: int32(p), Partitions: shuffles, Shuffle: "shuffle", ShufflePartitions: shuffles}, f.budget)
+		cores[p] = newRig(t, Options{Source: "shuffle", Merges: true, Partition: int32(p), Partitions: shuffles, Shuffles: []string{"shuffle"}, ShufflePartitions: shuffles}, f.budget)
 		cores[p].sent = topic.take
 	}
 	for more := true; more; {

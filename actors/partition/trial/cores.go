@@ -71,7 +71,7 @@ func assemble(d *pipelines.Definition, partitions int32, engine pipelines.Functi
 		return nil, nil, nil, err
 	}
 	core := func(o pipelines.Options) (*pipelines.Core, error) {
-		o.Partitions, o.Shuffle, o.ShufflePartitions = partitions, shuffleTopic, 1
+		o.Partitions, o.Shuffles, o.ShufflePartitions = partitions, slices.Repeat([]string{shuffleTopic}, int(d.Shuffle)+1), 1
 		if o.Merges {
 			o.Partitions = 1 // of the shuffle topic
 		}
