@@ -97,5 +97,5 @@ func (s *Status) slowsText() string {
 		return ""
 	}
 	return fmt.Sprintf("this pipeline slows the other pipelines that read %s, because it takes up to %d%% of the processing time on %s; "+
-		"make its functions or its query cheaper, or let it read a topic of its own", strings.Join(slices.Compact(topics), " and "), percent, plural(partitions, "partition"))
+		"make its functions or its query cheaper, or let it read a separate topic", strings.Join(slices.Compact(topics), " and "), percent, plural(partitions, "partition"))
 }

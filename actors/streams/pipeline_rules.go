@@ -91,9 +91,9 @@ func (t *pipelineTopics) newerRules() []string {
 
 // countOutdated returns how many pipelines could give other rows under the newest rules. Of the runs
 // of one pipeline, the last counts.
-func countOutdated(runs []pipelines.Definition, list []prepared) (n int) {
+func (rn *Runner) countOutdated(runs []pipelines.Definition, list []prepared) (n int) {
 	for i := range runs {
-		if last := i+1 == len(runs) || runs[i+1].Name != runs[i].Name; last && len(list[i].newerRules()) > 0 {
+		if last := i+1 == len(runs) || runs[i+1].Name != runs[i].Name; last && len(rn.newerRules(&runs[i], &list[i].pipelineTopics)) > 0 {
 			n++
 		}
 	}

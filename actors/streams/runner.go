@@ -121,7 +121,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	rn.awaitReferences(defs, list)
 	rn.reconcileTwins(ctx, defs, list, version)
 	rn.logWarnings(defs, list)
-	rn.metrics.outdated.Set(float64(countOutdated(defs, list)))
+	rn.metrics.outdated.Set(float64(rn.countOutdated(defs, list)))
 	for i, p := range list {
 		d, topics := defs[i], p.sources
 		for _, topic := range p.results {

@@ -118,7 +118,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		s.State, s.Cause = "waiting", err.Error()
 		return s
 	}
-	s.Warnings, s.NewerRules = t.warnings, t.newerRules()
+	s.Warnings, s.NewerRules = t.warnings, rn.newerRules(&d, &t)
 	for _, q := range t.queries {
 		if !slices.Contains(s.Sources, q.source) {
 			s.Sources = append(s.Sources, q.source)
