@@ -83,13 +83,7 @@ func (s *Server) offsetCommit(r *request) (kmsg.Response, error) {
 		code, all = s.commitOffsets(r, group.Commit{
 			Group: req.Group, Member: req.MemberID, Instance: req.InstanceID,
 			Generation: req.Generation, Version: req.Version,
-		}, func(ctx context.Context) error {
-			if len(offsets) == 0 {
-				return nil
-			}
-			if err := s.chargeOffsets(r.conn, req.Group, offsets); err != nil {
-				return err
-			}
+		}, offsets, func(ctx context.Context) error {
 			return s.log.CommitOffsets(ctx, req.Group, offsets)
 		}, kmsg.OffsetCommit)
 	}
@@ -105,14 +99,20 @@ func (s *Server) offsetCommit(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-// commitOffsets stores offsets for whom may commit; refused is whether it was
-// the group that refused it.
-func (s *Server) commitOffsets(r *request, who group.Commit, store func(context.Context) error, asked kmsg.Key) (code int16, refused bool) {
+// commitOffsets checks that the client may commit, charges the offsets to its share, and calls
+// store. refused reports whether the error comes from the group.
+func (s *Server) commitOffsets(r *request, who group.Commit, offsets []storage.Offset, store func(context.Context) error, asked kmsg.Key) (code int16, refused bool) {
 	end, err := s.groups.begin(r.ctx, who)
 	if err != nil {
 		return s.code(err, asked), true
 	}
 	defer end()
+	if len(offsets) == 0 {
+		return 0, false
+	}
+	if err := s.chargeOffsets(r.conn, who.Group, offsets); err != nil {
+		return s.code(err, asked), false
+	}
 	// A connection that ends now must not let others believe that the offsets
 	// are settled.
 	return s.code(store(context.WithoutCancel(r.ctx)), asked), false

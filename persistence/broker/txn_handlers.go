@@ -140,13 +140,7 @@ func (s *Server) txnOffsetCommit(r *request) (kmsg.Response, error) {
 			Group: req.Group, Member: req.MemberID, Instance: req.InstanceID,
 			Generation: req.Generation, Version: req.Version, Transactional: true,
 		}
-		code, all = s.commitOffsets(r, who, func(ctx context.Context) error {
-			if len(offsets) == 0 {
-				return nil
-			}
-			if err := s.chargeOffsets(r.conn, req.Group, offsets); err != nil {
-				return err
-			}
+		code, all = s.commitOffsets(r, who, offsets, func(ctx context.Context) error {
 			return s.log.AddOffsets(ctx, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group, offsets, req.Version >= 5)
 		}, kmsg.TxnOffsetCommit)
 	}
