@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime/debug"
@@ -16,6 +15,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // poolCase shows that one caller cannot use up a pool.
@@ -99,10 +99,8 @@ func withoutRaceDetector(t *testing.T) string {
 		return os.Args[0]
 	}
 	binary := filepath.Join(t.TempDir(), "hub.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-trimpath", "-vet=off", "-buildvcs=false", "-ldflags", "-s -w", "-tags", "invariants", "-o", binary)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	if err := testbuild.Tests(t.Context(), binary, testbuild.Invariants); err != nil {
+		t.Fatal(err)
 	}
 	return binary
 }

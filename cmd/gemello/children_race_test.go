@@ -3,12 +3,14 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // The race detector watches the commands and nodes that run inside the test process. Child
@@ -33,10 +35,8 @@ func runWithChildBinary(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	binary := filepath.Join(dir, "gemello")
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-tags", "invariants", "-o", binary, ".")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build the binary for child processes: %v\n%s", err, out)
+	if err := testbuild.Gemello(context.Background(), binary, testbuild.Invariants); err != nil {
+		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	if err := os.Setenv(childBinaryEnv, binary); err != nil {

@@ -99,7 +99,7 @@ var directions = []direction{
 		why: "package edge connects the parts of a gateway to the node"},
 	{from: []string{"hub/config"}, not: []string{"hub", "actors", "api/..."},
 		why: "it is text and checks: what it configures reads it, not the other way round"},
-	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/...", "!edge/edgetest"}, not: []string{"bench/...", "cmd/...", "internal/hubtest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/sim", "internal/pgserver"},
+	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/...", "!edge/edgetest"}, not: []string{"bench/...", "cmd/...", "internal/hubtest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/sim", "internal/pgserver", "internal/testbuild"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 

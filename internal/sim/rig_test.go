@@ -3,9 +3,10 @@ package sim
 import (
 	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // binaryDir is where the tests build gemello. They share it, so that the binary is linked only once.
@@ -28,10 +29,8 @@ func buildAndStartLog(t *testing.T, ctx context.Context) (o *Options, address st
 		t.Skip("slow: runs in make test-all")
 	}
 	o = &Options{Dir: t.TempDir(), Binary: filepath.Join(binaryDir, "gemello")}
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", o.Binary, "github.com/gemello/gemello/cmd/gemello")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := testbuild.Gemello(ctx, o.Binary); err != nil {
+		t.Fatal(err)
 	}
 	log, address, err := StartLog(ctx, o, filepath.Join(o.Dir, "log-data"))
 	if err != nil {

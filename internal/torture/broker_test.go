@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // binaryDir is where the tests build gemello. They share it, so that the binary is linked only once.
@@ -56,10 +57,8 @@ func newGemelloLog(t *testing.T, dir string, extra []string) *gemelloLog {
 	b := &gemelloLog{binary: *binary, dir: dir, extra: extra}
 	if b.binary == "" {
 		b.binary = filepath.Join(binaryDir, "gemello")
-		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", b.binary, "github.com/gemello/gemello/cmd/gemello")
-		build.Env = append(os.Environ(), "CGO_ENABLED=0") // as make build, whose compiled packages it reuses
-		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("build: %v: %s", err, out)
+		if err := testbuild.Gemello(t.Context(), b.binary); err != nil {
+			t.Fatal(err)
 		}
 	}
 	// A port that is free now; nobody else binds a port of this address.

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 const (
@@ -65,11 +66,8 @@ func runInSandbox() error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	// These are the flags of make test, so the compiled packages are already in the cache.
-	build := exec.Command("go", "build", "-trimpath", "-tags", "invariants", "-ldflags", "-s -w", "-o", dir, "../../cmd/gemello")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("cannot build gemello: %w\n%s", err, out)
+	if err := testbuild.Gemello(context.Background(), filepath.Join(dir, "gemello"), testbuild.Invariants); err != nil {
+		return err
 	}
 	cmd := isolate(os.Args...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), sandboxVariable+"="+dir), os.Stdout, os.Stderr

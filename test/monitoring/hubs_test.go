@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/child"
 	"github.com/gemello/gemello/internal/nodelist"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // program is a gemello binary.
@@ -21,10 +22,8 @@ type program struct {
 func build(t *testing.T) *program {
 	t.Helper()
 	p := &program{path: filepath.Join(t.TempDir(), "gemello"), env: append(os.Environ(), nodelist.DirVariable+"="+t.TempDir())}
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-tags", "invariants", "-o", p.path, root+"/cmd/gemello")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := testbuild.Gemello(t.Context(), p.path, testbuild.Invariants); err != nil {
+		t.Fatal(err)
 	}
 	return p
 }
