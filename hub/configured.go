@@ -42,7 +42,7 @@ func ConfiguredRouting(c *config.Config) (api.RoutingChange, error) {
 		if w.AuthorizationFile != "" {
 			text, err := textfile.Secret(w.AuthorizationFile)
 			if err != nil {
-				return change, config.Usagef("webhooks: cannot read the authorization_file of webhook %s: %v", w.Name, err)
+				return change, config.Usagef("webhooks: cannot read the authorization_file of webhook %s: %w", w.Name, err)
 			}
 			x.Authorization = &text
 		}
@@ -63,7 +63,7 @@ func applyRouting(ctx context.Context, a routingAdapter, change api.RoutingChang
 	by := device.Audit{Actor: "node", Credential: "configuration", Address: "local", RequestID: "start"}
 	err := a.Apply(ctx, change, by)
 	if errors.Is(err, device.ErrArgument) {
-		return config.Usagef("routes: %v", err)
+		return config.Usagef("routes: %w", err)
 	}
 	return err
 }
@@ -95,5 +95,5 @@ func refusedPipeline(err error) error {
 	if err == nil || errors.Is(err, device.ErrUnavailable) { // not a fault of the configuration
 		return err
 	}
-	return config.Usagef("pipelines: %v", err)
+	return config.Usagef("pipelines: %w", err)
 }

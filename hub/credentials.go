@@ -23,7 +23,7 @@ func (e *Env) openCredentials(cfg *config.Config) (err error) {
 		Cert: cfg.TLS.Cert, Key: cfg.TLS.Key, CA: cfg.TLS.CA, LegacySuites: cfg.TLS.LegacySuites, Logger: e.Logger,
 	})
 	if err != nil {
-		return config.Usagef("tls: %v", err)
+		return config.Usagef("tls: %w", err)
 	}
 	e.TLS = e.Identity.TLSConfig()
 	return nil

@@ -50,10 +50,10 @@ func (n *nodeServers) openFiles(filters *ipFilters) (*files.Files, error) {
 	}
 	f, err := files.Open(o)
 	if err != nil && c.Account != "" {
-		return nil, config.Usagef("files.account: %v", err)
+		return nil, config.Usagef("files.account: %w", err)
 	}
 	if err != nil {
-		return nil, config.Usagef("files.dir: %v; choose another directory with --files.dir", err)
+		return nil, config.Usagef("files.dir: %w; choose another directory with --files.dir", err)
 	}
 	n.registry.MustRegister(sharingMetric(f.Sharing))
 	return f, nil

@@ -58,7 +58,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	}
 	server, err := logusers.Start(ctx, bo, cfg.Hub)
 	if err != nil {
-		return o, nil, config.Usagef("%v", err)
+		return o, nil, config.Usagef("%w", err)
 	}
 	o.Broker = server.Server
 	return o, server.Close, nil
@@ -111,14 +111,14 @@ func kafkaTLS(c *config.KafkaTLS) (*tls.Config, error) {
 	if c.CA != "" {
 		pool, err := textfile.LoadPool(c.CA)
 		if err != nil {
-			return nil, config.Usagef("log.tls.ca: %v", err)
+			return nil, config.Usagef("log.tls.ca: %w", err)
 		}
 		t.RootCAs = pool
 	}
 	if c.Cert != "" {
 		pair, err := textfile.LoadKeyPair(c.Cert, c.Key)
 		if err != nil {
-			return nil, config.Usagef("log.tls.cert: %v", err)
+			return nil, config.Usagef("log.tls.cert: %w", err)
 		}
 		t.Certificates = []tls.Certificate{pair}
 	}

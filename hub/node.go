@@ -42,7 +42,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	env.Listeners.Devices.WaitWhile(guard.IsShort)
 	sealer, err := credential.NewSealer(env.HubKey, rand.Reader)
 	if err != nil {
-		return config.Usagef("secrets: %v", err)
+		return config.Usagef("secrets: %w", err)
 	}
 	poster := webhook.New(webhook.Options{Private: cfg.Routing.PrivateWebhooks})
 	defer poster.Close()
@@ -58,9 +58,10 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	}
 	defer func() { err = errors.Join(err, closeLog()) }()
 	defer disk.watch(options.Broker, env.Logger)()
+	defer func() { err = withFullDisk(err, disk.Trouble()) }()
 	log, err := eventlog.Open(ctx, options)
 	if err != nil {
-		return config.Usagef("log: %v", err)
+		return config.Usagef("log: %w", err)
 	}
 	defer log.Close()
 	if err := checkTopics(ctx, log, cfg, env.Logger); err != nil {
@@ -131,9 +132,9 @@ func heartbeat(cfg *config.Config) time.Duration {
 func startError(err error) error {
 	switch {
 	case errors.Is(err, settings.ErrForeignHub), errors.Is(err, settings.ErrRestoring):
-		return config.Usagef("hub: %v", err)
+		return config.Usagef("hub: %w", err)
 	case errors.Is(err, actors.ErrNodeName):
-		return config.Usagef("data: %v", err)
+		return config.Usagef("data: %w", err)
 	}
 	return err
 }

@@ -47,7 +47,7 @@ func newNodeDisk(data *datadir.Dir, steer string) (*nodeDisk, error) {
 	}
 	var err error
 	if d.home, err = disk.NewHome(nil, data.Path, data.Join(datadir.LockFile)); err != nil {
-		return nil, config.Usagef("data: %v", err)
+		return nil, config.Usagef("data: %w", err)
 	}
 	return d, nil
 }

@@ -39,7 +39,7 @@ func retentionChangeOf(cfg *config.Config, data *datadir.Dir) (retentionChange, 
 	case errors.Is(err, fs.ErrNotExist):
 		return retentionUnknown, nil
 	case err != nil:
-		return 0, config.Usagef("data: %v; remove the file, and the node will create it again", err)
+		return 0, config.Usagef("data: %w; remove the file, and the node will create it again", err)
 	}
 	ms, err := strconv.ParseInt(strings.TrimSpace(string(last)), 10, 64)
 	switch {

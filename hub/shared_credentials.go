@@ -55,7 +55,7 @@ const shareAttempts = 10
 func (e *Env) openSharedCredentials(ctx context.Context, cfg *config.Config) error {
 	sealer, err := credential.NewSealer(e.HubKey, rand.Reader)
 	if err != nil {
-		return config.Usagef("secrets: %v", err)
+		return config.Usagef("secrets: %w", err)
 	}
 	options, err := remoteLog(cfg, e)
 	if err != nil {
@@ -63,7 +63,7 @@ func (e *Env) openSharedCredentials(ctx context.Context, cfg *config.Config) err
 	}
 	log, err := eventlog.Open(ctx, options)
 	if err != nil {
-		return config.Usagef("log: %v", err)
+		return config.Usagef("log: %w", err)
 	}
 	defer log.Close()
 	// Run checks again, and logs the warnings.
@@ -113,10 +113,10 @@ func (c *sharedCredentials) take() error {
 		}
 		err = pki.Import(c.env.Data.Join(datadir.PkiDir), all, c.cfg.Hostnames)
 		if errors.Is(err, pki.ErrNames) {
-			return config.Usagef("hostnames: %v; start this node with the same hostnames as the other nodes, or first add the new names to an existing node and restart that node", err)
+			return config.Usagef("hostnames: %w; start this node with the same hostnames as the other nodes, or first add the new names to an existing node and restart that node", err)
 		}
 		if err != nil {
-			return config.Usagef("tls: %v", err)
+			return config.Usagef("tls: %w", err)
 		}
 	}
 	if sealed := c.known[settings.AdminToken]; sealed != nil && !c.renewToken {
@@ -186,7 +186,7 @@ func (c *sharedCredentials) unsealed(err error) error {
 	if errors.Is(err, credential.ErrOtherHubKey) {
 		return config.Usagef("secrets: the log contains hub %q, which uses a different hub key; start this node with --secrets.key_file set to a copy of hub.key from the first node's data directory", c.cfg.Hub)
 	}
-	return config.Usagef("secrets: %v", err)
+	return config.Usagef("secrets: %w", err)
 }
 
 func hubTopics(cfg *config.Config) []eventlog.TopicSpec {

@@ -85,7 +85,7 @@ func (n *nodeServers) applySinks(ctx context.Context) error {
 		}
 		for _, d := range all {
 			if err := n.sinks.Configure(ctx, d); errors.Is(err, device.ErrArgument) {
-				return config.Usagef("sinks: cannot apply sink %s: %v", d.Name, err)
+				return config.Usagef("sinks: cannot apply sink %s: %w", d.Name, err)
 			} else if err != nil {
 				return err
 			}

@@ -3,12 +3,10 @@ package hub
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
-	"slices"
-	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gemello/gemello/hub/config"
@@ -124,7 +122,7 @@ func (w *startWrites) finish(ctx context.Context) error {
 		case err == nil:
 			w.logger.Info("the disk has free space, and the node has applied its configuration")
 		case ctx.Err() != nil:
-		case errors.As(err, new(*config.UsageError)) && !blamesFullDisk(err):
+		case errors.As(err, new(*config.UsageError)) && !blamesFullDisk(err) && !w.logIsFull():
 			return err
 		default:
 			w.logger.Warn("cannot apply the configuration yet; the node will try again", "err", err)
@@ -143,12 +141,15 @@ func (w *startWrites) runPostponed(ctx context.Context) error {
 	return nil
 }
 
-// blamesFullDisk reports whether an error names a full disk as its cause. It also looks at the text,
-// because usage errors and the Kafka protocol keep only the text of a cause.
-func blamesFullDisk(err error) bool {
-	if err == nil {
-		return false
+// blamesFullDisk reports whether a full disk is among the causes of an error.
+func blamesFullDisk(err error) bool { return errors.Is(err, disk.ErrFull) || disk.IsFull(err) }
+
+// withFullDisk adds the disk's trouble to the causes of a failure if the disk is full. An error that
+// has passed through the Kafka protocol or a partition's status no longer wraps its cause. A usage
+// error stays as it is, because free space would not correct the mistake.
+func withFullDisk(err, trouble error) error {
+	if err == nil || blamesFullDisk(err) || !blamesFullDisk(trouble) || errors.As(err, new(*config.UsageError)) {
+		return err
 	}
-	texts := []string{syscall.ENOSPC.Error(), syscall.EDQUOT.Error(), "; free some space", "accepts no more files"}
-	return errors.Is(err, disk.ErrFull) || slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) })
+	return fmt.Errorf("%w; %w", err, trouble)
 }

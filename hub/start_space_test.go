@@ -27,10 +27,28 @@ func TestAFullDiskIsRecognizedInAUsageError(t *testing.T) {
 		&disk.FullError{Need: 1}:                        true,
 		&disk.FullError{Free: 2, Need: 1}:               true,
 		&fs.PathError{Op: "write", Err: syscall.EACCES}: false,
-		errors.New("the queue is full"):                 false,
+		errors.New(syscall.ENOSPC.Error()):              false,
 	} {
-		if got := blamesFullDisk(config.Usagef("data: %v", cause)); got != want {
+		if got := blamesFullDisk(config.Usagef("data: %w", cause)); got != want {
 			t.Errorf("%v: got %v", cause, got)
+		}
+	}
+}
+
+func TestAFailureWithoutACauseIsBlamedOnAFullDisk(t *testing.T) {
+	failure, full := errors.New("KAFKA_STORAGE_ERROR"), &disk.FullError{Need: 1}
+	for _, c := range []struct {
+		err, trouble error
+		want         bool
+	}{
+		{failure, full, true},
+		{failure, nil, false},
+		{failure, disk.ErrGone, false},
+		{config.Usagef("tls: no such file"), full, false},
+		{nil, full, false},
+	} {
+		if got := withFullDisk(c.err, c.trouble); blamesFullDisk(got) != c.want || !errors.Is(got, c.err) {
+			t.Errorf("%v with the trouble %v: got %v", c.err, c.trouble, got)
 		}
 	}
 }

@@ -41,13 +41,13 @@ type Dir struct {
 func Open(path string) (*Dir, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil {
-		return nil, config.Usagef("data: cannot use the data directory %q: %v; choose another directory with --data", path, err)
+		return nil, config.Usagef("data: cannot use the data directory %q: %w; choose another directory with --data", path, err)
 	}
 	fail := func(err error) error {
 		if errors.Is(err, fs.ErrPermission) {
-			return config.Usagef("data: cannot use the data directory %q: %v; use --data to choose a directory that this user can write to", path, err)
+			return config.Usagef("data: cannot use the data directory %q: %w; use --data to choose a directory that this user can write to", path, err)
 		}
-		return config.Usagef("data: cannot use the data directory %q: %v; choose another directory with --data", path, err)
+		return config.Usagef("data: cannot use the data directory %q: %w; choose another directory with --data", path, err)
 	}
 	if err := os.MkdirAll(abs, 0o700); err != nil {
 		return nil, fail(err)
@@ -96,7 +96,7 @@ func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error
 		}
 		return true, nil
 	case !errors.Is(err, fs.ErrNotExist):
-		return false, config.Usagef("data: cannot read %q: %v; give this user read permission", shown, err)
+		return false, config.Usagef("data: cannot read %q: %w; give this user read permission", shown, err)
 	}
 	if cutShort(entries) {
 		return false, config.Usagef("data: a restore into %q was interrupted; remove the directory and run gemello restore again", shown)
