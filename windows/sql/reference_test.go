@@ -170,14 +170,23 @@ func TestALookupOfReferenceDataAllocatesNothing(t *testing.T) {
 }
 
 func TestReferenceJoinsAreBounded(t *testing.T) {
-	tables := map[string]string{"r": strings.Repeat(`{"a":1}`+"\n", 400)}
+	tables := map[string]string{"r": strings.Repeat(`{"a":1}`+"\n", 400), "few": strings.Repeat(`{"a":1}`+"\n", 80)}
+	// Each row is charged for the whole condition, but evaluates only the first comparison. So the
+	// step soon exceeds its limit of work, although no single row of x exceeds the limit of a record.
+	costly := "z.a > y.a AND COALESCE(z.a" + strings.Repeat(", y.a + z.a", 600) + ") > 0"
 	for _, c := range [][2]string{
 		{"SELECT s.a FROM s JOIN r x ON s.a = x.a JOIN r y ON s.a = y.a WHERE s.a = 2", "!one record produces more than 100000 rows"},
-		{"WITH big AS (SELECT x.a FROM r x CROSS JOIN r y CROSS JOIN r z WHERE z.a = y.a + 1) SELECT s.a FROM s JOIN big ON s.a = big.a", "!the step makes too many rows"},
+		{"WITH big AS (SELECT x.a FROM few x CROSS JOIN few y JOIN few z ON " + costly + ") SELECT s.a FROM s JOIN big ON s.a = big.a", "!the step makes too many rows"},
 	} {
 		if got := newJoinRig(t, c[0], tables).rows(t, `{"a":1}`); !strings.HasPrefix(got, c[1]) {
-			t.Errorf("%s: %.100s", c[0], got)
+			t.Errorf("%.100s: %.100s", c[0], got)
 		}
+	}
+	// The rows of a join without a condition count toward the same limits.
+	rig := newJoinRig(t, "SELECT s.a FROM s CROSS JOIN few x CROSS JOIN few y WHERE y.a > x.a", tables)
+	rig.rows(t, `{"a":1}`)
+	if work := rig.scanner.Env(0).work; work < 80*80*elementWork {
+		t.Errorf("a cross join was charged only %d", work)
 	}
 }
 
