@@ -36,7 +36,7 @@ type billingRig struct {
 	base time.Time
 }
 
-func newBillingRig(t *testing.T, partitions int32) *billingRig {
+func newBillingRig(t *testing.T, query string, partitions int32) *billingRig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
@@ -44,7 +44,7 @@ func newBillingRig(t *testing.T, partitions int32) *billingRig {
 	r.check(r.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "meters", Partitions: partitions}))
 	r.start()
 	t.Cleanup(r.stop)
-	r.def.Name, r.def.Query, r.def.Late, r.def.Early = "bills", billing, windows.Day, windows.Day
+	r.def.Name, r.def.Query, r.def.Late, r.def.Early = "bills", query, windows.Day, windows.Day
 	r.def.References = pipeline.ReferencesOf(pipeline.Reference{Name: "prices", Loaded: true, Rows: `{"site":"x","price":1}` + "\n"})
 	r.send(1, 25)
 	r.eventually("the pipeline is applied", func() bool { return r.node.ApplyPipelines(t.Context(), device.Audit{}, r.def) == nil })
@@ -105,7 +105,7 @@ func TestStateIsRecomputedWithTheReferenceDataOfItsTime(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newBillingRig(t, c.partitions)
+			r := newBillingRig(t, billing, c.partitions)
 			c.change(r)
 			if s := r.awaitSwitch(); slices.ContainsFunc(s.Remarks(), func(text string) bool { return strings.Contains(text, "recomputed") }) {
 				t.Errorf("remarks: %q", s.Remarks())
@@ -132,11 +132,25 @@ func TestStateIsRecomputedWithTheReferenceDataOfItsTime(t *testing.T) {
 }
 
 func TestTheStatusSaysThatRecordsForARecomputationAreGone(t *testing.T) {
-	r := newBillingRig(t, 1)
+	r := newBillingRig(t, billing, 1)
 	r.deleteRecords("meters", meterCount)
 	r.check(r.log.GrowTopic(t.Context(), "meters", 2))
 	s := r.awaitSwitch()
 	if remarks := strings.Join(s.Remarks(), "\n"); !strings.Contains(remarks, "retention had deleted older records of topic meters") {
 		t.Errorf("remarks: %s", remarks)
+	}
+}
+
+// The cores that join the prices keep no state here, so only the session behind the shuffle needs
+// the earlier prices.
+func TestAnEditKeepsTheReferenceDataOfStateBehindAShuffle(t *testing.T) {
+	r := newBillingRig(t, `
+		SELECT SUM(p.price) AS v INTO total FROM meters m TIMESTAMP BY t JOIN prices p ON m.site = p.site GROUP BY SessionWindow(minute, 5, 60)
+		SELECT COUNT(*) AS v INTO seen FROM meters TIMESTAMP BY t GROUP BY site, Tumbling(second, 10)`, 2)
+	r.edit()
+	r.awaitSwitch()
+	r.send(47, 3000)
+	if got, want := r.rows("total", 1)[0]["v"], float64(302*meterCount); got != want {
+		t.Errorf("the session's sum is %v, want %v", got, want)
 	}
 }

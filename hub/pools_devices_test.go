@@ -107,7 +107,13 @@ func devicePoolCases() []poolCase {
 		{pool: "https-bodies", served: sends, greedy: unfinishedBodies(260, "POST", events(greedyDevice), 256<<10)},
 		{pool: "registration-bodies", served: deviceGets(http.StatusUnauthorized, "PUT", register, "{}"), greedy: unfinishedBodies(50, "PUT", register, 384<<10)},
 		{pool: "hawkbit-bodies", greedy: unfinishedBodies(20, "POST", feedback(greedyDevice), 2<<20),
-			served: deviceGets(http.StatusOK, "POST", feedback(modestDevice), `{"status":{"execution":"proceeding","details":["`+large+`"]}}`)},
+			served: func(r *poolRig) {
+				// A refused body frees its memory, so a modest report could also fit by chance.
+				if p := r.pool("hawkbit-bodies"); p.Used > p.Size/8*7 {
+					r.t.Errorf("one device holds %d of %d bytes", p.Used, p.Size)
+				}
+				deviceGets(http.StatusOK, "POST", feedback(modestDevice), `{"status":{"execution":"proceeding","details":["`+large+`"]}}`)(r)
+			}},
 		{pool: "https-requests", testedBy: "hub/listen.TestOneDeviceCannotKeepAllConnectionsBusy"},
 		{pool: "hawkbit-downloads", testedBy: "ingest/hawkbit.TestOneDeviceCannotTakeAllSlots"},
 		{pool: "block-lists", testedBy: "persistence/files/rest.TestOneClientCannotTakeAllTurnsForLargeBlockLists"},

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/sinkapi"
+	"github.com/gemello/gemello/internal/hubtest"
+	"github.com/gemello/gemello/sinks/definition"
 )
 
 func TestOnlyALastingSilenceCounts(t *testing.T) {
@@ -29,5 +31,16 @@ func TestALateReportKeepsTheStateOfASink(t *testing.T) {
 		if m.keepState(&got); got.State != want.State || got.Cause != want.Cause {
 			t.Errorf("sink %s is %s (%q), want %s (%q)", want.Name, got.State, got.Cause, want.State, want.Cause)
 		}
+	}
+}
+
+func TestASinkWaitsOnlyForASilentNode(t *testing.T) {
+	m := &Manager{o: Options{Log: hubtest.StartNode(t).Log}, watched: []sinkapi.Status{{Name: "s", State: sinkapi.Running}}}
+	stored, missing := &definition.Stored{Definition: definition.Sink{Name: "s"}}, []string{"b"}
+	if s := m.merge(stored, nil, missing, nil, 1); s.State != sinkapi.Running || s.Cause != "" {
+		t.Errorf("after a late report the sink is %s (%q)", s.State, s.Cause)
+	}
+	if s := m.merge(stored, nil, missing, missing, 1); s.State != sinkapi.Waiting || !strings.HasSuffix(s.Cause, ": b") {
+		t.Errorf("with a silent node the sink is %s (%q)", s.State, s.Cause)
 	}
 }

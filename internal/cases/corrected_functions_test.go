@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -37,6 +38,26 @@ expect: [{r: ` + want + "}]\n"})
 			if o := list[0].Run(Options{}); !o.Passed() {
 				t.Errorf("%s under the rules %d: %v %v", c.name, rules, o.Err, o.Differences)
 			}
+		}
+	}
+}
+
+func TestAQueryFindsASpikeAfterAGlitchUnderTheNewerRules(t *testing.T) {
+	var inputs []string
+	for i := range 100 {
+		inputs = append(inputs, fmt.Sprintf("{i: %d, v: %g}", i, 20+float64(i%5)/10+map[int]float64{40: 32767, 90: 40}[i]))
+	}
+	const query = "WITH scored AS (SELECT i, AnomalyDetection_SpikeAndDip(v, 95, 120, 'spikes') OVER (LIMIT DURATION(hour, 1)) AS a FROM s) " +
+		"SELECT i FROM scored WHERE a.IsAnomaly = 1"
+	for rules, want := range map[windows.Rules]string{windows.Rules3: "{i: 40}", windows.Rules4: "{i: 40}, {i: 90}"} {
+		dir := put(t, map[string]string{"case.yaml": fmt.Sprintf("query: %s\ninputs: [%s]\nexpect: [%s]\n", query, strings.Join(inputs, ", "), want)})
+		list, err := Load(filepath.Join(dir, "case.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		list[0].Definition.Rules = rules
+		if o := list[0].Run(Options{}); !o.Passed() {
+			t.Errorf("under the rules %d: %v %v", rules, o.Err, o.Differences)
 		}
 	}
 }
