@@ -1,9 +1,11 @@
 package actors_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/streams"
@@ -39,5 +41,31 @@ func TestASlowPipelineStopsNoOtherTopicAndIsNamed(t *testing.T) {
 	s := h.status("neighbor", "runs", func(s *streams.Status) bool { return s.State == "running" })
 	if named(&s) || s.Partitions[0].Lag == 0 {
 		t.Errorf("the slow pipeline's neighbor has the lag %d and the remarks %q", s.Partitions[0].Lag, s.Remarks())
+	}
+}
+
+func TestPipelinesAreListedWhileACoreIsBusy(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	h := newHarness(t)
+	h.createTopic("frames", 1)
+	h.startWith(func(o *actors.Options) { o.PipelineDelay = time.Hour })
+	defer h.stop()
+	h.apply("slow", "SELECT v INTO copied FROM frames")
+	h.awaitRunning("slow")
+	h.produce("frames", map[string]any{"deviceId": "d", "v": 1})
+	h.eventually("the core is too busy to answer", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+		_, _ = h.node.Pipelines(ctx) // only the timeout matters
+		return ctx.Err() != nil
+	})
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	list, err := h.node.Pipelines(ctx)
+	if err != nil || len(list) != 1 || list[0].State != "running" || list[0].Partitions[0].Figures.Name != "slow" {
+		t.Errorf("got %+v, %v; want the core's most recent report", list, err)
 	}
 }

@@ -37,10 +37,10 @@ func (eagerHub) Attach(l *peer.Link) {
 	}})
 }
 
-// openAtEagerHub returns the session of a child, on a connection that has not signed in.
-func openAtEagerHub(t *testing.T) *Session {
+// connectTo returns a connection to a hub. The connection has not signed in.
+func connectTo(t *testing.T, hub peer.Handler) *Conn {
 	t.Helper()
-	server := peer.New("hub", peer.Options{Handler: func(c *peer.Conn, _ string) peer.Handler { return eagerHub{} }})
+	server := peer.New("hub", peer.Options{Handler: func(c *peer.Conn, _ string) peer.Handler { return hub }})
 	ours, theirs := net.Pipe()
 	server.ServeConn(theirs, "amqp")
 	n := &Conn{client: New(Options{Connection: credential.ConnectionString{HostName: "hub.invalid", DeviceID: "gw"}}), opening: make(chan struct{}, 1)}
@@ -57,6 +57,13 @@ func openAtEagerHub(t *testing.T) *Session {
 	if n.session, err = n.amqp.NewSession(n.ctx, nil); err != nil {
 		t.Fatal(err)
 	}
+	return n
+}
+
+// openAtEagerHub returns the session of a child.
+func openAtEagerHub(t *testing.T) *Session {
+	t.Helper()
+	n := connectTo(t, eagerHub{})
 	s, err := n.Open(n.ctx, device.Ref{Device: "child"}, SessionOptions{})
 	if err != nil {
 		t.Fatal(err)

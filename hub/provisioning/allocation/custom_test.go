@@ -65,6 +65,8 @@ func TestAWebhookFailsARegistrationWithTheCause(t *testing.T) {
 		{200, `{"iotHubHostName":"gone.test"}`, "400208", `"gone.test", which is not linked`},
 		{200, `{"iotHubHostName":"."}`, "400208", "not linked"},
 		{200, `{"iotHubHostName":"b.test"}`, "400208", "not among the enrollment's hubs"},
+		{200, `{"iotHubHostName":"secret2.test"}`, "400208", `"***.test", which is not linked`},
+		{200, `{"iotHubHostName":"a.test","initialTwin":{"tags":{"a.secret1":1}}}`, "400207", "a.***"},
 		{200, `{}`, "400208", "named no hub"},
 		{200, `secret`, "400207", "JSON"},
 		{200, `{"iotHubHostName":"a.test","initialTwin":{"tags":{"a.b":1}}}`, "400207", "invalid initialTwin"},
