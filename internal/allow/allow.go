@@ -20,10 +20,13 @@ const (
 	OtherOptions   = "other-options"   // options that the gateway does not know to be harmless
 )
 
+// GatewayCertificate lets a module get a server certificate for the gateway's names.
+const GatewayCertificate = "gateway-certificate"
+
 var (
-	kinds = []string{Privileged, Binds, Volumes, Devices, Capabilities, HostNetwork, HostNamespaces, OtherOptions}
+	kinds = []string{Privileged, Binds, Volumes, Devices, Capabilities, HostNetwork, HostNamespaces, OtherOptions, GatewayCertificate}
 	// narrow are the kinds that can be limited to one item, as in "devices:/dev/ttyUSB0".
-	narrow = []string{Binds, Volumes, Devices, Capabilities}
+	narrow = []string{Binds, Volumes, Devices, Capabilities, GatewayCertificate}
 )
 
 // List is the value of edge.allow.
