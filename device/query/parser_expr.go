@@ -74,6 +74,9 @@ func (p *parser) comparison() (Expr, error) {
 	}
 	if p.tok.kind == tokenSymbol {
 		if op, ok := comparisons[p.tok.text]; ok {
+			if op == Equal && strings.HasPrefix(p.lexer.in[p.tok.end:], "=") {
+				return nil, p.fail(`"==" is not an operator; use a single "=" to compare values`)
+			}
 			return p.right(op, x, p.sum)
 		}
 	}

@@ -95,7 +95,7 @@ func TestErrorsSayWhereAndWhatWouldBeRight(t *testing.T) {
 		{"SELECT * FROM", 1, 14, "expected devices"},
 		{"SELECT * FROM twins", 1, 15, `"twins"; expected devices`},
 		{"SELECT * FROM devices.x", 1, 23, "expected modules or jobs"},
-		{"SELECT * FROM devices\nWHERE é ==", 2, 10, "expected a path"},
+		{"SELECT * FROM devices\nWHERE é ==", 2, 9, `use a single "="`},
 		{"SELECT * FROM devices WHERE a = 'x", 1, 33, "no closing quotation mark"},
 		{`SELECT * FROM devices WHERE a = '\q'`, 1, 34, "unknown escape"},
 		{"SELECT * FROM devices WHERE a = 1 = 2", 1, 35, "after the end of a complete query"},
