@@ -145,9 +145,14 @@ func (p *pipeline) whyWindow(say func(string, ...any), w *Why, q *sql.Query, clo
 		return
 	case end == 0:
 		end = window.FirstEnd(max(w.Mark, windows.MinTick))
-	case (window.Zone != nil || q.InWindowList()) && window.FirstEnd(end-after) != end:
-		say("No window%s ends at %s. The next one ends at %s.", idText(q), instant(end), instant(window.FirstEnd(end-after)))
-		end = window.FirstEnd(end - after)
+	case window.FirstEnd(end-after) != end:
+		next := window.FirstEnd(end - after)
+		previous := next - window.Hop
+		if window.Zone != nil { // local days differ in length
+			previous = window.Start(next)
+		}
+		say("No window%s ends at %s. The nearest windows end at %s and at %s. The later window is explained below.", idText(q), instant(end), instant(previous), instant(next))
+		end = next
 	}
 	last := end - after
 	w.End, w.EndTime = end, instant(end)

@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -36,4 +37,25 @@ func TestWhyNamesThePartitionThatGroupsOfSeveralWaitFor(t *testing.T) {
 	says("waiting for partition 1, whose last reported watermark is " + (end - 30*windows.Second).String())
 	hear(1, end)
 	says("waiting for partition 0")
+}
+
+func TestWhyNamesTheNearestWindowsIfNoneEndsAtTheTime(t *testing.T) {
+	at := func(second windows.Tick) windows.Tick { return partitiontest.Base + second*windows.Second }
+	for window, nearest := range map[string][2]windows.Tick{
+		"TumblingWindow(second, 10)":            {at(10), at(20)},
+		"HoppingWindow(second, 60, 5)":          {at(15), at(20)},
+		"TumblingWindow(day, 1, 'Europe/Rome')": {at(-3600), at(23 * 3600)},
+	} {
+		c := New(Options{Source: "s", SinglePartition: true, State: partitiontest.Memory{}}, 0)
+		if _, err := c.Switch([]Definition{{Name: "p", Query: sites + "GROUP BY site, " + window}}, 1, nil); err != nil {
+			t.Fatal(err)
+		}
+		want := fmt.Sprintf("No window ends at %s. The nearest windows end at %s and at %s.", at(17), nearest[0], nearest[1])
+		if w, _ := c.Why("p", "", at(17), 0); !strings.HasPrefix(w.Text, want) || w.End != nearest[1] {
+			t.Errorf("%s: got %swant %s", window, w.Text, want)
+		}
+		if w, _ := c.Why("p", "", nearest[0], 0); !strings.HasPrefix(w.Text, "Window (") {
+			t.Errorf("%s, at the end of a window: got %s", window, w.Text)
+		}
+	}
 }
