@@ -6,12 +6,11 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/pasttime"
 )
 
 // ApplyOptions say where new pipelines start, and what becomes of the open windows of changed ones.
@@ -36,30 +35,21 @@ type PipelineSwitch struct {
 	Pending bool      `json:"pending"`     // the previous query is still running
 }
 
-// ApplyFromForms describes the values that ParseApplyFrom takes.
-const ApplyFromForms = "start, a time ago such as -1d or -90m, or a time such as 2026-01-02T03:04:05Z"
-
-// ParseApplyFrom parses where a pipeline starts. The error wraps device.ErrArgument.
-func ParseApplyFrom(text string, now time.Time) (ApplyOptions, error) {
-	if text == "start" {
+// parseApplyFrom parses where a pipeline starts. The error wraps device.ErrArgument.
+func parseApplyFrom(text string, now time.Time) (ApplyOptions, error) {
+	if text == pasttime.Start {
 		return ApplyOptions{FromStart: true}, nil
 	}
-	if span, ok := strings.CutPrefix(text, "-"); ok {
-		if ago, err := duration.Parse(span); err == nil && ago >= 0 {
-			return ApplyOptions{From: now.Add(-ago)}, nil
-		}
+	t, err := pasttime.Parse(text, now)
+	if err != nil {
+		return ApplyOptions{}, fmt.Errorf("%w: from must be %w, not %.40q", device.ErrArgument, err, text)
 	}
-	for _, layout := range []string{time.RFC3339Nano, time.DateOnly} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return ApplyOptions{From: t, FromStart: t.Year() <= 1}, nil
-		}
-	}
-	return ApplyOptions{}, fmt.Errorf("%w: from must be %s, not %.40q", device.ErrArgument, ApplyFromForms, text)
+	return ApplyOptions{From: t, FromStart: t.Year() <= 1}, nil
 }
 
 func applyOptionsOf(q url.Values, now time.Time) (o ApplyOptions, err error) {
 	if q.Has("from") {
-		if o, err = ParseApplyFrom(q.Get("from"), now); err != nil {
+		if o, err = parseApplyFrom(q.Get("from"), now); err != nil {
 			return o, err
 		}
 	}

@@ -85,7 +85,7 @@ func waitFor(ctx context.Context, p *share.Pool, timeout time.Duration) (*share.
 // admit takes the place that the call's operation holds until its response is written. It returns
 // a nil lease for other operations, of which some take places in their handlers.
 func (p *commonPools) admit(ctx context.Context, c *rest.Call) (*share.Lease, error) {
-	if c.Operation == "list_devices" || c.Operation == "query" && !wantsEvents(c.R) {
+	if c.Operation == "list_devices" || c.Operation == "check_condition" || c.Operation == "query" && !wantsEvents(c.R) {
 		return p.queries.Wait(ctx, share.FromContext(ctx), 1)
 	}
 	return nil, nil
@@ -132,7 +132,10 @@ func (a *Admin) openReader(ctx context.Context, r *TailRequest, condition string
 		t.filter, err = a.pools.takeFilter(ctx, condition)
 	}
 	if err == nil && condition != "" {
-		r.Accept, err = a.o.Topics.Condition(r.Topic, condition)
+		earlier := r.Accept
+		var matches func(*TopicRecord) bool
+		matches, err = a.o.Topics.Condition(r.Topic, condition)
+		r.Accept = func(record *TopicRecord) bool { return (earlier == nil || earlier(record)) && matches(record) }
 	}
 	if err == nil && r.Last > 0 {
 		t.search, err = waitFor(ctx, a.pools.searches, a.Timeout)

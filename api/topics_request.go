@@ -25,6 +25,7 @@ type topicQuery struct {
 	limit         int
 	start, follow bool
 	telemetry     bool
+	to            time.Time
 }
 
 // topicQueryOf reads the parameters of GET /topics/{topic}/records.
@@ -71,6 +72,9 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 		key := q.Get("key")
 		t.Key = &key
 	}
+	if t.to, err = timeOf(q, "to"); err != nil {
+		return t, err
+	}
 	t.Since, err = timeOf(q, "since")
 	return t, err
 }
@@ -91,6 +95,13 @@ func (t *topicQuery) request() (r TailRequest, err error) {
 		if r.Partition = *t.Partition; r.Partition < 0 {
 			return r, fmt.Errorf("%w: partition must not be negative, but is %d", device.ErrArgument, r.Partition)
 		}
+	}
+	if !t.to.IsZero() {
+		if t.to.Before(t.Since) {
+			return r, fmt.Errorf("%w: the end time is before the start time; swap them", device.ErrArgument)
+		}
+		// The reading cannot stop at the first later record, because timestamps need not rise with the offsets.
+		r.Accept = func(record *TopicRecord) bool { return record.Timestamp.Before(t.to) }
 	}
 	if t.Key != nil {
 		r.Key = []byte(*t.Key)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	exportapi "github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/export"
@@ -29,10 +30,18 @@ func (n *nodeServers) exportAdapter() exportAdapter {
 
 // Export implements exportapi.Exporter.
 func (e exportAdapter) Export(ctx context.Context, r exportapi.Request, w io.Writer) (int64, error) {
-	if err := e.topics.Find(ctx, r.Topic); err != nil {
+	request := export.Request{Topic: r.Topic, Format: r.Format, Columns: e.columns(r.Topic), From: r.From, To: r.To, Progress: r.Progress}
+	switch err := e.topics.Find(ctx, r.Topic); {
+	case r.Topic == exportapi.Devices && (r.Device != "" || errors.Is(err, device.ErrNoObject)):
+		if !r.MayReadDevices {
+			return 0, fmt.Errorf("%w: a user who is limited to some topics cannot export the telemetry of devices; ask an admin for access", rest.ErrForbidden)
+		}
+		// The built-in endpoint would lack the messages that routes have sent elsewhere.
+		r.Topic = eventlog.NamesOf(e.topics.hub).DeviceLog
+		request.Topic, request.Columns, request.Messages, request.Device = r.Topic, rows.MessageColumns(), true, r.Device
+	case err != nil:
 		return 0, err
 	}
-	request := export.Request{Topic: r.Topic, Format: r.Format, Columns: e.columns(r.Topic), From: r.From, To: r.To, Progress: r.Progress}
 	if r.Where != "" {
 		accept, err := e.topics.Condition(r.Topic, r.Where)
 		if err != nil {

@@ -34,6 +34,10 @@ type Exporter interface {
 	Export(ctx context.Context, r Request, w io.Writer) (rows int64, err error)
 }
 
+// Devices stands for the telemetry of the devices, as in a query. If a topic has this name, it stands
+// for that topic, unless the request names a device.
+const Devices = "devices"
+
 // Request says what to export.
 type Request struct {
 	Topic  string
@@ -41,6 +45,9 @@ type Request struct {
 	// From and To select the records whose timestamps are in [From, To). A zero time is no bound.
 	From, To time.Time
 	Where    string // a condition on the records; "" selects all
+	Device   string // with Devices: the only device to export; "" selects all
+	// MayReadDevices says that the user may read telemetry. A topic pattern that matches Devices is not enough.
+	MayReadDevices bool
 	// Progress is called with the share of the work that is done. An error ends the export.
 	Progress func(done float64) error
 }
@@ -75,6 +82,7 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
+	r.MayReadDevices = c.User.May(users.ReadHub)
 	place, err := h.running.Wait(ctx, share.FromContext(ctx), 1)
 	if err != nil {
 		return err
@@ -108,7 +116,10 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 }
 
 func parseRequest(topic string, q url.Values) (r Request, err error) {
-	r = Request{Topic: topic, Where: q.Get("where")}
+	r = Request{Topic: topic, Where: q.Get("where"), Device: q.Get("device")}
+	if r.Device != "" && topic != Devices {
+		return r, fmt.Errorf("only an export of %q can select a device; for a topic, use a condition such as deviceId = 'd1'", Devices)
+	}
 	if err := topicname.Check(topic); err != nil {
 		return r, fmt.Errorf("invalid topic name %.40q: %w; a topic name must have %s", topic, err, topicname.Allowed)
 	}

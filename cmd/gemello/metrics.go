@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/pasttime"
 )
 
 func newMetricsCmd(a *app) *cobra.Command {
@@ -33,21 +33,21 @@ func newMetricsCmd(a *app) *cobra.Command {
 		ValidArgs: api.FigureNames(),
 	}
 	f := addAdminFlags(a, cmd)
-	since := cmd.Flags().String("since", "1h", "start this long ago (such as 2h) or at this time (such as 2026-01-02T03:04:05Z)")
+	since := cmd.Flags().String("since", "1h", "start at this time"+timeUsage)
 	step := cmd.Flags().Duration("step", 0, "interval between rows, a multiple of 5s (default: an interval that gives at most 25 rows)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		now := time.Now()
-		from, err := time.Parse(time.RFC3339Nano, *since)
-		if d, e := duration.Parse(*since); e == nil {
-			from, err = now.Add(-d), nil
-		}
+		from, err := parseTimeFlag("since", *since, now)
 		if err != nil {
-			return config.Usagef("invalid value %s for --since; use a duration such as 2h or a time such as 2026-01-02T03:04:05Z", config.QuoteValue(*since))
+			return err
+		}
+		if *since == pasttime.Start {
+			from = now.Add(-48 * time.Hour) // all that a node keeps
 		}
 		if *step == 0 {
 			*step = lineStep(now.Sub(from))
 		}
-		q := url.Values{"name": args, "since": {from.UTC().Format(time.RFC3339Nano)}, "step": {step.String()}}
+		q := url.Values{"name": args, "since": {from.Format(time.RFC3339Nano)}, "step": {step.String()}}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
 			if err := c.Call(ctx, "GET", "/metrics", q, nil, nil, &raw); err != nil {

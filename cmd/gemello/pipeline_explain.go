@@ -37,7 +37,7 @@ func newPipelineWhyCmd(a *app) *cobra.Command {
 	}
 	f := addAdminFlags(a, cmd)
 	key := cmd.Flags().String("key", "", "the row's GROUP BY value or join key, such as a device ID; a JSON array if there are several")
-	end := cmd.Flags().String("end", "", "end of the window, such as 2026-01-02T03:04:05Z; without it, the key's next row is explained")
+	end := cmd.Flags().String("end", "", "end of the window"+timeUsage+"; without it, the key's next row is explained")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *end == "" && cmd.Flags().Changed("key") {
 			return f.printExplanation(cmd, pipelinePath(args[0])+"/why", url.Values{"key": {*key}})
@@ -45,11 +45,10 @@ func newPipelineWhyCmd(a *app) *cobra.Command {
 		if *end == "" {
 			return config.Usagef("pipeline why: --end is required without --key; set --key to ask about the next row of a key, and --end to ask about one window")
 		}
-		t, err := time.Parse(time.RFC3339Nano, *end)
-		if err != nil {
-			return config.Usagef("pipeline why: --end: invalid value %s; expected a UTC time such as 2026-01-02T03:04:05Z", config.QuoteValue(*end))
+		q := url.Values{"key": {*key}}
+		if err := setTime(q, "end", *end, time.Now()); err != nil {
+			return err
 		}
-		q := url.Values{"key": {*key}, "end": {t.UTC().Format(time.RFC3339Nano)}}
 		return f.printExplanation(cmd, pipelinePath(args[0])+"/why", q)
 	}
 	return cmd

@@ -16,15 +16,15 @@ import (
 
 // startFlags declares --from, --restart and --new-rules. The returned function gives their query parameters.
 func startFlags(cmd *cobra.Command) func() (url.Values, error) {
-	from := cmd.Flags().String("from", "", "start a new pipeline in the past: start (the oldest record), -1d, -90m, or a time such as 2026-01-02T03:04:05Z")
+	from := cmd.Flags().String("from", "", "start a new pipeline in the past"+timeUsage)
 	restart := cmd.Flags().Bool("restart", false, "drop the open windows of a changed query instead of recomputing them; with --from, start an existing pipeline again")
 	newRules := cmd.Flags().Bool("new-rules", false, "switch to the newest SQL rules even if the query is unchanged")
 	return func() (url.Values, error) {
 		query := url.Values{}
 		if cmd.Flags().Changed("from") {
 			// The node resolves a relative time, because the log has the node's times.
-			if _, err := api.ParseApplyFrom(*from, time.Now()); err != nil {
-				return nil, config.Usagef("pipeline apply: --from: invalid value %s; expected %s", config.QuoteValue(*from), api.ApplyFromForms)
+			if _, err := parseTimeFlag("from", *from, time.Now()); err != nil {
+				return nil, err
 			}
 			query.Set("from", *from)
 		}

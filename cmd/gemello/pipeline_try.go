@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,12 +28,12 @@ func newPipelineTryCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	file := cmd.Flags().StringP("file", "f", "", "SQL file with the query; - reads standard input")
 	query := cmd.Flags().String("query", "", "text of the query, instead of a file")
-	from := cmd.Flags().String("from", "-1h", "read the records since this time: -1h, -90s, or a time such as 2026-01-02T03:04:05Z")
+	from := cmd.Flags().String("from", "-1h", "read the records since this time"+timeUsage)
 	limit := cmd.Flags().Int("limit", 100, "maximum number of rows to print per output")
 	p := pipeline.Default()
 	settings := pipelineFlags(cmd, &p)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		since, err := sinceTime(*from, time.Now())
+		since, err := parseTimeFlag("from", *from, time.Now())
 		if err != nil {
 			return err
 		}
@@ -43,7 +42,7 @@ func newPipelineTryCmd(a *app) *cobra.Command {
 			return err
 		}
 		spec := api.SpecOf(&defs[0])
-		q := url.Values{"since": {since.UTC().Format(time.RFC3339Nano)}, "limit": {strconv.Itoa(*limit)}}
+		q := url.Values{"since": {since.Format(time.RFC3339Nano)}, "limit": {strconv.Itoa(*limit)}}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
 			if err := c.Call(ctx, "POST", pipelinePath(spec.Name)+"/try", q, nil, &spec, &raw); err != nil {
@@ -65,19 +64,6 @@ func newPipelineTryCmd(a *app) *cobra.Command {
 		})
 	}
 	return cmd
-}
-
-// sinceTime reads a time, or a span before now.
-func sinceTime(text string, now time.Time) (time.Time, error) {
-	if span, ok := strings.CutPrefix(text, "-"); ok {
-		if d, err := time.ParseDuration(span); err == nil {
-			return now.Add(-d), nil
-		}
-	}
-	if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
-		return t, nil
-	}
-	return time.Time{}, config.Usagef("pipeline try: --from: invalid value %s; expected -1h, -90s, or a UTC time such as 2026-01-02T03:04:05Z", config.QuoteValue(text))
 }
 
 // printTrial prints rows as they would be on their topics, and beside them what is in none.

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -35,20 +36,20 @@ func newTailCmd(a *app) *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addAdminFlags(a, cmd)
-	from := cmd.Flags().String("from", "end", "where to start reading: start (the oldest record) or end (new records only)")
-	follow := cmd.Flags().Bool("follow", true, "keep waiting for new records; use --follow=false to stop at the end of the topic")
+	span := addTailRangeFlags(cmd)
 	limit := cmd.Flags().Int("limit", 0, "stop after this many records (default: no limit)")
 	values := cmd.Flags().Bool("values", false, "print only the payload of each record")
 	which := addRecordFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *from != "start" && *from != "end" {
-			return config.Usagef("invalid value %q for --from; use start or end", *from)
-		}
 		if *limit < 0 {
 			return config.Usagef("invalid value \"%d\" for --limit; use a positive number, or 0 for no limit", *limit)
 		}
 		records, err := which()
 		if err != nil {
+			return err
+		}
+		options := tailOptions{limit: *limit, records: records}
+		if err := span(&options); err != nil {
 			return err
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
@@ -57,7 +58,10 @@ func newTailCmd(a *app) *cobra.Command {
 				return err
 			}
 			n := 0
-			err = c.tail(ctx, topic, tailOptions{from: *from, follow: *follow, limit: *limit, records: records}, func(line []byte) error {
+			err = c.tail(ctx, topic, options, func(line []byte) error {
+				if err := checkBefore(line, options.to); err != nil {
+					return err
+				}
 				if !isSkipped(line) {
 					n++
 				}
@@ -103,7 +107,8 @@ func (c *adminClient) topicOf(ctx context.Context, args []string, request url.Va
 var errTailDone = errors.New("done")
 
 type tailOptions struct {
-	from   string // "start" or "end"
+	from   string    // "start" or "end"
+	to     time.Time // zero: no end
 	follow bool
 	limit  int // 0: none
 	// records are further parameters of the request.
@@ -117,6 +122,9 @@ func (c *adminClient) tail(ctx context.Context, topic string, o tailOptions, vis
 	defer cancel()
 	q := url.Values{"from": {o.from}, "follow": {strconv.FormatBool(o.follow)}}
 	maps.Copy(q, o.records)
+	if !o.to.IsZero() {
+		q.Set("to", o.to.Format(time.RFC3339Nano))
+	}
 	if o.limit > 0 {
 		q.Set("limit", strconv.Itoa(o.limit))
 	}

@@ -8,14 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/duration"
 )
 
 // addRecordFlags declares what chooses the records of a topic, and returns a function that
 // reads the flags as parameters of the request.
 func addRecordFlags(cmd *cobra.Command) func() (url.Values, error) {
 	fs := cmd.Flags()
-	since := fs.String("since", "", "start at this time (such as 2026-01-02T03:04:05Z) or this long ago (such as 2h)")
+	since := fs.String("since", "", "start at this time, like --from")
 	after := fs.String("after", "", "continue after these offsets (PARTITION:OFFSET[,…])")
 	last := fs.Int("last", 0, "start with this many of the most recent records, oldest first")
 	key := fs.String("key", "", "print only records with this key; device messages are keyed by device ID")
@@ -24,14 +23,8 @@ func addRecordFlags(cmd *cobra.Command) func() (url.Values, error) {
 	telemetry := fs.Bool("telemetry", false, "leave out the hub's own events, such as device lifecycle and connection events")
 	return func() (url.Values, error) {
 		q := url.Values{}
-		if *since != "" {
-			at := *since
-			if d, err := duration.Parse(at); err == nil {
-				at = time.Now().Add(-d).UTC().Format(time.RFC3339Nano)
-			} else if _, err := time.Parse(time.RFC3339Nano, at); err != nil {
-				return nil, config.Usagef("invalid value %q for --since; use a time such as 2026-01-02T03:04:05Z or a duration such as 2h", at)
-			}
-			q.Set("since", at)
+		if err := setTime(q, "since", *since, time.Now()); err != nil {
+			return nil, err
 		}
 		for _, n := range []struct {
 			name  string

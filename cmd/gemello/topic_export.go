@@ -15,11 +15,10 @@ import (
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
-	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/encode"
 )
 
-type topicExportFlags struct{ format, from, to, where, output string }
+type topicExportFlags struct{ format, from, to, where, device, output string }
 
 func newTopicExportCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
@@ -27,6 +26,7 @@ func newTopicExportCmd(a *app) *cobra.Command {
 		Short: "Write the rows of a topic as CSV, Parquet or JSON lines",
 		Long: "Write the committed rows of a topic to a file or to standard output, ordered by the timestamps of their records. " +
 			"Parquet has typed columns, CSV opens in Excel, and JSON lines has one row on each line.\n\n" +
+			"For the telemetry of your devices, use the name devices as TOPIC, and add --device for a single device.\n\n" +
 			"If the export is interrupted, the command fails, and --output leaves no file.",
 		Args: cobra.ExactArgs(1),
 	}
@@ -34,8 +34,9 @@ func newTopicExportCmd(a *app) *cobra.Command {
 	var e topicExportFlags
 	fs := cmd.Flags()
 	fs.StringVar(&e.format, "format", "", "csv, parquet or jsonl (default: the extension of --output, or jsonl)")
-	fs.StringVar(&e.from, "from", "", "start at this time (such as 2026-01-02T03:04:05Z or 2026-01-02) or this long ago (such as 2h)")
-	fs.StringVar(&e.to, "to", "", "end before this time, or this long ago")
+	fs.StringVar(&e.from, "from", "", "start at this time"+timeUsage)
+	fs.StringVar(&e.to, "to", "", "end before this time, in the same forms as --from")
+	fs.StringVar(&e.device, "device", "", "export only the messages of this device; TOPIC must be devices")
 	fs.StringVar(&e.where, "where", "", "export only the rows that match this condition, written like the WHERE clause of a query")
 	fs.StringVarP(&e.output, "output", "o", "-", "new file to write; - is standard output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -82,21 +83,14 @@ func (e *topicExportFlags) query(now time.Time) (url.Values, error) {
 	if err != nil {
 		return nil, config.Usagef("%v with --format", err)
 	}
-	q := url.Values{"format": {string(format)}}
-	if e.where != "" {
-		q.Set("where", e.where)
+	q, err := timeRange(e.from, e.to, now)
+	if err != nil {
+		return nil, err
 	}
-	for _, bound := range []struct{ flag, value string }{{"from", e.from}, {"to", e.to}} {
-		at := now
-		switch {
-		case bound.value == "" || bound.value == "start" && bound.flag == "from":
-			continue
-		case bound.value != "now":
-			if at, err = definition.StartTime(bound.value, now); err != nil {
-				return nil, config.Usagef("invalid value %q for --%s; use a time such as 2026-01-02T03:04:05Z, a date, or a duration such as 2h", bound.value, bound.flag)
-			}
+	for name, value := range map[string]string{"format": string(format), "where": e.where, "device": e.device} {
+		if value != "" {
+			q.Set(name, value)
 		}
-		q.Set(bound.flag, at.UTC().Format(time.RFC3339Nano))
 	}
 	return q, nil
 }

@@ -6,10 +6,12 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/pasttime"
 )
 
 func newTwinCmd(a *app) *cobra.Command {
@@ -20,16 +22,21 @@ func newTwinGetCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "get ID", Short: "Print the current or an earlier version of a twin as JSON", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	at := cmd.Flags().String("at", "", "print the twin as it was at this time, such as 2026-01-02T03:04:05Z")
+	at := cmd.Flags().String("at", "", "print the twin as it was at this time"+timeUsage)
 	version := cmd.Flags().Int64("at-version", 0, "print this version of the twin")
 	module := addModuleFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		q := url.Values{}
+		if err := setTime(q, "at", *at, time.Now()); err != nil {
+			return err
+		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-			var twin json.RawMessage
-			q := url.Values{}
-			if *at != "" {
-				q.Set("at", *at)
+			if *at == pasttime.Start {
+				if err := c.setTwinStart(ctx, args[0], q, "at"); err != nil {
+					return err
+				}
 			}
+			var twin json.RawMessage
 			if *version != 0 {
 				q.Set("version", strconv.FormatInt(*version, 10))
 			}

@@ -3,23 +3,30 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/url"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/pasttime"
 )
 
 func newTwinLogCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "log ID", Short: "Print the change history of a device and its twin as JSON lines", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
-	from := cmd.Flags().String("from", "", "show changes from this time on, such as 2026-01-02T03:04:05Z")
-	to := cmd.Flags().String("to", "", "show changes up to this time")
+	from := cmd.Flags().String("from", "", "show changes from this time on"+timeUsage)
+	to := cmd.Flags().String("to", "", "show changes up to this time, in the same forms as --from")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		q, err := timeRange(*from, *to, time.Now())
+		if err != nil {
+			return err
+		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			c = c.patient()
 			defer c.Close()
-			_, err := c.lines(ctx, twinPath(args[0])+"/history", times(*from, *to), a.stdout)
+			_, err := c.lines(ctx, twinPath(args[0])+"/history", q, a.stdout)
 			return err
 		})
 	}
@@ -29,15 +36,24 @@ func newTwinLogCmd(a *app) *cobra.Command {
 func newTwinDiffCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "diff ID", Short: "Show how a twin changed between two points in time", Args: cobra.ExactArgs(1)}
 	f := addAdminFlags(a, cmd)
-	from := cmd.Flags().String("from", "", "compare the twin as it was at this time, such as 2026-01-02T03:04:05Z")
-	to := cmd.Flags().String("to", "", "compare with the twin as it was at this later time (default: now)")
+	from := cmd.Flags().String("from", "", "compare the twin as it was at this time"+timeUsage)
+	to := cmd.Flags().String("to", "", "compare with the twin as it was at this later time, in the same forms as --from (default: now)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *from == "" {
-			return config.Usagef("twin diff: --from is required; use a time such as 2026-01-02T03:04:05Z")
+			return config.Usagef("twin diff: --from is required; use %s", pasttime.Forms)
+		}
+		q, err := timeRange(*from, *to, time.Now())
+		if err != nil {
+			return err
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			if *from == pasttime.Start {
+				if err := c.setTwinStart(ctx, args[0], q, "from"); err != nil {
+					return err
+				}
+			}
 			var out json.RawMessage
-			if err := c.Call(ctx, "GET", twinPath(args[0])+"/diff", times(*from, *to), nil, nil, &out); err != nil {
+			if err := c.Call(ctx, "GET", twinPath(args[0])+"/diff", q, nil, nil, &out); err != nil {
 				return err
 			}
 			return f.printRaw(out)
@@ -46,13 +62,23 @@ func newTwinDiffCmd(a *app) *cobra.Command {
 	return cmd
 }
 
-func times(from, to string) url.Values {
-	q := url.Values{}
-	if from != "" {
-		q.Set("from", from)
+// setTwinStart sets a parameter to the time of the oldest retained version of a twin. For any earlier
+// time, the node would answer that the device did not exist or that its history is gone.
+func (c *adminClient) setTwinStart(ctx context.Context, id string, q url.Values, parameter string) error {
+	q.Set(parameter, time.Now().UTC().Format(time.RFC3339Nano)) // if no change is retained
+	err := c.follow(ctx, twinPath(id)+"/history", nil, func(line []byte) error {
+		var step struct {
+			Time    string
+			Version int64
+		}
+		if err := json.Unmarshal(line, &step); err != nil || step.Version == 0 {
+			return err
+		}
+		q.Set(parameter, step.Time)
+		return errTailDone
+	})
+	if errors.Is(err, errTailDone) {
+		return nil
 	}
-	if to != "" {
-		q.Set("to", to)
-	}
-	return q
+	return err
 }

@@ -71,7 +71,7 @@ func TestTwinsAreToldAsTheyWere(t *testing.T) {
 		diff.Changes[1].Path != "/properties/desired/rate" || diff.Changes[1].From != 5.0 || diff.Changes[1].To != 6.0 {
 		t.Errorf("diff %+v", diff.Changes)
 	}
-	for _, args := range [][]string{{"get", "d1", "--at", "noon"}, {"get", "d1", "--at-version", "-1"}, {"log", "d1", "--from", "noon"}} {
+	for _, args := range [][]string{{"get", "d1", "--at-version", "-1"}, {"get", "d1", "--at", "1h", "--at-version", "1"}} {
 		if code, _, stderr := n.run(t, "", append([]string{"twin"}, args...)...); code != exitFailed || !strings.Contains(stderr, "ArgumentInvalid") {
 			t.Errorf("%v: %d %s", args, code, stderr)
 		}

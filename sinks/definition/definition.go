@@ -9,7 +9,7 @@ package definition
 type Sink struct {
 	Name  string `json:"name" yaml:"name"`
 	Topic string `json:"topic" yaml:"topic" usage:"topic whose records the sink delivers"`
-	From  string `json:"from,omitempty" yaml:"from" usage:"where a new sink starts: start, now, a time or a duration such as 1h (default: start, and now for actions)"`
+	From  string `json:"from,omitempty" yaml:"from" usage:"where a new sink starts: start, now, a time ago such as 1h or -1d, or a UTC date or time (default: start, and now for actions)"`
 
 	Postgres string   `json:"postgres,omitempty" yaml:"postgres" kinds:"postgres" sealed:"true" usage:"URL of the PostgreSQL database that receives the rows"`
 	Table    string   `json:"table,omitempty" yaml:"table" kinds:"postgres" usage:"table that receives the rows, as NAME or SCHEMA.NAME (default: the topic's name)"`

@@ -1,7 +1,6 @@
 package definition
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/internal/bytesize"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/pasttime"
 	"github.com/gemello/gemello/internal/topicname"
 )
 
@@ -66,7 +66,7 @@ func (s *Sink) Validate() *Error {
 			return err
 		}
 	}
-	if _, err := StartTime(s.From, time.Time{}); s.From != "" && s.From != FromStart && s.From != FromNow && err != nil {
+	if _, err := StartTime(s.From, time.Time{}); s.From != "" && err != nil {
 		return invalid("from", s.From, err.Error())
 	}
 	return s.validateValues()
@@ -132,16 +132,5 @@ func (s *Sink) IsS3() bool { return strings.HasPrefix(strings.ToLower(s.Files), 
 // ParseSize returns the number of bytes of a size such as 128MiB.
 func ParseSize(text string) (int64, error) { return bytesize.Parse(text) }
 
-// StartTime returns the time that a value of From stands for, if the value is a time or a
-// duration before now. A date without a time is midnight in UTC.
-func StartTime(from string, now time.Time) (time.Time, error) {
-	if d, err := duration.Parse(from); err == nil {
-		return now.Add(-d), nil
-	}
-	for _, layout := range []string{time.RFC3339Nano, time.DateOnly} {
-		if t, err := time.Parse(layout, from); err == nil {
-			return t, nil
-		}
-	}
-	return time.Time{}, errors.New("start, now, a time such as 2030-01-02T15:04:05Z, or a duration such as 1h")
-}
+// StartTime returns the time that a value of From stands for.
+func StartTime(from string, now time.Time) (time.Time, error) { return pasttime.Parse(from, now) }

@@ -17,6 +17,9 @@ type Request struct {
 	Columns []rows.Column // the declared columns of the topic
 	// From and To select the records whose timestamps are in [From, To). A zero time is no bound.
 	From, To time.Time
+	// Messages says that Topic is the device log, of which only the device messages are exported.
+	Messages bool
+	Device   string // with Messages: the only device to export; "" selects all
 	// Accept leaves out the records for which it returns false. If it is nil, all are accepted.
 	Accept func(*eventlog.Record) bool
 	// Progress is called before the first record is read and then often, with the share of the
@@ -77,6 +80,9 @@ func spansOf(ctx context.Context, log *eventlog.Log, r *Request) (map[int32]span
 	}
 	spans := map[int32]span{}
 	for partition, have := range ranges {
+		if r.Device != "" && partition != eventlog.Partition([]byte(r.Device), int32(len(ranges))) {
+			continue
+		}
 		if from := max(have.Start, since[partition]); from < have.Stable {
 			spans[partition] = span{from, have.Stable}
 		}
@@ -112,13 +118,27 @@ func (e *exporter) pass(ctx context.Context, spans map[int32]span, visit func([]
 		if !e.From.IsZero() && r.Timestamp.Before(e.From) || !e.To.IsZero() && !r.Timestamp.Before(e.To) || e.Accept != nil && !e.Accept(r) {
 			continue
 		}
-		if row, ok := e.splitter.Split(r.Value, rows.SenderOf(r.Headers)); ok {
+		if row, ok := e.rowOf(r); ok {
 			source.use()
 			if err := visit(row); err != nil {
 				return nil, err
 			}
 		}
 	}
+}
+
+// rowOf returns the row of a record, or false if the export has no row for the record.
+func (e *exporter) rowOf(r *eventlog.Record) (row []rows.Member, ok bool) {
+	if e.Device != "" && string(r.Key) != e.Device {
+		return nil, false
+	}
+	headers := r.Headers
+	if e.Messages {
+		if headers, ok = messageHeaders(r); !ok {
+			return nil, false
+		}
+	}
+	return e.splitter.Split(r.Value, rows.SenderOf(headers))
 }
 
 func (e *exporter) report(ofPass float64) error {
