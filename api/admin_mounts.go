@@ -18,6 +18,7 @@ import (
 func (a *Admin) mountedRoutes() []adminRoute {
 	return mount(slices.Concat[[]rest.Route](
 		a.seriesRoutes(),
+		a.conditionRoutes(),
 		export.Routes(export.Options{Exporter: a.o.Exports, Endless: a.endless, TakeFilter: a.pools.takeFilter, Pools: a.o.Pools, Logger: a.Log, Now: a.Now}),
 		topicapi.Routes(a.o.TopicManager),
 		sinkapi.Routes(a.o.Sinks, a.o.HubName),

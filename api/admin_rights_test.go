@@ -59,7 +59,7 @@ func lowestLevel(method, path string) int {
 			return operator
 		}
 	case method == "GET" && (path == "files" || in(first, "status health statistics cluster refusals metrics devices twins jobs updates campaigns configurations indexes pipelines routing ip-filter sinks edge")),
-		method == "POST" && (in(path, "query routing/test configurations/testQueries campaign-plan") || first == "pipelines" && in(last, "check try")):
+		method == "POST" && (in(path, "query conditions/check routing/test configurations/testQueries campaign-plan") || first == "pipelines" && in(last, "check try")):
 		return viewer
 	case in(first, "devices twins jobs updates campaigns configurations indexes pipelines edge"), method == "PUT" && path == "topics/{topic}":
 		return operator

@@ -25,6 +25,7 @@ type adminFlags struct {
 	data, ca         string
 	json             bool
 	positions        positionFlags
+	conditions       []givenCondition // see warnAbout
 
 	cmd   *cobra.Command // nil if the fields above were not set from a command line
 	found bool           // findNode has replaced the default data directory
@@ -138,8 +139,12 @@ func (f *adminFlags) withClient(cmd *cobra.Command, body func(context.Context, *
 		return err
 	}
 	defer c.Close()
+	warnings := f.checkConditions(ctx, c) // first, because a job may change the twins that it selects
 	if err := body(ctx, c); err != nil {
 		return err
+	}
+	if warnings != "" {
+		fmt.Fprint(f.app.stderr, warnings)
 	}
 	return f.printPosition()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/api/campaignapi"
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -95,6 +96,7 @@ func newCampaignCreateCmd(a *app) *cobra.Command {
 		if _, err := r.Definition(*dryRun); err != nil {
 			return flagMistake(cmd, err)
 		}
+		f.warnAbout("", conditions.Target, r.Where)
 		if *dryRun {
 			return callAndPrint(f, http.MethodPost, "/campaign-plan", nil, r, printCampaignPlan)
 		}

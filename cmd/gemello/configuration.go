@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -146,6 +147,9 @@ func newConfigurationPutCmd(a *app, name, short string) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if target, ok := doc["targetCondition"].(string); ok {
+			f.warnAbout("", targetKind(doc), target)
+		}
 		return f.withClient(cmd, func(ctx context.Context, client *adminClient) error {
 			if err := client.uploadEdgeFiles(ctx, files); err != nil {
 				return err
@@ -173,6 +177,15 @@ func newConfigurationPutCmd(a *app, name, short string) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// targetKind tells an automatic deployment from other configurations, after prepareDeployment.
+func targetKind(doc map[string]any) string {
+	var content struct{ ModulesContent map[string]json.RawMessage }
+	if text, ok := doc["content"].(json.RawMessage); ok && json.Unmarshal(text, &content) == nil && len(content.ModulesContent) > 0 {
+		return conditions.Deployment
+	}
+	return conditions.Target
 }
 
 // configurationSummary is what is shown of a configuration without --json.
@@ -293,6 +306,7 @@ func newConfigurationTestCmd(a *app) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		f.warnAbout("", conditions.Target, *target)
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
 			body := map[string]any{"targetCondition": *target, "customMetricQueries": queries}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -126,6 +127,7 @@ func newJobCreateMessageCmd(a *app) *cobra.Command {
 }
 
 func (f *adminFlags) createJob(cmd *cobra.Command, id string, doc map[string]any) error {
+	f.warnAbout("", conditions.Target, cmd.Flag("where").Value.String())
 	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 		var made json.RawMessage
 		if err := c.Call(ctx, "PUT", jobPath(id), nil, nil, doc, &made); err != nil {

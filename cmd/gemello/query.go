@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -31,6 +32,7 @@ func newQueryCmd(a *app) *cobra.Command {
 		if err := typed("query", args[0]); err != nil {
 			return err
 		}
+		f.warnAbout("", conditions.Query, args[0])
 		if *live {
 			return f.followLive(cmd, args[0])
 		}

@@ -125,6 +125,7 @@ func (l *liveFollower) once(ctx context.Context) (heard bool, err error) {
 		return false, err
 	}
 	defer resp.Body.Close()
+	fmt.Fprint(l.flags.app.stderr, l.flags.checkConditions(ctx, c))
 	lines := bufio.NewScanner(resp.Body)
 	lines.Buffer(make([]byte, 0, 64<<10), maxLiveLine)
 	var event, data string

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/textfile"
@@ -57,6 +58,13 @@ func newRouteApplyCmd(a *app) *cobra.Command {
 		}
 		if err := typed("route apply: --condition", *r.condition); err != nil {
 			return err
+		}
+		for _, route := range change.Routes {
+			kind := conditions.EventRoute
+			if route.Source == "" || strings.EqualFold(route.Source, devices.SourceTelemetry) {
+				kind = conditions.Route
+			}
+			f.warnAbout("route "+route.Name+": ", kind, route.Condition)
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage

@@ -1,0 +1,109 @@
+package conditions
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/users"
+)
+
+const (
+	maxBody = 64 << 10
+	// searchTime bounds a check, because proving that no twin has a field scans the whole fleet.
+	searchTime = 3 * time.Second
+	// sampleSize is the number of messages, or of twins, that a route is compared with.
+	sampleSize = 200
+)
+
+// The kinds of conditions.
+const (
+	Target     = "target"     // of a job, campaign or configuration
+	Deployment = "deployment" // the target of an automatic deployment, which selects only edge gateways
+	Query      = "query"      // a whole device query
+	Route      = "route"      // of a route of device messages
+	EventRoute = "eventRoute" // of a route with any other source
+)
+
+// Request is a condition to check.
+type Request struct {
+	Kind      string `json:"kind"`
+	Condition string `json:"condition"`
+}
+
+// Response has the warnings about a condition.
+type Response struct {
+	Warnings []string `json:"warnings"`
+}
+
+// Twins runs device queries.
+type Twins interface {
+	Query(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error)
+}
+
+// Checker compares conditions with a hub's data. If a field is nil, the route returns 501.
+type Checker struct {
+	Twins Twins
+	// Recent visits the newest n device messages.
+	Recent func(ctx context.Context, n int, visit func(properties device.Bag, body []byte)) error
+}
+
+// Routes returns the route of the check.
+func Routes(c Checker) []rest.Route {
+	return []rest.Route{{Method: "POST", Path: "conditions/check", Name: "check_condition", Right: users.ReadHub, Missing: c.Twins == nil || c.Recent == nil, Handle: c.handle}}
+}
+
+func (c Checker) handle(ctx context.Context, call *rest.Call) error {
+	var r Request
+	if err := call.Decode(maxBody, &r); err != nil {
+		return err
+	}
+	// The response reports no log position, which a command would confuse with that of its own write.
+	ctx, cancel := context.WithTimeout(device.WithPositions(ctx, &device.Positions{}), searchTime)
+	defer cancel()
+	found, err := c.check(ctx, r)
+	if err != nil {
+		return err
+	}
+	return call.Reply(http.StatusOK, rest.Marshal(Response{append([]string{}, found...)}))
+}
+
+func (c Checker) check(ctx context.Context, r Request) ([]string, error) {
+	parse := query.ParseCondition
+	switch r.Kind {
+	case Route, EventRoute:
+		route, err := query.ParseRoute(r.Condition)
+		if err != nil {
+			return nil, err
+		}
+		return c.checkRoute(ctx, route, r.Kind == Route), nil
+	case Query:
+		parse = query.Parse
+	case Target, Deployment:
+	default:
+		return nil, fmt.Errorf("%w: kind must be target, deployment, query, route or eventRoute, not %.40q", device.ErrArgument, r.Kind)
+	}
+	q, err := parse(r.Condition)
+	if err != nil || q.From == query.Jobs || r.Kind == Query && q.Where == nil {
+		return nil, err
+	}
+	return c.checkTwins(ctx, q, r.Kind == Deployment), nil
+}
+
+// distinct returns the first use of each path, up to a number that keeps the check cheap.
+func distinct(uses []query.Use) (first []query.Use) {
+	const maxPaths = 20
+	for _, u := range uses {
+		if i := slices.IndexFunc(first, func(f query.Use) bool { return slices.Equal(f.Steps, u.Steps) }); i >= 0 {
+			first[i].AsNumber = first[i].AsNumber || u.AsNumber
+		} else if len(first) < maxPaths {
+			first = append(first, u)
+		}
+	}
+	return first
+}

@@ -1,0 +1,86 @@
+package conditions
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/gemello/gemello/device/query"
+)
+
+// checkTwins returns the warnings about a condition that selects devices or modules.
+func (c Checker) checkTwins(ctx context.Context, q *query.Query, onlyGateways bool) (warnings []string) {
+	noun, among := "device", "true"
+	if q.From == query.Modules {
+		noun = "module"
+	} else if onlyGateways {
+		noun, among = "edge gateway", "capabilities.iotEdge = true"
+	}
+	matched := c.search(ctx, q.From, q.Where, among)
+	if matched == absent {
+		warnings = append(warnings, fmt.Sprintf("the condition matches no %s at present", noun))
+	}
+	for _, u := range distinct(q.Uses()) {
+		if u.Field() != query.FieldNone && len(u.Steps) == 1 {
+			continue // a built-in field
+		}
+		// The matching twins come first, because an index may lead to them without a scan.
+		if matched == present && c.search(ctx, q.From, q.Where, defined(u.String())) == present {
+			continue
+		}
+		if c.search(ctx, q.From, nil, defined(u.String())) == absent {
+			warnings = append(warnings, fmt.Sprintf("no twin has the field %s; %s", u, c.advice(ctx, q.From, u)))
+		}
+	}
+	return warnings
+}
+
+// advice says what to do about a field that no twin has. The usual mistake is a missing or wrong section.
+func (c Checker) advice(ctx context.Context, from query.Collection, u query.Use) string {
+	name := u.String()
+	for _, prefix := range []string{"tags.", "properties.", "reported.", "desired."} {
+		name = strings.TrimPrefix(name, prefix)
+	}
+	for _, section := range []string{"tags.", "properties.reported.", "properties.desired."} {
+		if path := section + name; path != u.String() && c.search(ctx, from, nil, defined(path)) == present {
+			return "did you mean " + path + "?"
+		}
+	}
+	if u.Field() == query.FieldNone {
+		return "this condition cannot read telemetry, and your own twin fields start with tags, properties.reported or properties.desired"
+	}
+	return "check its spelling and case"
+}
+
+func defined(path string) string { return "IS_DEFINED(" + path + ")" }
+
+// outcome is the result of a search.
+type outcome int
+
+const (
+	unknown outcome = iota // the search failed or ran out of time
+	absent
+	present
+)
+
+// search looks for one twin that matches both where, which may be nil, and the condition also.
+func (c Checker) search(ctx context.Context, from query.Collection, where query.Expr, also string) outcome {
+	q, err := query.Parse(fmt.Sprintf("SELECT TOP 1 deviceId FROM %s WHERE %s", from, also))
+	if err != nil {
+		return unknown
+	}
+	if where != nil {
+		q.Where = &query.Binary{Op: query.And, X: where, Y: q.Where}
+	}
+	for next := (&query.Cursor{}); next != nil; {
+		page, err := c.Twins.Query(ctx, q, *next, 1)
+		if err != nil {
+			return unknown
+		}
+		if len(page.Rows) > 0 {
+			return present
+		}
+		next = page.Next
+	}
+	return absent
+}
