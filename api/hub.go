@@ -93,6 +93,8 @@ type Status struct {
 	Cores     []CoreStatus      `json:"cores,omitempty"`
 	Absent    []AbsentNode      `json:"absent,omitempty"`
 	Bridges   []BridgeStatus    `json:"bridges,omitempty"`
+	// GenericMQTT says that devices can sign in with their key and publish to their own topics.
+	GenericMQTT bool `json:"genericMqtt,omitempty"`
 	// Edge says that the node is an edge gateway.
 	Edge bool `json:"edge,omitempty"`
 	// Program and Data are what a command on the node's machine needs to reach this node: the name

@@ -108,6 +108,7 @@ func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
 		Version: n.Env.Version, Node: n.Env.Node, Hub: n.cfg.Hub, Started: n.started.UTC(), Hostnames: n.cfg.Hostnames,
 		Listeners: map[string]string{}, Members: statusMembers(n.node), Absent: report.absent(),
 		Bridges: n.bridges.Status(), Program: program(), Data: n.Env.Data.Path, Edge: n.Env.Extension.Open != nil,
+		GenericMQTT: n.cfg.MQTT.Generic,
 	}
 	for _, l := range n.Env.Listeners.All {
 		if addrs := l.Addrs(); len(addrs) > 0 {

@@ -53,6 +53,7 @@ func newConnectionStringCmd(a *app) *cobra.Command {
 	events := cmd.Flags().Bool("events", false, "print a connection string for Azure Event Hubs clients, which read device messages; uses the policy \"service\" unless you set --policy")
 	cmd.Flags().BoolVar(&of.files, "files", false, "print a connection string that Azure Storage tools can use to access uploaded files")
 	gateway := cmd.Flags().String("gateway", "", "host name of the edge gateway that the device connects through, which becomes GatewayHostName; requires --device")
+	keyOnly := cmd.Flags().Bool("key-only", false, "print only the key, which is the password of a plain MQTT device; requires --device")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *events && of.policy == "" && of.device == "" {
 			of.policy = "service"
@@ -62,6 +63,9 @@ func newConnectionStringCmd(a *app) *cobra.Command {
 		}
 		if err := of.check("connection-string"); err != nil {
 			return err
+		}
+		if *keyOnly && (of.device == "" || *gateway != "") {
+			return config.Usagef("connection-string: --key-only requires --device ID, and cannot be combined with --gateway")
 		}
 		if *gateway != "" && of.device == "" {
 			return config.Usagef("connection-string: --gateway %q requires --device ID", *gateway)
@@ -80,8 +84,16 @@ func newConnectionStringCmd(a *app) *cobra.Command {
 			if *gateway != "" {
 				text += ";GatewayHostName=" + *gateway
 			}
+			member := "connectionString"
+			if *keyOnly {
+				_, key, ok := strings.Cut(text, ";SharedAccessKey=")
+				if !ok {
+					return fmt.Errorf("device %q has no key, because it signs in with a certificate", of.device)
+				}
+				member, text = "key", key
+			}
 			if f.json {
-				return f.printJSON(map[string]string{"connectionString": text})
+				return f.printJSON(map[string]string{member: text})
 			}
 			_, err = fmt.Fprintln(a.stdout, text)
 			return err

@@ -2,6 +2,7 @@
 
 import { ms } from '../base/format.js';
 import { commandLine, quote } from '../base/parts.js';
+import { hub } from '../frame/hub.js';
 
 /** What a device has to know. @typedef {{ id: string, host: string, port: number, key: string }} Device */
 
@@ -54,6 +55,13 @@ while True:
   mosquitto: {
     title: 'mosquitto', file: '', install: '', run: '',
     text: async (d, now) => {
+      if (hub.value.status?.genericMqtt) {
+        return `# Plain MQTT: the user name is the device ID, the password is its key, and any topic works.
+while sleep 1; do echo '{"temperature":21.5}'; done |
+mosquitto_pub -l --cafile ca.pem -h ${d.host} -p ${d.port} -q 1 \\
+  -u ${quote(d.id)} -P ${quote(d.key)} -t tele/sensor
+`;
+      }
       // Browsers sign only on pages from this machine or over TLS.
       const password = d.key.includes('…') ? `'SharedAccessSignature sr=…&sig=…&se=…'` : globalThis.crypto?.subtle ? quote(await token(d, now)) : `"$(${commandLine(['token', '--device', d.id])})"`;
       return `while sleep 1; do echo '{"temperature":21.5}'; done |
