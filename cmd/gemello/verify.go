@@ -38,7 +38,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"AMQP and HTTPS, and a node is killed in each of five rounds. Afterwards, every device must be assigned, exist once " +
 			"and have its initial twin. With --rounds 0, the result shows the rate and duration of registrations without failures.\n\n" +
 			"--linked-hubs tests provisioning across three hubs with the weights 1, 1 and 2, on Linux. By default, 4,000 devices " +
-			"register, and each hub must get its share. Then 200 devices move to another hub, and the provisioning node is killed at " +
+			"register, and the hubs must receive about 25%, 25% and 50% of them. Then 200 devices move to another hub, and the provisioning node is killed at " +
 			"each step of each move, or at --rounds of its steps. Two hubs must never accept the same device, and each device must " +
 			"arrive with its status, tags and desired properties.\n\n" +
 			"--edge tests an edge gateway in front of three nodes. While its children send messages, each round kills the gateway or a " +
