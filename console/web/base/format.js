@@ -39,6 +39,16 @@ export function fromWall(text) {
   return date ? Date.parse(`${date}T${time}${zone ?? (utc.value ? 'Z' : '')}`) : NaN;
 }
 
+/** What `pastTime` accepts, as a hint for a field. */
+export const PAST_TIMES = 'Enter start, now, a time ago such as 1h or -1d, a date, or a time such as 2026-01-02 15:04.';
+
+/** Parses a past time in the forms that the command line accepts, but in the chosen time zone. Returns
+ * milliseconds since 1970, or NaN. @param {string} text @param {number} now */
+export function pastTime(text, now) {
+  const word = text.trim(), ago = word === 'start' ? now : word === 'now' || word === 'end' ? 0 : Math.abs(span(word));
+  return isNaN(ago) ? fromWall(word) : Math.max(0, now - ago);
+}
+
 /** The time of day, as 09:27:48 or 09:27:48.300. @param {Instant} t @param {number} [digits] of the second */
 export function clock(t, digits = 0) {
   return wall(t).split('T')[1]?.slice(0, digits ? 9 + digits : 8) ?? '–';

@@ -18,12 +18,16 @@ import { hub } from '../frame/hub.js';
 import { Answer, select } from './devices-answer.js';
 import { counts } from './devices-counts.js';
 import { create } from './devices-create.js';
-import { MOST, apart, complete, fields, lagging, literal, parse, read, write } from './devices-fields.js';
+import { MOST, OFFER, apart, complete, fields, lagging, literal, parse, read, write } from './devices-fields.js';
 import { selection } from './devices-select.js';
+import { conditionWarnings } from './devices-warnings.js';
 import { ask } from './jobs-make.js';
 
 /** The hub updates lastActivityTime once per minute, so a time this recent (in ms) may stand for a message of this very second. */
 const ACTIVE = 65_000;
+
+/** The condition that a typed ID becomes. */
+const BY_ID = /^STARTSWITH\(deviceId, '([^'\\]+)'\)$/;
 
 /** A text of the query bar as a condition: an id, or how one begins, finds devices. @param {string} text */
 function conditionOf(text) {
@@ -63,6 +67,7 @@ export function open(page, place, signal) {
     seen: (first, last) => { top = answer?.ids[Math.floor(list.node.scrollTop / 28)] ?? ''; answer?.see(first, last); },
   });
   const tally = counts({ signal, redraw: () => redraw(), pick: (c) => filter(state.where ? `(${state.where}) AND ${c}` : c), choose: (by) => { state.by = by; amend({ by }); redraw(); } });
+  const warnings = conditionWarnings(signal, () => redraw(), state.query ? 'query' : 'target');
   const chosen = state.query ? selection(state.query, signal, () => redraw(), (e) => mark(e, 0)) : null;
 
   /** @param {string} id */
@@ -95,7 +100,7 @@ export function open(page, place, signal) {
     knownAt = performance.now();
     const fresh = fields(answer.examples);
     known = new Map([...fresh, ...[...known].filter(([name]) => !fresh.has(name))].slice(0, MOST));
-    const several = [...known].filter(([, f]) => f.values.size > 0).map(([name]) => name), tags = several.filter((n) => n.startsWith('tags.'));
+    const several = [...known].filter(([, f]) => f.values.size > 0 && f.path[2] !== OFFER).map(([name]) => name), tags = several.filter((n) => n.startsWith('tags.'));
     if (!state.columns) {
       state.columns = [...tags, ...several.filter((n) => n.startsWith('properties.reported.'))].slice(0, 3);
       layout();
@@ -112,6 +117,7 @@ export function open(page, place, signal) {
         may('put_device') && h('span', { class: 'end' }, h('button', { type: 'button', click: () => make('') }, 'Create device'))),
       h('div', { class: 'query' }, h('span', {}, state.query ? 'Query' : 'Filter'), bar.node,
         !state.query && h('button', { type: 'button', 'aria-pressed': state.lag, title: 'Show only devices whose reported properties differ from their desired properties', click: lag }, 'Only out-of-sync devices')),
+      warnings(state.query || (state.unread || BY_ID.test(state.where) ? '' : state.where), n > 0),
       chosen ? chosen.draw() : h('div', { class: 'split' },
         h('section', { class: 'sheet' },
           h('div', { class: 'bar' },
@@ -132,7 +138,7 @@ export function open(page, place, signal) {
   });
 
   function nothing() {
-    const id = /^STARTSWITH\(deviceId, '([^'\\]+)'\)$/.exec(state.where)?.[1];
+    const id = BY_ID.exec(state.where)?.[1];
     if (id) return h('div', { class: 'empty' }, h('p', {}, `No device ID starts with ${id}. If a device with this ID cannot connect, `, h('a', { href: href('devices', id) }, 'view its rejected connections'), '.'));
     if (state.where || state.lag) return h('div', { class: 'empty' }, h('p', {}, state.lag && !state.where ? 'No device is out of sync.' : 'No device matches this filter. The list updates automatically.'));
     if (!may('put_device')) return empty('This hub has no devices yet.');

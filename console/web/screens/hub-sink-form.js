@@ -204,7 +204,7 @@ export function sinkForm({ sink, topic, signal, exists, done }) {
           formField(
             values,
             'from',
-            { label: 'Start from', hint: 'start, now, a time, or a duration such as 1h.', changed },
+            { label: 'Start from', hint: 'start, now, 1h, -1d, or a UTC date or time.', changed },
             { placeholder: values.kind === 'action' ? 'now' : 'start' },
           ),
       ),

@@ -61,7 +61,7 @@ export function webhooks(page, place, signal) {
             routing.webhooks.length
               ? table(routing)
               : empty(
-                  'There are no webhooks yet. A webhook is an HTTPS URL to which the hub posts messages. Create a webhook, then add it to a route as an endpoint.',
+                  'There are no webhooks for routes yet. Create a webhook, then add it to a route as an endpoint. Webhook sinks, which post the rows of a topic, are listed under Sinks.',
                 ),
             command('route', 'list'),
           ),

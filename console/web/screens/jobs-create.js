@@ -9,6 +9,7 @@ import { count, fromWall, iso, json, wall, zoneName } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, presence, problem, said } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
+import { conditionWarnings } from './devices-warnings.js';
 import { ask, at, changes, commandOf, queryOf } from './jobs-make.js';
 
 /** Devices that a job may have without their number being typed. */
@@ -83,6 +84,7 @@ export function create(page, place, signal) {
   /** @param {string} type @param {string} words */
   const kind = (type, words) => h('button', { type: 'button', 'aria-pressed': form.type === type, click: () => { form.type = type; redraw(); } }, words);
 
+  const warnings = conditionWarnings(signal, () => redraw());
   const redraw = view(page, signal, () => {
     const { job: made, wrong } = job(), { touched, refused, busy } = state;
     return [
@@ -117,6 +119,7 @@ export function create(page, place, signal) {
           : [
             h('dl', { class: 'figures body' }, h('div', {}, h('dt', {}, touched.modules ? 'Matching modules' : 'Matching devices'), h('dd', {}, count(touched.all))),
               h('div', {}, h('dt', {}, 'Offline'), h('dd', { class: touched.connected < touched.all ? 'late' : '' }, count(touched.all - touched.connected)))),
+            warnings(where.value.trim(), touched.all > 0),
             touched.connected < touched.all && h('p', { class: 'empty' }, made.cloudToDeviceMethod ? 'The job invokes the method on an offline device if the device connects within the maximum run time. Otherwise the device counts as failed.'
               : made.cloudToDeviceMessage ? 'The message is queued for offline devices too. Those devices receive the message if they connect before it expires.' : 'The twins of offline devices are updated too. Those devices can read the change when they connect.'),
             h('ul', { class: 'touched' }, touched.sample.map((d) => h('li', { key: `${d.deviceId}/${d.moduleId ?? ''}` },

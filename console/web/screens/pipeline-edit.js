@@ -177,7 +177,7 @@ export function editing(o) {
   /** Where a new pipeline starts, or whether a changed one restarts. */
   function beginning() {
     if (o.pipeline()) return h('label', { class: 'choice' }, h('input', { type: 'checkbox', checked: state.restart, change: (e) => { state.restart = e.currentTarget.checked; changed(); } }), ' Restart instead of recomputing the open windows');
-    return h('label', {}, 'Start in the past', h('input', { value: state.from, placeholder: 'start, -1d or a time', spellcheck: 'false', autocomplete: 'off', input: (e) => { state.from = e.currentTarget.value.trim(); state.error = null; changed(); } }));
+    return h('label', {}, 'Start in the past', h('input', { value: state.from, placeholder: 'start, -1d or a UTC time', spellcheck: 'false', autocomplete: 'off', input: (e) => { state.from = e.currentTarget.value.trim(); state.error = null; changed(); } }));
   }
 
   /** @param {number} back */

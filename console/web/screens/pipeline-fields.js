@@ -7,6 +7,9 @@ import { matchingFields, recentFields, typeOf } from './pipeline-recent.js';
 
 /** @typedef {import('../base/editor.js').Suggestion} Suggestion */
 
+/** The sections of the sender's twin, which a query over device messages can read. */
+const twinSections = ['$twin.tags.', '$twin.properties.desired.', '$twin.properties.reported.'];
+
 /** @type {Suggestion[]} */
 const words = [
   ...['SELECT', 'FROM', 'INTO', 'WHERE', 'GROUP BY', 'HAVING', 'WITH', 'UNION', 'AND', 'OR', 'NOT', 'IN', 'LIKE', 'IS NULL', 'IS NOT NULL', 'BETWEEN', 'CASE', 'CROSS APPLY', 'JOIN', 'LEFT JOIN', 'PARTITION BY'].map((text) => ({ text })),
@@ -14,7 +17,7 @@ const words = [
   { text: 'TumblingWindow(second, 10)', detail: 'consecutive 10 s windows' }, { text: 'HoppingWindow(second, 60, 5)', detail: 'a 60 s window every 5 s' }, { text: 'System.Timestamp()', detail: 'window end time' },
   { text: 'SlidingWindow(second, 60)', detail: 'the last 60 s, at each change' }, { text: 'SessionWindow(minute, 5, 60)', detail: 'ends after 5 min of silence' }, { text: 'Windows(', detail: 'several windows' },
   { text: 'LIMIT DURATION(minute, 5)', detail: 'how far OVER looks back' }, ...['LAG', 'LAST', 'ISFIRST', 'AnomalyDetection_SpikeAndDip', 'AnomalyDetection_ChangePoint'].map((f) => ({ text: `${f}(`, detail: 'analytic function' })),
-  ...['tags', 'properties.desired', 'properties.reported'].map((part) => ({ text: `$twin.${part}.`, detail: 'device twin' })),
+  ...twinSections.map((text) => ({ text, detail: 'device twin' })),
   { text: 'COUNT(*)', detail: 'number of records' }, { text: 'COUNT(DISTINCT ', detail: 'number of distinct values' }, { text: 'PERCENTILE_CONT(0.95) OVER (ORDER BY ', detail: 'aggregate' },
   { text: 'TopOne() OVER (ORDER BY ', detail: 'first record in the given order' }, { text: 'COLLECT()', detail: 'all records as an array' }, ...['AVG', 'SUM', 'MIN', 'MAX', 'STDEV', 'VAR'].map((f) => ({ text: `${f}(`, detail: 'aggregate' })),
   ...['CAST', 'TRY_CAST', 'COALESCE', 'IIF', 'NULLIF', 'ROUND', 'ABS', 'FLOOR', 'CEILING', 'UPPER', 'LOWER', 'LEN', 'SUBSTRING', 'REPLACE', 'CONCAT', 'DATEADD', 'DATEDIFF', 'DATEPART', 'GetArrayElement', 'GetArrayLength', 'GetType', 'ISNULL', 'CreatePoint', 'CreatePolygon', 'ST_DISTANCE', 'ST_WITHIN', 'ST_INTERSECTS'].map((f) => ({ text: `${f}(` })),
@@ -69,7 +72,9 @@ export function fields({ signal, inputs, format, changed }) {
         h('small', {}, source.records ? `Fields in ${counted(source.records, 'recent record')} of ${name}` : `There are no recent records in ${name}, so its fields are unknown.`),
         buttons(source.fields),
         more > 0 && h('small', {}, `${source.truncated ? 'At least ' : ''}${count(more)} more ${more === 1 ? 'field is' : 'fields are'} not listed. Start typing a name to get suggestions.`),
-        source.builtins.length > 0 && h('details', {}, h('summary', {}, 'Built-in fields'), buttons(source.builtins)));
+        source.builtins.length > 0 && h('details', {}, h('summary', {}, 'Built-in fields'), buttons(source.builtins)),
+        name === 'devices' && h('details', {}, h('summary', {}, 'Twin fields ($twin)'), h('ul', {}, twinSections.map((text) => h('li', { key: text },
+          h('button', { type: 'button', class: 'm', title: 'Insert this prefix, then type the name of the field', click: () => insert(text) }, text))))));
     }),
   };
 }

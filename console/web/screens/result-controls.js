@@ -1,6 +1,7 @@
 // The controls above the result chart: what to chart, and for which time range.
 
-import { fromWall, wall, zoneName } from '../base/format.js';
+import { now } from '../base/api.js';
+import { PAST_TIMES, pastTime, wall, zoneName } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { NONE, fixed, isNumber, presets, statistics } from './result-choice.js';
 
@@ -107,9 +108,9 @@ export function rangeForm({ from, to }, change) {
       {},
       label,
       h('input', {
-        type: 'datetime-local',
         name,
-        step: 1,
+        title: PAST_TIMES,
+        autocomplete: 'off',
         required: true,
         value: wall(t).slice(0, 19),
         input: (e) => e.currentTarget.form.elements.to.setCustomValidity(''),
@@ -119,9 +120,10 @@ export function rangeForm({ from, to }, change) {
   function submit(e) {
     e.preventDefault();
     const fields = e.currentTarget.elements,
-      start = fromWall(fields.from.value),
-      end = fromWall(fields.to.value);
-    fields.to.setCustomValidity(start < end ? '' : 'The end must be later than the start.');
+      start = pastTime(fields.from.value, now()),
+      end = pastTime(fields.to.value, now());
+    const mistake = isNaN(start + end) ? PAST_TIMES : 'The end must be later than the start.';
+    fields.to.setCustomValidity(start < end ? '' : mistake);
     if (e.currentTarget.reportValidity()) change(fixed(start, end));
   }
   const size = to - from;

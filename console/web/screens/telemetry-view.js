@@ -6,7 +6,7 @@
 
 import { now } from '../base/api.js';
 import { amend, href } from '../base/address.js';
-import { clock, count, counted, duration, fromWall, iso, ms, wall, when, zoneName } from '../base/format.js';
+import { PAST_TIMES, clock, count, counted, duration, iso, ms, pastTime, wall, when, zoneName } from '../base/format.js';
 import { editor } from '../base/editor.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
@@ -186,11 +186,15 @@ export function records(page, place, signal, o) {
       amend({ last: state.last === LAST ? null : state.last });
       go(NaN);
     };
-    const at = (/** @type {any} */ e) => { const t = fromWall(e.currentTarget.value); if (isFinite(t)) go(t); };
+    const at = (/** @type {any} */ e) => {
+      const t = pastTime(e.currentTarget.value, now());
+      e.currentTarget.setCustomValidity(isFinite(t) ? '' : PAST_TIMES);
+      if (e.currentTarget.reportValidity()) go(t);
+    };
     return [
       h('select', { 'aria-label': 'Records to show', value: live() ? String(state.last) : 'at', change },
         [[String(LAST), 'Live, last 1,000'], ['2000', 'Live, last 2,000'], ['10000', 'Live, last 10,000'], ['at', 'From a start time']].map(([value, text]) => h('option', { value }, text))),
-      !live() && h('input', { type: 'datetime-local', step: 1, 'aria-label': `Start time (${zoneName()})`, value: wall(state.at).slice(0, 19), change: at }),
+      !live() && h('input', { title: PAST_TIMES, autocomplete: 'off', 'aria-label': `Start time (${zoneName()})`, value: wall(state.at).slice(0, 19), change: at }),
     ];
   }
   function found() {

@@ -33,7 +33,10 @@ const ROW = {
 export const ROW_STATUSES = /** @type {RowStatus[]} */ (Object.keys(ROW));
 
 /** @param {import('../api').Campaign} campaign */
-export const campaignBadge = ({ status }) => badge(...CAMPAIGN[status]);
+export const campaignBadge = ({ status, devices }) =>
+  status === 'completed' && !devices
+    ? badge('warn', 'No device matched')
+    : badge(...CAMPAIGN[status]);
 
 /** @param {RowStatus} status */
 export const rowBadge = (status) => badge(...ROW[status]);

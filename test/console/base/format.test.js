@@ -1,6 +1,6 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { bytes, clock, count, counted, duration, fromWall, iso, json, ms, span, utc, wall, when } from '../../../console/web/base/format.js';
+import { bytes, clock, count, counted, duration, fromWall, iso, json, ms, pastTime, span, utc, wall, when } from '../../../console/web/base/format.js';
 
 process.env.TZ = 'America/New_York';
 
@@ -13,6 +13,7 @@ test('times are local by default, on both sides of a daylight saving change', ()
   equal(fromWall('2026-11-23T22:00:00Z'), Date.UTC(2026, 10, 23, 22));
   equal(iso('2026-11-24T03:00:00Z'), '2026-11-24T03:00:00Z');
   ok(isNaN(fromWall('soon 1')));
+  for (const [text, want] of Object.entries({ start: 0, now: 1e9, '1h': 1e9 - 36e5, '-1d': 1e9 - 864e5, '2026-11-23': Date.UTC(2026, 10, 23, 5), noon: NaN })) equal(pastTime(text, 1e9), want, text);
   equal(clock(1e300), '–');
 });
 

@@ -175,6 +175,7 @@ for (const theme of /** @type {const} */ (['light', 'dark'])) {
     await accessible(page);
     await go(page, '#/devices?where=nothing%20%3D%201');
     await page.getByText('No device matches this filter').waitFor();
+    await page.getByText('No twin has the field nothing').waitFor();
     await accessible(page);
   });
 }

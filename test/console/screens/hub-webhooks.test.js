@@ -17,7 +17,7 @@ test('a webhook is created, edited after a reload, and deleted', async () => {
     await form.getByLabel('Authorization header').fill('Bearer secret-token');
     await form.getByRole('button', { name: 'Create' }).click();
   };
-  await page.getByText('There are no webhooks yet').waitFor();
+  await page.getByText('There are no webhooks for routes yet').waitFor();
   await page.getByRole('button', { name: 'New webhook' }).click();
   await create('ftp://hooks.example.invalid/');
   await form.getByRole('alert').getByText('https').waitFor();
@@ -52,7 +52,7 @@ test('a webhook is created, edited after a reload, and deleted', async () => {
   await form.getByRole('button', { name: 'Delete' }).click();
   await page.getByRole('dialog').getByRole('textbox').fill('pager');
   await page.keyboard.press('Enter');
-  await page.getByText('There are no webhooks yet').waitFor();
+  await page.getByText('There are no webhooks for routes yet').waitFor();
   equal(await stored(), undefined);
   await (
     await visit('#/hub/webhooks?webhook=pager')

@@ -200,6 +200,7 @@ test('the start time is typed and shown in the browser’s time zone', async () 
   const page = await visit('#/telemetry?at=2026-01-02T15%3A04%3A05Z', { zone: 'America/New_York' }), input = page.getByLabel(/^Start time/);
   await eventually(async () => equal(await input.inputValue(), '2026-01-02T10:04:05'));
   await input.fill('2026-01-02T11:00:01');
+  await input.press('Enter');
   await until(() => query(page).get('at') === '2026-01-02T16:00:01Z', 'the time in the address');
 });
 
