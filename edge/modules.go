@@ -66,7 +66,7 @@ func (g *gateway) openModules(p *hub.Parts) error {
 		Connect: func(module string, methods builtin.Handler) agent.Client {
 			return builtin.New(builtin.Options{Gateway: g.children, Module: module, Methods: methods, Logger: g.logger})
 		},
-		Hub: parentHub{g.uplink}, Identities: g.children, Sockets: sockets, Drivers: g.drivers,
+		Hub: parentHub{g.uplink}, Identities: g.children, Sockets: sockets, Drivers: g.drivers, Allow: c.Allow,
 		CompileRoutes: g.compileRoutes, Connections: g.connections, Store: g.store,
 		Applied: func(modules []string) { g.inputs.KeepOnly(modules, g.routes.Topics()) },
 		Now:     p.Clock.Now, Logger: g.logger, Metrics: p.Registerer,

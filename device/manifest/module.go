@@ -39,7 +39,7 @@ const (
 	RestartNever       RestartPolicy = "never"
 )
 
-// PullPolicy says whether a missing image is pulled.
+// PullPolicy says whether the image is pulled when a container is created.
 type PullPolicy string
 
 // The pull policies.
@@ -190,7 +190,7 @@ func createOptions(settings object) json.RawMessage {
 	if strings.TrimSpace(text) == "" {
 		return json.RawMessage("{}")
 	}
-	v, err := decode([]byte(text))
+	v, err := decodeLoose(text)
 	if err != nil {
 		settings.fail("settings.createOptions is not valid JSON: %v", err)
 	}

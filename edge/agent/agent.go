@@ -64,6 +64,8 @@ type Options struct {
 	Identities Identities
 	Sockets    Sockets
 	Drivers    map[manifest.Type]driver.Driver
+	// Allow is the value of edge.allow. The agent reports it, so that the hub can check a deployment.
+	Allow []string
 	// CompileRoutes checks routes without side effects, and returns a function that switches to
 	// them. nil stands for the routes of a gateway without a deployment.
 	CompileRoutes func(*manifest.Hub) (apply func(context.Context) error, err error)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/lifecycle"
+	"github.com/gemello/gemello/internal/createoptions"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -148,10 +149,8 @@ func (a *Agent) prepare(ctx context.Context, docs documents) (next deployment, a
 		return next, nil, err
 	}
 	// Modules that run already are checked too, because the gateway's configuration may have changed.
-	for _, m := range next.agent.Modules {
-		if err := a.supervisor.check(m); err != nil {
-			return next, nil, manifest.InModule(m.Name, err)
-		}
+	if err := createoptions.CheckAll(next.agent.Modules, a.supervisor.check); err != nil {
+		return next, nil, err
 	}
 	if next.equal(a.current.documents) {
 		return next, nil, nil

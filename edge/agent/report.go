@@ -121,7 +121,7 @@ func patchReported(ctx context.Context, c Client, doc object, now time.Time) (bo
 // normalize returns a document with the types that json.Unmarshal gives.
 func normalize(doc object) object {
 	var out object
-	text, _ := json.Marshal(doc) // documents have only strings, numbers and objects
+	text, _ := json.Marshal(doc) // documents have only strings, numbers, lists and objects
 	_ = json.Unmarshal(text, &out)
 	return out
 }
@@ -158,6 +158,8 @@ func size(value any) int {
 			n += len(name) + size(member)
 		}
 		return n
+	case []string:
+		return len(strings.Join(v, ","))
 	case string:
 		return len(v)
 	}

@@ -17,6 +17,8 @@ const (
 	maxReport = device.MaxReportedSize - 256
 	// maxClients is the part of the report of $edgeHub that its clients may fill.
 	maxClients = 28 << 10
+	// maxAllow is the size of the largest edge.allow that $edgeAgent reports.
+	maxAllow = device.MaxTwinString
 )
 
 // Connection is a device or module that has connected to the gateway.
@@ -57,6 +59,9 @@ func (a *Agent) agentDocument() (object, sources) {
 	doc["runtime"] = object{"type": "docker", "platform": object{"os": runtime.GOOS, "architecture": runtime.GOARCH, "version": a.o.Version}}
 	doc["systemModules"] = object{"edgeAgent": a.systemDocument(d.EdgeAgent), "edgeHub": a.systemDocument(d.EdgeHub)}
 	doc["modules"] = modules
+	if size(a.o.Allow) <= maxAllow {
+		doc["edgeAllow"] = append([]string{}, a.o.Allow...) // an empty list, because null would mean unknown
+	}
 
 	// A deployment can fill its own twin, and then its report would not fit. The outcome must get
 	// through, so details go first, and whole modules last.

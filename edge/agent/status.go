@@ -59,7 +59,7 @@ func (a *Agent) Status() Status {
 
 // The longest descriptions of a deployment's outcome and of a module's state, in bytes.
 const (
-	maxOutcomeText = 1000
+	maxOutcomeText = 4000
 	maxModuleText  = 300
 )
 

@@ -223,12 +223,16 @@ func (s *supervisor) check(m manifest.Module) error {
 func (s *supervisor) prepare(ctx context.Context, m manifest.Module, registries manifest.Registries) error {
 	ctx, cancel := context.WithTimeout(ctx, pullTimeout)
 	defer cancel()
-	usable := slices.DeleteFunc(slices.Clone(registries), func(r manifest.Registry) bool { return password.IsSealed(r.Password) })
-	err := s.o.Drivers[m.Type].Prepare(ctx, m, usable)
+	err := s.o.Drivers[m.Type].Prepare(ctx, m, usable(registries))
 	if r, ok := registries.For(m.Image); err != nil && m.Type == manifest.Docker && ok && password.IsSealed(r.Password) {
 		return fmt.Errorf("the password for %s was sealed by another hub, so deploy the password again: %w", r.Address, err)
 	}
 	return err
+}
+
+// usable returns the accounts whose passwords this gateway can read.
+func usable(registries manifest.Registries) manifest.Registries {
+	return slices.DeleteFunc(slices.Clone(registries), func(r manifest.Registry) bool { return password.IsSealed(r.Password) })
 }
 
 // remove deletes what is left of a module that has stopped.
@@ -271,12 +275,12 @@ func (s *supervisor) start(ctx context.Context, e lifecycle.Effect) {
 func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Spec, driver.Instance, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
+	s.mu.Lock()
+	registries := s.registries
+	s.mu.Unlock()
 	if e.Retry && s.check(e.Module) == nil {
 		// The image may have been deleted since the deployment. If it cannot be fetched, the start
 		// reports what is missing.
-		s.mu.Lock()
-		registries := s.registries
-		s.mu.Unlock()
 		repair, cancel := context.WithTimeout(ctx, startTimeout/2)
 		defer cancel()
 		_ = s.prepare(repair, e.Module, registries)
@@ -289,6 +293,7 @@ func (s *supervisor) launch(ctx context.Context, e lifecycle.Effect) (driver.Spe
 	if err != nil {
 		return spec, nil, err
 	}
+	spec.Registries = usable(registries)
 	instance, err := s.o.Drivers[e.Module.Type].Start(ctx, spec)
 	return spec, instance, err
 }

@@ -7,61 +7,99 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/gemello/gemello/edge/agent/driver"
 	"github.com/gemello/gemello/edge/workload"
+	"github.com/gemello/gemello/internal/createoptions"
 )
 
-// createBody returns the body of the create call, and the fingerprint in its labels. The body is the
-// module's createOptions together with the image, variables, socket, host entry, labels and log limit.
-func (d *Driver) createBody(ctx context.Context, spec driver.Spec) (body object, fingerprint string, err error) {
-	if body, err = checkOptions(spec.Module.CreateOptions, d.o.Allow); err != nil {
+// object is a decoded JSON object.
+type object = map[string]any
+
+// plan returns a module's checked createOptions, and the fingerprint of its container.
+//
+// A container with another fingerprint is replaced and loses its files, so the fingerprint must be
+// the same in every release. It therefore covers the options as written, and not the gateway's network.
+func (d *Driver) plan(ctx context.Context, spec driver.Spec) (options object, fingerprint string, err error) {
+	o, err := createoptions.Read(spec.Module.CreateOptions, d.o.Allow)
+	if err == nil {
+		err = d.complete(ctx, spec, o.Written)
+	}
+	if err != nil {
 		return nil, "", err
 	}
-	var read policy // checkOptions has checked the types
-	host := read.object("", body["HostConfig"])
+	// If the directory of the socket was deleted and made again, a running container still has the old one.
+	source, _, _ := workload.Mount(spec.WorkloadSocket, spec.Env)
+	text, err := json.Marshal([]any{spec.Fingerprint, o.Written, inode(source)})
+	sum := sha256.Sum256(text)
+	return o.Checked, hex.EncodeToString(sum[:16]), err
+}
+
+// create creates a container from the results of plan, and returns its ID. If imageID is not empty and
+// the engine has that image, the image replaces the one that the module names.
+func (d *Driver) create(ctx context.Context, spec driver.Spec, body object, fingerprint, imageID string) (string, error) {
+	if d.o.UsedFile != "" {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(d.o.UsedFile), 0o700), os.WriteFile(d.o.UsedFile, nil, 0o600)); err != nil {
+			return "", err
+		}
+	}
+	if err := d.chooseNetwork(ctx, spec.Module.Name, body); err != nil {
+		return "", err
+	}
+	if err := d.complete(ctx, spec, body); err != nil {
+		return "", err
+	}
+	child(body, "Labels")[labelFingerprint] = fingerprint
+	if imageID != "" && d.engine.call(ctx, get("/images/"+imageID+"/json"), nil) == nil {
+		body["Image"] = imageID
+	}
+	r := post("/containers/create", body)
+	r.query = url.Values{"name": {d.name + "-" + spec.Module.Name}}
+	var answer struct{ ID string }
+	err := d.engine.call(ctx, r, &answer)
+	return answer.ID, err
+}
+
+// complete adds the image, variables, socket, host entry, log limit and labels to createOptions.
+func (d *Driver) complete(ctx context.Context, spec driver.Spec, body object) error {
+	host := child(body, "HostConfig")
 	body["Image"] = spec.Module.Image
 
 	source, target, env := workload.Mount(spec.WorkloadSocket, spec.Env)
 	if strings.Contains(source, ":") {
-		return nil, "", fmt.Errorf("the engine cannot mount %s; use a data directory without ':' in its path", source)
+		return fmt.Errorf("the engine cannot mount %s; use a data directory without ':' in its path", source)
 	}
 	// The mount is read-only, so that the module cannot write to the gateway's disk through it.
-	host["Binds"] = append(read.texts("", host["Binds"]), source+":"+target+":ro")
-	body["Env"] = override(read.texts("", body["Env"]), env, "=")
+	host["Binds"] = append(createoptions.Strings(host["Binds"]), source+":"+target+":ro")
+	body["Env"] = override(createoptions.Strings(body["Env"]), env, "=")
 
 	if _, err := netip.ParseAddr(spec.GatewayHostname); err != nil {
-		address, err := d.gatewayAddress(ctx, read.text("", host["NetworkMode"]))
+		address, err := d.gatewayAddress(ctx, networkMode(body))
 		if err != nil {
-			return nil, "", err
+			return err
 		}
 		if address != "" {
-			host["ExtraHosts"] = override(read.texts("", host["ExtraHosts"]), []string{spec.GatewayHostname + ":" + address}, ":")
+			host["ExtraHosts"] = override(createoptions.Strings(host["ExtraHosts"]), []string{spec.GatewayHostname + ":" + address}, ":")
 		}
 	}
-	if isEmpty(host["LogConfig"]) { // Docker's default has no limit
+	if len(child(host, "LogConfig")) == 0 { // Docker's default has no limit
 		host["LogConfig"] = object{"Type": "json-file", "Config": object{"max-size": "5m", "max-file": "2"}}
 	}
 
-	labels := object{}
-	maps.Copy(labels, read.object("", body["Labels"]))
+	labels := child(body, "Labels")
 	labels[labelGateway], labels[labelModule] = d.o.Gateway, spec.Module.Name
 	// With this label, from the options or the image, Podman's timer would restart a systemd unit that
 	// another label names, as root.
 	labels["io.containers.autoupdate"] = "disabled"
-	body["Labels"] = labels
-	// If the directory of the socket was deleted and made again, a running container still has the old one.
-	text, err := json.Marshal([]any{spec.Fingerprint, body, inode(source)})
-	sum := sha256.Sum256(text)
-	fingerprint = hex.EncodeToString(sum[:16])
-	labels[labelFingerprint] = fingerprint
-	return body, fingerprint, err
+	return nil
 }
 
 // override returns ours after those entries of given that have other names. A name ends at separator.
@@ -89,7 +127,7 @@ func (d *Driver) gatewayAddress(ctx context.Context, network string) (string, er
 		SecurityOptions []string
 		Rootless        bool // Podman 4.3 says it only here
 	}
-	engine, err := d.engine.version(ctx)
+	engine, _, err := d.engine.version(ctx)
 	if err == nil {
 		err = d.engine.call(ctx, get("/info"), &info)
 	}
@@ -105,10 +143,11 @@ func (d *Driver) gatewayAddress(ctx context.Context, network string) (string, er
 	case rootless: // the engine's bridge is not in the host's network namespace
 		return hostAddress()
 	}
-	var bridge struct {
-		IPAM struct{ Config []struct{ Gateway string } }
+	// Podman removes the bridge of a network without containers, so ask for the bridge that is in use.
+	if network != d.name {
+		network = "bridge"
 	}
-	if err := d.engine.call(ctx, get("/networks/bridge"), &bridge); err == nil && len(bridge.IPAM.Config) > 0 && bridge.IPAM.Config[0].Gateway != "" {
+	if bridge, err := d.inspectNetwork(ctx, network); err == nil && len(bridge.IPAM.Config) > 0 && bridge.IPAM.Config[0].Gateway != "" {
 		return bridge.IPAM.Config[0].Gateway, nil
 	}
 	return hostAddress()

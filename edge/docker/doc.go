@@ -7,5 +7,5 @@
 //
 // Access to an engine amounts to root on the host, and a deployment comes from a twin. The driver
 // therefore passes on only those createOptions that are known to be harmless, or that the operator
-// has permitted in edge.allow. policy.go has the rules.
+// has permitted in edge.allow. Package createoptions has the rules.
 package docker

@@ -11,8 +11,8 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/driver"
 	"github.com/gemello/gemello/internal/allow"
+	"github.com/gemello/gemello/internal/createoptions"
 )
 
 // The labels of a module's container.
@@ -57,6 +58,10 @@ type Driver struct {
 	o      Options
 	engine *client
 	pulls  *prometheus.CounterVec
+	name   string   // of the gateway's network, and the start of its containers' names
+	images sync.Map // an imageState for each module's name
+
+	creatingNetwork sync.Mutex
 }
 
 // New returns a driver. It does not contact the engine.
@@ -64,7 +69,9 @@ func New(o Options) *Driver {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Driver{o: o, engine: newClient(o.Engine), pulls: promauto.With(o.Metrics).NewCounterVec(prometheus.CounterOpts{
+	gateway := sha256.Sum256([]byte(o.Gateway))
+	name := fmt.Sprintf("gemello-%x", gateway[:4])
+	return &Driver{o: o, name: name, engine: newClient(o.Engine), pulls: promauto.With(o.Metrics).NewCounterVec(prometheus.CounterOpts{
 		Name: "gemello_edge_image_pulls_total",
 		Help: "Attempts to pull the image of a module, by result: pulled or failed.",
 	}, []string{"result"})}
@@ -72,17 +79,14 @@ func New(o Options) *Driver {
 
 // Check checks the name of the image, and the createOptions against edge.allow.
 func (d *Driver) Check(m manifest.Module) error {
-	if _, _, err := splitImage(m.Image); err != nil {
-		return err
-	}
-	_, err := checkOptions(m.CreateOptions, d.o.Allow)
+	_, err := createoptions.ReadModule(m, d.o.Allow)
 	return err
 }
 
 // Start starts the module's container. It reuses a container that was created from the same
 // settings, so that a restart keeps the container's files and logs.
 func (d *Driver) Start(ctx context.Context, spec driver.Spec) (driver.Instance, error) {
-	body, fingerprint, err := d.createBody(ctx, spec)
+	options, fingerprint, err := d.plan(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -90,40 +94,44 @@ func (d *Driver) Start(ctx context.Context, spec driver.Spec) (driver.Instance, 
 	if err != nil {
 		return nil, err
 	}
-	var c *container
+	image := d.swapImageState(spec.Module.Name, imageState{})
+	prepared := image.prepared == spec.Module.Fingerprint()
+	var current listed
 	for _, old := range found {
 		if old.Labels[labelFingerprint] == fingerprint && old.State != "dead" {
-			c = &container{d.engine, old.ID}
+			current = old
 		} else if err := d.remove(ctx, old); err != nil {
 			return nil, err
+		} else if prepared {
+			d.swapImageState(spec.Module.Name, imageState{replaced: old})
 		}
 	}
-	if c == nil {
-		if c, err = d.create(ctx, spec.Module.Name, body); err != nil {
+	if current.ID == "" {
+		var imageID string
+		if image.replaced.Labels[labelFingerprint] == fingerprint {
+			imageID = image.replaced.ImageID
+		} else if !prepared { // for example, someone has removed the container
+			limited, cancel := context.WithTimeout(ctx, latePullTimeout)
+			defer cancel()
+			if err := d.fetch(limited, spec.Module, spec.Registries); err != nil {
+				return nil, err
+			}
+		}
+		if current.ID, err = d.create(ctx, spec, options, fingerprint, imageID); err != nil {
 			return nil, fmt.Errorf("cannot create the container: %w", err)
 		}
 	}
+	d.join(ctx, spec.Module.Name, current, options)
+	c := &container{d.engine, current.ID}
 	if err := d.engine.call(ctx, c.post("start", nil), nil); err != nil {
 		return nil, fmt.Errorf("cannot start the container: %w", err)
 	}
 	return c, nil
 }
 
-func (d *Driver) create(ctx context.Context, module string, body object) (*container, error) {
-	if d.o.UsedFile != "" {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(d.o.UsedFile), 0o700), os.WriteFile(d.o.UsedFile, nil, 0o600)); err != nil {
-			return nil, err
-		}
-	}
-	gateway := sha256.Sum256([]byte(d.o.Gateway))
-	name := fmt.Sprintf("gemello-%x-%s", gateway[:4], module)
-	var answer struct{ ID string }
-	err := d.engine.call(ctx, request{method: http.MethodPost, path: "/containers/create", query: url.Values{"name": {name}}, body: body}, &answer)
-	return &container{d.engine, answer.ID}, err
-}
-
 // Remove deletes the module's container with its anonymous volumes. The image stays.
 func (d *Driver) Remove(ctx context.Context, name string) error {
+	d.images.Delete(name)
 	if d.unused() {
 		return nil
 	}
@@ -155,7 +163,7 @@ func (d *Driver) Recover(ctx context.Context, specs []driver.Spec) (map[string]d
 		switch {
 		case i < 0:
 			err = errors.Join(err, d.remove(ctx, old))
-		case old.State == "running" && d.matches(ctx, old, specs[i]):
+		case old.State == "running" && d.adopt(ctx, old, specs[i]):
 			adopted[name] = c
 		case old.active():
 			err = errors.Join(err, c.Stop(ctx, leftoverGrace))
@@ -164,11 +172,15 @@ func (d *Driver) Recover(ctx context.Context, specs []driver.Spec) (map[string]d
 	return adopted, err
 }
 
-// matches reports whether a container is what Start would create now. It is not if edge.allow has
-// stopped permitting its options.
-func (d *Driver) matches(ctx context.Context, c listed, spec driver.Spec) bool {
-	_, fingerprint, err := d.createBody(ctx, spec)
-	return err == nil && c.Labels[labelFingerprint] == fingerprint
+// adopt reports whether a running container matches its spec, and if so connects the container to the
+// gateway's network. A container does not match if edge.allow has stopped permitting its options.
+func (d *Driver) adopt(ctx context.Context, c listed, spec driver.Spec) bool {
+	options, fingerprint, err := d.plan(ctx, spec)
+	if err != nil || c.Labels[labelFingerprint] != fingerprint {
+		return false
+	}
+	d.join(ctx, spec.Module.Name, c, options)
+	return true
 }
 
 // unused reports whether the gateway has no reason to contact an engine.
@@ -179,9 +191,13 @@ func (d *Driver) unused() bool {
 
 // listed is an entry in the engine's list of containers.
 type listed struct {
-	ID     string
-	State  string
-	Labels map[string]string
+	ID              string
+	State           string
+	Labels          map[string]string
+	ImageID         string
+	NetworkSettings struct {
+		Networks map[string]struct{ NetworkID string }
+	}
 }
 
 func (c listed) active() bool {

@@ -21,6 +21,8 @@ func newSpec(name, options string) driver.Spec {
 	}
 }
 
+func hostConfig(members string) string { return `{"HostConfig":{` + members + `}}` }
+
 func start(t *testing.T, d *Driver, spec driver.Spec) driver.Instance {
 	t.Helper()
 	c, err := d.Start(t.Context(), spec)
@@ -36,9 +38,9 @@ func TestCreateBody(t *testing.T) {
 		c := e.containers["1"]
 		want := `{"Env":["A=1","LIMIT=30","IOTEDGE_MODULEID=m","IOTEDGE_WORKLOADURI=unix:///data/workload/m/workload.sock"],` +
 			`"HostConfig":{"Binds":["/data/workload/m:/data/workload/m:ro"],"ExtraHosts":["db:10.0.0.1","gw1.site:host-gateway"],` +
-			`"LogConfig":{"Config":{"max-file":"2","max-size":"5m"},"Type":"json-file"},"Memory":9007199254740993},"Image":"filter:2",` +
+			`"LogConfig":{"Config":{"max-file":"2","max-size":"5m"},"Type":"json-file"},"Memory":9007199254740993,"NetworkMode":"` + testNetwork + `"},"Image":"filter:2",` +
 			`"Labels":{"a":"b","gemello.fingerprint":"` + c.Labels[labelFingerprint] + `","gemello.gateway":"hub/gw1","gemello.module":"m",` +
-			`"io.containers.autoupdate":"disabled"}}`
+			`"io.containers.autoupdate":"disabled"},"NetworkingConfig":{"EndpointsConfig":{"` + testNetwork + `":{"Aliases":["m"]}}}}`
 		if c.body != want {
 			t.Errorf("got  %s\nwant %s", c.body, want)
 		}
@@ -53,14 +55,15 @@ func TestGatewayAddress(t *testing.T) {
 		{`{"Version":"28.2.2"}`, "{}", "0.0.0.0", "", "host-gateway"},
 		{fmt.Sprintf(podman, "5.4.2"), "{}", "::", "bridge", "host-gateway"},
 		{fmt.Sprintf(podman, "4.3.1"), "{}", "::", "", "10.88.0.1"},
+		{fmt.Sprintf(podman, "4.3.1"), "{}", "::", testNetwork, "10.89.0.1"},
 		{fmt.Sprintf(podman, "4.3.1"), `{"SecurityOptions":["name=rootless"]}`, "::", "", host},
 		{fmt.Sprintf(podman, "4.3.1"), `{"Rootless":true}`, "::", "", host},
 		{"", "", "::", "host", "127.0.0.1"},
 		{"", "", "10.1.2.3", "host", "10.1.2.3"},
 		{"", "", "::", "container:x", ""},
 	} {
-		e.with(func() { e.version, e.info = c.version, c.info })
-		if got, err := New(Options{Engine: e.socket, Address: netip.MustParseAddr(c.listener)}).gatewayAddress(t.Context(), c.network); got != c.want {
+		e.with(func() { e.version, e.info, e.prefix, e.networkID = c.version, c.info, "", "1" })
+		if got, err := New(Options{Engine: e.socket, Gateway: "hub/gw1", Address: netip.MustParseAddr(c.listener)}).gatewayAddress(t.Context(), c.network); got != c.want {
 			t.Errorf("%+v: got %q, %v", c, got, err)
 		}
 	}
@@ -76,7 +79,8 @@ func TestPull(t *testing.T) {
 		progress, pull string
 		err            string
 	}{
-		{image: "here:1"},
+		{image: "here:1", pull: "here 1 "},
+		{image: "here:1", pull: "here 1 ", progress: `{"error":"unauthorized"}`},
 		{image: "here:1", policy: manifest.PullNever},
 		{image: "gone:1", policy: manifest.PullNever, err: "imagePullPolicy is never"},
 		{image: "library/a", pull: "library/a latest "},
@@ -144,6 +148,42 @@ func TestRecoverTouchesOnlyThisGatewaysContainers(t *testing.T) {
 	e.want(t, "1 same running", "2 changed exited", "3 forbidden exited", "5 dropped running", "6  running")
 	if _, err := after.Start(t.Context(), specs[2]); err == nil {
 		t.Error("started a container that edge.allow forbids")
+	}
+}
+
+func TestEachCreationPullsOnceAndARollbackKeepsItsImage(t *testing.T) {
+	e := newMockEngine(t)
+	e.with(func() { e.images = []string{"filter:2", "sha256:old"} })
+	d, first, second := New(Options{Engine: e.socket, Gateway: "hub/gw1"}), newSpec("m", "{}"), newSpec("m", "{}")
+	second.Module.Version, second.Fingerprint = "2", "2"
+	expect := func(spec driver.Spec, id, image string, pulls int) {
+		t.Helper()
+		start(t, d, spec)
+		e.want(t, id+" m running")
+		e.with(func() {
+			if body := e.containers[id].body; len(e.pulls) != pulls || !strings.Contains(body, `"Image":"`+image) {
+				t.Errorf("container %s after %d pulls: %s", id, len(e.pulls), body)
+			}
+		})
+	}
+	expect(first, "1", "filter:2", 1)
+	expect(first, "1", "filter:2", 1)
+	e.with(func() { e.containers["1"].ImageID = "sha256:old" })
+	must(t, d.Prepare(t.Context(), second.Module, nil))
+	expect(second, "2", "filter:2", 2)
+	expect(first, "3", "sha256:old", 2)
+}
+
+func TestCallsFollowTheEnginesAPIVersions(t *testing.T) {
+	e := newMockEngine(t)
+	d := New(Options{Engine: e.socket})
+	for _, c := range []struct{ oldest, newest, want string }{{"1.24", "1.41", "/v1.41"}, {"1.44", "1.60", "/v1.52"}, {"1.55", "1.70", "/v1.55"}} {
+		e.with(func() {
+			e.version, e.prefix = fmt.Sprintf(`{"MinAPIVersion":%q,"ApiVersion":%q}`, c.oldest, c.newest), c.want
+		})
+		if _, err := d.list(t.Context(), ""); err != nil {
+			t.Errorf("%+v: %v", c, err)
+		}
 	}
 }
 

@@ -14,7 +14,9 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -40,14 +42,15 @@ func (e Engine) String() string { return fmt.Sprintf("%s %s at %s", e.Name, e.Ve
 // Probe asks the engine for its name and version. The argument is the value of edge.engine. An
 // error says how to make the engine available.
 func Probe(ctx context.Context, engine string) (Engine, error) {
-	return newClient(engine).version(ctx)
+	e, _, err := newClient(engine).version(ctx)
+	return e, err
 }
 
-// client calls the API of an engine. Its paths have no version, because no single version is
-// accepted by both old and new engines, and the calls that it makes are the same in all versions.
+// client calls the API of an engine.
 type client struct {
 	engine string
 	http   http.Client
+	prefix atomic.Pointer[string] // the result of versionPrefix
 }
 
 func newClient(engine string) *client {
@@ -103,9 +106,11 @@ type engineError struct {
 
 func (e *engineError) Error() string { return e.message }
 
-func isNotFound(err error) bool {
+func isNotFound(err error) bool { return hasStatus(err, http.StatusNotFound) }
+
+func hasStatus(err error, statuses ...int) bool {
 	e, ok := errors.AsType[*engineError](err)
-	return ok && e.status == http.StatusNotFound
+	return ok && slices.Contains(statuses, e.status)
 }
 
 // request is a call of the API.
@@ -116,8 +121,8 @@ type request struct {
 	auth         string // X-Registry-Auth
 }
 
-// open sends a request, and returns the body of a successful answer.
-func (c *client) open(ctx context.Context, r request) (io.ReadCloser, error) {
+// send sends a request with a prefix before its path, and returns the body of a successful answer.
+func (c *client) send(ctx context.Context, prefix string, r request) (io.ReadCloser, error) {
 	var body []byte
 	if r.body != nil {
 		var err error
@@ -125,7 +130,7 @@ func (c *client) open(ctx context.Context, r request) (io.ReadCloser, error) {
 			return nil, err
 		}
 	}
-	target := url.URL{Scheme: "http", Host: "engine", Path: r.path, RawQuery: r.query.Encode()}
+	target := url.URL{Scheme: "http", Host: "engine", Path: prefix + r.path, RawQuery: r.query.Encode()}
 	req, err := http.NewRequestWithContext(ctx, r.method, target.String(), bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -168,6 +173,11 @@ func (c *client) await(ctx context.Context, r request, out any) error {
 	if err != nil {
 		return err
 	}
+	return decodeAnswer(ctx, body, out)
+}
+
+// decodeAnswer decodes a body into out unless out is nil, and closes the body.
+func decodeAnswer(ctx context.Context, body io.ReadCloser, out any) error {
 	defer body.Close()
 	if out == nil {
 		return nil
@@ -180,22 +190,8 @@ func (c *client) await(ctx context.Context, r request, out any) error {
 
 func get(path string) request { return request{method: http.MethodGet, path: path} }
 
-func (c *client) version(ctx context.Context) (Engine, error) {
-	var answer struct {
-		Version    string
-		Components []struct{ Name string }
-	}
-	if err := c.call(ctx, get("/version"), &answer); err != nil {
-		return Engine{}, err
-	}
-	e := Engine{Name: "Docker", Version: answer.Version}
-	e.Socket, _ = c.socket()
-	for _, component := range answer.Components {
-		if strings.HasPrefix(component.Name, "Podman") {
-			e.Name = "Podman"
-		}
-	}
-	return e, nil
+func post(path string, body object) request {
+	return request{method: http.MethodPost, path: path, body: body}
 }
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -26,6 +27,9 @@ type mockEngine struct {
 	progress      string   // the answer to a pull
 	containers    map[string]*mockContainer
 	created       int
+	prefix        string   // the only API version that the engine accepts
+	networkID     string   // of the gateway's network, if it exists
+	connects      []string // action and body
 }
 
 type mockContainer struct {
@@ -44,7 +48,7 @@ func (c *mockContainer) stop() {
 func newMockEngine(t *testing.T) *mockEngine {
 	dir, err := os.MkdirTemp("", "engine") // t.TempDir can be too long for a socket
 	must(t, err)
-	e := &mockEngine{socket: filepath.Join(dir, "s"), version: `{"Version":"28.2.2"}`, info: "{}", containers: map[string]*mockContainer{}}
+	e := &mockEngine{socket: filepath.Join(dir, "s"), version: `{"Version":"28.2.2","ApiVersion":"1.50"}`, prefix: "/v1.50", info: "{}", containers: map[string]*mockContainer{}}
 	l, err := net.Listen("unix", e.socket)
 	must(t, err)
 	mux := http.NewServeMux()
@@ -63,6 +67,20 @@ func newMockEngine(t *testing.T) *mockEngine {
 	handle("GET /info", func(w http.ResponseWriter, _ *http.Request, _ *mockContainer) { fmt.Fprint(w, e.info) })
 	handle("GET /networks/bridge", func(w http.ResponseWriter, _ *http.Request, _ *mockContainer) {
 		fmt.Fprint(w, `{"IPAM":{"Config":[{"Gateway":"10.88.0.1"}]}}`)
+	})
+	handle("GET /networks/{name}", func(w http.ResponseWriter, r *http.Request, _ *mockContainer) {
+		if e.networkID == "" || r.PathValue("name") != testNetwork {
+			w.WriteHeader(http.StatusNotFound)
+		}
+		fmt.Fprintf(w, `{"Id":%q,"IPAM":{"Config":[{"Gateway":"10.89.0.1"}]}}`, e.networkID)
+	})
+	handle("POST /networks/create", func(w http.ResponseWriter, _ *http.Request, _ *mockContainer) {
+		e.networkID = "new"
+		fmt.Fprint(w, `{"Id":"new"}`)
+	})
+	handle("POST /networks/"+testNetwork+"/{action}", func(_ http.ResponseWriter, r *http.Request, _ *mockContainer) {
+		body, _ := io.ReadAll(r.Body)
+		e.connects = append(e.connects, r.PathValue("action")+" "+string(body))
 	})
 	handle("GET /images/{name...}", func(w http.ResponseWriter, r *http.Request, _ *mockContainer) {
 		if !slices.Contains(e.images, strings.TrimSuffix(r.PathValue("name"), "/json")) {
@@ -115,7 +133,15 @@ func newMockEngine(t *testing.T) *mockEngine {
 		fmt.Fprint(w, frame(1, "2026-01-02T03:04:05.5Z tail="+r.FormValue("tail")+"\n"))
 	})
 	handle("DELETE /containers/{id}", func(_ http.ResponseWriter, _ *http.Request, c *mockContainer) { delete(e.containers, c.ID) })
-	server := &http.Server{Handler: mux}
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var versioned bool
+		e.with(func() { r.URL.Path, versioned = strings.CutPrefix(r.URL.Path, e.prefix) })
+		if !versioned && r.URL.Path != "/version" {
+			http.Error(w, "unsupported API version", http.StatusBadRequest)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})}
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = server.Serve(l) })
 	t.Cleanup(func() {

@@ -10,44 +10,70 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"time"
 
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/internal/redact"
 )
 
-// pullSilence is how long a pull may report no progress. A pull as a whole has no time limit,
-// because a large image can take hours on a slow link.
-const pullSilence = 10 * time.Minute
+const (
+	// pullSilence is how long a pull may report no progress. A pull as a whole has no time limit,
+	// because a large image can take hours on a slow link.
+	pullSilence = 10 * time.Minute
+	// refreshSilence replaces pullSilence if the engine has a local image to fall back on.
+	refreshSilence = 2 * time.Minute
+	// latePullTimeout limits a pull during Start, while the module is down.
+	latePullTimeout = 30 * time.Second
+)
 
-// imagePattern matches [REGISTRY/]PATH[:TAG][@DIGEST]. It keeps out names that would change the
-// path of a request, and Podman's names for local files, such as oci:/DIRECTORY.
-const imagePattern = `^((?:(?:[a-zA-Z0-9][a-zA-Z0-9.-]*|\[[0-9a-fA-F:]+\])(?::[0-9]+)?/)?[a-z0-9][a-z0-9._-]*(?:/[a-z0-9][a-z0-9._-]*)*)` +
-	`(?::(\w[\w.-]*))?(?:@([a-z0-9]+:[0-9a-fA-F]+))?$`
-
-// splitImage returns the repository of an image, and its digest or tag. The tag is never empty,
-// because Docker would then pull all tags.
-func splitImage(image string) (repository, tag string, err error) {
-	parts := regexp.MustCompile(imagePattern).FindStringSubmatch(image)
-	if parts == nil {
-		return "", "", manifest.Unreadable("settings.image %.128q is not an image name; write REGISTRY/NAME:TAG, with NAME in lower case", image)
-	}
-	return parts[1], cmp.Or(parts[3], parts[2], "latest"), nil
+// imageState is what the driver remembers about a module's image from one call to the next.
+type imageState struct {
+	// prepared is the fingerprint of the module for which Prepare has pulled, until the next Start.
+	prepared string
+	// replaced is the container that the last deployment has replaced. If that deployment is rolled
+	// back, the tag may already name the build that has failed, so the container's image ID is used.
+	replaced listed
 }
 
-// Prepare pulls the module's image if the engine does not have it.
+// swapImageState stores a module's state, and returns the previous state.
+func (d *Driver) swapImageState(module string, next imageState) imageState {
+	old, _ := d.images.Swap(module, next)
+	state, _ := old.(imageState)
+	return state
+}
+
+// Prepare pulls the image for a container that is about to be created, while the old container runs.
 func (d *Driver) Prepare(ctx context.Context, m manifest.Module, registries manifest.Registries) error {
-	repository, tag, err := splitImage(m.Image)
-	if err != nil {
+	err := d.fetch(ctx, m, registries)
+	if err == nil && m.Status != manifest.Stopped {
+		d.swapImageState(m.Name, imageState{prepared: m.Fingerprint()})
+	}
+	return err
+}
+
+// fetch pulls a module's image if its policy permits that. If the pull fails, the local image will do.
+func (d *Driver) fetch(ctx context.Context, m manifest.Module, registries manifest.Registries) error {
+	if _, _, err := manifest.SplitImage(m.Image); err != nil {
 		return err
 	}
-	if err := d.engine.call(ctx, get("/images/"+m.Image+"/json"), nil); !isNotFound(err) {
-		return err
-	}
-	if m.PullPolicy == manifest.PullNever {
+	switch err := d.engine.call(ctx, get("/images/"+m.Image+"/json"), nil); {
+	case isNotFound(err) && m.PullPolicy == manifest.PullNever:
 		return fmt.Errorf("the engine does not have the image %s, and imagePullPolicy is never; load the image on the gateway, or change the policy", m.Image)
+	case isNotFound(err):
+		return d.pullImage(ctx, m, registries, pullSilence)
+	case err != nil || m.PullPolicy == manifest.PullNever:
+		return err
 	}
+	if err := d.pullImage(ctx, m, registries, refreshSilence); errors.Is(err, context.Canceled) {
+		return err
+	} else if err != nil {
+		d.o.Logger.Warn("using the local image, which may be out of date", "module", m.Name, "image", m.Image, "err", err)
+	}
+	return nil
+}
+
+func (d *Driver) pullImage(ctx context.Context, m manifest.Module, registries manifest.Registries, maxSilence time.Duration) error {
+	repository, tag, _ := manifest.SplitImage(m.Image) // fetch has checked the name
 	r := request{method: http.MethodPost, path: "/images/create", query: url.Values{"fromImage": {repository}, "tag": {tag}}}
 	account, ok := registries.For(m.Image)
 	if ok {
@@ -55,8 +81,8 @@ func (d *Driver) Prepare(ctx context.Context, m manifest.Module, registries mani
 		r.auth = base64.URLEncoding.EncodeToString(auth)
 	}
 	d.o.Logger.Info("pulling an image", "module", m.Name, "image", m.Image)
-	if err := d.pull(ctx, r); err != nil {
-		if ctx.Err() != nil {
+	if err := d.pull(ctx, r, maxSilence); err != nil {
+		if errors.Is(ctx.Err(), context.Canceled) {
 			return ctx.Err()
 		}
 		d.pulls.WithLabelValues("failed").Inc()
@@ -71,10 +97,10 @@ func (d *Driver) Prepare(ctx context.Context, m manifest.Module, registries mani
 
 // pull reads the progress of a pull to its end. The engine answers 200 before it begins, and reports
 // most failures as a line of the progress.
-func (d *Driver) pull(ctx context.Context, r request) error {
+func (d *Driver) pull(ctx context.Context, r request, maxSilence time.Duration) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(pullSilence, func() { cancel(fmt.Errorf("the engine reported no progress for %v", pullSilence)) })
+	silence := time.AfterFunc(maxSilence, func() { cancel(fmt.Errorf("the engine reported no progress for %v", maxSilence)) })
 	defer silence.Stop()
 	body, err := d.engine.open(ctx, r)
 	if err != nil {
@@ -83,7 +109,7 @@ func (d *Driver) pull(ctx context.Context, r request) error {
 	defer body.Close()
 	lines := bufio.NewScanner(body)
 	for lines.Scan() {
-		silence.Reset(pullSilence)
+		silence.Reset(maxSilence)
 		var progress struct {
 			Error       string
 			ErrorDetail struct{ Message string }

@@ -16,7 +16,7 @@ type Driver interface {
 	// Check reports whether the module's settings are valid and allowed, without side effects. An
 	// error made by [manifest.Unreadable] is reported as 400, and any other error as 500.
 	Check(m manifest.Module) error
-	// Prepare fetches what Start needs and is missing, such as an image. It must not disturb a
+	// Prepare fetches what Start needs, such as an image. It must not disturb a
 	// running module of the same name, and must work offline if nothing is missing. The agent
 	// tries again later if Prepare fails, unless the error was made by [manifest.Unreadable].
 	Prepare(ctx context.Context, m manifest.Module, registries manifest.Registries) error
@@ -48,6 +48,8 @@ type Spec struct {
 	GenerationID string
 	// Fingerprint changes whenever the module has to be created anew.
 	Fingerprint string
+	// Registries has the accounts for a pull during Start.
+	Registries manifest.Registries
 }
 
 // Instance is one run of a module. Its methods may be called concurrently.
