@@ -26,10 +26,14 @@ type Sink struct {
 	S3AccessKey string `json:"s3AccessKey,omitempty" yaml:"s3_access_key" kinds:"files" usage:"access key ID for the S3 bucket"`
 	S3SecretKey string `json:"s3SecretKey,omitempty" yaml:"s3_secret_key" kinds:"files" sealed:"true" usage:"secret access key for the S3 bucket"`
 
+	S3SessionToken string `json:"s3SessionToken,omitempty" yaml:"s3_session_token" kinds:"files" sealed:"true" usage:"session token that belongs to a temporary access key"`
+	S3Addressing   string `json:"s3Addressing,omitempty" yaml:"s3_addressing" kinds:"files" usage:"how requests name the bucket: virtual (BUCKET.HOST), path (HOST/BUCKET) or auto (default: auto)"`
+
 	Webhook       string `json:"webhook,omitempty" yaml:"webhook" kinds:"webhook" sealed:"true" usage:"URL that the rows are posted to"`
 	Authorization string `json:"authorization,omitempty" yaml:"authorization" kinds:"webhook" sealed:"true" usage:"value of the Authorization header of each post, or none to remove the stored value"`
+	Headers       string `json:"headers,omitempty" yaml:"headers" kinds:"webhook" sealed:"true" usage:"further headers of each post, with one NAME: VALUE on each line, or none to remove the stored headers"`
 	Secret        string `json:"secret,omitempty" yaml:"secret" kinds:"webhook" sealed:"true" usage:"secret that signs each post, as Standard Webhooks describes"`
-	Template      string `json:"template,omitempty" yaml:"template" kinds:"webhook" usage:"template for the body of each post, for example for a chat service; each row is then posted separately"`
+	Template      string `json:"template,omitempty" yaml:"template" kinds:"webhook" usage:"template for the body of each post, as JSON or plain text with placeholders"`
 	Quiet         string `json:"quiet,omitempty" yaml:"quiet" kinds:"webhook" usage:"post at most one alert for each key in this time, such as 10m"`
 
 	Action       string `json:"action,omitempty" yaml:"action" kinds:"action" usage:"what each row does to its device: twin, command or method"`

@@ -52,9 +52,9 @@ func TestSecretsAreNotShown(t *testing.T) {
 		{Sink{Postgres: "postgres://u:123?SECRET@h/d", Table: "x"}, "(hidden), table x"},
 		{Sink{Postgres: "host=h password=SECRET", Table: "x"}, "(hidden), table x"},
 		{Sink{Files: "a/b"}, "a/b"},
-		{Sink{Files: "s3://k:SECRET@b/p", S3SecretKey: "SECRET"}, "s3://b/p"},
+		{Sink{Files: "s3://k:SECRET@b/p", S3SecretKey: "SECRET", S3SessionToken: "SECRET"}, "s3://b/p"},
 		{Sink{Files: "https://h/c?sig=SECRET"}, "https://h/c"},
-		{Sink{Webhook: "https://h/SECRET", Secret: "SECRET", Authorization: "SECRET"}, "https://h/…"},
+		{Sink{Webhook: "https://h/SECRET", Secret: "SECRET", Authorization: "SECRET", Headers: "A: SECRET"}, "https://h/…"},
 	} {
 		if got := c.sink.Destination(); got != c.want {
 			t.Errorf("destination %q, want %q", got, c.want)
@@ -72,8 +72,8 @@ func TestSecretsAreNotShown(t *testing.T) {
 }
 
 func TestCredentialsAreKeptOnlyForTheSameAddress(t *testing.T) {
-	hook := Sink{Webhook: "https://a/x", Authorization: "token", Secret: "key"}
-	bucket := Sink{Files: "s3://b", S3AccessKey: "id", S3SecretKey: "key"}
+	hook := Sink{Webhook: "https://a/x", Authorization: "token", Headers: "A: b", Secret: "key"}
+	bucket := Sink{Files: "s3://b", S3AccessKey: "id", S3SecretKey: "key", S3SessionToken: "session"}
 	for _, c := range []struct{ stored, given, want Sink }{
 		{hook, Sink{}, hook},
 		{hook, Sink{Webhook: "https://b/x"}, Sink{Webhook: "https://b/x", Secret: "key"}},

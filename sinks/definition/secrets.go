@@ -1,13 +1,17 @@
 package definition
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"strings"
 )
 
-// NoAuthorization is the value of Authorization that removes the stored value.
-const NoAuthorization = "none"
+// NoAuthorization and NoHeaders are the values of Authorization and Headers that remove the stored value.
+const (
+	NoAuthorization = "none"
+	NoHeaders       = "none"
+)
 
 // hidden stands for a destination of which no part is known to be free of secrets.
 const hidden = "(hidden)"
@@ -69,6 +73,8 @@ func (o Option) NeedsFile() bool {
 		return false
 	case "authorization":
 		return value != NoAuthorization
+	case "headers":
+		return value != NoHeaders
 	}
 	return true
 }
@@ -94,10 +100,11 @@ func (s *Sink) KeepSecrets(stored *Sink) {
 	if s.Webhook != "" && s.Secret == "" {
 		s.Secret = stored.Secret // signs the posts, and is never sent
 	}
-	if s.Webhook != "" && s.Webhook == stored.Webhook && s.Authorization == "" {
-		s.Authorization = stored.Authorization
+	if s.Webhook != "" && s.Webhook == stored.Webhook {
+		s.Authorization, s.Headers = cmp.Or(s.Authorization, stored.Authorization), cmp.Or(s.Headers, stored.Headers)
 	}
 	if s.IsS3() && s.S3Endpoint == stored.S3Endpoint && s.S3SecretKey == "" && (s.S3AccessKey == "" || s.S3AccessKey == stored.S3AccessKey) {
 		s.S3AccessKey, s.S3SecretKey = stored.S3AccessKey, stored.S3SecretKey
+		s.S3SessionToken = cmp.Or(s.S3SessionToken, stored.S3SessionToken)
 	}
 }

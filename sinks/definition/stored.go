@@ -6,8 +6,21 @@ import (
 	"time"
 )
 
-// StoredVersion is the version of the format of [Stored] (docs/internals/formats/settings.md).
-const StoredVersion = 1
+// The versions of the format of [Stored] (docs/internals/formats/settings.md).
+const (
+	StoredVersion = 1
+	// storedVersion2 adds the options Headers, S3SessionToken and S3Addressing.
+	storedVersion2 = 2
+)
+
+// FormatVersion returns the oldest version of [Stored] that has all options of the definition. In a
+// rolling upgrade, an older node thus runs the sinks that it understands, and no others.
+func (s *Sink) FormatVersion() int {
+	if s.Headers != "" || s.S3SessionToken != "" || s.S3Addressing != "" {
+		return storedVersion2
+	}
+	return StoredVersion
+}
 
 // Stored is a sink as the hub's settings hold it.
 type Stored struct {
@@ -40,7 +53,7 @@ func DecodeStored(value []byte) (*Stored, error) {
 	if err := json.Unmarshal(value, s); err != nil {
 		return nil, fmt.Errorf("cannot parse the stored sink: %w", err)
 	}
-	if s.Version != StoredVersion {
+	if s.Version != StoredVersion && s.Version != storedVersion2 {
 		return nil, fmt.Errorf("the sink is stored in format version %d, which this release cannot read; upgrade this node", s.Version)
 	}
 	return s, nil

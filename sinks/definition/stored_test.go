@@ -17,7 +17,21 @@ func TestTheStoredFormKeepsItsBytes(t *testing.T) {
 	if again, _ := json.Marshal(s); string(again) != stored || s.StartOffsets[0] != 7 {
 		t.Errorf("got %s", again)
 	}
-	if _, err := DecodeStored([]byte(strings.Replace(stored, `"version":1`, `"version":2`, 1))); err == nil {
+	if _, err := DecodeStored([]byte(strings.Replace(stored, `"version":1`, `"version":3`, 1))); err == nil {
 		t.Error("a later version was accepted")
+	}
+}
+
+func TestOnlyTheNewerOptionsNeedVersion2(t *testing.T) {
+	for option, want := range map[string]int{"authorization": 1, "headers": 2, "s3SessionToken": 2, "s3Addressing": 2} {
+		stored := `{"version":2,"id":"abc","definition":{"name":"s","topic":"t","` + option + `":"x"},"sealed":"AQI=",` +
+			`"kind":"files","destination":"d","created":"2030-01-02T03:04:05Z"}`
+		s, err := DecodeStored([]byte(stored))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again, _ := json.Marshal(s); string(again) != stored || s.Definition.FormatVersion() != want {
+			t.Errorf("%s needs version %d, want %d", again, s.Definition.FormatVersion(), want)
+		}
 	}
 }
