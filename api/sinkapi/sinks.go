@@ -52,6 +52,10 @@ type Status struct {
 	Delivered   int64 `json:"delivered"`
 	Skipped     int64 `json:"skipped"`
 	DeadLetters int64 `json:"deadLetters"`
+	// Rejecting is true while the destination rejects one record after another.
+	Rejecting bool `json:"rejecting,omitempty"`
+	// Retry is the last request to deliver the dead letters again.
+	Retry *definition.Retry `json:"retry,omitempty"`
 
 	// Lost counts the offsets that retention deleted before they were delivered, since the sink
 	// was last resumed.

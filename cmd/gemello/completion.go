@@ -40,7 +40,7 @@ func (a *app) completeNames(root *cobra.Command) {
 		"device show": {listedDevices}, "device delete": {listedDevices}, "method invoke": {listedDevices}, "command send": {listedDevices},
 		"pipeline apply": {listedPipelines}, "pipeline delete": {listedPipelines}, "pipeline explain": {listedPipelines}, "pipeline why": {listedPipelines},
 		"tail": {listedResults, listedTopics}, "policy delete": {listedPolicies},
-		"sink apply": {listedSinks}, "sink show": {listedSinks}, "sink pause": {listedSinks}, "sink resume": {listedSinks}, "sink delete": {listedSinks},
+		"sink apply": {listedSinks}, "sink show": {listedSinks}, "sink pause": {listedSinks}, "sink resume": {listedSinks}, "sink retry": {listedSinks}, "sink delete": {listedSinks},
 	} {
 		words := strings.Fields(line)
 		cmd, rest, err := root.Find(words)

@@ -196,6 +196,7 @@ var examples = map[string]string{
 	"sink show":   "gemello sink show warehouse",
 	"sink pause":  "gemello sink pause warehouse",
 	"sink resume": "gemello sink resume warehouse",
+	"sink retry":  "gemello sink retry warehouse",
 	"sink delete": "gemello sink delete warehouse",
 
 	"route list": "gemello route list",

@@ -20,7 +20,7 @@ func newSinkCmd(a *app) *cobra.Command {
 		newSinkApplyCmd(a), newSinkListCmd(a), newSinkShowCmd(a),
 		newSinkStateCmd(a, "pause", "paused", "Stop a sink from delivering, and keep its position"),
 		newSinkStateCmd(a, "resume", "resumed", "Let a paused sink continue, and acknowledge the records that a sink has lost"),
-		newSinkDeleteCmd(a))
+		newSinkRetryCmd(a), newSinkDeleteCmd(a))
 }
 
 // sinkPath returns the path of a sink in the admin API.

@@ -94,6 +94,7 @@ func (a *app) printSink(s *sinkapi.Status) error {
 	line("delivered", strconv.FormatInt(s.Delivered, 10))
 	line("skipped", strconv.FormatInt(s.Skipped, 10))
 	line("dead letters", strconv.FormatInt(s.DeadLetters, 10))
+	line("last retry", describeRetry(s.Retry))
 	line("lost", strconv.FormatInt(s.Lost, 10))
 	line("warning", s.Warning)
 	return w.Flush()

@@ -45,6 +45,9 @@ type Stored struct {
 	// admin last acknowledged such a loss.
 	Lost   int64     `json:"lost,omitempty"`
 	LostAt time.Time `json:"lostAt,omitzero"`
+
+	// Retry is the last request to deliver the dead letters again.
+	Retry *Retry `json:"retry,omitempty"`
 }
 
 // DecodeStored parses the stored value of a sink.
