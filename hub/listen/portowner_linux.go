@@ -1,17 +1,25 @@
 package listen
 
 import (
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
 
 // findPortOwner looks the listening socket up in /proc; 0 when this user may
 // not see whose it is.
-func findPortOwner(_ string, port int) (pid int, name string) {
+func findPortOwner(host string, port int) (pid int, name string) {
 	inodes := make(map[string]bool)
+	wanted, _ := net.LookupIP(host) // a host that cannot be resolved matches only wildcard listeners
+	if host == "" {
+		wanted = []net.IP{net.IPv6unspecified}
+	}
 	suffix := fmt.Sprintf(":%04X", port)
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		b, err := os.ReadFile(table)
@@ -21,7 +29,7 @@ func findPortOwner(_ string, port int) (pid int, name string) {
 		for line := range strings.Lines(string(b)) {
 			f := strings.Fields(line)
 			const listening = "0A"
-			if len(f) > 9 && f[3] == listening && strings.HasSuffix(f[1], suffix) {
+			if len(f) > 9 && f[3] == listening && strings.HasSuffix(f[1], suffix) && occupies(strings.TrimSuffix(f[1], suffix), wanted) {
 				inodes["socket:["+f[9]+"]"] = true
 			}
 		}
@@ -46,4 +54,17 @@ func findPortOwner(_ string, port int) (pid int, name string) {
 		return pid, strings.TrimSpace(string(comm))
 	}
 	return 0, ""
+}
+
+// occupies reports whether a listener's address from /proc/net/tcp overlaps one of the wanted addresses.
+func occupies(address string, wanted []net.IP) bool {
+	b, err := hex.DecodeString(address)
+	if err != nil || len(b)%4 != 0 {
+		return false
+	}
+	for word := range slices.Chunk(b, 4) { // the kernel prints each word as a native integer
+		binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
+	}
+	ip := net.IP(b)
+	return ip.IsUnspecified() || slices.ContainsFunc(wanted, func(w net.IP) bool { return w.IsUnspecified() || w.Equal(ip) })
 }
