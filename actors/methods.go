@@ -89,13 +89,30 @@ func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 		wait = max(wait, gatherWithin) // it may be connected, and this process doesn't know yet
 	}
 	if wait <= 0 {
-		c.reply(methodEnd{err: device.ErrNotOnline})
+		c.reply(methodEnd{err: d.whyNotCallable()})
 		return
 	}
 	d.node.underWay.begin(p, c)
 	q.add(c)
 	q.waiting = append(q.waiting, c)
 	d.startTimer(c, wait)
+}
+
+// notSubscribedError is device.ErrNotOnline for a connected device. Azure has one error code for both cases.
+type notSubscribedError struct{}
+
+func (notSubscribedError) Error() string {
+	return "the device is connected, but not subscribed to direct methods; register a method handler on the device, or subscribe to the MQTT topic $iothub/methods/POST/#"
+}
+
+func (notSubscribedError) Unwrap() error { return device.ErrNotOnline }
+
+// whyNotCallable returns the error for a call that could not be sent.
+func (d *deviceActor) whyNotCallable() error {
+	if d.current != nil && !d.features[featureMethods] {
+		return notSubscribedError{}
+	}
+	return device.ErrNotOnline
 }
 
 func (q *methodQueue) add(c *methodCall) {
@@ -155,7 +172,7 @@ func (d *deviceActor) methodTimedOut(m *methodTimeout) {
 	}
 	err := device.ErrNoAnswer
 	if !c.sent {
-		err = device.ErrNotOnline
+		err = d.whyNotCallable()
 	}
 	d.methods.end(c, methodEnd{err: err})
 }

@@ -186,6 +186,9 @@ func TestMethodOfDeviceThatIsNotThereFailsAtOnce(t *testing.T) {
 		if !errors.Is(got.err, tt.want) {
 			t.Errorf("%s: %v, want %v", tt.name, got.err, tt.want)
 		}
+		if strings.Contains(fmt.Sprint(got.err), "connected, but not subscribed") != tt.attach {
+			t.Errorf("%s: %v", tt.name, got.err)
+		}
 	}
 }
 
