@@ -77,6 +77,8 @@ func Explain(r *ingest.Refusal) (fact, next string) {
 	return fact, remedy(r, fact)
 }
 
+const trustRemedy = "install the CA as gemello trust describes, and connect to a host name listed in hostnames"
+
 func remedy(r *ingest.Refusal, fact string) string {
 	for _, x := range remedies {
 		if errors.Is(r.Err, x.err) {
@@ -84,6 +86,8 @@ func remedy(r *ingest.Refusal, fact string) string {
 		}
 	}
 	switch {
+	case errors.Is(r.Err, ingest.ErrHandshakeAbandoned):
+		return "the client probably does not trust the certificate; " + trustRemedy
 	case r.Cause != "tls":
 		return remediesOfCauses[r.Cause]
 	case strings.Contains(fact, "first record does not look like a TLS handshake"):
@@ -91,7 +95,7 @@ func remedy(r *ingest.Refusal, fact string) string {
 	case strings.Contains(fact, "client offered"):
 		return `search the node's log for "rejected a TLS client"; that line names the setting that allows this client`
 	case strings.Contains(fact, "remote error"): // the client's own alert
-		return "the client does not trust the hub's certificate; install the CA as gemello trust describes, and connect to a host name listed in hostnames"
+		return "the client does not trust the hub's certificate; " + trustRemedy
 	}
 	return ""
 }

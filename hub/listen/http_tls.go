@@ -1,9 +1,11 @@
 package listen
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 
+	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 )
@@ -38,8 +40,8 @@ func (c *secureConn) Read(p []byte) (int, error) {
 		c.begun = true
 		c.budget.Allow(maxHandshake)
 		c.budget.Charge(&c.meter)
-		if err := c.Handshake(); err != nil && c.refused != nil {
-			c.refused(c.RemoteAddr(), err) // the read below returns the error again
+		if err := ingest.Handshake(context.Background(), c.Conn); err != nil && c.refused != nil {
+			c.refused(c.RemoteAddr(), err) // the read below fails, too
 		}
 		c.budget.Charge(nil)
 	}

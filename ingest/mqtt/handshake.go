@@ -277,8 +277,8 @@ const denyTime = time.Second
 
 // completeTLS completes the TLS handshake and returns its state, which is zero without TLS.
 func completeTLS(ctx context.Context, nc net.Conn) (tls.ConnectionState, error) {
-	if t, ok := nc.(interface{ HandshakeContext(context.Context) error }); ok {
-		if err := t.HandshakeContext(ctx); err != nil {
+	if t, ok := nc.(ingest.TLSConn); ok {
+		if err := ingest.Handshake(ctx, t); err != nil {
 			return tls.ConnectionState{}, &tlsFailure{err}
 		}
 	}

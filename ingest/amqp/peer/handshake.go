@@ -91,8 +91,8 @@ func (c *Conn) openUntil(deadline time.Time, protocol string, encrypted net.Conn
 // open exchanges headers, SASL and open. Certificates are those of the connection that encrypts,
 // which is c's own or one below.
 func (c *Conn) open(ctx context.Context, protocol string, encrypted net.Conn) error {
-	if t, ok := encrypted.(interface{ HandshakeContext(context.Context) error }); ok {
-		if err := t.HandshakeContext(ctx); err != nil {
+	if t, ok := encrypted.(ingest.TLSConn); ok {
+		if err := ingest.Handshake(ctx, t); err != nil {
 			return fmt.Errorf("TLS handshake: %w", err)
 		}
 	}
