@@ -28,6 +28,10 @@ type RefusedSignIn struct {
 	Address  string    `json:"address"`
 	Reason   string    `json:"reason"` // with what to do
 	Count    int64     `json:"count"`  // how often it happened in the same way
+	// Disconnected is set if the hub admitted the device and then ended its connection.
+	Disconnected bool `json:"disconnected,omitempty"`
+	// Resolved is set if the hub has admitted the device since.
+	Resolved bool `json:"resolved,omitempty"`
 }
 
 // maxRefusals is how many refused sign-ins are remembered, and so returned.
@@ -53,6 +57,7 @@ func (a *Admin) listRefusals(ctx context.Context, c *rest.Call) error {
 		slices.SortStableFunc(list, func(a, b RefusedSignIn) int { return b.Time.Compare(a.Time) })
 		list = list[:min(len(list), limit)]
 	}
+	a.markResolved(ctx, list)
 	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Refusals     []RefusedSignIn `json:"refusals"`
 		MissingNodes []string        `json:"missingNodes,omitempty"`

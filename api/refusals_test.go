@@ -3,6 +3,9 @@ package api
 import (
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/gemello/gemello/device"
 )
 
 type fakeRefusals struct {
@@ -31,4 +34,24 @@ func TestRefusalsAreListed(t *testing.T) {
 		wantAdminError(t, b.call("GET", "/api/v1/refusals?limit="+limit, ""), 400, "ArgumentInvalid")
 	}
 	wantAdminError(t, newAdminBench(t).call("GET", "/api/v1/refusals", ""), 501, "NotImplemented")
+}
+
+func TestARefusalIsResolvedByALaterAdmission(t *testing.T) {
+	before, soon, later := testTime.Add(-time.Second), testTime.Add(time.Second), testTime.Add(time.Minute)
+	for name, tt := range map[string]struct {
+		disconnected bool
+		presence     device.Presence
+		want         bool
+	}{
+		"never connected":         {false, device.Presence{}, false},
+		"an older connection":     {false, device.Presence{Connected: true, Updated: before, LastActivity: before}, false},
+		"came and went":           {false, device.Presence{Updated: soon, LastActivity: soon}, true},
+		"the forced disconnect":   {true, device.Presence{Updated: soon, LastActivity: soon}, false},
+		"back after a disconnect": {true, device.Presence{Connected: true, Updated: soon, LastActivity: soon}, true},
+		"active much later":       {true, device.Presence{Updated: later, LastActivity: later}, true},
+	} {
+		if r := (RefusedSignIn{Time: testTime, Disconnected: tt.disconnected}); r.isResolvedBy(tt.presence) != tt.want {
+			t.Errorf("%s: want resolved = %v", name, tt.want)
+		}
+	}
 }

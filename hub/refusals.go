@@ -51,6 +51,8 @@ type refusalEntry struct {
 	reason string
 	time   time.Time
 	count  int64
+
+	disconnected bool
 }
 
 var _ api.Refusals = (*refusedSignIns)(nil)
@@ -86,6 +88,7 @@ func (f *refusedSignIns) note(r ingest.Refusal) {
 	f.entries.MoveToFront(at)
 	e := at.Value.(*refusalEntry)
 	e.remote, e.reason, e.time = r.Remote, reason, now
+	e.disconnected = errors.Is(r.Err, ingest.ErrDisconnected)
 	e.count++
 }
 
@@ -114,7 +117,7 @@ func (f *refusedSignIns) Refusals(device string, limit int) []api.RefusedSignIn 
 		if device != "" && !isClientOf(e.client, device) {
 			continue
 		}
-		r := api.RefusedSignIn{Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count}
+		r := api.RefusedSignIn{Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count, Disconnected: e.disconnected}
 		if e.remote.IsValid() {
 			r.Address = e.remote.String()
 		}

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 )
@@ -13,6 +14,9 @@ type Refusal struct {
 	Cause    string // one of few words
 	Err      error
 }
+
+// ErrDisconnected is wrapped by a Refusal that ended the connection of an admitted device.
+var ErrDisconnected = errors.New("disconnected")
 
 // AddrPort returns the address of a peer, zero if it has none that can be read.
 func AddrPort(a net.Addr) netip.AddrPort {

@@ -19,7 +19,7 @@ func newRefusalsCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "refusals [ID]", Short: "Show why a node rejected or disconnected devices", Args: cobra.MaximumNArgs(1)}
 	cmd.Long = "Show why a node rejected or disconnected devices, newest first, and how to fix each problem. The list " +
 		"includes failed sign-ins, failed registrations, and MQTT mistakes such as publishing to an unknown topic. Specify " +
-		"a device ID or a registration ID to see only that device.\n\n" +
+		"a device ID or a registration ID to see only that device. An entry is marked as resolved if the hub has admitted the device since.\n\n" +
 		"Each node keeps its own list, and clears it when it restarts."
 	f := addAdminFlags(a, cmd)
 	limit := cmd.Flags().Int("limit", 20, "maximum number of entries to print; a node keeps the latest 1000")
@@ -51,6 +51,9 @@ func newRefusalsCmd(a *app) *cobra.Command {
 			w := newTable(a.stdout)
 			fmt.Fprintln(w, "LAST SEEN\tCOUNT\tDEVICE\tLISTENER\tADDRESS\tREASON")
 			for _, r := range list.Refusals {
+				if r.Resolved {
+					r.Reason = "(resolved) " + r.Reason
+				}
 				w.printf("%s\t%d\t%s\t%s\t%s\t%s\n", r.Time.Format(time.RFC3339), r.Count, cmp.Or(r.Device, "-"), r.Listener, r.Address, config.OneLine(r.Reason))
 			}
 			return w.Flush()

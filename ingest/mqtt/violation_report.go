@@ -1,7 +1,6 @@
 package mqtt
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/gemello/gemello/ingest"
@@ -16,7 +15,7 @@ func (c *conn) reportViolation(cause *violation, about string) {
 		return
 	}
 	if text := c.explainViolation(cause, about); text != "" {
-		c.s.tellRefused(c, cause.label, errors.New("disconnected because "+text))
+		c.s.tellRefused(c, cause.label, fmt.Errorf("%w because %s", ingest.ErrDisconnected, text))
 	}
 }
 

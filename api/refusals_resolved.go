@@ -1,0 +1,44 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/device"
+)
+
+const (
+	// resolveWithin keeps a partition that is down from holding up the list of refusals.
+	resolveWithin = 2 * time.Second
+	// disconnectWithin is how long the hub may take to record that it has disconnected a device.
+	disconnectWithin = 5 * time.Second
+)
+
+// markResolved marks the refusals of devices that the hub has admitted since. It asks the registry,
+// because the device may have come back through another node or protocol.
+func (a *Admin) markResolved(ctx context.Context, list []RefusedSignIn) {
+	if a.o.Hub == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, resolveWithin)
+	defer cancel()
+	presences := map[device.Ref]device.Presence{}
+	for i := range list {
+		// A registered device usually has its registration ID as its device ID.
+		ref := device.ParseRef(strings.TrimPrefix(list[i].Device, "registrations/"))
+		if _, ok := presences[ref]; !ok && device.ValidID(ref.Device) == nil && ctx.Err() == nil {
+			entry, _ := a.o.Hub.Identity(ctx, ref) // the refusal stands if the device cannot be read
+			presences[ref] = entry.Presence
+		}
+		list[i].Resolved = list[i].isResolvedBy(presences[ref])
+	}
+}
+
+func (r *RefusedSignIn) isResolvedBy(p device.Presence) bool {
+	since := r.Time
+	if r.Disconnected { // the end of that very connection counts as activity
+		since = since.Add(disconnectWithin)
+	}
+	return p.Connected && p.Updated.After(r.Time) || p.LastActivity.After(since)
+}
