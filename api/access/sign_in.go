@@ -143,7 +143,9 @@ func (g *Gate) checkSecret(ctx context.Context, name, secret string) (identity, 
 	switch {
 	case ok:
 		return id, nil
-	case name == "" && !users.LooksLikeSecret(strings.TrimSpace(secret)) || name == users.TokenName:
+	case name == "" && !users.LooksLikeSecret(strings.TrimSpace(secret)): // a mistyped secret may look like anything
+		return id, g.refuse("sign_in_token", unauthorized("this is neither a user's secret nor the admin token; copy the whole secret, or the token from the file admin.token in the node's data directory"))
+	case name == users.TokenName:
 		return id, g.refuse("sign_in_token", unauthorized("the admin token is incorrect; copy it from the file admin.token in the node's data directory"))
 	}
 	return id, g.refuse("sign_in_secret", unauthorized("the user name or the secret is incorrect; if you have lost the secret, ask an admin to run gemello user rotate"))

@@ -33,7 +33,7 @@ test('who is not signed in is told how, and a wrong token is refused in words', 
   await page.keyboard.press('Escape');
   await page.fill('dialog input', 'not the token');
   await page.keyboard.press('Enter');
-  match(await page.textContent('dialog .bad') ?? '', /admin token/);
+  match(await page.textContent('dialog .bad') ?? '', /neither a user's secret nor the admin token/);
   await page.fill('dialog input', token);
   await page.keyboard.press('Enter');
   await page.waitForSelector('main.devices .body [role=row]');
