@@ -148,13 +148,21 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 			return printDetails(f, raw, func(d *deviceSummary) [][2]string {
 				return [][2]string{
 					{"device", d.DeviceID}, {"module", d.ModuleID}, {"managed by", d.ManagedBy}, {"status", d.Status}, {"reason", d.StatusReason},
-					{"connection", d.ConnectionState}, {"last activity", d.LastActivityTime}, {"authentication", d.Authentication.Type},
+					{"connection", d.ConnectionState}, {"last activity", d.lastActivity()}, {"authentication", d.Authentication.Type},
 					{"parent", d.parents()}, {"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
 				}
 			})
 		})
 	}
 	return cmd
+}
+
+// lastActivity returns the time of the last activity. The API, like Azure's, writes the year 1 for never.
+func (d *deviceSummary) lastActivity() string {
+	if strings.HasPrefix(d.LastActivityTime, "0001-") {
+		return "never"
+	}
+	return d.LastActivityTime
 }
 
 // describeOrigin says how a device registered. It returns empty text for a device that did not.
@@ -180,7 +188,7 @@ func newDeviceListCmd(a *app) *cobra.Command {
 			return l.withClient(cmd, func(ctx context.Context, c *adminClient) error { return l.printModules(ctx, c, *of) })
 		}
 		return printList(l, "DEVICE\tSTATUS\tCONNECTION\tAUTHENTICATION\tLAST ACTIVITY", func(w table, d *deviceSummary) {
-			w.printf("%s\t%s\t%s\t%s\t%s\n", d.DeviceID, d.Status, d.ConnectionState, d.Authentication.Type, d.LastActivityTime)
+			w.printf("%s\t%s\t%s\t%s\t%s\n", d.DeviceID, d.Status, d.ConnectionState, d.Authentication.Type, d.lastActivity())
 		})
 	}
 	return cmd
@@ -234,7 +242,7 @@ func (f *adminFlags) printModules(ctx context.Context, c *adminClient, id string
 		if err := json.Unmarshal(raw, &m); err != nil {
 			return fmt.Errorf("cannot decode a module of %s: %w", id, err)
 		}
-		w.printf("%s\t%s\t%s\t%s\t%s\t%s\n", m.DeviceID, m.ModuleID, m.ManagedBy, m.ConnectionState, m.Authentication.Type, m.LastActivityTime)
+		w.printf("%s\t%s\t%s\t%s\t%s\t%s\n", m.DeviceID, m.ModuleID, m.ManagedBy, m.ConnectionState, m.Authentication.Type, m.lastActivity())
 	}
 	return w.Flush()
 }
