@@ -187,6 +187,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		o.Forward, o.Alive = n.forwardReplies, n.owners.live
 	}
 	o.ProvisioningReady = n.settings.ProvisioningReady
+	o.StoresRefusals = n.storesRefusals
 	n.Registry = registry.New(o)
 	n.Runner = streams.New(n.ctx, streams.Options{
 		Group: n.group, Feed: feeding[1], Settings: n.settings, Hub: n.options.Hub, StateBudget: n.options.StateBudget,

@@ -49,6 +49,13 @@ func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error
 	return n.raiseRules(ctx)
 }
 
+// storesRefusals reports whether all nodes store why they refuse a request, as every release with
+// version 4 of the rules does.
+func (n *Node) storesRefusals() bool {
+	version, err := n.settings.Rules()
+	return err == nil && partition.Rules(version) >= partition.Rules4
+}
+
 func (n *Node) raiseRules(ctx context.Context) error {
 	if err := n.settings.RaiseRules(ctx, uint32(partition.NewestRules)); err != nil {
 		return fmt.Errorf("cannot upgrade the hub to the new pipeline processing rules: %w", err)

@@ -57,6 +57,7 @@ type AdminOptions struct {
 	Configurations Configurations
 	Backups        Backups
 	Histories      Histories
+	Verdicts       Verdicts
 	Policies       Policies
 	Queries        Queries
 	Live           LiveQueries

@@ -108,6 +108,7 @@ func (a *Admin) allRoutes() []adminRoute {
 			"DELETE": {"delete_device", users.Operate, a.deleteDevice},
 		}},
 		{"devices/{device}/commands", noCommands, commands},
+		{"devices/{device}/events", noHub || noTopics, methods{"GET": {"device_events", users.ReadHub, a.deviceEvents}}},
 		{"devices/{device}/modules", noHub, methods{"GET": {"list_modules", users.ReadHub, a.listModules}}},
 		{"devices/{device}/modules/{module}", noHub, methods{
 			"GET":    {"get_module", users.ReadHub, a.getDevice},

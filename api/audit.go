@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
@@ -30,6 +32,7 @@ type auditLine struct {
 	Partition  int32           `json:"partition"`
 	Offset     int64           `json:"offset"`
 	Detail     json.RawMessage `json:"detail,omitempty"`
+	*requestOutcome
 }
 
 // auditOf reads a record of the device log; ok is false for telemetry and for the
@@ -60,7 +63,7 @@ func auditOf(r *TopicRecord) (l auditLine, ok bool) {
 	switch l.Kind {
 	case device.KindSetting:
 		if json.Valid(r.Value) {
-			l.Detail = json.RawMessage(r.Value)
+			l.Detail = slices.Clone(r.Value)
 		}
 	case campaign.KindCampaign:
 		l.Detail = rest.Marshal(map[string]string{"action": action, "object": l.Object})
@@ -137,30 +140,53 @@ func positionsText(at map[int32]int64) string {
 	return strings.Join(parts, ",")
 }
 
-// auditTrail streams a page of the control records of the device log. It holds one
-// record at a time.
+// auditTrail answers with a page of the control records of the device log, in the order of time.
 func (a *Admin) auditTrail(ctx context.Context, c *rest.Call) error {
 	q, err := a.auditRequest(c)
 	if err != nil {
 		return err
 	}
-	lines, read := 0, 0
-	request := TailRequest{Topic: a.o.AuditTopic, Partition: -1, FromStart: true, Since: q.since, From: maps.Clone(q.after)}
-	return a.stream(ctx, c, request, "", func(w *lineWriter, r *TopicRecord) error {
+	place, err := take(ctx, a.pools.readers)
+	if err != nil {
+		return err
+	}
+	defer place.Release()
+	ctx, cancel := a.endless(c) // the search may take longer than a call
+	defer cancel()
+	w := newLineWriter(c)
+	lines, more, err := a.auditPage(ctx, &q)
+	if ctx.Err() != nil {
+		return w.close(access.Revoked(c))
+	}
+	for i := 0; i < len(lines) && err == nil; i++ {
+		err = w.line(rest.Marshal(lines[i]))
+	}
+	if more && err == nil {
+		err = w.line(q.next())
+	}
+	return w.close(err)
+}
+
+// auditPage returns the lines of a page with their outcomes, and advances q.after. more reports whether
+// another page may follow.
+func (a *Admin) auditPage(ctx context.Context, q *auditRequest) (lines []auditLine, more bool, err error) {
+	read, outcomes := 0, openOutcomes{}
+	request := TailRequest{Topic: a.o.AuditTopic, Partition: -1, FromStart: true, Since: q.since, From: maps.Clone(q.after), ByTime: true}
+	err = a.o.Topics.Tail(ctx, request, func(r *TopicRecord) error {
 		read++
 		q.after[r.Partition] = r.Offset + 1
 		if l, ok := auditOf(r); ok && q.wants(&l) {
-			lines++
-			if err := w.line(rest.Marshal(l)); err != nil {
-				return err
-			}
+			l.requestOutcome = outcomes.add(r)
+			lines = append(lines, l)
 		}
-		if lines < q.limit && read < maxAuditRead {
-			return nil
+		if len(lines) >= q.limit || read >= maxAuditRead {
+			return errEnough
 		}
-		if err := w.line(q.next()); err != nil {
-			return err
-		}
-		return errEnough
+		return nil
 	})
+	if more = errors.Is(err, errEnough); err != nil && !more {
+		return nil, false, err
+	}
+	outcomes.resolve(ctx, a.o.Verdicts)
+	return lines, more, nil
 }

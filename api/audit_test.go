@@ -88,7 +88,7 @@ func TestTheAuditTrailIsReadInPages(t *testing.T) {
 			t.Errorf("%s: %d %s\nwant %d lines and %s", tt.query, w.Code, w.Body, tt.lines, tt.next)
 		}
 		want := tt.request
-		want.Topic, want.Partition, want.FromStart = "log", -1, true
+		want.Topic, want.Partition, want.FromStart, want.ByTime = "log", -1, true, true
 		if want.From == nil {
 			want.From = map[int32]int64{}
 		}

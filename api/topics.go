@@ -46,6 +46,8 @@ type TailRequest struct {
 	Last   int
 	Limit  int  // records; 0: no limit
 	Follow bool // go on at the end
+	// ByTime merges the partitions by the time of their records. It excludes Follow and Progress.
+	ByTime bool
 	// Key, when not nil, leaves out records with another one.
 	Key []byte
 	// Telemetry leaves out the hub's own events, such as lifecycle and connection events.

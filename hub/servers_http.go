@@ -83,7 +83,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Authority: n.Env.Identity, Users: n.accounts(), Node: n.Env.Node, Pools: n.Env.Pools,
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
-		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node,
+		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: referencesAdapter{n.node}, Sinks: n.sinks, TopicManager: n.topicManager(),
 		Provisioning: n.provisioning.catalog, LinkedHubs: n.provisioning.hubs, Deployments: deployments.New(n.node, n.Env.Clock.Now),
 		Campaigns:  campaignsAdapter{n.node.Campaigns, n.updates, n.updatesURL()},

@@ -62,7 +62,9 @@ func (t topicsAdapter) Tail(ctx context.Context, r api.TailRequest, visit func(*
 			}
 		}
 	}
-	if err == nil {
+	if err == nil && r.ByTime {
+		err = g.readByTime(ctx, offsets)
+	} else if err == nil {
 		err = g.read(ctx, offsets)
 	}
 	if errors.Is(err, errLimit) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -30,6 +31,9 @@ func (reg *Registry) Submit(ctx context.Context, kind, deviceID string, body []b
 	}
 	r := ControlRecord(reg.topics.DeviceLog, kind, deviceID, body, headers)
 	r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderRequest, Value: []byte(request)})
+	if reg.storesRefusals() {
+		r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderRefusalList, Value: []byte(devices.RefusalListOf(headers))})
+	}
 	reg.append(ctx, r, func(err error) {
 		if err == nil {
 			if reg.group.Owners != nil {
@@ -65,7 +69,7 @@ func (reg *Registry) Call(ctx context.Context, kind, deviceID string, body []byt
 // ControlRecord returns a control record of a device log. Its slice of headers has room for
 // those that Submit and append add.
 func ControlRecord(topic, kind, key string, body []byte, headers []partition.Header) *eventlog.Record {
-	h := make([]eventlog.Header, len(headers), len(headers)+3)
+	h := make([]eventlog.Header, len(headers), len(headers)+4)
 	for i := range headers {
 		h[i] = eventlog.Header(headers[i])
 	}

@@ -42,6 +42,8 @@ type Options struct {
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 	// ProvisioningReady reports whether all nodes can read a device's origin and initial twin; nil: they can.
 	ProvisioningReady func() bool
+	// StoresRefusals reports whether all nodes store why they refuse a request; nil: they do.
+	StoresRefusals func() bool
 	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.
 	Sealer *credential.Sealer
 }
@@ -85,6 +87,8 @@ type Registry struct {
 	feedbackNext atomic.Int32          // the partition that ReceiveFeedback asks first
 	filesNext    atomic.Int32          // likewise of ReceiveFile
 	sessionSeq   atomic.Uint64         // number of the newest session
+
+	allStoreRefusals atomic.Bool // Options.StoresRefusals has reported true
 
 	feedbackWaits, fileWaits *noticeWaits
 	noticesReady             []noticesReady // by partition

@@ -29,6 +29,7 @@ func Requests() []RequestType {
 		RequestOf[getLatestBatches]("registry.latest-batches"),
 		RequestOf[getMirrored]("registry.mirrored"),
 		RequestOf[getMirrorState]("registry.mirror-state"),
+		RequestOf[getVerdicts]("registry.verdicts"),
 	}
 }
 

@@ -19,8 +19,10 @@ import (
 
 func newAuditCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "audit [--device ID] [--since TIME] [--actor A]", Short: "Show the audit log of who changed what", Args: cobra.NoArgs,
+		Use: "audit [--device ID] [--since TIME] [--actor A]", Short: "Show who requested which change, and whether the hub accepted it", Args: cobra.NoArgs,
 	}
+	cmd.Long = "Show who requested which change, oldest first. The hub accepted a request unless its line ends with " +
+		"\"refused\" and the reason, or with \"outcome unknown\"."
 	f := addAdminFlags(a, cmd)
 	device := cmd.Flags().String("device", "", "show only changes to this device")
 	actor := cmd.Flags().String("actor", "", "show only changes made by this actor, such as admin or policy:service")
@@ -47,14 +49,15 @@ func newAuditCmd(a *app) *cobra.Command {
 				}
 				var l struct {
 					Time, Kind, Object, Actor, Credential, Address string
+					Outcome, Refused                               string
 					Detail                                         json.RawMessage
 				}
 				if err := json.Unmarshal(line, &l); err != nil {
 					return fmt.Errorf("cannot decode the audit log: %w", err)
 				}
-				_, err := fmt.Fprintf(a.stdout, "%s  %-12s  %s  by %s%s%s%s\n", visibleArgs([]any{l.Time, l.Kind, l.Object,
+				_, err := fmt.Fprintf(a.stdout, "%s  %-12s  %s  by %s%s%s%s%s\n", visibleArgs([]any{l.Time, l.Kind, l.Object,
 					cmp.Or(l.Actor, "the hub"), unlessEmpty(" (%s)", l.Credential), unlessEmpty(" from %s", l.Address),
-					unlessEmpty("  %s", settingChangeText(l.Detail))})...)
+					unlessEmpty("  %s", settingChangeText(l.Detail)), outcomeText(l.Outcome, l.Refused)})...)
 				return err
 			})
 		})
@@ -71,6 +74,17 @@ func settingChangeText(detail json.RawMessage) string {
 		return ""
 	}
 	return change.Action + " " + change.Object
+}
+
+// outcomeText marks a request unless the hub accepted it. Nodes of earlier releases send no outcome.
+func outcomeText(outcome, reason string) string {
+	switch outcome {
+	case "accepted":
+		return ""
+	case "refused":
+		return "  refused: " + reason
+	}
+	return "  outcome unknown"
 }
 
 func unlessEmpty(format, value string) string {

@@ -150,3 +150,37 @@ func TestTheAuditTrailBeginsByTimeAndGoesOnByPage(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAuditTrailHasOutcomesInTheOrderOfTime(t *testing.T) {
+	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
+	for i := range 6 {
+		id := fmt.Sprint("d", i)
+		n.run(t, "", "device", "delete", id)
+		n.must(t, "device", "create", id)
+		n.run(t, "", "device", "create", id)
+	}
+	var last time.Time
+	outcomes := map[string]string{}
+	for text := range strings.Lines(n.must(t, "audit", "--actor", "admin", "--json")) {
+		var l struct {
+			Time            time.Time
+			Object, Outcome string
+		}
+		if err := json.Unmarshal([]byte(text), &l); err != nil || l.Time.Before(last) {
+			t.Fatalf("after %v: %s: %v", last, text, err)
+		}
+		last = l.Time
+		outcomes[l.Object] += l.Outcome + " "
+	}
+	for i := range 6 {
+		if got := outcomes[fmt.Sprint("d", i)]; got != "refused accepted refused " {
+			t.Errorf("d%d: %s", i, got)
+		}
+	}
+	if text := n.must(t, "audit", "--device", "d0"); strings.Count(text, "  refused: ") != 2 {
+		t.Errorf("want two refusals:\n%s", text)
+	}
+	if text := n.must(t, "device", "show", "d0") + n.must(t, "device", "list"); strings.Count(text, "never") != 7 {
+		t.Errorf("no device has been active:\n%s", text)
+	}
+}

@@ -57,7 +57,7 @@ type Core struct {
 	router     *router
 	sweep      markSweep
 	mirror     mirrorState
-	refused    error // of the newest reply, even if the reply was not sent
+	refused    error // of the reply to the current record, even if the reply was not sent
 }
 
 // New returns the core at the given position with the state that
@@ -155,7 +155,11 @@ func (d *Core) Replay(e partition.Entry) error {
 // reading state; a record that can't be applied is answered with its error or
 // goes to the dead-letter topic.
 func (d *Core) Apply(r *partition.Record) error {
+	d.refused = nil
 	err := d.apply(r)
+	if err == nil && d.refused != nil {
+		err = d.storeRefusal(r)
+	}
 	if err == nil && d.router.err != nil {
 		err, d.router.err = d.router.err, nil
 	}

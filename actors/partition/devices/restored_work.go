@@ -85,6 +85,8 @@ func (w *RestoredWork) queue(d *Device) {
 // to restore, or nil if the record is left out.
 func (w *RestoredWork) value(key string, state []byte) ([]byte, error) {
 	switch {
+	case strings.HasPrefix(key, "/"+nameRefusals):
+		return nil, nil // the offsets are those of the old device log
 	case strings.HasPrefix(key, "/"+nameJob):
 		return rewrite(state, w.job)
 	case strings.HasPrefix(key, "/"+nameCampaign):
