@@ -163,7 +163,7 @@ func (r *Recorder) readPipelines() map[string]*counts {
 	r.o.Registry.read(metricRows, func(l []*dto.LabelPair, v float64) { of(l).rows += v })
 	r.o.Registry.read(metricLag, func(l []*dto.LabelPair, v float64) {
 		if c := of(l); math.IsNaN(c.lag) || v > c.lag {
-			c.lag = v
+			c.lag = max(v, 0) // a device's clock can put a watermark ahead, which is no delay
 		}
 	})
 	r.o.Registry.read(metricRecords, func(l []*dto.LabelPair, v float64) {

@@ -1,7 +1,7 @@
 // The console must not state anything false, and numbers that describe the same thing must agree.
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { cluster } from './cluster.js';
-import { inPage, test, visit } from './console.js';
+import { go, inPage, test, visit } from './console.js';
 import { connectDevice } from './device.js';
 import { eventually, until } from './mock.js';
 import { own } from './own.js';
@@ -102,7 +102,7 @@ test('last activity is that of the newest message, and a disconnect is no loss',
   await list.getByRole('row', { name: /d1.*Offline/ }).waitFor();
 });
 
-test('a time range reads further back than the latest messages', async (t) => {
+test('recent events and a time range reach further back than the latest messages', async (t) => {
   const n = await own(t);
   await n.call('PUT', 'devices/d1', {});
   const device = await connectDevice(n, 'd1');
@@ -112,6 +112,9 @@ test('a time range reads further back than the latest messages', async (t) => {
   const names = () => page.locator('.charts p span:first-child').allTextContents();
   await page.locator('.charts canvas').waitFor();
   await eventually(async () => deepEqual(await names(), ['temperature']));
+  await page.getByText('Connected with the primary key').waitFor();
+  await page.getByText('Identity created or updated').waitFor();
+  match(await page.locator('.title').innerText(), /Online\s+for \d/);
   await page.getByLabel('Time range').selectOption('Last hour');
   await until(async () => (await names()).includes('early'), 'the first message');
   await page.reload();
@@ -124,4 +127,68 @@ test('a time range reads further back than the latest messages', async (t) => {
     return downsample(points, 5).map(([, value]) => value);
   });
   deepEqual(kept, [9, 1, 4, 4]);
+});
+
+test('a refused request is not shown as a change', async (t) => {
+  const n = await own(t);
+  await n.call('PUT', 'devices/d1', {});
+  await rejects(n.call('DELETE', 'devices/ghost'), /404/);
+  await rejects(n.call('PATCH', 'twins/ghost', { tags: { k: 1 } }), /404/);
+  const page = await visit('#/devices/d1', {}, n);
+  await page.getByText('History: 1 change since').waitFor();
+  const duplicate = await fetch(`${n.home}/api/v1/devices/d1`, {
+    method: 'PUT',
+    headers: {
+      authorization: `Bearer ${n.token}`,
+      'content-type': 'application/json',
+      'if-none-match': '*',
+    },
+    body: '{}',
+  });
+  equal(duplicate.ok, false);
+  const check = async () => {
+    await page.getByText('Refused to create or update the identity').waitFor();
+    await page.getByText(/History: 1 change since .*, and 1 refused request/).waitFor();
+  };
+  await check();
+  await page.reload();
+  await check();
+
+  await go(page, '#/hub/audit?actor=admin');
+  for (const name of [
+    'admin created or updated d1 Accepted',
+    'admin asked to delete ghost Refused',
+    'admin asked to update the device twin of ghost Refused',
+    'admin asked to create or update d1 Refused',
+  ]) {
+    await page.getByRole('row', { name }).waitFor();
+  }
+  await page.getByText('1 change, 3 refused requests').waitFor();
+});
+
+test('a rejection is no problem any more once the device has connected', async (t) => {
+  const n = await own(t);
+  for (const id of ['d1', 'd2']) {
+    await n.call('PUT', `devices/${id}`, {});
+    await rejects(connectDevice(n, id, 'AAAA'), /rejected/);
+  }
+  const page = await visit('#/devices/d1', {}, n);
+  const banner = page.getByText('The hub rejected this device');
+  await banner.waitFor();
+  (await connectDevice(n, 'd1')).disconnect();
+  await page.getByText(/^Resolved: /).waitFor();
+  await page.locator('.life').getByText('Disconnected').waitFor();
+  await page.locator('.title').getByText('Offline').waitFor();
+  equal(await banner.count(), 0);
+  await go(page, '#/overview');
+  await page.getByText('The hub rejected device d2.').waitFor();
+  equal(await page.getByText('The hub rejected device d1.').count(), 0);
+});
+
+test('the browser can check the name of a new pipeline', async () => {
+  const name = (await visit('#/pipelines?do=create')).locator('.making input');
+  for (const [text, valid] of Object.entries({ 'a-b.c_1': true, 'a b': false })) {
+    await name.fill(text);
+    equal(await name.evaluate((input) => input.validity.valid), valid);
+  }
 });

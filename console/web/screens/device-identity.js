@@ -92,7 +92,7 @@ export function identity(ctx) {
   // Refusals are in no stream: while the device is away, they are what one waits for.
   (async () => {
     for (;;) {
-      if (ctx.twin?.connectionState !== 'Connected') await refused();
+      if (ctx.twin?.connectionState !== 'Connected' || refusals.some((r) => !r.resolved)) await refused();
       await pause(5000, ctx.signal);
     }
   })().catch(() => {});
@@ -153,6 +153,6 @@ export function identity(ctx) {
       command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])));
     },
     refusals: () => (refusals.length || unknown ? h('section', { class: 'sheet' }, h('h2', {}, 'Rejected connections'),
-      unknown ? problem(unknown, refused) : h('ul', { class: 'life' }, refusals.slice(0, 8).map((r) => h('li', { key: `${r.time} ${r.address} ${r.reason}` }, time(r.time), h('span', {}, h('span', { class: 'bad' }, r.reason), h('small', {}, `over ${r.listener.toUpperCase()} from ${r.address}${(r.count ?? 1) > 1 ? `, ${count(r.count)} times` : ''}`)))))) : null),
+      unknown ? problem(unknown, refused) : h('ul', { class: 'life' }, refusals.slice(0, 8).map((r) => h('li', { key: `${r.time} ${r.address} ${r.reason}` }, time(r.time), h('span', {}, h('span', { class: r.resolved ? '' : 'bad' }, r.resolved && 'Resolved: ', r.reason), h('small', {}, `over ${r.listener.toUpperCase()} from ${r.address}${(r.count ?? 1) > 1 ? `, ${count(r.count)} times` : ''}`)))))) : null),
   };
 }

@@ -22,6 +22,8 @@ const CHEAP = 300_000;
 export function past(ctx, at) {
   /** @type {Change[]} */
   let steps = [];
+  /** The offsets of refused requests, which are no changes. @type {Set<number>} */
+  const refused = new Set();
   let state = /** @type {'' | 'reading' | 'read'} */ (''), left = 0, chosen = NaN, looking = new AbortController();
   /** @type {unknown} */
   let error = null;
@@ -41,7 +43,8 @@ export function past(ctx, at) {
     const all = [];
     try {
       for await (const step of lines(ctx.path('twins', 'history'), { signal: ctx.signal })) {
-        all.push(step);
+        if (step.refused) refused.add(step.offset);
+        else all.push(step);
         if (all.length > 2 * KEPT) left += all.splice(0, KEPT).length;
       }
     } catch (e) {
@@ -127,9 +130,9 @@ export function past(ctx, at) {
   const back = () => h('button', { type: 'button', click: () => look('', NaN) }, 'Back to now ', h('kbd', {}, '.'));
   const words = () => {
     const one = steps[chosen];
-    if (one) return [h('span', { class: 'm time' }, when(one.time)), ` ${what(one.kind, one.change)}${one.refused ? `, rejected: ${one.refused}` : ''}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
+    if (one) return [h('span', { class: 'm time' }, when(one.time)), ` ${what(one.kind, one.change)}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
     if (at) return ['Showing the twin as it was at ', h('span', { class: 'm time' }, when(at)), '. ', back()];
-    return steps.length ? `History: ${counted(steps.length + left, 'change')} since ${when(steps[0].time)}. Click the timeline to see an earlier version of the twin.` : 'History: the log has no changes of this twin.';
+    return steps.length ? `History: ${counted(steps.length + left, 'change')} since ${when(steps[0].time)}${refused.size ? `, and ${counted(refused.size, 'refused request')}` : ''}. Click the timeline to see an earlier version of the twin.` : 'History: the log has no changes of this twin.';
   };
 
   keys(ctx.signal, { '[': ['Show the previous twin version', () => step(-1)], ']': ['Show the next twin version', () => step(1)], '.': ['Show the current twin', () => look('', NaN)] });
@@ -141,7 +144,8 @@ export function past(ctx, at) {
     /** A change that has just come is one of its past. @param {Change} change */
     add(change) {
       if (state !== 'read' || change.offset <= (steps.at(-1)?.offset ?? -1)) return;
-      steps.push(change);
+      if (change.refused) refused.add(change.offset);
+      else steps.push(change);
       ctx.redraw();
     },
     draw: () => (ctx.module ? null : h('div', { class: 'past', key: 'past' },

@@ -38,3 +38,12 @@ export function event(kind, value, headers) {
     default: return '';
   }
 }
+
+/** @type {Record<string, string>} */
+const requests = {
+  twin: 'update the twin', reported: 'update the reported properties', identity: 'create or update the identity', delete: 'delete the identity',
+  command: 'queue a cloud-to-device message', settle: 'settle a cloud-to-device message', purge: 'purge the cloud-to-device queue', jobstep: 'run a job step', updateanswer: 'record an update status',
+};
+
+/** Describes a request that the hub refused. @param {string} kind @param {string} reason */
+export const refusedRequest = (kind, reason) => `Refused to ${requests[kind] ?? 'apply a request'}: ${reason}`;

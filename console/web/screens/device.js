@@ -89,7 +89,10 @@ export async function open(page, place, signal) {
     },
     // The twin's lastActivityTime follows telemetry only once a minute, but the charts have every message.
     lastActivity: () => Math.max(ms(ctx.twin?.lastActivityTime), plots.lastArrival || 0),
-    happened: (kind, headers, offset) => asks.happened(kind, headers, offset),
+    happened(kind, headers, offset) {
+      asks.happened(kind, headers, offset);
+      if (kind === 'connected' && who.newest && !who.newest.resolved) who.refused();
+    },
   };
 
   const q = place.query;
@@ -115,7 +118,7 @@ export async function open(page, place, signal) {
         t && ctx.gone === null && h('span', { class: 'end' }, who.actions())),
       ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module ? 'Module' : 'Device'} ${module || id} was deleted (noticed at ${clock(ctx.gone)}). ${kept ? 'Your unsaved changes are still shown below; they were not sent.' : 'This page shows its last known state.'}`), !module && may('put_device') && h('button', { type: 'button', click: () => create(id, signal) }, 'Create device again')),
       error ? problem(error, ctx.read) : null,
-      t && t.connectionState !== 'Connected' && refusal && ms(refusal.time) > now() - 864e5 && h('div', { class: 'problem', key: 'refused' }, h('p', {}, `The hub rejected this device ${seconds(now() - ms(refusal.time))} ago: ${refusal.reason}`)),
+      t && t.connectionState !== 'Connected' && refusal && !refusal.resolved && ms(refusal.time) > now() - 864e5 && h('div', { class: 'problem', key: 'refused' }, h('p', {}, `The hub rejected this device ${seconds(now() - ms(refusal.time))} ago: ${refusal.reason}`)),
       missing ? [
         h('div', { class: 'empty', key: 'missing' }, h('p', {}, module ? `Device ${id} has no module with the ID ${module}.` : `This hub has no device with the ID ${id}.`), !module && may('put_device') && h('p', {}, h('button', { type: 'button', class: 'go', click: () => create(id, signal) }, 'Create device'))),
         who.refusals(),

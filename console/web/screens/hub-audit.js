@@ -13,13 +13,14 @@ import { repeat } from './hub-repeat.js';
 
 /** Lines that the page keeps, the newest. */
 const MOST = 5000;
-/** @type {Record<string, string>} */
+/** What a request did, and what it asked for, by its kind. @type {Record<string, [done: string, asked: string, rest?: string]>} */
 const deeds = {
-  twin: 'updated the device twin of', identity: 'created or updated', delete: 'deleted', reported: 'updated the reported properties of', connected: 'connected as', disconnected: 'disconnected as',
-  subscribed: 'changed the subscriptions of', command: 'sent a cloud-to-device message to', receive: 'received cloud-to-device messages for', settle: 'completed, rejected or abandoned a message for',
-  purge: 'purged the cloud-to-device messages of', due: 'expired cloud-to-device messages of', feedback: 'read the delivery feedback of', setting: 'changed the setting',
-  config: 'applied the configuration', job: 'created or ended the job', jobpart: 'selected the devices for the job', jobstep: 'ran a job step on',
-  campaign: 'changed', campaignpart: 'processed devices of', updateanswer: 'answered an update offer for',
+  twin: ['updated', 'update', 'the device twin of'], identity: ['created or updated', 'create or update'], delete: ['deleted', 'delete'], reported: ['updated', 'update', 'the reported properties of'],
+  connected: ['connected', 'connect', 'as'], disconnected: ['disconnected', 'disconnect', 'as'], subscribed: ['changed', 'change', 'the subscriptions of'],
+  command: ['sent', 'send', 'a cloud-to-device message to'], receive: ['received', 'receive', 'cloud-to-device messages for'], settle: ['completed, rejected or abandoned', 'complete, reject or abandon', 'a message for'],
+  purge: ['purged', 'purge', 'the cloud-to-device messages of'], due: ['expired', 'expire', 'cloud-to-device messages of'], feedback: ['read', 'read', 'the delivery feedback of'], setting: ['changed', 'change', 'the setting'],
+  config: ['applied', 'apply', 'the configuration'], job: ['created or ended', 'create or end', 'the job'], jobpart: ['selected', 'select', 'the devices for the job'], jobstep: ['ran', 'run', 'a job step on'],
+  campaign: ['changed', 'change'], campaignpart: ['processed', 'process', 'devices of'], updateanswer: ['answered', 'answer', 'an update offer for'],
 };
 const spans = { '1h': 'Last hour', '24h': 'Last 24 hours', '168h': 'Last 7 days', start: 'All stored changes' };
 const groups = { '': 'By admins and services', devices: 'By devices', all: 'By anyone, including the hub' };
@@ -31,21 +32,21 @@ export function audit(page, place, signal) {
   const state = { lines: /** @type {Line[]} */ ([]), cut: false, reading: true, error: /** @type {unknown} */ (null), chosen: /** @type {Line | null} */ (null) };
   const table = rows({
     label: 'Changes', signal, dense: true, key: (/** @type {Line} */ l) => `${l.partition}:${l.offset}`,
-    columns: [{ title: 'Time', width: '120px' }, { title: 'Actor', width: 'minmax(0, 2fr)' }, { title: 'Action', width: 'minmax(0, 5fr)' }, { title: 'Client address', width: 'minmax(0, 2fr)' }],
-    cells: (l) => [time(l.time), l.actor || h('span', { class: 'words' }, 'the hub'), [h('span', { class: 'words' }, deed(l)), ' ', object(l)], l.address],
+    columns: [{ title: 'Time', width: '120px' }, { title: 'Actor', width: 'minmax(0, 2fr)' }, { title: 'Action', width: 'minmax(0, 5fr)' }, { title: 'Outcome', width: '96px' }, { title: 'Client address', width: 'minmax(0, 2fr)' }],
+    cells: (l) => [time(l.time), l.actor || h('span', { class: 'words' }, 'the hub'), [h('span', { class: 'words' }, deed(l)), ' ', object(l)], outcome(l), l.address],
     choose: (l) => { state.chosen = l; redraw(); },
   });
   let again = new AbortController();
 
   const redraw = view(page, signal, () => {
-    const { lines: all, reading, error, chosen } = state;
+    const { lines: all, reading, error, chosen } = state, refused = all.filter((l) => l.refused).length;
     return h('div', { class: chosen ? 'split' : '' },
       h('section', { class: 'sheet three-stay', 'aria-label': 'Audit log' },
         h('form', { class: 'bar', role: 'search', submit: (e) => e.preventDefault() },
           select('by', 'Changes by', groups), select('since', 'Time range', spans),
           h('label', {}, 'Device ', h('input', { value: filter.device, size: 16, autocomplete: 'off', spellcheck: 'false', input: (e) => set('device', e.currentTarget.value) })),
           h('label', {}, 'Actor ', h('input', { value: filter.actor, size: 16, placeholder: 'policy:service', autocomplete: 'off', spellcheck: 'false', input: (e) => set('actor', e.currentTarget.value) })),
-          h('small', { role: 'status' }, reading ? 'Loading …' : `${state.cut ? 'Newest ' : ''}${counted(all.length, 'change')}`)),
+          h('small', { role: 'status' }, reading ? 'Loading …' : `${state.cut ? 'Newest ' : ''}${counted(all.length - refused, 'change')}${refused ? `, ${counted(refused, 'refused request')}` : ''}`)),
         error ? problem(error, read) : null,
         all.length ? table.node : !reading && !error && h('p', { class: 'empty' }, 'No changes match these filters. New changes appear here automatically.'),
         command('audit', ...(filter.device ? ['--device', filter.device] : []), ...(filter.actor ? ['--actor', filter.actor] : []), ...(filter.since === '24h' ? [] : ['--since', filter.since]))),
@@ -66,7 +67,7 @@ export function audit(page, place, signal) {
   /** @param {Line} l */
   const detail = (l) => h('section', { class: 'sheet', 'aria-label': 'Change details' }, h('h2', {}, 'Change details', h('span', { class: 'end' }, h('button', { type: 'button', click: () => { state.chosen = null; redraw(); } }, 'Close'))),
     h('dl', { class: 'facts' }, [
-      ['Time', time(l.time)], ['Actor', l.actor || 'the hub'], ['Credential', l.credential], ['Client address', l.address], ['Kind', l.kind], ['Object', l.object], ['Module', l.module], ['Request ID', l.requestId], ['Log position', `partition ${l.partition}, offset ${l.offset}`],
+      ['Time', time(l.time)], ['Outcome', outcome(l)], ['Reason', l.refused], ['Actor', l.actor || 'the hub'], ['Credential', l.credential], ['Client address', l.address], ['Kind', l.kind], ['Object', l.object], ['Module', l.module], ['Request ID', l.requestId], ['Log position', `partition ${l.partition}, offset ${l.offset}`],
     ].map(([name, value]) => value && [h('dt', {}, name), h('dd', { class: 'm' }, value)])),
     l.detail != null && h('pre', {}, json(l.detail, { indent: 2 })),
     isDevice(l) && h('p', { class: 'body' }, h('a', { href: href('devices', l.object, { at: l.time }) }, 'Show the device at the time of this change')));
@@ -112,7 +113,7 @@ export function audit(page, place, signal) {
   /** @param {Line[]} found */
   function take(found) {
     if (!found.length) return;
-    const all = [...found, ...state.lines].sort((a, b) => ms(b.time) - ms(a.time));
+    const all = [...found.reverse(), ...state.lines].sort((a, b) => ms(b.time) - ms(a.time));
     state.cut ||= all.length > MOST;
     state.lines = all.slice(0, MOST);
     table.show(state.lines, state.reading ? 0 : found.length);
@@ -129,14 +130,21 @@ const isDevice = (l) => !['setting', 'config', 'job', 'jobpart', 'campaign', 'ca
 
 /** What the change of a setting or a campaign says of itself. @param {Line} l */
 const setting = (l) => /** @type {{ action?: string, object?: string }} */ (['setting', 'campaign'].includes(l.kind) && l.detail ? l.detail : {});
-/** @type {Record<string, string>} */
-const actions = { create: 'created', put: 'updated', delete: 'deleted', pause: 'paused', resume: 'resumed', next: 'began the next stage of', cancel: 'cancelled', halt: 'halted' };
+/** @type {typeof deeds} */
+const actions = {
+  create: ['created', 'create'], put: ['updated', 'update'], delete: ['deleted', 'delete'], pause: ['paused', 'pause'], resume: ['resumed', 'resume'],
+  next: ['began', 'begin', 'the next stage of'], cancel: ['cancelled', 'cancel'], halt: ['halted', 'halt'],
+};
 
-/** @param {Line} l */
+/** Says that something was done only if the hub accepted the request. @param {Line} l */
 function deed(l) {
   const action = setting(l).action ?? '', of = action ? actions : deeds, name = action || l.kind;
-  return Object.hasOwn(of, name) ? of[name] : l.kind === 'campaign' ? deeds.campaign : name;
+  const [done, asked, rest = ''] = Object.hasOwn(of, name) ? of[name] : l.kind === 'campaign' ? deeds.campaign : [name, `apply a request (${name}) to`];
+  return `${l.outcome === 'accepted' ? done : `asked to ${asked}`} ${rest}`.trim();
 }
+
+/** @param {Line} l */
+const outcome = (l) => (l.outcome === 'refused' ? h('span', { class: 'bad', title: l.refused }, 'Refused') : h('span', { class: 'words' }, l.outcome === 'accepted' ? 'Accepted' : 'Unknown'));
 
 /** @param {Line} l */
 function object(l) {

@@ -14,6 +14,8 @@ import { lateness, seconds } from './telemetry-time.js';
 
 /** For how long a rejected connection and a late record are reported. */
 const RECENT = 3600_000;
+/** A problem whose end the hub cannot see counts as over if it has not recurred for this long. */
+const QUIET = 600_000;
 
 /** @typedef {import('../base/nodes.js').Child} Child @typedef {import('../api').Pipeline} Pipeline @typedef {import('../api').Health['components'][0]} Component
  *  @typedef {{ tone: 'well' | 'yet' | 'late' | 'bad', fact: Child, more?: Child, to?: string, link?: string, next?: import('../base/parts.js').Word[] }} Finding
@@ -69,7 +71,7 @@ function ofNodes() {
 
 /** @param {import('../api').RefusedSignIn[]} refusals the newest first @returns {Finding[]} */
 function ofRefusals(refusals) {
-  const recent = refusals.filter((r, i) => now() - ms(r.time) < RECENT && refusals.findIndex((x) => x.device === r.device) === i); // the newest of each device
+  const recent = refusals.filter((r, i) => !r.resolved && now() - ms(r.time) < (r.device ? RECENT : QUIET) && refusals.findIndex((x) => x.device === r.device) === i); // the newest of each device
   /** @type {Finding[]} */
   const list = recent.slice(0, 3).map((r) => {
     const id = r.device.split('/')[0], registration = registrationIdOf(r), more = [sentence(r.reason), ` The last attempt was ${seconds(now() - ms(r.time))} ago.`];
@@ -84,7 +86,8 @@ function ofRefusals(refusals) {
 /** @param {{ devices: number, where: string } | null} outOfSync @returns {Finding[]} */
 function ofDevices(outOfSync) {
   const { devices = 0, connected = 0, disabled = 0 } = hub.value.statistics ?? {}, offline = devices - connected;
-  if (!devices) return [];
+  // A gateway's registry also holds the gateway itself. The gateway's own panel counts its children.
+  if (!devices || hub.value.status?.edge) return [];
   const all = devices === 1 ? 'The only device is' : `All ${count(devices)} devices are`;
   const links = { to: href('devices', '', { where: "connectionState = 'Disconnected'" }), link: 'View offline devices' };
   const more = disabled > 0 && `${are(disabled, 'device')} disabled. `;
@@ -101,34 +104,42 @@ function ofDevices(outOfSync) {
 /** @param {Pipeline} p @param {'late' | 'deadLetters'} what */
 const total = (p, what) => (p.partitions ?? []).reduce((n, q) => n + q[what], 0);
 
-/** @param {Map<string, number> | null} lastHour late records by pipeline @returns {Finding[]} */
-function ofRecords(lastHour) {
+/** Sums a metric of each pipeline over the recent past. @param {string} name @param {number} time in ms @param {AbortSignal} signal */
+async function sums(name, time, signal) {
+  const { step, series } = /** @type {import('../api').MetricsOverTime} */ (await get('metrics', { query: { name, since: iso(now() - time), scope: 'cluster' }, signal }));
+  return new Map(series.map((s) => [s.labels.pipeline, Math.round(s.values.reduce((/** @type {number} */ n, v) => n + (v ?? 0), 0) * span(step) / 1000)]));
+}
+
+/** @typedef {Partial<Record<'lastHour' | 'stillLate' | 'stillDead', Map<string, number>>>} Counts by pipeline: late records within RECENT, and late records and dead letters within QUIET */
+
+/** @param {Counts} counts @returns {Finding[]} */
+function ofRecords({ lastHour, stillLate, stillDead }) {
   const { pipelines = [], status } = hub.value;
   // A pipeline's own count restarts whenever any pipeline is applied; the metrics do not.
   const late = pipelines.map((p) => ({ p, own: total(p, 'late'), n: Math.max(total(p, 'late'), lastHour?.get(p.name) ?? 0) })).filter((s) => s.n > 0);
-  // Late records are normal. They are a problem only if they are lost.
+  // Late records are normal. They are a problem only while they are being lost.
   const drops = (/** @type {Pipeline} */ p) => p.onLate === 'drop';
   /** @type {Finding[]} */
   const list = late.sort((a, b) => Number(drops(b.p)) - Number(drops(a.p)) || b.n - a.n).slice(0, 3).map(({ p, own, n }) => ({
-    tone: drops(p) ? 'late' : 'yet', fact: `Pipeline ${p.name} received ${counted(n, 'late record')}${n > own ? ' in the last hour' : ''}.`,
-    more: drops(p) && 'The pipeline drops late records.',
+    tone: drops(p) && stillLate?.get(p.name) !== 0 ? 'late' : 'yet', fact: `Pipeline ${p.name} received ${counted(n, 'late record')}${n > own ? ' in the last hour' : ''}.`,
+    more: [drops(p) && 'The pipeline drops late records. ', 'Early and out-of-order records are not counted here.'],
     to: href('telemetry', '', { where: lateness(p) }), link: 'View late records',
   }));
   if (!late.length && pipelines.length && lastHour) list.push({ tone: 'well', fact: 'No records arrived late.' });
   // Every pipeline of a source counts the same unreadable record.
   const dead = [...new Set(pipelines.map((p) => p.source))].reduce((n, source) => n + pipelines.reduce((most, p) => (p.source === source ? Math.max(most, total(p, 'deadLetters')) : most), 0), 0);
-  if (dead) list.push({ tone: 'bad', fact: `Pipelines could not process ${counted(dead, 'record')}.`, to: href('hub', 'dead-letters'), link: 'View dead letters', next: ['tail', operand(`${status?.hub}.dead-letter`), '--last', 20] });
+  const over = pipelines.every((p) => !total(p, 'deadLetters') || stillDead?.get(p.name) === 0);
+  if (dead) list.push({ tone: over ? 'yet' : 'bad', fact: `Pipelines could not process ${counted(dead, 'record')}.`, to: href('hub', 'dead-letters'), link: 'View dead letters', next: ['tail', operand(`${status?.hub}.dead-letter`), '--last', 20] });
   return list;
 }
 
 /** @param {AbortSignal} signal @param {() => void} changed @returns {() => Child} */
 export function health(signal, changed) {
-  const state = { late: /** @type {Map<string, number> | null} */ (null), lag: /** @type {{ devices: number, where: string } | null} */ (null), refusals: /** @type {import('../api').RefusedSignIn[]} */ ([]) };
+  const state = { counts: /** @type {Counts} */ ({}), lag: /** @type {{ devices: number, where: string } | null} */ (null), refusals: /** @type {import('../api').RefusedSignIn[]} */ ([]) };
   poll(async () => { state.refusals = (await get('refusals', { query: { limit: 50, scope: 'cluster' }, signal })).refusals; }, 10_000);
   poll(async () => { state.lag = await lag(signal); }, 30_000);
   poll(async () => {
-    const { step, series } = /** @type {import('../api').MetricsOverTime} */ (await get('metrics', { query: { name: 'late', since: iso(now() - RECENT), scope: 'cluster' }, signal }));
-    state.late = new Map(series.map((s) => [s.labels.pipeline, Math.round(s.values.reduce((/** @type {number} */ n, v) => n + (v ?? 0), 0) * span(step) / 1000)]));
+    state.counts = { lastHour: await sums('late', RECENT, signal), stillLate: await sums('late', QUIET, signal), stillDead: await sums('dead_letters', QUIET, signal) };
   }, 10_000);
 
   /** Polls for data that the live stream lacks. A failed request keeps the previous result. @param {() => Promise<void>} f @param {number} every */
@@ -145,7 +156,7 @@ export function health(signal, changed) {
     const unknown = trouble.value?.words || silent.value;
     /** @type {Finding[]} */
     const list = unknown ? [{ tone: 'bad', fact: 'The hub’s current state is unknown.', more: `${sentence(unknown)} The numbers on this page may be out of date.` }]
-      : [...ofNodes(), ...ofRefusals(state.refusals), ...ofDevices(state.lag), ...ofRecords(state.late)];
+      : [...ofNodes(), ...ofRefusals(state.refusals), ...ofDevices(state.lag), ...ofRecords(state.counts)];
     const [errors, warnings, neutral, good] = ['bad', 'late', 'yet', 'well'].map((tone) => list.filter((f) => f.tone === tone)), problems = errors.length + warnings.length;
     return h('section', { class: 'sheet health', 'aria-label': 'Health' },
       h('h2', {}, problems ? `${counted(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention` : hub.value.health ? 'No problems found' : 'Health'),

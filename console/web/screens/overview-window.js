@@ -111,9 +111,12 @@ export function lastWindow(place, signal) {
   function next(time) {
     const w = time.windows.find((w) => !w.closed), slow = state.line.newest?.last;
     if (!w || !slow) return null;
-    const left = ms(w.end) - slow.mark, late = ms(time.now) - slow.mark;
+    const left = ms(w.end) - slow.mark, behind = ms(time.now) - slow.mark;
+    // The watermark of an idle partition trails the clock by the late tolerance, which is no fault.
+    const tolerance = state.line.newest?.policies.late || 0, delays = behind > tolerance + 30_000;
     return h('p', { class: 'next' }, `The window ending at ${clock(w.end)} closes when the watermark of every partition has passed that time. `,
-      late > 30_000 ? h('span', { class: 'late' }, `Partition ${slow.partition} is delaying the window: its watermark is still at ${clock(slow.mark)}. `) : `Partition ${slow.partition} is the slowest: its watermark is ${seconds(left + 499)} before the window’s end. `,
+      delays ? h('span', { class: 'late' }, `Partition ${slow.partition} is delaying the window: its watermark is still at ${clock(slow.mark)}. `) : `Partition ${slow.partition} is the slowest: its watermark is ${seconds(left + 499)} before the window’s end. `,
+      !delays && behind > 30_000 && `The pipeline waits up to ${seconds(tolerance)} for late records. `,
       h('a', { href: href('pipelines', state.name, { at: iso(w.end) }) }, 'Why is this window open?'));
   }
 

@@ -106,14 +106,14 @@ export async function open(page, place, signal) {
   /** @param {Pipeline} p */
   function figures(p) {
     const m = line.newest, records = p.state === 'suspended' ? 0 : rates.input(name);
-    const behind = m && isFinite(m.mark) ? m.now - m.mark : NaN, unread = (p.partitions ?? []).reduce((n, q) => n + q.deadLetters, 0);
+    const behind = m && isFinite(m.mark) ? Math.max(0, m.now - m.mark) : NaN, unread = (p.partitions ?? []).reduce((n, q) => n + q.deadLetters, 0);
     const figure = (/** @type {string} */ name, /** @type {import('../base/nodes.js').Child} */ value, tone = '', title = '') => h('div', { title: title || null }, h('dt', {}, name), h('dd', { class: tone }, value));
     return h('dl', { class: 'figures' },
       figure('Input records', [count(records, 1), h('small', {}, ' per second')]),
       figure('Result rows', [count(rates.output(name), 1), h('small', {}, ' per second')], '', 'Result rows per second, averaged over the last minute.'),
-      figure('Watermark delay', duration(behind), 'time', 'How far the watermark is behind the current time. A window closes when the watermark passes its end.'),
-      m && m.adjusted > 0 && figure('Late records, time adjusted', [count(m.adjusted), h('small', { class: 'late' }, ` of the last ${count(m.in)}`)], 'late', 'The pipeline adjusted the event time of these records, because they were too late, too early or out of order. The records are included in the results.'),
-      m && m.dropped > 0 && figure('Late records, not in the results', [count(m.dropped), h('small', { class: 'late' }, ` of the last ${count(m.in)}`)], 'late', 'These records were too late, too early or out of order. The pipeline dropped them or sent them to the topic for late records.'),
+      figure('Input watermark delay', duration(behind), 'time', 'How far the watermark of the input is behind the current time. A window closes when the watermark passes its end.'),
+      m && m.adjusted > 0 && figure('Late, early or out of order: time adjusted', [count(m.adjusted), h('small', { class: 'late' }, ` of the last ${count(m.in)}`)], 'late', 'The pipeline adjusted the event time of these records, because they were too late, too early or out of order. The records are included in the results.'),
+      m && m.dropped > 0 && figure('Late, early or out of order: not in the results', [count(m.dropped), h('small', { class: 'late' }, ` of the last ${count(m.in)}`)], 'late', 'These records were too late, too early or out of order. The pipeline dropped them or sent them to the topic for late records.'),
       m && !m.adjusted && !m.dropped && figure('Late records', '0'),
       p.state === 'suspended' && figure('Lag', [count((p.partitions ?? []).reduce((n, q) => n + q.lag, 0)), h('small', {}, ' records')], 'bad'),
       Boolean(p.skipped) && figure('Records skipped', count(p.skipped ?? 0), 'bad'),

@@ -15,7 +15,7 @@ import { pipelineRates } from './pipelines-reading.js';
 /** @typedef {import('../api').Pipeline} Pipeline */
 /** What needs a look comes first. */
 const ORDER = ['suspended', 'waiting', 'starting', 'switching', 'catching-up', 'running'];
-const NAME = /^[\w.-]{1,64}$/;
+const NAME = /^(?:[\w.]|-){1,64}$/; // a pattern attribute allows no bare hyphen in a class
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
@@ -25,7 +25,7 @@ export function open(page, place, signal) {
   const table = rows({
     label: 'Pipelines', signal, key: (/** @type {Pipeline} */ p) => p.name,
     columns: [{ title: 'Pipeline', width: 'minmax(160px, 2fr)' }, { title: 'State', width: '112px' }, { title: 'Input records', width: '104px', class: 'n' }, { title: 'Result rows', width: '104px', class: 'n' },
-      { title: 'Watermark delay', width: '120px', class: 'n' }, { title: 'Output topics', width: 'minmax(100px, 1.5fr)' }, { title: 'Warnings', width: 'minmax(120px, 3fr)' }],
+      { title: 'Input watermark delay', width: '156px', class: 'n' }, { title: 'Output topics', width: 'minmax(100px, 1.5fr)' }, { title: 'Warnings', width: 'minmax(120px, 3fr)' }],
     cells: (p) => [
       h('a', { href: href('pipelines', p.name) }, p.name),
       pipelineState(p),
@@ -69,5 +69,8 @@ export function open(page, place, signal) {
 const rate = (n) => (isNaN(n) ? '–' : `${count(n, n < 100 ? 1 : 0)} /s`);
 /** @param {Pipeline} p */
 const remarks = (p) => [p.catchUp && `${p.catchUp.percent}% done, ${count(p.catchUp.left)} records left`, p.cause, ...p.remarks ?? []].filter(Boolean).join('; ');
-/** Of the partition that is last. @param {Pipeline} p */
-const behind = (p) => now() - Math.min(...(p.partitions ?? []).filter((q) => !q.source?.endsWith('.shuffle')).map((q) => ms(q.watermark)).filter(isFinite));
+/** The delay of the slowest input partition. A device's clock can put a watermark ahead, which is no delay. @param {Pipeline} p */
+function behind(p) {
+  const marks = (p.partitions ?? []).filter((q) => !q.source?.endsWith('.shuffle')).map((q) => ms(q.watermark)).filter(isFinite);
+  return marks.length ? Math.max(0, now() - Math.min(...marks)) : NaN;
+}

@@ -31,7 +31,7 @@ export function refused(ctx, id = '') {
   const rows = (attempts) =>
     table(attempts, (r) => `${r.device} ${r.reason}`, {
       'Registration ID': (r) => itemLink('registrations', registrationIdOf(r) ?? ''),
-      Reason: (r) => h('span', { class: 'bad' }, r.reason),
+      Reason: (r) => (r.resolved ? `Resolved: ${r.reason}` : h('span', { class: 'bad' }, r.reason)),
       'Last attempt': (r) => time(r.time),
       Attempts: (r) => count(r.count),
       From: (r) => h('span', { class: 'm whole' }, `${r.address} (${r.listener})`),
