@@ -60,6 +60,7 @@ func deployToGateway(t *testing.T, r *edgetest.Rig) {
 	engine := startPretendEngine(t)
 	defer r.Gateway.Stop() // while the engine still answers
 	r.Gateway.Config.Edge.Engine = engine.socket
+	r.Gateway.Config.Edge.Allow = []string{"binds:/srv"}
 	r.Gateway.Start()
 
 	const system = "/twins/gw1/modules/"
@@ -93,6 +94,10 @@ func deployToGateway(t *testing.T, r *edgetest.Rig) {
 	}
 
 	awaitReport("$edgeAgent", `"code":417`)
+	withBinds := strings.Replace(baseDeployment, `\"Memory\":67108864`, `Binds:['/srv:/a','/opt:/b']`, 1)
+	if got := r.Hub.Must("POST", "/devices/gw1/check-deployment", withBinds); !strings.Contains(got, `"missingAllow":["binds:/opt"]`) {
+		t.Errorf("the check does not use the gateway's edge.allow: %s", got)
+	}
 	configure("base", 1, baseDeployment)
 	hubtest.Eventually(t, "the base deployment succeeds", func() bool { return succeeded("base") })
 	expectSteps("pull filter, start filter")
@@ -232,7 +237,7 @@ func (e *pretendEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if path := "/images/" + image + ":" + r.FormValue("tag") + "/json"; !e.images[path] {
 			e.images[path], e.steps = true, append(e.steps, "pull "+filepath.Base(image))
 		}
-	case e.images[r.URL.Path]:
+	case e.images[r.URL.Path], strings.HasPrefix(r.URL.Path, "/networks/"):
 	case id == "json":
 		all := []*pretendContainer{}
 		for _, c := range e.containers {

@@ -16,11 +16,13 @@ const MaxFileBytes = 16 << 20
 type Deployments interface {
 	// Deploy checks a manifest, and writes it to the module twins of an edge device.
 	Deploy(ctx context.Context, deviceID string, manifest []byte, a device.Audit) (Deployed, error)
+	// Check checks a manifest as Deploy does, and writes nothing.
+	Check(ctx context.Context, deviceID string, manifest []byte) (Deployed, error)
 	// PutFile stores a file under its SHA-256, given in lower-case hexadecimal.
 	PutFile(ctx context.Context, sha256 string, content []byte, a device.Audit) error
 }
 
-// Deployed describes a deployment that the hub has stored. The gateway may not have it yet.
+// Deployed describes a deployment that the hub has stored or checked. The gateway may not have it yet.
 type Deployed struct {
 	DeviceID string `json:"deviceId"`
 	// AgentVersion and HubVersion are the $version of the desired properties of the system modules.
@@ -29,6 +31,12 @@ type Deployed struct {
 	Modules      int      `json:"modules"`
 	Routes       int      `json:"routes"`
 	Warnings     []string `json:"warnings,omitempty"`
+	// Refusal says why the gateway is expected to refuse the deployment.
+	Refusal string `json:"refusal,omitempty"`
+	// MissingAllow lists the entries that the gateway's edge.allow lacks.
+	MissingAllow []string `json:"missingAllow,omitempty"`
+	// MissingFiles has the SHA-256 of each file that must be uploaded first. Only a check sets it.
+	MissingFiles []string `json:"missingFiles,omitempty"`
 }
 
 // Gateway is a node that runs as an edge gateway.
@@ -47,6 +55,7 @@ func Routes(deployments Deployments, gateway Gateway) []rest.Route {
 	h := handlers{deployments, gateway}
 	return []rest.Route{
 		{Method: http.MethodPut, Path: "devices/{device}/deployment", Name: "deploy_edge", Right: users.Operate, Missing: deployments == nil, Handle: h.deploy},
+		{Method: http.MethodPost, Path: "devices/{device}/check-deployment", Name: "check_edge_deployment", Right: users.Operate, Missing: deployments == nil, Handle: h.checkDeployment},
 		{Method: http.MethodPut, Path: "edge/files/{sha256}", Name: "put_edge_file", Right: users.Operate, Missing: deployments == nil, Handle: h.putFile},
 		{Method: http.MethodGet, Path: "edge/status", Name: "edge_status", Right: users.ReadHub, Missing: gateway == nil, Handle: h.status},
 		{Method: http.MethodGet, Path: "edge/checks", Name: "edge_checks", Right: users.ReadHub, Missing: gateway == nil, Handle: h.checks},
@@ -54,6 +63,20 @@ func Routes(deployments Deployments, gateway Gateway) []rest.Route {
 }
 
 func (h handlers) deploy(ctx context.Context, c *rest.Call) error {
+	return withManifest(c, func(id string, manifest []byte) (Deployed, error) {
+		return h.deployments.Deploy(ctx, id, manifest, c.Audit)
+	})
+}
+
+// checkDeployment has its own route, because an older node would ignore a parameter and deploy.
+func (h handlers) checkDeployment(ctx context.Context, c *rest.Call) error {
+	return withManifest(c, func(id string, manifest []byte) (Deployed, error) {
+		return h.deployments.Check(ctx, id, manifest)
+	})
+}
+
+// withManifest passes the device and the body of a call to handle, and replies with the result.
+func withManifest(c *rest.Call, handle func(id string, manifest []byte) (Deployed, error)) error {
 	id := c.Path[3]
 	if err := device.ValidID(id); err != nil {
 		return err
@@ -62,7 +85,7 @@ func (h handlers) deploy(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	deployed, err := h.deployments.Deploy(ctx, id, body, c.Audit)
+	deployed, err := handle(id, body)
 	if err != nil {
 		return err
 	}

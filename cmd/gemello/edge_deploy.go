@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/gemello/gemello/api/edgeadmin"
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/createoptions"
 	"github.com/gemello/gemello/internal/deployfile"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/textfile"
@@ -31,6 +33,7 @@ func newEdgeDeployCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	file := cmd.Flags().StringP("file", "f", "", "JSON file with the deployment manifest, or - for standard input")
 	wait := cmd.Flags().Duration("wait", 0, "wait this long for the gateway to apply the deployment, and fail if it does not (default: do not wait)")
+	dryRun := cmd.Flags().Bool("dry-run", false, "check the manifest and list the entries that the gateway's edge.allow lacks, without deploying")
 	cmd.ValidArgsFunction = a.complete(listedDevices)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *file == "" {
@@ -42,8 +45,10 @@ func newEdgeDeployCmd(a *app) *cobra.Command {
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var d edgeadmin.Deployed
-			err := c.uploadEdgeFiles(ctx, files)
-			if err == nil {
+			var err error
+			if *dryRun {
+				err = c.Call(ctx, "POST", devicePath(args[0])+"/check-deployment", nil, nil, content, &d)
+			} else if err = c.uploadEdgeFiles(ctx, files); err == nil {
 				err = c.Call(ctx, "PUT", devicePath(args[0])+"/deployment", nil, nil, content, &d)
 			}
 			if client.StatusOf(err) == http.StatusNotImplemented {
@@ -51,11 +56,24 @@ func newEdgeDeployCmd(a *app) *cobra.Command {
 			} else if err != nil {
 				return err
 			}
-			if err := f.printDeployed(&d, len(files)); err != nil || *wait <= 0 {
+			for _, warning := range d.Warnings {
+				fmt.Fprintf(a.stderr, "warning: %s\n", config.OneLine(warning))
+			}
+			if *dryRun {
+				return f.printCheckedDeployment(&d, files)
+			}
+			if d.Refusal != "" && *wait <= 0 {
+				fmt.Fprintf(a.stderr, "warning: the gateway is expected to refuse the deployment: %s\n", config.OneLine(d.Refusal))
+				a.printMissingAllow(d.MissingAllow)
+			}
+			if err := f.printDeployed("deployed", &d, len(files)); err != nil || *wait <= 0 {
 				return err
 			}
-			if err := c.awaitDeployment(ctx, &d, *wait); err != nil || f.json {
+			if err := c.awaitDeployment(ctx, &d, *wait); err != nil {
+				a.printMissingAllow(createoptions.MissingIn(err.Error()))
 				return err
+			} else if f.json {
+				return nil
 			}
 			_, err = fmt.Fprintln(a.stdout, "the gateway has applied the deployment")
 			return err
@@ -71,11 +89,11 @@ func (a *app) readManifest(file string) (json.RawMessage, []deployfile.File, err
 		return nil, nil, err
 	}
 	text = textfile.RelaxJSON(text) // Visual Studio Code allows comments in a manifest
-	var content json.RawMessage
-	var files []deployfile.File
-	if err = textfile.CheckJSON(text); err == nil {
-		content, err = deployfile.Content(text)
+	if err := textfile.CheckJSON(text); err != nil {
+		return nil, nil, fmt.Errorf("%s is not valid JSON: %w; -f takes an IoT Edge deployment manifest, such as deployment.json", name, err)
 	}
+	var files []deployfile.File
+	content, err := deployfile.Content(text)
 	if err == nil {
 		content, files, err = deployfile.Prepare(content, filepath.Dir(file))
 	}
@@ -115,10 +133,36 @@ func (c *adminClient) uploadEdgeFiles(ctx context.Context, files []deployfile.Fi
 	return nil
 }
 
-func (f *adminFlags) printDeployed(d *edgeadmin.Deployed, files int) error {
-	for _, warning := range d.Warnings {
-		fmt.Fprintf(f.app.stderr, "warning: %s\n", config.OneLine(warning))
+// printMissingAllow prints entries of edge.allow as lines of a configuration file.
+func (a *app) printMissingAllow(entries []string) {
+	if len(entries) > 0 {
+		fmt.Fprint(a.stderr, "# Add to the gateway's configuration, keeping any existing entries:\nedge:\n  allow:\n")
 	}
+	for _, entry := range entries {
+		fmt.Fprintf(a.stderr, "    - %q\n", entry)
+	}
+}
+
+// printCheckedDeployment prints the result of a dry run, and returns an error if the deployment would fail.
+func (f *adminFlags) printCheckedDeployment(d *edgeadmin.Deployed, files []deployfile.File) error {
+	for _, hash := range d.MissingFiles {
+		if !slices.ContainsFunc(files, func(file deployfile.File) bool { return file.SHA256 == hash }) {
+			return fmt.Errorf("the hub has no file with the SHA-256 %s; remove the member sha256 from the manifest", hash)
+		}
+	}
+	if d.Refusal == "" {
+		return f.printDeployed("would deploy", d, len(files))
+	}
+	f.app.printMissingAllow(d.MissingAllow)
+	if f.json {
+		if err := f.printJSON(d); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("the gateway would refuse the deployment: %s", config.OneLine(d.Refusal))
+}
+
+func (f *adminFlags) printDeployed(verb string, d *edgeadmin.Deployed, files int) error {
 	if f.json {
 		return f.printJSON(d)
 	}
@@ -126,7 +170,7 @@ func (f *adminFlags) printDeployed(d *edgeadmin.Deployed, files int) error {
 	if files > 0 {
 		what += ", with " + plural(files, "file") + ","
 	}
-	_, err := fmt.Fprintf(f.app.stdout, "deployed %s to %s\n", what, d.DeviceID)
+	_, err := fmt.Fprintf(f.app.stdout, "%s %s to %s\n", verb, what, d.DeviceID)
 	return err
 }
 

@@ -36,6 +36,15 @@ func TestEdgeDeployTakesAManifestAsAnEditorSavedIt(t *testing.T) {
 	fails(exitUsage, "q.sql", "edge", "deploy", "gw1", "-f", file)
 
 	save("q.sql", []byte("SELECT 1"))
+	if got := n.must(t, "edge", "deploy", "gw1", "-f", file, "--dry-run"); got != "would deploy 1 module and 0 routes, with 1 file, to gw1\n" {
+		t.Errorf("the dry run printed %q", got)
+	}
+	fails(exitFailed, "edge:\n  allow:\n    - \"binds:/srv\"\n    - \"privileged\"\n", "edge", "deploy", "gw1", "--dry-run", "-f", save("root.json", []byte(
+		`{"modulesContent":{"$edgeAgent":{"properties.desired":{"schemaVersion":"1.1","modules":{"m":{"type":"docker",
+		"settings":{"image":"i","createOptions":"{hostConfig:{privileged:'true',binds:['/srv:/srv:z']}}"}}}}}}}`)))
+	if got := n.must(t, "twin", "get", "gw1", "--module", "$edgeAgent"); strings.Contains(got, "schemaVersion") {
+		t.Errorf("a dry run changed the twin to %s", got)
+	}
 	if got := n.must(t, "edge", "deploy", "gw1", "-f", file); got != "deployed 1 module and 0 routes, with 1 file, to gw1\n" {
 		t.Errorf("deploy printed %q", got)
 	}
@@ -48,7 +57,7 @@ func TestEdgeDeployTakesAManifestAsAnEditorSavedIt(t *testing.T) {
 	}
 	fails(exitFailed, "has not reported", "edge", "deploy", "gw1", "-f", file, "--wait", "1ms")
 	fails(exitFailed, "not an edge device", "edge", "deploy", "d1", "-f", file)
-	fails(exitUsage, "line 2", "edge", "deploy", "gw1", "-f", save("broken.json", []byte("{\n]")))
+	fails(exitUsage, "is not valid JSON: line 2", "edge", "deploy", "gw1", "-f", save("broken.json", []byte("{\n]")))
 	fails(exitUsage, "-f FILE", "edge", "deploy", "gw1")
 	fails(exitUsage, "this node is a hub", "edge", "status")
 	fails(exitUsage, "this node is a hub", "edge", "check")

@@ -41,6 +41,40 @@ func New(node Node, now func() time.Time) *Service {
 // Deploy checks a manifest, which is an object with the member modulesContent, and applies it to an
 // edge device. Nothing is written unless the whole manifest passes the check.
 func (s *Service) Deploy(ctx context.Context, id string, text []byte, a device.Audit) (edgeadmin.Deployed, error) {
+	// Sealing comes first, because the sealed passwords count for the size of the twin.
+	text, err := s.node.SealPasswords(text)
+	if err != nil {
+		return edgeadmin.Deployed{}, err
+	}
+	out, err := s.checkSealed(ctx, id, text)
+	if err != nil {
+		return out, err
+	}
+	if len(out.MissingFiles) > 0 {
+		return out, fmt.Errorf("%w: the hub has no file with the SHA-256 %s; remove the member sha256 from the manifest, and deploy it with gemello edge deploy", device.ErrArgument, out.MissingFiles[0])
+	}
+	if err := s.node.ApplyContent(ctx, id, text, a); err != nil {
+		return out, err
+	}
+	agent, err := s.moduleTwin(ctx, id, manifest.AgentID)
+	if err != nil {
+		return out, err
+	}
+	hub, err := s.moduleTwin(ctx, id, manifest.HubID)
+	out.AgentVersion, out.HubVersion = agent.Desired.Version, hub.Desired.Version
+	return out, err
+}
+
+// Check checks a manifest as Deploy does, and writes nothing. A file that the hub lacks is no error.
+func (s *Service) Check(ctx context.Context, id string, text []byte) (edgeadmin.Deployed, error) {
+	text, err := s.node.SealPasswords(text)
+	if err != nil {
+		return edgeadmin.Deployed{}, err
+	}
+	return s.checkSealed(ctx, id, text)
+}
+
+func (s *Service) checkSealed(ctx context.Context, id string, text []byte) (edgeadmin.Deployed, error) {
 	out := edgeadmin.Deployed{DeviceID: id}
 	gateway, err := s.node.Twin(ctx, device.Ref{Device: id})
 	if err != nil {
@@ -48,10 +82,6 @@ func (s *Service) Deploy(ctx context.Context, id string, text []byte, a device.A
 	}
 	if !gateway.Identity.IoTEdge {
 		return out, fmt.Errorf("%w: device %s is not an edge device; create the gateway's device with gemello device create --edge", device.ErrArgument, id)
-	}
-	// Sealing comes first, because the sealed passwords count for the size of the twin.
-	if text, err = s.node.SealPasswords(text); err != nil {
-		return out, err
 	}
 	desired, err := s.outcome(ctx, id, text)
 	if err != nil {
@@ -62,21 +92,13 @@ func (s *Service) Deploy(ctx context.Context, id string, text []byte, a device.A
 	}
 	for _, hash := range namedFiles(desired[manifest.AgentID]) {
 		if _, err := s.chunks(ctx, hash); errors.Is(err, device.ErrNoObject) {
-			return out, fmt.Errorf("%w: the hub has no file with the SHA-256 %s; remove the member sha256 from the manifest, and deploy it with gemello edge deploy", device.ErrArgument, hash)
+			out.MissingFiles = append(out.MissingFiles, hash)
 		} else if err != nil {
 			return out, err
 		}
 	}
-	if err := s.node.ApplyContent(ctx, id, text, a); err != nil {
-		return out, err
-	}
 	out.Warnings = append(out.Warnings, s.competitors(&gateway)...)
-	agent, err := s.moduleTwin(ctx, id, manifest.AgentID)
-	if err != nil {
-		return out, err
-	}
-	hub, err := s.moduleTwin(ctx, id, manifest.HubID)
-	out.AgentVersion, out.HubVersion = agent.Desired.Version, hub.Desired.Version
+	err = s.predictRefusal(ctx, desired[manifest.AgentID], &out)
 	return out, err
 }
 
