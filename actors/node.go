@@ -211,7 +211,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Registry: n.Registry, Devices: n, Life: n.life, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
 	})
 	n.Campaigns = fleet.NewCampaigns(fleet.CampaignOptions{
-		Registry: n.Registry, Ready: n.settings.UpdatesReady, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
+		Registry: n.Registry, Ready: n.settings.UpdatesReady, Rules: n.settings.Rules, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
 	})
 	// Devices cores have no idle clock.
 	n.work.Go(func() error { return feeding[1].Watch(feeds) })

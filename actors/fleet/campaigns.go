@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -46,6 +47,9 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	} else if q.From != query.Devices {
 		return CampaignView{}, fmt.Errorf("%w: the condition picks from %s, but a campaign can update only devices", device.ErrArgument, q.From)
 	}
+	if err := cs.checkConfirm(&c); err != nil {
+		return CampaignView{}, err
+	}
 	if err := cs.checkRoom(ctx); err != nil {
 		return CampaignView{}, err
 	}
@@ -59,6 +63,19 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	}
 	// The campaign exists, and its runner picks the remaining devices.
 	return newView(created, make([]campaign.Part, cs.o.Registry.Partitions()), cs.o.Now()), nil
+}
+
+// checkConfirm refuses a confirmation condition during a rolling upgrade. A build without
+// windows.Rules4 would ignore the condition, and count every success.
+func (cs *Campaigns) checkConfirm(c *campaign.Campaign) error {
+	if c.Confirm == "" {
+		return nil
+	}
+	rules, err := cs.o.Rules()
+	if err == nil && windows.Rules(rules) < windows.Rules4 {
+		return fmt.Errorf("%w: not all nodes of the hub support confirmation conditions yet; upgrade every node, then try again", campaign.ErrState)
+	}
+	return err
 }
 
 // checkRoom returns an error if the hub cannot take another campaign.

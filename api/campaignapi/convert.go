@@ -13,7 +13,7 @@ func describe(s *State, now time.Time) Campaign {
 	c := &s.Campaign
 	sum := campaign.Summarize(c, s.Parts)
 	out := Campaign{
-		ID: c.ID, Update: Update{c.Image.Name, c.Image.Version, c.Image.Size, c.Image.SHA256}, Where: c.Condition, HaltAbove: c.HaltAbove,
+		ID: c.ID, Update: Update{c.Image.Name, c.Image.Version, c.Image.Size, c.Image.SHA256}, Where: c.Condition, Confirm: c.Confirm, HaltAbove: c.HaltAbove,
 		Wait: duration.Format(c.Wait), InstallTime: duration.Format(c.InstallTime), OfferTime: duration.Format(c.OfferTime), Rate: c.Rate,
 		Status: string(c.Status), Reason: c.Reason, WaitingFor: strings.TrimPrefix(campaign.Decide(c, s.Parts, now).Waiting, "waiting for "),
 		Stage: max(c.Stage, 1), Created: c.Created.UTC(), Ended: c.Ended.UTC(),

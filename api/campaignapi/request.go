@@ -16,6 +16,7 @@ import (
 type Request struct {
 	Update      string  `json:"update,omitempty"` // NAME:VERSION
 	Where       string  `json:"where"`
+	Confirm     string  `json:"confirm,omitempty"`
 	Stages      string  `json:"stages"`
 	HaltAbove   float64 `json:"haltAbovePercent"`
 	Wait        string  `json:"wait"`
@@ -57,9 +58,12 @@ func invalid(field, flag, format string, args ...any) error {
 // Definition checks the request and returns its campaign, in which the image has only a name and a
 // version. A dry run needs no image. The error is a [*FieldError].
 func (r *Request) Definition(dryRun bool) (c campaign.Campaign, err error) {
-	c = campaign.Campaign{Condition: r.Where, HaltAbove: r.HaltAbove, Rate: r.Rate}
+	c = campaign.Campaign{Condition: r.Where, Confirm: r.Confirm, HaltAbove: r.HaltAbove, Rate: r.Rate}
 	if _, err := parseWhere(r.Where); err != nil {
 		return c, err
+	}
+	if err := campaign.CheckConfirm(r.Confirm); err != nil {
+		return c, &FieldError{"confirm", "confirm", err}
 	}
 	c.Image.Name, c.Image.Version, _ = strings.Cut(r.Update, ":")
 	if (r.Update != "" || !dryRun) && (c.Image.Name == "" || c.Image.Version == "") {

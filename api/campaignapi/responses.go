@@ -7,6 +7,7 @@ type Campaign struct {
 	ID          string  `json:"id"`
 	Update      Update  `json:"update"`
 	Where       string  `json:"where"`
+	Confirm     string  `json:"confirm,omitempty"`
 	HaltAbove   float64 `json:"haltAbovePercent"`
 	Wait        string  `json:"wait"`
 	InstallTime string  `json:"installTime"`

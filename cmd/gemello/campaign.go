@@ -84,6 +84,7 @@ func newCampaignCreateCmd(a *app) *cobra.Command {
 	f, fs, r := addAdminFlags(a, cmd), cmd.Flags(), campaignapi.DefaultRequest()
 	fs.StringVar(&r.Update, "update", "", "image to install, as NAME:VERSION (required)")
 	fs.StringVar(&r.Where, "where", "", "condition that selects the devices, such as \"tags.site = 'a'\", or * for all devices (required)")
+	fs.StringVar(&r.Confirm, "confirm", "", "`condition` that a device's twin must match within --install-time before its reported success counts, such as \"properties.reported.version = '2.0'\"")
 	fs.StringVar(&r.Stages, "stages", r.Stages, "how many devices, or what share, have had the offer by the end of each stage")
 	fs.Float64Var(&r.HaltAbove, "halt-above", r.HaltAbove, "halt when more than this percentage of the devices that began have failed; 0 halts at the first failure")
 	fs.StringVar(&r.Wait, "wait", r.Wait, "`duration` to wait before the next stage")

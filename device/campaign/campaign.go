@@ -79,6 +79,8 @@ type Campaign struct {
 	InstallTime time.Duration `json:"installTime"`
 	OfferTime   time.Duration `json:"offerTime"`
 	Rate        int           `json:"rate,omitempty"` // offers per second; 0 is unlimited
+	// Confirm is a condition that a device's twin must match before its success counts. It may be empty.
+	Confirm string `json:"confirm,omitempty"`
 
 	// The devices core sets the remaining fields.
 
@@ -101,7 +103,7 @@ type Campaign struct {
 	Settled bool `json:"settled,omitempty"`
 }
 
-// Validate checks the definition, except for the syntax of the condition. The error wraps
+// Validate checks the definition, except for the syntax of Condition. The error wraps
 // device.ErrArgument.
 func (c *Campaign) Validate() error {
 	if err := device.ValidID(c.ID); err != nil {
@@ -109,6 +111,9 @@ func (c *Campaign) Validate() error {
 	}
 	if _, err := ParseStages(c.Stages.String()); err != nil {
 		return err
+	}
+	if err := CheckConfirm(c.Confirm); err != nil {
+		return fmt.Errorf("%w: invalid confirmation condition: %w", device.ErrArgument, err)
 	}
 	var problem string
 	switch {

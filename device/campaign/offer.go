@@ -17,6 +17,9 @@ const Property = "gemelloUpdate"
 // MaxDetail is the largest number of bytes that are kept of an answer's detail.
 const MaxDetail = 1 << 10
 
+// PathPrefix precedes the device ID in a download path.
+const PathPrefix = "/DEFAULT/controller/v1/"
+
 // maxPath is the longest download path that Zephyr's hawkBit client accepts.
 const maxPath = 199
 
@@ -31,10 +34,11 @@ type Offer struct {
 	// Cancelling says that the campaign is cancelled, and that the device has neither confirmed
 	// nor rejected the cancellation.
 	Cancelling bool `json:"cancelling,omitempty"`
+	Confirming bool `json:"confirming,omitempty"` // as in the device's row
 }
 
 // Open reports whether the device may download and install the image. It is false for nil.
-func (o *Offer) Open() bool { return o != nil && o.Status.Open() }
+func (o *Offer) Open() bool { return o != nil && o.Status.Open() && !o.Confirming }
 
 // NewOffer returns the campaign's offer to a device.
 func (c *Campaign) NewOffer(deviceID string, id int64) Offer {
@@ -70,7 +74,7 @@ func NextOfferID(last int64, at time.Time) int64 {
 // DownloadPath returns the escaped path from which a device downloads the image of an offer. The
 // start of the file name is dropped as far as needed to keep the path under 200 bytes.
 func DownloadPath(deviceID string, offerID int64, fileName string) string {
-	dir := "/DEFAULT/controller/v1/" + url.PathEscape(deviceID) + "/softwaremodules/" + strconv.FormatInt(offerID, 10) + "/artifacts/"
+	dir := PathPrefix + url.PathEscape(deviceID) + "/softwaremodules/" + strconv.FormatInt(offerID, 10) + "/artifacts/"
 	for i := range fileName {
 		if name := url.PathEscape(fileName[i:]); len(dir)+len(name) <= maxPath && strings.Trim(name, ".") != "" {
 			return dir + name
@@ -134,7 +138,7 @@ func text(value json.RawMessage) string {
 // Apply changes an open row by the device's answer to its offer, and reports whether the row
 // changed. A repeated answer changes nothing.
 func (r *Row) Apply(a Answer, at time.Time) bool {
-	if !r.Status.Open() || a.ID != r.OfferID || a.Status == r.Status {
+	if !r.Status.Open() || a.ID != r.OfferID || a.Status == r.Status || r.Confirming && a.Status != RowFailed {
 		return false
 	}
 	switch a.Status {
@@ -147,11 +151,11 @@ func (r *Row) Apply(a Answer, at time.Time) bool {
 	if r.Began.IsZero() {
 		r.Began = at
 	}
-	r.Status, r.Detail = a.Status, CutDetail(a.Detail)
+	r.Status, r.Detail, r.Confirming = a.Status, CutDetail(a.Detail), false
 	return true
 }
 
 // End gives the row a final status that the hub has decided.
 func (r *Row) End(s RowStatus, reason string, at time.Time) {
-	r.Status, r.Detail, r.Ended = s, CutDetail(reason), at
+	r.Status, r.Detail, r.Ended, r.Confirming = s, CutDetail(reason), at, false
 }

@@ -43,6 +43,9 @@ type Row struct {
 	Ended   time.Time `json:"ended,omitzero"`
 	// Detail is the device's own text, or the hub's reason for the status.
 	Detail string `json:"detail,omitempty"`
+	// Confirming says that an installing device has reported success, but that its twin does not match
+	// Campaign.Confirm yet.
+	Confirming bool `json:"confirming,omitempty"`
 }
 
 // Deadline returns the time at which an open row times out, and the zero time for other rows.

@@ -71,8 +71,8 @@ func parseFeedback(body []byte) (feedback, error) {
 	switch f.execution {
 	case "proceeding", "download", "downloaded", "resumed", "scheduled", "rejected", "canceled":
 	case "closed":
-		if f.finished != "success" && f.finished != "failure" {
-			return f, fmt.Errorf("%w: status.result.finished is %.40q; a closed feedback needs success or failure", ingest.ErrInvalid, f.finished)
+		if f.finished != "success" && f.finished != "failure" && f.finished != "none" {
+			return f, fmt.Errorf("%w: status.result.finished is %.40q; a closed feedback needs success, failure or none", ingest.ErrInvalid, f.finished)
 		}
 	default:
 		return f, fmt.Errorf("%w: status.execution is %.40q; use proceeding or closed", ingest.ErrInvalid, f.execution)
@@ -117,10 +117,10 @@ func (f feedback) aboutOffer() campaign.RowStatus {
 	case "canceled":
 		return campaign.CancelConfirmed
 	case "closed":
-		if f.finished == "success" {
-			return campaign.RowSucceeded
+		if f.finished == "failure" {
+			return campaign.RowFailed
 		}
-		return campaign.RowFailed
+		return campaign.RowSucceeded // hawkBit also takes "none" for a success
 	}
 	return ""
 }
@@ -172,6 +172,8 @@ func changes(offer *campaign.Offer, a campaign.Answer) bool {
 		return false
 	case a.Status == campaign.CancelConfirmed || a.Status == campaign.CancelRejected:
 		return offer.Cancelling
+	case offer.Confirming:
+		return a.Status == campaign.RowFailed
 	}
 	return offer.Open() && offer.Status != a.Status
 }

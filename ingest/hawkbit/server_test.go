@@ -77,6 +77,12 @@ func TestOnlyTheOpenOfferIsServed(t *testing.T) {
 	g.wantAnswers("")
 }
 
+func TestClosedWithoutAResultIsASuccess(t *testing.T) {
+	g := newRig(t, Limits{})
+	g.want(200, "POST", offered+"/feedback", feedbackOf("closed", "none"))
+	g.wantAnswers("succeeded")
+}
+
 func TestFeedbackReachesTheHubOnlyIfItChangesTheStatus(t *testing.T) {
 	g := newRig(t, Limits{})
 	g.want(200, "POST", root+"/deploymentBase/220000000/feedback", feedbackOf("closed", "success"))
@@ -84,7 +90,7 @@ func TestFeedbackReachesTheHubOnlyIfItChangesTheStatus(t *testing.T) {
 	for _, execution := range []string{"scheduled", "rejected", "canceled"} {
 		g.want(200, "POST", offered+"/feedback", feedbackOf(execution, "none"))
 	}
-	for _, bad := range []string{"", "{", "[]", "{}", feedbackOf("closed", "none"), feedbackOf("done", "success"), strings.TrimSuffix(feedbackOf("closed", "success", "a"), "}")} {
+	for _, bad := range []string{"", "{", "[]", "{}", feedbackOf("closed", "maybe"), feedbackOf("done", "success"), strings.TrimSuffix(feedbackOf("closed", "success", "a"), "}")} {
 		g.want(400, "POST", offered+"/feedback", bad)
 	}
 	g.wantAnswers("")
@@ -99,7 +105,7 @@ func TestFeedbackReachesTheHubOnlyIfItChangesTheStatus(t *testing.T) {
 }
 
 func TestCancellationIsShownUntilItIsAnswered(t *testing.T) {
-	for _, c := range [][3]string{{"closed", "success", "cancelled"}, {"canceled", "none", "cancelled"}, {"rejected", "none", "cancel-rejected"}, {"closed", "failure", "cancel-rejected"}} {
+	for _, c := range [][3]string{{"closed", "success", "cancelled"}, {"closed", "none", "cancelled"}, {"canceled", "none", "cancelled"}, {"rejected", "none", "cancel-rejected"}, {"closed", "failure", "cancel-rejected"}} {
 		g := newRig(t, Limits{})
 		g.with(func() { g.offer.Status, g.offer.Cancelling = campaign.RowInstalling, true })
 		g.want(200, "POST", stopped+"/feedback", feedbackOf("proceeding", "none"))

@@ -209,6 +209,8 @@ func (p *partChange) closeOffer(id string) error {
 	switch {
 	case row == nil:
 		return fmt.Errorf("%w: campaign %s has a timer but no row for device %s", partition.ErrCorrupt, p.def.ID, id)
+	case row.Confirming:
+		return p.endUnconfirmed(*row)
 	case row.Status == campaign.RowInstalling:
 		return p.end(*row, campaign.RowFailed, "still installing after the install time of "+p.def.InstallTime.String())
 	case p.part.Status == campaign.Cancelled:

@@ -78,9 +78,9 @@ func (d *Core) Offer(deviceID string) (*campaign.Offer, error) {
 		return nil, err
 	}
 	offer := def.NewOffer(deviceID, latest.ID)
-	offer.Status, offer.Detail = row.Status, row.Detail
+	offer.Status, offer.Detail, offer.Confirming = row.Status, row.Detail, row.Confirming
 	// A row that a halt sent back to waiting has no time of offer, and nothing to cancel.
-	if !latest.Answered && (row.Status.Open() || row.Status == campaign.RowCancelled && !row.Offered.IsZero()) {
+	if !latest.Answered && (offer.Open() || row.Status == campaign.RowCancelled && !row.Offered.IsZero()) {
 		part, err := d.CampaignPart(latest.Campaign)
 		if err != nil {
 			return nil, err

@@ -120,6 +120,11 @@ func (d *Core) keepConfigured(r *partition.Record, n *Device) error {
 		return err
 	}
 	d.put(n.Identity.Ref().Key(), n)
+	if mayAwaitConfirmation(n) {
+		if err := d.confirmUpdate(r, n.Identity.DeviceID); err != nil {
+			return err
+		}
+	}
 	if !changed {
 		return nil
 	}

@@ -137,7 +137,16 @@ func (d *Core) applyAnswer(r *partition.Record, id string, row campaign.Row, a c
 	if !answered.Apply(a, r.Arrival.Time()) {
 		return false, nil
 	}
-	return true, d.changeRow(r, id, func(p *partChange) error { return p.keepRow(row, answered) })
+	return true, d.changeRow(r, id, func(p *partChange) error {
+		if answered.Status == campaign.RowSucceeded && p.def.Confirm != "" {
+			answered.AwaitConfirmation()
+		}
+		if err := p.keepRow(row, answered); err != nil || !answered.Confirming {
+			return err
+		}
+		_, err := p.confirm(answered)
+		return err
+	})
 }
 
 // changeRow calls change with the part of a campaign that has rows here, and stores the part.

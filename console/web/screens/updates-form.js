@@ -21,6 +21,7 @@ const MANY = 100;
 
 /** The defaults of `gemello campaign create`, by the names of its flags. */
 const DEFAULTS = {
+  confirm: '',
   stages: '5,10%,100%',
   'halt-above': '5',
   wait: '1h',
@@ -90,6 +91,7 @@ export function campaignForm(ctx) {
     const body = {
       update: form.update,
       where: form.where.trim(),
+      confirm: form.confirm.trim() || undefined,
       stages: form.stages.trim(),
       haltAbovePercent: Number(form['halt-above']),
       wait: form.wait.trim(),
@@ -167,6 +169,12 @@ export function campaignForm(ctx) {
       field('where', 'Target condition', 'Devices are picked once, when the campaign starts.', {
         placeholder: "tags.site = 'turin', or * for all devices",
       }),
+      field(
+        'confirm',
+        'Confirmation condition',
+        'Optional. A reported success counts only when the twin also matches this condition.',
+        { required: false, placeholder: "properties.reported.gemelloAttributes.version = '2.0'" },
+      ),
       h(
         'div',
         { class: 'three' },
