@@ -45,6 +45,7 @@ func (g *gateway) open(ctx context.Context, p *hub.Parts, role *hub.Role) error 
 		return err
 	}
 	g.openInputs(ctx, p, role)
+	g.openUpdates(p, role)
 	g.serveOperation(p, role)
 	role.Run = g.run
 	return g.openModules(p)

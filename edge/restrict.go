@@ -9,7 +9,7 @@ import (
 // restrict turns off what only a hub can do. A gateway's devices are copies, so nothing may create
 // or change them here, and back ends talk to the hub.
 func restrict(role *hub.Role) {
-	role.Registrar, role.Files, role.Updates = nil, false, false
+	role.Registrar, role.Files = nil, false
 	role.AMQP = func(o *amqp.Options) { o.Services, o.Events, o.VerifyShared = nil, nil, nil }
 	role.Admin = func(o *api.AdminOptions) {
 		o.Jobs, o.Configurations, o.Moves, o.Provisioning, o.LinkedHubs, o.Deployments = nil, nil, nil, nil, nil, nil

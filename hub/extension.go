@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/gateway"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
+	"github.com/gemello/gemello/ingest/hawkbit"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -45,6 +46,8 @@ type Parts struct {
 	Refused func(ingest.Refusal)
 	// Trouble returns why the node cannot write to its disk, or nil if it can.
 	Trouble func() error
+	// UpdatesURL is the base of the node's download links. It is empty if the node serves no downloads.
+	UpdatesURL string
 }
 
 // Role is what a node does with the requests that reach its ports.
@@ -57,6 +60,7 @@ type Role struct {
 	Updates   bool                                            // hawkBit's device API is served
 
 	// The following are nil for a hub.
+	Hawkbit hawkbit.Gateway                 // answers hawkBit's device API
 	AMQP    func(*amqp.Options)             // changes the options of the AMQP server
 	Service func(*api.Service) http.Handler // replaces the service API
 	Admin   func(*api.AdminOptions)         // changes the options of the admin API
@@ -74,5 +78,8 @@ func (n *nodeServers) openRole(ctx context.Context, access *gateway.Hub) (*Role,
 		return role, nil
 	}
 	parts := &Parts{Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, Sealer: n.sealer, Registerer: n.registry, Trouble: n.disk.Trouble, Refused: n.refusals.note}
+	if n.cfg.Updates.URL != "" || n.Env.Listeners.Named("https") != nil {
+		parts.UpdatesURL = n.updatesURL()
+	}
 	return role, n.Env.Extension.Open(ctx, parts, role)
 }

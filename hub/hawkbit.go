@@ -20,6 +20,7 @@ import (
 func (n *nodeServers) hawkbit(access *gateway.Hub) http.Handler {
 	return hawkbit.New(hawkbit.Options{
 		Hub: gateway.Updates{Hub: access, OpenImage: n.openImage}, Poll: time.Duration(n.cfg.Updates.Poll),
+		Gateway: n.role.Hawkbit,
 		Limits:  hawkbit.Limits{Downloads: n.cfg.Updates.MaxDownloads},
 		Refused: n.refusals.note, BeforeDownload: listen.LimitSendBuffer,
 		Pools: n.Env.Pools, Logger: n.Env.Logger, Registerer: n.registry, Elapsed: n.Env.Clock.Elapsed,

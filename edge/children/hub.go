@@ -41,6 +41,7 @@ type Options struct {
 	Logger     *slog.Logger          // nil: nothing is logged
 	Registerer prometheus.Registerer // nil: no metrics are registered
 	Now        func() time.Time      // nil: time.Now; only for times that are shown
+	UpdatesURL string                // the base of the download links in offers; "": the links lead to the hub
 }
 
 // Hub admits the clients of a gateway.

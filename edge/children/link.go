@@ -120,7 +120,10 @@ func (l *link) Twin(done func([]byte, error)) {
 	err := l.enqueue(0, func() {
 		l.awaitHub(func(r *round) { r.read = true })
 		answered := make(chan struct{})
-		l.Link.Twin(func(body []byte, err error) { done(body, err); close(answered) })
+		l.Link.Twin(func(body []byte, err error) {
+			done(redirectOffer(body, l.hub.o.UpdatesURL, "desired"), err)
+			close(answered)
+		})
 		<-answered
 	})
 	if err != nil {

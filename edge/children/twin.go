@@ -125,7 +125,7 @@ func (r *relay) tellDifference(current *device.Section) {
 
 func (r *relay) tell(version int64, body []byte) {
 	if r.client != nil && r.client.admitted.Load() {
-		r.client.session.DesiredChanged(version, body)
+		r.client.session.DesiredChanged(version, redirectOffer(body, r.hub.o.UpdatesURL))
 	}
 }
 

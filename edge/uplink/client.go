@@ -27,7 +27,8 @@ type Client struct {
 	metrics *metrics
 	// The WebSocket has a separate client, so that a reconnect never waits behind stalled requests.
 	sockets, requests *http.Client
-	logged            Cause // of the last failed attempt that was logged; used only by Run
+	downloads         *http.Client // for update images, which would block other requests for a long time
+	logged            Cause        // of the last failed attempt that was logged; used only by Run
 
 	mu      sync.Mutex // guards the following
 	conn    *Conn
@@ -43,18 +44,19 @@ func New(o Options) *Client {
 	host, port := SplitHost(o.Connection.HostName)
 	c := &Client{o: o, host: host, origin: "https://" + net.JoinHostPort(host, port), clock: &hubClock{local: o.Now},
 		metrics: newMetrics(o.Registerer), changed: make(chan struct{}), since: o.Now()}
-	c.sockets, c.requests = c.newHTTPClient(), c.newHTTPClient()
+	c.sockets, c.requests = c.newHTTPClient(4), c.newHTTPClient(4)
+	c.downloads = c.newHTTPClient(0) // updates.max_downloads limits the downloads
 	return c
 }
 
-func (c *Client) newHTTPClient() *http.Client {
+func (c *Client) newHTTPClient(maxConns int) *http.Client {
 	return &http.Client{
 		// A redirect could lead the token to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
 			Proxy: c.o.Proxy, OnProxyConnectResponse: proxyRefusal, DialContext: c.dial,
 			TLSHandshakeTimeout: min(15*time.Second, c.o.silence()), ResponseHeaderTimeout: 2 * time.Minute,
-			IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 1, MaxConnsPerHost: 4,
+			IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 1, MaxConnsPerHost: maxConns,
 			// VerifyConnection performs the standard verification, but at a time that it chooses.
 			TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: c.verifyPeer},
 		},
@@ -66,6 +68,7 @@ func (c *Client) newHTTPClient() *http.Client {
 // device. Run retries after all other errors, and [Client.Status] shows them.
 func (c *Client) Run(ctx context.Context) error {
 	defer c.requests.CloseIdleConnections()
+	defer c.downloads.CloseIdleConnections()
 	defer c.sockets.CloseIdleConnections()
 	backoff := c.o.MinBackoff
 	for {
@@ -77,6 +80,7 @@ func (c *Client) Run(ctx context.Context) error {
 				backoff = c.o.MinBackoff
 			}
 			c.requests.CloseIdleConnections() // they took the same path as the lost connection
+			c.downloads.CloseIdleConnections()
 		}
 		if fatal := c.setOffline(err, ctx.Err() != nil); fatal != nil || ctx.Err() != nil {
 			return fatal

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -24,19 +25,19 @@ const stallTimeout = time.Minute
 // query; Do adds the api-version. The caller closes the body of the response, whatever its status.
 //
 // Besides the routes for edge devices, the token is valid for receiving and settling a child's
-// cloud-to-device messages below /devices/{child}/messages/deviceBound.
+// cloud-to-device messages below /devices/{child}/messages/deviceBound, and for a child's updates.
 func (c *Client) Do(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
 	before, _ := c.clock.now()
-	response, err := c.doOnce(ctx, method, path, body)
+	response, err := c.doOnce(ctx, c.requests, method, path, nil, body)
 	if after, _ := c.clock.now(); err == nil && response.StatusCode == http.StatusUnauthorized && after.Sub(before) > c.o.TokenLifetime {
 		// The token had expired by the hub's time, which this response has just revealed.
 		response.Body.Close()
-		return c.doOnce(ctx, method, path, body)
+		return c.doOnce(ctx, c.requests, method, path, nil, body)
 	}
 	return response, err
 }
 
-func (c *Client) doOnce(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
+func (c *Client) doOnce(ctx context.Context, client *http.Client, method, path string, header http.Header, body []byte) (*http.Response, error) {
 	separator := "?"
 	if strings.Contains(path, "?") {
 		separator = "&"
@@ -52,12 +53,13 @@ func (c *Client) doOnce(ctx context.Context, method, path string, body []byte) (
 		cancel()
 		return nil, err
 	}
+	maps.Copy(r.Header, header)
 	r.Header.Set("Authorization", c.token())
 	r.Header.Set("User-Agent", "gemello-edge")
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	response, err := c.requests.Do(r)
+	response, err := client.Do(r)
 	if err != nil {
 		cancel()
 		return nil, fmt.Errorf("%w (%s)", ErrOffline, redact.Text(withoutURL(err).Error(), redact.Signature(r.Header.Get("Authorization"))))
@@ -101,9 +103,7 @@ func (c *Client) call(ctx context.Context, method, path string, request any) (io
 		return response.Body, nil
 	}
 	defer response.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(response.Body, 4<<10)) // the status is enough if the text is cut off
-	// The error page of a proxy may repeat the request's headers.
-	text = []byte(redact.Text(string(text), redact.Signature(response.Request.Header.Get("Authorization"))))
+	text := errorBody(response)
 	switch code := response.Header.Get("iothub-errorcode"); {
 	case code == edgewire.NotEdgeCode:
 		return nil, &hubError{ErrNotEdge, errorText(text)}
@@ -122,6 +122,13 @@ func (c *Client) File(ctx context.Context, sha256 string) (io.ReadCloser, error)
 		return nil, fmt.Errorf("cannot download file %.64s: %w", sha256, err)
 	}
 	return body, nil
+}
+
+// errorBody returns the start of an error response without the gateway's token, because the error page
+// of a proxy may repeat the request's headers.
+func errorBody(response *http.Response) []byte {
+	text, _ := io.ReadAll(io.LimitReader(response.Body, 4<<10)) // the status is enough if the text is cut off
+	return []byte(redact.Text(string(text), redact.Signature(response.Request.Header.Get("Authorization"))))
 }
 
 // errorText returns the message in the JSON body of an error response.

@@ -225,7 +225,7 @@ func Default() *Config {
 		Files:    defaultFiles(),
 		Updates:  defaultUpdates(),
 		Throttle: DefaultThrottle(),
-		Edge:     EdgeConfig{KeepAlive: Duration(20 * time.Second), StoreBytes: 1 << 30},
+		Edge:     EdgeConfig{KeepAlive: Duration(20 * time.Second), StoreBytes: 1 << 30, FirmwareBytes: 2 << 30},
 		Routing:  RoutingConfig{MaxRoutes: 100, MaxEndpoints: 10, MaxEnrichments: 10},
 		Logging:  LoggingConfig{Level: "info", Format: "text"},
 	}

@@ -11,13 +11,14 @@ import (
 
 // EdgeConfig holds the settings of an edge gateway. A hub ignores them.
 type EdgeConfig struct {
-	Connection string   `yaml:"connection" usage:"file that contains the connection string of the gateway's edge device"`
-	HubCA      string   `yaml:"hub_ca" usage:"PEM file with the CA certificates that verify the hub; if empty, the system's CAs are used"`
-	KeepAlive  Duration `yaml:"keep_alive" usage:"interval of heartbeats on the link to the hub, from 1s to 2m; a silent link is replaced after about twice this time, and attempts to reconnect are at most 1.5 times this far apart"`
-	StoreBytes Size     `yaml:"store_bytes" usage:"maximum size of the messages that wait for the hub; beyond it, the oldest messages of the lowest priority are dropped"`
-	Allow      []string `yaml:"allow" usage:"container options that deployments may use although they give access to this machine: privileged, binds, volumes, devices, capabilities, host-network, host-namespaces, other-options, or a single item such as devices:/dev/ttyUSB0"`
-	Programs   string   `yaml:"programs" usage:"directory with the programs that deployments may run as process modules; if empty, no process module can run"`
-	Engine     string   `yaml:"engine" usage:"path of the socket of Docker or Podman; if empty, the usual paths are tried"`
+	Connection    string   `yaml:"connection" usage:"file that contains the connection string of the gateway's edge device"`
+	HubCA         string   `yaml:"hub_ca" usage:"PEM file with the CA certificates that verify the hub; if empty, the system's CAs are used"`
+	KeepAlive     Duration `yaml:"keep_alive" usage:"interval of heartbeats on the link to the hub, from 1s to 2m; a silent link is replaced after about twice this time, and attempts to reconnect are at most 1.5 times this far apart"`
+	StoreBytes    Size     `yaml:"store_bytes" usage:"maximum size of the messages that wait for the hub; beyond it, the oldest messages of the lowest priority are dropped"`
+	FirmwareBytes Size     `yaml:"firmware_bytes" usage:"maximum size of the update images that the gateway keeps for its children; an image that does not fit is fetched from the hub for each download"`
+	Allow         []string `yaml:"allow" usage:"container options that deployments may use although they give access to this machine: privileged, binds, volumes, devices, capabilities, host-network, host-namespaces, other-options, or a single item such as devices:/dev/ttyUSB0"`
+	Programs      string   `yaml:"programs" usage:"directory with the programs that deployments may run as process modules; if empty, no process module can run"`
+	Engine        string   `yaml:"engine" usage:"path of the socket of Docker or Podman; if empty, the usual paths are tried"`
 }
 
 // DefaultGateway returns the default configuration of an edge gateway: a small node without a Kafka
@@ -33,7 +34,7 @@ func DefaultGateway() *Config {
 // hubOnlyKeys are the keys and key prefixes that have no meaning on a gateway.
 var hubOnlyKeys = []string{
 	"cluster.", "log.kafka", "log.tls.", "log.sasl.", "log.replication", "log.min_insync", "log.partitions",
-	"files.", "updates.", "archive.", "commands.", "routing.", "routes", "enrichments", "webhooks", "bridges",
+	"files.", "updates.signers", "updates.poll", "archive.", "commands.", "routing.", "routes", "enrichments", "webhooks", "bridges",
 }
 
 // IsHubOnly reports whether a key has no meaning on a gateway.

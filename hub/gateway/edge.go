@@ -166,7 +166,7 @@ func (e *Edge) Twin(doc *device.Document) []byte {
 
 // admitChild authenticates a request that a gateway makes with its own token for a child. It returns
 // nil and no error if the token is not that of an edge device.
-func (g Requests) admitChild(ctx context.Context, c ingest.Credentials) (https.Device, error) {
+func (g Requests) admitChild(ctx context.Context, c ingest.Credentials) (*request, error) {
 	ref := device.Ref{Device: c.DeviceID, Module: c.ModuleID}
 	t, err := credential.ParseToken(c.Token)
 	if err != nil || c.Protocol != "https" || t.Named().Device == ref.Device {
@@ -182,14 +182,14 @@ func (g Requests) admitChild(ctx context.Context, c ingest.Credentials) (https.D
 	if _, err := e.Member(ctx, ref); err != nil {
 		return nil, err
 	}
-	return childRequest{&request{Hub: g.Hub, ref: ref, remote: c.Remote.String(), admitted: admitted{credential: "gateway " + e.ID}}}, nil
+	return &request{Hub: g.Hub, ref: ref, remote: c.Remote.String(), admitted: admitted{credential: "gateway " + e.ID}}, nil
 }
 
 // childRequest can only receive and settle commands. A child that polls over HTTPS has no session
 // on the uplink through which its commands could arrive.
 type childRequest struct{ *request }
 
-var errOnlyCommands = fmt.Errorf("%w: over HTTPS, a gateway's token is valid only for a child's cloud-to-device messages", ingest.ErrUnauthorized)
+var errOnlyCommands = fmt.Errorf("%w: over HTTPS, a gateway's token is valid only for a child's cloud-to-device messages and updates", ingest.ErrUnauthorized)
 
 func (childRequest) Publish(context.Context, []ingest.Message) error { return errOnlyCommands }
 

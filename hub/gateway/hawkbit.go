@@ -29,7 +29,7 @@ func (g Updates) Open(ctx context.Context, image campaign.Image) (io.ReadSeekClo
 }
 
 // Admit verifies the credentials of one request, with the same checks as for other HTTPS requests. An
-// edge gateway's token is not valid for the updates of its children.
+// edge gateway's token is valid for the updates of its children.
 func (g Updates) Admit(ctx context.Context, c hawkbit.Credentials) (hawkbit.Device, error) {
 	if c.PolicyKey != "" {
 		return g.admitByPolicyKey(ctx, c)
@@ -39,6 +39,11 @@ func (g Updates) Admit(ctx context.Context, c hawkbit.Credentials) (hawkbit.Devi
 		// A client that is configured with both sends a token even if the device has only a certificate.
 		c.Key = ""
 		r, err = Requests{Hub: g.Hub}.admitOwn(ctx, c.Credentials)
+	}
+	if errors.Is(err, credential.ErrAudience) {
+		if child, refused := (Requests{Hub: g.Hub}).admitChild(ctx, c.Credentials); child != nil || refused != nil {
+			r, err = child, refused
+		}
 	}
 	switch {
 	case errors.Is(err, errPassword):

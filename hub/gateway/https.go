@@ -24,8 +24,10 @@ var _ https.Hub = Requests{}
 func (g Requests) Admit(ctx context.Context, c ingest.Credentials) (https.Device, error) {
 	r, err := g.admitOwn(ctx, c)
 	if errors.Is(err, credential.ErrAudience) {
-		if child, err := g.admitChild(ctx, c); child != nil || err != nil {
-			return child, err
+		if child, err := g.admitChild(ctx, c); err != nil {
+			return nil, err
+		} else if child != nil {
+			return childRequest{child}, nil
 		}
 	}
 	if err != nil {

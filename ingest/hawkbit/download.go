@@ -47,7 +47,11 @@ func (x *exchange) download() error {
 	t := &transfer{ResponseWriter: x.w, x: x, stall: time.AfterFunc(x.o.Limits.Stall, func() { cancel(errStalled) })}
 	defer t.stall.Stop()
 	err = x.retry(func() (err error) {
-		t.image, err = x.o.Hub.Open(ctx, offer.Image)
+		if x.o.Gateway != nil {
+			t.image, err = x.o.Gateway.Open(ctx, offer.Image, x.downloadPath(offer))
+		} else {
+			t.image, err = x.o.Hub.Open(ctx, offer.Image)
+		}
 		return err
 	})
 	if err != nil {

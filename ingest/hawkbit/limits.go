@@ -58,6 +58,10 @@ const (
 // an image, as RAUC can, sends many small Range requests.
 var downloadRate = throttle.Rate{N: 200, Per: time.Second}
 
+// reminderRate is how often polls ask for the attributes of a device whose success is not confirmed.
+// If every poll asked, SWUpdate would never sleep: it polls again as soon as it has sent its attributes.
+var reminderRate = throttle.Rate{N: 1, Per: 10 * time.Second}
+
 // limitRate counts a request that has signed in. Other requests are not counted, so that a stranger
 // cannot use up a device's rate. A request over the rate waits for the next turn, and is refused only
 // if another request of the same device takes that turn.

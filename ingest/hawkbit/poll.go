@@ -47,7 +47,7 @@ func (x *exchange) poll() error {
 	case offer.Open():
 		res.Links[deploymentBase] = x.link(base + deploymentBase + "/" + strconv.FormatInt(offer.ID, 10))
 	}
-	if needsAttributes(reported) {
+	if needsAttributes(reported) || offer != nil && offer.Confirming && x.reminders.Take(x.deviceID, x.o.Elapsed(), 1) == 0 {
 		res.Links[configData] = x.link(base + configData)
 	}
 	return x.respond(http.StatusOK, res)
@@ -88,6 +88,9 @@ type artifact struct {
 // openOffer returns the offer that the path names. The error is ingest.ErrNotFound unless that offer
 // is the device's open offer.
 func (x *exchange) openOffer() (*campaign.Offer, error) {
+	if x.o.Gateway != nil {
+		return x.offerFromHub()
+	}
 	offer, err := x.device.Offer(x.ctx)
 	if err == nil && (!offer.Open() || offer.ID != x.offerID) {
 		err = fmt.Errorf("%w: the device has no open offer with this ID; poll for the current offer", ingest.ErrNotFound)

@@ -3,6 +3,7 @@ package hawkbit
 import (
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
@@ -42,6 +43,7 @@ type route struct {
 	literalID string // the device ID as it was sent
 	offerID   int64  // 0 if the path has no valid offer ID
 	file      string
+	resource  string // the path after the device ID, with offerID in place of the ID that was sent
 }
 
 // parseRoute reads an escaped path.
@@ -57,6 +59,10 @@ func parseRoute(escaped string) route {
 		if id, err := strconv.ParseUint(p[1], 10, 31); err == nil {
 			r.offerID = int64(id)
 		}
+		p[1] = strconv.FormatInt(r.offerID, 10)
+	}
+	if len(p) > 0 {
+		r.resource = "/" + strings.Join(p, "/")
 	}
 	switch {
 	case len(p) == 0:

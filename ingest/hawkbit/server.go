@@ -23,9 +23,10 @@ import (
 	"github.com/gemello/gemello/internal/share"
 )
 
-// Options configure a Server. Only Hub is required.
+// Options configure a Server. Only Hub or Gateway is required.
 type Options struct {
 	Hub        Hub
+	Gateway    Gateway               // if set, Hub and Poll are not used
 	Poll       time.Duration         // how long devices sleep between polls; 0 is 5 minutes
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil registers nothing
@@ -43,6 +44,7 @@ type Server struct {
 	o         Options
 	metrics   *metrics
 	rates     [classes]*throttle.Table
+	reminders *throttle.Table // of requests for attributes; see reminderRate
 	downloads *share.Pool
 	bodies    *share.Pool
 	logged    throttle.Bucket // limits the log lines about failed requests
@@ -58,7 +60,7 @@ func New(o Options) *Server {
 		started := time.Now()
 		o.Elapsed = func() time.Duration { return time.Since(started) }
 	}
-	s := &Server{o: o, metrics: newMetrics(o.Registerer)}
+	s := &Server{o: o, metrics: newMetrics(o.Registerer), reminders: throttle.NewTable(reminderRate, maxRateKeys)}
 	s.downloads = o.Pools.New(share.Options{Name: "hawkbit-downloads", What: "image downloads", Size: int64(o.Limits.Downloads), Waiting: waitingDownloads})
 	s.bodies = o.Pools.New(share.Options{Name: "hawkbit-bodies", What: "large hawkBit requests", Bytes: true, Size: maxBodies, Largest: maxBody})
 	s.rates = [classes]*throttle.Table{
@@ -76,7 +78,7 @@ type exchange struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	ctx    context.Context  // ends after Limits.RequestTime, which does not apply to sending an image
-	device Device           // nil until the request has signed in
+	device Device           // nil until the request has signed in, and on a gateway
 	memory *connlimit.Meter // of the body; nil until the body is read
 	unread bool             // the body was refused for its size
 	status int              // of the response; 0 until it is sent
@@ -129,6 +131,9 @@ func (x *exchange) serve() error {
 	}
 	if err := x.limitRate(); err != nil {
 		return err
+	}
+	if x.o.Gateway != nil && x.class != download {
+		return x.forward()
 	}
 	return x.handle(x)
 }

@@ -26,11 +26,11 @@ func (x *exchange) signIn() error {
 	default:
 		c.Token = header
 	}
-	d, err := x.o.Hub.Admit(x.ctx, c)
+	d, err := x.admit(c)
 	if errors.Is(err, ingest.ErrUnauthorized) && x.literalID != x.deviceID {
 		// The clients put their ID into the path without encoding it, and an ID may contain "%41".
 		c.DeviceID = x.literalID
-		if literal, e := x.o.Hub.Admit(x.ctx, c); e == nil {
+		if literal, e := x.admit(c); e == nil {
 			d, x.deviceID, err = literal, x.literalID, nil
 		} else if statusOf(e) >= http.StatusTooManyRequests {
 			err = e // the hub is busy or unavailable, and the credentials may be valid for this ID
@@ -38,6 +38,13 @@ func (x *exchange) signIn() error {
 	}
 	x.device = d
 	return err
+}
+
+func (x *exchange) admit(c Credentials) (Device, error) {
+	if x.o.Gateway != nil {
+		return nil, x.o.Gateway.Verify(x.ctx, c)
+	}
+	return x.o.Hub.Admit(x.ctx, c)
 }
 
 // remote returns the client's address, or the zero address if the request has no connection.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Updates devices that run the real SWUpdate, and examples/devices/update.py, from a node of
 # bin/gemello. Needs Linux with user namespaces, swupdate (tested with Debian's 2022.12), cpio,
-# openssl, jq and Python with venv.
+# openssl, curl, jq and Python with venv.
 #
 #   test/swupdate/run.sh [CASE...]     default: all cases, which are listed at the end
 #
@@ -19,7 +19,7 @@ root=$(cd "$here/../.." && pwd)
 PATH=$PATH:/usr/sbin:/sbin
 
 if [ "${1:-}" != --isolated ]; then
-	for tool in swupdate cpio openssl jq ip python3; do
+	for tool in swupdate cpio openssl curl jq ip python3; do
 		command -v $tool >/dev/null || { left_out "Tests with SWUpdate" "install $tool"; exit 0; }
 	done
 	isolated=(unshare --map-root-user --net)
@@ -41,18 +41,19 @@ shift
 ip link set lo up
 PATH=$here/bin:$PATH
 export GEMELLO_NODES_DIR= # keeps the node out of the user's list of running nodes
-export no_proxy=localhost NO_PROXY=localhost
+export no_proxy=localhost,127.0.0.2 NO_PROXY=localhost,127.0.0.2
 
-node='' client='' device=''
+node='' gateway='' client='' device=''
 
 finish() {
 	local status=$?
 	if [ $status != 0 ]; then
-		tail -n 20 node.log || true
+		tail -n 20 node.log ${gateway:+gateway.log} || true
 		grep -av '^.TRACE' client.log | tail -n 30 || true
 		echo "FAIL $device"
 	fi
 	stop_client
+	stop_gateway
 	[ -z "$node" ] || { kill "$node" && wait "$node"; } 2>/dev/null || true
 }
 trap finish EXIT
@@ -68,8 +69,12 @@ eventually() {
 	done
 }
 
+listeners() { # ADDRESS
+	echo "--listeners.mqtts $1:8883 --listeners.amqps $1:5671 --listeners.https $1:443 --listeners.admin $1:7080"
+}
+
 start_node() {
-	"$GEMELLO" serve --data data --log.partitions 2 --updates.poll 1s >>node.log 2>&1 &
+	"$GEMELLO" serve --data data --log.partitions 2 --updates.poll 1s $(listeners 127.0.0.1) >>node.log 2>&1 &
 	node=$!
 	eventually gemello device list
 }
@@ -78,6 +83,22 @@ crash_node() {
 	kill -KILL "$node"
 	wait "$node" 2>/dev/null || true
 	start_node
+}
+
+# Starts a new gateway. Until the end of the case, clients connect to it and trust only its CA.
+start_gateway() { # [OPTION...]
+	parent=$device-gateway server=127.0.0.2 ca=$device-gateway/pki/ca.pem
+	gemello device create "$parent" --edge >/dev/null
+	gemello connection-string --device "$parent" >connection.txt
+	"$GEMELLO" edge run --data "$parent" --hostname $server --connection connection.txt \
+		--hub-ca data/pki/ca.pem --edge.engine "$PWD/no-engine" $(listeners $server) "$@" >gateway.log 2>&1 &
+	gateway=$!
+	eventually grep -q 'connected to the hub' gateway.log
+}
+
+stop_gateway() {
+	[ -z "$gateway" ] || { kill "$gateway" && wait "$gateway"; } 2>/dev/null || true
+	gateway=''
 }
 
 stop_client() {
@@ -117,24 +138,24 @@ add_image() { # VERSION SIGNER BYTES
 key() { gemello connection-string "$@" | sed 's/.*SharedAccessKey=//'; }
 
 # Starts a campaign for the current device, with the device's name.
-offer() { # VERSION
-	gemello campaign create "$device" --update "board:$1" --where "deviceId = '$device'" --stages 100% --wait 0 >/dev/null
+offer() { # VERSION [OPTION...]
+	gemello campaign create "$device" --update "board:$1" --where "deviceId = '$device'" --stages 100% --wait 0 "${@:2}" >/dev/null
 }
 
 start_swupdate() { # HAWKBIT_OPTIONS [SETTINGS]
 	stop_client
 	cat >swupdate.cfg <<-END
 		globals = { bootloader = "none"; };
-		suricatta = { cafile = "data/pki/ca.pem"; ${2:-} };
-		identify = ({ name = "board"; value = "test"; });
+		suricatta = { cafile = "$ca"; ${2:-} };
+		identify = ({ name = "board"; value = "test"; }, { name = "version"; value = "${running:-earlier}"; });
 	END
 	swupdate -v -f swupdate.cfg -k signer.pem -H board:1.0 \
-		-u "-t DEFAULT -u https://localhost -i $device $1" >client.log 2>&1 &
+		-u "-t DEFAULT -u https://$server -i $device $1" >client.log 2>&1 &
 	client=$!
 }
 
 start_program() {
-	IOTHUB_DEVICE_CONNECTION_STRING=$(gemello connection-string --device "$device") \
+	CA_FILE=$ca IOTHUB_DEVICE_CONNECTION_STRING=$(gemello connection-string --device "$device" ${gateway:+--gateway $server}) \
 		"$PYTHON" "$root/examples/devices/update.py" signer.pub installed.bin >client.log 2>&1 &
 	client=$!
 }
@@ -280,6 +301,62 @@ case_program_other_signer() {
 	[ ! -e installed.bin ]
 }
 
+# The device reports success while it still runs the old firmware.
+case_confirm() {
+	gemello device create "$device" >/dev/null
+	offer small --confirm "properties.reported.gemelloAttributes.version = 'small'"
+	start_swupdate "-k $(key --device "$device")"
+	eventually logged 'Update successful'
+	start_swupdate "-k $(key --device "$device") -c 2"
+	eventually twin_has '.reported.gemelloUpdate.status == "succeeded"'
+	has_status installing >/dev/null
+	running=small start_swupdate "-k $(key --device "$device")"
+	eventually has_status succeeded
+}
+
+# Prints how many bytes of images the hub has sent.
+sent_bytes() {
+	curl -fsS -H "Authorization: Bearer $(cat data/admin.token)" http://localhost:7080/metrics |
+		awk '$1 == "gemello_hawkbit_sent_bytes_total" { printf "%d", $2 }'
+}
+
+update_child() { # swupdate|program ID
+	local device=$2
+	gemello device create "$device" --parent "$parent" >/dev/null
+	offer small
+	if [ "$1" = swupdate ]; then
+		start_swupdate "-k $(key --device "$device")"
+		confirm small "-k $(key --device "$device")"
+	else
+		start_program
+		eventually has_status succeeded
+		cmp installed.bin small/firmware.swu
+	fi
+	stop_client
+	rm installed.bin
+}
+
+# Updates pairs of children, one with each client, and checks how often the hub has sent the image.
+update_children() { # PAIRS DOWNLOADS
+	local before pair
+	before=$(sent_bytes)
+	for pair in $(seq "$1"); do
+		update_child swupdate "$device-swupdate-$pair"
+		update_child program "$device-program-$pair"
+	done
+	[ $(($(sent_bytes) - before)) = $(($2 * $(stat -c %s small/firmware.swu))) ]
+}
+
+case_children() {
+	start_gateway
+	update_children 5 1
+}
+
+case_children_without_room() {
+	start_gateway --edge.firmware_bytes 64KiB
+	update_children 1 2
+}
+
 for name in signer stranger; do
 	make_certificate $name -addext keyUsage=digitalSignature -addext extendedKeyUsage=emailProtection
 done
@@ -292,11 +369,12 @@ add_image foreign stranger 100000
 add_image large signer 80000000 # much more than the socket buffers hold
 
 [ $# != 0 ] || set -- token gateway_token certificate resume other_signer failed_boot cancel \
-	program program_resume program_wrong_hash program_other_signer
+	program program_resume program_wrong_hash program_other_signer confirm children children_without_room
 for device; do
-	began=$SECONDS
+	began=$SECONDS server=localhost ca=data/pki/ca.pem
 	rm -f installed.bin
 	"case_$device"
 	stop_client
+	stop_gateway
 	echo "ok    $device ($((SECONDS - began)) s)"
 done

@@ -122,6 +122,7 @@ edge:
   hub_ca: ""
   keep_alive: 20s
   store_bytes: 1GiB
+  firmware_bytes: 2GiB
   allow: []
   programs: ""
   engine: ""
