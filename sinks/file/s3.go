@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"path"
 	"strings"
@@ -31,7 +32,11 @@ type bucket struct {
 	transport    *http.Transport
 	name, prefix string
 	secrets      []string
+	temporary    bool // the key has a session token, and expires
 }
+
+// addressing has the values of --s3-addressing.
+var addressing = map[string]minio.BucketLookupType{"auto": minio.BucketLookupAuto, "path": minio.BucketLookupPath, "virtual": minio.BucketLookupDNS}
 
 func newBucket(u *url.URL, def *definition.Sink, o *Options) (*bucket, error) {
 	if u.RawQuery != "" || u.Port() != "" || s3utils.CheckValidBucketName(u.Host) != nil {
@@ -39,7 +44,7 @@ func newBucket(u *url.URL, def *definition.Sink, o *Options) (*bucket, error) {
 	}
 	password, _ := u.User.Password()
 	access, secret := cmp.Or(def.S3AccessKey, u.User.Username()), cmp.Or(def.S3SecretKey, password)
-	if (access == "") != (secret == "") || access == "" && def.S3Endpoint == "" {
+	if (access == "") != (secret == "") || access == "" && (def.S3Endpoint == "" || def.S3SessionToken != "") {
 		return nil, errors.New("the S3 bucket needs credentials; specify --s3-access-key and --s3-secret-key")
 	}
 	address := cmp.Or(def.S3Endpoint, "s3.amazonaws.com")
@@ -50,10 +55,20 @@ func newBucket(u *url.URL, def *definition.Sink, o *Options) (*bucket, error) {
 	if err != nil || endpoint.Scheme != "https" && endpoint.Scheme != "http" || endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" {
 		return nil, errors.New("the S3 endpoint must have the form https://HOST[:PORT] or http://HOST[:PORT]")
 	}
-	b := &bucket{o: o, transport: newTransport(), name: u.Host, prefix: strings.Trim(path.Clean("/"+u.Path), "/"), secrets: []string{access, secret}}
+	lookup, ok := addressing[cmp.Or(def.S3Addressing, "auto")]
+	if !ok {
+		return nil, fmt.Errorf("invalid --s3-addressing %.20q; use virtual, path or auto", def.S3Addressing)
+	}
+	if _, err := netip.ParseAddr(endpoint.Hostname()); err == nil && lookup == minio.BucketLookupDNS {
+		return nil, errors.New("virtual-hosted addressing needs a host name in --s3-endpoint; for an IP address, use --s3-addressing path")
+	}
+	b := &bucket{
+		o: o, transport: newTransport(), name: u.Host, prefix: strings.Trim(path.Clean("/"+u.Path), "/"),
+		secrets: []string{access, secret, def.S3SessionToken}, temporary: def.S3SessionToken != "",
+	}
 	b.client, err = minio.New(endpoint.Host, &minio.Options{
-		Creds: credentials.NewStaticV4(access, secret, ""), Secure: endpoint.Scheme == "https", Region: def.S3Region,
-		Transport: b.transport, MaxRetries: 2, // the worker retries as well, and shows the error meanwhile
+		Creds: credentials.NewStaticV4(access, secret, def.S3SessionToken), Secure: endpoint.Scheme == "https", Region: def.S3Region,
+		BucketLookup: lookup, Transport: b.transport, MaxRetries: 2, // the worker retries as well, and shows the error meanwhile
 	})
 	if err != nil {
 		return nil, fmt.Errorf("invalid S3 endpoint: %w", err)
@@ -103,6 +118,11 @@ func (b *bucket) explain(err error) error {
 	switch response := minio.ToErrorResponse(err); {
 	case response.Code == minio.NoSuchBucket:
 		remedy = "; create the bucket first"
+	// S3 answers an expired token with 400, and the response to HEAD has no code that says more.
+	case b.temporary && (response.StatusCode == http.StatusBadRequest || response.StatusCode == http.StatusForbidden):
+		remedy = "; if the temporary key has expired or may not write to the bucket, apply the sink again with a new key and --s3-session-token"
+	case response.Code == "InvalidAccessKeyId":
+		remedy = "; check --s3-access-key, and add --s3-session-token if the key is temporary"
 	case response.StatusCode == http.StatusForbidden:
 		remedy = "; check --s3-access-key and --s3-secret-key, and that the key may write to the bucket"
 	}
