@@ -17,7 +17,7 @@ type csvFile struct {
 
 func newCSV(w io.Writer, columns []rows.Column) *csvFile {
 	// Without a byte order mark, Excel assumes the legacy code page of the system.
-	c := &csvFile{text: text{w: w, out: []byte("\uFEFF")}, table: newTable(columns)}
+	c := &csvFile{text: text{w: w, out: []byte("\uFEFF")}, table: newTable(CSV, columns)}
 	for i, column := range columns {
 		if i > 0 {
 			c.out = append(c.out, ',')

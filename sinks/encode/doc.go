@@ -7,7 +7,8 @@
 // No value is lost or converted:
 //
 //   - A column whose values have different types is a JSON column, which holds each value as it
-//     was written.
+//     was written. Only a column that is declared as a number keeps its type: values that are not
+//     numbers are kept in [rows.OtherColumn].
 //   - A member that gets no column, because there are too many names or its name is unusable, is
 //     kept in the JSON column [rows.OtherColumn].
 //   - A record that is not a JSON object is kept in the column body or bodyBase64.

@@ -42,7 +42,7 @@ func file(t testing.TB, format encode.Format, declared string, records ...string
 		survey.Add(split(r))
 	}
 	var out bytes.Buffer
-	encoder := format.NewEncoder(&out, survey.Columns(nil))
+	encoder := format.NewEncoder(&out, survey.Columns())
 	for _, r := range records {
 		must(t, encoder.Write(split(r)))
 	}
@@ -71,7 +71,10 @@ func TestParquetKeepsEveryValueWithItsType(t *testing.T) {
 		{"large IDs", "", `{"id":1} {"id":9007199254740993}`, "id:" + bigint, `[{"id":1},{"id":9007199254740993}]`},
 		{"large ID and fraction", "", `{"id":0.5} {"id":9007199254740993}`, "id:JSON", `[{"id":0.5},{"id":9007199254740993}]`},
 		{"beyond a double", "", `{"v":1e999}`, "v:JSON", `[{"v":1e999}]`},
-		{"declared in another case", "N:bigint", `{"n":1} {"n":2,"N":3}`, "n:" + bigint + " N:DOUBLE", `[{"n":1},{"N":3,"n":2}]`},
+		{"declared in another case", "N:bigint", `{"n":1} {"n":2,"N":3}`, "n:" + bigint + " _other:JSON", `[{"n":1},{"_other":{"N":3},"n":2}]`},
+		{"names that differ in case", "", `{"Temp":1} {"temp":2} {"temp":"x","Temp":3}`, "Temp:DOUBLE _other:JSON", `[{"Temp":1},{"Temp":2},{"Temp":3,"_other":{"temp":"x"}}]`},
+		{"both cases in the first row", "", `{"t":1,"T":"x"}`, "t:DOUBLE _other:JSON", `[{"_other":{"T":"x"},"t":1}]`},
+		{"text in a declared number", "v:double", `{"v":"unavailable"} {"v":1}`, "v:DOUBLE _other:JSON", `[{"_other":{"v":"unavailable"}},{"v":1}]`},
 		{"unusable names", "", `{"":1,"_other":2,"a\u0000":3,"a.b":4}`, "a.b:DOUBLE _other:JSON", `[{"_other":{"":1,"_other":2,"a\u0000":3},"a.b":4}]`},
 		{"no object", "", "[1] \xff", "body:STRING bodyBase64:STRING", `[{"body":"[1]"},{"bodyBase64":"/w=="}]`},
 		{"half of a character", "", `{"r":["\ud800","\ud83d\ude00\ude00","\\ud800","\ud800\u0041"]}`, "r:JSON", `[{"r":["\ufffd","\ud83d\ude00\ufffd","\\ud800","\ufffd\u0041"]}]`},
@@ -103,15 +106,17 @@ func TestSurveyReportsAChangeOfType(t *testing.T) {
 			t.Errorf("%s: same types %v", c.record, got)
 		}
 	}
-	if got, want := fmt.Sprint(s.Columns(nil)), "[{n bigint} {v double} {r jsonb} {new text}]"; got != want {
+	if got, want := fmt.Sprint(s.Columns()), "[{n bigint} {v double} {r jsonb} {new text}]"; got != want {
 		t.Errorf("columns %s, want %s", got, want)
 	}
 }
 
 func TestAColumnOfNullsKeepsItsEarlierType(t *testing.T) {
-	s := newSurvey(t, encode.Parquet, "")
+	var schema encode.Schema
+	schema.Add([]rows.Column{{Name: "gone", Type: rows.Text}, {Name: "v", Type: rows.Double}})
+	s := schema.NewSurvey(encode.Parquet, nil)
 	s.Add(split(`{"v":null}`))
-	if got := fmt.Sprint(s.Columns([]rows.Column{{Name: "gone", Type: rows.Text}, {Name: "v", Type: rows.Double}})); got != "[{v double}]" {
+	if got := fmt.Sprint(s.Columns()); got != "[{v double}]" {
 		t.Errorf("columns %s", got)
 	}
 }
@@ -233,7 +238,7 @@ func BenchmarkEncode(b *testing.B) {
 		b.Run(string(format), func(b *testing.B) {
 			var splitter encode.Splitter
 			survey := newSurvey(b, format, "deviceId:text,windowEnd:timestamptz,n:bigint,average:double")
-			encoder := format.NewEncoder(io.Discard, survey.Columns(nil))
+			encoder := format.NewEncoder(io.Discard, survey.Columns())
 			for i := 0; b.Loop(); i++ {
 				row, _ := splitter.Split(records[i%len(records)], rows.Sender{})
 				survey.Add(row)

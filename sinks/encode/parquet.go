@@ -49,8 +49,19 @@ func newParquet(w io.Writer, columns []rows.Column) *parquetFile {
 	}
 	return &parquetFile{
 		w:       parquet.NewGenericWriter[any](w, append(options, parquet.NewSchema("row", root))...),
-		columns: columns, table: newTable(columns), chunk: make([][]parquet.Value, len(columns)),
+		columns: columns, table: newTable(Parquet, columns), chunk: make([][]parquet.Value, len(columns)),
 	}
+}
+
+// WithoutUntyped returns the columns of a Parquet file that is read together with other files. It
+// leaves out the columns that have only nulls and no known type. Readers fill a missing column with
+// nulls, whereas one file with a text column would turn the numbers of all files into text.
+func WithoutUntyped(columns []rows.Column) []rows.Column {
+	columns = slices.DeleteFunc(slices.Clone(columns), func(c rows.Column) bool { return c.Type == rows.Unknown })
+	if len(columns) == 0 {
+		return []rows.Column{{Name: rows.OtherColumn, Type: rows.JSON}}
+	}
+	return columns
 }
 
 // orderedGroup keeps the order of its fields, which parquet.Group sorts by name.
@@ -90,7 +101,7 @@ func (p *parquetFile) Write(row []rows.Member) error {
 		}
 		value, ok := p.convert(v, p.columns[i].Type)
 		if !ok {
-			return fmt.Errorf("the column %.80q of type %s cannot hold a value", p.columns[i].Name, p.columns[i].Type)
+			return fmt.Errorf("%w for a value of %.80q, which has the type %s", ErrColumns, p.columns[i].Name, p.columns[i].Type)
 		}
 		p.chunk[i] = append(p.chunk[i], value.Level(0, 1, i))
 	}

@@ -19,6 +19,7 @@ const maxName = 255
 // by themselves. If the set is empty, the values have different types and the column is JSON.
 type Survey struct {
 	format  Format
+	schema  *Schema
 	index   index
 	columns []surveyed
 	room    int  // for columns that are not declared
@@ -46,12 +47,19 @@ const allTypes = ^typeSet(0)
 
 func (s typeSet) has(t rows.Type) bool { return s&(1<<t) != 0 }
 
-// NewSurvey returns a survey whose first columns are the declared columns, which are those of the
-// query and of the user.
-func NewSurvey(f Format, declared []rows.Column) *Survey {
-	s := &Survey{format: f, room: rows.MaxColumns}
+// NewSurvey returns the survey of a single file. Its first columns are the declared columns, which
+// are those of the query and of the user.
+func NewSurvey(f Format, declared []rows.Column) *Survey { return new(Schema).NewSurvey(f, declared) }
+
+// NewSurvey is like the function [NewSurvey], for one of the files that share the schema.
+func (schema *Schema) NewSurvey(f Format, declared []rows.Column) *Survey {
+	s := &Survey{format: f, schema: schema, index: newIndex(), room: rows.MaxColumns}
 	for _, c := range declared {
-		if name := []byte(c.Name); usableName(name) && s.index.find(0, name) < 0 {
+		if known, ok := schema.column(c.Name); ok && f == Parquet {
+			c.Name = known.Name
+		}
+		same := func(name string) bool { return name == c.Name || f == Parquet && strings.EqualFold(name, c.Name) }
+		if usableName([]byte(c.Name)) && !slices.ContainsFunc(s.index.names, same) {
 			s.index.add(c.Name)
 			s.columns = append(s.columns, surveyed{declared: c.Type, types: allTypes})
 		}
@@ -71,11 +79,14 @@ func (s *Survey) add(row []rows.Member, mayChange bool) bool {
 		return true
 	}
 	s.pending = s.pending[:0]
-	newNames := 0
-	for i := range row {
-		column := s.index.find(i, row[i].Name)
-		if column < 0 {
+	newNames, other := 0, false
+	for i, column := range s.index.place(row) {
+		if column == noColumn {
 			newNames++
+			continue
+		}
+		if s.leftOver(column, &row[i].Value) {
+			other = true
 			continue
 		}
 		c, v := &s.columns[column], &row[i].Value
@@ -93,13 +104,22 @@ func (s *Survey) add(row []rows.Member, mayChange bool) bool {
 		s.pending = append(s.pending, narrowing{column, types})
 	}
 	for _, n := range s.pending {
-		s.columns[n.column].narrow(n.types)
+		s.narrow(n.column, n.types)
 	}
+	s.other = s.other || other
 	if newNames > 0 {
 		s.addNames(row, newNames)
 	}
 	return true
 }
+
+// leftOver reports whether a value belongs in rows.OtherColumn instead of the column that the index
+// has found. A declared number stays a number, even if a sensor sends "unavailable".
+func (s *Survey) leftOver(column int, v *rows.Value) bool {
+	return column < 0 || s.format == Parquet && isNumeric(s.columns[column].declared) && v.Kind != rows.Number && v.Kind != rows.Null
+}
+
+func isNumeric(t rows.Type) bool { return t == rows.Double || t == rows.Bigint }
 
 // addNames gives columns to the members that have none.
 func (s *Survey) addNames(row []rows.Member, count int) {
@@ -110,22 +130,34 @@ func (s *Survey) addNames(row []rows.Member, count int) {
 	}
 	for i := range row {
 		m := &row[i]
-		column := s.index.find(i, m.Name)
+		column, _ := s.index.find(i, m.Name)
 		if column < 0 {
 			column = s.adopt(m.Name)
 		}
 		if column < 0 && s.room > reserve && usableName(m.Name) {
 			s.room--
-			column = s.index.add(string(m.Name))
+			column = s.index.add(s.spell(m.Name))
 			s.columns = append(s.columns, surveyed{types: allTypes})
 		}
-		if column < 0 {
-			s.other = true
-			continue
+		if column >= 0 {
+			s.narrow(column, allTypes)
 		}
-		c := &s.columns[column]
-		c.narrow(s.fitting(c, &m.Value))
 	}
+	for i, column := range s.index.place(row) {
+		if v := &row[i].Value; s.leftOver(column, v) {
+			s.other = true
+		} else {
+			s.narrow(column, s.fitting(&s.columns[column], v))
+		}
+	}
+}
+
+// spell returns the name of a member's new column.
+func (s *Survey) spell(name []byte) string {
+	if s.format != Parquet {
+		return string(name)
+	}
+	return s.schema.spell(string(name))
 }
 
 // adopt renames a declared column that no row has had yet, if its name differs from a member's name
@@ -135,7 +167,8 @@ func (s *Survey) adopt(name []byte) int {
 	for i, have := range s.index.names[:declared] {
 		if !s.columns[i].named && strings.EqualFold(have, string(name)) && usableName(name) {
 			delete(s.index.byName, have)
-			s.index.names[i], s.index.byName[string(name)] = string(name), i
+			spelled := s.spell(name)
+			s.index.names[i], s.index.byName[spelled] = spelled, i
 			return i
 		}
 	}
@@ -143,7 +176,7 @@ func (s *Survey) adopt(name []byte) int {
 }
 
 func usableName(name []byte) bool {
-	return len(name) > 0 && len(name) <= maxName && string(name) != rows.OtherColumn && !bytes.ContainsFunc(name, unicode.IsControl)
+	return len(name) > 0 && len(name) <= maxName && !strings.EqualFold(string(name), rows.OtherColumn) && !bytes.ContainsFunc(name, unicode.IsControl)
 }
 
 // fitting returns those of a column's types that can also hold v.
@@ -198,7 +231,12 @@ func numberTypes(v *rows.Value, wanted typeSet) (fit typeSet) {
 	return fit
 }
 
-func (c *surveyed) narrow(types typeSet) {
+// narrow records that a row has a column's member, whose value fits the given types.
+func (s *Survey) narrow(column int, types typeSet) {
+	c := &s.columns[column]
+	if !c.named && s.format == Parquet {
+		s.index.ignoreCase(column) // not earlier, because adopt may still rename the column
+	}
 	c.types &= types
 	c.named, c.valued = true, c.types != allTypes
 }
@@ -217,9 +255,9 @@ func (c *surveyed) typeFor(types typeSet) rows.Type {
 }
 
 // Columns returns the columns for the rows that were added. There is always at least one column. A
-// column that is not declared and has only nulls takes its type from the column of the same name in
-// earlier, so that consecutive files agree. Otherwise its type is Unknown.
-func (s *Survey) Columns(earlier []rows.Column) []rows.Column {
+// column that is not declared and has only nulls takes its type from the schema, and is
+// Unknown if no earlier file had a value.
+func (s *Survey) Columns() []rows.Column {
 	if !s.format.HasColumns() {
 		return nil
 	}
@@ -227,9 +265,8 @@ func (s *Survey) Columns(earlier []rows.Column) []rows.Column {
 	for i, name := range s.index.names {
 		c := rows.Column{Name: name, Type: s.columns[i].typeFor(s.columns[i].types)}
 		if c.Type == rows.Unknown {
-			if at := slices.IndexFunc(earlier, func(e rows.Column) bool { return e.Name == name }); at >= 0 {
-				c.Type = earlier[at].Type
-			}
+			known, _ := s.schema.column(name)
+			c.Type = known.Type
 		}
 		columns = append(columns, c)
 	}

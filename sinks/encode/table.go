@@ -1,58 +1,33 @@
 package encode
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// index finds the column of a member. Consecutive rows usually have the same members in the same
-// order, so it first tries the column that the same position had in the previous row.
-type index struct {
-	names  []string
-	byName map[string]int
-	recent [rows.MaxColumns]int
-}
-
-func (x *index) add(name string) int {
-	if x.byName == nil {
-		x.byName = map[string]int{}
-	}
-	x.byName[name] = len(x.names)
-	x.names = append(x.names, name)
-	return len(x.names) - 1
-}
-
-// find returns the column of the member at a position of its row, or -1.
-func (x *index) find(position int, name []byte) int {
-	recent := &x.recent[position%len(x.recent)]
-	if *recent < len(x.names) && x.names[*recent] == string(name) {
-		return *recent
-	}
-	column, ok := x.byName[string(name)]
-	if !ok {
-		return -1
-	}
-	*recent = column
-	return column
-}
+// ErrColumns means that a row has a value which the columns of the file cannot hold.
+var ErrColumns = errors.New("the file has no suitable column")
 
 // table puts the members of rows into fixed columns.
 type table struct {
 	index    index // without rows.OtherColumn
 	hasOther bool  // rows.OtherColumn follows the columns of the index
+	columns  []rows.Column
+	typed    bool // a column holds only values of its type
 	cells    []*rows.Value
 	other    rows.Value
 }
 
-func newTable(columns []rows.Column) *table {
-	t := &table{cells: make([]*rows.Value, len(columns))}
+func newTable(f Format, columns []rows.Column) *table {
+	t := &table{index: newIndex(), columns: columns, typed: f == Parquet, cells: make([]*rows.Value, len(columns))}
 	for _, c := range columns {
 		if c.Name == rows.OtherColumn {
 			t.hasOther = true
-		} else {
-			t.index.add(c.Name)
+		} else if column := t.index.add(c.Name); f == Parquet {
+			t.index.ignoreCase(column)
 		}
 	}
 	return t
@@ -63,18 +38,19 @@ func newTable(columns []rows.Column) *table {
 func (t *table) arrange(row []rows.Member) ([]*rows.Value, error) {
 	clear(t.cells)
 	other := t.other.JSON[:0]
-	for i := range row {
+	for i, column := range t.index.place(row) {
 		m := &row[i]
-		switch column := t.index.find(i, m.Name); {
+		switch {
 		case column >= 0 && m.Kind == rows.Null:
 			t.cells[column] = nil
-		case column >= 0:
+		case m.Kind == rows.Null && t.typed: // see WithoutUntyped
+		case column >= 0 && (!t.typed || !t.hasOther || m.Fits(t.columns[column].Type)):
 			t.cells[column] = &m.Value
 		case t.hasOther:
 			other = append(sql.AppendString(append(other, ','), m.Name), ':')
 			other = appendJSON(other, &m.Value)
 		default:
-			return nil, fmt.Errorf("the file has no column for the member %.80q", m.Name)
+			return nil, fmt.Errorf("%w for the member %.80q", ErrColumns, m.Name)
 		}
 	}
 	if len(other) > 0 {

@@ -49,7 +49,7 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 		if err != nil {
 			return 0, err
 		}
-		columns, e.done = survey.Columns(nil), e.share
+		columns, e.done = survey.Columns(), e.share
 	}
 	encoder := r.Format.NewEncoder(w, columns)
 	_, err = e.pass(ctx, spans, func(row []rows.Member) error {

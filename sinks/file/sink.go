@@ -61,11 +61,14 @@ type Sink struct {
 	every       time.Duration
 	fileSize    int64
 
+	schema   encode.Schema            // of the files that this node knows of
+	conflict atomic.Pointer[conflict] // the most recent
+
 	writers atomic.Int64 // open writers
 	buffers sync.Pool    // of *buffers
 }
 
-var _ sinks.Sink = (*Sink)(nil)
+var _ sinks.Warner = (*Sink)(nil)
 
 // New returns the sink for a definition whose secrets are in clear. It does no I/O.
 func New(def definition.Sink, o Options) (*Sink, error) {

@@ -2,6 +2,7 @@ package file
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -90,6 +91,7 @@ func (w *writer) recover(ctx context.Context) error {
 	if err := w.sink.destination.prepare(ctx, w.namePrefix()); err != nil || w.stored == nil {
 		return err
 	}
+	w.sink.schema.Add(w.stored.Columns)
 	w.delivered = w.stored.Next
 	pending := w.stored.Pending
 	if pending == nil {
@@ -158,7 +160,7 @@ func (w *writer) Write(ctx context.Context, b sinks.Batch) error {
 }
 
 func (w *writer) begin(from int64, declared []rows.Column) {
-	w.file = &openFile{from: from, declared: declared, survey: encode.NewSurvey(w.sink.format, declared), spool: spool{o: &w.sink.o}}
+	w.file = &openFile{from: from, declared: declared, survey: w.sink.schema.NewSurvey(w.sink.format, declared), spool: spool{o: &w.sink.o}}
 }
 
 // admit counts a row as part of the open file, or returns false if the row must begin a new file.
@@ -250,21 +252,18 @@ func (w *writer) closeFile(ctx context.Context, next int64) error {
 	if w.repeats() {
 		next = w.stored.Next
 	} else if f.rows > 0 {
-		columns = f.survey.Columns(columns)
+		columns = f.survey.Columns()
+		w.sink.addColumns(columns)
 		name := fmt.Sprintf("date=%s/%s%012d-%012d.%s", f.first.UTC().Format(time.DateOnly), w.namePrefix(), f.from, next-1, w.sink.format)
 		if err := w.commit(ctx, entry{Next: next, Columns: columns, Pending: &pendingFile{name, w.sink.format, f.from}}); err != nil {
 			return err
 		}
 	}
 	if f.rows > 0 {
-		format := w.stored.Pending.Format
-		err := w.sink.destination.put(ctx, w.stored.Pending.Name, format.ContentType(), func(to io.Writer) error {
-			encoder := format.NewEncoder(to, columns)
-			if err := f.spool.each(ctx, encoder.Write); err != nil {
-				return err
-			}
-			return encoder.Close()
-		})
+		err := w.put(ctx, f, columns)
+		if errors.Is(err, encode.ErrColumns) {
+			err = w.putWithMoreColumns(ctx, f, columns)
+		}
 		if err != nil {
 			return err
 		}
@@ -274,6 +273,35 @@ func (w *writer) closeFile(ctx context.Context, next int64) error {
 	}
 	w.delivered = next
 	return nil
+}
+
+// put writes the pending file to the destination.
+func (w *writer) put(ctx context.Context, f *openFile, columns []rows.Column) error {
+	format := w.stored.Pending.Format
+	if format == encode.Parquet {
+		columns = encode.WithoutUntyped(columns)
+	}
+	return w.sink.destination.put(ctx, w.stored.Pending.Name, format.ContentType(), func(to io.Writer) error {
+		encoder := format.NewEncoder(to, columns)
+		if err := f.spool.each(ctx, encoder.Write); err != nil {
+			return err
+		}
+		return encoder.Close()
+	})
+}
+
+// putWithMoreColumns writes a pending file whose stored columns cannot hold its rows. An earlier
+// release committed such a file, when the same records had no members such as mqttTopic.
+func (w *writer) putWithMoreColumns(ctx context.Context, f *openFile, stored []rows.Column) error {
+	survey := encode.NewSurvey(w.stored.Pending.Format, stored)
+	err := f.spool.each(ctx, func(row []rows.Member) error {
+		survey.Add(row)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return w.put(ctx, f, survey.Columns())
 }
 
 func (w *writer) commit(ctx context.Context, e entry) error {

@@ -69,13 +69,30 @@ func TestRowOfADeviceMessageNamesItsSender(t *testing.T) {
 	from := SenderOf([]header{{"iothub-connection-device-id", []byte("d1")}, {"iothub-enqueuedtime", []byte("1500")}, {"iothub-message-source", []byte("Telemetry")}})
 	var s Scanner
 	for body, want := range map[string]string{
-		`{"t":1,"DEVICEID":"other","moduleId":"m"}`: own + `,"t":1}`,
-		`{"t":1,`:  own + `,"body":"{\"t\":1,"}`,
-		`[1]`:      own + `,"body":"[1]"}`,
-		"\xff\x00": own + `,"bodyBase64":"/wA="}`,
-		"":         own + `}`,
+		`{"t":1,"DEVICEID":"other","moduleId":"m"}`:                   own + `,"t":1,"payload_DEVICEID":"other","payload_moduleId":"m"}`,
+		`{"deviceId":"d\u0031","moduleId":null,"payload_deviceId":1}`: own + `,"payload_deviceId":1}`,
+		`{"deviceId":7,"payload_deviceId":8}`:                         own + `,"payload_deviceId":7,"payload_payload_deviceId":8}`,
+		`{"t":1,`:                                                     own + `,"body":"{\"t\":1,"}`,
+		`[1]`:                                                         own + `,"body":"[1]"}`,
+		"\xff\x00":                                                    own + `,"bodyBase64":"/wA="}`,
+		"":                                                            own + `}`,
 	} {
 		members, err := s.Scan([]byte(body), from)
+		if got := object(members); err != nil || got != want {
+			t.Errorf("%q gives %s (%v), want %s", body, got, err, want)
+		}
+	}
+}
+
+func TestRowOfAGenericMessageHasItsTopic(t *testing.T) {
+	from := SenderOf([]header{{"iothub-connection-device-id", []byte("d1")}, {"topic", []byte("porch/t")}})
+	for body, want := range map[string]string{
+		`21.5`:                `{"deviceId":"d1","mqttTopic":"porch/t","body":"21.5"}`,
+		`{"topic":"x"}`:       `{"deviceId":"d1","mqttTopic":"porch/t","topic":"x"}`,
+		`{"MqttTopic":"own"}`: `{"deviceId":"d1","MqttTopic":"own"}`,
+		``:                    `{"deviceId":"d1","mqttTopic":"porch/t"}`,
+	} {
+		members, err := new(Scanner).Scan([]byte(body), from)
 		if got := object(members); err != nil || got != want {
 			t.Errorf("%q gives %s (%v), want %s", body, got, err, want)
 		}

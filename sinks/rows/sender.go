@@ -19,10 +19,12 @@ import (
 // the row of a device message begins with the columns deviceId and EventEnqueuedUtcTime. It also
 // has moduleId if a module sent the message, and MessageSource if the record is a hub event such
 // as a twin change. As in a query, these columns hide members of the body that have the same
-// names, so that a device cannot claim to be another device. A body that is not a JSON object is
-// kept in the column body, or in bodyBase64 if the body is not UTF-8.
+// names, so that a device cannot claim to be another device. A hidden member with another value is
+// kept as payload_NAME. A generic or bridged MQTT topic is in the column mqttTopic, unless the body
+// has that member. A body that is not a JSON object is kept in the column body, or in bodyBase64 if
+// the body is not UTF-8.
 type Sender struct {
-	device, module, enqueued, source []byte
+	device, module, enqueued, source, topic []byte
 }
 
 // SenderOf returns the sender that the headers of a record name.
@@ -43,6 +45,8 @@ func SenderOf[Header ~struct {
 			s.enqueued = h.Value
 		case "iothub-message-source":
 			s.source = h.Value
+		case "topic": // the application property that mqtt.generic and bridges set
+			s.topic = h.Value
 		}
 	}
 	return s
@@ -57,7 +61,9 @@ var (
 	nameModule   = []byte("moduleId")
 	nameEnqueued = []byte("EventEnqueuedUtcTime")
 	nameSource   = []byte("MessageSource")
-	hubNames     = [][]byte{nameDevice, nameModule, nameEnqueued, nameSource}
+	hubNames     = [...][]byte{nameDevice, nameModule, nameEnqueued, nameSource}
+	nameTopic    = []byte("mqttTopic")
+	hiddenPrefix = []byte("payload_")
 	nameBody     = []byte("body")
 	nameBase64   = []byte("bodyBase64")
 )
@@ -79,15 +85,70 @@ func (s *Scanner) scanMessage(body []byte, from *Sender) {
 		s.addText(nameSource, from.source)
 	}
 	own := len(s.members)
-	err := s.json.Read(body, func(name, json, text []byte) {
-		if !slices.ContainsFunc(hubNames, func(n []byte) bool { return bytes.EqualFold(n, name) }) {
-			s.add(name, json, text)
+	if s.json.Read(body, s.add) == nil {
+		s.renameHidden(own)
+	} else {
+		s.members = s.members[:own]
+		s.addRawBody(body)
+	}
+	if len(from.topic) > 0 && find(s.members, nameTopic) == nil {
+		s.addText(nameTopic, from.topic)
+		last := len(s.members) - 1
+		s.members = slices.Insert(s.members[:last], own, s.members[last])
+	}
+}
+
+// renameHidden handles the members of the body that have the name of one of the hub's columns,
+// which are the first own members. It removes those that repeat the hub's value, and adds a prefix
+// to the others. A member that already has the resulting name makes way by getting the prefix too.
+func (s *Scanner) renameHidden(own int) {
+	var hidden [len(hubNames)]bool
+	body := slices.DeleteFunc(s.members[own:], func(m Member) bool {
+		i := hubIndex(m.Name)
+		if i < 0 {
+			return false
 		}
+		same := m.Kind == Null
+		if ours := find(s.members[:own], m.Name); ours != nil {
+			same = m.Kind == String && bytes.Equal(m.Text, ours.Text)
+		}
+		hidden[i] = hidden[i] || !same
+		return same
 	})
-	if err == nil {
+	s.members = s.members[:own+len(body)]
+	if !slices.Contains(hidden[:], true) {
 		return
 	}
-	s.members = s.members[:own]
+	for i := range body {
+		bare := body[i].Name
+		for bytes.HasPrefix(bare, hiddenPrefix) {
+			bare = bare[len(hiddenPrefix):]
+		}
+		if h := hubIndex(bare); h >= 0 && hidden[h] {
+			from := len(s.made)
+			s.made = append(append(s.made, hiddenPrefix...), body[i].Name...)
+			body[i].Name = slices.Clip(s.made[from:])
+		}
+	}
+}
+
+// hubIndex returns the position of a name in hubNames, or -1.
+func hubIndex(name []byte) int {
+	return slices.IndexFunc(hubNames[:], func(n []byte) bool { return bytes.EqualFold(n, name) })
+}
+
+// find returns the first member with a name, ignoring case, or nil.
+func find(members []Member, name []byte) *Member {
+	for i := range members {
+		if bytes.EqualFold(members[i].Name, name) {
+			return &members[i]
+		}
+	}
+	return nil
+}
+
+// addRawBody adds a body that is not a JSON object.
+func (s *Scanner) addRawBody(body []byte) {
 	switch {
 	case len(body) == 0:
 	case utf8.Valid(body) && bytes.IndexByte(body, 0) < 0: // a text column cannot hold NUL

@@ -33,6 +33,7 @@ var pages = []string{
 	"docs/guides/read-results.md",
 	"docs/guides/bridge-a-broker.md",
 	"docs/guides/updates.md",
+	"test/docs/mixed-fleet.md",
 }
 
 // isolation runs its arguments as an ordinary user, in a network that has only a loopback.
