@@ -37,7 +37,10 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	case definition.KindFiles:
 		return k.archive.NewSink(d, columns)
 	case definition.KindWebhook:
-		return webhook.NewSink(d, webhook.SinkOptions{Private: k.cfg.Routing.PrivateWebhooks, Log: k.log, Appender: k.appender, Hub: k.cfg.Hub})
+		return webhook.NewSink(d, webhook.SinkOptions{
+			Private: k.cfg.Routing.PrivateWebhooks, Log: k.log, Appender: k.appender, Hub: k.cfg.Hub,
+			Columns: func() []string { return fixedColumnNames(k.node, d.Topic) },
+		})
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.node, Metrics: k.actions, Logger: k.Env.Logger, Now: k.Env.Clock.Now})
 	}

@@ -77,6 +77,9 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 		// The error is not wrapped, so that a destination's timeout is not taken for one of the hub.
 		return c.out, invalidf("sink %s was not saved, because its destination (%s) failed the check: %v", c.Name, c.Destination(), err)
 	}
+	if c.S3SessionToken != "" {
+		c.notef("the S3 key is temporary; when the key expires, the sink waits until you apply it again with a new key")
+	}
 	if warner, ok := sink.(sinks.Warner); ok {
 		c.out.Notes = append(c.out.Notes, warner.Warnings()...)
 	}
@@ -152,6 +155,9 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 	if c.Authorization == definition.NoAuthorization {
 		c.Authorization = ""
 	}
+	if c.Headers == definition.NoHeaders {
+		c.Headers = ""
+	}
 	c.Sink = c.WithDefaults()
 	switch {
 	case eventlog.ClosedTopic(m.o.Hub, c.Topic) || !(users.User{Role: users.Viewer}).MayRead(m.o.Hub, c.Topic):
@@ -185,7 +191,7 @@ var errChanged = fmt.Errorf("%w: the sink was changed by another request at the 
 
 // store writes a prepared change to the settings, unless the change would alter nothing.
 func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
-	next := &definition.Stored{Version: definition.StoredVersion, ID: strings.ToLower(rand.Text()), Created: m.o.Now().UTC()}
+	next := &definition.Stored{ID: strings.ToLower(rand.Text()), Created: m.o.Now().UTC()}
 	if !c.keepsPosition() {
 		start, err := m.resolveStart(ctx, &c.Sink)
 		if err != nil {
@@ -194,6 +200,7 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 		if len(start.Offsets) > 0 {
 			next.StartTopic, next.StartOffsets = start.TopicID[:], start.Offsets
 		}
+		m.noteBacklog(ctx, c, start)
 	}
 	c.describe()
 	key := settings.Sink + c.Name
@@ -212,6 +219,7 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 		case values[key] == nil && countSinks(values) >= maxSinks:
 			return nil, invalidf("the hub already has %d sinks, which is the limit; delete a sink first", maxSinks)
 		}
+		s.Version = c.FormatVersion()
 		if err := m.seal(&s, &c.Sink); err != nil {
 			return nil, err
 		}
@@ -223,6 +231,21 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 	})
 	m.reconcile()
 	return err
+}
+
+// noteBacklog warns if a webhook begins with old rows, which its receiver would take for new alerts.
+func (m *Manager) noteBacklog(ctx context.Context, c *change, start sinks.Start) {
+	if c.Webhook == "" || c.From == definition.FromNow {
+		return
+	}
+	ranges, _ := m.o.Log.Offsets(ctx, c.Topic) // a topic that does not exist yet has no backlog
+	var backlog int64                          // includes transaction markers
+	for partition, r := range ranges {
+		backlog += max(r.Stable-max(r.Start, start.Offsets[partition]), 0)
+	}
+	if backlog > 0 {
+		c.notef("the webhook first receives a backlog of up to %d old rows that topic %s already has; to post only new rows, apply the sink with --restart --from now", backlog, c.Topic)
+	}
 }
 
 // describe sets the result of the change, and notes what happens to the sink's position.
@@ -247,6 +270,9 @@ func (c *change) describe() {
 	}
 	if c.current.Authorization != "" && c.Webhook != "" && c.Authorization == "" {
 		c.notef("the posts no longer have an Authorization header; the stored value is kept only while the URL stays the same")
+	}
+	if c.current.Headers != "" && c.Webhook != "" && c.Headers == "" {
+		c.notef("the posts no longer have the headers of --headers; the stored headers are kept only while the URL stays the same")
 	}
 	if c.stored.Paused {
 		c.notef("the sink is paused; run gemello sink resume %s to continue", c.Name)

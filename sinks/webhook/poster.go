@@ -11,11 +11,9 @@ import (
 	"maps"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gemello/gemello/internal/redact"
@@ -31,14 +29,13 @@ type Options struct {
 // Errors of Post.
 var (
 	ErrRefused = errors.New("the webhook receiver rejected the request")
-	ErrAddress = errors.New("the webhook's address is private; add it to routing.private_webhooks to allow it")
+	ErrAddress = errors.New("the webhook's address is private; to allow private addresses, set routing.private_webhooks: true in the node's configuration")
 )
 
 // Poster posts batches. It may be used from many goroutines.
 type Poster struct {
 	client *http.Client
-	dialer *net.Dialer
-	tls    *tls.Config
+	dialer *dialer
 }
 
 // maxConnections is how many posts of a sink are in flight at a time.
@@ -52,27 +49,17 @@ const (
 
 // New returns a Poster.
 func New(o Options) *Poster {
-	dialer := &net.Dialer{Timeout: 10 * time.Second}
-	if !o.Private {
-		// Control sees the address that a name stands for.
-		dialer.Control = func(_, address string, _ syscall.RawConn) error {
-			at, err := netip.ParseAddrPort(address)
-			if err != nil || !Public(at.Addr()) {
-				return ErrAddress
-			}
-			return nil
-		}
-	}
+	d := newDialer(o)
 	t := &http.Transport{
-		DialContext: dialer.DialContext, TLSClientConfig: o.TLS, ForceAttemptHTTP2: true,
-		MaxIdleConnsPerHost: maxConnections, IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second,
+		DialContext: d.direct.DialContext, DialTLSContext: d.dialTLS, ForceAttemptHTTP2: true,
+		MaxIdleConnsPerHost: maxConnections, IdleConnTimeout: time.Minute,
 		MaxResponseHeaderBytes: 64 << 10,
 	}
 	timeout := o.Timeout
 	if timeout == 0 {
 		timeout = 30 * time.Second
 	}
-	return &Poster{&http.Client{Transport: t, Timeout: timeout, CheckRedirect: sameHost}, dialer, o.TLS}
+	return &Poster{&http.Client{Transport: t, Timeout: timeout, CheckRedirect: sameHost}, d}
 }
 
 // Close ends idle connections.
@@ -101,15 +88,17 @@ func (p *Poster) Post(ctx context.Context, address, authorization string, body [
 	return err
 }
 
-// send is Post with further headers. After an error, it also returns the pause that the receiver
-// has asked for, or 0.
-func (p *Poster) send(ctx context.Context, address, authorization string, header http.Header, body []byte) (retryAfter time.Duration, err error) {
+// send is Post with further headers, and with further secrets that an error must not repeat. After
+// an error, it also returns the pause that the receiver has asked for, or 0.
+func (p *Poster) send(ctx context.Context, address, authorization string, header http.Header, body []byte, secrets ...string) (retryAfter time.Duration, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
 		return 0, errors.New("cannot parse the webhook's stored URL; apply the webhook again")
 	}
+	req.Header.Set("Content-Type", "application/json; charset=utf-8")
+	req.Header.Set("User-Agent", "gemello")
 	maps.Copy(req.Header, header)
-	secrets := secretsOf(req.URL, authorization)
+	secrets = append(secretsOf(req.URL, authorization), secrets...)
 	if retryAfter, err = p.post(req, authorization, secrets); err != nil {
 		return retryAfter, withoutSecrets(err, secrets)
 	}
@@ -117,8 +106,6 @@ func (p *Poster) send(ctx context.Context, address, authorization string, header
 }
 
 func (p *Poster) post(req *http.Request, authorization string, secrets []string) (retryAfter time.Duration, err error) {
-	req.Header.Set("Content-Type", "application/json; charset=utf-8")
-	req.Header.Set("User-Agent", "gemello")
 	if authorization != "" {
 		req.Header.Set("Authorization", authorization)
 	}
@@ -155,9 +142,9 @@ func parseRetryAfter(value string, now time.Time) time.Duration {
 
 // connect opens and closes a connection to the receiver, including the TLS handshake.
 func (p *Poster) connect(ctx context.Context, u *url.URL) error {
-	dial, port := p.dialer.DialContext, "80"
+	dial, port := p.dialer.direct.DialContext, "80"
 	if u.Scheme == "https" {
-		dial, port = (&tls.Dialer{NetDialer: p.dialer, Config: p.tls}).DialContext, "443"
+		dial, port = p.dialer.dialTLS, "443"
 	}
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
 	if err != nil {

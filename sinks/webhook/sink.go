@@ -5,12 +5,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
 	"unicode"
 
-	"github.com/gemello/gemello/internal/redact"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -28,6 +29,10 @@ type SinkOptions struct {
 	Appender *eventlog.Appender
 	Hub      string
 
+	// Columns returns the names of all columns that the topic's rows can have, or nil if they are
+	// not known. Columns may be nil.
+	Columns func() []string
+
 	Now func() time.Time // nil: time.Now
 }
 
@@ -39,9 +44,11 @@ type sink struct {
 	url           *url.URL
 	authorization string
 	signer        signer
-	signingKeys   []string // are never sent, but the receiver knows them and may repeat them
-	template      template // nil: the row is posted in an envelope
-	quiet         *quiet   // nil: every row is posted
+	header        http.Header
+	secrets       []string  // the signing keys and the headers' values, which a receiver may repeat
+	template      *template // nil: the row is posted in an envelope
+	placeholders  *placeholderCheck
+	quiet         *quiet // nil: every row is posted
 	poster        *Poster
 	now           func() time.Time
 }
@@ -57,17 +64,32 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 	if strings.ContainsFunc(d.Authorization, unicode.IsControl) {
 		return nil, errors.New("the authorization value must be one line without control characters")
 	}
-	s := &sink{address: d.Webhook, authorization: d.Authorization, signingKeys: strings.Fields(d.Secret), now: o.Now}
+	s := &sink{address: d.Webhook, authorization: d.Authorization, now: o.Now}
 	s.url, _ = url.Parse(d.Webhook) // CheckURL has parsed it
 	var err error
 	if s.signer, err = parseSecrets(d.Secret); err != nil {
 		return nil, err
 	}
+	if s.header, err = parseHeaders(d.Headers); err != nil {
+		return nil, err
+	}
+	if value := s.header.Get("Authorization"); value != "" {
+		if s.authorization != "" {
+			return nil, errors.New("both the headers and the authorization value set the Authorization header; remove that line, or add --authorization none")
+		}
+		s.authorization = value
+	}
+	s.secrets = append(strings.Fields(d.Secret), headerSecrets(s.header)...)
 	if d.Template != "" {
-		if s.template, err = parseTemplate(d.Template); err != nil {
+		contentType := s.header.Get("Content-Type")
+		if s.template, err = parseTemplate(d.Template, contentType); err != nil {
 			return nil, err
 		}
+		if contentType == "" && !s.template.isJSON {
+			s.header.Set("Content-Type", "text/plain; charset=utf-8")
+		}
 	}
+	s.placeholders = newPlaceholderCheck(&d, s.template, o.Columns)
 	if d.Quiet != "" {
 		if s.quiet, err = newQuiet(d.Quiet, d.Key, o); err != nil {
 			return nil, err
@@ -100,10 +122,11 @@ func (s *sink) Close() {
 
 // Warnings implements sinks.Warner.
 func (s *sink) Warnings() []string {
-	if s.quiet == nil {
-		return nil
+	all := s.placeholders.warnings()
+	if s.quiet != nil {
+		all = append(all, s.quiet.warnings()...)
 	}
-	return s.quiet.warnings()
+	return all
 }
 
 type writer struct {
@@ -134,8 +157,10 @@ func (s *sink) post(ctx context.Context, a *alert) error {
 	if err != nil {
 		return sinks.Refused(err)
 	}
-	retryAfter, err := s.poster.send(ctx, s.address, s.authorization, s.signer.headers(a.id, s.now(), body), body)
-	err = redact.Error(err, s.signingKeys...)
+	s.placeholders.observe(a)
+	header := s.signer.headers(a.id, s.now(), body)
+	maps.Copy(header, s.header)
+	retryAfter, err := s.poster.send(ctx, s.address, s.authorization, header, body, s.secrets...)
 	switch {
 	case err == nil:
 		return nil

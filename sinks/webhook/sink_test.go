@@ -136,7 +136,10 @@ func TestNewSinkRejectsBadDefinitionsWithoutShowingSecrets(t *testing.T) {
 		"whsec_":                   {Webhook: url, Secret: "hush"},
 		"at most two":              {Webhook: url, Secret: strings.Repeat(testSecret+" ", 3)},
 		"one line":                 {Webhook: url, Authorization: "hush\r\nX: y"},
-		"must be JSON":             {Webhook: url, Template: "{{a}} is hot"},
+		"must be JSON":             {Webhook: url, Template: "{{a}} is hot", Headers: "Content-Type: application/json"},
+		"line 2 of the headers":    {Webhook: url, Headers: "A: b\nhush"},
+		"sets Host":                {Webhook: url, Headers: "host: hush"},
+		"--authorization none":     {Webhook: url, Headers: "Authorization: hush", Authorization: "hush"},
 		"at most 30d":              {Webhook: url, Quiet: "31d"},
 	} {
 		if _, err := NewSink(d, SinkOptions{}); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush") {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,75 +18,128 @@ import (
 // maxBody limits a rendered template, which may repeat a large value many times.
 const maxBody = 4 << 20
 
-// template is JSON text with placeholders.
+// template is JSON or plain text with placeholders.
 //
-// Parsing decides for each placeholder whether it is inside a JSON string. A placeholder inside a
+// Parsing decides for each placeholder how its value is escaped. In JSON, a placeholder inside a
 // string becomes escaped text, and any other placeholder becomes one complete JSON value. No value
 // can therefore change the structure of the body. text/template could not promise that, because it
 // leaves the escaping to the template's author.
-type template []templatePart
+type template struct {
+	parts  []templatePart
+	isJSON bool
+}
 
 // templatePart is literal text, followed by a placeholder unless it is the last part.
 type templatePart struct {
-	text     string
-	value    func(*alert) rows.Value
-	inString bool
+	text   string
+	value  func(*alert) rows.Value
+	column string              // that the placeholder reads; empty for {{.}} and names with $
+	escape func(string) string // for the value's text; nil inserts a JSON value
 }
 
-func parseTemplate(text string) (template, error) {
-	var t template
-	var sample []byte // the body with a stand-in for each placeholder
-	inString, escaped, from := false, false, 0
-	for i := 0; i < len(text); i++ {
-		if !strings.HasPrefix(text[i:], "{{") {
-			sample = append(sample, text[i])
-			if text[i] == '"' && !escaped {
-				inString = !inString
-			}
-			escaped = inString && !escaped && text[i] == '\\'
-			continue
+// meantAsJSON matches the start of an object or an array, but not a text such as "[alarm] too hot".
+var meantAsJSON = regexp.MustCompile(`^\s*(\{|\[\s*[\[{"])`)
+
+// parseTemplate parses the template of a body with a content type. If contentType is empty, the
+// template is plain text unless it is JSON or begins like JSON.
+func parseTemplate(text, contentType string) (*template, error) {
+	parts, err := splitTemplate(text)
+	if err != nil {
+		return nil, err
+	}
+	mediaType, _, _ := strings.Cut(strings.ToLower(contentType), ";")
+	if mediaType = strings.TrimSpace(mediaType); mediaType == "" || strings.HasSuffix(mediaType, "json") {
+		sample := prepareJSON(parts)
+		err := json.Unmarshal(sample, new(json.RawMessage))
+		if err == nil {
+			return &template{parts, true}, nil
 		}
-		name, _, closed := strings.Cut(text[i+2:], "}}")
+		if mediaType != "" || meantAsJSON.Match(sample) {
+			return nil, fmt.Errorf(`the template must be JSON with placeholders, such as {"text": "{{deviceId}} is too hot"}, unless the headers have Content-Type: text/plain: %w`, err)
+		}
+	}
+	for i := range parts {
+		parts[i].escape = escaperOf(mediaType)
+	}
+	return &template{parts, false}, nil
+}
+
+func splitTemplate(text string) (parts []templatePart, err error) {
+	for {
+		literal, rest, found := strings.Cut(text, "{{")
+		part := templatePart{text: literal}
+		if !found {
+			return append(parts, part), nil
+		}
+		name, after, closed := strings.Cut(rest, "}}")
 		if !closed {
-			return nil, fmt.Errorf("the template has no }} after %.40q", text[i:])
+			return nil, fmt.Errorf("the template has no }} after %.40q", "{{"+rest)
 		}
-		value, err := parsePlaceholder(strings.TrimSpace(name))
-		if err != nil {
+		if part.value, part.column, err = parsePlaceholder(strings.TrimSpace(name)); err != nil {
 			return nil, fmt.Errorf("the template has the invalid placeholder %.60q: %w", "{{"+name+"}}", err)
 		}
-		t = append(t, templatePart{text[from:i], value, inString})
-		if inString {
+		parts, text = append(parts, part), after
+	}
+}
+
+// prepareJSON makes the placeholders inside strings escape their values. It returns the body with a
+// stand-in for each placeholder.
+func prepareJSON(parts []templatePart) (sample []byte) {
+	inString, escaped := false, false
+	for i, part := range parts {
+		sample = append(sample, part.text...)
+		for _, c := range part.text {
+			if c == '"' && !escaped {
+				inString = !inString
+			}
+			escaped = inString && !escaped && c == '\\'
+		}
+		switch {
+		case part.value == nil:
+		case inString:
+			parts[i].escape = escapeJSON
 			sample = append(sample, '?') // invalid after a backslash and in a \u sequence
-		} else {
+		default:
 			sample = append(sample, "null"...)
 		}
-		from = i + len(name) + 4
-		i = from - 1
 	}
-	if err := json.Unmarshal(sample, new(json.RawMessage)); err != nil {
-		return nil, fmt.Errorf(`the template must be JSON with placeholders, such as {"text": "{{deviceId}} is too hot"}: %w`, err)
+	return sample
+}
+
+func escapeJSON(text string) string {
+	quoted := quote(text)
+	return string(quoted[1 : len(quoted)-1])
+}
+
+// escaperOf returns the function that escapes a value in a body other than JSON.
+func escaperOf(mediaType string) func(string) string {
+	switch {
+	case mediaType == "application/x-www-form-urlencoded":
+		return url.QueryEscape
+	case mediaType == "text/html" || strings.HasSuffix(mediaType, "xml"):
+		return html.EscapeString
 	}
-	return append(t, templatePart{text: text[from:]}), nil
+	return func(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 }
 
 // pathStep matches the first step of a path: .name, ['name'] or [index].
 var pathStep = regexp.MustCompile(`^(?:\.([\pL\pN_$@-]+)|\['([^']+)'\]|\[([0-9]+)\])`)
 
-func parsePlaceholder(name string) (func(*alert) rows.Value, error) {
+func parsePlaceholder(name string) (value func(*alert) rows.Value, column string, err error) {
 	switch name {
 	case ".":
-		return func(a *alert) rows.Value { return valueOf(a.data()) }, nil
+		return func(a *alert) rows.Value { return valueOf(a.data()) }, "", nil
 	case "$id":
-		return func(a *alert) rows.Value { return textValue(a.id) }, nil
+		return func(a *alert) rows.Value { return textValue(a.id) }, "", nil
 	case "$key":
-		return func(a *alert) rows.Value { return textValue(string(a.record.Key)) }, nil
+		return func(a *alert) rows.Value { return textValue(string(a.record.Key)) }, "", nil
 	case "$topic":
-		return func(a *alert) rows.Value { return textValue(a.record.Topic) }, nil
+		return func(a *alert) rows.Value { return textValue(a.record.Topic) }, "", nil
 	case "$timestamp":
-		return func(a *alert) rows.Value { return textValue(a.timestamp()) }, nil
+		return func(a *alert) rows.Value { return textValue(a.timestamp()) }, "", nil
 	}
 	if strings.HasPrefix(name, "$") {
-		return nil, errors.New("the names that begin with $ are $id, $key, $topic and $timestamp")
+		return nil, "", errors.New("the names that begin with $ are $id, $key, $topic and $timestamp")
 	}
 	if !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "[") {
 		name = "." + name
@@ -93,11 +148,11 @@ func parsePlaceholder(name string) (func(*alert) rows.Value, error) {
 	for name != "" {
 		step := pathStep.FindStringSubmatch(name)
 		if step == nil {
-			return nil, errors.New("write a column or a path, such as {{deviceId}}, {{location.city}}, {{values[0]}} or {{['max temp']}}")
+			return nil, "", errors.New("write a column or a path, such as {{deviceId}}, {{location.city}}, {{values[0]}} or {{['max temp']}}")
 		}
 		path, name = append(path, step[1]+step[2]+step[3]), name[len(step[0]):]
 	}
-	return func(a *alert) rows.Value { return follow(a.members, path) }, nil
+	return func(a *alert) rows.Value { return follow(a.members, path) }, path[0], nil
 }
 
 // follow returns the value at a path, which is null if the row has nothing there.
@@ -136,23 +191,22 @@ func valueOf(text []byte) rows.Value {
 }
 
 // render returns the body for an alert.
-func (t template) render(a *alert) ([]byte, error) {
+func (t *template) render(a *alert) ([]byte, error) {
 	if a.notRow != nil {
 		return nil, a.notRow
 	}
 	var body []byte
-	for _, part := range t {
+	for _, part := range t.parts {
 		body = append(body, part.text...)
 		if part.value == nil {
 			break
 		}
 		switch v := part.value(a); {
-		case v.Kind == rows.Null && part.inString:
+		case v.Kind == rows.Null && part.escape != nil:
 		case v.Kind == rows.Null:
 			body = append(body, "null"...)
-		case part.inString:
-			quoted := quote(string(v.Text))
-			body = append(body, quoted[1:len(quoted)-1]...)
+		case part.escape != nil:
+			body = append(body, part.escape(string(v.Text))...)
 		case v.Kind == rows.String:
 			body = append(body, quote(string(v.Text))...)
 		case json.Valid(v.JSON):

@@ -33,7 +33,7 @@ func TestEnvelope(t *testing.T) {
 	}
 	got, err := testAlert(`{"deviceId":"other","t":1}`, eventlog.Header{Key: "iothub-connection-device-id", Value: []byte("d1")}).envelope()
 	var post struct{ Data map[string]any }
-	if err != nil || json.Unmarshal(got, &post) != nil || post.Data["deviceId"] != "d1" || post.Data["t"] != 1.0 {
+	if err != nil || json.Unmarshal(got, &post) != nil || post.Data["deviceId"] != "d1" || post.Data["payload_deviceId"] != "other" || post.Data["t"] != 1.0 {
 		t.Errorf("a device message: got %s, %v", got, err)
 	}
 }
@@ -52,7 +52,7 @@ func TestTemplates(t *testing.T) {
 		`{{.}}`:                                             row,
 		`{"text":"\u007b{not a placeholder}}","a":{"b":1}}`: `{"text":"\u007b{not a placeholder}}","a":{"b":1}}`,
 	} {
-		tmpl, err := parseTemplate(text)
+		tmpl, err := parseTemplate(text, "")
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			continue
@@ -65,17 +65,17 @@ func TestTemplates(t *testing.T) {
 
 func TestBadTemplatesAreRejected(t *testing.T) {
 	for _, text := range []string{
-		`{{a}} is hot`, `{"a":"{{a}"}`, `{"a":"{{}}"}`, `{"a":{{json .a}}}`, `{"a":"{{a..b}}"}`, `{"a":"{{$nothing}}"}`,
+		`{{a is hot`, `["{{a}}",]`, `{"a":"{{a}"}`, `{"a":"{{}}"}`, `{"a":{{json .a}}}`, `{"a":"{{a..b}}"}`, `{"a":"{{$nothing}}"}`,
 		`{"a":"\{{a}}"}`, `{"a":"\u00{{a}}41"}`, `{"a":1{{a}}}`, `{ {{a}}:1}`, `{"a":"{{a}}"`,
 	} {
-		if _, err := parseTemplate(text); err == nil {
+		if _, err := parseTemplate(text, ""); err == nil {
 			t.Errorf("%s is accepted", text)
 		}
 	}
 }
 
 func TestRowsThatATemplateCannotRender(t *testing.T) {
-	tmpl, err := parseTemplate(`"` + strings.Repeat("{{a}}", 100) + `"`)
+	tmpl, err := parseTemplate(`"`+strings.Repeat("{{a}}", 100)+`"`, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,17 +86,17 @@ func TestRowsThatATemplateCannotRender(t *testing.T) {
 	}
 }
 
-// Whatever the template and the row are, a body is valid JSON, and a text stays one value.
+// Whatever the template and the row are, a JSON body is valid, and a text stays one value.
 func FuzzTemplate(f *testing.F) {
 	f.Add(`{"text":"{{a}}","v":{{b.c[0]}},"all":{{.}}}`, `{"a":"\",\"x\":\"","b":{"c":[{"d":"\ud800"}]}}`)
 	f.Add(`["\\{{a}}\"",{{a}}]`, "{\"a\":\"\\\\\\u0000{{a}}\xff\"}")
-	fixed, err := parseTemplate(`{"text":"<{{a}}>"}`)
+	fixed, err := parseTemplate(`{"text":"<{{a}}>"}`, "")
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, text, row string) {
-		if tmpl, err := parseTemplate(text); err == nil {
-			if body, err := tmpl.render(testAlert(row)); err == nil && !json.Valid(body) {
+		if tmpl, err := parseTemplate(text, ""); err == nil {
+			if body, err := tmpl.render(testAlert(row)); err == nil && tmpl.isJSON && !json.Valid(body) {
 				t.Errorf("the body is not JSON: %s", body)
 			}
 		}

@@ -23,10 +23,10 @@ func CheckURL(text string, private bool) error {
 	case u.Fragment != "":
 		return errors.New("url must not contain a fragment (#)")
 	case u.Scheme != "https" && !(u.Scheme == "http" && private):
-		return errors.New("url must use https; http is allowed only for private addresses in routing.private_webhooks")
+		return errors.New("url must use https; to allow plain http, set routing.private_webhooks: true in the node's configuration")
 	}
 	if addr, err := netip.ParseAddr(strings.Trim(u.Hostname(), "[]")); err == nil && !private && !Public(addr) {
-		return fmt.Errorf("url has the private address %s; add it to routing.private_webhooks to allow it", addr)
+		return fmt.Errorf("url has the private address %s; to allow private addresses, set routing.private_webhooks: true in the node's configuration", addr)
 	}
 	return nil
 }

@@ -43,6 +43,13 @@ func (q *Query) OutputColumns() []OutputColumn {
 	return columns
 }
 
+// HasFixedColumns reports whether OutputColumns returns every column that a row can have.
+func (q *Query) HasFixedColumns() bool {
+	return !slices.ContainsFunc(q.outputs, func(out output) bool {
+		return out.star && (out.expr != nil || q.Input == nil || !q.Input.HasFixedColumns())
+	})
+}
+
 // kind returns the type of a built-in column.
 func (b builtin) kind() windows.Kind {
 	if b == builtinHubCreated {

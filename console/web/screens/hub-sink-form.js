@@ -79,6 +79,20 @@ const settings = {
     { name: 's3Region', label: 'S3 region', s3: true },
     { name: 's3AccessKey', label: 'S3 access key ID', s3: true },
     { name: 's3SecretKey', label: 'S3 secret access key', secret: true, masked: true, s3: true },
+    {
+      name: 's3SessionToken',
+      label: 'S3 session token',
+      hint: 'Only for a temporary key.',
+      secret: true,
+      masked: true,
+      s3: true,
+    },
+    {
+      name: 's3Addressing',
+      label: 'S3 addressing',
+      options: { '': 'Automatic', virtual: 'Virtual-hosted', path: 'Path' },
+      s3: true,
+    },
   ],
   webhook: [
     { name: 'webhook', label: 'URL', example: 'https://example.com/hook', secret: true },
@@ -89,6 +103,14 @@ const settings = {
       example: 'Bearer …',
       secret: true,
       masked: true,
+    },
+    {
+      name: 'headers',
+      label: 'Further headers',
+      hint: 'Optional. One header on each line.',
+      example: 'Priority: high',
+      secret: true,
+      rows: 2,
     },
     {
       name: 'secret',
@@ -112,7 +134,7 @@ const settings = {
     {
       name: 'template',
       label: 'Template',
-      hint: 'Optional. The body of each post, for example for a chat service.',
+      hint: 'Optional. The body of each post, as JSON or plain text.',
       rows: 3,
     },
   ],

@@ -63,7 +63,7 @@ func newClient(link *enrollment.LinkedHub, o *Options, m *hubMetrics) (*client, 
 	// HTTP/1.1 closes the connection of a request that times out. With HTTP/2, all later requests would
 	// share a connection that may be dead.
 	transport := &http.Transport{
-		DialContext: o.Dial, TLSClientConfig: config, TLSHandshakeTimeout: o.Timeout,
+		Proxy: o.Proxy, DialContext: o.Dial, TLSClientConfig: config, TLSHandshakeTimeout: o.Timeout,
 		MaxConnsPerHost: maxCalls, MaxIdleConnsPerHost: maxCalls, IdleConnTimeout: 30 * time.Second,
 		MaxResponseHeaderBytes: 64 << 10,
 	}

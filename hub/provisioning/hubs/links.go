@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -43,6 +45,8 @@ type Options struct {
 	Timeout    time.Duration         // of a request to another hub; 0: 10 s
 	// Dial connects to another hub. If it is nil, a net.Dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Proxy chooses the proxy for a request. If it is nil, HTTPS_PROXY and NO_PROXY are used.
+	Proxy func(*http.Request) (*url.URL, error)
 }
 
 // Links holds the linked hubs. Its methods are safe for concurrent use.
@@ -75,6 +79,9 @@ func New(o Options) *Links {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.Proxy == nil {
+		o.Proxy = http.ProxyFromEnvironment
 	}
 	if o.Dial == nil {
 		o.Dial = (&net.Dialer{Timeout: o.Timeout}).DialContext

@@ -99,7 +99,8 @@ func newRig(t *testing.T) *rig {
 	start := time.Now()
 	r.Links = New(Options{
 		Settings: r.settings, Sealer: sealer, Hostnames: []string{"own.test", "Alias.test"}, Registerer: r.registry, Timeout: time.Minute,
-		Now: func() time.Time { return start.Add(time.Duration(r.elapsed.Load())) },
+		Now:   func() time.Time { return start.Add(time.Duration(r.elapsed.Load())) },
+		Proxy: http.ProxyURL(nil),
 		Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			if r.down.Load() {
 				return nil, io.ErrClosedPipe
