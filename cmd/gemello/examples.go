@@ -189,7 +189,7 @@ var examples = map[string]string{
 		"gemello pipeline check --json alarms.asaql totals.sql",
 	"sink apply": "gemello sink apply warehouse --topic temperature --postgres @url.txt\n" +
 		"gemello sink apply archive --topic temperature --files history\n" +
-		"gemello sink apply pager --topic alarms \\\n" +
+		"gemello sink apply pager --topic alarms --from now \\\n" +
 		"  --webhook https://pager.example.com/hook\n" +
 		"gemello sink apply cool-down --topic too-hot --action twin",
 	"sink list":   "gemello sink list",

@@ -38,7 +38,7 @@ func newSinkApplyCmd(a *app) *cobra.Command {
 			"The node tries the connection first, and stores nothing if that fails.\n\n" +
 			"An existing sink keeps its position, and keeps the destination and secrets that you do not give again. Its other options return " +
 			"to their defaults unless you repeat them. Use --restart to begin again at --from.\n\n" +
-			"For an S3 bucket, the options that you leave out are taken from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL.",
+			"For an S3 bucket, the options that you leave out are taken from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION and AWS_ENDPOINT_URL.",
 	}
 	f := addAdminFlags(a, cmd)
 	d, secrets := &definition.Sink{}, a.secretFlags("sink apply")
@@ -133,6 +133,9 @@ func (a *app) addS3Environment(d *definition.Sink) {
 		d.S3SecretKey = env("AWS_SECRET_ACCESS_KEY")
 	}
 	d.S3AccessKey = cmp.Or(d.S3AccessKey, env("AWS_ACCESS_KEY_ID"))
+	if d.S3AccessKey != "" && d.S3AccessKey == env("AWS_ACCESS_KEY_ID") { // a token is valid only with its own key
+		d.S3SessionToken = cmp.Or(d.S3SessionToken, env("AWS_SESSION_TOKEN"))
+	}
 	d.S3Region = cmp.Or(d.S3Region, env("AWS_REGION"), env("AWS_DEFAULT_REGION"))
 	d.S3Endpoint = cmp.Or(d.S3Endpoint, env("AWS_ENDPOINT_URL_S3"), env("AWS_ENDPOINT_URL"))
 }
@@ -225,6 +228,7 @@ func completeSinkFlags(a *app, root *cobra.Command) {
 	cobra.CheckErr(err)
 	for flag, values := range map[string][]string{
 		"format": {"parquet", "csv", "jsonl"}, "action": {"twin", "command", "method"}, "from": {definition.FromStart, definition.FromNow},
+		"s3-addressing": {"auto", "path", "virtual"},
 	} {
 		cobra.CheckErr(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
 	}
