@@ -22,11 +22,15 @@ func TestFunctionsFollowTheRulesOfTheirPipeline(t *testing.T) {
 		{"a GUID after a UNION of windows", "WITH w AS (SELECT COUNT(*) AS v FROM s GROUP BY TumblingWindow(hour, 1)), " +
 			strings.ReplaceAll(both, "FROM s", "FROM w") + "named AS (SELECT udf.guid() AS id FROM pair)" + count, "1", "2"},
 		{"RegExp.$1", "SELECT udf.digit(v) AS r FROM s", "null", "7"},
+		{"atob", "SELECT udf.byte() AS r FROM s", "0", "65"},
+		{"decodeUplink after a helper", "SELECT udf.codec() AS r FROM s", "1", "2"},
 	} {
 		for rules, want := range map[windows.Rules]string{windows.Rules3: c.before, windows.Rules4: c.now} {
 			dir := put(t, map[string]string{"case.yaml": "query: " + c.query + `
 functions:
   guid: "() => String(Math.random())"
+  byte: "() => typeof atob === 'function' ? atob('QQ==').charCodeAt(0) : 0"
+  codec: "function helper() { return 1 } function decodeUplink() { return 2 }"
   digit: "v => /([0-9])/.test(v) && Number(RegExp.$1)"
 inputs: [{v: a7}]
 expect: [{r: ` + want + "}]\n"})

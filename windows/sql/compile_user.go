@@ -109,13 +109,11 @@ func (c *compiler) userFunction(x *call) (*UserFunction, error) {
 	}
 	c.usesNew("user functions")
 	if c.functionHashes[f.Name] == "" {
-		c.functionHashes[f.Name] = hashOf(f.Name + "\n" + f.Code)
-		if c.regExpStatics(f.Code) {
-			c.functionHashes[f.Name] += withRegExpStatics
-		}
+		c.functionHashes[f.Name] = hashOf(f.Name+"\n"+f.Code) + c.featuresOf(f.Code)
 	}
 	f.Hash = c.functionHashes[f.Name]
-	f.RegExpStatics = strings.HasSuffix(f.Hash, withRegExpStatics)
+	f.RegExpStatics = strings.Contains(f.Hash, withRegExpStatics)
+	f.Base64, f.Codec = strings.Contains(f.Hash, withBase64), strings.Contains(f.Hash, withCodec)
 	if used := (usedFunction{*f, c.callSites[x.Pos].number, c.branches[x.Pos]}); !slices.Contains(c.q.functions, used) {
 		c.q.functions = append(c.q.functions, used)
 	}

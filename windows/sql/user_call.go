@@ -6,11 +6,15 @@ import "github.com/gemello/gemello/windows"
 type UserFunction struct {
 	Name string // as the options spell it, without udf. or uda.
 	Code string
-	Hash string // of Name, Code and RegExpStatics
+	Hash string // of Name, Code, RegExpStatics, Base64 and Codec
 	// Aggregate is set if the query calls the function as uda.NAME.
 	Aggregate bool
 	// RegExpStatics gives the code RegExp.$1 and the other properties of the last match.
 	RegExpStatics bool
+	// Base64 gives the code atob and btoa.
+	Base64 bool
+	// Codec prefers decodeUplink, the entry point of a LoRaWAN codec, to the first function in the code.
+	Codec bool
 	// Rules is the version of the rules by which the query was compiled.
 	Rules windows.Rules
 }

@@ -11,8 +11,28 @@ import (
 // plainRegExp matches the uses of the name RegExp that cannot reach RegExp.$1 and its like.
 var plainRegExp = regexp.MustCompile(`RegExp\s*(\(|\.prototype)|instanceof\s+RegExp|\wRegExp|RegExp\w`)
 
-// withRegExpStatics ends the hash of a function that has UserFunction.RegExpStatics.
-const withRegExpStatics = "+regexp"
+var (
+	base64Name   = regexp.MustCompile(`\b(atob|btoa)\b`)
+	mainFunction = regexp.MustCompile(`(?m)^function\s+main\s*\(`)
+)
+
+// These suffixes of a function's hash stand for the fields of UserFunction that depend on the rules.
+const withRegExpStatics, withBase64, withCodec = "+regexp", "+base64", "+codec"
+
+// featuresOf returns the suffixes for the code of a function.
+func (u *compilation) featuresOf(code string) (suffixes string) {
+	if u.regExpStatics(code) {
+		suffixes += withRegExpStatics
+	}
+	if base64Name.MatchString(code) && u.follows(windows.Rules4, "functions can call atob and btoa") {
+		suffixes += withBase64
+	}
+	if strings.Contains(code, "decodeUplink") && !mainFunction.MatchString(code) &&
+		u.follows(windows.Rules4, "decodeUplink is called instead of the first function in its file") {
+		suffixes += withCodec
+	}
+	return suffixes
+}
 
 // regExpStatics reports whether a function gets RegExp.$1 and the other properties of the last match.
 func (u *compilation) regExpStatics(code string) bool {

@@ -21,6 +21,9 @@ var prelude string
 //go:embed regexp.js
 var regExpStatics string
 
+//go:embed base64.js
+var base64Functions string
+
 // A machine is one interpreter in a memory region of its own. It runs one call at a time, of any
 // function.
 //
@@ -81,11 +84,16 @@ func (m *machine) start() {
 	m.hookLimits()
 	clock := qjs.XJS_NewCFunction2(m.tls, m.context, callback(readClock), m.cString("now"), 0, qjs.EJS_CFUNC_generic, 0)
 	m.define(qjs.XJS_GetGlobalObject(m.tls, m.context), "gemelloClock", clock)
-	m.findEntry = m.check(qjs.XJS_EvalFunction(m.tls, m.context, m.check(m.compile(preludeName, prelude))))
+	m.findEntry = m.runBuiltIn(prelude)
 	m.empty = m.snapshot()
 }
 
 const preludeName = "<built-in>"
+
+// runBuiltIn runs one of the embedded scripts, and returns its value.
+func (m *machine) runBuiltIn(code string) value {
+	return m.check(qjs.XJS_EvalFunction(m.tls, m.context, m.check(m.compile(preludeName, code))))
+}
 
 func readClock(tls *libc.TLS, context uintptr, _ value, _ int32, _ uintptr) value {
 	h := at[heap](qjs.XJS_GetContextOpaque(tls, context))
@@ -135,7 +143,11 @@ func (m *machine) compileFunction(f *sql.UserFunction) value {
 // runScript runs the top level of a function's file, and returns the entry point.
 func (m *machine) runScript(f *sql.UserFunction, script value) value {
 	result := m.check(qjs.XJS_EvalFunction(m.tls, m.context, script))
-	entry := m.invoke(m.findEntry, undefined, m.text(f.Name), result)
+	preferred := undefined
+	if f.Codec {
+		preferred = m.text("decodeUplink")
+	}
+	entry := m.invoke(m.findEntry, undefined, m.text(f.Name), result, preferred)
 	if !m.isFunction(entry) {
 		panic(failure{errors.New("the code defines no function; write function main(…) { … }")})
 	}
@@ -153,7 +165,10 @@ func (m *machine) load(c *sql.UserCall, l limits) *program {
 	}
 	m.restore(m.empty, c, l)
 	if f.RegExpStatics {
-		m.check(qjs.XJS_EvalFunction(m.tls, m.context, m.check(m.compile(preludeName, regExpStatics))))
+		m.runBuiltIn(regExpStatics)
+	}
+	if f.Base64 {
+		m.runBuiltIn(base64Functions)
 	}
 	p := &program{script: m.compileFunction(f)}
 	p.snapshot = m.snapshot()

@@ -100,10 +100,15 @@
   /** Returns a global function. A const is no property of globalThis, so this needs eval. @param {string} name */
   const declared = (name) => (0, eval)(`typeof ${name} === 'function' ? ${name} : undefined`);
 
-  return (/** @type {string} */ name, /** @type {unknown} */ scriptValue) => {
+  return (
+    /** @type {string} */ name,
+    /** @type {unknown} */ scriptValue,
+    /** @type {string | undefined} */ preferred,
+  ) => {
     const names = Object.keys(globalThis).filter((key) => typeof globalThis[key] === 'function');
     const alias = names.find((key) => key.toLowerCase() === name.toLowerCase());
-    const found = declared('main') ?? globalThis[alias ?? names[0]] ?? scriptValue;
+    const codec = preferred && !alias ? declared(preferred) : undefined;
+    const found = declared('main') ?? codec ?? globalThis[alias ?? names[0]] ?? scriptValue;
     if (typeof found === 'function') return found;
     try {
       return name in globalThis ? undefined : declared(name);
