@@ -87,13 +87,19 @@ func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) brok
 		got.Aborted = append(got.Aborted, broker.Aborted{ProducerID: a.ProducerID, FirstOffset: a.FirstOffset})
 	}
 	got.Batches, got.Err = wholeBatches(p.RecordBatches)
+	if got.Err != nil { // the answer may have messages in an old format
+		got.Batches, got.Err = convertOldMessages(p.RecordBatches, c.remote.cl.OptValue(kgo.WithDecompressor).(kgo.Decompressor))
+	}
 	return got
 }
+
+// In every format, a batch or message begins with its offset and the length of the rest, and has the
+// number of its format at the same place.
+const lengthAt, lengthEnd, formatAt = 8, 12, 16
 
 // wholeBatches verifies the record batches of an answer, and leaves out the last one if the
 // broker has cut it off at the size of the fetch.
 func wholeBatches(raw []byte) ([]byte, error) {
-	const lengthAt, lengthEnd = 8, 12 // a batch begins with its offset and the length of the rest
 	whole := 0
 	for rest := raw; len(rest) >= lengthEnd; rest = raw[whole:] {
 		size := lengthEnd + int64(binary.BigEndian.Uint32(rest[lengthAt:]))
