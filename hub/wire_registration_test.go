@@ -139,6 +139,9 @@ func TestRegistrations(t *testing.T) {
 		d := applicant{node.as(t), "blocked", node.keys.Primary}
 		d.must("PUT", "/enrollments/blocked", `{`+keys+`,"provisioningStatus":"disabled"}`)
 		d.wantState("errorMessage", "the enrollment blocked is disabled")
+		if a := d.call("POST", "", "{}"); a.member(t, "status") != "disabled" {
+			t.Errorf("lookup: %d %s", a.status, a.body)
+		}
 		var a *answer
 		hubtest.Eventually(t, "the rate limit", func() bool {
 			a = d.call("PUT", "/register", "")

@@ -26,6 +26,9 @@ const (
 	codeUnavailable    = 503001
 )
 
+// statusDisabled is what the device of a disabled enrollment is told. Its registration is stored as failed.
+const statusDisabled = "disabled"
+
 var errNoOperation = errors.New("operation not found; register again")
 
 // deviceState is a registration as its device sees it.
@@ -54,6 +57,9 @@ func (g *Registrar) state(a *ingest.Applicant, r *enrollment.Registration, p *at
 	s := &deviceState{Registration: document.FromRegistration(r, g.o.Assigner.OwnHub)}
 	s.RegistrationID, s.ETag = a.ID, r.ETag
 	s.GroupID, s.Attestation, s.AllocationReason = "", "", ""
+	if p.Enrollment.Disabled {
+		s.Status = statusDisabled
+	}
 	switch {
 	case r.Status != enrollment.Assigned:
 		s.AssignedHub, s.DeviceID, s.Payload = "", "", nil

@@ -46,6 +46,10 @@ func (a *Allocator) custom(ctx context.Context, r *Request, candidates []enrollm
 		return Choice{}, err
 	}
 	c.Hub, c.Why = a.o.Links.Name(host), "custom: the webhook at "+webhook.Shown(address)+" chose this hub"
+	// The Java and embedded C SDKs reject a whole response whose payload is no object.
+	if len(c.Payload) > 0 && c.Payload[0] != '{' {
+		c.Payload, c.Why = nil, c.Why+"; its payload was left out, because a payload must be a JSON object"
+	}
 	switch {
 	case host == "":
 		return Choice{}, webhookFailure(enrollment.CodeWebhookNamedNoHub, "named no hub: iotHubHostName is missing from its response")

@@ -161,6 +161,17 @@ async function fails(device, transport, cause) {
   return state;
 }
 
+/**
+ * Checks that a device is told that its enrollment is disabled. The SDK has no error for that status.
+ * @param {Device} device
+ * @param {string} transport
+ */
+async function blocked(device, transport) {
+  const error = await errorOf(device, transport);
+  assert.equal(error.message, 'status is disabled', error.stack);
+  assert.equal(error.result.registrationState.errorCode, 403001);
+}
+
 /** Returns the reason that `gemello refusals` gives for a device. */
 function reasonFor({ registrationId }) {
   const path = `/refusals?device=${encodeURIComponent(`registrations/${registrationId}`)}`;
@@ -215,6 +226,7 @@ async function identityOf(deviceId, hub = main) {
 }
 
 module.exports = {
+  blocked,
   arrived,
   cannotSend,
   connected,

@@ -28,7 +28,7 @@ const sdks = [
     start: () => start(python, [join(__dirname, '..', 'python_provisioning.py')]),
     transports: transports.M,
     refusal: /CredentialError/,
-    failure: /failed registration status/,
+    failure: /registration status disabled/,
   },
   {
     name: 'Java SDK',

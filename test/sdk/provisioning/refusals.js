@@ -4,7 +4,7 @@ const assert = require('node:assert/strict');
 const { collect } = require('../collect.js');
 const { fresh } = require('../hub.js');
 const { certificate, DAY } = require('../pki.js');
-const { fails, identityOf, provision, reasonFor, refused, register } = require('./device.js');
+const { blocked, identityOf, provision, reasonFor, refused, register } = require('./device.js');
 const {
   amend,
   enrollCertificate,
@@ -56,7 +56,7 @@ row('P9', 'an unknown ID, a wrong key and a wrong scope look the same', async (t
 row('P9', 'a disabled enrollment fails until it is enabled', async (transport) => {
   const device = await enrollKey(DISABLED);
   await refused({ ...device, key: randomKey() }, transport, /wrong key/);
-  await fails(device, transport, /disabled/);
+  await blocked(device, transport);
   assert.equal(await identityOf(device.registrationId), undefined);
   await amend(device, { provisioningStatus: 'enabled' });
   await provision(device, transport, { substatus: 'initialAssignment', errorCode: undefined });
@@ -66,7 +66,7 @@ const disabledGroup = memoized(() => keyGroup(DISABLED));
 
 row('P9', 'a device of a disabled group fails', async (transport) => {
   const device = await (await disabledGroup()).member();
-  await fails(device, transport, /disabled/);
+  await blocked(device, transport);
   assert.match(await reasonFor(device), /disabled/);
   assert.equal(await identityOf(device.registrationId), undefined);
 });
@@ -81,7 +81,7 @@ row('P9', 'an individual enrollment goes before a group, also when disabled', as
 
 row('P9', 'a disabled individual enrollment blocks a certificate of a group', async (transport) => {
   const leaf = (await sharedCAGroup()).issue();
-  await fails(await enrollCertificate(leaf, DISABLED), transport, /disabled/);
+  await blocked(await enrollCertificate(leaf, DISABLED), transport);
 });
 
 row('P9', 'the key of a group, and the key of another member, are refused', async (transport) => {
