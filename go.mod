@@ -2,6 +2,9 @@ module github.com/gemello/gemello
 
 go 1.26.0
 
+// Some factories give devices certificates with negative serial numbers, which are hard to replace.
+godebug x509negativeserial=1
+
 require (
 	github.com/Azure/go-amqp v1.7.0
 	github.com/asynkron/protoactor-go v0.0.0-20240822202345-3c0e61ca19c9

@@ -128,8 +128,8 @@ func (a *Admin) keepCredentials(ctx context.Context, c *rest.Call, ref device.Re
 	}
 	wanted.Type = cmp.Or(wanted.Type, current.Type)
 	if text(wanted.SymmetricKey.Primary) == "" && text(wanted.SymmetricKey.Secondary) == "" &&
-		strings.EqualFold(text(wanted.X509Thumbprint.Primary), text(current.X509Thumbprint.Primary)) &&
-		strings.EqualFold(text(wanted.X509Thumbprint.Secondary), text(current.X509Thumbprint.Secondary)) &&
+		strings.EqualFold(credential.BareThumbprint(text(wanted.X509Thumbprint.Primary)), text(current.X509Thumbprint.Primary)) &&
+		strings.EqualFold(credential.BareThumbprint(text(wanted.X509Thumbprint.Secondary)), text(current.X509Thumbprint.Secondary)) &&
 		(create || strings.EqualFold(wanted.Type, current.Type)) {
 		return match, create, nil
 	}

@@ -35,6 +35,7 @@ type deviceInput struct {
 	DeviceID       string              `json:"deviceId"`
 	ModuleID       string              `json:"moduleId"`
 	ManagedBy      string              `json:"managedBy"`
+	ShortKeys      bool                `json:"shortKeys"` // generated keys have 32 characters
 	Status         string              `json:"status"`
 	StatusReason   string              `json:"statusReason"`
 	Capabilities   *capabilitiesJSON   `json:"capabilities"`
@@ -159,8 +160,8 @@ func (in *deviceInput) change(ref device.Ref, ifMatch string, s *credential.Seal
 	if in.Authentication != nil {
 		auth = *in.Authentication
 	}
-	w.Auth.PrimaryThumbprint = text(auth.X509Thumbprint.Primary)
-	w.Auth.SecondaryThumbprint = text(auth.X509Thumbprint.Secondary)
+	w.Auth.PrimaryThumbprint = credential.BareThumbprint(text(auth.X509Thumbprint.Primary))
+	w.Auth.SecondaryThumbprint = credential.BareThumbprint(text(auth.X509Thumbprint.Secondary))
 	switch {
 	case auth.Type != "":
 		if w.Auth.Type, err = device.ParseAuthType(auth.Type); err != nil {
@@ -176,19 +177,23 @@ func (in *deviceInput) change(ref device.Ref, ifMatch string, s *credential.Seal
 		return c, nil
 	}
 	var keys credential.Keys
-	if keys.Primary, c.KeepPrimary, err = keyOf(auth.SymmetricKey.Primary, random); err != nil {
+	if keys.Primary, c.KeepPrimary, err = in.keyOf(auth.SymmetricKey.Primary, random); err != nil {
 		return c, err
 	}
-	if keys.Secondary, c.KeepSecondary, err = keyOf(auth.SymmetricKey.Secondary, random); err != nil {
+	if keys.Secondary, c.KeepSecondary, err = in.keyOf(auth.SymmetricKey.Secondary, random); err != nil {
 		return c, err
 	}
 	return c, s.SealDevice(w, keys)
 }
 
 // keyOf reads a key, or makes one if there is none.
-func keyOf(given *string, random io.Reader) (k credential.Key, made bool, err error) {
+func (in *deviceInput) keyOf(given *string, random io.Reader) (k credential.Key, made bool, err error) {
 	if text(given) == "" {
-		k, err = credential.NewKey(random)
+		generate := credential.NewKey
+		if in.ShortKeys {
+			generate = credential.NewShortKey
+		}
+		k, err = generate(random)
 		return k, true, err
 	}
 	if k, err = credential.ParseKey(*given); err != nil {

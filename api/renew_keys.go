@@ -143,7 +143,7 @@ func (s *Service) renewKeysOf(ctx context.Context, ref device.Ref, primary, seco
 			key   *credential.Key
 		}{{primary, &keys.Primary}, {secondary, &keys.Secondary}} {
 			if k.renew {
-				if *k.key, err = credential.NewKey(s.Random); err != nil {
+				if *k.key, err = k.key.Renewed(s.Random); err != nil {
 					return credential.Keys{}, err
 				}
 			}

@@ -12,9 +12,10 @@ import (
 
 // Length of a key in bytes (azure-iot-wire 1.1); new keys have keyBytes.
 const (
-	MinKeyBytes = 16
-	MaxKeyBytes = 64
-	keyBytes    = 32
+	MinKeyBytes   = 16
+	MaxKeyBytes   = 64
+	keyBytes      = 32
+	shortKeyBytes = 24 // 32 characters in base64
 )
 
 // ErrKey is returned for text that is not a key.
@@ -40,8 +41,21 @@ func ParseKey(text string) (Key, error) {
 }
 
 // NewKey makes a key of 256 random bits.
-func NewKey(random io.Reader) (Key, error) {
-	b := make([]byte, keyBytes)
+func NewKey(random io.Reader) (Key, error) { return randomKey(random, keyBytes) }
+
+// NewShortKey makes a key of 192 random bits, for devices that can store only 32 characters.
+func NewShortKey(random io.Reader) (Key, error) { return randomKey(random, shortKeyBytes) }
+
+// Renewed makes a key to replace k. A short key stays short, so that it still fits its device.
+func (k Key) Renewed(random io.Reader) (Key, error) {
+	if len(k.secret) == shortKeyBytes {
+		return NewShortKey(random)
+	}
+	return NewKey(random)
+}
+
+func randomKey(random io.Reader, size int) (Key, error) {
+	b := make([]byte, size)
 	if _, err := io.ReadFull(random, b); err != nil {
 		return Key{}, fmt.Errorf("cannot generate a key: %w", err)
 	}

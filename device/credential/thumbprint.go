@@ -34,3 +34,12 @@ func MatchThumbprint(certificate []byte, a *device.Auth) bool {
 	}
 	return ok
 }
+
+// BareThumbprint removes what tools print around the digits of a thumbprint: colons, white space, and
+// a label such as OpenSSL's "sha256 Fingerprint=". It does not validate the digits.
+func BareThumbprint(text string) string {
+	if _, digits, _ := strings.Cut(text, "="); strings.Trim(digits, "=") != "" {
+		text = digits
+	}
+	return strings.Join(strings.Fields(strings.ReplaceAll(text, ":", "")), "")
+}

@@ -121,6 +121,7 @@ func (im *Import) addCertificates(pair object) {
 		info, _ := slot["info"].(map[string]any)
 		sha1, _ := info["sha1Thumbprint"].(string)
 		sha256, _ := info["sha256Thumbprint"].(string)
+		sha1, sha256 = credential.BareThumbprint(sha1), credential.BareThumbprint(sha256)
 		for _, c := range im.Certificates {
 			if d := credential.Describe(c); strings.EqualFold(sha256, d.SHA256) || sha256 == "" && strings.EqualFold(sha1, d.SHA1) {
 				slot["certificate"] = c.Raw

@@ -126,7 +126,7 @@ func infoTime(text string) time.Time {
 
 // thumbprint returns hex digits in upper case. It accepts the colons that OpenSSL prints.
 func thumbprint(member, text string, size int) (string, error) {
-	sum, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
+	sum, err := hex.DecodeString(credential.BareThumbprint(text))
 	if text != "" && (err != nil || len(sum) != size) {
 		return "", fmt.Errorf("%w: %s must have %d hex digits", device.ErrArgument, member, 2*size)
 	}
