@@ -89,14 +89,14 @@ func ParseRoute(text string) (Route, error) {
 // prefix ends at a whole segment, with or without "*".
 func parseSource(text string) (Source, error) {
 	path := strings.Trim(strings.TrimSuffix(text, "*"), "/")
-	parts := strings.Split(path, "/")
+	parts := strings.SplitN(path, "/", 5) // the name of an output may contain slashes
 	is := func(i int, word string) bool { return len(parts) <= i || strings.EqualFold(parts[i], word) }
 	switch {
 	case path == "":
 		return Source{Devices: true, Modules: true, TwinChanges: true}, nil
 	case strings.EqualFold(path, "twinChangeNotifications"):
 		return Source{TwinChanges: true}, nil
-	case len(parts) <= 5 && is(0, "messages") && is(1, "modules") && is(3, "outputs") && !strings.Contains(path, "*") && !slices.Contains(parts, ""):
+	case is(0, "messages") && is(1, "modules") && is(3, "outputs") && !strings.Contains(path, "*") && !slices.Contains(parts, ""):
 		s := Source{Devices: len(parts) == 1, Modules: true, NeedsOutput: len(parts) > 3}
 		if len(parts) > 2 {
 			s.Module = parts[2]
