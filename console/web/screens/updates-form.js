@@ -9,6 +9,7 @@ import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, empty, operand, problem, said } from '../base/parts.js';
 import { pause } from '../base/state.js';
+import { conditionWarnings } from './devices-warnings.js';
 import { formField } from './hub-field.js';
 import { actions, button, table } from './provisioning-parts.js';
 import { catalog, signatureBadge, uploadLink } from './updates-images.js';
@@ -41,6 +42,7 @@ export function campaignForm(ctx) {
   };
   const images = catalog(ctx);
   const act = actions(ctx);
+  const warnings = conditionWarnings(signal, redraw);
   /** The result of the last dry run. @type {{ plan?: Plan, error?: unknown }} */
   let preview = {};
   let previewing = new AbortController();
@@ -240,6 +242,7 @@ export function campaignForm(ctx) {
         preview.error instanceof Error
           ? problem(new Error(sentence(preview.error.message)))
           : stageSizes(preview.plan),
+        preview.plan && warnings(form.where.trim(), preview.plan.devices > 0),
       ),
     );
 }
