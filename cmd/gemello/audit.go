@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -26,17 +25,17 @@ func newAuditCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	device := cmd.Flags().String("device", "", "show only changes to this device")
 	actor := cmd.Flags().String("actor", "", "show only changes made by this actor, such as admin or policy:service")
-	since := cmd.Flags().String("since", "24h", "show changes since this time (such as 2026-01-02T03:04:05Z) or duration (such as 2h); use \"start\" for all retained changes")
+	since := cmd.Flags().String("since", "24h", "show changes since this time"+timeUsage)
 	limit := cmd.Flags().Int("limit", 0, "maximum number of changes to print, oldest first (default: no limit)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 0 {
 			return config.Usagef("invalid value %d for --limit; use a positive number, or 0 for no limit", *limit)
 		}
 		q := url.Values{}
-		if d, err := duration.Parse(*since); err == nil {
-			*since = time.Now().Add(-d).UTC().Format(time.RFC3339Nano)
+		if err := setTime(q, "since", *since, time.Now()); err != nil {
+			return err
 		}
-		for name, v := range map[string]string{"device": *device, "actor": *actor, "since": *since} {
+		for name, v := range map[string]string{"device": *device, "actor": *actor} {
 			if v != "" {
 				q.Set(name, v)
 			}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/api/conditions"
+	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -32,7 +33,9 @@ func newQueryCmd(a *app) *cobra.Command {
 		if err := typed("query", args[0]); err != nil {
 			return err
 		}
-		f.warnAbout("", conditions.Query, args[0])
+		if q, err := query.Parse(args[0]); err == nil && q.Where != nil {
+			f.warnAbout("", conditions.Query, args[0])
+		}
 		if *live {
 			return f.followLive(cmd, args[0])
 		}

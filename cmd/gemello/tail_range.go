@@ -42,6 +42,9 @@ func addTailRangeFlags(cmd *cobra.Command) func(*tailOptions) error {
 			o.from = pasttime.Start
 		}
 		o.follow = false
+		if *to == "now" || *to == "end" {
+			return nil // a message that was sent a moment ago may reach the topic with a later timestamp
+		}
 		o.to, err = parseTimeFlag("to", *to, now)
 		return err
 	}
