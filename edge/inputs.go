@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/edge/agent"
 	"github.com/gemello/gemello/edge/agent/driver"
 	"github.com/gemello/gemello/edge/inputs"
 	"github.com/gemello/gemello/edge/pipelines"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/memory"
 )
 
 // moduleInputs holds the parts that read the inputs of modules.
@@ -18,16 +20,19 @@ type moduleInputs struct {
 	pipelines *pipelines.Driver
 }
 
+var _ agent.Budgeted = (*pipelines.Driver)(nil)
+
 // A small store must still have room for the largest messages, and for the rows of a large window.
 const minInputBytes, minOutputBytes = 1 << 20, 16 << 20
 
 // openInputs must follow openChildren and openForwarding, and precede openModules.
 func (g *gateway) openInputs(ctx context.Context, p *hub.Parts, role *hub.Role) {
 	store := int64(p.Config.Edge.StoreBytes)
+	total, _ := memory.Total(p.Config)
 	g.pipelines = pipelines.New(pipelines.Options{
 		Runner: p.Actors.Runner, Log: p.Log, Record: p.Actors.TelemetryRecord, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID,
 		Dir: filepath.Join(p.Data.Path, "edge", "files"), File: g.uplink.File, OutputBytes: max(store/8, minOutputBytes),
-		InputsChanged: func() { g.inputs.Refresh() }, Logger: g.logger, Registerer: p.Registerer,
+		TotalMemory: total, InputsChanged: func() { g.inputs.Refresh() }, Logger: g.logger, Registerer: p.Registerer,
 	})
 	g.inputs = inputs.New(inputs.Options{
 		Log: p.Log, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID, ExpiresIn: g.clock.ExpiresIn,

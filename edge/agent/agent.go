@@ -34,7 +34,9 @@ type Identities interface {
 	// EnsureModules names all modules that need an identity, and creates the identities that are
 	// missing on the hub and on the gateway. It needs the hub only if an identity is missing.
 	EnsureModules(ctx context.Context, ids []string) error
-	// PruneModules deletes the identities that EnsureModules has created, except those in keep.
+	// RefreshModules is EnsureModules, but always asks the hub, and stores the modules' current twins.
+	RefreshModules(ctx context.Context, ids []string) error
+	// PruneModules deletes the identities that the gateway manages, except those in keep.
 	PruneModules(ctx context.Context, keep []string) error
 	// ModulesChanged returns a channel that is closed when an identity of a module changes.
 	ModulesChanged() <-chan struct{}

@@ -34,8 +34,8 @@ const (
 //  1. Wait until both twins are as new as the hub's (confirm). The twins arrive one after the
 //     other, possibly with an outage between them. Applying each as it comes would switch to
 //     routes whose modules then turn out to be missing.
-//  2. Parse and check both documents, pull images and create identities (prepare). Nothing that
-//     runs is touched, and a newer deployment cancels the work.
+//  2. Parse and check both documents, pull images, and fetch the modules' identities and twins
+//     (prepare). Nothing that runs is touched, and a newer deployment cancels the work.
 //  3. Switch the routes, and then the modules, so that a module's first message finds its route. If
 //     a module cannot be started, switch both back. A newer deployment waits for this step.
 //  4. Save the deployment as the last good one, and only then delete what is left of dropped modules.
@@ -161,24 +161,24 @@ func (a *Agent) prepare(ctx context.Context, docs documents) (next deployment, a
 		}
 		return next, nil, err
 	}
-	newModules := false
+	if err := a.checkBudgets(ctx, next); err != nil {
+		return next, nil, err
+	}
 	for _, m := range next.agent.Modules {
 		if a.current.has(m) {
 			continue
 		}
-		newModules = true
 		a.doing(fmt.Sprintf("fetching what module %s needs", m.Name))
 		if err := a.supervisor.prepare(ctx, m, next.agent.Registries); err != nil {
 			return next, nil, manifest.InModule(m.Name, err)
 		}
 	}
-	if newModules {
+	if both := slices.Concat(a.current.names(), next.names()); len(both) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()
-		both := slices.Concat(a.current.names(), next.names())
 		slices.Sort(both)
-		if err := a.o.Identities.EnsureModules(ctx, slices.Compact(both)); err != nil {
-			return next, nil, fmt.Errorf("cannot create the identities of the modules: %w", err)
+		if err := a.o.Identities.RefreshModules(ctx, slices.Compact(both)); err != nil {
+			return next, nil, fmt.Errorf("cannot get the identities and twins of the modules: %w", err)
 		}
 	}
 	return next, apply, nil

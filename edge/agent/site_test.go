@@ -255,6 +255,10 @@ func (s *site) EnsureModules(_ context.Context, modules []string) (err error) {
 	return err
 }
 
+func (s *site) RefreshModules(ctx context.Context, modules []string) error {
+	return s.EnsureModules(ctx, modules)
+}
+
 func (s *site) PruneModules(ctx context.Context, keep []string) error {
 	if s.fails(manifest.Module{Image: "identities"}, "hang") {
 		<-ctx.Done()

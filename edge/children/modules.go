@@ -1,6 +1,7 @@
 package children
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,7 +29,24 @@ func (h *Hub) EnsureModules(ctx context.Context, ids []string) error {
 	return h.ensureModules(ctx, ids)
 }
 
-// PruneModules deletes the identities that EnsureModules has created and that are not listed in keep,
+// RefreshModules is EnsureModules, but always asks the hub, and stores the modules' current twins. The
+// hub sends changes only for connected modules, and a module may first connect during an outage.
+func (h *Hub) RefreshModules(ctx context.Context, ids []string) error {
+	h.mu.Lock()
+	h.modules = slices.Clone(ids)
+	h.mu.Unlock()
+	before := map[string]stamp{}
+	for _, id := range ids {
+		if doc, err := h.o.Node.Twin(ctx, h.module(id)); err == nil {
+			before[id] = stampOf(&doc)
+		} else if !isNotFound(err) {
+			return err
+		}
+	}
+	return h.fetchModules(ctx, ids, before)
+}
+
+// PruneModules deletes the identities that the gateway manages and that are not listed in keep,
 // on the hub and on the gateway.
 func (h *Hub) PruneModules(ctx context.Context, keep []string) error {
 	h.mu.Lock()
@@ -89,13 +107,22 @@ func (h *Hub) ensureModules(ctx context.Context, ids []string) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	created, err := h.o.Uplink.EnsureModules(ctx, missing)
-	if err != nil {
+	if err := h.fetchModules(ctx, missing, nil); err != nil {
 		return fmt.Errorf("cannot create the identities of the modules %s: %w", strings.Join(missing, ", "), err)
 	}
+	return nil
+}
+
+// fetchModules has the hub create the modules that it lacks, and stores all listed modules. before has
+// the stamps of the copies that exist.
+func (h *Hub) fetchModules(ctx context.Context, ids []string, before map[string]stamp) error {
+	modules, err := h.o.Uplink.EnsureModules(ctx, ids)
+	if err != nil {
+		return err
+	}
 	defer h.noteDrift()
-	for i := range created {
-		if _, err := h.store(ctx, &created[i], absent); err != nil {
+	for i := range modules {
+		if _, err := h.store(ctx, &modules[i], cmp.Or(before[modules[i].ModuleID], absent)); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
 package pipelines
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	core "github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/forward"
-	"github.com/gemello/gemello/internal/recordfile"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/pipeline"
@@ -56,14 +54,9 @@ func (d *Driver) define(ctx context.Context, module string, s *settings) (pipeli
 	}
 	var references []pipeline.Reference
 	for _, name := range slices.Sorted(maps.Keys(s.references)) {
-		f := s.references[name]
-		content, err := d.files.read(ctx, f)
+		data, err := d.readReference(ctx, s.references[name])
 		if err != nil {
 			return def, err
-		}
-		data, err := recordfile.Reference(bytes.NewReader(content), recordfile.Options{Name: f.Name, Types: f.Types})
-		if err != nil {
-			return def, manifest.Unreadable("the reference data %.128q: %v", f.Name, err)
 		}
 		data.Name = name
 		references = append(references, data)

@@ -40,6 +40,8 @@ type Options struct {
 	InputsChanged func()
 	// OutputBytes limits the rows that wait in one output of a module that is stopped.
 	OutputBytes int64
+	// TotalMemory is the memory that the gateway may use, in bytes.
+	TotalMemory int64
 	// CheckEvery is how often the state of a running pipeline is checked; 0 means 3 seconds.
 	CheckEvery time.Duration
 	Logger     *slog.Logger          // nil discards
@@ -83,12 +85,10 @@ func (d *Driver) Check(m manifest.Module) error {
 // Prepare implements driver.Driver. It downloads the module's files, compiles the query and loads the
 // functions.
 func (d *Driver) Prepare(ctx context.Context, m manifest.Module, _ manifest.Registries) error {
-	s, err := parseSettings(m.Settings)
+	s, err := d.holdFiles(m)
 	if err != nil {
 		return err
 	}
-	d.files.hold(holder{module: m.Name, hashes: s.hashes()})
-	d.pruneFiles()
 	def, err := d.define(ctx, m.Name, s)
 	if err != nil {
 		return err
@@ -98,6 +98,16 @@ func (d *Driver) Prepare(ctx context.Context, m manifest.Module, _ manifest.Regi
 		return unreadable(&def, checked.Err)
 	}
 	return cmp.Or(err, checked.Err)
+}
+
+// holdFiles keeps the files of a module that is about to be deployed, and returns its settings.
+func (d *Driver) holdFiles(m manifest.Module) (*settings, error) {
+	s, err := parseSettings(m.Settings)
+	if err == nil {
+		d.files.hold(holder{module: m.Name, hashes: s.hashes()})
+		d.pruneFiles()
+	}
+	return s, err
 }
 
 // Start implements driver.Driver.

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/internal/edgewire"
 )
 
-// managedByEdge marks the modules that a gateway has created. Azure uses the same text.
+// managedByEdge marks the modules that a gateway may delete. Azure uses the same text.
 const managedByEdge = "IotEdge"
 
 // modules creates the gateway's missing modules, and answers with the gateway and the listed modules.
@@ -42,14 +42,7 @@ func (s *Server) modules(ctx context.Context, c *rest.Call, e *gateway.Edge) ([]
 		}
 	}
 	for _, id := range wanted {
-		if slices.ContainsFunc(existing, func(m device.Entry) bool { return m.Identity.ModuleID == id }) {
-			continue
-		}
-		if err := s.throttle(); err != nil {
-			return nil, err
-		}
-		module := device.Identity{DeviceID: e.ID, ModuleID: id, ManagedBy: managedByEdge, Auth: device.Auth{Type: device.AuthNone}}
-		if _, err := s.o.Node.PutIdentity(ctx, device.Change{Wanted: module, Audit: c.Audit}); err != nil && !errors.Is(err, device.ErrModuleExists) {
+		if err := s.manage(ctx, device.Ref{Device: e.ID, Module: id}, existing, c.Audit); err != nil {
 			return nil, err
 		}
 	}
@@ -64,7 +57,31 @@ func (s *Server) modules(ctx context.Context, c *rest.Call, e *gateway.Edge) ([]
 	return page.json(), err
 }
 
-// prune deletes the modules that the gateway has created and does not want any more. A module to
+// manage creates a module for the gateway, or hands the gateway a module that has neither credentials
+// nor a manager. The hub creates such a module when a deployment has desired properties for it. If the
+// hub marked the module at once, a gateway that is finishing the previous deployment would prune it.
+func (s *Server) manage(ctx context.Context, ref device.Ref, existing []device.Entry, audit device.Audit) error {
+	change := device.Change{Audit: audit, Wanted: device.Identity{
+		DeviceID: ref.Device, ModuleID: ref.Module, ManagedBy: managedByEdge, Auth: device.Auth{Type: device.AuthNone},
+	}}
+	if i := slices.IndexFunc(existing, func(m device.Entry) bool { return m.Identity.ModuleID == ref.Module }); i >= 0 {
+		id := &existing[i].Identity
+		if id.ManagedBy != "" || id.Auth.Type != device.AuthNone || slices.Contains(device.EdgeModules(), ref.Module) {
+			return nil
+		}
+		change.IfMatch = id.ETag
+	}
+	if err := s.throttle(); err != nil {
+		return err
+	}
+	_, err := s.o.Node.PutIdentity(ctx, change)
+	if errors.Is(err, device.ErrModuleExists) || errors.Is(err, device.ErrPrecondition) {
+		return nil // someone else came first, and the next deployment checks the module again
+	}
+	return err
+}
+
+// prune deletes the modules that the gateway manages and does not want any more. A module to
 // which an operator has given credentials stays.
 func (s *Server) prune(ctx context.Context, existing []device.Entry, wanted []string, audit device.Audit) error {
 	for _, m := range existing {

@@ -1,0 +1,16 @@
+package pipeline
+
+import "strings"
+
+// valueMemory is about how many bytes a loaded value takes beside its text.
+const valueMemory = 64
+
+// Memory estimates the bytes that the rows take in a running pipeline.
+func (r Rows) Memory() int64 {
+	total := int64(len(r))
+	for row := range strings.Lines(string(r)) {
+		values, _ := measure([]byte(row))
+		total += int64(values) * valueMemory
+	}
+	return total
+}
