@@ -27,6 +27,7 @@ type queue struct {
 	s                    *Service
 	topic, module, input string
 	wake                 chan struct{} // there is something to tidy
+	stop                 func()        // ends the goroutine and waits for it; only the service's goroutine uses it
 
 	// Owned by the goroutine.
 	start  int64
@@ -193,6 +194,9 @@ func (q *queue) deleteBefore(ctx context.Context, offset int64) error {
 	q.start = offset
 	q.s.mu.Lock()
 	defer q.s.mu.Unlock()
+	if q.idleLocked() {
+		q.s.Refresh() // the input may be reclaimed now
+	}
 	for len(q.kept) > 0 && q.kept[0].next <= offset {
 		q.keptBytes, q.kept = q.keptBytes-q.kept[0].bytes, q.kept[1:]
 	}

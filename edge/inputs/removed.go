@@ -2,9 +2,18 @@ package inputs
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/edge/forward"
+)
+
+const (
+	// maxInputs bounds the inputs, each of which has a topic and a goroutine.
+	maxInputs = 1024
+	// reclaimTimeout keeps a log that cannot write from holding up the next deployment.
+	reclaimTimeout = 30 * time.Second
 )
 
 // deployed is what a deployment uses.
@@ -23,6 +32,8 @@ func (s *Service) KeepOnly(modules, routed []string) {
 // KeepAll ends the effect of KeepOnly. Call it before the routes change, because the new routes may
 // lead to any input.
 func (s *Service) KeepAll() {
+	s.reclaiming.Lock()
+	defer s.reclaiming.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.deployed = nil
@@ -33,16 +44,78 @@ func (q *queue) removedLocked() bool {
 	return d != nil && !slices.Contains(d.modules, q.module) && !slices.Contains(d.routed, q.topic)
 }
 
+// idleLocked reports whether the input has no waiting message, and no route in the applied deployment.
+func (q *queue) idleLocked() bool {
+	d := q.s.deployed
+	return d != nil && q.waiting == 0 && !slices.Contains(d.routed, q.topic)
+}
+
+// reclaim deletes the idle inputs if there are too many. A few are kept, because their counts of dropped
+// messages stay visible that way, and because the devices core has to restart before it can write to a
+// topic that was deleted and created again. A topic that is not deleted after all gets a new queue from
+// the next openQueues.
+func (s *Service) reclaim(ctx context.Context) error {
+	s.reclaiming.Lock()
+	defer s.reclaiming.Unlock()
+	var idle, kept []*queue
+	for _, q := range s.queues {
+		_, piped := s.progress(q.topic)
+		s.mu.Lock()
+		if !piped && q.idleLocked() {
+			idle = append(idle, q)
+		} else {
+			kept = append(kept, q)
+		}
+		s.mu.Unlock()
+	}
+	if len(idle) <= s.maxIdle {
+		return nil
+	}
+	var topics []string
+	for _, q := range idle {
+		q.stop()
+		topics = append(topics, q.topic)
+	}
+	s.mu.Lock()
+	s.queues = kept
+	s.revision++
+	s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, reclaimTimeout)
+	defer cancel()
+	return s.deleteUnused(ctx, topics, nil)
+}
+
+// CheckRoom returns an error if routes to the topics would create too many inputs. That can happen
+// although idle inputs are deleted, if deployments keep failing or old inputs keep their messages.
+func (s *Service) CheckRoom(routed []string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	added := map[string]bool{}
+	for _, topic := range routed {
+		if _, _, ok := forward.ParseInputTopic(s.o.Hub, topic); ok {
+			added[topic] = true
+		}
+	}
+	for _, q := range s.queues {
+		delete(added, q.topic)
+	}
+	if total := len(s.queues) + len(added); len(added) > 0 && total > maxInputs {
+		return fmt.Errorf("with those of earlier deployments, the gateway would have %d module inputs, but at most %d are allowed; first apply a deployment that adds no input and drops the modules that do not read their inputs", total, maxInputs)
+	}
+	return nil
+}
+
 // DeleteUnused deletes the input topics that are empty, that are not among the routed topics, and that
 // no pipeline reads. It must be called before Run and before the routes change.
-//
-// A running gateway keeps such topics. The counts of their dropped messages stay visible that way, and
-// the devices core cannot go on writing to a topic that was deleted and created again.
 func (s *Service) DeleteUnused(ctx context.Context, routed []string) error {
 	names, err := s.o.Log.TopicNames(ctx)
 	if err != nil {
 		return err
 	}
+	return s.deleteUnused(ctx, names, routed)
+}
+
+func (s *Service) deleteUnused(ctx context.Context, names, routed []string) error {
 	var unused []string
 	for _, name := range names {
 		if _, _, ok := forward.ParseInputTopic(s.o.Hub, name); !ok || slices.Contains(routed, name) {

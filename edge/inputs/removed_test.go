@@ -1,6 +1,7 @@
 package inputs
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -28,6 +29,41 @@ func TestTheMessagesOfARemovedModuleAreDroppedAndCounted(t *testing.T) {
 	r.connect("gw", "removed").expect(5)
 	r.connect("gw", "deployed").expect(0)
 	r.connect("gw", "routed").expect(0)
+}
+
+func TestARunningServiceDeletesIdleInputs(t *testing.T) {
+	r := newRig(t, Options{})
+	for _, module := range []string{"waiting", "drained", "old1", "old2"} {
+		r.route(module, 0, 1)
+		r.await("the message", func() bool { return r.input(module).Waiting == 1 })
+	}
+	drained := r.connect("gw", "drained")
+	drained.expect(0).done(device.OutcomeComplete)
+	r.KeepOnly([]string{"waiting", "drained"}, nil)
+	r.await("the deletion", func() bool {
+		left, err := sharedLog.TopicNames(t.Context())
+		r.check(err)
+		return !slices.Contains(left, r.topic("drained")) && !slices.Contains(left, r.topic("old1"))
+	})
+	r.connect("gw", "waiting").expect(0)
+
+	// A module that has stayed connected reads an input that comes back.
+	r.KeepAll()
+	var err error
+	r.term, err = sharedLog.NewTerm(t.Context(), r.options.Hub, eventlog.TermOptions{})
+	r.check(err)
+	defer r.term.Close()
+	r.route("drained", 1, 2)
+	drained.expect(1)
+
+	routed := []string{r.topic("waiting")}
+	for i := range maxInputs - 2 {
+		routed = append(routed, r.topic(fmt.Sprint("m", i)))
+	}
+	r.check(r.CheckRoom(routed))
+	if r.CheckRoom(append(routed, r.topic("more"))) == nil {
+		t.Error("there is room for more inputs than the limit")
+	}
 }
 
 // onePipeline reads the topic that it names.

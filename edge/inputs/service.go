@@ -58,10 +58,16 @@ type Service struct {
 	// abandonDelay keeps a module that abandons a message from getting it in a tight loop.
 	abandonDelay time.Duration
 
+	// maxIdle is how many empty inputs without a route or a pipeline are kept.
+	maxIdle int
+	// reclaiming is held while inputs are deleted, so that no route to them appears. It is taken before mu.
+	reclaiming sync.Mutex
+
 	// mu guards the following, and what the queues and subscriptions say it guards. Sessions take mu
 	// while they hold their own locks, so no session may be called under it.
 	mu            sync.Mutex
-	queues        []*queue // only grows
+	queues        []*queue // only appended to or replaced, so a copy of the slice stays valid
+	revision      int      // counts the changes of queues
 	subscriptions map[*subscription]bool
 	deployed      *deployed // nil: no input counts as removed
 	stopped       bool
@@ -73,7 +79,7 @@ const retryDelay = time.Second
 // New returns a service. It delivers nothing until Run is called.
 func New(o Options) *Service {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	s := &Service{o: o, refresh: make(chan struct{}, 1), subscriptions: map[*subscription]bool{}, tidyEvery: time.Second, abandonDelay: time.Second}
+	s := &Service{o: o, refresh: make(chan struct{}, 1), subscriptions: map[*subscription]bool{}, tidyEvery: time.Second, abandonDelay: time.Second, maxIdle: 64}
 	if o.Registerer != nil {
 		o.Registerer.MustRegister(newCollector(s.Status))
 	}
@@ -87,6 +93,9 @@ func (s *Service) Refresh() { signal(s.refresh) }
 // Run follows the input topics until ctx ends, and then records the positions of the modules.
 func (s *Service) Run(ctx context.Context) {
 	for ctx.Err() == nil {
+		if err := s.reclaim(ctx); err != nil && ctx.Err() == nil {
+			s.o.Logger.Warn("cannot delete the empty topics of unused module inputs; the next deployment tries again", "err", err)
+		}
 		if err := s.openQueues(ctx); err != nil {
 			if ctx.Err() == nil {
 				s.o.Logger.Warn("cannot open the inputs of the modules; retrying", "err", err)
@@ -126,8 +135,15 @@ func (s *Service) openQueues(ctx context.Context) error {
 		q := &queue{s: s, topic: name, module: module, input: input, wake: make(chan struct{}, 1), settled: map[outcome]int64{}}
 		s.mu.Lock()
 		s.queues = append(s.queues, q)
+		s.revision++
 		s.mu.Unlock()
-		s.workers.Go(func() { q.run(ctx) })
+		running, cancel := context.WithCancel(ctx)
+		done := make(chan struct{})
+		q.stop = func() { cancel(); <-done }
+		s.workers.Go(func() {
+			defer close(done)
+			q.run(running)
+		})
 	}
 	return nil
 }

@@ -92,6 +92,7 @@ func (r *rig) check(err error) {
 func (r *rig) start() {
 	s := New(r.options)
 	s.tidyEvery, s.abandonDelay = 5*time.Millisecond, 5*time.Millisecond
+	s.maxIdle = 2
 	ctx, cancel := context.WithCancel(r.Context())
 	var running sync.WaitGroup
 	running.Go(func() { s.Run(ctx) })

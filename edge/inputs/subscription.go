@@ -3,6 +3,7 @@ package inputs
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/device"
@@ -59,8 +60,8 @@ type subscription struct {
 	cancel  context.CancelFunc
 	wake    chan struct{}
 
-	lanes []*lane
-	known int // how many of the service's queues were considered for lanes
+	lanes    []*lane
+	revision int // of the service's queues, when the lanes were last matched to them
 }
 
 // lane is a subscription's position in one queue.
@@ -92,7 +93,7 @@ func (sub *subscription) run(ctx context.Context) {
 		}
 	}()
 	for ctx.Err() == nil {
-		sub.addLanes()
+		sub.updateLanes()
 		progress, retry := false, time.Duration(0)
 		for _, l := range sub.lanes {
 			moved, wait := sub.step(ctx, l)
@@ -113,12 +114,24 @@ func (sub *subscription) run(ctx context.Context) {
 	}
 }
 
-func (sub *subscription) addLanes() {
+// updateLanes gives the subscription one lane for each queue of its module.
+func (sub *subscription) updateLanes() {
 	sub.s.mu.Lock()
-	added := sub.s.queues[sub.known:]
+	queues, revision := sub.s.queues, sub.s.revision
 	sub.s.mu.Unlock()
-	for _, q := range added {
-		if sub.known++; q.module == sub.module {
+	if revision == sub.revision {
+		return
+	}
+	sub.revision = revision
+	sub.lanes = slices.DeleteFunc(sub.lanes, func(l *lane) bool {
+		gone := !slices.Contains(queues, l.q)
+		if gone {
+			l.cursor.Close()
+		}
+		return gone
+	})
+	for _, q := range queues {
+		if q.module == sub.module && !slices.ContainsFunc(sub.lanes, func(l *lane) bool { return l.q == q }) {
 			sub.lanes = append(sub.lanes, &lane{q: q, cursor: sub.s.o.Log.NewCursor(q.topic, 0, 0)})
 		}
 	}

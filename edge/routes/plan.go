@@ -60,6 +60,9 @@ func check(r *manifest.Route) string {
 	return ""
 }
 
+// Topics returns the topics to which the routes lead on a node.
+func (p Plan) Topics(hub string) []string { return p.routing(hub).Topics() }
+
 // routing returns the plan in the form that the devices core of a node uses.
 func (p Plan) routing(hub string) *devices.GatewayRouting {
 	g := &devices.GatewayRouting{Dropped: forward.DroppedTopic(hub), StoreBytes: p.storeBytes}
