@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/edge/workload"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/pki"
 )
 
 // modules holds the parts that run a deployment.
@@ -58,7 +59,11 @@ func (g *gateway) openModules(p *hub.Parts) error {
 	g.drivers[manifest.Docker], g.drivers[manifest.Process] = g.docker, g.process
 	sockets := workload.New(workload.Options{
 		Dir: filepath.Join(dir, "workload"), Key: g.moduleKey, TrustBundle: func() []byte { return g.trustBundle(p) },
-		Logger: g.logger, Metrics: p.Registerer,
+		Certificates: workload.Certificates{
+			Modules: &pki.Issuer{Dir: filepath.Join(dir, "module-ca"), Now: p.Clock.Now},
+			Gateway: p.Identity.Issue, GatewayNames: g.config.Hostnames, HubName: hubHost, Allow: c.Allow,
+		},
+		Sealer: p.Sealer, Logger: g.logger, Metrics: p.Registerer,
 	})
 	g.agent = agent.New(agent.Options{
 		DeviceID: g.connection.DeviceID, HubHostname: hubHost, GatewayHostname: g.config.Hostnames[0], Version: p.Version,
@@ -129,6 +134,9 @@ func (g *gateway) compileRoutes(h *manifest.Hub) (apply func(context.Context) er
 	plan := routes.Default()
 	if h != nil {
 		plan, err = routes.Compile(*h)
+	}
+	if err == nil {
+		err = g.inputs.CheckRoom(plan.Topics(g.config.Hub))
 	}
 	return func(ctx context.Context) error {
 		g.inputs.KeepAll()

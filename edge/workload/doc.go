@@ -1,5 +1,5 @@
-// Package workload serves the workload API of IoT Edge, from which a module gets its tokens signed
-// and learns which certificate to trust.
+// Package workload serves the workload API of IoT Edge, which signs a module's tokens, encrypts its
+// data, issues its server certificates, and tells it which CAs to trust.
 //
 // Each module has one Unix socket, and the socket is the module's only credential: a request on it
 // can use that module's key and no other. The key itself never leaves the gateway.

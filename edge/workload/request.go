@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	maxRequestBytes = 32 << 10 // header and body
+	maxRequestBytes = 128 << 10 // header and body
 	requestTimeout  = 30 * time.Second
 )
 
@@ -54,19 +54,52 @@ func (s *Server) answer(ctx context.Context, from io.Reader, module string) (int
 	for i := range path {
 		path[i], _ = url.PathUnescape(path[i]) // EscapedPath returns a valid encoding
 	}
-	switch {
-	case r.Method == http.MethodGet && len(path) == 1 && path[0] == "trust-bundle":
-		return http.StatusOK, map[string]string{"certificate": string(s.o.TrustBundle())}
-	case r.Method == http.MethodPost && len(path) == 5 && path[0] == "modules" && path[2] == "genid" && path[4] == "sign":
-		if path[1] != module {
-			return failure(http.StatusForbidden, "this socket signs only for module %s", module)
-		}
-		return s.sign(ctx, module, path[3], body)
+	if r.Method == http.MethodGet && len(path) == 1 && path[0] == "trust-bundle" {
+		return s.trustBundle()
 	}
-	return failure(http.StatusNotFound, "the workload API has only GET /trust-bundle and POST /modules/MODULE/genid/GENERATION/sign")
+	var operation func(caller, []byte) (int, any)
+	if r.Method == http.MethodPost && len(path) > 4 && path[0] == "modules" && path[2] == "genid" {
+		operation = s.operation(strings.Join(path[4:], "/"))
+	}
+	if operation == nil {
+		return failure(http.StatusNotFound, "the workload API has only GET /trust-bundle, and POST /modules/MODULE/genid/GENERATION/ followed by sign, encrypt, decrypt or certificate/server")
+	}
+	if path[1] != module {
+		return failure(http.StatusForbidden, "this socket works only for module %s", module)
+	}
+	generation, key, err := s.o.Key(ctx, module)
+	if err != nil {
+		s.o.Logger.Debug("cannot read the key of a module", "module", module, "error", err)
+		return failure(http.StatusServiceUnavailable, "the key of module %s is not available; try again later", module)
+	}
+	if path[3] != generation {
+		return failure(http.StatusForbidden, "module %s has another generation ID; use the value of IOTEDGE_MODULEGENERATIONID", module)
+	}
+	return operation(caller{module, generation, key}, body)
 }
 
-func (s *Server) sign(ctx context.Context, module, generation string, body []byte) (int, any) {
+// caller is the current identity of the module that owns a socket.
+type caller struct {
+	module, generation string
+	key                []byte
+}
+
+// operation returns the handler for the end of a path, or nil.
+func (s *Server) operation(name string) func(from caller, body []byte) (int, any) {
+	switch name {
+	case "sign":
+		return sign
+	case "encrypt":
+		return s.encrypt
+	case "decrypt":
+		return s.decrypt
+	case "certificate/server":
+		return s.serverCertificate
+	}
+	return nil
+}
+
+func sign(from caller, body []byte) (int, any) {
 	var request struct {
 		KeyID string `json:"keyId"`
 		Algo  string `json:"algo"`
@@ -80,15 +113,7 @@ func (s *Server) sign(ctx context.Context, module, generation string, body []byt
 	case request.Algo != "" && !strings.EqualFold(request.Algo, "HMACSHA256"):
 		return failure(http.StatusBadRequest, "algo must be HMACSHA256")
 	}
-	current, key, err := s.o.Key(ctx, module)
-	if err != nil {
-		s.o.Logger.Debug("cannot sign for a module", "module", module, "error", err)
-		return failure(http.StatusServiceUnavailable, "the key of module %s is not available; try again later", module)
-	}
-	if generation != current {
-		return failure(http.StatusForbidden, "module %s has another generation ID; use the value of IOTEDGE_MODULEGENERATIONID", module)
-	}
-	mac := hmac.New(sha256.New, key)
+	mac := hmac.New(sha256.New, from.key)
 	mac.Write(request.Data)
 	return http.StatusOK, map[string][]byte{"digest": mac.Sum(nil)}
 }

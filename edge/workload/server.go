@@ -16,6 +16,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/gemello/gemello/device/credential"
 )
 
 const (
@@ -35,8 +37,11 @@ type Options struct {
 	Dir string
 	// Key returns the generation ID and the decoded primary key of one of the gateway's modules.
 	Key func(ctx context.Context, module string) (generationID string, key []byte, err error)
-	// TrustBundle returns the certificates that a module must trust, as PEM.
-	TrustBundle func() []byte
+	// TrustBundle returns the CAs that verify the gateway, as PEM.
+	TrustBundle  func() []byte
+	Certificates Certificates
+	// Sealer encrypts the data of modules.
+	Sealer *credential.Sealer
 
 	Logger  *slog.Logger          // nil discards
 	Metrics prometheus.Registerer // nil registers nothing

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -12,10 +13,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/pki"
 )
 
 func newServer(t testing.TB, dir string) *Server {
-	s := New(Options{Dir: dir, TrustBundle: func() []byte { return []byte("PEM\n") },
+	sealer, err := credential.NewSealer(make([]byte, 32), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := New(Options{Dir: dir, Sealer: sealer, TrustBundle: func() []byte { return []byte("PEM\n") },
+		Certificates: Certificates{Modules: &pki.Issuer{Dir: t.TempDir(), Now: time.Now}, GatewayNames: []string{"gw", "192.0.2.1"}, HubName: "hub.test"},
 		Key: func(_ context.Context, module string) (string, []byte, error) {
 			if module == "new" {
 				return "", nil, errors.New("no key yet")
@@ -68,7 +78,7 @@ func TestRequests(t *testing.T) {
 	s := newServer(t, shortDir(t))
 	open(t, s, "b")
 	for _, c := range []struct{ module, line, body, status, want string }{
-		{"a", "GET /trust-bundle", "", "200", `{"certificate":"PEM\n"}`},
+		{"a", "GET /trust-bundle", "", "200", `{"certificate":"PEM\n-----BEGIN CERTIFICATE`},
 		{"a", "POST /modules/a/genid/7/sign", signBody, "200", digest},
 		{"a", "POST /modules/%61/genid/7/sign", signBody, "200", digest},
 		{"a", "POST /modules/b/genid/7/sign", signBody, "403", "only for module a"},
@@ -78,7 +88,15 @@ func TestRequests(t *testing.T) {
 		{"a", "POST /modules/a/genid/7/sign", `{"data":"AA==","algo":"MD5"}`, "400", "algo"},
 		{"a", "POST /modules/a/genid/7/sign", `{"data":"AA==","keyId":"secondary"}`, "400", "keyId"},
 		{"a", "POST /modules/a/genid/7/sign", strings.Repeat(" ", maxRequestBytes), "413", "at most"},
-		{"a", "POST /modules/a/genid/7/encrypt", "{}", "404", "trust-bundle"},
+		{"a", "POST /modules/a/certificate/identity", "{}", "404", "trust-bundle"},
+		{"a", "POST /modules/a/genid/7/encrypt", "{}", "400", "plaintext"},
+		{"a", "POST /modules/b/genid/7/decrypt", "{}", "403", "only for module a"},
+		{"a", "POST /modules/a/genid/7/certificate/server", `{"commonName":"GW"}`, "403", "gateway-certificate:a"},
+		{"a", "POST /modules/a/genid/7/certificate/server", `{"commonName":"::ffff:192.0.2.1"}`, "403", "pose as the gateway"},
+		{"a", "POST /modules/a/genid/7/certificate/server", `{"commonName":"B"}`, "403", "another module"},
+		{"a", "POST /modules/a/genid/7/certificate/server", `{"commonName":"hub.test"}`, "403", "the hub"},
+		{"a", "POST /modules/a/genid/7/certificate/server", `{"commonName":"gw."}`, "400", "commonName"},
+		{"a", "POST /modules/a/genid/7/certificate/server", `{"commonName":"*.test"}`, "400", "wildcard"},
 		{"a", "nonsense", "", "400", "HTTP"},
 		{"new", "POST /modules/new/genid/7/sign", signBody, "503", "try again"},
 	} {
@@ -152,6 +170,7 @@ func TestMount(t *testing.T) {
 func FuzzRequest(f *testing.F) {
 	f.Add("/modules/a/genid/7/sign", signBody)
 	f.Add("/modules/a/../b/genid/7/sign", signBody)
+	f.Add("/modules/a/genid/7/decrypt", `{"ciphertext":"AQ==","initializationVector":""}`)
 	s := newServer(f, f.TempDir())
 	s.o.Key = func(_ context.Context, module string) (string, []byte, error) {
 		if module != "a" {
