@@ -59,7 +59,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
 	var primary, secondary, thumbprint, thumbprint2, reason string
-	var disabled, edge bool
+	var disabled, edge, shortKeys bool
 	var module, managedBy, parent string
 	fs := cmd.Flags()
 	fs.StringVar(&module, "module", "", "create a module with this ID on the device")
@@ -67,6 +67,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 	secrets := a.secretFlags("device create")
 	secrets.add(fs, &primary, "primary-key", "primary key: 16 to 64 bytes, base64-encoded")
 	secrets.add(fs, &secondary, "secondary-key", "secondary key: 16 to 64 bytes, base64-encoded")
+	fs.BoolVar(&shortKeys, "short-keys", false, "generate keys of 32 characters instead of 44, for devices with a short password or token field")
 	fs.StringVar(&thumbprint, "thumbprint", "", "SHA-1 or SHA-256 thumbprint of the device's X.509 certificate, to use instead of keys")
 	fs.StringVar(&thumbprint2, "secondary-thumbprint", "", "thumbprint of a second certificate that the device may use")
 	fs.BoolVar(&disabled, "disabled", false, "create the device as disabled, so that it cannot connect")
@@ -74,7 +75,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 	fs.BoolVar(&edge, "edge", false, "mark the device as an IoT Edge device")
 	fs.StringVar(&parent, "parent", "", "ID of the edge device through whose gateway the device may connect")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if thumbprint != "" && (primary != "" || secondary != "") {
+		if thumbprint != "" && (primary != "" || secondary != "" || shortKeys) {
 			return config.Usagef("device create: specify either keys or thumbprints, not both")
 		}
 		if module == "" && managedBy != "" {
@@ -108,6 +109,9 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 		if module != "" {
 			body = map[string]any{"deviceId": args[0], "moduleId": module, "managedBy": managedBy, "authentication": auth}
 			name, option = name+"/"+module, " --module "+shellQuote(module)
+		}
+		if shortKeys {
+			body["shortKeys"] = true
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			if parent != "" {
