@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // Limits of a dead letter, which keep it below the size that the log accepts even if every byte
@@ -30,11 +32,16 @@ type deadLetterRow struct {
 	PayloadSize   int    `json:"payloadSize"`
 }
 
-func encodeDeadLetter(sink string, r *Record, cause error) []byte {
+// detailOf returns the text that explains a rejection.
+func detailOf(cause error) string {
 	// The reason says that the record was rejected, so only the destination's message is kept.
 	detail := strings.TrimPrefix(cause.Error(), ErrRefused.Error()+": ")
+	return strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")
+}
+
+func encodeDeadLetter(sink string, r *Record, cause error) []byte {
 	row := deadLetterRow{
-		Reason: "sink", Detail: strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], ""), Sink: sink,
+		Reason: "sink", Detail: detailOf(cause), Sink: sink,
 		Source: r.Topic, Partition: r.Partition, Offset: r.Offset, PayloadSize: len(r.Value),
 	}
 	if len(r.Key) <= maxKey && utf8.Valid(r.Key) {
@@ -89,17 +96,24 @@ func (p *partition) deadLetter(ctx context.Context, r *Record, cause error) erro
 		letter.Value = o.DeadLetterRow(r, cause)
 	} else {
 		letter.Value = encodeDeadLetter(o.Name, r, cause)
+		letter.Headers = []eventlog.Header{{Key: writerHeader, Value: p.stamp().encode()}}
 	}
+	if err := p.w.append(ctx, letter); err != nil {
+		return fmt.Errorf("cannot write to the dead-letter topic: %w", err)
+	}
+	p.leaveOut(r, &p.w.status.DeadLetters, o.Meters.DeadLetters)
+	p.noteRejection(cause)
+	return nil
+}
+
+// append writes a record, and returns when the record is durable.
+func (w *Worker) append(ctx context.Context, r *Record) error {
 	done := make(chan error, 1)
-	o.Appender.Append(ctx, letter, func(_ *Record, err error) { done <- err })
+	w.o.Appender.Append(ctx, r, func(_ *Record, err error) { done <- err })
 	select {
 	case err := <-done:
-		if err != nil {
-			return fmt.Errorf("cannot write to the dead-letter topic: %w", err)
-		}
+		return err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	p.leaveOut(r, &p.w.status.DeadLetters, o.Meters.DeadLetters)
-	return nil
 }

@@ -35,13 +35,15 @@ func (p *partition) isolate(ctx context.Context, b Batch) error {
 		}
 		return p.isolate(ctx, Batch{From: middle, Next: b.Next, Records: b.Records[half:]})
 	}
+	passed := Batch{From: b.From, Next: b.Next}
 	for _, r := range b.Records {
+		passed.Rejected = append(passed.Rejected, r.Offset)
 		if err := p.deadLetter(ctx, r, err); err != nil {
 			return err
 		}
 	}
 	// A writer that stores its position must pass the records too.
-	if _, err := p.attempt(ctx, Batch{From: b.From, Next: b.Next}); err != nil {
+	if _, err := p.attempt(ctx, passed); err != nil {
 		return err
 	}
 	return p.wrote(ctx, b)

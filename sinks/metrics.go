@@ -6,12 +6,13 @@ import "github.com/prometheus/client_golang/prometheus"
 type Meters struct {
 	Delivered, Skipped, DeadLetters, Lost, Failures prometheus.Counter
 	Lag, LagSeconds, Failing                        prometheus.Gauge
+	Retried                                         *prometheus.CounterVec // by result
 }
 
 // Metrics are the metrics of all sinks of a node.
 type Metrics struct {
-	records, failures        *prometheus.CounterVec
-	lag, lagSeconds, failing *prometheus.GaugeVec
+	records, retried, failures *prometheus.CounterVec
+	lag, lagSeconds, failing   *prometheus.GaugeVec
 }
 
 // NewMetrics returns the metrics gemello_sink_*, and registers them unless r is nil.
@@ -24,6 +25,10 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 			Name: "gemello_sink_records_total",
 			Help: "Records of a sink's topic, by result: delivered, skipped on purpose, dead_letter, or lost because retention deleted the record before delivery.",
 		}, []string{"sink", "result"}),
+		retried: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "gemello_sink_retried_records_total",
+			Help: "Dead letters that a sink has retried, by result: delivered, skipped on purpose, rejected again, or expired from the topic.",
+		}, []string{"sink", "result"}),
 		failures: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_sink_failures_total", Help: "Failed attempts of a sink to read its topic or to write to its destination.",
 		}, []string{"sink"}),
@@ -32,7 +37,7 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 		failing:    gauge("gemello_sink_failing", "1 if a sink is retrying after a failure on this node, and otherwise 0."),
 	}
 	if r != nil {
-		r.MustRegister(m.records, m.failures, m.lag, m.lagSeconds, m.failing)
+		r.MustRegister(m.records, m.retried, m.failures, m.lag, m.lagSeconds, m.failing)
 	}
 	return m
 }
@@ -44,6 +49,10 @@ func (m *Metrics) Of(sink string) Meters {
 		DeadLetters: m.records.WithLabelValues(sink, "dead_letter"), Lost: m.records.WithLabelValues(sink, "lost"),
 		Failures: m.failures.WithLabelValues(sink), Failing: m.failing.WithLabelValues(sink),
 		Lag: m.lag.WithLabelValues(sink), LagSeconds: m.lagSeconds.WithLabelValues(sink),
+		Retried: m.retried.MustCurryWith(prometheus.Labels{"sink": sink}),
+	}
+	for _, result := range []string{"delivered", "skipped", "rejected", "expired"} {
+		meters.Retried.WithLabelValues(result)
 	}
 	// A worker that is idle from the start never sets the gauges of its predecessor.
 	meters.Failing.Set(0)
@@ -54,7 +63,7 @@ func (m *Metrics) Of(sink string) Meters {
 
 // Forget removes the series of a deleted sink.
 func (m *Metrics) Forget(sink string) {
-	for _, v := range []*prometheus.MetricVec{m.records.MetricVec, m.failures.MetricVec, m.lag.MetricVec, m.lagSeconds.MetricVec, m.failing.MetricVec} {
+	for _, v := range []*prometheus.MetricVec{m.records.MetricVec, m.retried.MetricVec, m.failures.MetricVec, m.lag.MetricVec, m.lagSeconds.MetricVec, m.failing.MetricVec} {
 		v.DeletePartialMatch(prometheus.Labels{"sink": sink})
 	}
 }

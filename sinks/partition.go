@@ -25,6 +25,7 @@ type partition struct {
 	w      *Worker
 	topic  eventlog.TopicInfo
 	number int32
+	wake   chan struct{} // ends the wait for records
 
 	// Owned by the goroutine of Worker.Run.
 	committed int64              // the offset in the consumer group, or -1
@@ -37,12 +38,15 @@ type partition struct {
 	written  int64     // where the next batch begins
 	flushAt  time.Time // when the Flusher is due; zero if the writer holds no records
 	failures int       // since the partition last worked
+	verifyAt time.Time // when the Verifier is due
+	anchored bool      // the Verifier's destination has had a position
+	retry    retry
 
 	progress // guarded by w.mu
 }
 
 func newPartition(w *Worker, number int32, offset, committed int64) *partition {
-	p := &partition{w: w, topic: w.topic, number: number, committed: committed}
+	p := &partition{w: w, topic: w.topic, number: number, committed: committed, wake: make(chan struct{}, 1)}
 	p.delivered, p.reached = offset, offset
 	return p
 }
@@ -104,28 +108,35 @@ func (p *partition) backoff() time.Duration {
 	return wait/2 + rand.N(wait)
 }
 
-// wait returns when the partition may have new records or the Flusher is due.
+// wait returns when the partition may have new records, or other work is due.
 func (p *partition) wait(ctx context.Context) {
 	moved := p.tail.Moved()
-	if moved == nil {
+	if moved == nil || p.retryDue() {
 		return
 	}
 	var due <-chan time.Time
 	if p.flushAt.IsZero() {
 		p.setIdle(true)
 		defer p.setIdle(false)
+		if _, ok := p.writer.(Verifier); ok {
+			due = time.After(time.Until(p.verifyAt))
+		}
 	} else {
 		due = time.After(p.flushAt.Sub(p.w.o.Now()))
 	}
 	select {
 	case <-moved:
 	case <-due:
+	case <-p.wake:
 	case <-ctx.Done():
 	}
 }
 
 // work does what is possible in one turn.
 func (p *partition) work(ctx context.Context) error {
+	if err := p.verify(ctx); err != nil {
+		return err
+	}
 	if p.writer == nil {
 		if err := p.open(ctx); err != nil {
 			return err
@@ -134,7 +145,7 @@ func (p *partition) work(ctx context.Context) error {
 	b, readErr := p.read(ctx)
 	for readErr == nil && b.Next > b.From {
 		// While partitions wait for a turn, the other turns keep the destination busy.
-		readAhead := p.tail.Moved() == nil && !p.w.turns.wanted()
+		readAhead := p.tail.Moved() == nil && !p.w.turns.wanted() && !p.retryDue()
 		var reading sync.WaitGroup
 		var next Batch
 		if readAhead {
@@ -155,6 +166,11 @@ func (p *partition) work(ctx context.Context) error {
 	if errors.Is(readErr, eventlog.ErrOffsetOutOfRange) {
 		return p.skipDeleted(ctx)
 	}
+	if readErr == nil && p.retryDue() {
+		if err := p.retryStep(ctx); err != nil {
+			return p.writerFailed(err)
+		}
+	}
 	if readErr == nil {
 		p.succeed(p.flushAt.IsZero())
 	}
@@ -166,15 +182,20 @@ func (p *partition) read(ctx context.Context) (Batch, error) {
 	return Batch{From: b.First, Next: b.Next, Records: b.Records}, err
 }
 
+func (p *partition) describe() Partition {
+	o := &p.w.o
+	return Partition{
+		HubID: o.HubID, Sink: o.Name, SinkID: o.ID, Topic: o.Topic, TopicID: p.topic.ID, Number: p.number,
+		DeadLetter: p.deadLetter, Skip: p.skip,
+	}
+}
+
 // open opens the writer, and moves to the offset at which the writer continues.
 func (p *partition) open(ctx context.Context) error {
 	o := &p.w.o
 	ctx, cancel := context.WithTimeout(ctx, p.w.limits.Timeout)
 	defer cancel()
-	writer, err := o.Sink.Open(ctx, Partition{
-		HubID: o.HubID, Sink: o.Name, SinkID: o.ID, Topic: o.Topic, TopicID: p.topic.ID, Number: p.number,
-		DeadLetter: p.deadLetter, Skip: p.skip,
-	})
+	writer, err := o.Sink.Open(ctx, p.describe())
 	if err != nil {
 		return err
 	}
@@ -186,6 +207,11 @@ func (p *partition) open(ctx context.Context) error {
 			p.resumeAt(at)
 		}
 	}
+	if v, ok := writer.(Verifier); ok {
+		if err := p.anchor(ctx, v); err != nil {
+			return p.writerFailed(err)
+		}
+	}
 	p.tail.MoveTo(p.written)
 	p.succeed(false)
 	return nil
@@ -195,6 +221,7 @@ func (p *partition) closeWriter() {
 	if p.writer != nil {
 		p.writer.Close()
 		p.writer, p.flushAt = nil, time.Time{}
+		p.retry.letters = nil // the next writer must find out what is still pending
 		p.setOpen(false)
 	}
 }

@@ -2,6 +2,7 @@ package sinks
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -28,6 +29,11 @@ type progress struct {
 	// uncounted is how many records of the batches that are delivered next were left out.
 	uncounted        int64
 	lostFrom, lostTo int64 // the offsets that were last counted as lost
+
+	rejected     int           // dead letters that are not yet counted in the sink's Rejections
+	rejection    error         // the cause of the last dead letter
+	leftOutAtEnd int           // how many records at the end of the last batch were left out
+	retried      RetryProgress // of the current retry
 }
 
 type heldBatch struct{ next, records int64 }
@@ -70,6 +76,13 @@ func (p *partition) hold(b Batch) {
 		p.held = p.held[:maxHeld/2]
 	}
 	p.held = append(p.held, heldBatch{b.Next, int64(len(b.Records))})
+	p.leftOutAtEnd = 0
+	for _, r := range slices.Backward(b.Records) {
+		if _, ok := p.leftOut[r.Offset]; !ok {
+			break
+		}
+		p.leftOutAtEnd++
+	}
 }
 
 // advance moves the delivered offset forward, and reports whether the offset has changed.
@@ -88,6 +101,7 @@ func (p *partition) advance(offset int64) bool {
 	p.uncounted -= left
 	p.w.status.Delivered += records - left
 	add(p.w.o.Meters.Delivered, records-left)
+	p.countRunLocked(records > left)
 	if len(p.held) == 0 || len(p.leftOut) == maxLeftOut {
 		for at := range p.leftOut {
 			if at < offset {

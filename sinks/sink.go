@@ -78,6 +78,7 @@ type Record = eventlog.Record
 type Batch struct {
 	From, Next int64
 	Records    []*Record
+	Rejected   []int64 // the offsets in the range that the worker has made dead letters
 }
 
 // ErrRefused marks an error that is caused by a record of the batch, so that a retry would fail

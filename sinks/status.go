@@ -36,11 +36,14 @@ type Status struct {
 
 	Delivered   int64
 	Skipped     int64 // records that the sink left out on purpose
-	DeadLetters int64
+	DeadLetters int64 // without those that a retry has delivered or skipped
 	// Lost is how many offsets retention deleted before they were delivered. Transaction markers
 	// have offsets too, so fewer records may be lost.
 	Lost   int64
 	LostAt time.Time // when the last loss was noticed
+
+	Rejections Rejections
+	Retry      RetryProgress // Add leaves it alone, because nodes may know different requests
 }
 
 // Add merges the status of the same sink on another node into s.
@@ -62,6 +65,7 @@ func (s *Status) Add(other Status) {
 	s.Skipped += other.Skipped
 	s.DeadLetters += other.DeadLetters
 	s.Lost += other.Lost
+	s.Rejections.add(other.Rejections)
 	if other.LostAt.After(s.LostAt) {
 		s.LostAt = other.LostAt
 	}
@@ -98,6 +102,10 @@ func (w *Worker) LastStatus() Status {
 	defer w.mu.Unlock()
 	s := w.status
 	s.Partitions, s.Warnings = len(w.partitions), warnings
+	for _, p := range w.partitions {
+		s.Retry.Add(p.retried.RetryCounts)
+		s.Retry.Finished += p.retried.Finished
+	}
 	_, missing := errors.AsType[missingTopicError](w.logErr)
 	switch err := w.failureLocked(); {
 	case w.paused.Load():

@@ -38,10 +38,17 @@ type WorkerOptions struct {
 	// with the reason "sink".
 	DeadLetterRow func(r *Record, cause error) []byte
 
-	MaxWait time.Duration    // the longest pause between two attempts; 0: 10 s
-	Meters  Meters           // zero: no metrics
-	Now     func() time.Time // nil: time.Now
-	Logger  *slog.Logger     // nil: nothing is logged
+	// Only a worker that retries dead letters needs the following.
+	Hub         string    // the hub's name
+	Created     time.Time // when the sink got its ID
+	Destination string    // changes when the sink gets another destination
+	Process     string    // a word that is the same for the workers whose counts the caller adds up
+
+	VerifyEvery time.Duration    // between two calls of Verifier.Verify; 0: 15 s
+	MaxWait     time.Duration    // the longest pause between two attempts; 0: 10 s
+	Meters      Meters           // zero: no metrics
+	Now         func() time.Time // nil: time.Now
+	Logger      *slog.Logger     // nil: nothing is logged
 }
 
 const (
@@ -87,6 +94,7 @@ type Worker struct {
 
 // NewWorker returns a worker that does nothing until Run is called.
 func NewWorker(o WorkerOptions) *Worker {
+	o.VerifyEvery = cmp.Or(o.VerifyEvery, 15*time.Second)
 	o.MaxWait = cmp.Or(o.MaxWait, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler)).With("sink", o.Name, "topic", o.Topic)
 	if o.Now == nil {

@@ -16,6 +16,8 @@ type batch struct {
 	table  *table
 	growth *growth
 	key    []*column // the key columns that the table has so far
+	// outdated reports the values that a retry leaves out. It is nil for other batches.
+	outdated func(*sinks.Record, *column) bool
 
 	text  []byte // the values in COPY's format
 	cells []cell
@@ -98,7 +100,9 @@ func (b *batch) addRow(r *sinks.Record) error {
 		return err
 	}
 	for _, c := range b.filled {
-		b.addCell(c, &b.filledBy[c.index].Value)
+		if b.outdated == nil || !b.outdated(r, c) {
+			b.addCell(c, &b.filledBy[c.index].Value)
+		}
 	}
 	if len(b.other) > 0 {
 		b.other = append(b.other, '}')
@@ -191,7 +195,13 @@ func (b *batch) addCell(c *column, v *rows.Value) {
 		b.text = append(b.text, null...)
 	} else {
 		var faithful bool
-		if b.text, faithful = appendValue(b.text, v, c.class, b.table.ours); !faithful && b.unfaithful == nil {
+		if c.class == classBytes && v.Kind == rows.String {
+			b.text, faithful = b.sink.appendBytes(b.text, b.table, c, v.Text)
+		} else {
+			b.text, faithful = appendValue(b.text, v, c.class, b.table.ours)
+		}
+		b.sink.warnOfDate(b.table, c, v)
+		if !faithful && b.unfaithful == nil {
 			b.unfaithful = refuse("column %q has type %s, which cannot hold the value %s without converting it", c.name, c.typeName, shorten(string(v.JSON)))
 		}
 	}

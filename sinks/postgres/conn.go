@@ -65,8 +65,11 @@ func (p *pool) use(ctx context.Context, f func(*conn) error) error {
 	} else {
 		c.close()
 	}
-	return redact.Error(explain(err), p.settings["password"])
+	return p.conceal(explain(err))
 }
+
+// conceal removes the password from an error that quotes the server.
+func (p *pool) conceal(err error) error { return redact.Error(err, p.settings["password"]) }
 
 func (p *pool) get(ctx context.Context) (*conn, error) {
 	for c := p.takeIdle(); c != nil; c = p.takeIdle() {

@@ -17,17 +17,21 @@ import (
 // SQLSTATE codes.
 const (
 	codeNoUniqueIndex = "42P10"
+	codeNoTable       = "42P01"
 	codeNoPrivilege   = "42501"
 	codeLockTimeout   = "55P03"
 )
 
 // refusal is an error that a row of the batch caused.
-type refusal struct{ message string }
+type refusal struct{ message, remedy string }
 
 func (r *refusal) Error() string { return r.message }
 func (r *refusal) Unwrap() error { return sinks.ErrRefused }
 
-func refuse(format string, args ...any) error { return &refusal{fmt.Sprintf(format, args...)} }
+// Remedy says what to do if the table rejects all rows in this way.
+func (r *refusal) Remedy() string { return r.remedy }
+
+func refuse(format string, args ...any) error { return &refusal{message: fmt.Sprintf(format, args...)} }
 
 func isRefusal(err error) bool { return errors.Is(err, sinks.ErrRefused) }
 
@@ -41,9 +45,26 @@ func hasCode(err error, code string) bool {
 // wrong refusal sends the whole topic to the dead-letter topic.
 func blameRow(err error) error {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && causedByRow(e) {
-		return refuse("PostgreSQL rejected the row: %s", describe(e))
+		return &refusal{"PostgreSQL rejected the row: " + describe(e), tableRemedy(e)}
 	}
 	return err
+}
+
+// tableRemedy returns the change to the table after which it would accept a rejected row.
+func tableRemedy(e *pgconn.PgError) string {
+	switch {
+	case e.Routine == "ExecFindPartition":
+		return "create the missing partition"
+	case e.Code == "23502":
+		return "give the column a default or allow NULL"
+	case e.Code == "23503":
+		return "add the rows that the foreign key refers to"
+	case e.Code == "23505":
+		return "set --key to update existing rows"
+	case e.Code[:2] == "22":
+		return "change the type of the column"
+	}
+	return "change the constraint, trigger or policy that rejects the rows"
 }
 
 func causedByRow(e *pgconn.PgError) bool {
@@ -104,7 +125,7 @@ func remedy(code string) string {
 	case "3D000":
 		return "; create the database"
 	case "25006":
-		return "; the sink needs a database that accepts writes"
+		return "; the sink needs a database that accepts writes (if the URL lists several hosts, use target_session_attrs=read-write)"
 	case "53100":
 		return "; free disk space on the database server"
 	case codeNoPrivilege:

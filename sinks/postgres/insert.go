@@ -115,8 +115,26 @@ func (i insert) fromStaging(staging string, r run) string {
 		}
 		order += rowNumber + " DESC"
 	}
-	return fmt.Sprintf("INSERT INTO %s AS target %s SELECT %s %s FROM %s WHERE %s BETWEEN %d AND %d ORDER BY %s%s;\n",
-		i.table.name, columnList(r.columns), distinct, names(r.columns), staging, rowNumber, r.from, r.to-1, order, i.onConflict(r.columns))
+	source := fmt.Sprintf("SELECT %s %s FROM %s WHERE %s BETWEEN %d AND %d ORDER BY %s", distinct, names(r.columns), staging, rowNumber, r.from, r.to-1, order)
+	into := fmt.Sprintf("INSERT INTO %s AS target %s", i.table.name, columnList(r.columns))
+	partial := slices.ContainsFunc(i.table.columns, func(c *column) bool { return c.constrained && !slices.Contains(r.columns, c) })
+	if len(i.key) == 0 || i.table.ours || !partial {
+		return fmt.Sprintf("%s %s%s;\n", into, source, i.onConflict(r.columns))
+	}
+	// PostgreSQL checks the row to insert before it looks for a conflict, so existing rows need an
+	// UPDATE. Both parts see one snapshot, and ON CONFLICT covers a row that is inserted meanwhile.
+	sameKey := func(alias string) string {
+		return fmt.Sprintf("(%s) = (%s)", qualified(alias, i.key), qualified("staged", i.key))
+	}
+	with := "WITH staged AS (" + source + ")"
+	if set, condition := i.update(r.columns, "staged"); set != "" {
+		with += fmt.Sprintf(", updated AS (UPDATE %s AS target SET %s FROM staged WHERE %s AND %s)", i.table.name, set, sameKey("target"), condition)
+	}
+	return fmt.Sprintf("%s %s SELECT * FROM staged WHERE NOT EXISTS (SELECT FROM %s AS stored WHERE %s)%s;\n", with, into, i.table.name, sameKey("stored"), i.onConflict(r.columns))
+}
+
+func qualified(alias string, columns []*column) string {
+	return join(columns, func(c *column) string { return alias + "." + identifier(c.name) })
 }
 
 // onConflict returns the clause that makes an insert of the columns an upsert.
@@ -124,23 +142,42 @@ func (i insert) onConflict(inserted []*column) string {
 	if len(i.key) == 0 {
 		return ""
 	}
-	var updated []*column
+	clause := " ON CONFLICT " + columnList(i.key)
+	set, condition := i.update(inserted, "excluded")
+	if set == "" {
+		return clause + " DO NOTHING"
+	}
+	return clause + " DO UPDATE SET " + set + " WHERE " + condition
+}
+
+// update returns the assignments and the condition with which the row source updates the row target.
+func (i insert) update(inserted []*column, source string) (set, condition string) {
+	var assignments []string
 	for _, c := range i.table.columns {
 		// In a table that a sink created, a row replaces the earlier row as a whole.
 		replaced := i.table.ours && !c.hasDefault && !c.generated
 		if (replaced || slices.Contains(inserted, c)) && !slices.Contains(i.key, c) {
-			updated = append(updated, c)
+			assignments = append(assignments, identifier(c.name)+" = "+source+"."+identifier(c.name))
 		}
 	}
-	clause := " ON CONFLICT " + columnList(i.key)
-	if len(updated) == 0 {
-		return clause + " DO NOTHING"
-	}
-	clause += " DO UPDATE SET " + join(updated, func(c *column) string { return identifier(c.name) + " = excluded." + identifier(c.name) })
+	condition = "true"
 	if revision := i.table.folded[revisionColumn]; revision != nil { // semantics 5.5
-		clause += fmt.Sprintf(" WHERE excluded.%s >= coalesce(target.%[1]s, 0)", identifier(revision.name))
+		condition = fmt.Sprintf("%s.%s >= coalesce(target.%[2]s, 0)", source, identifier(revision.name))
 	}
-	return clause
+	return strings.Join(assignments, ", "), condition
+}
+
+// checkNotDeferrable rejects a key that ON CONFLICT cannot use. PostgreSQL itself reports such a key
+// only when the first row arrives.
+func (i insert) checkNotDeferrable(ctx context.Context, c *conn) error {
+	deferrable, err := c.holds(ctx, "", fmt.Sprintf(`EXISTS (SELECT FROM pg_constraint
+		WHERE conrelid = to_regclass(%s) AND contype IN ('p', 'u') AND condeferrable AND cardinality(conkey) = %d
+		AND conkey <@ ARRAY(SELECT attnum FROM pg_attribute WHERE attrelid = conrelid AND attname IN (%s)))`,
+		literal(i.table.name.String()), len(i.key), join(i.key, func(c *column) string { return literal(c.name) })))
+	if deferrable {
+		return fmt.Errorf("the unique constraint of table %s on %s is deferrable, so PostgreSQL cannot update rows by that key; create the constraint again as NOT DEFERRABLE", i.table.name, columnList(i.key))
+	}
+	return err
 }
 
 func (i insert) explain(err error) error {

@@ -155,5 +155,5 @@ func (p position) inherit(ctx context.Context, c *conn, t *table) (bool, error) 
 			return false, err
 		}
 	}
-	return true, c.run(ctx, fmt.Sprintf("UPDATE %s SET sink_id = %s WHERE %s AND sink_id = %s", p.table, literal(p.partition.SinkID), p.ofName(), last))
+	return true, c.run(ctx, fmt.Sprintf("UPDATE %s SET sink_id = %s WHERE (%s OR %s) AND sink_id = %s", p.table, literal(p.partition.SinkID), p.ofName(), p.ofMarks(""), last))
 }

@@ -33,11 +33,29 @@ type rejection struct {
 }
 
 func (s *sifter) write(ctx context.Context, all sinks.Batch) error {
-	records, err := s.prepareEncodable(ctx, all.Records)
+	if err := s.sift(ctx, all.Records, all.Next); err != nil {
+		return err
+	}
+	if err := s.writeDeadLetters(ctx); err != nil {
+		return err
+	}
+	var offsets []int64
+	for _, r := range s.rejected {
+		offsets = append(offsets, r.record.Offset)
+	}
+	if err := s.position.mark(ctx, s.conn, markRejected, offsets); err != nil {
+		return err
+	}
+	return blameRow(s.conn.run(ctx, "COMMIT"))
+}
+
+// sift begins a transaction that moves the position to next and inserts the good rows.
+func (s *sifter) sift(ctx context.Context, all []*sinks.Record, next int64) error {
+	records, err := s.prepareEncodable(ctx, all)
 	if err != nil {
 		return err
 	}
-	if err := s.position.advance(ctx, s.conn, s.offset, all.Next, 0); err != nil {
+	if err := s.position.advance(ctx, s.conn, s.offset, next, 0); err != nil {
 		return err
 	}
 	// At the commit, a deferred constraint could not tell which row is bad.
@@ -47,13 +65,7 @@ func (s *sifter) write(ctx context.Context, all sinks.Batch) error {
 	if err := s.insertGood(ctx, records); err != nil {
 		return err
 	}
-	if err := s.writeDeadLetters(ctx); err != nil {
-		return err
-	}
-	if err := s.position.countRows(ctx, s.conn, len(all.Records)-len(s.rejected)); err != nil {
-		return err
-	}
-	return blameRow(s.conn.run(ctx, "COMMIT"))
+	return s.position.countRows(ctx, s.conn, len(all)-len(s.rejected))
 }
 
 // prepareEncodable rejects the records that cannot be encoded, and prepares the table for the rest.
@@ -118,7 +130,7 @@ func (s *sifter) writeDeadLetters(ctx context.Context) error {
 	errs := make([]error, len(s.rejected))
 	var all sync.WaitGroup
 	for i, r := range s.rejected {
-		all.Go(func() { errs[i] = s.position.partition.DeadLetter(ctx, r.record, r.cause) })
+		all.Go(func() { errs[i] = s.position.partition.DeadLetter(ctx, r.record, s.sink.pool.conceal(r.cause)) })
 	}
 	all.Wait()
 	return cmp.Or(errs...)

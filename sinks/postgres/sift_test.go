@@ -28,7 +28,7 @@ func TestOneWriteLeavesOutAllBadRows(t *testing.T) {
 		w.maxSifted = maxSifted
 		w.write(values...)
 		r.expect("SELECT count(*), max(id) FROM t", "80|79")
-		r.expect("SELECT next_offset, row_count FROM gemello_sink_positions", "120|80")
+		r.expect("SELECT next_offset, row_count FROM gemello_sink_positions WHERE next_offset IS NOT NULL", "120|80")
 		for i := range values {
 			letter, found := r.letters.Load(int64(i))
 			if cause, _ := letter.(error); i%3 == 2 {

@@ -25,13 +25,14 @@ type Options struct {
 
 // Sink writes rows to one table.
 type Sink struct {
-	o         Options
-	pool      *pool
-	name      tableName
-	key       []string
-	overrides []rows.Column
-	fromStart bool
-	batches   sync.Pool // of *batch
+	o            Options
+	pool         *pool
+	name         tableName
+	key          []string
+	overrides    []rows.Column
+	fromStart    bool
+	hasDateStyle bool      // the URL says whether the day or the month comes first
+	batches      sync.Pool // of *batch
 
 	mu       sync.Mutex
 	warnings []string
@@ -44,6 +45,7 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 		return nil, err
 	}
 	s := &Sink{o: o, pool: newPool(settings), key: def.Key, fromStart: def.From == "" || def.From == "start"}
+	s.hasDateStyle = settings.setsDateStyle()
 	s.batches.New = func() any { return new(batch) }
 	if s.name, err = parseTableName(def.Table, def.Topic); err != nil {
 		return nil, err
@@ -148,6 +150,9 @@ func (s *Sink) checkTable(ctx context.Context, c *conn, t *table) error {
 	i := insert{table: t, key: key}
 	err = c.run(ctx, fmt.Sprintf("EXPLAIN INSERT INTO %s AS target %s SELECT %s FROM (SELECT %s) AS probe%s",
 		t.name, columnList(probe), names(probe), nulls(probe), i.onConflict(probe)))
+	if err == nil && len(key) > 0 {
+		err = i.checkNotDeferrable(ctx, c)
+	}
 	if err == nil && i.needsStaging() {
 		err = c.run(ctx, "CREATE TEMPORARY TABLE gemello_probe ()")
 	}

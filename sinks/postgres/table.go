@@ -91,6 +91,9 @@ type column struct {
 	rounds     bool // the type is less precise than the values of a query
 	hasDefault bool
 	generated  bool // the database does not accept a value
+	hasDates   bool
+	// constrained is true if an insert may fail because it leaves the column out.
+	constrained bool
 }
 
 // describeTable returns one row for each column, or a single row without a column.
@@ -100,7 +103,9 @@ SELECT coalesce(n.nspname, current_schema()), c.relkind,
        c.relkind <> 'v' AND NOT c.relhasrules AND NOT row_security_active(c.oid),
        a.attname, format_type(t.oid, t.typmod), t.oid, t.typmod, t.typcategory,
        a.atthasdef OR a.attidentity <> '' OR t.hasdefault OR c.relkind = 'v',
-       a.attgenerated <> '' OR a.attidentity = 'a'
+       a.attgenerated <> '' OR a.attidentity = 'a',
+       (a.attnotnull OR a.atttypid <> t.oid) AND NOT a.atthasdef AND a.attidentity = '' OR c.relkind = 'v'
+           OR EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'c' AND a.attnum = ANY (conkey))
 FROM (SELECT to_regclass(%s) AS oid) AS wanted
 LEFT JOIN pg_class c ON c.oid = wanted.oid
 LEFT JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -121,7 +126,7 @@ func readTable(ctx context.Context, c *conn, name tableName) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(result.Rows) == 0 || len(result.Rows[0]) != 11 {
+	if len(result.Rows) == 0 || len(result.Rows[0]) != 12 {
 		return nil, errors.New("the server does not describe tables as PostgreSQL does")
 	}
 	isTrue := func(value []byte) bool { return string(value) == "t" }
@@ -142,6 +147,8 @@ func readTable(ctx context.Context, c *conn, name tableName) (*table, error) {
 		modifier, _ := strconv.Atoi(string(row[7])) // likewise
 		col := &column{name: string(row[4]), typeName: string(row[5]), hasDefault: isTrue(row[9]), generated: isTrue(row[10])}
 		col.class, col.rounds = classify(oid, modifier, string(row[8]))
+		col.constrained = isTrue(row[11])
+		col.hasDates = strings.HasPrefix(col.typeName, "date") || strings.HasPrefix(col.typeName, "timestamp")
 		t.add(col)
 	}
 	return t, nil

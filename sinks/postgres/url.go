@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -69,6 +70,7 @@ func parseURL(text string) (settings, error) {
 		}
 		s[name] = value
 	}
+	s["host"] = cmp.Or(s["host"], s["hostaddr"])
 	return s, s.validate()
 }
 
@@ -102,17 +104,23 @@ func (s settings) validate() error {
 			return fmt.Errorf("the PostgreSQL URL has the parameter %s, which a sink does not support; put the host, user and password in the URL", name)
 		}
 	}
-	return nil
+	return s.checkSupported()
 }
 
 // config returns the configuration of a new connection. It reads the certificate files that the
 // URL names, so that a renewed certificate is used without a restart.
 func (s settings) config() (*pgconn.Config, error) {
-	client, server := clientDefaults(), settings{"application_name": "gemello"}
+	client, server := clientDefaults(), settings{"application_name": cmp.Or(s["fallback_application_name"], "gemello")}
+	if strings.Contains(s["host"], ",") { // a standby is of no use to a sink
+		client["target_session_attrs"] = "read-write"
+	}
+	if s["ssl"] == "true" || s["requiressl"] == "1" {
+		client["sslmode"] = "require"
+	}
 	for name, value := range s {
 		if _, ok := client[name]; ok {
 			client[name] = value
-		} else {
+		} else if !isLocal(name) {
 			server[name] = value
 		}
 	}
@@ -140,7 +148,7 @@ func (s settings) config() (*pgconn.Config, error) {
 	}
 	config.RuntimeParams = server
 	config.MaxProtocolMessageBodyLen = 64 << 20
-	return config, nil
+	return config, cmp.Or(s.applyKeepalives(config), s.applyHostAddresses(config), s.applyTLSVersions(config))
 }
 
 func emptyServiceFile() (string, error) {

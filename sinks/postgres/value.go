@@ -14,16 +14,18 @@ type class uint8
 
 // The classes that a created table uses equal the types of package rows.
 const (
-	classOther     = class(rows.Unknown)
-	classInteger   = class(rows.Bigint)
-	classDouble    = class(rows.Double)
-	classBoolean   = class(rows.Boolean)
-	classText      = class(rows.Text)
-	classTimestamp = class(rows.Timestamp)
-	classJSON      = class(rows.JSON)
-	classDateOrDay = classJSON + 1 // a date or a time of day
-	classArray     = classJSON + 2
-	classJSONArray = classJSON + 3
+	classOther        = class(rows.Unknown)
+	classInteger      = class(rows.Bigint)
+	classDouble       = class(rows.Double)
+	classBoolean      = class(rows.Boolean)
+	classText         = class(rows.Text)
+	classTimestamp    = class(rows.Timestamp)
+	classJSON         = class(rows.JSON)
+	classDateOrDay    = classJSON + 1 // a date or a time of day
+	classArray        = classJSON + 2
+	classJSONArray    = classJSON + 3
+	classIntegerArray = classJSON + 4
+	classBytes        = classJSON + 5
 )
 
 // rowsType returns the type of package rows that corresponds to the class, or Unknown.
@@ -57,6 +59,10 @@ func classify(oid, modifier int, category string) (c class, rounds bool) {
 		return classDateOrDay, 0 <= modifier && modifier < 6
 	case 114, 3802: // json, jsonb
 		return classJSON, false
+	case 17: // bytea
+		return classBytes, false
+	case 1005, 1007, 1016: // smallint[], integer[], bigint[]
+		return classIntegerArray, false
 	case 199, 3807: // json[], jsonb[]
 		return classJSONArray, false
 	}
@@ -105,9 +111,9 @@ func appendValue(b []byte, v *rows.Value, c class, strict bool) (_ []byte, faith
 		faithful = !strict && spellsOutTime(v)
 	case classDateOrDay:
 		faithful = spellsOutTime(v)
-	case classArray, classJSONArray:
+	case classArray, classJSONArray, classIntegerArray:
 		if v.JSON[0] == '[' {
-			return appendEscaped(b, appendArray(nil, v.JSON, c == classJSONArray, 1)), true
+			return appendEscaped(b, appendArray(nil, v.JSON, c, 1)), true
 		}
 	}
 	return appendEscaped(b, v.Text), faithful
@@ -120,7 +126,7 @@ func spellsOutTime(v *rows.Value) bool {
 }
 
 // appendArray appends a JSON array in the syntax of a PostgreSQL array.
-func appendArray(b, array []byte, ofJSON bool, dimension int) []byte {
+func appendArray(b, array []byte, of class, dimension int) []byte {
 	const maxDimensions = 6
 	var elements []json.RawMessage
 	if dimension > maxDimensions || json.Unmarshal(array, &elements) != nil {
@@ -136,12 +142,16 @@ func appendArray(b, array []byte, ofJSON bool, dimension int) []byte {
 		case text == "null":
 			b = append(b, "NULL"...)
 			continue
-		case ofJSON:
+		case of == classJSONArray:
 		case element[0] == '[':
-			b = appendArray(b, element, false, dimension+1)
+			b = appendArray(b, element, of, dimension+1)
 			continue
 		case element[0] == '"':
 			_ = json.Unmarshal(element, &text) // the whole array was valid
+		case of == classIntegerArray:
+			if n, ok := (&rows.Value{Kind: rows.Number, JSON: element, Text: element}).Int64(); ok {
+				text = strconv.FormatInt(n, 10)
+			}
 		}
 		b = append(b, '"')
 		for _, c := range []byte(text) {

@@ -32,7 +32,8 @@ type writer struct {
 	opened   int64 // the offset that Open found
 	offset   int64 // the offset that this writer read or stored last
 
-	maxSifted int
+	retryVersion string // see position.retryVersion; as this writer read or left it
+	maxSifted    int
 }
 
 // Open implements sinks.Sink. The writer is a sinks.Resumer.
@@ -98,6 +99,9 @@ func (w *writer) Write(ctx context.Context, records sinks.Batch) error {
 	err := w.sink.pool.use(ctx, func(c *conn) error {
 		if len(records.Records) == 0 {
 			if err := w.position.advance(ctx, c, w.offset, records.Next, 0); err != nil {
+				return err
+			}
+			if err := w.position.mark(ctx, c, markRejected, records.Rejected); err != nil {
 				return err
 			}
 			return c.run(ctx, "COMMIT")

@@ -2,6 +2,7 @@ package sinktest
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/definition"
 )
 
 // Partitions is the number of partitions of Env.Topic.
@@ -75,7 +77,7 @@ func (e Env) Options(sink sinks.Sink) sinks.WorkerOptions {
 	return sinks.WorkerOptions{
 		Name: "test", ID: e.Hub + "-sink", HubID: e.Hub + "-id", Topic: e.Topic, Group: sinks.Group(e.Hub, "test"), Sink: sink,
 		Mine: func(int32) bool { return true }, MaxWait: 20 * time.Millisecond,
-		Log: e.Log, Appender: e.Appender, DeadLetterTopic: e.DeadLetterTopic(),
+		Hub: e.Hub, Log: e.Log, Appender: e.Appender, DeadLetterTopic: e.DeadLetterTopic(),
 	}
 }
 
@@ -137,6 +139,17 @@ func (r Running) Await(t testing.TB, what string, ok func(sinks.Status) bool) (s
 func (r Running) AwaitIdle(t testing.TB) sinks.Status {
 	t.Helper()
 	return r.Await(t, "an idle sink", func(s sinks.Status) bool { return s.State == sinks.StateIdle && s.Partitions > 0 })
+}
+
+// Retry has a worker of all partitions retry its dead letters, checks the counts, and returns the status.
+func (r Running) Retry(t testing.TB, want definition.RetryCounts) sinks.Status {
+	t.Helper()
+	r.SetRetry(rand.Text())
+	s := r.Await(t, "the end of the retry", func(s sinks.Status) bool { return s.Retry.Finished == Partitions })
+	if want.Cause = s.Retry.Cause; s.Retry.RetryCounts != want {
+		t.Errorf("the retry has the result %+v, want %+v", s.Retry.RetryCounts, want)
+	}
+	return s
 }
 
 // Eventually waits until check returns nil, and fails the test with the last error otherwise.

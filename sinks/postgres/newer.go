@@ -1,0 +1,145 @@
+package postgres
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// newerRows finds the values of retried rows that newer rows with the same key have replaced.
+//
+// The table cannot tell whether its row is older or newer than a retried row, so the answer comes
+// from the topic. Offsets order the rows of one partition, and timestamps those of different ones.
+type newerRows struct {
+	table   *table
+	key     []string
+	later   sinks.Later
+	scanner rows.Scanner
+
+	byKey    map[string][]*retriedRow // the rows that are not replaced as a whole
+	byOffset map[int64]*retriedRow
+}
+
+type retriedRow struct {
+	record   *sinks.Record
+	current  []string // the columns besides the key for which the row has the newest value
+	outdated []string
+	replaced bool // as a whole
+}
+
+// watch sets the records that are retried.
+func (n *newerRows) watch(records []*sinks.Record) {
+	n.byKey, n.byOffset = map[string][]*retriedRow{}, map[int64]*retriedRow{}
+	for _, r := range records {
+		row := &retriedRow{record: r}
+		n.byOffset[r.Offset] = row
+		if key, columns := n.split(r); key != "" {
+			row.current, n.byKey[key] = columns, append(n.byKey[key], row)
+		}
+	}
+}
+
+// update reads the records that are new since the last call, and reports whether they replace a value.
+func (n *newerRows) update(ctx context.Context) (changed bool, err error) {
+	if len(n.byKey) == 0 {
+		return false, nil
+	}
+	err = n.later(ctx, func(r *sinks.Record) {
+		key, columns := n.split(r)
+		for _, row := range n.byKey[key] {
+			if !isNewer(r, row.record) {
+				continue
+			}
+			for _, name := range columns {
+				if i := slices.Index(row.current, name); i >= 0 {
+					row.current, row.outdated, changed = slices.Delete(row.current, i, i+1), append(row.outdated, name), true
+				}
+			}
+			if n.table.ours || len(row.current) == 0 {
+				row.replaced, changed = true, true
+			}
+		}
+		if watched := slices.DeleteFunc(n.byKey[key], func(row *retriedRow) bool { return row.replaced }); len(watched) > 0 {
+			n.byKey[key] = watched
+		} else {
+			delete(n.byKey, key)
+		}
+	})
+	return changed, err
+}
+
+func isNewer(r, than *sinks.Record) bool {
+	if r.Partition == than.Partition {
+		return r.Offset > than.Offset
+	}
+	return cmp.Or(r.Timestamp.Compare(than.Timestamp), cmp.Compare(r.Partition, than.Partition)) > 0
+}
+
+func (n *newerRows) isReplaced(r *sinks.Record) bool { return n.byOffset[r.Offset].replaced }
+
+func (n *newerRows) isOutdated(r *sinks.Record, c *column) bool {
+	return slices.Contains(n.byOffset[r.Offset].outdated, c.name)
+}
+
+// split returns a record's key, or "" if it has none, and the other columns that the record sets.
+func (n *newerRows) split(r *sinks.Record) (key string, columns []string) {
+	members, err := n.scanner.Scan(r.Value, rows.SenderOf(r.Headers))
+	if err != nil {
+		return "", nil
+	}
+	parts := make([]string, len(n.key))
+	for i := range members {
+		m := &members[i]
+		c := n.table.column(string(m.Name))
+		if c == nil || c.generated {
+			continue
+		}
+		if at := slices.IndexFunc(n.key, func(name string) bool { return n.table.column(name) == c }); at < 0 {
+			columns = append(columns, c.name)
+		} else if m.Kind != rows.Null && (parts[at] == "" || string(m.Name) == c.name) {
+			parts[at] = strconv.Quote(canonical(&m.Value, c))
+		}
+	}
+	if slices.Contains(parts, "") {
+		return "", nil
+	}
+	slices.Sort(columns)
+	return strings.Join(parts, ""), slices.Compact(columns)
+}
+
+// canonical returns the same text for the usual spellings of one value of a key column.
+func canonical(v *rows.Value, c *column) string {
+	switch kind, _, _ := strings.Cut(c.typeName, "("); {
+	case c.class == classTimestamp:
+		if t, ok := v.Time(); ok {
+			return fmt.Sprint(t.Round(time.Microsecond).UnixMicro())
+		}
+	case kind == "date":
+		if _, ok := v.Time(); ok {
+			return string(v.Text[:min(len(v.Text), len(time.DateOnly))])
+		}
+	case c.class == classInteger, c.class == classDouble, kind == "numeric", kind == "real":
+		text := string(bytes.TrimSpace(v.Text))
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+			return strconv.FormatInt(n, 10)
+		}
+		if f, err := strconv.ParseFloat(text, 64); err == nil && strings.ContainsAny(text, ".eE") {
+			return strconv.FormatFloat(f, 'f', -1, 64)
+		}
+	case kind == "uuid", kind == "macaddr", kind == "macaddr8":
+		return strings.Join(strings.FieldsFunc(strings.ToLower(string(v.Text)), func(r rune) bool { return strings.ContainsRune("{}-:.", r) }), "")
+	case kind == "character":
+		return strings.TrimRight(string(v.Text), " ")
+	case strings.HasSuffix(kind, "citext"):
+		return strings.ToLower(string(v.Text))
+	}
+	return string(v.Text)
+}
