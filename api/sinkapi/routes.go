@@ -32,6 +32,7 @@ func Routes(sinks Sinks, hub string) []rest.Route {
 		{Method: http.MethodDelete, Path: "sinks/{sink}", Name: "delete_sink", Right: users.Administer, Handle: h.delete},
 		{Method: http.MethodPost, Path: "sinks/{sink}/pause", Name: "pause_sink", Right: users.Administer, Handle: h.setPaused(true)},
 		{Method: http.MethodPost, Path: "sinks/{sink}/resume", Name: "resume_sink", Right: users.Administer, Handle: h.setPaused(false)},
+		{Method: http.MethodPost, Path: "sinks/{sink}/retry", Name: "retry_sink", Right: users.Administer, Handle: h.retry},
 	}
 	for i := range routes {
 		routes[i].Missing = sinks == nil
@@ -106,6 +107,13 @@ func (h handlers) setPaused(paused bool) func(context.Context, *rest.Call) error
 		}
 		return h.get(ctx, c)
 	}
+}
+
+func (h handlers) retry(ctx context.Context, c *rest.Call) error {
+	if err := h.sinks.Retry(ctx, sinkName(c), c.Audit); err != nil {
+		return err
+	}
+	return h.get(ctx, c)
 }
 
 func (h handlers) delete(ctx context.Context, c *rest.Call) error {

@@ -17,6 +17,8 @@ type Sinks interface {
 	Apply(ctx context.Context, d definition.Sink, restart bool, by device.Audit) (Applied, error)
 	// SetPaused pauses or resumes a sink. Resuming also acknowledges lost records.
 	SetPaused(ctx context.Context, name string, paused bool, by device.Audit) error
+	// Retry begins to deliver a sink's dead letters again. Status.Retry reports the progress.
+	Retry(ctx context.Context, name string, by device.Audit) error
 	Delete(ctx context.Context, name string, by device.Audit) error
 }
 

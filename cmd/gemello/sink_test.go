@@ -141,7 +141,7 @@ func TestSinksOnOneNode(t *testing.T) {
 	t.Run("shared", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *testNode){
 			"changes": testSinkChanges, "bad input": testBadSinks, "secrets": testSinkSecrets, "retention": testSinkRetention,
-			"export": testExport,
+			"export": testExport, "retry": testSinkRetry,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()

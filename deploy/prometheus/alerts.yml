@@ -205,6 +205,14 @@ groups:
           summary: 'Sink {{ $labels.sink }} of {{ $labels.job }} cannot deliver its records.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      - alert: GemelloSinkRejecting
+        expr: max by (job, sink) (gemello_sink_rejecting) == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: 'The records of sink {{ $labels.sink }} of {{ $labels.job }} are all becoming dead letters.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       - alert: GemelloSinkNearRetention
         expr: max by (job, sink) (gemello_sink_retention_used_ratio) >= 0.5
         for: 2m

@@ -380,6 +380,22 @@ tests:
               summary: 'Retention deleted up to 40 records before sink warehouse of gemello delivered them.'
               runbook_url: *runbook
 
+  - name: a table rejects all rows for a while
+    interval: 1m
+    input_series:
+      - series: gemello_sink_rejecting{job="gemello", instance="a:7081", sink="warehouse"}
+        values: 0 1 1 1 0 0
+    alert_rule_test:
+      - alertname: GemelloSinkRejecting
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, sink: warehouse}
+            exp_annotations:
+              summary: 'The records of sink warehouse of gemello are all becoming dead letters.'
+              runbook_url: *runbook
+      - alertname: GemelloSinkRejecting
+        eval_time: 5m
+
   - name: a receiver is down
     interval: 1m
     input_series:

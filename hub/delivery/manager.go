@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -44,6 +45,7 @@ type Options struct {
 type Manager struct {
 	o       Options
 	hubID   string
+	process string // see sinks.WorkerOptions.Process
 	metrics *sinks.Metrics
 	alarms  *alarmMetrics
 	workers sync.WaitGroup
@@ -66,7 +68,7 @@ func New(o Options) (*Manager, error) {
 		return nil, err
 	}
 	return &Manager{
-		o: o, hubID: hubID, metrics: sinks.NewMetrics(o.Registerer), alarms: newAlarmMetrics(o.Registerer),
+		o: o, hubID: hubID, process: rand.Text()[:8], metrics: sinks.NewMetrics(o.Registerer), alarms: newAlarmMetrics(o.Registerer),
 		runs: map[string]*run{}, stopping: map[string]*run{},
 	}, nil
 }

@@ -91,6 +91,7 @@ func (m *Manager) reconcile() {
 			m.runs[name] = m.startLocked(name, s)
 		} else if r.worker != nil {
 			r.worker.SetPaused(s.Paused)
+			r.worker.SetRetry(s.Retry.Running())
 		}
 	}
 }
@@ -116,6 +117,7 @@ func (m *Manager) startLocked(name string, s *definition.Stored) *run {
 		m.o.Logger.Error("cannot start a sink", "sink", name, "err", err)
 	} else {
 		r.worker = sinks.NewWorker(m.workerOptions(name, s, r.sink))
+		r.worker.SetRetry(s.Retry.Running())
 	}
 	m.workers.Go(func() {
 		if previous != nil {
@@ -143,6 +145,7 @@ func (m *Manager) workerOptions(name string, s *definition.Stored, sink sinks.Si
 	return sinks.WorkerOptions{
 		Name: name, ID: s.ID, HubID: m.hubID, Topic: s.Definition.Topic, Group: sinks.Group(m.o.Hub, name),
 		Sink: sink, Start: start, Paused: s.Paused,
+		Hub: m.o.Hub, Created: s.Created, Destination: s.Destination, Process: m.process,
 		Mine: func(p int32) bool { return m.o.Node.Runs(p % m.o.Node.Partitions()) },
 		Log:  m.o.Log, Appender: m.o.Appender, DeadLetterTopic: eventlog.HubTopic(m.o.Hub, eventlog.TopicDeadLetter),
 		Meters: m.metrics.Of(name), Now: m.o.Now, Logger: m.o.Logger,
@@ -157,7 +160,7 @@ func (m *Manager) inherit(r, previous *run) {
 	s := m.counts(previous)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	r.earlier = sinks.Status{Delivered: s.Delivered, Skipped: s.Skipped, DeadLetters: s.DeadLetters, Lost: s.Lost, LostAt: s.LostAt}
+	r.earlier = sinks.Status{Delivered: s.Delivered, Skipped: s.Skipped, DeadLetters: s.DeadLetters, Lost: s.Lost, LostAt: s.LostAt, Rejections: s.Rejections}
 	r.lostStored = previous.lostStored
 }
 

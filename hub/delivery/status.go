@@ -78,7 +78,8 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing, sil
 	out := sinkapi.Status{
 		Name: s.Definition.Name, Topic: s.Definition.Topic, Kind: s.Kind, Destination: s.Destination, Definition: s.Definition,
 		Created: s.Created, Paused: s.Paused, State: sinkapi.Running,
-		Delivered: sum.Delivered, Skipped: sum.Skipped, DeadLetters: sum.DeadLetters, Lost: s.Lost + sum.Lost, LostAt: s.LostAt,
+		Delivered: sum.Delivered, Skipped: sum.Skipped, DeadLetters: max(0, sum.DeadLetters), Lost: s.Lost + sum.Lost, LostAt: s.LostAt,
+		Rejecting: sum.Rejections.IsRun(), Retry: m.retryOf(s, reports, partitions),
 	}
 	if d, err := m.open(s); err == nil {
 		out.Definition = d.Redacted()
@@ -111,7 +112,7 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing, sil
 	if covered && sum.Measured >= partitions {
 		out.Lag, out.LagSeconds = &sum.Lag, new(age.Round(time.Millisecond).Seconds())
 	}
-	warnings := append([]string{lossWarning(&out), m.retentionWarning(&out, age)}, sum.Warnings...)
+	warnings := append([]string{lossWarning(&out), rejectionWarning(&out, &sum.Rejections), m.retentionWarning(&out, age)}, sum.Warnings...)
 	if s.Kind == definition.KindPostgres { // a query with GRACE may be applied after the sink
 		warnings = append(warnings, m.revisionAdvice(&s.Definition, s.Kind))
 	}

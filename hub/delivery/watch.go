@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -25,7 +26,7 @@ const (
 
 // alarmMetrics describe the sinks of the whole hub, so every node reports the same values.
 type alarmMetrics struct {
-	up, paused, retentionUsed, lost *prometheus.GaugeVec
+	up, paused, rejecting, retentionUsed, lost *prometheus.GaugeVec
 }
 
 func newAlarmMetrics(r prometheus.Registerer) *alarmMetrics {
@@ -37,6 +38,7 @@ func newAlarmMetrics(r prometheus.Registerer) *alarmMetrics {
 	return &alarmMetrics{
 		up:            gauge("gemello_sink_up", "1 if a sink delivers all partitions of its topic without failures, and otherwise 0."),
 		paused:        gauge("gemello_sink_paused", "1 if an admin has paused a sink, and otherwise 0."),
+		rejecting:     gauge("gemello_sink_rejecting", "1 if the last 10 or more records of a sink have all become dead letters, and otherwise 0."),
 		retentionUsed: gauge("gemello_sink_retention_used_ratio", "Age of a sink's oldest undelivered record as a share of the time for which the topic is expected to keep the record. At 1, records are lost."),
 		lost:          gauge("gemello_sink_lost_records", "Records that retention deleted before a sink delivered them, since an admin last acknowledged such a loss."),
 	}
@@ -46,7 +48,7 @@ func newAlarmMetrics(r prometheus.Registerer) *alarmMetrics {
 func (a *alarmMetrics) update(before, now []sinkapi.Status) {
 	for i := range before {
 		if name := before[i].Name; !slices.ContainsFunc(now, func(s sinkapi.Status) bool { return s.Name == name }) {
-			for _, g := range []*prometheus.GaugeVec{a.up, a.paused, a.retentionUsed, a.lost} {
+			for _, g := range []*prometheus.GaugeVec{a.up, a.paused, a.rejecting, a.retentionUsed, a.lost} {
 				g.DeleteLabelValues(name)
 			}
 		}
@@ -56,6 +58,7 @@ func (a *alarmMetrics) update(before, now []sinkapi.Status) {
 		s := &now[i]
 		a.up.WithLabelValues(s.Name).Set(number[s.State == sinkapi.Running])
 		a.paused.WithLabelValues(s.Name).Set(number[s.Paused])
+		a.rejecting.WithLabelValues(s.Name).Set(number[s.Rejecting])
 		a.retentionUsed.WithLabelValues(s.Name).Set(s.RetentionUsed)
 		a.lost.WithLabelValues(s.Name).Set(float64(s.Lost))
 	}
@@ -68,6 +71,7 @@ func (m *Manager) watch(ctx context.Context) {
 	for pause.Tick(ctx, watchInterval) {
 		round, cancel := context.WithTimeout(ctx, watchTimeout)
 		list := m.look(round)
+		m.storeRetries(round, list)
 		if now := m.o.Now(); now.Sub(lossesStored) >= lossInterval && m.storeLosses(round) {
 			lossesStored = now
 		}
@@ -100,6 +104,9 @@ func (m *Manager) look(ctx context.Context) []sinkapi.Status {
 	list := m.List(ctx, func(_, _ string) bool { return true })
 	for i := range list {
 		s := &list[i]
+		if s.Rejecting && !slices.ContainsFunc(before, func(b sinkapi.Status) bool { return b.Name == s.Name && b.Rejecting }) {
+			m.o.Logger.Warn("a sink's records are all becoming dead letters; run gemello sink show for the cause", "sink", s.Name)
+		}
 		warned := slices.ContainsFunc(before, func(b sinkapi.Status) bool { return b.Name == s.Name && b.RetentionUsed >= warnAt })
 		if s.RetentionUsed >= warnAt && !warned {
 			m.o.Logger.Warn("retention will soon delete records that a sink has not delivered", "sink", s.Name, "cause", s.Warning)
@@ -160,12 +167,18 @@ func componentOf(s *sinkapi.Status) api.Component {
 		c.Cause = "the sink cannot deliver records"
 		c.Impact = "records wait in topic " + s.Topic + " until the sink works again, or until retention deletes them"
 	}
-	if s.Lost > 0 || s.RetentionUsed >= warnAt {
-		loss := "retention will soon delete undelivered records"
-		if s.Lost > 0 {
-			loss = "retention has deleted undelivered records"
-		}
-		c.Cause, c.Detail = strings.TrimPrefix(c.Cause+"; "+loss, "; "), strings.TrimPrefix(c.Detail+"; "+s.Warning, "; ")
+	var alarms []string
+	if s.Rejecting {
+		alarms = append(alarms, "the destination rejects the sink's records")
+		c.Impact = cmp.Or(c.Impact, "the records of topic "+s.Topic+" become dead letters")
+	}
+	if s.Lost > 0 {
+		alarms = append(alarms, "retention has deleted undelivered records")
+	} else if s.RetentionUsed >= warnAt {
+		alarms = append(alarms, "retention will soon delete undelivered records")
+	}
+	if len(alarms) > 0 {
+		c.Cause, c.Detail = strings.TrimPrefix(c.Cause+"; "+strings.Join(alarms, "; "), "; "), strings.TrimPrefix(c.Detail+"; "+s.Warning, "; ")
 	}
 	return c
 }

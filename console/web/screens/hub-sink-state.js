@@ -26,6 +26,19 @@ export const sinkState = (s) =>
 export const sinkLag = (s) =>
   s.lag && s.lagSeconds ? `${count(s.lag)} (${duration(s.lagSeconds * 1000)})` : count(s.lag);
 
+/** The progress or the result of the sink's last retry. @param {Sink} s */
+export function sinkRetry({ retry }) {
+  if (!retry) return null;
+  const title = retry.finished ? 'Last retry' : 'Retrying dead letters';
+  const counts = [
+    `${count(retry.delivered)} delivered`,
+    `${count(retry.skipped)} skipped`,
+    `${count(retry.expired)} expired`,
+    `${count(retry.rejected)} rejected again`,
+  ];
+  return h('div', { title: retry.cause }, h('small', {}, `${title}: ${counts.join(', ')}`));
+}
+
 /** Why the sink does not deliver, and what it has lost or may lose. @param {Sink} s */
 export const sinkTrouble = (s) => [
   s.cause && h('div', { class: s.state === 'failed' ? 'bad' : 'late' }, sentence(s.cause)),

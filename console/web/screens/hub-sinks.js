@@ -13,7 +13,7 @@ import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { repeat } from './hub-repeat.js';
 import { sinkForm } from './hub-sink-form.js';
-import { kinds, sinkLag, sinkState, sinkTrouble } from './hub-sink-state.js';
+import { kinds, sinkLag, sinkRetry, sinkState, sinkTrouble } from './hub-sink-state.js';
 
 /** @typedef {import('./hub-sink-state.js').Sink} Sink */
 
@@ -128,6 +128,7 @@ export function sinks(page, place, signal) {
         { class: 'wide' },
         sinkState(s),
         sinkTrouble(s),
+        sinkRetry(s),
         h('div', { class: 'narrow' }, `Topic ${s.topic}, lag ${sinkLag(s)}`),
       ),
       h('td', { class: 'm' }, h('a', { href: href('results', s.topic) }, s.topic)),
@@ -154,6 +155,9 @@ export function sinks(page, place, signal) {
           !s.paused &&
             Boolean(s.lost) &&
             button('Clear alarm', post('resume', `Cleared the alarm of sink ${s.name}`)),
+          !s.paused &&
+            ['postgres', 'webhook'].includes(s.kind) &&
+            button('Retry', post('retry', `Retrying the dead letters of sink ${s.name}`)),
           button('Edit', () => edit(s)),
           button('Delete', () => remove(s)),
         ),

@@ -55,6 +55,8 @@ test('a sink is created, edited, paused and deleted, and its secrets are never s
   await click(page, 'Pause: pager');
   await row.getByText('Paused', { exact: true }).waitFor();
   await click(page, 'Resume: pager');
+  await click(page, 'Retry: pager');
+  await row.getByText('0 rejected again').waitFor();
   await click(page, 'Delete: pager');
   await page.fill('dialog input', 'pager');
   await page.keyboard.press('Enter');

@@ -1,0 +1,38 @@
+package delivery
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/sinkapi"
+	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/definition"
+)
+
+func TestARetryFinishesWhenEveryPartitionHasFinishedIt(t *testing.T) {
+	m := &Manager{o: Options{Now: func() time.Time { return time.Unix(1, 0) }}}
+	s := &definition.Stored{Retry: &definition.Retry{ID: "new", Started: time.Unix(0, 0).UTC()}}
+	node := func(id string, finished int) nodeReport {
+		return nodeReport{Status: sinks.Status{Partitions: 2, Retry: sinks.RetryProgress{ID: id, Finished: finished, RetryCounts: definition.RetryCounts{Delivered: 3}}}}
+	}
+	for _, other := range []nodeReport{{}, node("old", 2), node("new", 1)} {
+		if got := m.retryOf(s, []nodeReport{node("new", 2), other}, 4); got.Running() != "new" {
+			t.Errorf("with %+v, the retry is %+v", other, got)
+		}
+	}
+	stored, err := json.Marshal(m.retryOf(s, []nodeReport{node("new", 2), node("new", 2)}, 4))
+	if string(stored) != `{"id":"new","started":"1970-01-01T00:00:00Z","finished":"1970-01-01T00:00:01Z","delivered":6,"skipped":0,"rejected":0,"expired":0}` {
+		t.Errorf("got %s, %v", stored, err)
+	}
+}
+
+func TestARunOfRejectionsDegradesTheHealth(t *testing.T) {
+	s := &sinkapi.Status{Name: "db", Rejecting: true}
+	s.Warning = rejectionWarning(s, &sinks.Rejections{Times: make([]time.Time, sinks.RunLength), Cause: "no partition", Remedy: "create it"})
+	if c := componentOf(s); c.State != api.Degraded || c.Cause != "the destination rejects the sink's records" ||
+		c.Detail != "the last 10 or more rows have all become dead letters: no partition; create it, and then run gemello sink retry db" {
+		t.Errorf("got %+v", c)
+	}
+}
