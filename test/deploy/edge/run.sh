@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # Runs a hub and an edge gateway from bin/gemello, with modules in real containers. The script starts
 # its own Podman service and registry, and keeps their files in a temporary directory. Needs Podman,
-# runc, docker-registry, Node and mosquitto_pub.
+# runc, aardvark-dns, docker-registry, Node and mosquitto_pub.
 #
 # As root, the script runs in a private network, so that Podman's bridge and firewall rules stay away
 # from the machine. Run it as an ordinary user to test rootless Podman, which needs slirp4netns and
 # /dev/net/tun. Port 8883 must then be free on all addresses, because the SDK knows no other port.
+#
+# To test an upgrade, set OLD_GEMELLO to the binary of an earlier release, which then runs the gateway first.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
@@ -159,6 +161,17 @@ layer() {
 		"properties.desired.modules.pulled":{"type":"docker","settings":{"image":"'"$registry"'/pulled:1","createOptions":'"$3"'}}}}}' >/dev/null
 }
 
+# peers VERSION PASSWORD deploys two modules that call each other by name. Only Web gets the version.
+peers() {
+	local settings='"type":"docker","settings":{"image":"'"$registry"'/pulled:1"'
+	on_hub edge deploy gw1 --wait 5m -f - >/dev/null <<-EOF || fail "version $1 of the peers was not applied"
+		{"modulesContent":{"\$edgeAgent":{"properties.desired":{"schemaVersion":"1.1",
+		"runtime":{"settings":{"registryCredentials":{"r":{"address":"$registry","username":"gw","password":"$2"}}}},
+		"modules":{"client":{"env":{"PEER":"Web"},$settings}},"Web":{"version":"$1","env":{"PEER":"client"},$settings,
+		"createOptions":"{MacAddress:'02:00:00:00:00:07',HostConfig:{Privileged:'false',LogConfig:{Type:'json-file',Config:{'max-file':3,}}}}"}}}}}}}
+	EOF
+}
+
 # succeeds ID waits until Azure's query for a successful deployment finds the gateway.
 succeeds() {
 	await gw1 on_hub query "SELECT deviceId FROM devices.modules WHERE moduleId = '\$edgeAgent' AND configurations.[[$1]].status = 'Applied'
@@ -171,7 +184,7 @@ pids+=($!)
 await . ls podman.sock
 start_registry
 start_hub
-start_gateway
+GEMELLO=${OLD_GEMELLO:-$GEMELLO} start_gateway
 echo "started $(podman --version); rootless: $(engine info --format '{{.Host.Security.Rootless}}')"
 
 on_hub configuration create base --target '*' --priority 1 --content "@$here/base.json" >/dev/null
@@ -179,7 +192,7 @@ on_hub configuration create layer --target '*' --priority 2 --content "@$here/la
 succeeds base
 succeeds layer
 passes 31.5
-echo "a deployment and a layered deployment apply, and a message passes two containers on the default network"
+echo "a deployment and a layered deployment apply, and a message passes two containers on the gateway's network"
 
 before=$(container filter)
 layer wrong-password nonsense '{}'
@@ -200,6 +213,7 @@ echo "with edge.allow, a module is pulled with a password and runs as another us
 
 passes 33.5
 [ "$(engine inspect --format '{{.State.StartedAt}}' "$(container filter)")" = "$started" ] || fail "the gateway did not adopt its container"
+await '^[0-9.]+$' engine exec "$before" /bin/node -e 'dns.lookup("log", (error, address) => console.log(address ?? error))'
 echo "a gateway that was killed adopts its containers, and they connect again"
 
 engine kill "$before" >/dev/null
@@ -209,3 +223,17 @@ on_hub configuration delete host >/dev/null
 on_hub configuration delete wrong-password >/dev/null
 await '^$' container pulled
 echo "a container that was killed is restarted, and the container of a dropped module is removed"
+
+peers 1 'open sesame'
+await 'Web runs build 1' logs client
+await 'client runs build 1' logs Web
+await 02:00:00:00:00:07 engine inspect --format '{{range .NetworkSettings.Networks}}{{.MacAddress}}{{end}}' "$(container Web)"
+echo "two containers reach each other by name, one of them with loose createOptions and a MAC address"
+
+engine import --quiet --change 'CMD ["/bin/node", "/module.js"]' --change 'ENV BUILD=2' image.tar registry.example.com/next:1 >/dev/null
+engine push --quiet --creds 'gw:open sesame' registry.example.com/next:1 "$registry/pulled:1"
+peers 2 nonsense
+await 'using the local image.*Web' cat gateway.log
+peers 3 'open sesame'
+await 'Web runs build 2' logs client
+echo "a failed pull falls back to the local image, and a moved tag arrives when the version is raised"
