@@ -74,9 +74,9 @@ func (b *bench) twins() (text string) {
 
 func (b *bench) replaceAndAdd() {
 	for _, step := range []struct{ manifest, summary, has, lacks string }{
-		{manifestOf(`"first":`+container, `"old":"FROM /* INTO $upstream"`), "{gw1 2 2 1 1 []}", `"first"`, `"second"`},
-		{`{"modulesContent":{"$edgeAgent":{"properties.desired.modules.second":` + container + `}}}`, "{gw1 3 2 2 1 []}", `"first"`, `"third"`},
-		{manifestOf(`"third":`+container, `"new":"FROM /* INTO $upstream"`), "{gw1 4 3 1 1 []}", `"third"`, `"first"`},
+		{manifestOf(`"first":`+container, `"old":"FROM /* INTO $upstream"`), "{gw1 2 2 1 1 []  [] []}", `"first"`, `"second"`},
+		{`{"modulesContent":{"$edgeAgent":{"properties.desired.modules.second":` + container + `}}}`, "{gw1 3 2 2 1 []  [] []}", `"first"`, `"third"`},
+		{manifestOf(`"third":`+container, `"new":"FROM /* INTO $upstream"`), "{gw1 4 3 1 1 []  [] []}", `"third"`, `"first"`},
 		{manifestOf(``, `"r":"FROM /* INTO BrokeredEndpoint('/modules/typo/inputs/i')"`), `module "typo", which the deployment does not run no route leads to $upstream`, `"r"`, `"new"`},
 	} {
 		summary := b.deploy("gw1", step.manifest)
