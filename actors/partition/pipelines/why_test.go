@@ -47,7 +47,7 @@ func TestWhyNamesTheNearestWindowsIfNoneEndsAtTheTime(t *testing.T) {
 		"TumblingWindow(day, 1, 'Europe/Rome')": {at(-3600), at(23 * 3600)},
 	} {
 		c := New(Options{Source: "s", SinglePartition: true, State: partitiontest.Memory{}}, 0)
-		if _, err := c.Switch([]Definition{{Name: "p", Query: sites + "GROUP BY site, " + window}}, 1, nil); err != nil {
+		if _, err := c.Switch([]Definition{{Name: "p", Query: sites + "GROUP BY site, " + window, Early: windows.Hour}}, 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		want := fmt.Sprintf("No window ends at %s. The nearest windows end at %s and at %s.", at(17), nearest[0], nearest[1])
