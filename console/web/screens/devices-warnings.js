@@ -5,6 +5,8 @@ import { sentence } from '../base/editor.js';
 import { h } from '../base/nodes.js';
 import { pause } from '../base/state.js';
 
+/** @typedef {{ condition: string, matches: boolean, warnings: string[] }} Check */
+
 /**
  * Returns a function that draws the warnings about a valid condition. That function asks the node
  * again when the condition changes, and when the condition begins or ceases to match devices.
@@ -13,9 +15,10 @@ import { pause } from '../base/state.js';
  * @param {'target' | 'query'} [kind]
  */
 export function conditionWarnings(signal, redraw, kind = 'target') {
-  let current = { condition: '', matches: false, warnings: /** @type {string[]} */ ([]) };
+  /** @type {Check} */
+  let current = { condition: '', matches: false, warnings: [] };
 
-  /** @param {typeof current} check */
+  /** @param {Check} check */
   async function load(check) {
     await pause(300, signal);
     if (check !== current) return;
