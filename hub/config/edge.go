@@ -16,7 +16,7 @@ type EdgeConfig struct {
 	KeepAlive     Duration `yaml:"keep_alive" usage:"interval of heartbeats on the link to the hub, from 1s to 2m; a silent link is replaced after about twice this time, and attempts to reconnect are at most 1.5 times this far apart"`
 	StoreBytes    Size     `yaml:"store_bytes" usage:"maximum size of the messages that wait for the hub; beyond it, the oldest messages of the lowest priority are dropped"`
 	FirmwareBytes Size     `yaml:"firmware_bytes" usage:"maximum size of the update images that the gateway keeps for its children; an image that does not fit is fetched from the hub for each download"`
-	Allow         []string `yaml:"allow" usage:"container options that deployments may use although they give access to this machine: privileged, binds, volumes, devices, capabilities, host-network, host-namespaces, other-options, or a single item such as devices:/dev/ttyUSB0"`
+	Allow         []string `yaml:"allow" usage:"container options that deployments may use although they give access to this machine: privileged, binds, volumes, devices, capabilities, host-network, host-namespaces, other-options, or a single item such as devices:/dev/ttyUSB0; gateway-certificate:MODULE lets a module get a certificate for the gateway's names"`
 	Programs      string   `yaml:"programs" usage:"directory with the programs that deployments may run as process modules; if empty, no process module can run"`
 	Engine        string   `yaml:"engine" usage:"path of the socket of Docker or Podman; if empty, the usual paths are tried"`
 }
