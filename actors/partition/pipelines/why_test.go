@@ -44,7 +44,7 @@ func TestWhyNamesTheNearestWindowsIfNoneEndsAtTheTime(t *testing.T) {
 	for window, nearest := range map[string][2]windows.Tick{
 		"TumblingWindow(second, 10)":            {at(10), at(20)},
 		"HoppingWindow(second, 60, 5)":          {at(15), at(20)},
-		"TumblingWindow(day, 1, 'Europe/Rome')": {at(-3600), at(23 * 3600)},
+		"TumblingWindow(day, 1, 'Europe/Rome')": {at(2800 - 24*3600), at(2800)}, // Base is 23:13:20 in Rome
 	} {
 		c := New(Options{Source: "s", SinglePartition: true, State: partitiontest.Memory{}}, 0)
 		if _, err := c.Switch([]Definition{{Name: "p", Query: sites + "GROUP BY site, " + window, Early: windows.Hour}}, 1, nil); err != nil {
