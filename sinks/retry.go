@@ -265,8 +265,10 @@ func (p *partition) countRetried(letter Letter, outcome error) {
 		w.status.Delivered += counts.Delivered
 		w.status.Skipped += counts.Skipped
 		w.status.Rejections = Rejections{Accepted: w.o.Now()}
-		if letter.counted {
+		if letter.process == w.o.Process {
 			w.status.DeadLetters--
+		} else {
+			w.status.settle(letter.process, 1)
 		}
 	}
 }

@@ -23,7 +23,7 @@ type Letter struct {
 	// batch was committed. It is false after a change of destination and for earlier releases.
 	Tracked bool
 
-	counted  bool   // in this process's number of dead letters
+	process  string // that has counted the letter for this sink, or ""
 	checksum uint32 // of the quoted payload
 }
 
@@ -84,7 +84,9 @@ func (p *partition) findLetters(ctx context.Context, from, to int64) (letters []
 		l := Letter{Offset: row.Offset, Own: !r.Timestamp.Before(o.Created), checksum: crc32.ChecksumIEEE(append(row.PayloadBase64, row.Payload...))}
 		if s, found := stampOf(r); found {
 			l.Own, l.Tracked = s.stream == own.stream, s.destination == own.destination
-			l.counted = l.Own && s.process == own.process
+			if l.Own {
+				l.process = strings.Clone(s.process)
+			}
 		}
 		if letters = append(letters, l); len(letters) == 2*maxLetters {
 			trim()
@@ -113,7 +115,7 @@ func mergeLetters(letters []Letter) []Letter {
 			merged[last] = l
 		case l.Own:
 			merged[last].Tracked = merged[last].Tracked && l.Tracked
-			merged[last].counted = merged[last].counted || l.counted
+			merged[last].process = cmp.Or(l.process, merged[last].process)
 		}
 	}
 	return merged

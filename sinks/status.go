@@ -3,6 +3,7 @@ package sinks
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -44,6 +45,9 @@ type Status struct {
 
 	Rejections Rejections
 	Retry      RetryProgress // Add leaves it alone, because nodes may know different requests
+	// Settled counts the dead letters of other processes that a retry has delivered or skipped,
+	// by WorkerOptions.Process. Those processes still have them in their DeadLetters.
+	Settled map[string]int64
 }
 
 // Add merges the status of the same sink on another node into s.
@@ -65,10 +69,20 @@ func (s *Status) Add(other Status) {
 	s.Skipped += other.Skipped
 	s.DeadLetters += other.DeadLetters
 	s.Lost += other.Lost
+	for process, n := range other.Settled {
+		s.settle(process, n)
+	}
 	s.Rejections.add(other.Rejections)
 	if other.LostAt.After(s.LostAt) {
 		s.LostAt = other.LostAt
 	}
+}
+
+func (s *Status) settle(process string, n int64) {
+	if s.Settled == nil {
+		s.Settled = map[string]int64{}
+	}
+	s.Settled[process] += n
 }
 
 // earliest returns the earlier of two times, ignoring a zero time.
@@ -101,6 +115,7 @@ func (w *Worker) LastStatus() Status {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.status
+	s.Settled = maps.Clone(s.Settled)
 	s.Partitions, s.Warnings = len(w.partitions), warnings
 	for _, p := range w.partitions {
 		s.Retry.Add(p.retried.RetryCounts)

@@ -25,8 +25,8 @@ type nodeReport struct {
 	ID     string       `json:"id"`
 	Status sinks.Status `json:"status"` // Lost counts only what is not in the settings yet
 	Failed string       `json:"failed,omitempty"`
-	// CanRetry is false for a node of a release that cannot retry dead letters.
-	CanRetry bool `json:"canRetry"`
+	// Process is sinks.WorkerOptions.Process. It is empty for a release that cannot retry.
+	Process string `json:"process"`
 }
 
 // Reporter returns a reporter that answers the requests for the state of sinks, and passes other
@@ -55,7 +55,7 @@ func (m *Manager) report(ctx context.Context, names []string) map[string]nodeRep
 			continue
 		}
 		all.Go(func() {
-			report := nodeReport{ID: r.id, Status: m.statusOf(ctx, r), CanRetry: true}
+			report := nodeReport{ID: r.id, Status: m.statusOf(ctx, r), Process: m.process}
 			if r.err != nil {
 				report.Failed = fmt.Sprintf("node %s cannot run the sink: %v", m.o.NodeName, r.err)
 			}

@@ -27,7 +27,7 @@ func (m *Manager) Retry(ctx context.Context, name string, by device.Audit) error
 			refusal = invalidf("sink %s performs actions, which cannot be retried, because a late action could undo a newer one; write a new row to topic %s instead", name, s.Definition.Topic)
 		case s.Paused:
 			refusal = fmt.Errorf("%w: sink %s is paused; run gemello sink resume %[2]s first", rest.ErrConflict, name)
-		case slices.ContainsFunc(reports[name], func(r nodeReport) bool { return !r.CanRetry }):
+		case slices.ContainsFunc(reports[name], func(r nodeReport) bool { return r.Process == "" }):
 			refusal = fmt.Errorf("%w: some nodes run a release that cannot retry dead letters; finish the upgrade first", rest.ErrConflict)
 		default:
 			refusal, s.Retry = nil, &definition.Retry{ID: strings.ToLower(rand.Text()), Started: m.o.Now().UTC()}
@@ -54,6 +54,15 @@ func (m *Manager) retryOf(s *definition.Stored, reports []nodeReport, partitions
 		retry.Finished = m.o.Now().UTC()
 	}
 	return &retry
+}
+
+// deadLetters returns the dead letters that the running nodes have written and no node has settled.
+func deadLetters(sum *sinks.Status, reports []nodeReport) int64 {
+	n := sum.DeadLetters
+	for i := range reports {
+		n -= sum.Settled[reports[i].Process]
+	}
+	return max(0, n)
 }
 
 // storeRetries stores the results of the retries that have just finished, which ends the requests.

@@ -28,6 +28,14 @@ func TestARetryFinishesWhenEveryPartitionHasFinishedIt(t *testing.T) {
 	}
 }
 
+func TestARetryLowersTheCountOfAnotherNode(t *testing.T) {
+	sum := sinks.Status{DeadLetters: 5}
+	sum.Add(sinks.Status{Settled: map[string]int64{"a": 3, "stopped": 7}})
+	if got := deadLetters(&sum, []nodeReport{{Process: "a"}, {Process: "b"}}); got != 2 {
+		t.Errorf("got %d dead letters, want 2", got)
+	}
+}
+
 func TestARunOfRejectionsDegradesTheHealth(t *testing.T) {
 	s := &sinkapi.Status{Name: "db", Rejecting: true}
 	s.Warning = rejectionWarning(s, &sinks.Rejections{Times: make([]time.Time, sinks.RunLength), Cause: "no partition", Remedy: "create it"})

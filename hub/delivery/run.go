@@ -160,7 +160,7 @@ func (m *Manager) inherit(r, previous *run) {
 	s := m.counts(previous)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	r.earlier = sinks.Status{Delivered: s.Delivered, Skipped: s.Skipped, DeadLetters: s.DeadLetters, Lost: s.Lost, LostAt: s.LostAt, Rejections: s.Rejections}
+	r.earlier = sinks.Status{Delivered: s.Delivered, Skipped: s.Skipped, DeadLetters: s.DeadLetters, Lost: s.Lost, LostAt: s.LostAt, Rejections: s.Rejections, Settled: s.Settled}
 	r.lostStored = previous.lostStored
 }
 

@@ -78,7 +78,7 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing, sil
 	out := sinkapi.Status{
 		Name: s.Definition.Name, Topic: s.Definition.Topic, Kind: s.Kind, Destination: s.Destination, Definition: s.Definition,
 		Created: s.Created, Paused: s.Paused, State: sinkapi.Running,
-		Delivered: sum.Delivered, Skipped: sum.Skipped, DeadLetters: max(0, sum.DeadLetters), Lost: s.Lost + sum.Lost, LostAt: s.LostAt,
+		Delivered: sum.Delivered, Skipped: sum.Skipped, DeadLetters: deadLetters(&sum, reports), Lost: s.Lost + sum.Lost, LostAt: s.LostAt,
 		Rejecting: sum.Rejections.IsRun(), Retry: m.retryOf(s, reports, partitions),
 	}
 	if d, err := m.open(s); err == nil {
