@@ -34,8 +34,8 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 		Format:     pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
 	}
 	for i, v := 0, reflect.ValueOf(d); i < v.NumField(); i++ {
-		// Only a gateway sets Messages, and only the hub sets Rules.
-		if f := v.Type().Field(i); v.Field(i).IsZero() && f.Tag.Get("json") != "-" && f.Name != "Messages" && f.Name != "Rules" {
+		// Only a gateway sets Messages, and only the hub sets Rules and Shuffle.
+		if f := v.Type().Field(i); v.Field(i).IsZero() && f.Tag.Get("json") != "-" && f.Name != "Messages" && f.Name != "Rules" && f.Name != "Shuffle" {
 			t.Fatalf("%s is not tried", v.Type().Field(i).Name)
 		}
 	}
