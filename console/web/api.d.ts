@@ -5,6 +5,7 @@ export type Permission = components["schemas"]["Permission"];
 export type Policy = components["schemas"]["Policy"];
 export type IPFilter = components["schemas"]["IPFilter"];
 export type AuditLine = components["schemas"]["AuditLine"];
+export type RequestOutcome = components["schemas"]["RequestOutcome"];
 export type AuditNext = components["schemas"]["AuditNext"];
 export type CampaignStatus = components["schemas"]["CampaignStatus"];
 export type CampaignRowStatus = components["schemas"]["CampaignRowStatus"];
@@ -95,6 +96,7 @@ export type NewSession = components["schemas"]["NewSession"];
 export type Session = components["schemas"]["Session"];
 export type SinkDefinition = components["schemas"]["SinkDefinition"];
 export type Sink = components["schemas"]["Sink"];
+export type SinkRetry = components["schemas"]["SinkRetry"];
 export type AppliedSink = components["schemas"]["AppliedSink"];
 export type Follow = components["schemas"]["Follow"];
 export type StatusEvent = components["schemas"]["StatusEvent"];
@@ -146,7 +148,15 @@ export interface components {
             partition: number;
             offset: number;
             detail?: unknown;
+            outcome: components["schemas"]["RequestOutcome"];
+            /** @description Why the hub refused the request. */
+            refused?: string;
         };
+        /**
+         * @description Whether the hub accepted the request. A refused request changed nothing.
+         * @enum {unknown}
+         */
+        RequestOutcome: "accepted" | "refused" | "unknown";
         AuditNext: {
             /** @description Send this value as `after` to get the next page. */
             next: string;
@@ -162,6 +172,8 @@ export interface components {
             update?: string;
             /** @description The condition that selects the devices, such as `tags.site = 'a'`, or `*` for all devices. */
             where: string;
+            /** @description A condition that a device's twin must match before its reported success counts, such as `properties.reported.version = '2.0'`. */
+            confirm?: string;
             /** @description How many devices, or what share, have had the offer by the end of each stage. The default is `5,10%,100%`. */
             stages?: string;
             /** @description Halt when more than this percentage of the devices that began have failed. The default is 5, and 0 halts at the first failure. */
@@ -223,6 +235,7 @@ export interface components {
                 sha256: string;
             };
             where: string;
+            confirm?: string;
             haltAbovePercent: number;
             wait: string;
             installTime: string;
@@ -331,6 +344,8 @@ export interface components {
             provisioning?: components["schemas"]["DeviceOrigin"];
         };
         DeviceInput: {
+            /** @description Generate keys of 32 characters instead of 44. */
+            shortKeys?: boolean;
             /** @enum {unknown} */
             status?: "enabled" | "disabled";
             statusReason?: string | null;
@@ -370,6 +385,8 @@ export interface components {
         ModuleInput: {
             managedBy?: string | null;
             authentication?: components["schemas"]["Authentication"];
+            /** @description Generate keys of 32 characters instead of 44. */
+            shortKeys?: boolean;
         };
         Error: {
             error: {
@@ -414,6 +431,12 @@ export interface components {
             /** @description The number of modules, without the system modules. */
             modules: number;
             routes: number;
+            /** @description Why the gateway is expected to refuse the container modules, given the `edge.allow` that it last reported. */
+            refusal?: string;
+            /** @description The entries that the gateway's `edge.allow` lacks. */
+            missingAllow?: string[];
+            /** @description The SHA-256 of each file that must be uploaded first. */
+            missingFiles?: string[];
             warnings?: string[];
         };
         EdgeStatus: {
@@ -520,6 +543,10 @@ export interface components {
             /** @description Why the connection was rejected, and how to fix the problem. */
             reason: string;
             count: number;
+            /** @description The hub admitted the device and then ended its connection. */
+            disconnected?: boolean;
+            /** @description The hub has admitted the device since. */
+            resolved?: boolean;
         };
         /** @enum {unknown} */
         FigureName: "messages" | "bytes" | "connections" | "connected" | "rows" | "late" | "dead_letters" | "lag" | "cpu" | "memory" | "disk";
@@ -723,6 +750,8 @@ export interface components {
             absent?: components["schemas"]["AbsentNode"][];
             /** @description The MQTT bridges of this node. */
             bridges?: components["schemas"]["Bridge"][];
+            /** @description True if `mqtt.generic` is on. */
+            genericMqtt?: boolean;
             /** @description True if the node is an edge gateway. */
             edge?: boolean;
             /** @description How to run the node's binary in a shell: `gemello` if it is on the node's PATH, otherwise its absolute path. */
@@ -1680,6 +1709,10 @@ export interface components {
             s3Region?: string;
             /** @description Access key ID for the S3 bucket. */
             s3AccessKey?: string;
+            /** @description How requests name the bucket: virtual (BUCKET.HOST), path (HOST/BUCKET) or auto, which is the default. */
+            s3Addressing?: string;
+            /** @description Session token that belongs to a temporary access key. Never returned in responses. */
+            s3SessionToken?: string;
             /** @description Secret access key for the S3 bucket. Never returned in responses. */
             s3SecretKey?: string;
             /** @description URL that the rows are posted to. Never returned in responses. */
@@ -1688,7 +1721,9 @@ export interface components {
             authorization?: string;
             /** @description Secret that signs each post, as Standard Webhooks describes. Never returned in responses. */
             secret?: string;
-            /** @description Template for the body of each post, for example for a chat service; each row is then posted separately. */
+            /** @description Further headers of each post, with one NAME: VALUE on each line, or none to remove the stored headers. Never returned in responses. */
+            headers?: string;
+            /** @description Template for the body of each post, as JSON or plain text with placeholders. */
             template?: string;
             /** @description Post at most one alert for each key in this time, such as 10m. */
             quiet?: string;
@@ -1729,8 +1764,11 @@ export interface components {
             delivered: number;
             /** @description Records left out on purpose since the running nodes started, for example because of `quiet`. */
             skipped: number;
-            /** @description Records sent to the dead-letter topic since the running nodes started. */
+            /** @description Records sent to the dead-letter topic since the running nodes started, without those that a retry has delivered or skipped. */
             deadLetters: number;
+            /** @description True if the last 10 or more records have all become dead letters. `warning` has the cause. */
+            rejecting?: boolean;
+            retry?: components["schemas"]["SinkRetry"];
             /** @description Upper bound of the records that retention deleted before delivery, since an admin last acknowledged such a loss. */
             lost: number;
             /**
@@ -1742,6 +1780,26 @@ export interface components {
             retentionUsed: number;
             /** @description What an operator should know besides the state, such as a loss of records. */
             warning?: string;
+        };
+        /** @description The last request to deliver a sink's dead letters again. */
+        SinkRetry: {
+            id: string;
+            /** Format: date-time */
+            started: string;
+            /**
+             * Format: date-time
+             * @description Absent while the retry runs.
+             */
+            finished?: string;
+            delivered: number;
+            /** @description Records left out because of a newer row with the same key, or because of `quiet`. */
+            skipped: number;
+            /** @description Records that were rejected again and stay dead letters. */
+            rejected: number;
+            /** @description Dead letters whose records the topic no longer has. */
+            expired: number;
+            /** @description Why one of the records was rejected again. */
+            cause?: string;
         };
         AppliedSink: {
             sink: components["schemas"]["Sink"];
