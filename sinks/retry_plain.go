@@ -85,6 +85,7 @@ func (r *plainRetrier) write(ctx context.Context, record *Record) (outcome error
 	ctx, cancel := context.WithTimeout(ctx, r.p.w.limits.Timeout)
 	defer cancel()
 	partition := r.p.describe()
+	partition.Retry = true
 	partition.Skip = func(*Record) { outcome = ErrSkipped }
 	partition.DeadLetter = func(_ context.Context, _ *Record, cause error) error {
 		outcome = Refused(cause)

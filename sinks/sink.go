@@ -56,6 +56,8 @@ type Partition struct {
 	Topic   string
 	TopicID [16]byte // differs after the topic was deleted and created again
 	Number  int32
+	// Retry is true for a plain Writer that is opened to deliver a dead letter again.
+	Retry bool
 
 	// DeadLetter writes a record to the dead-letter topic, and returns when the record is
 	// durable there. A writer that knows which record is bad calls DeadLetter and leaves the

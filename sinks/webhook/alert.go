@@ -21,10 +21,11 @@ type alert struct {
 	sender  rows.Sender
 	members []rows.Member // of the row; valid until the scanner is used again
 	notRow  error         // why the record has no members; nil if it is a row
+	retried bool          // the record is a dead letter
 }
 
 func newAlert(scanner *rows.Scanner, p *sinks.Partition, r *sinks.Record) *alert {
-	a := &alert{id: messageID(p, r.Offset), sink: p.Sink, record: r, sender: rows.SenderOf(r.Headers)}
+	a := &alert{id: messageID(p, r.Offset), sink: p.Sink, retried: p.Retry, record: r, sender: rows.SenderOf(r.Headers)}
 	a.members, a.notRow = scanner.Scan(r.Value, a.sender)
 	return a
 }

@@ -73,19 +73,24 @@ func (q *quiet) pass(ctx context.Context, sinkID string, a *alert, post func() e
 		return false, err
 	}
 	defer release()
-	if q.isQuiet(key) {
+	// A retried alert is old, so it silences only other retried alerts.
+	silenced := key
+	if a.retried {
+		silenced[0] ^= 0xff
+	}
+	if q.isQuiet(key) || q.isQuiet(silenced) {
 		return false, nil
 	}
 	if err := q.journal.read(ctx, sinkID, q.remember); err != nil {
 		return false, err
 	}
-	if q.isQuiet(key) {
+	if q.isQuiet(key) || q.isQuiet(silenced) {
 		return false, nil
 	}
 	if err := post(); err != nil {
 		return false, err
 	}
-	p := posting{key, q.now().UnixMilli()}
+	p := posting{silenced, q.now().UnixMilli()}
 	q.remember(p)
 	q.journal.append(ctx, sinkID, p)
 	return true, nil

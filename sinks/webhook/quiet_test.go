@@ -3,6 +3,8 @@ package webhook
 import (
 	"encoding/hex"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -62,6 +64,28 @@ func TestQuietTimeHoldsAcrossPartitionsRestartsAndNodes(t *testing.T) {
 	if got, want := r.delivered(), []int{1, 3, 7, 9}; !slices.Equal(got, want) {
 		t.Errorf("the rows %v were posted, want %v", got, want)
 	}
+}
+
+func TestARetriedAlertDoesNotSilenceANewAlert(t *testing.T) {
+	t.Parallel()
+	env := sinktest.NewEnv(t)
+	var repaired atomic.Bool
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if !repaired.Load() {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	}))
+	t.Cleanup(receiver.Close)
+	w := sinktest.Start(t, env.Options(newSink(t, definition.Sink{Webhook: receiver.URL, Secret: testSecret, Quiet: "1h"},
+		SinkOptions{Private: true, Log: env.Log, Appender: env.Appender, Hub: env.Hub})))
+	row := sinks.Record{Key: []byte("d1"), Value: []byte(`{}`)}
+	env.Commit(t, row, row)
+	w.Await(t, "the dead letters", func(s sinks.Status) bool { return s.State == sinks.StateIdle && s.DeadLetters == 2 })
+
+	repaired.Store(true)
+	w.Retry(t, definition.RetryCounts{Delivered: 1, Skipped: 1})
+	env.Commit(t, row, row)
+	w.Await(t, "one new alert", func(s sinks.Status) bool { return s.Delivered == 2 && s.Skipped == 2 })
 }
 
 func TestQuietKeys(t *testing.T) {
