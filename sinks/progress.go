@@ -30,8 +30,7 @@ type progress struct {
 	uncounted        int64
 	lostFrom, lostTo int64 // the offsets that were last counted as lost
 
-	rejected     int           // dead letters that are not yet counted in the sink's Rejections
-	rejection    error         // the cause of the last dead letter
+	rejected     []Rejection   // the last dead letters that are not yet counted in the sink's Rejections
 	leftOutAtEnd int           // how many records at the end of the last batch were left out
 	retried      RetryProgress // of the current retry
 }

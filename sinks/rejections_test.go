@@ -8,7 +8,7 @@ import (
 
 func TestARunOfRejectionsIsCountedOverAllNodes(t *testing.T) {
 	rejected := func(n int, at int64) Rejections {
-		return Rejections{Times: slices.Repeat([]time.Time{time.Unix(at, 0)}, n)}
+		return Rejections{Last: slices.Repeat([]Rejection{{At: time.Unix(at, 0)}}, n)}
 	}
 	for name, c := range map[string]struct {
 		a, b Rejections

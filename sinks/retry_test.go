@@ -35,7 +35,7 @@ func TestARetryDeliversEachDeadLetterOfAPlainWriterOnce(t *testing.T) {
 	o := env.Options(m)
 	o.Destination, o.Process = "a", "p"
 	w := sinktest.Start(t, o)
-	if s := w.AwaitIdle(t); !s.Rejections.IsRun() || s.Rejections.Cause != "broken" {
+	if s := w.AwaitIdle(t); !s.Rejections.IsRun() || s.Rejections.Typical().Cause != "broken" {
 		t.Errorf("the rejections are %+v", s.Rejections)
 	}
 	var expired kadm.Offsets

@@ -89,9 +89,10 @@ func rejectionWarning(s *sinkapi.Status, r *sinks.Rejections) string {
 	if !r.IsRun() {
 		return ""
 	}
-	remedy := fmt.Sprintf("%s, and then run gemello sink retry %s", cmp.Or(r.Remedy, "repair the destination or the sink's options"), s.Name)
+	typical := r.Typical()
+	remedy := fmt.Sprintf("%s, and then run gemello sink retry %s", cmp.Or(typical.Remedy, "repair the destination or the sink's options"), s.Name)
 	if s.Kind == definition.KindAction {
 		remedy = "check the devices and the query that writes topic " + s.Topic
 	}
-	return fmt.Sprintf("the last %d or more rows have all become dead letters: %s; %s", sinks.RunLength, r.Cause, remedy)
+	return fmt.Sprintf("the last %d or more rows have all become dead letters: %s; %s", sinks.RunLength, typical.Cause, remedy)
 }

@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 	"time"
 
@@ -38,7 +39,12 @@ func TestARetryLowersTheCountOfAnotherNode(t *testing.T) {
 
 func TestARunOfRejectionsDegradesTheHealth(t *testing.T) {
 	s := &sinkapi.Status{Name: "db", Rejecting: true}
-	s.Warning = rejectionWarning(s, &sinks.Rejections{Times: make([]time.Time, sinks.RunLength), Cause: "no partition", Remedy: "create it"})
+	run := slices.Repeat([]sinks.Rejection{{Cause: "no partition", Remedy: "create it"}}, sinks.RunLength)
+	// A device with a wrong clock must not hide the fault of the table.
+	for i := 0; i < len(run); i += 3 {
+		run[i] = sinks.Rejection{Cause: "bad date", Remedy: "correct the sender"}
+	}
+	s.Warning = rejectionWarning(s, &sinks.Rejections{Last: run})
 	if c := componentOf(s); c.State != api.Degraded || c.Cause != "the destination rejects the sink's records" ||
 		c.Detail != "the last 10 or more rows have all become dead letters: no partition; create it, and then run gemello sink retry db" {
 		t.Errorf("got %+v", c)

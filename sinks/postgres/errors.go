@@ -62,7 +62,7 @@ func tableRemedy(e *pgconn.PgError) string {
 	case e.Code == "23505":
 		return "set --key to update existing rows"
 	case e.Code[:2] == "22":
-		return "change the type of the column"
+		return "correct the sender if the values are wrong; otherwise change the type of the column"
 	}
 	return "change the constraint, trigger or policy that rejects the rows"
 }

@@ -46,7 +46,7 @@ func TestAMissingPartitionIsReportedAndItsRowsCanBeRetried(t *testing.T) {
 	if s := sendMonth(1); s.Rejections.IsRun() {
 		t.Errorf("one wrong clock counts as a fault of the table: %+v", s)
 	}
-	if run := sendMonth(2).Rejections; !run.IsRun() || !strings.Contains(run.Cause, "no partition") || run.Remedy != "create the missing partition" {
+	if run := sendMonth(2).Rejections; !run.IsRun() || !strings.Contains(run.Typical().Cause, "no partition") || run.Typical().Remedy != "create the missing partition" {
 		t.Errorf("the rejections are %+v", run)
 	}
 	w.Retry(t, definition.RetryCounts{Rejected: 90})
