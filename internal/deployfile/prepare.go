@@ -27,12 +27,17 @@ type File struct {
 }
 
 // Content returns the object with the member modulesContent. Azure's tools save that object either
-// as the whole manifest or in the member content.
+// as the whole manifest or in the member content. Early manifests call the member moduleContent.
 func Content(manifest []byte) (json.RawMessage, error) {
-	var in struct{ ModulesContent, Content json.RawMessage }
+	var in struct {
+		ModulesContent, Content json.RawMessage
+		ModuleContent           map[string]json.RawMessage
+	}
 	switch err := json.Unmarshal(manifest, &in); {
 	case err == nil && in.ModulesContent != nil:
 		return encode(map[string]any{"modulesContent": in.ModulesContent}), nil
+	case err == nil && in.ModuleContent["$edgeAgent"] != nil:
+		return encode(map[string]any{"modulesContent": in.ModuleContent}), nil
 	case err == nil && in.Content != nil:
 		return Content(in.Content)
 	}
