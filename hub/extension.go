@@ -57,7 +57,6 @@ type Role struct {
 	Verify    func(context.Context, ingest.Credentials) error // checks a token that arrives over AMQP
 	Registrar ingest.Registrar                                // nil: no device can register
 	Files     bool                                            // the blob endpoint for file uploads is served
-	Updates   bool                                            // hawkBit's device API is served
 
 	// The following are nil for a hub.
 	Hawkbit hawkbit.Gateway                 // answers hawkBit's device API
@@ -70,7 +69,7 @@ type Role struct {
 // openRole returns the role of a hub, as changed by the node's extension.
 func (n *nodeServers) openRole(ctx context.Context, access *gateway.Hub) (*Role, error) {
 	requests := gateway.Requests{Hub: access, Uploads: n.uploads()}
-	role := &Role{Devices: access, Requests: requests, Verify: requests.Verify, Registrar: n.provisioning.registrar, Files: true, Updates: true}
+	role := &Role{Devices: access, Requests: requests, Verify: requests.Verify, Registrar: n.provisioning.registrar, Files: true}
 	if n.Env.Devices != nil {
 		role.Devices = n.Env.Devices(access)
 	}

@@ -48,13 +48,10 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 	if err != nil {
 		return nil, err
 	}
-	p := sharedPort{devices: devices, gateways: gateways, service: service, sockets: sockets,
+	p := sharedPort{devices: devices, gateways: gateways, service: service, sockets: sockets, updates: n.hawkbit(in.access),
 		ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}}
 	if n.role.Files {
 		p.files = n.files
-	}
-	if n.role.Updates {
-		p.updates = n.hawkbit(in.access)
 	}
 	if n.role.Registrar != nil {
 		p.registrations = http.HandlerFunc(devices.ServeRegistration)
