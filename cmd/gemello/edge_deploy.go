@@ -56,9 +56,7 @@ func newEdgeDeployCmd(a *app) *cobra.Command {
 			} else if err != nil {
 				return err
 			}
-			for _, warning := range d.Warnings {
-				fmt.Fprintf(a.stderr, "warning: %s\n", config.OneLine(warning))
-			}
+			a.printDeployWarnings(d.Warnings)
 			if *dryRun {
 				return f.printCheckedDeployment(&d, files)
 			}
@@ -69,7 +67,9 @@ func newEdgeDeployCmd(a *app) *cobra.Command {
 			if err := f.printDeployed("deployed", &d, len(files)); err != nil || *wait <= 0 {
 				return err
 			}
-			if err := c.awaitDeployment(ctx, &d, *wait); err != nil {
+			warnings, err := c.awaitDeployment(ctx, &d, *wait)
+			a.printDeployWarnings(warnings)
+			if err != nil {
 				a.printMissingAllow(createoptions.MissingIn(err.Error()))
 				return err
 			} else if f.json {
@@ -133,6 +133,12 @@ func (c *adminClient) uploadEdgeFiles(ctx context.Context, files []deployfile.Fi
 	return nil
 }
 
+func (a *app) printDeployWarnings(warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintf(a.stderr, "warning: %s\n", config.OneLine(warning))
+	}
+}
+
 // printMissingAllow prints entries of edge.allow as lines of a configuration file.
 func (a *app) printMissingAllow(entries []string) {
 	if len(entries) > 0 {
@@ -174,47 +180,55 @@ func (f *adminFlags) printDeployed(verb string, d *edgeadmin.Deployed, files int
 	return err
 }
 
-// awaitDeployment waits until both system modules report that they have applied a deployment.
-func (c *adminClient) awaitDeployment(ctx context.Context, d *edgeadmin.Deployed, wait time.Duration) error {
+// awaitDeployment waits until both system modules report that they have applied a deployment, and
+// returns the warnings of the modules.
+func (c *adminClient) awaitDeployment(ctx context.Context, d *edgeadmin.Deployed, wait time.Duration) ([]string, error) {
 	limited, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
-		applied, err := c.hasApplied(ctx, d.DeviceID, manifest.AgentID, d.AgentVersion)
+		applied, warnings, err := c.hasApplied(ctx, d.DeviceID, manifest.AgentID, d.AgentVersion)
 		if applied {
-			applied, err = c.hasApplied(ctx, d.DeviceID, manifest.HubID, d.HubVersion)
+			applied, _, err = c.hasApplied(ctx, d.DeviceID, manifest.HubID, d.HubVersion)
 		}
 		if applied || err != nil {
-			return err
+			return warnings, err
 		}
 		if !pause.For(limited, 250*time.Millisecond) {
-			return errors.New("the gateway has not reported on the deployment yet, and will apply it when it can; run gemello edge status on the gateway")
+			return nil, errors.New("the gateway has not reported on the deployment yet, and will apply it when it can; run gemello edge status on the gateway")
 		}
 	}
 }
 
 // hasApplied reports whether a system module has applied a version of its desired properties, or a
 // later version. The error says why the gateway has rejected that version.
-func (c *adminClient) hasApplied(ctx context.Context, id, module string, version int64) (bool, error) {
+func (c *adminClient) hasApplied(ctx context.Context, id, module string, version int64) (applied bool, warnings []string, _ error) {
 	if version <= 1 { // no deployment has ever set this module
-		return true, nil
+		return true, nil, nil
 	}
 	var twin struct {
 		Properties struct {
 			Reported struct {
 				LastDesiredVersion int64
 				LastDesiredStatus  edgeadmin.Deployment
+				Modules            map[string]struct{ StatusDescription string }
 			}
 		}
 	}
 	if err := c.Call(ctx, "GET", "/twins/"+url.PathEscape(id)+modulePath(module), nil, nil, nil, &twin); err != nil {
-		return false, err
+		return false, nil, err
 	}
 	switch r := twin.Properties.Reported; {
 	case r.LastDesiredVersion < version:
-		return false, nil
+		return false, nil, nil
 	case r.LastDesiredStatus.Code == manifest.CodeApplied || r.LastDesiredStatus.Code == manifest.CodeEmpty:
-		return true, nil
+		for name, m := range r.Modules {
+			if text, ok := strings.CutPrefix(m.StatusDescription, manifest.WarningPrefix); ok {
+				warnings = append(warnings, fmt.Sprintf("module %q: %s", name, text))
+			}
+		}
+		slices.Sort(warnings)
+		return true, warnings, nil
 	default:
-		return false, fmt.Errorf("the gateway could not apply the deployment (status %d): %s", r.LastDesiredStatus.Code, config.OneLine(r.LastDesiredStatus.Description))
+		return false, nil, fmt.Errorf("the gateway could not apply the deployment (status %d): %s", r.LastDesiredStatus.Code, config.OneLine(r.LastDesiredStatus.Description))
 	}
 }

@@ -334,6 +334,9 @@ func (s *site) Start(ctx context.Context, spec driver.Spec) (driver.Instance, er
 		return nil, errors.New("the port is taken")
 	}
 	i := &instance{s: s, spec: spec, exited: make(chan struct{})}
+	if s.fails(spec.Module, "setup") {
+		i.warning = "the password hunter2 is wrong"
+	}
 	if s.fails(spec.Module, "run") {
 		i.exit(3)
 	}
@@ -360,13 +363,16 @@ func (s *site) Recover(_ context.Context, specs []driver.Spec) (map[string]drive
 }
 
 type instance struct {
-	s      *site
-	spec   driver.Spec
-	once   sync.Once
-	code   int
-	exited chan struct{}
-	lines  []driver.Line
+	s       *site
+	spec    driver.Spec
+	once    sync.Once
+	code    int
+	exited  chan struct{}
+	lines   []driver.Line
+	warning string
 }
+
+func (i *instance) Warning() string { return i.warning }
 
 func (i *instance) exit(code int) {
 	i.once.Do(func() { i.code = code; close(i.exited) })

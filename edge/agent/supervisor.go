@@ -121,10 +121,19 @@ func (s *supervisor) outcome() (done bool, err error) {
 	return s.machine.Outcome()
 }
 
+// states returns the state of each module. The description of a running module is its warning, if any.
 func (s *supervisor) states() []lifecycle.State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.machine.States()
+	states := s.machine.States()
+	for i, state := range states {
+		if r := s.runs[state.Module.Name]; r != nil && state.Status == lifecycle.Running {
+			if w, ok := r.instance.(driver.Warner); ok && w.Warning() != "" {
+				states[i].Description = describe(manifest.WarningPrefix+w.Warning(), s.registries, maxModuleText)
+			}
+		}
+	}
+	return states
 }
 
 // recover takes over the modules of the last good deployment. It must precede run.

@@ -21,9 +21,13 @@ const maxLineBytes = 16 << 10
 
 // container is a started container. It implements [driver.Instance].
 type container struct {
-	engine *client
-	id     string
+	engine   *client
+	id       string
+	warnings []string // what has failed in the container's setup
 }
+
+// Warning implements [driver.Warner].
+func (c *container) Warning() string { return strings.Join(c.warnings, "; ") }
 
 func (c *container) post(action string, query url.Values) request {
 	return request{method: http.MethodPost, path: "/containers/" + c.id + "/" + action, query: query}

@@ -55,11 +55,12 @@ type Options struct {
 
 // Driver runs the modules of type docker. It implements [driver.Driver].
 type Driver struct {
-	o      Options
-	engine *client
-	pulls  *prometheus.CounterVec
-	name   string   // of the gateway's network, and the start of its containers' names
-	images sync.Map // an imageState for each module's name
+	o            Options
+	engine       *client
+	pulls        *prometheus.CounterVec
+	name         string   // of the gateway's network, and the start of its containers' names
+	images       sync.Map // an imageState for each module's name
+	pullWarnings sync.Map // by module name, the warning of the pull for the current container
 
 	creatingNetwork sync.Mutex
 }
@@ -109,20 +110,23 @@ func (d *Driver) Start(ctx context.Context, spec driver.Spec) (driver.Instance, 
 	if current.ID == "" {
 		var imageID string
 		if image.replaced.Labels[labelFingerprint] == fingerprint {
-			imageID = image.replaced.ImageID
+			imageID, image.warning = image.replaced.ImageID, ""
 		} else if !prepared { // for example, someone has removed the container
 			limited, cancel := context.WithTimeout(ctx, latePullTimeout)
 			defer cancel()
-			if err := d.fetch(limited, spec.Module, spec.Registries); err != nil {
+			if image.warning, err = d.fetch(limited, spec.Module, spec.Registries); err != nil {
 				return nil, err
 			}
 		}
 		if current.ID, err = d.create(ctx, spec, options, fingerprint, imageID); err != nil {
 			return nil, fmt.Errorf("cannot create the container: %w", err)
 		}
+		d.pullWarnings.Store(spec.Module.Name, image.warning)
 	}
-	d.join(ctx, spec.Module.Name, current, options)
-	c := &container{d.engine, current.ID}
+	c := &container{engine: d.engine, id: current.ID, warnings: d.join(ctx, spec.Module.Name, current, options)}
+	if warning, ok := d.pullWarnings.Load(spec.Module.Name); ok && warning != "" {
+		c.warnings = append(c.warnings, warning.(string))
+	}
 	if err := d.engine.call(ctx, c.post("start", nil), nil); err != nil {
 		return nil, fmt.Errorf("cannot start the container: %w", err)
 	}
@@ -132,6 +136,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.Spec) (driver.Instance, 
 // Remove deletes the module's container with its anonymous volumes. The image stays.
 func (d *Driver) Remove(ctx context.Context, name string) error {
 	d.images.Delete(name)
+	d.pullWarnings.Delete(name)
 	if d.unused() {
 		return nil
 	}
@@ -158,12 +163,12 @@ func (d *Driver) Recover(ctx context.Context, specs []driver.Spec) (map[string]d
 	}
 	adopted := map[string]driver.Instance{}
 	for _, old := range found {
-		name, c := old.Labels[labelModule], &container{d.engine, old.ID}
+		name, c := old.Labels[labelModule], &container{engine: d.engine, id: old.ID}
 		i := slices.IndexFunc(specs, func(s driver.Spec) bool { return s.Module.Name == name })
 		switch {
 		case i < 0:
 			err = errors.Join(err, d.remove(ctx, old))
-		case old.State == "running" && d.adopt(ctx, old, specs[i]):
+		case old.State == "running" && d.adopt(ctx, c, old, specs[i]):
 			adopted[name] = c
 		case old.active():
 			err = errors.Join(err, c.Stop(ctx, leftoverGrace))
@@ -174,12 +179,12 @@ func (d *Driver) Recover(ctx context.Context, specs []driver.Spec) (map[string]d
 
 // adopt reports whether a running container matches its spec, and if so connects the container to the
 // gateway's network. A container does not match if edge.allow has stopped permitting its options.
-func (d *Driver) adopt(ctx context.Context, c listed, spec driver.Spec) bool {
+func (d *Driver) adopt(ctx context.Context, c *container, found listed, spec driver.Spec) bool {
 	options, fingerprint, err := d.plan(ctx, spec)
-	if err != nil || c.Labels[labelFingerprint] != fingerprint {
+	if err != nil || found.Labels[labelFingerprint] != fingerprint {
 		return false
 	}
-	d.join(ctx, spec.Module.Name, c, options)
+	c.warnings = d.join(ctx, spec.Module.Name, found, options)
 	return true
 }
 
@@ -221,7 +226,7 @@ func (d *Driver) list(ctx context.Context, module string) ([]listed, error) {
 
 func (d *Driver) remove(ctx context.Context, c listed) error {
 	if c.active() {
-		_ = (&container{d.engine, c.ID}).Stop(ctx, leftoverGrace) // the forced removal kills it otherwise
+		_ = (&container{engine: d.engine, id: c.ID}).Stop(ctx, leftoverGrace) // the forced removal kills it otherwise
 	}
 	err := d.engine.call(ctx, request{method: http.MethodDelete, path: "/containers/" + c.ID, query: url.Values{"force": {"1"}, "v": {"1"}}}, nil)
 	if err != nil && !isNotFound(err) {

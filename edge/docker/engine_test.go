@@ -27,8 +27,9 @@ type mockEngine struct {
 	progress      string   // the answer to a pull
 	containers    map[string]*mockContainer
 	created       int
-	prefix        string   // the only API version that the engine accepts
-	networkID     string   // of the gateway's network, if it exists
+	prefix        string // the only API version that the engine accepts
+	networkID     string // of the gateway's network, if it exists
+	refuseConnect bool
 	connects      []string // action and body
 }
 
@@ -78,9 +79,12 @@ func newMockEngine(t *testing.T) *mockEngine {
 		e.networkID = "new"
 		fmt.Fprint(w, `{"Id":"new"}`)
 	})
-	handle("POST /networks/"+testNetwork+"/{action}", func(_ http.ResponseWriter, r *http.Request, _ *mockContainer) {
+	handle("POST /networks/"+testNetwork+"/{action}", func(w http.ResponseWriter, r *http.Request, _ *mockContainer) {
 		body, _ := io.ReadAll(r.Body)
 		e.connects = append(e.connects, r.PathValue("action")+" "+string(body))
+		if e.refuseConnect {
+			http.Error(w, `{"message":"no free address"}`, http.StatusInternalServerError)
+		}
 	})
 	handle("GET /images/{name...}", func(w http.ResponseWriter, r *http.Request, _ *mockContainer) {
 		if !slices.Contains(e.images, strings.TrimSuffix(r.PathValue("name"), "/json")) {

@@ -68,7 +68,7 @@ func (d *Driver) chooseNetwork(ctx context.Context, module string, body object) 
 		_, err := d.ensureNetwork(ctx)
 		switch {
 		case implicit && hasStatus(err, http.StatusForbidden, http.StatusNotFound, http.StatusNotImplemented):
-			// A proxy in front of the engine may hide networks. The module runs, and join logs a warning.
+			// A proxy in front of the engine may hide networks. The module runs, and join gives a warning.
 		case err != nil:
 			return err
 		case primary:
@@ -115,16 +115,16 @@ func (d *Driver) placeMACAddress(ctx context.Context, body object) error {
 }
 
 // join connects a container without a NetworkMode of its own to the gateway's network, if it is not
-// connected yet. A failure is only logged, because stopping or replacing the container would do more harm.
-func (d *Driver) join(ctx context.Context, module string, c listed, options object) {
+// connected yet. A failure is only a warning, because stopping or replacing the container would do more harm.
+func (d *Driver) join(ctx context.Context, module string, c listed, options object) (warnings []string) {
 	current, connected := c.NetworkSettings.Networks[d.name]
 	if !connected && !usesDefaultNetwork(options) {
-		return
+		return nil
 	}
 	n, err := d.ensureNetwork(ctx)
 	if err == nil && connected {
 		if slices.Contains([]string{"", n.ID, d.name}, current.NetworkID) {
-			return
+			return nil
 		}
 		// Docker prunes a network whose containers are stopped, and they cannot start with its old ID.
 		err = d.engine.call(ctx, post("/networks/"+d.name+"/disconnect", object{"Container": c.ID, "Force": true}), nil)
@@ -138,7 +138,9 @@ func (d *Driver) join(ctx context.Context, module string, c listed, options obje
 	}
 	if err != nil && ctx.Err() == nil {
 		d.o.Logger.Warn("cannot connect a container to the gateway's network, so other modules cannot reach it by name", "module", module, "err", err)
+		return []string{"other modules cannot reach this module by name: " + err.Error()}
 	}
+	return nil
 }
 
 // usesDefaultNetwork reports whether the options leave the choice of the network to the engine.

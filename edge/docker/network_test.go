@@ -40,6 +40,30 @@ func TestNetworkOfANewContainer(t *testing.T) {
 	}
 }
 
+func TestAFailedPullOrConnectIsAWarning(t *testing.T) {
+	e := newMockEngine(t)
+	d, spec := New(Options{Engine: e.socket, Gateway: "hub/gw1"}), newSpec("m", "{}")
+	expect := func(c driver.Instance, cause string) {
+		t.Helper()
+		if got := c.(driver.Warner).Warning(); !strings.Contains(got, cause) || cause == "" && got != "" {
+			t.Errorf("got the warning %q, want %q", got, cause)
+		}
+	}
+	e.with(func() { e.images, e.progress = []string{"filter:2"}, `{"error":"unauthorized"}` })
+	must(t, d.Prepare(t.Context(), spec.Module, nil))
+	expect(start(t, d, spec), "unauthorized")
+	e.with(func() { e.progress = "" })
+	must(t, d.Prepare(t.Context(), spec.Module, nil))
+	expect(start(t, d, spec), "unauthorized") // a restart keeps the container's image
+	spec.Fingerprint = "next"
+	expect(start(t, d, spec), "")
+
+	e.with(func() { e.refuseConnect = true })
+	adopted, err := d.Recover(t.Context(), []driver.Spec{spec})
+	must(t, err)
+	expect(adopted["m"], "no free address")
+}
+
 // The fingerprints are those that release 8f530b4f gives to these containers.
 func TestAnUpgradeConnectsContainersAndReplacesNone(t *testing.T) {
 	const loose = `{"cmd":"x","Name":"","hostconfig":{"Devices":null,"portbindings":{"80/tcp":[{"hostport":"80"}]}}}`

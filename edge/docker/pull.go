@@ -30,6 +30,8 @@ const (
 type imageState struct {
 	// prepared is the fingerprint of the module for which Prepare has pulled, until the next Start.
 	prepared string
+	// warning says why that pull has failed, if it has.
+	warning string
 	// replaced is the container that the last deployment has replaced. If that deployment is rolled
 	// back, the tag may already name the build that has failed, so the container's image ID is used.
 	replaced listed
@@ -44,32 +46,34 @@ func (d *Driver) swapImageState(module string, next imageState) imageState {
 
 // Prepare pulls the image for a container that is about to be created, while the old container runs.
 func (d *Driver) Prepare(ctx context.Context, m manifest.Module, registries manifest.Registries) error {
-	err := d.fetch(ctx, m, registries)
+	warning, err := d.fetch(ctx, m, registries)
 	if err == nil && m.Status != manifest.Stopped {
-		d.swapImageState(m.Name, imageState{prepared: m.Fingerprint()})
+		d.swapImageState(m.Name, imageState{prepared: m.Fingerprint(), warning: warning})
 	}
 	return err
 }
 
-// fetch pulls a module's image if its policy permits that. If the pull fails, the local image will do.
-func (d *Driver) fetch(ctx context.Context, m manifest.Module, registries manifest.Registries) error {
+// fetch pulls a module's image if its policy permits that. If the pull fails, the local image will do,
+// with a warning.
+func (d *Driver) fetch(ctx context.Context, m manifest.Module, registries manifest.Registries) (warning string, _ error) {
 	if _, _, err := manifest.SplitImage(m.Image); err != nil {
-		return err
+		return "", err
 	}
 	switch err := d.engine.call(ctx, get("/images/"+m.Image+"/json"), nil); {
 	case isNotFound(err) && m.PullPolicy == manifest.PullNever:
-		return fmt.Errorf("the engine does not have the image %s, and imagePullPolicy is never; load the image on the gateway, or change the policy", m.Image)
+		return "", fmt.Errorf("the engine does not have the image %s, and imagePullPolicy is never; load the image on the gateway, or change the policy", m.Image)
 	case isNotFound(err):
-		return d.pullImage(ctx, m, registries, pullSilence)
+		return "", d.pullImage(ctx, m, registries, pullSilence)
 	case err != nil || m.PullPolicy == manifest.PullNever:
-		return err
+		return "", err
 	}
 	if err := d.pullImage(ctx, m, registries, refreshSilence); errors.Is(err, context.Canceled) {
-		return err
+		return "", err
 	} else if err != nil {
 		d.o.Logger.Warn("using the local image, which may be out of date", "module", m.Name, "image", m.Image, "err", err)
+		warning = "the local image is used, and may be out of date: " + err.Error()
 	}
-	return nil
+	return warning, nil
 }
 
 func (d *Driver) pullImage(ctx context.Context, m manifest.Module, registries manifest.Registries, maxSilence time.Duration) error {

@@ -66,6 +66,12 @@ type Instance interface {
 	Logs(ctx context.Context, o LogOptions, yield func(Line) bool) error
 }
 
+// Warner is implemented by an [Instance] that can run although a part of its setup has failed.
+type Warner interface {
+	// Warning says what has failed, or returns "". It must not block, and its result must not change.
+	Warning() string
+}
+
 // Exit says how a module ended.
 type Exit struct {
 	Code        int    // 0 for success, and 128 plus the number of a signal
