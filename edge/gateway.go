@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/edge/children"
+	"github.com/gemello/gemello/edge/firmware"
 	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
@@ -24,6 +25,7 @@ type gateway struct {
 
 	uplink   *uplink.Client
 	children *children.Hub
+	firmware *firmware.Cache
 	forwarding
 	moduleInputs
 	modules

@@ -45,6 +45,7 @@ func (o operation) Status(ctx context.Context) edgeadmin.Status {
 		Deployment: deploymentOf(&deployed), Modules: []edgeadmin.Module{}, Inputs: []edgeadmin.Input{},
 		Children:  o.childrenStatus(ctx),
 		Backlog:   edgeadmin.Backlog{Messages: store.Messages, Bytes: store.Bytes, LimitBytes: store.StoreBytes, Error: store.Error},
+		Firmware:  edgeadmin.Firmware(o.firmware.Status()),
 		Delivered: store.Delivered, Dropped: map[string]int64{},
 	}
 	maps.Copy(s.Dropped, store.Dropped)

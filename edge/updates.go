@@ -17,12 +17,12 @@ import (
 
 // openUpdates lets the children fetch their firmware updates from the gateway.
 func (g *gateway) openUpdates(p *hub.Parts, role *hub.Role) {
-	cache := firmware.New(firmware.Options{
+	g.firmware = firmware.New(firmware.Options{
 		Dir: filepath.Join(p.Data.Path, "edge", "firmware"), Limit: int64(p.Config.Edge.FirmwareBytes),
 		Fetch: g.uplink.Image, Free: func() int64 { return freeBytes(p) }, Logger: g.logger, Registerer: p.Registerer,
 	})
-	role.Hawkbit = &childUpdates{Cache: cache, children: g.children, uplink: g.uplink}
-	g.tasks = append(g.tasks, func(ctx context.Context) error { cache.Run(ctx); return nil })
+	role.Hawkbit = &childUpdates{Cache: g.firmware, children: g.children, uplink: g.uplink}
+	g.tasks = append(g.tasks, func(ctx context.Context) error { g.firmware.Run(ctx); return nil })
 }
 
 // childUpdates implements hawkbit.Gateway.

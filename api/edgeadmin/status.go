@@ -12,9 +12,18 @@ type Status struct {
 	Inputs     []Input    `json:"inputs"`
 	Children   Children   `json:"children"`
 	Backlog    Backlog    `json:"backlog"`
+	Firmware   Firmware   `json:"firmware"`
 	Delivered  int64      `json:"delivered"`
 	// Dropped counts the messages that will never be delivered, by reason.
 	Dropped map[string]int64 `json:"dropped"`
+}
+
+// Firmware describes the update images that the gateway keeps or is fetching for its children.
+type Firmware struct {
+	Images        int   `json:"images"`
+	Bytes         int64 `json:"bytes"`
+	LimitBytes    int64 `json:"limitBytes"`
+	PassedThrough int64 `json:"passedThrough"` // downloads without room, since the gateway started
 }
 
 // Uplink is the state of the connection to the hub.

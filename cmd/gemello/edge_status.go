@@ -62,6 +62,10 @@ func (a *app) printEdgeStatus(s *edgeadmin.Status) error {
 		online(s.Backlog.Error))
 	w.printf("delivered\t%s\n", plural(s.Delivered, "message"))
 	w.printf("dropped\t%s\n", describeDrops(s.Dropped))
+	if f := s.Firmware; f.Images > 0 || f.PassedThrough > 0 {
+		w.printf("firmware\t%s, %s of %s; %s passed through for lack of room\n", plural(f.Images, "image"), disk.Size(f.Bytes), disk.Size(f.LimitBytes),
+			plural(f.PassedThrough, "download"))
+	}
 	w.printf("deployment\t%s%s\n", describeDeployment(s.Deployment), textAfter("; ", s.Deployment.Activity))
 	if len(s.Modules) > 0 {
 		fmt.Fprintln(w, "\nMODULE\tTYPE\tSTATE\tRESTARTS\tSTARTED\tDETAIL")

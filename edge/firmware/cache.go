@@ -57,6 +57,7 @@ type Cache struct {
 	ctx     context.Context // of the fetches; ends when Run returns
 	stop    context.CancelFunc
 	fetches sync.WaitGroup
+	passed  atomic.Int64 // downloads that were passed through
 	warned  atomic.Value // the SHA-256 in the last warning about a download that is passed through
 
 	mu      sync.Mutex // guards entries and their state
@@ -94,6 +95,24 @@ func (c *Cache) Run(ctx context.Context) {
 	}
 	c.mu.Unlock()
 	c.fetches.Wait()
+}
+
+// Status describes the contents of a Cache.
+type Status struct {
+	Images            int // including those that are being fetched
+	Bytes, LimitBytes int64
+	PassedThrough     int64 // downloads for which there was no room
+}
+
+// Status returns the current state.
+func (c *Cache) Status() Status {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := Status{Images: len(c.entries), LimitBytes: c.o.Limit, PassedThrough: c.passed.Load()}
+	for _, e := range c.entries {
+		s.Bytes += e.size
+	}
+	return s
 }
 
 // trim deletes images until the limit and the disk's reserve are kept.

@@ -81,6 +81,14 @@ func (r *rig) want(fetched string, files int) {
 	}
 }
 
+func TestStatus(t *testing.T) {
+	r := newRig(t, t.TempDir(), 6)
+	r.download("abc", "de", "too large")
+	if got, want := r.Status(), (Status{Images: 2, Bytes: 5, LimitBytes: 6, PassedThrough: 1}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
 func TestReadersFollowOneFetch(t *testing.T) {
 	r := newRig(t, t.TempDir(), 10)
 	body, hub := io.Pipe()

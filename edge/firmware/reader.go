@@ -66,6 +66,7 @@ func (r *reader) readFile(p []byte, offset int64) (int, error) {
 
 func (r *reader) passThrough(cause error) {
 	r.direct = true
+	r.cache.passed.Add(1)
 	r.cache.metrics.passed.Inc()
 	if digest := r.image.SHA256; r.cache.warned.Swap(digest) != digest {
 		r.cache.o.Logger.Warn("a child's download is passed through from the hub, without keeping the image",
