@@ -33,7 +33,7 @@ func newAuditCmd(a *app) *cobra.Command {
 		}
 		q := url.Values{}
 		if err := setTime(q, "since", *since, time.Now()); err != nil {
-			return err
+			return asFailure(err)
 		}
 		for name, v := range map[string]string{"device": *device, "actor": *actor} {
 			if v != "" {

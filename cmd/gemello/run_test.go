@@ -27,8 +27,6 @@ func TestWrongUsageIsOneLineAndExit2(t *testing.T) {
 		{"tail a b", []string{"accepts at most 1 arg"}},
 		{"tail t --from yesterday", []string{"--from", `"yesterday"`, "start, now"}},
 		{"tail t --to 1h --follow", []string{"--to", "--follow"}},
-		{"twin get d --at noon", []string{"--at", `"noon"`, "-1d"}},
-		{"twin log d --from noon", []string{"--from", `"noon"`, "-1d"}},
 		{"tail t --limit -3", []string{"--limit", `"-3"`}},
 		{"connection-string", []string{"--policy NAME", "--device ID"}},
 		{"connection-string --policy a --device b", []string{"--policy NAME", "--device ID"}},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"net/url"
 	"time"
 
@@ -42,3 +43,7 @@ func timeRange(from, to string, now time.Time) (url.Values, error) {
 	}
 	return q, setTime(q, "to", to, now)
 }
+
+// asFailure makes a usage error exit with code 1 instead of 2. Released versions of audit and twin
+// let the node reject an invalid time, and scripts may depend on that exit code.
+func asFailure(usage error) error { return errors.New(usage.Error()) }

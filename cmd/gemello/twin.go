@@ -28,7 +28,7 @@ func newTwinGetCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		q := url.Values{}
 		if err := setTime(q, "at", *at, time.Now()); err != nil {
-			return err
+			return asFailure(err)
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			if *at == pasttime.Start {

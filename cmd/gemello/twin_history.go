@@ -21,7 +21,7 @@ func newTwinLogCmd(a *app) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		q, err := timeRange(*from, *to, time.Now())
 		if err != nil {
-			return err
+			return asFailure(err)
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			c = c.patient()
@@ -44,7 +44,7 @@ func newTwinDiffCmd(a *app) *cobra.Command {
 		}
 		q, err := timeRange(*from, *to, time.Now())
 		if err != nil {
-			return err
+			return asFailure(err)
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			if *from == pasttime.Start {
