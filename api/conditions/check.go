@@ -25,6 +25,7 @@ const (
 const (
 	Target     = "target"     // of a job, campaign or configuration
 	Deployment = "deployment" // the target of an automatic deployment, which selects only edge gateways
+	Confirm    = "confirm"    // what the twins must match after a campaign's update, but need not match yet
 	Query      = "query"      // a whole device query
 	Route      = "route"      // of a route of device messages
 	EventRoute = "eventRoute" // of a route with any other source
@@ -84,15 +85,15 @@ func (c Checker) check(ctx context.Context, r Request) ([]string, error) {
 		return c.checkRoute(ctx, route, r.Kind == Route), nil
 	case Query:
 		parse = query.Parse
-	case Target, Deployment:
+	case Target, Deployment, Confirm:
 	default:
-		return nil, fmt.Errorf("%w: kind must be target, deployment, query, route or eventRoute, not %.40q", device.ErrArgument, r.Kind)
+		return nil, fmt.Errorf("%w: kind must be target, deployment, confirm, query, route or eventRoute, not %.40q", device.ErrArgument, r.Kind)
 	}
 	q, err := parse(r.Condition)
 	if err != nil || q.From == query.Jobs || r.Kind == Query && q.Where == nil {
 		return nil, err
 	}
-	return c.checkTwins(ctx, q, r.Kind == Deployment), nil
+	return c.checkTwins(ctx, q, r.Kind), nil
 }
 
 // distinct returns the first use of each path, up to a number that keeps the check cheap.

@@ -46,6 +46,8 @@ func TestWarnings(t *testing.T) {
 		{Target, "temperature > 20"}:                                {none, "cannot read telemetry"},
 		{Target, "NOT IS_DEFINED(tags.Site)"}:                       {"no twin has the field tags.Site"},
 		{Target, "FROM devices.modules"}:                            {"matches no module"},
+		{Confirm, "properties.reported.fw = 3"}:                     nil,
+		{Confirm, "fw = 3"}:                                         {"did you mean properties.reported.fw?"},
 		{Deployment, "tags.site = 'a'"}:                             {"matches no edge gateway"},
 		{Query, "SELECT * FROM devices.modules"}:                    nil,
 		{Query, "SELECT COUNT() FROM devices WHERE modelId = 'm'"}:  {none},

@@ -9,15 +9,15 @@ import (
 )
 
 // checkTwins returns the warnings about a condition that selects devices or modules.
-func (c Checker) checkTwins(ctx context.Context, q *query.Query, onlyGateways bool) (warnings []string) {
+func (c Checker) checkTwins(ctx context.Context, q *query.Query, kind string) (warnings []string) {
 	noun, among := "device", "true"
 	if q.From == query.Modules {
 		noun = "module"
-	} else if onlyGateways {
+	} else if kind == Deployment {
 		noun, among = "edge gateway", "capabilities.iotEdge = true"
 	}
 	matched := c.search(ctx, q.From, q.Where, among)
-	if matched == absent {
+	if matched == absent && kind != Confirm {
 		warnings = append(warnings, fmt.Sprintf("the condition matches no %s at present", noun))
 	}
 	for _, u := range distinct(q.Uses()) {

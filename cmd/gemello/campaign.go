@@ -98,6 +98,7 @@ func newCampaignCreateCmd(a *app) *cobra.Command {
 			return flagMistake(cmd, err)
 		}
 		f.warnAbout("", conditions.Target, r.Where)
+		f.warnAbout("--confirm: ", conditions.Confirm, r.Confirm)
 		if *dryRun {
 			return callAndPrint(f, http.MethodPost, "/campaign-plan", nil, r, printCampaignPlan)
 		}

@@ -4,9 +4,16 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
+	"strings"
+	"time"
 
+	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows/fields"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // givenCondition is a condition from the command line.
@@ -36,4 +43,28 @@ func (f *adminFlags) checkConditions(ctx context.Context, c *adminClient) (lines
 	}
 	f.conditions = nil
 	return lines
+}
+
+// warnAboutFilter prints a warning for each field of a --where condition that the recent records of a
+// topic lack. It ignores errors, because the command's own request reports a topic that cannot be read.
+func (f *adminFlags) warnAboutFilter(ctx context.Context, c *adminClient, topic, condition string) {
+	if condition == "" {
+		return
+	}
+	if strings.HasSuffix(topic, "."+eventlog.TopicDeviceLog) {
+		topic = sql.DevicesSource // a condition selects only the telemetry in the device log
+	}
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	var recent api.SourceFields
+	if c.Call(ctx, http.MethodGet, "/topics/"+url.PathEscape(topic)+"/fields", nil, nil, nil, &recent) != nil || recent.Truncated {
+		return
+	}
+	paths := make([][]string, len(recent.Fields))
+	for i, field := range recent.Fields {
+		paths[i] = field.Path
+	}
+	for _, w := range fields.UnknownInFilter(condition, topic, recent.Records, paths) {
+		fmt.Fprintf(f.app.stderr, "warning: %s\n", printable.Text(w))
+	}
 }

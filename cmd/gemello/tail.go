@@ -57,6 +57,7 @@ func newTailCmd(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			f.warnAboutFilter(ctx, c, topic, records.Get("where"))
 			n := 0
 			err = c.tail(ctx, topic, options, func(line []byte) error {
 				if err := checkBefore(line, options.to); err != nil {

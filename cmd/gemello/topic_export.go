@@ -49,6 +49,7 @@ func newTopicExportCmd(a *app) *cobra.Command {
 			return config.Usagef("Parquet is a binary format; write it to a file with --output %s.parquet", args[0])
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			f.warnAboutFilter(ctx, c, args[0], e.where)
 			var rows int64
 			download := func(w io.Writer) (err error) {
 				rows, err = c.exportTopic(ctx, args[0], query, w, a.progress.bar)
