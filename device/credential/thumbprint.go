@@ -6,6 +6,7 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"strings"
+	"unicode"
 
 	"github.com/gemello/gemello/device"
 )
@@ -41,5 +42,7 @@ func BareThumbprint(text string) string {
 	if _, digits, _ := strings.Cut(text, "="); strings.Trim(digits, "=") != "" {
 		text = digits
 	}
-	return strings.Join(strings.Fields(strings.ReplaceAll(text, ":", "")), "")
+	// Text that is copied from the certificate dialog of Windows begins with an invisible direction mark.
+	separator := func(r rune) bool { return r == ':' || unicode.In(r, unicode.White_Space, unicode.Cf) }
+	return strings.Join(strings.FieldsFunc(text, separator), "")
 }
