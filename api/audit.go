@@ -177,7 +177,7 @@ func (a *Admin) auditPage(ctx context.Context, q *auditRequest) (lines []auditLi
 		q.after[r.Partition] = r.Offset + 1
 		if l, ok := auditOf(r); ok && q.wants(&l) {
 			l.requestOutcome = outcomes.add(r)
-			lines = append(lines, l)
+			lines = appendAuditLine(lines, l)
 		}
 		if len(lines) >= q.limit || read >= maxAuditRead {
 			return errEnough
@@ -189,4 +189,18 @@ func (a *Admin) auditPage(ctx context.Context, q *auditRequest) (lines []auditLi
 	}
 	outcomes.resolve(ctx, a.o.Verdicts)
 	return lines, more, nil
+}
+
+// appendAuditLine adds a line to a page. The record of a setting's failure instead corrects the outcome
+// of the change that it repeats, if the page has that change.
+func appendAuditLine(lines []auditLine, l auditLine) []auditLine {
+	if l.Kind == device.KindSetting && l.Outcome == "unknown" {
+		for i, earlier := range slices.Backward(lines) {
+			if earlier.RequestID == l.RequestID && earlier.Actor == l.Actor && earlier.Object == l.Object && slices.Equal(earlier.Detail, l.Detail) {
+				lines[i].requestOutcome = l.requestOutcome
+				return lines
+			}
+		}
+	}
+	return append(lines, l)
 }

@@ -28,6 +28,9 @@ type openOutcomes map[int32][]*requestOutcome
 // add returns the outcome of a record, which is final after resolve. A record that asks for no reply,
 // such as that of a connection or a setting, is written only after the hub has accepted the request.
 func (open openOutcomes) add(r *TopicRecord) *requestOutcome {
+	if recordHeader(r, device.HeaderFailed) != "" {
+		return &requestOutcome{Outcome: "unknown"} // the log may have stored the change without confirming it
+	}
 	if recordHeader(r, device.HeaderRequest) == "" {
 		return &requestOutcome{Outcome: "accepted"}
 	}

@@ -19,6 +19,8 @@ type SettingChange struct {
 	Action  string
 	Object  string
 	Audit   Audit
+	// Failed marks a second record of the change, which says that storing the change ended in an error.
+	Failed bool
 }
 
 // Change asks for the identity of a device or module to be created or updated.

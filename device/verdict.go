@@ -4,6 +4,9 @@ package device
 // stores the reason if it refuses the request. Requests of earlier releases lack the header.
 const HeaderRefusalList = "refusals"
 
+// HeaderFailed is "true" in the record of a SettingChange that has Failed set.
+const HeaderFailed = "failed"
+
 // LoggedRequest identifies a request in a partition of the device log.
 type LoggedRequest struct {
 	Offset      int64

@@ -21,7 +21,11 @@ func settingRecord(topic string, c device.SettingChange) (*eventlog.Record, erro
 	if err != nil {
 		return nil, err
 	}
-	return ControlRecord(topic, device.KindSetting, "/"+c.Setting, body, devices.AuditHeaders(c.Audit)), nil
+	r := ControlRecord(topic, device.KindSetting, "/"+c.Setting, body, devices.AuditHeaders(c.Audit))
+	if c.Failed {
+		r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderFailed, Value: []byte("true")})
+	}
+	return r, nil
 }
 
 // AuditSettings appends the audit records of changes of settings to the device log and

@@ -57,7 +57,7 @@ var errContended = errors.New("other nodes changed the settings at the same time
 //
 // change may be called several times and must not keep values or alter what is in them;
 // its error ends the transaction. No entries are no change.
-func (s *Settings) Transact(ctx context.Context, change func(values map[string][]byte) ([]Entry, error)) error {
+func (s *Settings) Transact(ctx context.Context, change func(values map[string][]byte) ([]Entry, error)) (failure error) {
 	caller := ctx
 	ctx, cancel := context.WithTimeout(ctx, transactTimeout)
 	defer cancel()
@@ -70,6 +70,11 @@ func (s *Settings) Transact(ctx context.Context, change func(values map[string][
 	t := transaction{Settings: s, id: rand.Text(), change: change}
 	s.expect(t.id)
 	defer s.expect("")
+	defer func() {
+		if failure != nil && len(t.audited) > 0 {
+			AuditFailure(ctx, s.Audit, t.audited...)
+		}
+	}()
 	for attempt := 1; ; attempt++ {
 		err := t.attempt(ctx)
 		if err == nil || t.final {
@@ -87,6 +92,18 @@ func (s *Settings) Transact(ctx context.Context, change func(values map[string][
 				"if this continues, %s: %w", device.ErrUnavailable, attempt, advice, err)
 		}
 	}
+}
+
+// AuditFailure records that storing changes has failed after their audit records were written. It
+// does so even if ctx has ended, which is one cause of such failures.
+func AuditFailure(ctx context.Context, audit func(context.Context, ...device.SettingChange) error, changes ...device.SettingChange) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), transactionTimeout)
+	defer cancel()
+	failed := slices.Clone(changes)
+	for i := range failed {
+		failed[i].Failed = true
+	}
+	_ = audit(ctx, failed...) // the caller reports the first failure, which has the cause
 }
 
 // pauseBetween waits after an attempt for a random time, so that writers get out of each other's

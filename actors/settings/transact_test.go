@@ -119,3 +119,21 @@ func TestWithoutAnAuditRecordThereIsNoChange(t *testing.T) {
 		t.Errorf("got %v, and a is %q", err, s.Get("a"))
 	}
 }
+
+func TestAFailedWriteIsAudited(t *testing.T) {
+	log := newLog(t)
+	s, other := node(t, log), node(t, log)
+	s.takeTurn = func(context.Context, int) bool { return false }
+	var audited []device.SettingChange
+	s.Audit = func(_ context.Context, changes ...device.SettingChange) error {
+		audited = append(audited, changes...)
+		return nil
+	}
+	err := s.Change(within(t), device.SettingChange{Setting: "a"}, func([]byte) ([]byte, error) {
+		put(t, other, "a", "theirs")
+		return []byte("mine"), nil
+	})
+	if want := []device.SettingChange{{Setting: "a"}, {Setting: "a", Failed: true}}; err == nil || !slices.Equal(audited, want) {
+		t.Errorf("got %v and the records %+v", err, audited)
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/sinkapi"
@@ -68,10 +69,7 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	if c.Bytes > 0 {
 		spec.RetentionBytes = c.Bytes / int64(spec.Partitions)
 	}
-	if err := m.audit(ctx, "create", topic, by); err != nil {
-		return err
-	}
-	return explain(m.Log.EnsureTopics(ctx, spec))
+	return m.audited(ctx, "create", topic, by, func() error { return explain(m.Log.EnsureTopics(ctx, spec)) })
 }
 
 // Set implements topicapi.Manager.
@@ -80,12 +78,14 @@ func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by d
 	if err == nil {
 		err = m.checkChange(ctx, &d, c)
 	}
-	if err == nil {
-		err = m.audit(ctx, "change", topic, by)
-	}
 	if err != nil {
 		return err
 	}
+	return m.audited(ctx, "change", topic, by, func() error { return m.alter(ctx, topic, d, c) })
+}
+
+// alter applies a checked change to the topic that d describes.
+func (m *Manager) alter(ctx context.Context, topic string, d topicapi.Detail, c topicapi.Change) (err error) {
 	if c.Partitions > d.Partitions {
 		if err := m.Log.GrowTopic(ctx, topic, c.Partitions); err != nil {
 			return explain(err)
@@ -163,10 +163,7 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 			return fmt.Errorf("%w: topic %s is used by %s; remove these first, or delete the topic anyway with --force", rest.ErrConflict, topic, users)
 		}
 	}
-	if err := m.audit(ctx, "delete", topic, by); err != nil {
-		return err
-	}
-	return explain(m.Log.DeleteTopics(ctx, topic))
+	return m.audited(ctx, "delete", topic, by, func() error { return explain(m.Log.DeleteTopics(ctx, topic)) })
 }
 
 // checkOtherHubs refuses a topic that belongs to another hub on the same log. A device log without
@@ -212,8 +209,17 @@ func (m *Manager) usersOf(ctx context.Context, d *topicapi.Detail, groups bool) 
 	return strings.Join(users, ", "), nil
 }
 
-func (m *Manager) audit(ctx context.Context, action, topic string, by device.Audit) error {
-	return m.Node.AuditSettings(ctx, device.SettingChange{Setting: "topic/" + topic, Action: action, Object: "topics/" + topic, Audit: by})
+// audited records a change in the audit trail, and then makes the change.
+func (m *Manager) audited(ctx context.Context, action, topic string, by device.Audit, change func() error) error {
+	record := device.SettingChange{Setting: "topic/" + topic, Action: action, Object: "topics/" + topic, Audit: by}
+	if err := m.Node.AuditSettings(ctx, record); err != nil {
+		return err
+	}
+	err := change()
+	if err != nil {
+		settings.AuditFailure(ctx, m.Node.AuditSettings, record)
+	}
+	return err
 }
 
 // explain classifies an error of the log, so that the caller sees the log's reason.
