@@ -113,7 +113,9 @@ export function rangeForm({ from, to }, change) {
         autocomplete: 'off',
         required: true,
         value: wall(t).slice(0, 19),
-        input: (e) => e.currentTarget.form.elements.to.setCustomValidity(''),
+        input: (e) => {
+          for (const input of e.currentTarget.form.elements) input.setCustomValidity('');
+        },
       }),
     );
   /** @param {any} e */
@@ -123,7 +125,7 @@ export function rangeForm({ from, to }, change) {
       start = pastTime(fields.from.value, now()),
       end = pastTime(fields.to.value, now());
     const mistake = isNaN(start + end) ? PAST_TIMES : 'The end must be later than the start.';
-    fields.to.setCustomValidity(start < end ? '' : mistake);
+    (isNaN(start) ? fields.from : fields.to).setCustomValidity(start < end ? '' : mistake);
     if (e.currentTarget.reportValidity()) change(fixed(start, end));
   }
   const size = to - from;

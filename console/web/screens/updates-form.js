@@ -43,6 +43,7 @@ export function campaignForm(ctx) {
   const images = catalog(ctx);
   const act = actions(ctx);
   const warnings = conditionWarnings(signal, redraw);
+  const confirmWarnings = conditionWarnings(signal, redraw);
   /** The result of the last dry run. @type {{ plan?: Plan, error?: unknown }} */
   let preview = {};
   let previewing = new AbortController();
@@ -177,6 +178,7 @@ export function campaignForm(ctx) {
         'Optional. A reported success counts only when the twin also matches this condition.',
         { required: false, placeholder: "properties.reported.gemelloAttributes.version = '2.0'" },
       ),
+      h('div', { 'aria-live': 'polite' }, confirmWarnings(form.confirm.trim(), false)),
       h(
         'div',
         { class: 'three' },
