@@ -474,6 +474,14 @@ export interface components {
                 /** @description Why the list of children may be out of date. */
                 error?: string;
             };
+            /** @description The update images that the gateway keeps or is fetching for its children. */
+            firmware?: {
+                images: number;
+                bytes: number;
+                limitBytes: number;
+                /** @description The downloads since the gateway started for which it had no room. */
+                passedThrough: number;
+            };
             /** @description The messages that wait for the hub. */
             backlog: {
                 messages: number;
