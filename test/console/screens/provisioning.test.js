@@ -149,7 +149,7 @@ test('a new group lets a device register, and shows why other devices cannot', a
   await press(page, 'Disable');
   await confirm(page);
   await fact(page, 'Status').getByText('Disabled').waitFor();
-  equal(await register('sensor-1', key), 'failed');
+  equal(await register('sensor-1', key), 'disabled');
   await press(page, 'Enable');
   await fact(page, 'Status').getByText('Enabled').waitFor();
   equal(await register('sensor-1', key), 'assigned');
