@@ -37,7 +37,7 @@ linters:
           pkg: ^(log|os)$
           msg: return an error; only main ends the process, and logs go to the slog.Logger of Options
     misspell:
-      ignore-rules: [mosquitto, nmae]
+      ignore-rules: [mosquitto, nmae, pasttime]
     nolintlint:
       require-explanation: true
       require-specific: true
