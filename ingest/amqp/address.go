@@ -17,7 +17,6 @@ const (
 	methods
 	twin
 	forwarded // batches of an edge gateway, and the answers; only connection.attachForwarded leads here
-	places    // how many there are
 )
 
 // identity names a device, or a module of it.
@@ -32,8 +31,17 @@ func (id identity) String() string {
 	return id.device + "/" + id.module
 }
 
-// owns reports whether a link is one of the device or module.
+// clone returns a copy that does not keep the address in memory from which the identity was parsed.
+func (id identity) clone() identity {
+	return identity{strings.Clone(id.device), strings.Clone(id.module)}
+}
+
+// owns reports whether a link has an address of the device or module. A link forgets its address once
+// a session has accepted it.
 func (id identity) owns(l *peer.Link) bool {
+	if l.Attach == nil {
+		return false
+	}
 	other, _ := parseAddress(addressOf(l.Attach))
 	return other == id
 }

@@ -29,14 +29,21 @@ func (d *deviceSession) Command(c ingest.Command) bool {
 	}
 	sent := q.Send(peer.Message{Payload: m.Append(nil), Done: func(s codec.State) {
 		d.unsettled.Add(-1)
-		d.link.Settle(c.Lock, outcome(s), func(error) { d.commandsMoved.raise() })
+		d.link.Settle(c.Lock, outcome(s), func(error) { d.wakeDrain() })
 	}})
 	if sent {
 		d.unsettled.Add(1)
-		d.commandsMoved.raise()
+		d.wakeDrain()
 	}
 	d.pauseCommands(q.Link)
 	return sent
+}
+
+// wakeDrain has a drain that is in progress look at the device's queue again.
+func (d *deviceSession) wakeDrain() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.commandsMoved.raise() // does nothing for a nil signal
 }
 
 // How long a drain waits for the device to settle a command, and for the hub to deliver a command.
@@ -50,6 +57,12 @@ const (
 // the next command only after the device has settled the previous one, so the drain also ends if
 // the device does not settle.
 func (d *deviceSession) drainCommands(ctx context.Context) {
+	d.mu.Lock()
+	if d.commandsMoved == nil {
+		d.commandsMoved = newSignal()
+	}
+	moved := d.commandsMoved
+	d.mu.Unlock()
 	for d.n.s.queued != nil {
 		queued, err := d.n.s.queued(ctx, device.Ref{Device: d.id.device, Module: d.id.module})
 		unsettled := int(d.unsettled.Load())
@@ -61,7 +74,7 @@ func (d *deviceSession) drainCommands(ctx context.Context) {
 			timeout = drainSettleTime
 		}
 		select {
-		case <-d.commandsMoved:
+		case <-moved:
 		case <-time.After(timeout):
 			if unsettled > 0 && d.unsettled.Load() == 0 { // settled, but the log has not confirmed it yet
 				continue

@@ -2,6 +2,7 @@ package amqp
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -14,27 +15,27 @@ import (
 // signInTime is how long the hub may take to admit a device.
 const signInTime = 10 * time.Second
 
-// signIns bounds the devices of a connection that sign in at the same time.
-const signIns = 16
-
 // connection is what a peer's connection is to the hub: who has signed in by it.
 type connection struct {
 	s        *Server
 	conn     *peer.Conn
 	protocol string
 	cbs      *peer.Requests
-	signIns  chan struct{}
+	signIns  *signInQueue
 	attaches turns // of devices that have no session yet
 
 	management *peer.Requests // nil before its first link; used only by Attach
 	watched    bool           // used only by Watch
+	section    [1][]byte      // room for the data of the message that the reader decodes
 
-	mu      sync.Mutex // guards the following
-	devices map[identity]*deviceSession
-	service *serviceSession     // nil: no back end has signed in
-	tokens  map[identity]string // of devices that may attach links
-	shared  string              // token of a policy, for the devices that have put none
-	closed  bool
+	mu       sync.Mutex // guards the following
+	devices  map[identity]*deviceSession
+	modules  map[string][]*deviceSession // the sessions of modules, by device ID; nil before the first
+	expiries expiries
+	service  *serviceSession     // nil: no back end has signed in
+	tokens   map[identity]string // of devices that may attach links
+	shared   string              // token of a policy, for the devices that have put none
+	closed   bool
 
 	gateways []identity // edge devices whose tokens are in tokens; also guarded by mu
 	replaced bool       // a session was taken over, so a device that is missing in gateways may be an edge device
@@ -43,7 +44,7 @@ type connection struct {
 var _ peer.Handler = (*connection)(nil)
 
 func newConnection(s *Server, c *peer.Conn, protocol string) *connection {
-	n := &connection{s: s, conn: c, protocol: protocol, signIns: make(chan struct{}, signIns), devices: make(map[identity]*deviceSession), tokens: make(map[identity]string)}
+	n := &connection{s: s, conn: c, protocol: protocol, signIns: newSignInQueue(s.spareSignIns), devices: make(map[identity]*deviceSession), tokens: make(map[identity]string)}
 	n.cbs = peer.NewCBS(n.putToken)
 	return n
 }
@@ -59,10 +60,11 @@ func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Att
 	if token == "" && len(gateways) == 0 && len(n.conn.Certificates()) == 0 {
 		return nil, ingest.ErrUnauthorized
 	}
+	id = id.clone()
 	c := n.credentials(id, token)
 	c.Agent, _ = codec.Text(first.Properties.Get("com.microsoft:client-version"))
 	c.ModelID, _ = codec.Text(first.Properties.Get("com.microsoft:model-id"))
-	d = &deviceSession{n: n, id: id, commandsMoved: newSignal()}
+	d = &deviceSession{n: n, id: id}
 	var link ingest.Link
 	var err error
 	if token == "" && len(gateways) > 0 {
@@ -81,14 +83,55 @@ func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Att
 	if !d.begin(link) {
 		return nil, ingest.ErrClosed
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.closed {
-		go d.end(ingest.ReasonLost, nil)
+	newest, ok := n.add(d)
+	if !ok {
+		d.end(ingest.ReasonLost, nil)
 		return nil, ingest.ErrClosed
 	}
-	n.devices[id] = d
+	if token != "" && newest != "" && newest != token { // the renewal came while the device was signing in
+		n.renewAll([]*deviceSession{d}, newest)
+	}
 	return d, nil
+}
+
+// add registers a session, and returns the token that is valid for it. It reports false if the session
+// or the connection has ended.
+func (n *connection) add(d *deviceSession) (token string, ok bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.closed || d.forgotten {
+		return "", false
+	}
+	n.devices[d.id] = d
+	n.expiries.set(d, d.link.Expires())
+	if d.id.module != "" {
+		if n.modules == nil {
+			n.modules = map[string][]*deviceSession{}
+		}
+		n.modules[d.id.device] = append(n.modules[d.id.device], d)
+	}
+	return n.tokenLocked(d.id), true
+}
+
+// signIn queues the work for the request that the connection's reader is handling. run must call its
+// argument on another goroutine.
+func (n *connection) signIn(run func(func()), work func(context.Context)) {
+	n.signIns.add(n.conn.RequestSize(), func(done func()) {
+		run(func() {
+			defer done()
+			ctx, cancel := context.WithTimeout(context.Background(), signInTime)
+			defer cancel()
+			work(ctx)
+		})
+	})
+}
+
+// inAnyOrder is for [connection.signIn].
+func inAnyOrder(f func()) { go f() }
+
+// inOrderOf is for [connection.signIn], and runs the work after the earlier work for the same identity.
+func (n *connection) inOrderOf(id identity) func(func()) {
+	return func(f func()) { n.attaches.run(id, f) }
 }
 
 // Attach implements peer.Handler.
@@ -127,11 +170,7 @@ func (n *connection) Attach(l *peer.Link) {
 		return
 	}
 	// The links of a device may come together: one of them begins its session.
-	n.signIns <- struct{}{}
-	n.attaches.run(id, func() {
-		defer func() { <-n.signIns }()
-		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
-		defer cancel()
+	n.signIn(n.inOrderOf(id), func(ctx context.Context) {
 		d, err := n.deviceOf(ctx, id, l.Attach)
 		if err != nil {
 			if e := condition(err); !l.EndSession(id.owns, e) {
@@ -168,6 +207,13 @@ func (n *connection) forget(d *deviceSession) {
 	if n.devices[d.id] == d {
 		delete(n.devices, d.id)
 	}
+	d.forgotten = true
+	n.expiries.set(d, time.Time{})
+	if left := slices.DeleteFunc(n.modules[d.id.device], func(m *deviceSession) bool { return m == d }); len(left) > 0 {
+		n.modules[d.id.device] = left
+	} else {
+		delete(n.modules, d.id.device)
+	}
 	if d.reason == ingest.ReasonTakenOver {
 		// A link that is still in flight must not take the session back from the gateway's new uplink.
 		n.dropGatewayLocked(d.id)
@@ -186,15 +232,14 @@ func (n *connection) Watch(now time.Time) {
 	if n.service != nil {
 		n.service.expire(now)
 	}
-	for _, d := range n.devices {
-		if e := d.link.Expires(); !e.IsZero() && !now.Before(e) {
-			d.Close(ingest.ReasonExpired)
-		}
+	for d := n.expiries.takeDue(now); d != nil; d = n.expiries.takeDue(now) {
+		d.Close(ingest.ReasonExpired)
 	}
 }
 
 // Closed implements peer.Handler.
 func (n *connection) Closed() {
+	n.signIns.discard()
 	n.mu.Lock()
 	n.closed = true
 	all := make([]*deviceSession, 0, len(n.devices))

@@ -1,6 +1,7 @@
 package amqp
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -15,20 +16,29 @@ type deviceSession struct {
 	id   identity
 	link ingest.Link
 
-	section [1][]byte // room for the data of the message that the connection's reader decodes
+	// n.mu guards the following.
+	expires      int64 // Unix milliseconds
+	heapPosition int32 // in n.expiries, from 1; 0 if the session is not there
+	forgotten    bool  // the connection knows that the session has ended
 
-	unsettled     atomic.Int32 // commands that were passed to a link and have no outcome yet
-	commandsMoved signal       // raised when a command was passed to a link or settled
+	unsettled atomic.Int32 // commands that were passed to a link and have no outcome yet
 
-	mu      sync.Mutex // guards the following; no link is called under it
-	links   map[*peer.Link]place
-	ended   bool
-	desired bool                // the device wants to hear of desired properties
-	queues  [places]*peer.Queue // of the links by which commands, calls and twins leave
-	reason  ingest.Reason       // of a close that came before begin
+	mu            sync.Mutex // guards the following; no link is called under it
+	ended         bool
+	desired       bool // the device wants to hear of desired properties
+	links         []deviceLink
+	reason        ingest.Reason // of a close that came before begin
+	commandsMoved signal        // raised when a command was passed to a link or settled; nil before the first drain
 
 	inputs      *peer.Link    // on which a module receives its inputs
 	inputsReady func(on bool) // see ingest.InputSession; nil: the hub has no inputs
+}
+
+// deviceLink is one link of a device.
+type deviceLink struct {
+	link  *peer.Link
+	queue *peer.Queue // set for the newest link by which the messages of a place leave
+	place place
 }
 
 var _ ingest.Session = (*deviceSession)(nil)
@@ -36,7 +46,7 @@ var _ ingest.Session = (*deviceSession)(nil)
 // begin gives the session what it asks of the hub. It is false when the hub has closed it since.
 func (d *deviceSession) begin(link ingest.Link) bool {
 	d.mu.Lock()
-	d.link, d.links = link, make(map[*peer.Link]place)
+	d.link = link
 	ended := d.ended
 	d.mu.Unlock()
 	if ended {
@@ -76,9 +86,14 @@ func (d *deviceSession) end(r ingest.Reason, e *codec.Error) {
 	d.links = nil
 	d.mu.Unlock()
 	d.n.forget(d)
-	for l := range links {
-		if e == nil || !l.EndSession(d.id.owns, e) {
-			l.End(e)
+	own := make(map[*peer.Link]bool, len(links))
+	for _, l := range links {
+		own[l.link] = true
+	}
+	mine := func(l *peer.Link) bool { return own[l] || d.id.owns(l) }
+	for _, l := range links {
+		if e == nil || !l.link.EndSession(mine, e) {
+			l.link.End(e)
 		}
 	}
 	if link != nil {
@@ -95,19 +110,25 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 		l.Refuse(peer.Errorf(peer.Unauthorized, "%s must authenticate again", d.id))
 		return
 	}
-	d.links[l] = p
+	d.links = append(d.links, deviceLink{link: l, place: p})
 	d.mu.Unlock()
-	closed := func() { d.detached(l, p) }
+	defer l.ForgetAttach()
+	closed := func() { d.detached(l) }
+	take := func(in peer.Inbound) {
+		if !l.Take(in) { // the client has detached the link while the device was signing in
+			closed()
+		}
+	}
 	receives := l.Attach.Receiver
 	switch {
 	case p == forwarded:
 		d.attachBatches(l, closed)
 	case p == events && !receives:
-		l.Take(peer.Inbound{Credit: telemetryCredit, MaxSize: maxEncoded, Slack: batchSlack, Take: d.takeTelemetry, Closed: closed})
+		take(peer.Inbound{Credit: telemetryCredit, MaxSize: maxEncoded, Slack: batchSlack, Take: d.takeTelemetry, Closed: closed})
 	case p == methods && !receives:
-		l.Take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Take: d.takeMethodAnswer, Closed: closed})
+		take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Take: d.takeMethodAnswer, Closed: closed})
 	case p == twin && !receives:
-		l.Take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Slack: twinSlack, Take: d.takeTwinRequest, Closed: closed})
+		take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Slack: twinSlack, Take: d.takeTwinRequest, Closed: closed})
 	case receives && (p == devicebound || p == methods || p == twin):
 		d.give(l, p, closed)
 	case receives && p == events && d.id.module != "":
@@ -135,7 +156,13 @@ func (d *deviceSession) give(l *peer.Link, p place, closed func()) {
 		q.Drain, q.Drained = d.drainCommands, func() { d.pauseCommands(l) }
 	}
 	d.mu.Lock()
-	d.queues[p] = q
+	for i := range d.links {
+		if other := &d.links[i]; other.link == l {
+			other.queue = q
+		} else if other.place == p {
+			other.queue = nil
+		}
+	}
 	d.mu.Unlock()
 	ready := func() {
 		switch {
@@ -154,21 +181,25 @@ func (d *deviceSession) give(l *peer.Link, p place, closed func()) {
 func (d *deviceSession) queue(p place) *peer.Queue {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.queues[p]
+	for _, l := range d.links {
+		if l.place == p && l.queue != nil {
+			return l.queue
+		}
+	}
+	return nil
 }
 
 // detached takes note of a link that has ended. A device without links has gone.
-func (d *deviceSession) detached(l *peer.Link, p place) {
+func (d *deviceSession) detached(l *peer.Link) {
 	d.mu.Lock()
-	if _, ok := d.links[l]; !ok {
+	i := slices.IndexFunc(d.links, func(other deviceLink) bool { return other.link == l })
+	if i < 0 {
 		d.mu.Unlock()
 		return
 	}
-	delete(d.links, l)
-	left, off := len(d.links), d.queues[p] != nil && d.queues[p].Link == l
-	if off {
-		d.queues[p] = nil
-	}
+	p, off := d.links[i].place, d.links[i].queue != nil
+	d.links = slices.Delete(d.links, i, i+1)
+	left := len(d.links)
 	d.mu.Unlock()
 	switch {
 	case left == 0:

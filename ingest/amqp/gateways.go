@@ -113,18 +113,14 @@ func (n *connection) attachUplink(l *peer.Link, deviceID string, accept func(*de
 		l.Refuse(e)
 		return
 	}
-	n.signIns <- struct{}{}
-	go func() {
-		defer func() { <-n.signIns }()
-		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
-		defer cancel()
+	n.signIn(inAnyOrder, func(ctx context.Context) {
 		d, err := n.gatewaySession(ctx, gateways[i])
 		if err != nil {
 			l.Refuse(condition(err))
 			return
 		}
 		accept(d)
-	}()
+	})
 }
 
 // hold makes l a link of the session, which ends l when it ends. The caller passes closed to the
@@ -133,14 +129,14 @@ func (d *deviceSession) hold(l *peer.Link) (closed func(), ok bool) {
 	d.mu.Lock()
 	ended := d.ended
 	if !ended {
-		d.links[l] = nowhere
+		d.links = append(d.links, deviceLink{link: l})
 	}
 	d.mu.Unlock()
 	if ended {
 		l.Refuse(peer.Errorf(peer.DetachForced, "the session of %s has ended", d.id))
 		return nil, false
 	}
-	return func() { d.detached(l, nowhere) }, true
+	return func() { d.detached(l) }, true
 }
 
 // attachGateway accepts the link by which a gateway learns that its session has ended. It reports

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,6 +34,7 @@ func (h *fakeHub) Connect(_ context.Context, c ingest.Credentials, s ingest.Sess
 		return nil, ingest.ErrUnauthorized
 	}
 	l := &fakeLink{cred: c, session: s, published: make(chan published, 1000), settled: make(chan settled, 100), ready: make(chan bool, 100), patches: make(chan string, 10), answers: make(chan string, 10), closed: make(chan ingest.Reason, 1), renewed: make(chan string, 10)}
+	l.setToken(c.Token)
 	h.links <- l
 	return l, nil
 }
@@ -77,19 +79,31 @@ type fakeLink struct {
 	renewed   chan string
 	twin      string
 	once      sync.Once
+	expires   atomic.Pointer[time.Time]
 }
 
 func (l *fakeLink) ID() string                     { return "session" }
-func (l *fakeLink) Expires() time.Time             { return time.Time{} }
 func (l *fakeLink) Resumed() (string, bool)        { return "", false }
 func (l *fakeLink) Subscribed(string, func(error)) {}
 func (l *fakeLink) Expire(uint32)                  {}
 func (l *fakeLink) Will(ingest.Message)            {}
 
+func (l *fakeLink) Expires() time.Time { return *l.expires.Load() }
+
+// setToken lets a token such as "5s" expire after that time. Other tokens never expire.
+func (l *fakeLink) setToken(token string) {
+	var at time.Time
+	if d, err := time.ParseDuration(token); err == nil {
+		at = time.Now().Add(d)
+	}
+	l.expires.Store(&at)
+}
+
 func (l *fakeLink) Renew(_ context.Context, token string) error {
 	if token == "bad" {
 		return ingest.ErrUnauthorized
 	}
+	l.setToken(token)
 	l.renewed <- token
 	return nil
 }

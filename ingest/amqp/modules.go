@@ -2,7 +2,6 @@ package amqp
 
 import (
 	"cmp"
-	"context"
 
 	"github.com/gemello/gemello/device/credential"
 )
@@ -40,14 +39,14 @@ func (n *connection) tokenLocked(id identity) string {
 }
 
 // renewModules extends the sessions of the modules that depend on a device's new token.
-func (n *connection) renewModules(ctx context.Context, device, token string) {
+func (n *connection) renewModules(device, token string) {
 	var sessions []*deviceSession
 	n.mu.Lock()
-	for id, d := range n.devices {
-		if id.device == device && id.module != "" && n.tokenLocked(id) == token {
+	for _, d := range n.modules[device] {
+		if n.tokenLocked(d.id) == token {
 			sessions = append(sessions, d)
 		}
 	}
 	n.mu.Unlock()
-	n.renewAll(ctx, sessions, token)
+	n.renewAll(sessions, token)
 }

@@ -64,6 +64,7 @@ type Server struct {
 	metrics      *metrics
 	log          *slog.Logger
 	refused      func(ingest.Refusal)
+	spareSignIns chan struct{} // see signInQueue
 }
 
 // New returns a Server that accepts nothing until it serves a listener or connection.
@@ -71,6 +72,7 @@ func New(o Options) *Server {
 	s := &Server{
 		hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, isEdge: o.IsEdge, queued: o.Queued, hostname: o.Hostname, service: o.Services, name: o.Name,
 		batches: o.Batches, events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused,
+		spareSignIns: make(chan struct{}, spareSignIns),
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)

@@ -32,8 +32,8 @@ func (d *deviceSession) takeTelemetry(del peer.Delivery) {
 		d.takeBatch(del)
 		return
 	}
-	m := codec.Message{Data: d.section[:0]}
-	defer clear(d.section[:])
+	m := codec.Message{Data: d.n.section[:0]}
+	defer clear(d.n.section[:])
 	if err := m.Read(slices.Clone(del.Payload)); err != nil {
 		del.Settle(refused(fmt.Errorf("%w: %w", ingest.ErrInvalid, err)))
 		return

@@ -3,7 +3,9 @@ package amqp
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/peer"
@@ -20,7 +22,8 @@ func (n *connection) Plain(ctx context.Context, name, password string) error {
 		return n.takeKey(name, password)
 	}
 	if strings.HasPrefix(hub, "root.") {
-		return n.takePolicy(ctx, path(commandsAddress), password)
+		_, err := n.takePolicy(path(commandsAddress), password)
+		return err
 	}
 	dev, module, _ := strings.Cut(id, "/")
 	return verdict(n.take(ctx, n.signerOf(ctx, identity{dev, module}, password), password))
@@ -28,20 +31,21 @@ func (n *connection) Plain(ctx context.Context, name, password string) error {
 
 // putToken keeps a token for the links that will come, and prolongs those that there are.
 func (n *connection) putToken(audience, _, token string, done func(error)) {
-	id, ok := parseAudience(audience)
-	if !ok {
-		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
-		defer cancel()
-		done(verdict(n.takePolicy(ctx, segmentsOf(audience), token)))
+	if id, ok := parseAudience(audience); ok {
+		n.signIn(inAnyOrder, func(ctx context.Context) {
+			done(verdict(n.take(ctx, n.signerOf(ctx, holderOf(id, token), token), token)))
+		})
 		return
 	}
-	n.signIns <- struct{}{}
-	go func() {
-		defer func() { <-n.signIns }()
-		ctx, cancel := context.WithTimeout(context.Background(), signInTime)
-		defer cancel()
-		done(verdict(n.take(ctx, n.signerOf(ctx, holderOf(id, token), token), token)))
-	}()
+	replaced, err := n.takePolicy(segmentsOf(audience), token)
+	if !replaced {
+		done(verdict(err))
+		return
+	}
+	n.signIn(n.inOrderOf(identity{}), func(context.Context) {
+		n.renewShared()
+		done(verdict(err))
+	})
 }
 
 // verdict tells a token that is refused, after which SDKs give up, from a hub that can't look at it
@@ -61,7 +65,7 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 	n.mu.Unlock()
 	var err error
 	if d != nil {
-		err = d.link.Renew(ctx, token)
+		err = n.renew(ctx, d, token)
 	} else {
 		err = n.s.verify(ctx, n.credentials(id, token))
 	}
@@ -73,10 +77,10 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 		return err
 	}
 	n.mu.Lock()
-	n.tokens[id] = token
+	n.tokens[id.clone()] = token
 	n.mu.Unlock()
 	if id.module == "" && isOfPolicy(token) {
-		n.renewModules(ctx, id.device, token)
+		n.renewModules(id.device, token)
 	}
 	return n.noteGateway(ctx, id, token)
 }
@@ -110,44 +114,81 @@ func (n *connection) credentials(id identity, token string) ingest.Credentials {
 }
 
 // takePolicy takes a token that names no device. By the rights of its policy it stands for a back end,
-// for all devices, or for both.
-func (n *connection) takePolicy(ctx context.Context, audience []string, token string) error {
-	err := n.admitService(audience, token)
+// for all devices, or for both. takePolicy reports whether the token has replaced an earlier token for
+// all devices.
+func (n *connection) takePolicy(audience []string, token string) (replaced bool, err error) {
+	err = n.admitService(audience, token)
 	if n.s.verifyShared != nil && n.s.verifyShared(token, n.conn.Remote()) == nil {
-		n.share(ctx, token)
+		replaced = n.share(token)
 		if errors.Is(err, ingest.ErrUnauthorized) {
-			return nil
+			return replaced, nil
 		}
 	}
 	if err != nil {
 		n.s.tellRefused(n.conn, n.protocol, identity{}, err)
 	}
-	return err
+	return replaced, err
 }
 
 // share makes a token that of all devices without one of their own. The SDK for .NET puts no other
 // when a connection string names a policy.
-func (n *connection) share(ctx context.Context, token string) {
+func (n *connection) share(token string) (replaced bool) {
 	n.conn.Trust()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	replaced, n.shared = n.shared != "", token
+	return replaced
+}
+
+// renewShared extends the sessions that have no token of their own.
+func (n *connection) renewShared() {
 	n.mu.Lock()
 	var sessions []*deviceSession
 	for id, d := range n.devices {
-		if n.shared != "" && n.tokens[id] == "" {
+		if n.tokens[id] == "" {
 			sessions = append(sessions, d)
 		}
 	}
-	n.shared = token
+	token := n.shared
 	n.mu.Unlock()
-	n.renewAll(ctx, sessions, token)
+	n.renewAll(sessions, token)
 }
 
-// renewAll extends sessions with a token that they share.
-func (n *connection) renewAll(ctx context.Context, sessions []*deviceSession, token string) {
-	for _, d := range sessions {
-		if err := d.link.Renew(ctx, token); err != nil { // it ends with the token before, and the others go on
-			n.s.tellRefused(n.conn, n.protocol, d.id, err)
-		}
+// renewAll extends sessions with a token that they share. There may be thousands of sessions, so each
+// has a timeout of its own.
+func (n *connection) renewAll(sessions []*deviceSession, token string) {
+	var workers sync.WaitGroup
+	for part := range slices.Chunk(sessions, len(sessions)/ownSignIns+1) {
+		workers.Go(func() {
+			for _, d := range part {
+				n.mu.Lock()
+				ended := d.forgotten
+				n.mu.Unlock()
+				if ended {
+					continue
+				}
+				ctx, cancel := context.WithTimeout(context.Background(), signInTime)
+				if err := n.renew(ctx, d, token); err != nil { // it ends with the token before, and the others go on
+					n.s.tellRefused(n.conn, n.protocol, d.id, err)
+				}
+				cancel()
+			}
+		})
 	}
+	workers.Wait()
+}
+
+// renew replaces the token of a session.
+func (n *connection) renew(ctx context.Context, d *deviceSession, token string) error {
+	if err := d.link.Renew(ctx, token); err != nil {
+		return err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !d.forgotten {
+		n.expiries.set(d, d.link.Expires())
+	}
+	return nil
 }
 
 // takeKey signs a back end in with the name and the key of a policy.

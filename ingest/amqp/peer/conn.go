@@ -28,6 +28,7 @@ type Conn struct {
 
 	head     [codec.HeaderSize]byte // the reader's
 	prolong  func(time.Duration)    // the reader's: sets the time that is left for the handshake
+	handling int                    // the reader's: see RequestSize
 	borrowed int                    // the reader's: bytes of Limits.Shared that this connection uses
 	loan     *share.Lease           // the reader's: the lease of those bytes
 
@@ -49,9 +50,10 @@ type Conn struct {
 	lastSent   int64 // server clock
 	sessions   map[uint16]*session
 	links      int
-	unsettled  int     // bytes of messages that wait for the handler
-	unfinished int     // bytes of messages whose last frame has not come
-	waiting    []*Link // whose Send returned false
+	unsettled  int        // bytes of messages that wait for the handler
+	unfinished int        // bytes of messages whose last frame has not come
+	waiting    []*Link    // that have credit, and wait for room to send
+	accepting  []*session // that have accepted deliveries to report with the next write
 	calls      []func()
 	reason     *codec.Error // why it ends, nil: the peer wanted it
 }
@@ -70,6 +72,10 @@ func (c *Conn) Opened() *codec.Open { return c.opened }
 
 // Idle is after how long without a frame the peer counts as lost.
 func (c *Conn) Idle() time.Duration { return c.s.limits.Idle }
+
+// RequestSize returns the encoded size of the attach frame or the message that is being passed to the
+// handler. Only the goroutine that reads the connection may call it.
+func (c *Conn) RequestSize() int { return c.handling }
 
 // Trust lifts the bounds of peers that nobody has vouched for.
 func (c *Conn) Trust() {
@@ -229,6 +235,7 @@ func (c *Conn) readFrame(most uint32) (h codec.Header, buf *frameBuffer, err err
 
 // frame acts on one frame.
 func (c *Conn) frame(channel uint16, buf *frameBuffer) error {
+	c.handling = len(buf.body)
 	body, err := buf.decoder.ReadBody(buf.body)
 	if err != nil {
 		return err

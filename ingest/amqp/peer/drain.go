@@ -24,12 +24,12 @@ type drain struct {
 // startDrainLocked starts a drain, unless the link is already draining.
 func (l *Link) startDrainLocked() {
 	switch {
-	case l.credit == 0 || l.outbound.Drain == nil:
+	case l.credit == 0 || l.out.serveDrain == nil:
 		l.finishDrainLocked()
-	case l.drain.ctx == nil:
-		l.drain.ctx, l.drain.cancel = context.WithTimeout(context.Background(), drainTime)
-		if !l.drain.serving {
-			l.drain.serving = true
+	case l.out.drain.ctx == nil:
+		l.out.drain.ctx, l.out.drain.cancel = context.WithTimeout(context.Background(), drainTime)
+		if !l.out.drain.serving {
+			l.out.drain.serving = true
 			l.s.c.s.wg.Go(l.serveDrains)
 		}
 	}
@@ -41,18 +41,18 @@ func (l *Link) serveDrains() {
 	c := l.s.c
 	for {
 		c.mu.Lock()
-		ctx := l.drain.ctx
-		l.drain.serving = ctx != nil
+		ctx := l.out.drain.ctx
+		l.out.drain.serving = ctx != nil
 		c.unlock()
 		if ctx == nil {
 			return
 		}
-		l.outbound.Drain(ctx)
+		l.out.serveDrain(ctx)
 		c.mu.Lock()
-		if l.drain.ctx == ctx {
+		if l.out.drain.ctx == ctx {
 			l.finishDrainLocked()
 			c.flushLocked()
-			c.later(l.outbound.Drained)
+			c.later(l.out.drained)
 		}
 		c.unlock()
 	}
@@ -60,10 +60,10 @@ func (l *Link) serveDrains() {
 
 // cancelDrainLocked abandons the current drain without notifying the receiver.
 func (l *Link) cancelDrainLocked() {
-	if l.drain.ctx != nil {
-		l.drain.cancel()
+	if l.out.drain.ctx != nil {
+		l.out.drain.cancel()
 	}
-	l.drain.ctx, l.drain.cancel, l.drain.owed = nil, nil, false
+	l.out.drain.ctx, l.out.drain.cancel, l.out.drain.owed = nil, nil, false
 }
 
 // finishDrainLocked gives up the remaining credit and notifies the receiver.
@@ -72,7 +72,7 @@ func (l *Link) finishDrainLocked() {
 	l.count += l.credit
 	l.credit = 0
 	if len(l.s.held) > 0 { // the flow frame must not overtake the last message
-		l.drain.owed = true
+		l.out.drain.owed, l.s.owesDrains = true, true
 		return
 	}
 	l.reportLocked(true)
@@ -80,8 +80,9 @@ func (l *Link) finishDrainLocked() {
 
 // finishOwedDrainsLocked finishes the drains that waited for the session's held frames.
 func (s *session) finishOwedDrainsLocked() {
+	s.owesDrains = false
 	for _, l := range s.links {
-		if l.drain.owed {
+		if l.out != nil && l.out.drain.owed {
 			l.finishDrainLocked()
 		}
 	}

@@ -32,7 +32,7 @@ func (s *session) transfer(t *codec.Transfer) error {
 		s.failLocked(Errorf(WindowViolation, "the client sent more transfer frames than the session window allows"))
 		c.unlock()
 		return nil
-	case l == nil || l.Attach.Receiver:
+	case l == nil || l.out != nil:
 		s.failLocked(Errorf(UnattachedHandle, "handle %d is not a link that accepts messages", t.Handle))
 		c.unlock()
 		return nil
@@ -51,7 +51,8 @@ func (s *session) transfer(t *codec.Transfer) error {
 	}
 	c.unsettled += d.size
 	c.unlock()
-	l.inbound.Take(d)
+	c.handling = d.size
+	l.take(d)
 	return nil
 }
 
@@ -77,8 +78,8 @@ func (l *Link) joinLocked(t *codec.Transfer) (d Delivery, whole bool) {
 	case t.Aborted:
 		l.creditLocked()
 		c.flushLocked()
-	case l.inbound.MaxSize > 0 && size > l.inbound.MaxSize+l.inbound.Slack:
-		l.detachLocked(Errorf(TooLarge, "the message is larger than the limit of %d bytes", l.inbound.MaxSize))
+	case l.maxSize > 0 && size > int(l.maxSize+l.slack):
+		l.detachLocked(Errorf(TooLarge, "the message is larger than the limit of %d bytes", l.maxSize))
 	case t.More && c.unfinished+size > c.s.limits.Unfinished:
 		l.detachLocked(Errorf(LimitExceeded, "the partly sent messages on this connection exceed %d bytes; finish sending some messages before starting others", c.s.limits.Unfinished))
 	case !l.holdLocked(c.unfinished + size):
@@ -135,12 +136,12 @@ func (d Delivery) Settle(state codec.State) {
 
 // creditLocked gives the peer credit anew when half of it is used up.
 func (l *Link) creditLocked() {
-	full := uint32(l.inbound.Credit)
+	full := l.fullCredit
 	if l.open >= full || l.credit > full/2 {
 		return
 	}
 	l.credit = full - l.open
 	f := l.s.state()
-	f.Handle, f.DeliveryCount, f.LinkCredit = &l.Attach.Handle, l.count, l.credit
+	f.Handle, f.DeliveryCount, f.LinkCredit = &l.handle, l.count, l.credit
 	l.s.c.frameLocked(l.s.channel, f)
 }

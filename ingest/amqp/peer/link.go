@@ -1,6 +1,8 @@
 package peer
 
 import (
+	"context"
+
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
 
@@ -17,26 +19,45 @@ const (
 // Link is one link that the peer began. All but Attach is guarded by the connection's lock.
 type Link struct {
 	// Attach is how the peer asked for it. Receiver is the peer's role: we send then.
+	// It is nil after [Link.ForgetAttach].
 	Attach *codec.Attach
 
-	s     *session
-	state linkState
-	count uint32 // deliveries so far
+	s         *session
+	closed    func()        // Inbound.Closed or Outbound.Closed
+	successor *codec.Attach // that waits for the handle of this detached link
+	out       *sending      // nil if the peer sends
+
+	handle uint32
+	count  uint32 // deliveries so far
 	// credit is how many more there may be: of the peer's, or given by it to us.
 	credit uint32
+	state  linkState
 
-	// The peer sends.
-	inbound Inbound
-	open    uint32 // deliveries that are not settled
-	part    *part  // of a message that goes on in the next frame
+	// The peer sends. A connection has thousands of links, so a link keeps only these parts of its Inbound.
+	take                       func(Delivery)
+	fullCredit, maxSize, slack uint32
+	open                       uint32 // deliveries that are not settled
+	part                       *part  // of a message that goes on in the next frame
+}
 
-	successor *codec.Attach // that waits for the handle of this detached link
+// sending is the state of a link by which we send.
+type sending struct {
+	ready, drained func()                // see Outbound
+	serveDrain     func(context.Context) // Outbound.Drain
+	early          *codec.Flow           // that came before the link was accepted
+	drain          drain
+	waits          bool // ready must be called once a message can be sent
+	listed         bool // the link is in Conn.waiting
+}
 
-	// We send.
-	outbound Outbound
-	waits    bool        // in the connection's waiting
-	early    *codec.Flow // that came before the link was accepted
-	drain    drain
+// ForgetAttach frees the Attach of a link that has been answered. With its names and properties, the
+// frame is several times as large as the link.
+func (l *Link) ForgetAttach() {
+	l.s.c.mu.Lock()
+	defer l.s.c.mu.Unlock()
+	if l.state != asked {
+		l.Attach = nil
+	}
 }
 
 // Conn is the connection that has the link.
@@ -68,7 +89,10 @@ func (s *session) attach(a *codec.Attach) error {
 		c.unlock()
 		return Errorf(LimitExceeded, "this AMQP connection has reached its limit of %d links", most)
 	}
-	l := &Link{Attach: a, s: s}
+	l := &Link{Attach: a, s: s, handle: a.Handle}
+	if a.Receiver {
+		l.out = new(sending)
+	}
 	if s.links == nil {
 		s.links = make(map[uint32]*Link)
 	}
@@ -84,7 +108,7 @@ func (s *session) attach(a *codec.Attach) error {
 // a received message together with its outcome: uamqp asks for the mode "second", but ignores
 // outcomes that are not settled.
 func (l *Link) answerLocked(a codec.Attach) {
-	a.Name, a.Handle, a.Receiver = l.Attach.Name, l.Attach.Handle, !l.Attach.Receiver
+	a.Name, a.Handle, a.Receiver = l.Attach.Name, l.handle, !l.Attach.Receiver
 	a.SendSettleMode, a.ReceiveSettleMode = l.Attach.SendSettleMode, l.Attach.ReceiveSettleMode
 	l.s.c.frameLocked(l.s.channel, &a)
 }
@@ -94,10 +118,11 @@ func (l *Link) Take(in Inbound) bool {
 	c := l.s.c
 	c.mu.Lock()
 	defer c.unlock()
-	if l.state != asked || l.Attach.Receiver {
+	if l.state != asked || l.out != nil {
 		return false
 	}
-	l.state, l.inbound = attached, in
+	l.state, l.take, l.closed = attached, in.Take, in.Closed
+	l.fullCredit, l.maxSize, l.slack = uint32(in.Credit), uint32(in.MaxSize), uint32(in.Slack)
 	l.answerLocked(codec.Attach{Source: l.Attach.Source, Target: l.Attach.Target, MaxMessageSize: uint64(in.MaxSize), Properties: in.Properties})
 	l.count = l.Attach.InitialDeliveryCount
 	l.creditLocked()
@@ -110,16 +135,16 @@ func (l *Link) Give(out Outbound) bool {
 	c := l.s.c
 	c.mu.Lock()
 	defer c.unlock()
-	if l.state != asked || !l.Attach.Receiver {
+	if l.state != asked || l.out == nil {
 		return false
 	}
-	l.state, l.outbound = attached, out
-	l.waits = true
-	c.waiting = append(c.waiting, l)
+	l.state, l.closed = attached, out.Closed
+	l.out.ready, l.out.serveDrain, l.out.drained = out.Ready, out.Drain, out.Drained
+	l.waitLocked()
 	l.answerLocked(codec.Attach{Source: l.Attach.Source, Target: l.Attach.Target, OfferedCapabilities: out.Capabilities, Properties: out.Properties})
-	if l.early != nil {
-		l.flowLocked(l.early)
-		l.early = nil
+	if l.out.early != nil {
+		l.flowLocked(l.out.early)
+		l.out.early = nil
 		c.wakeLocked()
 	}
 	c.flushLocked()
@@ -183,7 +208,7 @@ func (l *Link) EndSession(mine func(*Link) bool, e *codec.Error) bool {
 func (l *Link) detachLocked(e *codec.Error) {
 	l.endLocked()
 	l.state = detached
-	l.s.c.frameLocked(l.s.channel, &codec.Detach{Handle: l.Attach.Handle, Closed: true, Error: e})
+	l.s.c.frameLocked(l.s.channel, &codec.Detach{Handle: l.handle, Closed: true, Error: e})
 	l.s.c.flushLocked()
 }
 
@@ -225,8 +250,8 @@ func (l *Link) endLocked() {
 	}
 	l.state = ended
 	l.takePartLocked()
-	if !l.Attach.Receiver {
-		l.s.c.later(l.inbound.Closed)
+	if l.out == nil {
+		l.s.c.later(l.closed)
 		return
 	}
 	l.cancelDrainLocked()
@@ -237,5 +262,5 @@ func (l *Link) endLocked() {
 		delete(l.s.sent, id)
 		l.s.c.later(func() { m.done(codec.State{}) })
 	}
-	l.s.c.later(l.outbound.Closed)
+	l.s.c.later(l.closed)
 }

@@ -9,8 +9,11 @@ import (
 
 // flowLocked takes the peer's state of the link, with credit if we are to send.
 func (l *Link) flowLocked(f *codec.Flow) {
-	if l.Attach.Receiver {
+	if l.out != nil {
 		l.credit = remaining(f.LinkCredit, f.DeliveryCount, l.count)
+		if l.out.waits {
+			l.waitLocked()
+		}
 		if f.Drain {
 			l.startDrainLocked() // the end of the drain also answers an echo
 			return
@@ -25,7 +28,7 @@ func (l *Link) flowLocked(f *codec.Flow) {
 // reportLocked sends our state of the link to the peer.
 func (l *Link) reportLocked(drain bool) {
 	f := l.s.state()
-	f.Handle, f.DeliveryCount, f.LinkCredit, f.Drain = &l.Attach.Handle, l.count, l.credit, drain
+	f.Handle, f.DeliveryCount, f.LinkCredit, f.Drain = &l.handle, l.count, l.credit, drain
 	l.s.c.frameLocked(l.s.channel, f)
 }
 
@@ -59,10 +62,7 @@ func (l *Link) Send(m Message) bool {
 	c.mu.Lock()
 	defer c.unlock()
 	if !l.canSendLocked(len(m.Payload)) {
-		if l.state == attached && !l.waits {
-			l.waits = true
-			c.waiting = append(c.waiting, l)
-		}
+		l.waitLocked()
 		return false
 	}
 	id := s.nextDelivery
@@ -81,7 +81,7 @@ func (l *Link) Send(m Message) bool {
 	}
 	c.makeRoomLocked(len(m.Payload) + transferOverhead)
 	l.splitLocked(id, m)
-	if l.credit == 0 && l.drain.ctx != nil {
+	if l.credit == 0 && l.out.drain.ctx != nil {
 		l.finishDrainLocked()
 	}
 	c.flushLocked()
@@ -106,7 +106,7 @@ func deliveryTag(id uint32, m *Message) []byte {
 // is held until it says that there is.
 func (l *Link) splitLocked(id uint32, m Message) {
 	s, c := l.s, l.s.c
-	t := codec.Transfer{Handle: l.Attach.Handle, DeliveryID: &id, DeliveryTag: deliveryTag(id, &m), Settled: m.Settled}
+	t := codec.Transfer{Handle: l.handle, DeliveryID: &id, DeliveryTag: deliveryTag(id, &m), Settled: m.Settled}
 	for left := m.Payload; ; {
 		n := min(len(left), c.maxFrame-transferOverhead)
 		t.Payload, left = left[:n], left[n:]
@@ -130,9 +130,19 @@ func (l *Link) Wake() {
 	c := l.s.c
 	c.mu.Lock()
 	defer c.unlock()
-	if l.state == attached && !l.waits {
-		l.waits = true
-		c.waiting = append(c.waiting, l)
-		c.wakeLocked()
+	l.waitLocked()
+	c.wakeLocked()
+}
+
+// waitLocked arranges for Ready to be called when a message can be sent. Every write visits the links
+// in Conn.waiting, so a link without credit joins them only when its credit arrives.
+func (l *Link) waitLocked() {
+	if l.state != attached {
+		return
+	}
+	l.out.waits = true
+	if l.credit > 0 && !l.out.listed {
+		l.out.listed = true
+		l.s.c.waiting = append(l.s.c.waiting, l)
 	}
 }

@@ -17,7 +17,7 @@ type session struct {
 	c       *Conn
 	channel uint16
 	links   map[uint32]*Link // nil before the first
-	ended   bool             // by us; what comes until the peer's end was sent before it knew
+	ended   bool             // if by us, what comes until the peer's end was sent before it knew
 
 	// The peer sends.
 	nextIncoming uint32 // number of its next frame with a message
@@ -26,6 +26,7 @@ type session struct {
 	accepted     bool   // there are such
 
 	// We send.
+	owesDrains   bool // a link's drain waits for the held frames
 	nextOutgoing uint32
 	outgoing     uint32 // frames with messages that the peer has room for
 	nextDelivery uint32
@@ -64,6 +65,7 @@ func (s *session) frame(body codec.Body) error {
 		s.dispositionLocked(f)
 	case *codec.End:
 		s.closeLocked()
+		s.ended = true
 		delete(s.c.sessions, s.channel)
 		s.c.frameLocked(s.channel, &codec.End{})
 	}
@@ -113,7 +115,7 @@ func (s *session) flowLocked(f *codec.Flow) {
 		s.c.out = append(s.c.out, s.held[0]...)
 		s.held = s.held[1:]
 		s.countOutgoing()
-		if len(s.held) == 0 {
+		if len(s.held) == 0 && s.owesDrains {
 			s.finishOwedDrainsLocked()
 		}
 	}
@@ -128,8 +130,8 @@ func (s *session) flowLocked(f *codec.Flow) {
 	case l == nil:
 	case l.state == attached:
 		l.flowLocked(f)
-	case l.state == asked: // clients may give credit together with their attach
-		l.early = f
+	case l.state == asked && l.out != nil: // clients may give credit together with their attach
+		l.out.early = f
 	}
 	s.c.wakeLocked()
 }
@@ -165,6 +167,9 @@ func (s *session) acceptLocked(id uint32) {
 	if s.accepted && id == s.last+1 {
 		s.last = id
 		return
+	}
+	if !s.accepted {
+		s.c.accepting = append(s.c.accepting, s)
 	}
 	s.settleLocked()
 	s.first, s.last, s.accepted = id, id, true

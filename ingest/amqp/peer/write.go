@@ -45,9 +45,11 @@ func (c *Conn) flushLocked() {
 func (c *Conn) write() {
 	for {
 		c.mu.Lock()
-		for _, s := range c.sessions {
+		for _, s := range c.accepting {
 			s.settleLocked()
 		}
+		clear(c.accepting)
+		c.accepting = c.accepting[:0]
 		buf := c.out
 		c.out, c.inWrite = nil, len(buf)
 		c.wakeLocked()
@@ -149,15 +151,18 @@ func (s *Server) writer(c *Conn) {
 	}
 }
 
-// wakeLocked tells those whose messages found no room or credit that they may try again.
+// wakeLocked notifies the blocked links that can send again.
 func (c *Conn) wakeLocked() {
 	left := c.waiting[:0]
 	for _, l := range c.waiting {
-		if l.canSendLocked(0) {
-			l.waits = false
-			c.later(l.outbound.Ready)
-		} else if l.state == attached {
+		switch {
+		case l.canSendLocked(0):
+			l.out.waits, l.out.listed = false, false
+			c.later(l.out.ready)
+		case l.state == attached && l.credit > 0:
 			left = append(left, l)
+		default:
+			l.out.listed = false
 		}
 	}
 	clear(c.waiting[len(left):])
