@@ -8,7 +8,8 @@ import (
 	"github.com/gemello/gemello/ingest"
 )
 
-// openLinks are the admitted sessions of this node, which a change of the address filter may end.
+// openLinks are the admitted sessions of this node, which a change of the address filter, of a policy
+// or of the device CAs may end.
 type openLinks struct {
 	mu  sync.Mutex // guards all; nothing is called while it is held
 	all map[*link]struct{}
@@ -44,7 +45,7 @@ func (l *link) watchAddress() {
 
 // closeIfFiltered ends the session if the filter rejects its address, and reports whether it did.
 func (l *link) closeIfFiltered() bool {
-	if l.Accepts(l.credentials.Remote.Addr()) {
+	if l.Accepts(l.remote.Addr()) {
 		return false
 	}
 	l.session.Close(ingest.ReasonDisabled)

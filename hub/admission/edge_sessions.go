@@ -27,7 +27,7 @@ const checkTimeout = 5 * time.Second
 // ingest.ErrUnauthorized.
 func (l *link) Edge(ctx context.Context) (*Edge, error) {
 	v := l.verifier.Load()
-	if v.token == nil || v.token.Policy != "" || !isGateway(l.ref) {
+	if v.token == "" || v.policy != "" || !isGateway(l.ref) {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, errEdgeToken)
 	}
 	if e := l.edge.Load(); e != nil {

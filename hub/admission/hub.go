@@ -2,6 +2,7 @@ package admission
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -32,7 +33,6 @@ type Hub struct {
 	sealer   *credential.Sealer
 	logger   *slog.Logger
 	Now      func() time.Time
-	shared   sharedSessions
 	open     openLinks
 	cas      *DeviceCAs // nil: no CA is trusted for devices
 	onEdge   bool       // see ActAsEdge
@@ -74,38 +74,24 @@ func (g *Hub) connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 	if !g.Accepts(c.Remote.Addr()) {
 		return nil, fmt.Errorf("%w: %w %s", ingest.ErrUnauthorized, errFiltered, c.Remote.Addr())
 	}
-	l := &link{Hub: g, session: s, credentials: c, ref: device.Ref{Device: c.DeviceID, Module: c.ModuleID}, id: g.node.NewSession(c.Silence)}
-	l.ctx, l.cancel = context.WithCancel(context.Background())
-	v := &verifier{hub: g, c: &l.credentials, carrier: carrier}
+	v := &verifier{hub: g, carrier: carrier}
 	if carrier == nil {
 		var err error
-		if v, err = g.verifier(ctx, &l.credentials); err != nil {
+		if v, err = g.verifier(ctx, &c); err != nil {
 			return nil, err
 		}
 	}
+	l := &link{
+		Hub: g, session: s, ref: device.Ref{Device: c.DeviceID, Module: c.ModuleID}, id: g.node.NewSession(c.Silence),
+		modelID: c.ModelID, remote: c.Remote, sessionExpiry: c.SessionExpiry,
+	}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.verifier.Store(v)
 	err := g.node.Attach(ctx, l.ref, actors.Attachment{
 		ID: l.id, Session: actorSession{g.openingPasswords(l.ref, s)}, Expiry: c.SessionExpiry, Clean: c.CleanStart, Commands: c.Commands,
-		Begin:  func(b actors.Beginning) { l.begun = b },
+		Begin:  func(b actors.Beginning) { l.resumed, l.subscriptions = b.Resumed, b.Subscriptions },
 		Record: l.record,
-		Check: func(id *device.Identity) error {
-			got, err := l.verifier.Load().verify(id)
-			if err != nil {
-				return err
-			}
-			if l.admitted.Load() == nil {
-				if err := g.Limiter.Connection(l.ref.Device); err != nil {
-					return err
-				}
-				got.audit = device.Audit{Actor: "device:" + l.ref.String(), Credential: got.credential, Address: l.credentials.Remote.String(), RequestID: l.id}
-				l.admitted.Store(&got)
-			} else if l.admitted.Load().generation != got.generation {
-				return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
-			} else if l.admitted.Load().etags != got.etags {
-				return fmt.Errorf("%w: %s %w", ingest.ErrUnauthorized, l.ref, errChanged)
-			}
-			return l.checkEdge()
-		},
+		Check:  l.check,
 	})
 	if err != nil && l.recorded.Load() {
 		l.Close(ingest.ReasonBusy, nil)
@@ -116,17 +102,41 @@ func (g *Hub) connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 	if err != nil {
 		return nil, IngestError(err)
 	}
-	l.watchShared(v, s)
 	l.watchAddress()
+	l.closeIfRevoked() // a policy or CA may have changed before the session was registered
 	return l, nil
+}
+
+// check verifies the session's credential when the client connects, and after each change of its identity.
+func (l *link) check(id *device.Identity) error {
+	got, err := l.verifier.Load().verify(id)
+	if err != nil {
+		return err
+	}
+	switch was := l.admitted.Load(); {
+	case was == nil:
+		if err := l.Limiter.Connection(l.ref.Device); err != nil {
+			return err
+		}
+		l.admitted.Store(&got)
+	case was.generation != got.generation:
+		return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
+	case was.etags != got.etags:
+		return fmt.Errorf("%w: %s %w", ingest.ErrUnauthorized, l.ref, errChanged)
+	}
+	return l.checkEdge()
 }
 
 // verifier holds what of a credential does not depend on the identity.
 type verifier struct {
-	hub     *Hub
-	c       *ingest.Credentials
-	token   *credential.Token
-	carrier *Edge // the gateway that vouches for the client in place of a credential
+	hub *Hub
+	// token is the text of a well-formed token, or "". A session keeps its verifier, and the parsed
+	// token would take more memory than a text that thousands of devices may share.
+	token        string
+	policy       string // that the token names, or ""
+	key          string // the device's own key, which a generic MQTT client sends instead of a token
+	certificates []*x509.Certificate
+	carrier      *Edge // the gateway that vouches for the client in place of a credential
 	// unlessEdge is the refusal of a token for $edgeHub, which only an edge device may use as its own.
 	unlessEdge error
 }
@@ -140,11 +150,10 @@ type admitted struct {
 	byCA       bool           // the certificate counts for the CA that signed it
 	origin     *device.Origin // set if the device registered with a certificate, which can be revoked
 	expires    time.Time
-	audit      device.Audit // of a session
 }
 
 func (g *Hub) verifier(ctx context.Context, c *ingest.Credentials) (*verifier, error) {
-	v := &verifier{hub: g, c: c}
+	v := &verifier{hub: g, key: c.Key, certificates: c.PeerCertificates}
 	ref := device.Ref{Device: c.DeviceID, Module: c.ModuleID}
 	if err := ref.Valid(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
@@ -167,13 +176,19 @@ func (g *Hub) verifier(ctx context.Context, c *ingest.Credentials) (*verifier, e
 			return nil, v.unlessEdge
 		}
 	}
-	v.token = &t
+	v.token, v.policy = c.Token, t.Policy
 	if t.Policy != "" {
 		if _, err := v.policyKeys(); err != nil {
 			return nil, err
 		}
 	}
 	return v, nil
+}
+
+// parsedToken returns the fields of the verifier's token.
+func (v *verifier) parsedToken() credential.Token {
+	t, _ := credential.ParseToken(v.token) // the text was parsed before, and no key verifies the zero Token
+	return t
 }
 
 // verify checks the credential against an identity as it is now.
@@ -191,11 +206,11 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 		return refuse("device %s %w", id.DeviceID, errDisabled)
 	}
 	a := admitted{generation: id.GenerationID}
-	scope := "device"
+	sas, byCertificate := "device;sas", "device;x509"
 	if id.ModuleID != "" {
-		scope = "module"
+		sas, byCertificate = "module;sas", "module;x509"
 	}
-	if v.c.Key != "" {
+	if v.key != "" {
 		if id.Auth.Type != device.AuthSAS {
 			return refuse("%s %w", id.Ref(), errNoKeys)
 		}
@@ -203,35 +218,35 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 		if err != nil {
 			return admitted{}, err
 		}
-		if a.credential, err = keys.Match(v.c.Key); err != nil {
+		if a.credential, err = keys.Match(v.key); err != nil {
 			return refuse("%w of %s: %w", errPassword, id.Ref(), err)
 		}
-		a.auth = scope + ";sas" // Azure's name for authentication with a symmetric key
+		a.auth = sas // Azure's name for authentication with a symmetric key
 		return a, nil
 	}
-	if v.token == nil {
-		a.auth, a.credential = scope+";x509", "certificate"
+	if v.token == "" {
+		a.auth, a.credential = byCertificate, "certificate"
 		if id.Auth.Type == device.AuthCA {
 			var err error
-			if a.expires, err = v.chain(); err != nil {
+			if a.expires, err = v.chain(id.Ref()); err != nil {
 				return refuse("%w", err)
 			}
 			a.byCA = true
 			return a, nil
 		}
-		if !credential.MatchThumbprint(v.c.PeerCertificates[0].Raw, &id.Auth) {
+		if !credential.MatchThumbprint(v.certificates[0].Raw, &id.Auth) {
 			return refuse("%w %s", errCertificate, id.Ref())
 		}
 		if registeredByCertificate(id) {
-			if err := v.hub.cas.checkProvisioned(v.c.PeerCertificates, id.Origin, v.hub.Now()); err != nil {
+			if err := v.hub.cas.checkProvisioned(v.certificates, id.Origin, v.hub.Now()); err != nil {
 				return refuse("%w", err)
 			}
-			a.origin, a.expires = id.Origin, v.c.PeerCertificates[0].NotAfter
+			a.origin, a.expires = id.Origin, v.certificates[0].NotAfter
 		}
 		return a, nil
 	}
 	var keys credential.Keys
-	if v.token.Policy != "" {
+	if v.policy != "" {
 		var err error
 		if keys, err = v.policyKeys(); err != nil {
 			return admitted{}, err
@@ -240,7 +255,7 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 	} else if ofDevice, ok, err := v.deviceKeysOf(id); err != nil {
 		return admitted{}, err
 	} else if ok {
-		keys, a.auth = ofDevice, scope+";sas"
+		keys, a.auth = ofDevice, sas
 	} else {
 		if id.Auth.Type != device.AuthSAS {
 			return refuse("%s %w", id.Ref(), errNoKeys)
@@ -249,13 +264,14 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 		if keys, err = v.hub.sealer.OpenDevice(id); err != nil {
 			return admitted{}, err
 		}
-		a.auth = scope + ";sas"
+		a.auth = sas
 	}
-	which, err := v.token.Verify(keys, v.hub.Now(), ClockSkew)
+	token := v.parsedToken()
+	which, err := token.Verify(keys, v.hub.Now(), ClockSkew)
 	if err != nil {
-		return refuse("%w: %s", err, v.token.About())
+		return refuse("%w: %s", err, token.About())
 	}
-	a.credential, a.expires = which, v.token.Expires.Add(ClockSkew)
+	a.credential, a.expires = which, token.Expires.Add(ClockSkew)
 	return a, nil
 }
 
@@ -275,24 +291,27 @@ func (s actorSession) Close(reason string) {
 	}
 }
 
-// link is an admitted session.
+// link is an admitted session. A node may hold a million links, so a link stores nothing that it can
+// compute when needed.
 type link struct {
 	*Hub
-	credentials ingest.Credentials
-	ref         device.Ref
-	id          string
-	session     ingest.Session
-	verifier    atomic.Pointer[verifier]
-	admitted    atomic.Pointer[admitted]
-	edge        atomic.Pointer[Edge] // set once the session acts as a gateway
-	ctx         context.Context      // ends when the session is closed
-	cancel      context.CancelFunc
-	closed      sync.Once
-	usage       Usage
-	begun       actors.Beginning
-	recorded    atomic.Bool // the log has been told that it has begun
-	expiry      *uint32     // that the client has left with, if it said one
-	group       string      // of the sessions that end with what it was admitted by, "" for the device's own
+	ref           device.Ref
+	id            string
+	modelID       string
+	remote        netip.AddrPort
+	session       ingest.Session
+	verifier      atomic.Pointer[verifier]
+	admitted      atomic.Pointer[admitted]
+	edge          atomic.Pointer[Edge] // set once the session acts as a gateway
+	ctx           context.Context      // ends when the session is closed
+	cancel        context.CancelFunc
+	usage         Usage
+	subscriptions string  // of the earlier session, if it was resumed
+	expiry        *uint32 // that the client has left with, if it said one
+	sessionExpiry uint32  // that the client has connected with
+	closed        sync.Once
+	recorded      atomic.Bool // the log has been told that it has begun
+	resumed       bool
 }
 
 var _ ingest.Link = (*link)(nil)
@@ -300,7 +319,9 @@ var _ ingest.Link = (*link)(nil)
 func (l *link) ID() string         { return l.id }
 func (l *link) Expires() time.Time { return l.admitted.Load().expires }
 
-func (l *link) audit() device.Audit { return l.admitted.Load().audit }
+func (l *link) audit() device.Audit {
+	return device.Audit{Actor: "device:" + l.ref.String(), Credential: l.admitted.Load().credential, Address: l.remote.String(), RequestID: l.id}
+}
 
 func (l *link) Publish(m ingest.Message, done func(error)) {
 	l.Limiter.delayCompressed(l.ctx, l.ref.Device, m.Body)
@@ -318,8 +339,8 @@ func (l *link) publish(ctx context.Context, m ingest.Message, done func(error)) 
 func (l *link) telemetry() registry.Telemetry {
 	a := l.admitted.Load()
 	return registry.Telemetry{
-		DeviceID: l.credentials.DeviceID, ModuleID: l.credentials.ModuleID,
-		Auth: a.auth, GenerationID: a.generation, ModelID: l.credentials.ModelID,
+		DeviceID: l.ref.Device, ModuleID: l.ref.Module,
+		Auth: a.auth, GenerationID: a.generation, ModelID: l.modelID,
 	}
 }
 
@@ -331,7 +352,9 @@ func (l *link) Twin(done func([]byte, error)) {
 		return
 	}
 	go func() {
-		ctx, cancel := context.WithTimeout(l.ctx, 20*time.Second)
+		// Most devices read their twin. A child of l.ctx would leave a channel and a map in l.ctx for as
+		// long as the session lasts.
+		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
 		doc, err := l.node.Twin(ctx, l.ref)
 		if err != nil {
@@ -367,7 +390,6 @@ func (l *link) Close(_ ingest.Reason, will *ingest.Message) {
 		if will != nil {
 			l.Will(*will)
 		}
-		l.forgetShared()
 		l.open.remove(l)
 		l.node.DetachWith(l.ref, l.id, l.expiry)
 		l.node.RecordDisconnect(background, registry.Connection{Ref: l.ref, Session: l.id, Expiry: l.expiry, Audit: l.audit()})

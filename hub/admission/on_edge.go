@@ -39,7 +39,7 @@ func (v *verifier) deviceKeysOf(module *device.Identity) (keys credential.Keys, 
 	}
 	keys, err = v.hub.sealer.OpenDevice(owner)
 	if err == nil {
-		_, err = v.token.Verify(keys, v.hub.Now(), ClockSkew)
+		_, err = v.parsedToken().Verify(keys, v.hub.Now(), ClockSkew)
 	}
 	return keys, err == nil, nil
 }

@@ -3,26 +3,12 @@ package admission
 import (
 	"fmt"
 	"net/netip"
-	"sync"
 	"time"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
 )
-
-// sharedSessions are the live sessions that were admitted by what many share, the
-// key of a policy or a CA, so that they end with it.
-type sharedSessions struct {
-	mu sync.Mutex // guards of; nothing is called while it is held
-	of map[string]map[*link]sharedSession
-}
-
-type sharedSession struct {
-	verifier *verifier
-	session  ingest.Session
-	origin   *device.Origin
-}
 
 // groupDeviceCA is the group of the sessions that a CA stands for. No policy has
 // such a name.
@@ -31,8 +17,8 @@ const groupDeviceCA = "\x00device CA"
 // group names what the session was admitted by, "" for the device's own.
 func (v *verifier) group(a *admitted) string {
 	switch {
-	case v.token != nil:
-		return v.token.Policy
+	case v.token != "":
+		return v.policy
 	case a.byCA || a.origin != nil:
 		return groupDeviceCA
 	}
@@ -40,30 +26,16 @@ func (v *verifier) group(a *admitted) string {
 }
 
 // chain checks the certificates against the CAs as they are now.
-func (v *verifier) chain() (until time.Time, err error) {
-	ref := device.Ref{Device: v.c.DeviceID, Module: v.c.ModuleID}
-	return v.hub.cas.verify(v.c.PeerCertificates, ref.String(), v.hub.Now())
-}
-
-// stands checks what many share as it is now.
-func (s sharedSession) stands() error {
-	switch v := s.verifier; {
-	case v.token != nil:
-		return v.signedByPolicy()
-	case s.origin != nil:
-		return v.hub.cas.checkProvisioned(v.c.PeerCertificates, s.origin, v.hub.Now())
-	default:
-		_, err := v.chain()
-		return err
-	}
+func (v *verifier) chain(ref device.Ref) (until time.Time, err error) {
+	return v.hub.cas.verify(v.certificates, ref.String(), v.hub.Now())
 }
 
 // policyKeys are those of the token's policy as it is now, if it may connect
 // devices.
 func (v *verifier) policyKeys() (credential.Keys, error) {
-	p, ok := v.hub.policies.Policy(v.token.Policy)
+	p, ok := v.hub.policies.Policy(v.policy)
 	if !ok || !p.Permissions.Has(credential.DeviceConnect) {
-		return credential.Keys{}, fmt.Errorf("%w: policy %.64q %w", ingest.ErrUnauthorized, v.token.Policy, errPolicy)
+		return credential.Keys{}, fmt.Errorf("%w: policy %.64q %w", ingest.ErrUnauthorized, v.policy, errPolicy)
 	}
 	return p.Keys, nil
 }
@@ -72,60 +44,39 @@ func (v *verifier) policyKeys() (credential.Keys, error) {
 func (v *verifier) signedByPolicy() error {
 	keys, err := v.policyKeys()
 	if err == nil {
-		_, err = v.token.Verify(keys, v.hub.Now(), ClockSkew)
+		_, err = v.parsedToken().Verify(keys, v.hub.Now(), ClockSkew)
 	}
 	return err
 }
 
-// watchShared keeps an admitted session among those of its group. A change
-// between its admission and now is seen here.
-func (l *link) watchShared(v *verifier, s ingest.Session) {
-	group := v.group(l.admitted.Load())
-	if group == "" {
-		return
+// closeIfRevoked ends a session that was admitted by a policy or a CA, if its credential has stopped
+// being valid. It reports whether it did.
+func (l *link) closeIfRevoked() bool {
+	var err error
+	switch v, a := l.verifier.Load(), l.admitted.Load(); {
+	case v.group(a) == "":
+	case v.token != "":
+		err = v.signedByPolicy()
+	case a.origin != nil:
+		err = l.cas.checkProvisioned(v.certificates, a.origin, l.Now())
+	default:
+		_, err = v.chain(l.ref)
 	}
-	w := &l.Hub.shared
-	w.mu.Lock()
-	l.group = group
-	if w.of == nil {
-		w.of = map[string]map[*link]sharedSession{}
+	if err != nil {
+		l.session.Close(ingest.ReasonDisabled)
 	}
-	if w.of[group] == nil {
-		w.of[group] = map[*link]sharedSession{}
-	}
-	shared := sharedSession{v, s, l.admitted.Load().origin}
-	w.of[group][l] = shared
-	w.mu.Unlock()
-	if shared.stands() != nil {
-		s.Close(ingest.ReasonDisabled)
-	}
+	return err != nil
 }
 
-func (l *link) forgetShared() {
-	w := &l.Hub.shared
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if l.group == "" {
-		return
-	}
-	delete(w.of[l.group], l)
-	if len(w.of[l.group]) == 0 {
-		delete(w.of, l.group)
-	}
-}
-
-// recheck cuts the sessions of a group that nothing stands for any more.
+// recheck ends the sessions of a group whose credentials have stopped being valid. It visits all
+// sessions, because policies and CAs change too rarely to be worth the memory of an index.
 func (g *Hub) recheck(what, group string) {
-	g.shared.mu.Lock()
-	list := make([]sharedSession, 0, len(g.shared.of[group]))
-	for _, s := range g.shared.of[group] {
-		list = append(list, s)
-	}
-	g.shared.mu.Unlock()
-	cut := 0
-	for _, s := range list {
-		if s.stands() != nil {
-			s.session.Close(ingest.ReasonDisabled)
+	sessions, cut := 0, 0
+	for _, l := range g.open.list() {
+		if l.verifier.Load().group(l.admitted.Load()) != group {
+			continue
+		}
+		if sessions++; l.closeIfRevoked() {
 			cut++
 		}
 	}
@@ -133,7 +84,7 @@ func (g *Hub) recheck(what, group string) {
 	if group == groupDeviceCA {
 		name = g.cas.file
 	}
-	g.logger.Info("a shared access policy or device CA has changed; rechecked the connections that use it", "what", what, "name", name, "sessions", len(list), "cut", cut)
+	g.logger.Info("a shared access policy or device CA has changed; rechecked the connections that use it", "what", what, "name", name, "sessions", sessions, "cut", cut)
 }
 
 // VerifyShared reports whether a token is that of a policy for all devices. Each one that connects by
@@ -146,7 +97,7 @@ func (g *Hub) VerifyShared(token string, remote netip.AddrPort) error {
 	if err != nil {
 		return err
 	}
-	if err := (&verifier{hub: g, token: &t}).signedByPolicy(); err != nil {
+	if err := (&verifier{hub: g, token: token, policy: t.Policy}).signedByPolicy(); err != nil {
 		return err
 	}
 	return t.Covers(g.hosts, "devices")

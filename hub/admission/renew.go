@@ -12,9 +12,7 @@ import (
 // Renew implements ingest.Link. From then on the new token alone is looked at when the identity or
 // its policy changes.
 func (l *link) Renew(ctx context.Context, token string) error {
-	c := l.credentials
-	c.Token, c.Key, c.PeerCertificates = token, "", nil
-	v, err := l.Hub.verifier(ctx, &c)
+	v, err := l.Hub.verifier(ctx, &ingest.Credentials{DeviceID: l.ref.Device, ModuleID: l.ref.Module, Token: token})
 	if err != nil {
 		return err
 	}
@@ -33,11 +31,8 @@ func (l *link) Renew(ctx context.Context, token string) error {
 	if got.generation != old.generation {
 		return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
 	}
-	got.audit = old.audit
-	got.audit.Credential = got.credential
 	l.verifier.Store(v)
 	l.admitted.Store(&got)
-	l.forgetShared()
-	l.watchShared(v, l.session)
+	l.closeIfRevoked()
 	return nil
 }

@@ -12,13 +12,13 @@ import (
 func (l *link) record(done func(offset int64, err error)) {
 	again := l.recorded.Swap(true)
 	l.node.NotePresence(l.ctx, registry.Connection{
-		Ref: l.ref, Session: l.id, Connected: true, ModelID: l.credentials.ModelID,
-		Expiry: &l.credentials.SessionExpiry, Clean: !l.begun.Resumed && !again, Audit: l.audit(),
+		Ref: l.ref, Session: l.id, Connected: true, ModelID: l.modelID,
+		Expiry: &l.sessionExpiry, Clean: !l.resumed && !again, Audit: l.audit(),
 	}, done)
 }
 
 func (l *link) Resumed() (subscriptions string, ok bool) {
-	return l.begun.Subscriptions, l.begun.Resumed
+	return l.subscriptions, l.resumed
 }
 
 // Subscribed waits for the log on a goroutine of its own. The session has at most

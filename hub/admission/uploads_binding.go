@@ -91,10 +91,10 @@ func (g *Hub) bindings(key []byte) UploadBindings {
 // binding returns the binding for the identity that this request was admitted with.
 func (r *request) binding() (string, error) {
 	b := r.bindings(r.uploads.Key)
-	if t := r.proof.token; t == nil || t.Policy == "" {
+	if r.proof.policy == "" {
 		return b.of(r.identity, "")
 	}
-	binding, err := b.of(r.identity, r.proof.token.Policy)
+	binding, err := b.of(r.identity, r.proof.policy)
 	if err != nil {
 		return "", err
 	}
