@@ -10,8 +10,9 @@ type Table struct {
 	rate  Rate
 	items int
 
-	mu sync.Mutex // guards m
-	m  map[string]*Bucket
+	mu        sync.Mutex // guards the following
+	m         map[string]*Bucket
+	nextSweep time.Duration // a table that stays full must not be scanned for every new key
 }
 
 // NewTable returns a table for a rate that holds at most items buckets.
@@ -39,7 +40,8 @@ func (t *Table) take(key string, at time.Duration, n int, always bool) time.Dura
 	defer t.mu.Unlock()
 	b := t.m[key]
 	if b == nil {
-		if len(t.m) >= t.items {
+		if len(t.m) >= t.items && at >= t.nextSweep {
+			t.nextSweep = at + time.Second
 			for k, old := range t.m {
 				if old.full(at) {
 					delete(t.m, k)
