@@ -56,6 +56,9 @@ func (n *nodeServers) openAccess(ctx context.Context) (*intake, error) {
 	if err := n.registry.Register(n.Env.Listeners.Balancers.Metric()); err != nil {
 		return nil, err
 	}
+	if err := n.registry.Register(n.Env.Listeners.Gate); err != nil {
+		return nil, err
+	}
 	n.refusals = newRefusedSignIns(n.Env.Clock.Now)
 	return &intake{limiter: limiter, filters: filters, access: access}, nil
 }
@@ -66,13 +69,13 @@ func (n *nodeServers) openProtocols(in *intake) {
 	// and must not fill that limit together.
 	handshakes := min(n.cfg.Limits.Handshakes, max(n.cfg.Limits.Connections/4, 1))
 	in.mqtt = mqtt.New(mqtt.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
-		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData,
+		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
 		Limits: mqtt.Limits{Handshakes: handshakes}, Generic: n.cfg.MQTT.Generic, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
 		Services: admission.Services{Hub: in.access, Accepts: in.filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
-		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData,
+		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
 		Limits: peer.Limits{Connections: n.cfg.Limits.Connections, Handshakes: handshakes}, Refused: n.refusals.note}
 	n.features.changeAMQP(&o)
 	if n.role.AMQP != nil {
@@ -84,10 +87,13 @@ func (n *nodeServers) openProtocols(in *intake) {
 
 // addDeviceListeners serves the MQTT and AMQP ports.
 func (n *nodeServers) addDeviceListeners(g *actor.Group, s *service, in *intake) {
+	// Back ends also use the AMQP port, and the rate limit for device connections must not turn them away.
 	for name, serve := range map[string]func(net.Listener) error{
-		"mqtts": func(l net.Listener) error { return in.mqtt.ServeTLS(l, n.Env.TLS.Clone()) },
+		"mqtts": func(l net.Listener) error {
+			return in.mqtt.ServeTLS(l, n.deviceTLS("mqtts", in.limiter.AllowsConnection))
+		},
 		"mqtt":  in.mqtt.Serve,
-		"amqps": func(l net.Listener) error { return in.amqp.ServeTLS(l, n.Env.TLS.Clone()) },
+		"amqps": func(l net.Listener) error { return in.amqp.ServeTLS(l, n.deviceTLS("amqps", nil)) },
 	} {
 		if l := n.Env.Listeners.Named(name); l != nil {
 			for _, socket := range l.Sockets {

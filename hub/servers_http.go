@@ -111,6 +111,8 @@ func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Ha
 	refused := n.refusals.noteHandshake
 	if name == "admin" {
 		refused = nil
+	} else {
+		t = n.deviceTLS(name, nil)
 	}
 	for _, socket := range l.Sockets {
 		server := l.HTTP.NewServer(h)

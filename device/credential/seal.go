@@ -3,6 +3,7 @@ package credential
 import (
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/hmac"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -38,6 +39,7 @@ type Sealer struct {
 	aead   cipher.AEAD
 	keyID  [keyIDBytes]byte
 	random io.Reader
+	root   [sha256.Size]byte // for DeriveKey
 }
 
 // NewSealer returns a sealer for a hub key of 32 bytes; random makes nonces and
@@ -54,10 +56,20 @@ func NewSealer(hubKey []byte, random io.Reader) (*Sealer, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Sealer{aead: aead, random: random}
+	s := &Sealer{aead: aead, random: random, root: hmacOf(hubKey, "gemello derived keys")}
 	id := sha256.Sum256(append([]byte("gemello hub key id\n"), hubKey...))
 	copy(s.keyID[:], id[:])
 	return s, nil
+}
+
+// DeriveKey returns the key for a purpose. It is the same on all nodes, and reveals neither the hub key
+// nor the keys for other purposes.
+func (s *Sealer) DeriveKey(purpose string) [sha256.Size]byte { return hmacOf(s.root[:], purpose) }
+
+func hmacOf(key []byte, text string) [sha256.Size]byte {
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(text))
+	return [sha256.Size]byte(mac.Sum(nil))
 }
 
 // Seal encrypts a secret. Context is not stored and must be given again to open

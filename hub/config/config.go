@@ -121,6 +121,7 @@ type TLSConfig struct {
 	// DeviceRevoked is, too.
 	DeviceRevoked string `yaml:"device_revoked" usage:"file with the fingerprints of revoked device certificates, one per line; the node reloads the file when it changes"`
 	LegacySuites  bool   `yaml:"legacy_suites" usage:"also allow the old TLS cipher suite ECDHE-RSA with AES-CBC and SHA-256, for devices that support nothing newer"`
+	LocalTickets  bool   `yaml:"local_tickets" usage:"encrypt TLS session tickets with random keys that stay in this node's memory, instead of keys derived from the hub key; devices then cannot resume a session on another node or after a restart"`
 }
 
 // SecretsConfig names the key that seals secrets on topics and in stores.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -35,6 +36,8 @@ type Listeners struct {
 	Devices *connLimit
 	// HandshakeData is the pool for large handshakes, and Scrapes the pool for [LimitScrapes].
 	HandshakeData, Scrapes *share.Pool
+	// Gate lets the TLS handshakes of the device listeners use half of the CPU cores.
+	Gate *connlimit.Gate
 	// Balancers tell the addresses of clients, except on the admin listener.
 	Balancers *balancers
 	// Log are the sockets of the embedded log; none with Kafka.
@@ -106,6 +109,8 @@ func (b *binder) Bind(c *config.Config) (*Listeners, error) {
 	bound := &Listeners{Devices: devices, HandshakeData: b.handshakes, Scrapes: b.scrapes, Balancers: &balancers{ranges: c.Listeners.Balancers()}}
 	// Who may administer the node is not kept out by strangers on the other port.
 	ports := map[string]*HTTPPort{"https": b.newHTTPPort("https", httpConnections(c, 4)), "admin": b.newHTTPPort("admin", httpConnections(c, 2))}
+	bound.Gate = connlimit.NewGate(max(runtime.GOMAXPROCS(0)/2, 1))
+	ports["https"].connections.ForDevices(bound.Gate, "https")
 	for _, e := range c.Listeners.Entries() {
 		if e.Addr == "" || e == c.Listeners.MetricsEntry() {
 			continue

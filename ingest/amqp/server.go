@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/peer"
 	"github.com/gemello/gemello/ingest/amqp/registration"
+	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -43,6 +44,8 @@ type Options struct {
 	Pools      *share.Registry // lists the shared limits; may be nil
 	// HandshakeData is the pool for large handshakes, which listeners share. Nil gives the server its own.
 	HandshakeData *share.Pool
+	// Gate, if not nil, has the server spare slow handshakes and turn excess connections away.
+	Gate *connlimit.Gate
 	// Refused is told of each sign-in that fails; nil: nobody is. It must not block.
 	Refused func(ingest.Refusal)
 }
@@ -82,7 +85,7 @@ func New(o Options) *Server {
 		handler = registration.Handler(registration.Options{Registrar: o.Registrar, Others: handler, Clock: o.Clock})
 	}
 	s.Server = peer.New(o.Name, peer.Options{
-		Handler: handler, Pools: o.Pools, HandshakeData: o.HandshakeData,
+		Handler: handler, Pools: o.Pools, HandshakeData: o.HandshakeData, Gate: o.Gate,
 		Logger: o.Logger, Registerer: o.Registerer, Clock: o.Clock, Limits: o.Limits, Refused: o.Refused,
 	})
 	return s

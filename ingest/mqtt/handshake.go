@@ -300,6 +300,8 @@ func handshakeFailure(err error) string {
 	switch {
 	case errors.Is(err, connlimit.ErrBudget):
 		return "budget"
+	case errors.Is(err, connlimit.ErrTurnedAway):
+		return "turned_away"
 	case errors.As(err, &n) && n.Timeout():
 		return "timeout"
 	case errors.As(err, &t):

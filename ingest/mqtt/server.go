@@ -85,7 +85,7 @@ func New(o Options) *Server {
 		heldUntil:        o.HeldUntil,
 		maxWriters:       runtime.GOMAXPROCS(0),
 		failures:         newFailures(o.Limits.Failures, o.Limits.FailureDelay),
-		handshakeLimiter: connlimit.New(o.Limits.Handshakes, nil).Report(o.Pools, "mqtt-handshakes", "MQTT connections that have not authenticated"),
+		handshakeLimiter: connlimit.New(o.Limits.Handshakes, nil).ForDevices(o.Gate, "mqtts").Report(o.Pools, "mqtt-handshakes", "MQTT connections that have not authenticated"),
 		handshakeData:    o.HandshakeData,
 		delays:           o.Pools.New(share.Options{Name: "mqtt-refusals", What: "refused MQTT connections that are still open", Size: int64(o.Limits.Handshakes)}),
 		wills:            wills{pool: newWillPool(o.Pools)},
@@ -153,7 +153,11 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 	if socket != nil {
 		nc = socket
 	}
-	place := s.handshakeLimiter.Enter(nc, s.stop)
+	enter := s.handshakeLimiter.Enter
+	if cfg != nil {
+		enter = s.handshakeLimiter.EnterBeforeTLS
+	}
+	place := enter(nc, s.stop)
 	if place == nil {
 		return
 	}

@@ -8,11 +8,23 @@ import (
 	"github.com/gemello/gemello/internal/share"
 )
 
+// The stages of a connection decide how readily it is replaced.
+const (
+	stageOrdinary = iota // not on a device listener, or past the head of its first HTTP request
+	stageOpening         // on a device listener, with no ClientHello so far
+	stageAnswered        // the server has spent CPU on the ClientHello
+	stages
+)
+
 // Conn is a connection that holds a place until Admit or Close.
 type Conn struct {
 	net.Conn
 	limiter *Limiter
 	from    *address
+	index   int // in Limiter.taken
+
+	turn  atomic.Pointer[Gate] // set while the connection has a turn
+	stage atomic.Int32
 
 	reading atomic.Int64 // when the current Read began, as the limiter's time; 0 if there is none
 	writing atomic.Int64 // the same for Write
@@ -28,6 +40,7 @@ func (c *Conn) Holder() share.Holder { return c.from.holder }
 
 // Read waits for the peer's bytes.
 func (c *Conn) Read(p []byte) (int, error) {
+	c.endTurn()
 	if c.left.Load() {
 		return c.Conn.Read(p)
 	}
@@ -41,6 +54,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 
 // Write waits until the peer takes the bytes.
 func (c *Conn) Write(p []byte) (int, error) {
+	c.endTurn()
 	if c.left.Load() || c.trusted.Load() {
 		return c.Conn.Write(p)
 	}
@@ -58,7 +72,10 @@ func (c *Conn) addWait(since int64) {
 
 // Serve tells that the server works for the peer and takes as long as it needs: a
 // Read may wait meanwhile without being held against the peer.
-func (c *Conn) Serve() { c.serving.Store(true) }
+func (c *Conn) Serve() {
+	c.serving.Store(true)
+	c.stage.Store(stageOrdinary)
+}
 
 // Await tells that it is the peer's turn again. A Read that is in progress counts from now on.
 func (c *Conn) Await() {
@@ -81,6 +98,7 @@ func (c *Conn) Admit() {
 	if c.left.CompareAndSwap(false, true) {
 		c.limiter.leave(c)
 	}
+	c.endTurn()
 }
 
 // Close closes the connection and gives its place back.
@@ -88,6 +106,26 @@ func (c *Conn) Close() error {
 	err := c.Conn.Close()
 	c.Admit()
 	return err
+}
+
+// beginTurn gives the connection a turn that was taken for it. It fails if the connection was closed
+// while it waited.
+func (c *Conn) beginTurn(g *Gate) error {
+	c.stage.Store(stageAnswered)
+	if c.turn.Store(g); c.left.Load() {
+		c.endTurn()
+		return net.ErrClosed
+	}
+	return nil
+}
+
+func (c *Conn) endTurn() {
+	if c.turn.Load() == nil { // cheaper than Swap, for every read and write of a connected device
+		return
+	}
+	if g := c.turn.Swap(nil); g != nil {
+		g.endTurn()
+	}
 }
 
 // awaited returns when the server began to wait for the peer, or 0 if the server is not waiting.

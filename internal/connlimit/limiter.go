@@ -1,7 +1,6 @@
 package connlimit
 
 import (
-	"cmp"
 	"fmt"
 	"net"
 	"sync"
@@ -31,18 +30,33 @@ const totalPatience = 4 * Patience
 // The limiter chooses the address that holds the most places, and then the connection that has
 // kept the server waiting longest. If no connection qualifies, the newcomer waits.
 //
+// A device listener ([Limiter.ForDevices]) has further rules, because a microcontroller may be silent
+// for seconds while it computes, and a whole fleet may arrive at once:
+//
+//   - Rules 1 and 2 spare slow handshakes as long as those hold at most seven eighths of the places.
+//     Clients that have not even sent a ClientHello are spared only up to a quarter. The other places
+//     keep turning over, so strangers who imitate slow devices cannot lock out fast devices.
+//   - Among clients whose ClientHello was answered, the newest is replaced. If the oldest were, no
+//     device of a large and slow fleet would ever finish.
+//   - Once newcomers have had to queue for maxWait, those that find no place are turned away. They
+//     would otherwise time out in the listen queue, and the server would then compute handshakes for
+//     clients that have left.
+//
 // A [share.Pool] cannot do this job, because it refuses the newcomers of an address that has used
 // its share. Nobody knows yet who a newcomer is, so one stranger would lock out all devices and
 // admins behind the same NAT or proxy.
 type Limiter struct {
-	places   chan struct{} // holds a token for each that is taken
-	replaced func()
-	made     time.Time
+	places     chan struct{} // holds a token for each that is taken
+	replaced   func()
+	made       time.Time
+	turnedAway func() // nil unless this is a device listener
 
 	mu        sync.Mutex // guards the following
-	taken     map[*Conn]struct{}
+	taken     []*Conn
 	addresses map[share.Holder]*address // only those that hold places
 	cuts      uint64                    // connections that were closed for a newcomer
+	// The first and the latest time at which a newcomer found no place, without a pause in between.
+	fullSince, fullUntil time.Duration
 }
 
 // address counts the places of one address. Limiter.mu guards the count.
@@ -57,12 +71,28 @@ func New(n int, replaced func()) *Limiter {
 	if replaced == nil {
 		replaced = func() {}
 	}
-	return &Limiter{places: make(chan struct{}, n), replaced: replaced, made: time.Now(), taken: map[*Conn]struct{}{}, addresses: map[share.Holder]*address{}}
+	return &Limiter{places: make(chan struct{}, n), replaced: replaced, made: time.Now(), addresses: map[share.Holder]*address{}}
+}
+
+// ForDevices applies the rules for a device listener, unless the gate is nil. It returns the limiter.
+func (l *Limiter) ForDevices(g *Gate, listener string) *Limiter {
+	if g != nil {
+		l.turnedAway = g.turnedAway.WithLabelValues(listener, "connections").Inc
+	}
+	return l
 }
 
 // Enter waits for a place for a connection that was accepted. It returns nil,
 // with the connection closed, when stop is closed first.
-func (l *Limiter) Enter(nc net.Conn, stop <-chan struct{}) *Conn {
+func (l *Limiter) Enter(nc net.Conn, stop <-chan struct{}) *Conn { return l.enter(nc, stop, false) }
+
+// EnterBeforeTLS is like [Limiter.Enter], but also returns nil if a device listener turns the
+// connection away.
+func (l *Limiter) EnterBeforeTLS(nc net.Conn, stop <-chan struct{}) *Conn {
+	return l.enter(nc, stop, l.turnedAway != nil)
+}
+
+func (l *Limiter) enter(nc net.Conn, stop <-chan struct{}, mayTurnAway bool) *Conn {
 	from := share.Address(fmt.Sprint(nc.RemoteAddr()))
 	select {
 	case l.places <- struct{}{}:
@@ -72,6 +102,7 @@ func (l *Limiter) Enter(nc net.Conn, stop <-chan struct{}) *Conn {
 	look := time.NewTimer(0)
 	defer look.Stop()
 	for {
+		overloaded := l.noteFull()
 		select {
 		case l.places <- struct{}{}:
 			return l.seat(nc, from)
@@ -79,7 +110,18 @@ func (l *Limiter) Enter(nc net.Conn, stop <-chan struct{}) *Conn {
 			nc.Close()
 			return nil
 		case <-look.C:
-			look.Reset(l.replace(from))
+		}
+		switch worst, hogged := l.choose(from); {
+		case worst.conn != nil:
+			l.replace(worst)
+			mayTurnAway = false
+			look.Reset(Patience / 100) // the goroutine that reads from it gives its place back
+		case mayTurnAway && overloaded && !hogged:
+			nc.Close()
+			l.turnedAway()
+			return nil
+		default:
+			look.Reset(Patience / 4)
 		}
 	}
 }
@@ -92,47 +134,23 @@ func (l *Limiter) seat(nc net.Conn, from share.Holder) *Conn {
 	}
 	c := &Conn{Conn: nc, limiter: l, from: l.addresses[from]}
 	c.from.places++
-	l.taken[c] = struct{}{}
+	c.index, l.taken = len(l.taken), append(l.taken, c)
+	if l.turnedAway != nil {
+		c.stage.Store(stageOpening)
+	}
 	return c
 }
 
-// replace closes the connection that a newcomer replaces, if there is one, and
-// returns when to look again: its place is given back by the goroutine that reads
-// from it.
-func (l *Limiter) replace(newcomer share.Holder) time.Duration {
-	worst, since := l.choose(newcomer)
-	if worst == nil {
-		return Patience / 4
-	}
-	if worst.cut(since) {
-		l.mu.Lock()
-		l.cuts++
-		l.mu.Unlock()
-		l.replaced()
-	}
-	return Patience / 100
-}
-
-// choose applies the rules of [Limiter]. It returns the connection to replace and the start of the
-// current wait for that connection, or nil.
-func (l *Limiter) choose(newcomer share.Holder) (worst *Conn, worstSince int64) {
-	now, fair := l.now(), cap(l.places)-cap(l.places)/8
-	var longest time.Duration
+// noteFull records that a newcomer has no place, and reports whether that has gone on for maxWait.
+func (l *Limiter) noteFull() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for c := range l.taken {
-		since := c.awaited()
-		silent := now - time.Duration(since)
-		total := silent + time.Duration(c.waited.Load())
-		greedy := !c.trusted.Load() && c.from.places > fair && c.from.holder != newcomer
-		if since == 0 || silent < Patience && total < totalPatience && !greedy {
-			continue
-		}
-		if worst == nil || cmp.Or(cmp.Compare(c.from.places, worst.from.places), cmp.Compare(total, longest)) > 0 {
-			worst, worstSince, longest = c, since, total
-		}
+	now := l.now()
+	if l.fullUntil == 0 || now-l.fullUntil > Patience {
+		l.fullSince = now
 	}
-	return worst, worstSince
+	l.fullUntil = now
+	return now-l.fullSince >= maxWait
 }
 
 // Taken is how many places are taken.
@@ -140,7 +158,11 @@ func (l *Limiter) Taken() int { return len(l.places) }
 
 func (l *Limiter) leave(c *Conn) {
 	l.mu.Lock()
-	delete(l.taken, c)
+	last := len(l.taken) - 1
+	l.taken[c.index] = l.taken[last]
+	l.taken[c.index].index = c.index
+	l.taken[last] = nil
+	l.taken = l.taken[:last]
 	if c.from.places--; c.from.places == 0 {
 		delete(l.addresses, c.from.holder)
 	}

@@ -19,15 +19,20 @@ type listener struct {
 }
 
 func (l *listener) Accept() (net.Conn, error) {
-	nc, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
+	for {
+		nc, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if c := l.limiter.EnterBeforeTLS(nc, l.closed); c != nil {
+			return c, nil
+		}
+		select {
+		case <-l.closed:
+			return nil, net.ErrClosed
+		default: // the connection was turned away
+		}
 	}
-	c := l.limiter.Enter(nc, l.closed)
-	if c == nil {
-		return nil, net.ErrClosed
-	}
-	return c, nil
 }
 
 func (l *listener) Close() error {

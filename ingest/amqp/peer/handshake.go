@@ -25,7 +25,11 @@ var (
 // handshakes is given back once somebody has vouched for the peer, and so is the bound of what
 // it may send.
 func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
-	place := s.handshakes.Enter(nc, s.stop)
+	enter := s.handshakes.Enter
+	if cfg != nil {
+		enter = s.handshakes.EnterBeforeTLS
+	}
+	place := enter(nc, s.stop)
 	if place == nil {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -21,6 +22,8 @@ type Options struct {
 	Pools      *share.Registry // lists the shared limits; may be nil
 	// HandshakeData is the pool for large handshakes, which listeners share. Nil gives the server its own.
 	HandshakeData *share.Pool
+	// Gate, if not nil, has the server spare slow handshakes and turn excess connections away.
+	Gate *connlimit.Gate
 	// Refused is told of each connection that fails before it was opened; nil: nobody is.
 	Refused func(ingest.Refusal)
 }

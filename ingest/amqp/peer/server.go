@@ -63,7 +63,7 @@ func New(name string, o Options) *Server {
 		listeners: make(map[net.Listener]struct{}), conns: make(map[*Conn]struct{}),
 	}
 	s.pools = newPools(&o)
-	s.handshakes.Report(o.Pools, "amqp-handshakes", "AMQP connections that have not authenticated")
+	s.handshakes.ForDevices(o.Gate, "amqps").Report(o.Pools, "amqp-handshakes", "AMQP connections that have not authenticated")
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
