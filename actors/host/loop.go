@@ -224,13 +224,17 @@ func (t *term) afterApply(ctx context.Context) error {
 	t.Hooks.Applied(e)
 	t.Hooks.Noted(t.core)
 	full := e.Bytes() >= t.group.commitShare()
-	if !full && !t.overdue() {
-		return nil
-	}
-	if t.inflight != nil {
-		if !full {
+	if !full {
+		if !t.overdue() || !t.commitDue() {
 			return nil
 		}
+		if _, urgent := t.earlyAfter(); urgent {
+			return t.maybeCommit(ctx)
+		}
+		t.beginCommit(t.sharingSync(ctx), false)
+		return t.maybeFlush(ctx)
+	}
+	if t.inflight != nil {
 		if err := t.awaitCommit(ctx); err != nil {
 			return err
 		}

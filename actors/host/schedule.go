@@ -82,13 +82,19 @@ func (t *term) endRest() {
 func (t *term) commitRegular(ctx context.Context) error {
 	t.planRegular(t.atRest())
 	if t.commitDue() {
-		t.beginCommit(eventlog.WithSharedSync(ctx), false)
+		t.beginCommit(t.sharingSync(ctx), false)
 	}
 	if err := t.maybeFlush(ctx); err != nil {
 		return err
 	}
 	t.report()
 	return nil
+}
+
+// sharingSync returns the context for a commit that may wait for another write's disk sync. The wait
+// ends before the turn of the cores that read this commit (see planRegular).
+func (t *term) sharingSync(ctx context.Context) context.Context {
+	return eventlog.WithSharedSync(ctx, min(t.commitPeriod(), time.Second)/6)
 }
 
 // overdue reports whether a core that is applying input should commit without waiting for its timer.

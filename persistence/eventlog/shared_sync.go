@@ -10,14 +10,16 @@ import (
 type sharedSyncKey struct{}
 
 // WithSharedSync returns a context for a commit that nobody waits for. Such a commit may wait
-// for a short time, so that it shares a disk sync with messages and with other commits.
-func WithSharedSync(ctx context.Context) context.Context {
-	return context.WithValue(ctx, sharedSyncKey{}, true)
+// for a short time, so that it shares a disk sync with messages and with other commits. With a log
+// in this process, the commit waits for up to patience if a message is likely to arrive by then.
+func WithSharedSync(ctx context.Context, patience time.Duration) context.Context {
+	return context.WithValue(ctx, sharedSyncKey{}, patience)
 }
 
 // sharesSync reports whether the commit that runs with ctx waits for the scheduler.
-func sharesSync(ctx context.Context, s *syncwait.Scheduler) bool {
-	return s != nil && ctx.Value(sharedSyncKey{}) != nil
+func sharesSync(ctx context.Context, s *syncwait.Scheduler) (patience time.Duration, ok bool) {
+	patience, ok = ctx.Value(sharedSyncKey{}).(time.Duration)
+	return patience, ok && s != nil
 }
 
 // startSync runs after the scheduler has released all writers. A log in this process has been

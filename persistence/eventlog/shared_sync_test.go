@@ -86,7 +86,7 @@ func TestACommitThatSharesASyncNeedsNoOtherWrite(t *testing.T) {
 		topic := u.topic(t, "out", eventlog.TopicSpec{})
 		term := u.term(t, "a")
 		for _, value := range []string{"1", "2"} {
-			if err := term.Commit(eventlog.WithSharedSync(within(t)), []eventlog.Record{record(topic, 0, "k", value)}); err != nil {
+			if err := term.Commit(eventlog.WithSharedSync(within(t), 0), []eventlog.Record{record(topic, 0, "k", value)}); err != nil {
 				t.Fatal(err)
 			}
 		}

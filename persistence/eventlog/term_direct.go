@@ -60,11 +60,12 @@ func (d *directTransactions) attempt(ctx context.Context, batches []*termBatch, 
 		e.Checked, e.TxnID, e.Implicit = &checked, d.id, true
 	}
 	written := make(chan []broker.Appended, 1)
+	patience, shares := sharesSync(ctx, d.syncs)
 	// Batches before the last ones belong to a large commit, which should not wait.
-	o := broker.WriteOptions{Commit: last, Later: last && sharesSync(ctx, d.syncs)}
+	o := broker.WriteOptions{Commit: last, Later: last && shares}
 	d.log.Write(entries, o, func(results []broker.Appended) { written <- results })
 	if o.Later {
-		d.syncs.HoldCommit()
+		d.syncs.HoldCommit(patience)
 	}
 	var results []broker.Appended
 	select {

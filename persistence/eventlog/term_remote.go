@@ -182,9 +182,9 @@ func (r *remoteTransactions) describe(ctx context.Context, name string) (*remote
 }
 
 func (r *remoteTransactions) write(ctx context.Context, batches []*termBatch, last bool) error {
-	if last && sharesSync(ctx, r.syncs) {
+	if _, shares := sharesSync(ctx, r.syncs); last && shares {
 		select {
-		case <-r.syncs.HoldCommit():
+		case <-r.syncs.HoldCommit(0):
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -68,6 +68,7 @@ type policy struct {
 	released time.Duration // time of the last release
 	due      time.Duration // time of the next release; 0 if nothing is held
 	passed   time.Duration // arrival of the last message that was not held
+	gap      time.Duration // moving average of the time between messages that were not held
 	held     heldMessages
 
 	useless     int // number of useless waits in a row
@@ -100,6 +101,7 @@ type heldMessages struct {
 func (p *policy) message(slot uint32, bytes int, now time.Duration) bool {
 	held := p.holds(&p.senders[slot], bytes, now)
 	if !held {
+		p.gap += (min(now-p.passed, time.Second) - p.gap) / 8
 		p.passed = now
 	}
 	return held
@@ -110,7 +112,7 @@ func (p *policy) holds(s *sender, bytes int, now time.Duration) bool {
 	if s.waitsForAcks(now) || !p.steady || now < p.pausedUntil {
 		return false
 	}
-	if p.due == 0 {
+	if p.due == 0 || p.due > p.released+p.wait { // a commit may wait longer than a message
 		if now >= p.released+p.wait {
 			p.released = now
 			return false
@@ -124,14 +126,25 @@ func (p *policy) holds(s *sender, bytes int, now time.Duration) bool {
 }
 
 // commit holds a commit that nobody waits for until p.due.
-func (p *policy) commit(now time.Duration) {
-	if p.due != 0 {
-		return
+//
+// Every sync writes at least one disk page. If messages are too rare to be held, but the next message
+// is likely to arrive within the commit's patience, the commit waits to share that message's sync.
+func (p *policy) commit(patience, now time.Duration) {
+	due := now + min(gatherTime, p.wait)
+	switch {
+	case p.holding(now):
+		due = max(due, p.released+p.wait)
+	case p.gap <= patience && now-p.passed < 4*p.gap:
+		due = max(due, now+patience)
 	}
-	p.due = now + min(gatherTime, p.wait)
-	if p.steady && now < p.census.end && now >= p.pausedUntil {
-		p.due = max(p.due, p.released+p.wait)
+	if p.due == 0 || p.held.count == 0 && due < p.due {
+		p.due = due
 	}
+}
+
+// holding reports whether the load is steady enough for messages to be held.
+func (p *policy) holding(now time.Duration) bool {
+	return p.steady && now < p.census.end+p.wait && now >= p.pausedUntil
 }
 
 // release ends the current wait.

@@ -206,10 +206,35 @@ func TestACommitWaitsForMessagesOnlyUnderASteadyLoad(t *testing.T) {
 		{"no longer steady", true, now - time.Second, gatherTime},
 	} {
 		p := &policy{wait: testWait, steady: c.steady, released: now - 5*ms, census: census{end: c.censusEnd}}
-		p.commit(now)
-		p.commit(now + ms/2) // joins the first commit
+		p.commit(0, now)
+		p.commit(0, now+ms/2) // joins the first commit
 		if got := p.due - now; got != c.want {
 			t.Errorf("%s: the commit waits %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestACommitSharesTheSyncOfATrickle(t *testing.T) {
+	const patience = 80 * ms
+	for _, c := range []struct{ gap, silence, want time.Duration }{
+		{60 * ms, 10 * ms, patience},
+		{60 * ms, time.Second, gatherTime},
+		{500 * ms, 10 * ms, gatherTime},
+	} {
+		p, now := &policy{wait: testWait}, time.Hour
+		for i := range uint32(50) {
+			now += c.gap
+			p.message(i, 100, now)
+		}
+		now += c.silence
+		if p.commit(patience, now); p.due-now != c.want {
+			t.Errorf("%+v: the commit waits %v", c, p.due-now)
+		}
+		// The commit's patience must not apply to messages if the load becomes steady.
+		p.steady, p.census.end = true, now+time.Second
+		p.message(100, 100, now)
+		if !p.message(101, 100, now+ms) || p.due > now+testWait {
+			t.Errorf("%+v: a message waits %v", c, p.due-now)
 		}
 	}
 }

@@ -86,13 +86,14 @@ func (s *Scheduler) HoldMessage(from Sender, bytes int) bool {
 func (s *Scheduler) Acknowledged(to Sender) { s.policy.acknowledged(uint32(to), s.now()) }
 
 // HoldCommit schedules a release for a write that nobody waits for. The returned channel is closed
-// by that release.
-func (s *Scheduler) HoldCommit() <-chan struct{} {
+// by that release. A write that the sync of any message takes along may have patience: the time for
+// which the write can wait for such a message.
+func (s *Scheduler) HoldCommit(patience time.Duration) <-chan struct{} {
 	now := s.now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.policy.due
-	s.policy.commit(now)
+	s.policy.commit(patience, now)
 	s.arm(before, now)
 	if s.next == nil {
 		s.next = make(chan struct{})
