@@ -39,17 +39,23 @@ type nodesRun struct {
 
 // begin makes the directory and starts the log.
 func (o NodesOptions) begin(ctx context.Context) (r *nodesRun, err error) {
-	orDefault(&o.Host, "127.0.0.1")
-	r = &nodesRun{NodesOptions: o, mark: strings.ToLower(rand.Text()[:6])}
-	if r.Dir, err = os.MkdirTemp(o.Dir, "gemello-bench-"); err != nil || len(r.Kafka) > 0 {
+	if r, err = o.beginWithoutLog(); err != nil || len(r.Kafka) > 0 {
 		return r, err
 	}
-	r.log, err = startLog(ctx, o.Binary, filepath.Join(r.Dir, "log"), append([]string{"--listen", net.JoinHostPort(o.Host, "0")}, o.LogArgs...)...)
+	r.log, err = startLog(ctx, o.Binary, filepath.Join(r.Dir, "log"), append([]string{"--listen", net.JoinHostPort(r.Host, "0")}, o.LogArgs...)...)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(r.Dir))
 	}
 	r.Kafka = []string{r.log.addr}
 	return r, nil
+}
+
+// beginWithoutLog only makes the directory. Unless Kafka is set, a node then runs its embedded log.
+func (o NodesOptions) beginWithoutLog() (r *nodesRun, err error) {
+	orDefault(&o.Host, "127.0.0.1")
+	r = &nodesRun{NodesOptions: o, mark: strings.ToLower(rand.Text()[:6])}
+	r.Dir, err = os.MkdirTemp(o.Dir, "gemello-bench-")
+	return r, err
 }
 
 func (r *nodesRun) end() {

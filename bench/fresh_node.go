@@ -81,8 +81,12 @@ func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
 
 // CPUProfile records a CPU profile of the node for a duration, and writes the profile to w.
 func (n *Node) CPUProfile(ctx context.Context, d time.Duration, w io.Writer) error {
-	url := fmt.Sprintf("%s/debug/pprof/profile?seconds=%.3f", n.process.info.Admin, d.Seconds())
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	return n.Profile(ctx, fmt.Sprintf("profile?seconds=%.3f", d.Seconds()), w)
+}
+
+// Profile writes the node's response for a path below /debug/pprof, such as "heap?gc=1", to w.
+func (n *Node) Profile(ctx context.Context, path string, w io.Writer) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.process.info.Admin+"/debug/pprof/"+path, nil)
 	if err != nil {
 		return err
 	}

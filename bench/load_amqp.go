@@ -1,10 +1,12 @@
 package bench
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
@@ -61,8 +63,24 @@ func openAMQP(host, user, token string, window uint32) []byte {
 	})...)
 	b = append(b, "AMQP\x00\x01\x00\x00"...)
 	b = append(b, amqpFrame(codec.FrameAMQP, &codec.Open{ContainerID: user, Hostname: host, MaxFrameSize: 64 << 10, ChannelMax: 1})...)
-	return append(b, amqpFrame(codec.FrameAMQP, &codec.Begin{RemoteChannel: -1, IncomingWindow: window, OutgoingWindow: window, HandleMax: 1023})...)
+	return append(b, amqpFrame(codec.FrameAMQP, &codec.Begin{RemoteChannel: -1, IncomingWindow: window, OutgoingWindow: window, HandleMax: 8191})...)
 }
+
+// OpenAMQP signs in with SASL PLAIN, opens the connection, and begins a session on channel 0 whose
+// window never fills. It returns the reader for the frames that follow.
+func OpenAMQP(conn io.ReadWriter, host, user, token string) (*bufio.Reader, error) {
+	if _, err := conn.Write(openAMQP(host, user, token, AMQPWindow)); err != nil {
+		return nil, err
+	}
+	r := bufio.NewReader(conn)
+	return r, awaitAMQP(&loadConn{r: r}, func(body codec.Body) bool {
+		_, begun := body.(*codec.Begin)
+		return begun
+	})
+}
+
+// AMQPWindow is the window of the session that OpenAMQP begins.
+const AMQPWindow = 1 << 30
 
 // awaitAMQP reads the answers to what openAMQP has sent, and to attaches, until done is true.
 func awaitAMQP(c *loadConn, done func(codec.Body) bool) error {

@@ -48,7 +48,26 @@ func (n *nodeProcess) footprint(ctx context.Context, settle time.Duration) (f fo
 func (n *nodeProcess) scrape(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.timeout)
 	defer cancel()
-	resp, err := n.admin.Probe(ctx, "/metrics")
+	return scrape(ctx, n.admin)
+}
+
+// Metrics returns the sum of the samples of each of a node's named metrics.
+func Metrics(ctx context.Context, admin *client.Client, names ...string) ([]float64, error) {
+	text, err := scrape(ctx, admin)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the node's metrics: %w", err)
+	}
+	sums := make([]float64, len(names))
+	for i, name := range names {
+		if sums[i], err = sumSamples(text, name); err != nil {
+			return nil, err
+		}
+	}
+	return sums, nil
+}
+
+func scrape(ctx context.Context, admin *client.Client) ([]byte, error) {
+	resp, err := admin.Probe(ctx, "/metrics")
 	if err != nil {
 		return nil, err
 	}

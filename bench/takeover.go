@@ -163,7 +163,7 @@ func (r *takeoverRun) kill(ctx context.Context, number, victim int, lost []int32
 	g, ctx := errgroup.WithContext(ctx)
 	for i, p := range lost {
 		g.Go(func() (err error) {
-			patched[i], err = r.patch(ctx, others, r.probes[p], number, began)
+			patched[i], err = firstPatch(ctx, others, r.probes[p], number, began)
 			return err
 		})
 		g.Go(func() (err error) {
@@ -179,10 +179,10 @@ func (r *takeoverRun) kill(ctx context.Context, number, victim int, lost []int32
 	return nil
 }
 
-// patch returns how long after a kill the first patch is answered of those that are sent to
+// firstPatch returns how long after a kill the first patch is answered of those that are sent to
 // the other nodes in turn: one that waits for its answer may have been sent too early to get
 // one.
-func (r *takeoverRun) patch(ctx context.Context, others []*nodeProcess, id string, number int, began time.Time) (time.Duration, error) {
+func firstPatch(ctx context.Context, others []*nodeProcess, id string, number int, began time.Time) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all errgroup.Group
 	defer func() {

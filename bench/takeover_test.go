@@ -60,9 +60,8 @@ func TestAnImportIsCheckedByItsReport(t *testing.T) {
 }
 
 func TestTheFirstAnswerOfAnyNodeEndsATakeover(t *testing.T) {
-	r := &takeoverRun{}
 	began := time.Now()
-	after, err := r.patch(t.Context(), []*nodeProcess{answeringFrom(t, 1<<40), answeringFrom(t, 2)}, "d", 1, began)
+	after, err := firstPatch(t.Context(), []*nodeProcess{answeringFrom(t, 1<<40), answeringFrom(t, 2)}, "d", 1, began)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +71,6 @@ func TestTheFirstAnswerOfAnyNodeEndsATakeover(t *testing.T) {
 }
 
 func TestATakeoverThatDoesNotEndSaysWhy(t *testing.T) {
-	r := &takeoverRun{}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	node := answeringIf(t, func(patch int64) bool {
@@ -81,16 +79,15 @@ func TestATakeoverThatDoesNotEndSaysWhy(t *testing.T) {
 		}
 		return false
 	})
-	if _, err := r.patch(ctx, []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "moves to another process") {
+	if _, err := firstPatch(ctx, []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "moves to another process") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestATakeoverEndsWithANodeThatShouldRun(t *testing.T) {
-	r := &takeoverRun{}
 	node := answeringFrom(t, 1<<40)
 	node.Kill()
-	if _, err := r.patch(t.Context(), []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "gemello serve exited") {
+	if _, err := firstPatch(t.Context(), []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "gemello serve exited") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"runtime"
 	"runtime/pprof"
 	"runtime/trace"
 	"strconv"
@@ -28,7 +29,7 @@ const (
 
 const index = `profile       CPU time; ?seconds=30 sets the duration
 trace         execution trace; ?seconds=1 sets the duration
-heap          memory in use
+heap          memory in use; ?gc=1 collects garbage first
 allocs        all allocations since the start
 goroutine     stacks of all goroutines; ?debug=2 returns them as text
 threadcreate  stacks that created threads
@@ -91,6 +92,13 @@ func snapshot(c *rest.Call, p *pprof.Profile) error {
 		w.contentType, debug = textType, int(text[0]-'0')
 	default:
 		return fmt.Errorf("%w: the parameter 'debug' must be 0, 1 or 2, not %.20q", device.ErrArgument, text)
+	}
+	switch text := query.Get("gc"); text {
+	case "", "0":
+	case "1":
+		runtime.GC() // a heap profile is as of the last collection, which may be two minutes old
+	default:
+		return fmt.Errorf("%w: the parameter 'gc' must be 0 or 1, not %.20q", device.ErrArgument, text)
 	}
 	return p.WriteTo(w, debug)
 }
