@@ -52,8 +52,8 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 	}
 	start := time.Now()
 	r := &clusterRun{
-		o: o, front: newFront(), owners: newOwners(), silences: newSilences(hubPartitions),
-		history: history{dir: o.Dir}, verdict: ClusterVerdict{Nodes: o.Nodes, Incidents: map[Incident]int{}, Silence: make([]time.Duration, hubPartitions)},
+		o: o, front: newFront(), owners: newOwners(), silences: newSilences(o.Partitions),
+		history: history{dir: o.Dir}, verdict: ClusterVerdict{Nodes: o.Nodes, Incidents: map[Incident]int{}, Silence: make([]time.Duration, o.Partitions)},
 	}
 	r.run = run{
 		o: &r.o.Options, hub: fmt.Sprintf("%s%d_%d", HubPrefix, o.Seed, os.Getpid()), base: began(start),
@@ -169,7 +169,7 @@ func (r *clusterRun) setUp(ctx context.Context) error {
 	g.SetLimit(32)
 	for i := range r.units {
 		g.Go(func() error {
-			id, partition := placed("device", i, hubPartitions), i%hubPartitions
+			id, partition := placed("device", i, r.o.Partitions), i%r.o.Partitions
 			key, err := r.nodes[i%len(r.nodes)].device(making, id)
 			if err != nil {
 				return err
@@ -204,7 +204,7 @@ func (r *clusterRun) beginWork(ctx context.Context, all *sync.WaitGroup) {
 		rng := mathrand.New(mathrand.NewPCG(r.o.Seed, uint64(10_000+i)))
 		all.Go(func() { r.work(ctx, rng) })
 	}
-	for _, u := range r.units[:hubPartitions] {
+	for _, u := range r.units[:r.o.Partitions] {
 		all.Go(func() { r.beat(ctx, u) })
 	}
 }

@@ -91,7 +91,7 @@ func (r *clusterRun) awaitCalm(ctx context.Context) {
 func (r *clusterRun) aim(ctx context.Context, p plan) plan {
 	owns := func(n *node) bool { return len(r.partitionsOf(n.name)) > 0 }
 	if p.cut.ofLink() {
-		if p.lasts <= servedAfter || r.sharedOnce || len(r.nodes) > hubPartitions {
+		if p.lasts <= servedAfter || r.sharedOnce || len(r.nodes) > r.o.Partitions {
 			return p
 		}
 		r.sharedOnce = true

@@ -25,7 +25,7 @@ func (r *clusterRun) newNode() (*node, error) {
 	}
 	r.made++
 	name, address := fmt.Sprintf("n%d", r.made), clusterAddress(slot)
-	args := []string{"--hub", r.hub, "--kafka", strings.Join(r.seeds, ","), "--log.partitions", strconv.Itoa(hubPartitions),
+	args := []string{"--hub", r.hub, "--kafka", strings.Join(r.seeds, ","), "--log.partitions", strconv.Itoa(r.o.Partitions),
 		"--secrets.key_file", r.keyFile(), "--listeners.mqtt", address + ":0",
 		"--limits.connections", strconv.Itoa(2000 + 4*r.o.Devices)}
 	gossip := ""

@@ -14,6 +14,8 @@ type ClusterOptions struct {
 	Options
 	Nodes int // 1 is a node that knows of no others
 	Rate  int // messages a second, of all devices; 0: 200
+	// Partitions is the hub's number of partitions; 0: 4.
+	Partitions int
 	// Only are the incidents that happen; nil: all, or with a Fault those that bring it to light.
 	Only []Incident
 	// With is another binary, of an earlier version, with which the hub begins: rounds of Mix
@@ -25,6 +27,7 @@ type ClusterOptions struct {
 
 const (
 	maxNodes      = 12
+	maxPartitions = 1024
 	hubPartitions = 4
 	defaultRate   = 200
 
@@ -63,6 +66,9 @@ func (o ClusterOptions) ensureDefaults() (ClusterOptions, error) {
 	if o.Rate == 0 {
 		o.Rate = defaultRate
 	}
+	if o.Partitions == 0 {
+		o.Partitions = hubPartitions
+	}
 	if o.CutLasts == 0 {
 		o.CutLasts = DefaultCut
 	}
@@ -79,8 +85,10 @@ func (o ClusterOptions) ensureDefaults() (ClusterOptions, error) {
 		return o, fmt.Errorf("%w: cannot send %d messages per second; use a positive rate", ErrOptions, o.Rate)
 	case o.CutLasts < 0:
 		return o, fmt.Errorf("%w: a network partition cannot last %s; use a positive duration", ErrOptions, o.CutLasts)
-	case o.Devices < hubPartitions:
-		return o, fmt.Errorf("%w: %d devices are too few; use at least %d, one per partition", ErrOptions, o.Devices, hubPartitions)
+	case o.Partitions < hubPartitions || o.Partitions > maxPartitions:
+		return o, fmt.Errorf("%w: cannot test %d partitions; use %d to %d", ErrOptions, o.Partitions, hubPartitions, maxPartitions)
+	case o.Devices < o.Partitions:
+		return o, fmt.Errorf("%w: %d devices are too few; use at least %d, one per partition", ErrOptions, o.Devices, o.Partitions)
 	}
 	for _, kind := range o.Only {
 		switch {

@@ -114,7 +114,7 @@ func (r *clusterRun) partitionsOf(node string) (list []int) {
 func (r *clusterRun) partitionOf(core string) (int, bool) {
 	text, ok := strings.CutPrefix(core, r.hub+".d.")
 	p, err := strconv.Atoi(text)
-	return p, ok && err == nil && p < hubPartitions
+	return p, ok && err == nil && p < r.o.Partitions
 }
 
 // whole waits until all nodes are ready, and every partition has answered a patch and

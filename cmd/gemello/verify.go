@@ -155,6 +155,9 @@ func newVerifyCmd(a *app) *cobra.Command {
 			return config.Usagef("--patches requires --twins")
 		}
 		if cmd.Flags().Changed("nodes") {
+			if !cmd.Flags().Changed("devices") {
+				o.Devices = max(o.Devices, cluster.partitions)
+			}
 			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return cluster.run(ctx, o) })
 		}
 		if disturb != "" {

@@ -16,6 +16,7 @@ import (
 // clusterFlags are what gemello verify takes with --nodes.
 type clusterFlags struct {
 	nodes, rate int
+	partitions  int
 	only        []string
 	with        string
 	cutLasts    time.Duration
@@ -23,6 +24,7 @@ type clusterFlags struct {
 
 func (f *clusterFlags) add(fs *pflag.FlagSet) {
 	fs.IntVar(&f.nodes, "nodes", 0, "test a cluster of this many nodes (default: test a single node, which is repeatedly replaced by a new node)")
+	fs.IntVar(&f.partitions, "partitions", 4, "with --nodes, the number of partitions of the hub. The default of --devices rises to one device per partition")
 	fs.StringSliceVar(&f.only, "only", nil, "with --nodes, inject only these kinds of failure: "+strings.Join(verify.ClusterIncidents(), ", ")+
 		". For example, cut interrupts network links, slow delays the log's responses, lose kills a node and deletes its stored state, and mix switches nodes to the --with binary (default: all)")
 	fs.StringVar(&f.with, "with", "", "with --nodes, test a rolling upgrade from this older gemello binary")
@@ -34,7 +36,7 @@ func (f *clusterFlags) add(fs *pflag.FlagSet) {
 func (f *clusterFlags) check(cmd *cobra.Command) error {
 	changed := cmd.Flags().Changed
 	if !changed("nodes") {
-		for _, mine := range []string{"only", "with", "rate", "cut-lasts"} {
+		for _, mine := range []string{"only", "with", "rate", "cut-lasts", "partitions"} {
 			if changed(mine) {
 				return config.Usagef("--%s requires --nodes", mine)
 			}
@@ -51,7 +53,7 @@ func (f *clusterFlags) check(cmd *cobra.Command) error {
 
 // run goes through rounds with several nodes.
 func (f *clusterFlags) run(ctx context.Context, o verify.Options) (verdict, error) {
-	c := verify.ClusterOptions{Options: o, Nodes: f.nodes, Rate: f.rate, With: f.with, CutLasts: f.cutLasts}
+	c := verify.ClusterOptions{Options: o, Nodes: f.nodes, Partitions: f.partitions, Rate: f.rate, With: f.with, CutLasts: f.cutLasts}
 	for _, kind := range f.only {
 		c.Only = append(c.Only, verify.Incident(kind))
 	}

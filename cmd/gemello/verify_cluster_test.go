@@ -65,6 +65,7 @@ func TestVerifyOfAClusterNamesWhatIsWrong(t *testing.T) {
 		{[]string{"--nodes", "0"}, []string{"0 nodes", "1 to 12"}},
 		{[]string{"--nodes", "3", "--only", "kill,flood"}, []string{`"flood"`, "freeze"}},
 		{[]string{"--nodes", "3", "--only", "mix"}, []string{"a second binary"}},
+		{[]string{"--partitions", "64"}, []string{"--partitions requires --nodes"}},
 		{[]string{"--nodes", "3", "--break", "commit"}, []string{"--break", `"commit"`, "standby or shuffle"}},
 	} {
 		code, stdout, stderr := shell{}.run(t, append([]string{"verify"}, c.args...)...)
