@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors/placement"
 	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -152,24 +153,27 @@ func (o *owners) followJournal(ctx context.Context) error {
 
 // newest reads the owners as they are, and returns from where to follow the checkpoints.
 func (o *owners) newest(ctx context.Context) (from map[int32]int64, err error) {
-	from = map[int32]int64{}
-	for p := range o.node.options.Partitions {
+	ends, err := fanout.Collect(ctx, o.node.options.Partitions, func(ctx context.Context, p int32) (int64, error) {
 		core := o.node.CoreName(p)
 		r, next, found, err := o.node.log.LastCommitted(ctx, o.node.topics.Checkpoints, p, []byte(core))
 		if err != nil {
-			return nil, fmt.Errorf("cannot determine which node owns partition %d: %w", p, err)
+			return 0, fmt.Errorf("cannot determine which node owns partition %d: %w", p, err)
 		}
 		if found {
 			c, err := eventlog.DecodeCheckpoint(r.Value)
 			if err != nil {
-				return nil, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", core, r.Offset, err)
+				return 0, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", core, r.Offset, err)
 			}
 			o.change(func() { o.table.Committed(p, commitOf(c, r.Offset), 0) })
 		}
-		from[p] = next
 		o.change(func() { o.reached[p] = next })
+		return next, nil
+	})
+	from = map[int32]int64{}
+	for p, next := range ends {
+		from[int32(p)] = next
 	}
-	return from, nil
+	return from, err
 }
 
 func commitOf(c *eventlog.Checkpoint, offset int64) placement.Commit {

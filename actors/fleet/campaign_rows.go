@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // maxRows bounds the rows that one call of Rows returns.
@@ -29,11 +30,11 @@ func (cs *Campaigns) Rows(ctx context.Context, id string, q RowQuery) (rows []ca
 		q.Limit = maxRows
 	}
 	for next = q.After; ; {
-		pages := make([]campaignRows, cs.o.Registry.Partitions())
-		for p := range pages {
-			if pages[p], err = registry.Read(ctx, cs.o.Registry, int32(p), getCampaignRows{id, next, q.Status, q.Limit + 1}); err != nil {
-				return nil, "", err
-			}
+		pages, err := fanout.Collect(ctx, cs.o.Registry.Partitions(), func(ctx context.Context, p int32) (campaignRows, error) {
+			return registry.Read(ctx, cs.o.Registry, p, getCampaignRows{id, next, q.Status, q.Limit + 1})
+		})
+		if err != nil {
+			return nil, "", err
 		}
 		merged := mergeRows(pages)
 		rows, next = append(rows, merged.Rows...), merged.Next

@@ -258,12 +258,9 @@ func (cs *Campaigns) read(ctx context.Context, id string) (c *campaign.Campaign,
 func (cs *Campaigns) view(ctx context.Context, c *campaign.Campaign) (CampaignView, error) {
 	// With a later time, a slow read could let the wait between two stages look longer than it was.
 	now := cs.o.Now()
-	parts := make([]campaign.Part, cs.o.Registry.Partitions())
-	for p := range parts {
-		var err error
-		if parts[p], err = registry.Ask(ctx, cs.o.Registry, int32(p), getCampaignPart{c.ID}); err != nil {
-			return CampaignView{}, err
-		}
+	parts, err := registry.AskAll(ctx, cs.o.Registry, getCampaignPart{c.ID})
+	if err != nil {
+		return CampaignView{}, err
 	}
 	return newView(c, parts, now), nil
 }

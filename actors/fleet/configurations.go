@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // Querier answers queries a page at a time.
@@ -177,11 +178,11 @@ func (cf *Configurator) Configurations(ctx context.Context, limit int) ([]device
 	for i, id := range ids {
 		out[i].Configuration = all[id]
 	}
-	for p := range cf.registry.Partitions() {
-		s, err := cf.configurationState(ctx, p)
-		if err != nil {
-			return nil, err
-		}
+	states, err := fanout.Collect(ctx, cf.registry.Partitions(), cf.configurationState)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range states {
 		for i, id := range ids {
 			out[i].Targeted += s.Counts[id].Targeted
 			out[i].Applied += s.Counts[id].Applied

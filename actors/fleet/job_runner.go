@@ -17,15 +17,14 @@ import (
 
 // Bounds of the work on jobs.
 const (
-	maxRunningJobs  = 10               // of a process at a time; others wait in the order of their creation
-	pollInterval    = time.Second      // between searches for jobs that are due
-	idleInterval    = 10 * time.Second // replaces pollInterval while there is nothing to look after
-	maxTwinSteps    = 1024             // in flight for one job
-	maxMethodCalls  = 512              // in flight for one job; after a crash their results are unknown
-	partConcurrency = 16               // partitions that a job works on at a time
-	jobRowsPage     = 500              // rows of a job that are read in one request
-	retryDelay      = 2 * time.Second
-	maxBackoff      = 5 * time.Second
+	maxRunningJobs = 10               // of a process at a time; others wait in the order of their creation
+	pollInterval   = time.Second      // between searches for jobs that are due
+	idleInterval   = 10 * time.Second // replaces pollInterval while there is nothing to look after
+	maxTwinSteps   = 1024             // in flight for one job
+	maxMethodCalls = 512              // in flight for one job; after a crash their results are unknown
+	jobRowsPage    = 500              // rows of a job that are read in one request
+	retryDelay     = 2 * time.Second
+	maxBackoff     = 5 * time.Second
 )
 
 // Devices calls methods of devices.

@@ -90,14 +90,7 @@ func (js *JobRunner) readJob(ctx context.Context, id string) (*device.Job, error
 
 // jobParts returns what each partition knows of a job.
 func (js *JobRunner) jobParts(ctx context.Context, id string) ([]device.JobPart, error) {
-	parts := make([]device.JobPart, js.Registry.Partitions())
-	for p := range parts {
-		var err error
-		if parts[p], err = js.jobPart(ctx, int32(p), id); err != nil {
-			return nil, err
-		}
-	}
-	return parts, nil
+	return registry.AskAll(ctx, js.Registry, getJobPart{id})
 }
 
 func (js *JobRunner) jobPart(ctx context.Context, p int32, id string) (device.JobPart, error) {

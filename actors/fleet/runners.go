@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-
-	"golang.org/x/sync/errgroup"
+	"slices"
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -57,28 +57,22 @@ func partitionsWhere(reg *registry.Registry, holds func(p int32) bool) (partitio
 // inParallel calls work for several partitions at a time, because each record that work appends
 // takes a round trip to the log.
 func inParallel(ctx context.Context, partitions []int32, work func(ctx context.Context, p int32) error) error {
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(partConcurrency)
-	for _, p := range partitions {
-		g.Go(func() error { return work(ctx, p) })
-	}
-	return g.Wait()
+	return fanout.Each(ctx, int32(len(partitions)), func(ctx context.Context, i int32) error { return work(ctx, partitions[i]) })
 }
 
 // listAll reads all pages of a list from some partitions. page returns the request for up to listPage
 // items that follow an item, which is the zero value for the first page.
 func listAll[T any](ctx context.Context, reg *registry.Registry, partitions []int32, page func(after *T) registry.Request[[]T]) ([]T, error) {
-	var all []T
-	for _, p := range partitions {
+	lists, err := fanout.Collect(ctx, int32(len(partitions)), func(ctx context.Context, i int32) (all []T, _ error) {
 		for after := new(T); ; after = &all[len(all)-1] {
-			items, err := registry.Ask(ctx, reg, p, page(after))
+			items, err := registry.Ask(ctx, reg, partitions[i], page(after))
 			if err != nil {
 				return nil, err
 			}
 			if all = append(all, items...); len(items) < listPage {
-				break
+				return all, nil
 			}
 		}
-	}
-	return all, nil
+	})
+	return slices.Concat(lists...), err
 }

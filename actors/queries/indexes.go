@@ -219,11 +219,11 @@ func (x *Indexer) Indexes(ctx context.Context) ([]query.Index, error) {
 	for p, by := range wanted {
 		views[p] = &query.Index{Path: p, By: by}
 	}
-	for p := range x.Registry.Partitions() {
-		states, err := registry.Ask(ctx, x.Registry, p, getIndexes{})
-		if err != nil {
-			return nil, fmt.Errorf("cannot list the indexes of partition %d: %w", p, err)
-		}
+	all, err := registry.AskAll(ctx, x.Registry, getIndexes{})
+	if err != nil {
+		return nil, fmt.Errorf("cannot list the indexes: %w", err)
+	}
+	for _, states := range all {
 		for _, s := range states {
 			if v := views[s.Path]; v != nil && s.Ready {
 				v.Partitions++

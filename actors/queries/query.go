@@ -4,19 +4,18 @@ import (
 	"context"
 	"fmt"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // Bounds of a query's work. It blocks a core for one request at a time, so devices wait no
 // longer than that.
 const (
-	maxPageScan     = 1 << 20 // devices scanned for one page; a page may have fewer rows than its limit
-	serialScan      = 1 << 10 // devices scanned before several partitions are scanned in parallel
-	maxPageBytes    = 8 << 20
-	scanConcurrency = 4 // partitions scanned at a time
+	maxPageScan      = 1 << 20 // devices scanned for one page; a page may have fewer rows than its limit
+	serialScan       = 1 << 10 // devices scanned before several partitions are scanned in parallel
+	serialPartitions = 8       // partitions scanned before that, if they have few devices or an index
+	maxPageBytes     = 8 << 20
 )
 
 // Queries runs queries over all devices. Its methods are safe for concurrent use.
@@ -50,22 +49,26 @@ func (qs *Queries) Query(ctx context.Context, q *query.Query, from query.Cursor,
 	return qs.queryRows(ctx, q, from, limit)
 }
 
+// scanWidth returns how many partitions a query scans at a time. Unlike other requests, a scan keeps its
+// core busy, so a query leaves most cores of a hub alone.
+func (qs *Queries) scanWidth() int32 { return min(max(4, qs.registry.Partitions()/4), fanout.Width) }
+
 // rowsOf says whether the collection has rows that are devices or modules.
 func rowsOf(q *query.Query) bool { return q.From == query.Devices || q.From == query.Modules }
 
-// queryRows scans one partition after the other. Once it has scanned many rows, it scans
-// several partitions in parallel, whose rows it still returns in order.
+// queryRows scans one partition after the other. Once it has scanned many rows or partitions, it
+// scans several partitions in parallel, whose rows it still returns in order.
 func (qs *Queries) queryRows(ctx context.Context, q *query.Query, from query.Cursor, limit int) (page query.Page, err error) {
 	if !rowsOf(q) {
 		return page, nil
 	}
 	s := qs.newSearch(q)
 	end := from // behind the last row of the page
-	bytes, scanned := 0, 0
+	bytes, scanned, first := 0, 0, from.Partition
 	for page.Next == nil && from.Partition < qs.registry.Partitions() {
 		width, scanLimit := 1, serialScan-scanned
-		if scanned >= serialScan {
-			width, scanLimit = scanConcurrency, max(maxPageScan-scanned, 1)
+		if scanned >= serialScan || from.Partition-first >= serialPartitions {
+			width, scanLimit = int(qs.scanWidth()), max(maxPageScan-scanned, 1)
 		}
 		parts, err := s.collect(ctx, from, width, scanLimit, limit-len(page.Rows), maxPageBytes-bytes)
 		if err != nil {
@@ -112,23 +115,20 @@ func (qs *Queries) queryRows(ctx context.Context, q *query.Query, from query.Cur
 // queryGroups aggregates all partitions again for every page: groups change with each
 // device, so none are kept between pages.
 func (qs *Queries) queryGroups(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error) {
-	parts := make([]*query.Groups, qs.registry.Partitions())
-	s := qs.newSearch(q)
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(scanConcurrency)
-	for p := range parts {
-		parts[p] = q.NewGroups()
+	s, all := qs.newSearch(q), q.NewGroups()
+	sum := func(ctx context.Context, p int32) (*query.Groups, error) {
+		groups := q.NewGroups()
 		if !rowsOf(q) {
-			continue
+			return groups, nil
 		}
-		g.Go(func() error { return s.sum(ctx, int32(p), parts[p]) })
+		return groups, s.sum(ctx, p, groups)
 	}
-	if err := g.Wait(); err != nil {
-		return query.Page{}, err
-	}
-	all := parts[0]
-	for _, p := range parts[1:] {
-		if err := all.Merge(p); err != nil {
+	// The order is fixed, because a sum of floating-point numbers depends on it.
+	for groups, err := range fanout.InOrder(ctx, qs.registry.Partitions(), qs.scanWidth(), sum) {
+		if err != nil {
+			return query.Page{}, err
+		}
+		if err := all.Merge(groups); err != nil {
 			return query.Page{}, err
 		}
 	}

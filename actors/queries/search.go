@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // search scans the rows that one page of a query may have, in each partition by the access
@@ -74,11 +73,9 @@ func (s *search) collect(ctx context.Context, from query.Cursor, width, scanLimi
 	if len(parts) == 1 {
 		return parts, s.fill(ctx, &parts[0], scanLimit, limit, bytes)
 	}
-	g, ctx := errgroup.WithContext(ctx)
-	for i := range parts {
-		g.Go(func() error { return s.fill(ctx, &parts[i], scanLimit, limit, bytes) })
-	}
-	return parts, g.Wait()
+	return parts, fanout.Each(ctx, int32(len(parts)), func(ctx context.Context, i int32) error {
+		return s.fill(ctx, &parts[i], scanLimit, limit, bytes)
+	})
 }
 
 func (s *search) fill(ctx context.Context, p *partitionRows, scanLimit, limit, bytes int) error {

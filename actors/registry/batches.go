@@ -5,10 +5,9 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -68,23 +67,19 @@ func (reg *Registry) AppendForwarded(ctx context.Context, gateway string, messag
 func (reg *Registry) AppliedOfBatch(ctx context.Context, gateway string, batch uint64, partitions []int32) (map[devices.BatchItem]bool, error) {
 	var mu sync.Mutex // guards applied
 	applied := map[devices.BatchItem]bool{}
-	g, ctx := errgroup.WithContext(ctx)
-	for _, p := range partitions {
-		g.Go(func() error {
-			reply, err := reg.Call(ctx, device.KindBatch, reg.KeyIn(batchKeys, p), nil, devices.AskBatchHeaders(gateway, batch))
-			if err != nil {
-				return err
-			}
-			items, err := devices.DecodeBatchItems(reply.Stored)
-			mu.Lock()
-			defer mu.Unlock()
-			for _, item := range items {
-				applied[item] = true
-			}
+	err := fanout.Each(ctx, int32(len(partitions)), func(ctx context.Context, i int32) error {
+		reply, err := reg.Call(ctx, device.KindBatch, reg.KeyIn(batchKeys, partitions[i]), nil, devices.AskBatchHeaders(gateway, batch))
+		if err != nil {
 			return err
-		})
-	}
-	err := g.Wait()
+		}
+		items, err := devices.DecodeBatchItems(reply.Stored)
+		mu.Lock()
+		defer mu.Unlock()
+		for _, item := range items {
+			applied[item] = true
+		}
+		return err
+	})
 	return applied, err
 }
 
@@ -109,24 +104,20 @@ func (reg *Registry) Senders(ctx context.Context, refs []device.Ref) (map[device
 	}
 	var mu sync.Mutex // guards senders
 	senders := make(map[device.Ref]Sender, len(refs))
-	g, ctx := errgroup.WithContext(ctx)
-	for p, refs := range byPartition {
-		g.Go(func() error {
-			for part := range slices.Chunk(refs, sendersPerRequest) {
-				found, err := Ask(ctx, reg, p, getSenders{part})
-				if err != nil {
-					return err
-				}
-				mu.Lock()
-				for i, s := range found {
-					senders[part[i]] = s
-				}
-				mu.Unlock()
+	err := fanout.Each(ctx, reg.Partitions(), func(ctx context.Context, p int32) error {
+		for part := range slices.Chunk(byPartition[p], sendersPerRequest) {
+			found, err := Ask(ctx, reg, p, getSenders{part})
+			if err != nil {
+				return err
 			}
-			return nil
-		})
-	}
-	err := g.Wait()
+			mu.Lock()
+			for i, s := range found {
+				senders[part[i]] = s
+			}
+			mu.Unlock()
+		}
+		return nil
+	})
 	return senders, err
 }
 

@@ -1,5 +1,11 @@
 package registry
 
+import (
+	"context"
+
+	"github.com/gemello/gemello/internal/fanout"
+)
+
 // mergeRun holds the items of one partition that were read and not merged yet.
 type mergeRun[T any] struct {
 	items     []T
@@ -12,8 +18,8 @@ type mergeRun[T any] struct {
 //
 // Each partition is asked for its share of the items, and for more only when that share is used up. So
 // a list of all items reads each item about once, and not once for each partition.
-func merge[T any](partitions int32, after string, limit int, key func(*T) string,
-	read func(p int32, after string, limit int) (items []T, more bool, err error),
+func merge[T any](ctx context.Context, partitions int32, after string, limit int, key func(*T) string,
+	read func(ctx context.Context, p int32, after string, limit int) (items []T, more bool, err error),
 ) ([]T, error) {
 	if limit <= 0 {
 		return nil, nil
@@ -26,17 +32,24 @@ func merge[T any](partitions int32, after string, limit int, key func(*T) string
 	for i := range runs {
 		runs[i].after = after
 	}
+	refill := func(ctx context.Context, p int32) error {
+		r := &runs[p]
+		items, more, err := read(ctx, p, r.after, share)
+		if r.items, r.exhausted = items, !more; len(items) > 0 {
+			r.after = key(&items[len(items)-1])
+		}
+		return err
+	}
+	if err := fanout.Each(ctx, partitions, refill); err != nil {
+		return nil, err
+	}
 	for len(out) < limit {
 		next := -1
 		for i := range runs {
 			r := &runs[i]
 			if len(r.items) == 0 && !r.exhausted {
-				items, more, err := read(int32(i), r.after, share)
-				if err != nil {
+				if err := refill(ctx, int32(i)); err != nil {
 					return nil, err
-				}
-				if r.items, r.exhausted = items, !more; len(items) > 0 {
-					r.after = key(&items[len(items)-1])
 				}
 			}
 			if len(r.items) > 0 && (next < 0 || key(&r.items[0]) < key(&runs[next].items[0])) {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -71,16 +73,19 @@ func (reg *Registry) SettleFile(ctx context.Context, lock string, o device.Outco
 	return reg.settle(ctx, reg.files(), lock, o, a)
 }
 
+// search yields what q.find returns for each partition, beginning with the partition first.
+func (reg *Registry) search(ctx context.Context, q notices, first int32, now windows.Tick, lock string) iter.Seq2[string, error] {
+	return fanout.InOrder(ctx, reg.Partitions(), fanout.Width, func(ctx context.Context, i int32) (string, error) {
+		return q.find(ctx, (first+i)%reg.Partitions(), now, lock)
+	})
+}
+
 // receive locks what waits in the first partition that has any. The search begins behind the
 // partition that answered last, so that none is passed over for long. A partition that can't be
 // asked now holds up nothing of the others; its error is returned when they have none.
 func (reg *Registry) receive(ctx context.Context, q notices, a device.Audit, got func(*partition.Reply) bool) (partition.Reply, error) {
-	now := reg.StampTick()
-	first := q.next.Load()
 	var unasked error
-	for i := range reg.Partitions() {
-		p := (first + i) % reg.Partitions()
-		id, err := q.find(ctx, p, now, "")
+	for id, err := range reg.search(ctx, q, q.next.Load(), reg.StampTick(), "") {
 		if errors.Is(err, device.ErrUnavailable) && ctx.Err() == nil {
 			unasked = err
 			continue
@@ -93,7 +98,7 @@ func (reg *Registry) receive(ctx context.Context, q notices, a device.Audit, got
 		}
 		r, err := reg.Call(ctx, q.kind, id, nil, devices.AuditHeaders(a))
 		if err != nil || got(&r) {
-			q.next.Store(p + 1)
+			q.next.Store(reg.PartitionOf(id) + 1)
 			return r, err
 		}
 	}
@@ -102,8 +107,9 @@ func (reg *Registry) receive(ctx context.Context, q notices, a device.Audit, got
 
 func (reg *Registry) settle(ctx context.Context, q notices, lock string, o device.Outcome, a device.Audit) error {
 	var unasked error
-	for p := range reg.Partitions() {
-		id, err := q.find(ctx, p, 0, lock)
+	// Most locks are settled right after this node has handed them out.
+	last := q.next.Load() + reg.Partitions() - 1
+	for id, err := range reg.search(ctx, q, last, 0, lock) {
 		if errors.Is(err, device.ErrUnavailable) && ctx.Err() == nil {
 			unasked = err
 			continue

@@ -24,7 +24,7 @@ func (reg *Registry) Enrollment(ctx context.Context, id string) (enrollment.Enro
 
 // Enrollments returns up to limit individual enrollments whose keys lie above after, in order.
 func (reg *Registry) Enrollments(ctx context.Context, after string, limit int) ([]enrollment.Enrollment, error) {
-	return listStored(reg, after, limit, enrollment.Decode, func(p int32, after string, limit int) (devices.StoredPage, error) {
+	return listStored(ctx, reg, after, limit, enrollment.Decode, func(ctx context.Context, p int32, after string, limit int) (devices.StoredPage, error) {
 		return Read(ctx, reg, p, getEnrollments{after, limit})
 	})
 }
@@ -64,7 +64,7 @@ func (reg *Registry) Registration(ctx context.Context, id string) (enrollment.Re
 // Registrations returns up to limit registrations whose keys lie above after, in order. Unless group
 // is empty, it returns only the registrations of that group.
 func (reg *Registry) Registrations(ctx context.Context, group, after string, limit int) ([]enrollment.Registration, error) {
-	return listStored(reg, after, limit, enrollment.DecodeRegistration, func(p int32, after string, limit int) (devices.StoredPage, error) {
+	return listStored(ctx, reg, after, limit, enrollment.DecodeRegistration, func(ctx context.Context, p int32, after string, limit int) (devices.StoredPage, error) {
 		return Read(ctx, reg, p, getRegistrations{group, after, limit})
 	})
 }
@@ -97,12 +97,12 @@ func (reg *Registry) callProvisioning(ctx context.Context, kind, id, action stri
 }
 
 // listStored merges the pages of all partitions, and decodes only the items that it returns.
-func listStored[T any](reg *Registry, after string, limit int, decode func([]byte) (T, error),
-	read func(p int32, after string, limit int) (devices.StoredPage, error),
+func listStored[T any](ctx context.Context, reg *Registry, after string, limit int, decode func([]byte) (T, error),
+	read func(ctx context.Context, p int32, after string, limit int) (devices.StoredPage, error),
 ) ([]T, error) {
 	key := func(item *devices.StoredItem) string { return item.Key }
-	items, err := merge(reg.Partitions(), enrollment.Key(after), limit, key, func(p int32, after string, limit int) ([]devices.StoredItem, bool, error) {
-		page, err := read(p, after, limit)
+	items, err := merge(ctx, reg.Partitions(), enrollment.Key(after), limit, key, func(ctx context.Context, p int32, after string, limit int) ([]devices.StoredItem, bool, error) {
+		page, err := read(ctx, p, after, limit)
 		return page.Items, page.More, err
 	})
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/invariants"
 )
 
@@ -43,6 +44,12 @@ type response struct {
 func Ask[R any](ctx context.Context, reg *Registry, p int32, q Request[R]) (R, error) {
 	r, _, err := ask(ctx, reg, p, q)
 	return r, err
+}
+
+// AskAll sends a request to the cores of all partitions, and returns their responses by partition, or
+// the first error.
+func AskAll[R any](ctx context.Context, reg *Registry, q Request[R]) ([]R, error) {
+	return fanout.Collect(ctx, reg.Partitions(), func(ctx context.Context, p int32) (R, error) { return Ask(ctx, reg, p, q) })
 }
 
 // Read is Ask for what a client gets to see: it notes the log position of the core in ctx.

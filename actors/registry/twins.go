@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // PatchReported merges a patch into an entity's reported properties; done runs
@@ -90,10 +91,8 @@ func (reg *Registry) PatchTwin(ctx context.Context, c device.TwinChange) (device
 // Statistics counts the devices of all partitions.
 func (reg *Registry) Statistics(ctx context.Context) (device.Statistics, error) {
 	var sum device.Statistics
-	var errs []error
-	for p := range reg.Partitions() {
-		s, err := Read(ctx, reg, p, getStatistics{})
-		errs = append(errs, err)
+	all, errs := fanout.Gather(reg.Partitions(), func(p int32) (device.Statistics, error) { return Read(ctx, reg, p, getStatistics{}) })
+	for _, s := range all {
 		sum.Total += s.Total
 		sum.Enabled += s.Enabled
 		sum.Disabled += s.Disabled

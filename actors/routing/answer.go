@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // RouterMessage is a message for [Router.Answer].
@@ -72,11 +73,13 @@ func (rt *Router) ownEndpoints() *endpoints {
 func (rt *Router) allEndpoints(ctx context.Context) *endpoints {
 	all := rt.ownEndpoints()
 	seen := map[string]bool{all.Process: true}
-	for p := range rt.Registry.Partitions() {
+	ask := func(ctx context.Context, p int32) (any, error) {
 		if rt.Registry.Owns(p) {
-			continue
+			return nil, nil
 		}
-		answer, err := rt.Registry.AskOwner(ctx, p, &getEndpoints{})
+		return rt.Registry.AskOwner(ctx, p, &getEndpoints{})
+	}
+	for answer, err := range fanout.InOrder(ctx, rt.Registry.Partitions(), fanout.Width, ask) {
 		e, ok := answer.(*endpoints)
 		if err != nil || !ok || seen[e.Process] {
 			continue // a partition that is moving has no figures either

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -85,11 +86,11 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 // awaitRouting waits until the cores that run have switched to the routing.
 func (rt *Router) awaitRouting(ctx context.Context) error {
 	_, version := rt.Settings.Versioned(Setting)
-	for p := range rt.Registry.Partitions() {
+	return fanout.Each(ctx, rt.Registry.Partitions(), func(ctx context.Context, p int32) error {
 		for {
 			yes, err := rt.isRoutingAt(ctx, &isRouting{p, version})
 			if yes || errors.Is(err, device.ErrUnavailable) {
-				break // a core that starts later uses the plan
+				return nil // a core that starts later uses the plan
 			}
 			if err != nil && !errors.Is(err, device.ErrBusy) {
 				return err
@@ -98,8 +99,7 @@ func (rt *Router) awaitRouting(ctx context.Context) error {
 				return ctx.Err()
 			}
 		}
-	}
-	return nil
+	})
 }
 
 // topicsOf returns the topics that the router creates for the endpoints of r.

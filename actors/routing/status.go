@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // Status is the routing with what the cores have done since they started, in all processes.
@@ -28,8 +29,10 @@ func (rt *Router) RoutingStatus(ctx context.Context) (Status, error) {
 		return s, err
 	}
 	routes, endpoints := map[string]int64{}, map[string]int64{}
-	for p := range rt.Registry.Partitions() {
-		r, err := registry.Ask(ctx, rt.Registry, p, getFigures{})
+	ask := func(ctx context.Context, p int32) (partition.RoutingFigures, error) {
+		return registry.Ask(ctx, rt.Registry, p, getFigures{})
+	}
+	for r, err := range fanout.InOrder(ctx, rt.Registry.Partitions(), fanout.Width, ask) {
 		if err != nil {
 			if errors.Is(err, device.ErrUnavailable) {
 				continue

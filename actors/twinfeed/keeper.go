@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -153,18 +154,15 @@ func (k *Keeper) newReader(p int32, t Table) *reader {
 
 // AwaitRunning returns when the devices cores of all partitions have started the history.
 func (k *Keeper) AwaitRunning(ctx context.Context) error {
-	for p := range k.group.Partitions {
+	return fanout.Each(ctx, k.group.Partitions, func(ctx context.Context, p int32) error {
 		var failed error
 		err := pause.Until(ctx, func() (bool, <-chan struct{}) {
 			h, moved, err := k.head(ctx, p)
 			failed = err
 			return h.Running() || err != nil, moved
 		})
-		if err := errors.Join(err, failed); err != nil {
-			return err
-		}
-	}
-	return nil
+		return errors.Join(err, failed)
+	})
 }
 
 // CompleteFrom returns the first offset of a partition of the device log from which the history has
