@@ -31,14 +31,14 @@ func (o *owners) Seen(core string) (ago time.Duration, ok bool) {
 func (o *owners) Confirm(ctx context.Context, p int32) bool {
 	ctx, cancel := context.WithTimeout(ctx, moveWithin)
 	defer cancel()
-	ranges, err := o.node.log.Offsets(ctx, o.node.topics.Checkpoints)
+	offsets, err := o.node.log.PartitionOffsets(ctx, o.node.topics.Checkpoints, p)
 	if err != nil {
 		return false
 	}
 	ok := false
 	err = o.await(ctx, func() bool {
 		ok = o.table.Taken(p)
-		return !ok || o.reached[p] >= ranges[p].High
+		return !ok || o.reached[p] >= offsets.High
 	})
 	return ok && err == nil
 }

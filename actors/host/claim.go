@@ -81,11 +81,11 @@ func (t *term) claimed(ctx context.Context, newest *eventlog.Checkpoint) (*event
 		c.Node, c.Released = t.group.Life, false
 		return &c, nil
 	}
-	offsets, err := t.group.Log.Offsets(ctx, t.Source)
+	offsets, err := t.group.Log.PartitionOffsets(ctx, t.Source, t.Partition)
 	if err != nil {
 		return nil, err
 	}
-	start, unset := offsets[t.Partition].Start, int64(windows.Unset)
+	start, unset := offsets.Start, int64(windows.Unset)
 	return &eventlog.Checkpoint{
 		Core: t.Name, Node: t.group.Life, WrittenAt: t.group.Clocks().Stamp.UnixMilli(),
 		Offset: start, Arrival: unset, Watermark: unset, JournalOffset: t.journalNext,

@@ -96,6 +96,7 @@ type Group struct {
 
 	mu      sync.Mutex // guards the following; nothing is called while it is held
 	hosts   []*Host
+	byName  map[string]*Host
 	tenures map[int32]*tenure // of the partitions whose cores run here, if there are other processes
 	copies  map[int32]bool    // partitions whose cores are copied here while others have them
 	taken   chan struct{}     // closed and renewed when one of the two changes
@@ -105,7 +106,7 @@ func NewGroup(o GroupOptions) *Group {
 	return &Group{
 		GroupOptions: o, metrics: newCoreMetrics(o.Registerer),
 		cache: store.NewCache(o.CacheBytes), turns: newTurns(o.Memory.Turns),
-		tenures: map[int32]*tenure{}, copies: map[int32]bool{}, taken: make(chan struct{}),
+		byName: map[string]*Host{}, tenures: map[int32]*tenure{}, copies: map[int32]bool{}, taken: make(chan struct{}),
 	}
 }
 
@@ -114,7 +115,7 @@ func NewGroup(o GroupOptions) *Group {
 func (g *Group) Run(ctx context.Context, h *Host) {
 	ctx, h.cancel = context.WithCancel(ctx)
 	g.mu.Lock()
-	g.hosts = append(g.hosts, h)
+	g.hosts, g.byName[h.Name] = append(g.hosts, h), h
 	g.mu.Unlock()
 	g.ended.Go(func() {
 		defer close(h.stopped)
@@ -128,6 +129,9 @@ func (g *Group) Run(ctx context.Context, h *Host) {
 func (g *Group) Retire(hosts []*Host) {
 	g.mu.Lock()
 	g.hosts = slices.DeleteFunc(g.hosts, func(h *Host) bool { return slices.Contains(hosts, h) })
+	for _, h := range hosts {
+		delete(g.byName, h.Name)
+	}
 	g.mu.Unlock()
 	for _, h := range hosts {
 		h.gone.Store(true)
@@ -153,6 +157,24 @@ func (g *Group) All() []*Host {
 	return slices.SortedFunc(slices.Values(g.hosts), func(a, b *Host) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 	})
+}
+
+// where lists the matching hosts in no particular order. Unlike All, it is cheap enough to be called
+// for each partition. matches is called with the group's lock held.
+func (g *Group) where(matches func(*Host) bool) (hosts []*Host) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, h := range g.hosts {
+		if matches(h) {
+			hosts = append(hosts, h)
+		}
+	}
+	return hosts
+}
+
+// readersOf lists the hosts that read a partition of a topic.
+func (g *Group) readersOf(topic string, partition int32) []*Host {
+	return g.where(func(h *Host) bool { return h.Partition == partition && h.Source == topic })
 }
 
 // Statuses returns what the hosts are doing whose cores run in this process.

@@ -16,11 +16,11 @@ func (t *term) dropOutdatedStore(ctx context.Context, r *Restoring) error {
 	if !r.Usable || r.Applied.Offset >= r.Checkpoint.RewindOffset {
 		return nil
 	}
-	offsets, err := t.group.Log.Offsets(ctx, t.Source)
+	offsets, err := t.group.Log.PartitionOffsets(ctx, t.Source, t.Partition)
 	if err != nil {
 		return err
 	}
-	start := offsets[t.Partition].Start
+	start := offsets.Start
 	if start <= r.Applied.Offset || start > r.Checkpoint.RewindOffset {
 		return nil
 	}
@@ -55,11 +55,11 @@ func (t *term) findInput(ctx context.Context, r *Restoring) error {
 		if err := t.checkStore(r); err != nil {
 			return err
 		}
-		offsets, err := t.group.Log.Offsets(ctx, t.Source)
+		offsets, err := t.group.Log.PartitionOffsets(ctx, t.Source, t.Partition)
 		if err != nil {
 			return err
 		}
-		from, there := c.RewindOffset, offsets[t.Partition]
+		from, there := c.RewindOffset, offsets
 		if r.Usable {
 			from = r.Applied.Offset
 		}

@@ -172,8 +172,8 @@ func (r *laneReader) note(seq uint64, e partition.Entry) {
 }
 
 func (r *laneReader) logStart(ctx context.Context, topic string, p int32) (int64, error) {
-	offsets, err := r.host.group.Log.Offsets(ctx, topic)
-	return offsets[p].Start, err
+	offsets, err := r.host.group.Log.PartitionOffsets(ctx, topic, p)
+	return offsets.Start, err
 }
 
 // applyNext gives the lane its next journal entry or record. It returns false if that has not been

@@ -113,10 +113,5 @@ func (g *Group) Journaled(core string, record []byte) error {
 func (g *Group) host(core string) *Host {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, h := range g.hosts {
-		if h.Name == core {
-			return h
-		}
-	}
-	return nil
+	return g.byName[core]
 }

@@ -72,11 +72,10 @@ func (t *term) fittingNumbering(ctx context.Context, n *eventlog.Numbering) (*ev
 	ctx, cancel := context.WithTimeout(ctx, numberingTimeout)
 	defer cancel()
 	log, topic := t.group.Log, t.group.Topics.Events
-	ranges, err := log.Offsets(ctx, topic)
+	r, err := log.PartitionOffsets(ctx, topic, t.Partition)
 	if err != nil {
 		return nil, err
 	}
-	r := ranges[t.Partition]
 	if n != nil {
 		if n.Fits(r) {
 			return n, nil
@@ -120,7 +119,7 @@ func (t *term) noteGap(ctx context.Context, c *commit) {
 	ctx, cancel := context.WithTimeout(ctx, gapTimeout)
 	defer cancel()
 	// The commit has succeeded, and gaps only save time: after an error the next commit tries again.
-	if ranges, err := t.group.Log.Offsets(ctx, t.group.Topics.Events); err == nil && n.Fits(ranges[t.Partition]) {
-		c.numbers.numbering = n.WithGap(ranges[t.Partition])
+	if r, err := t.group.Log.PartitionOffsets(ctx, t.group.Topics.Events, t.Partition); err == nil && n.Fits(r) {
+		c.numbers.numbering = n.WithGap(r)
 	}
 }

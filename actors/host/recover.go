@@ -11,9 +11,10 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// recover brings the core to the newest checkpoint.
+// recover brings the core to the newest checkpoint. It claims the partition before it waits for a
+// turn to replay, because other nodes take a partition that stays unclaimed.
 func (t *term) recover(ctx context.Context) (err error) {
-	r, err := t.restoring(ctx)
+	r, err := t.open(ctx)
 	if err != nil {
 		return err
 	}
@@ -24,7 +25,21 @@ func (t *term) recover(ctx context.Context) (err error) {
 		}
 		defer func() { err = errors.Join(err, end()) }()
 	}
-	return t.restore(ctx, r)
+	return t.recoverInTurn(ctx, func() error { return t.restore(ctx, r) })
+}
+
+// open opens the store and reads the newest checkpoint. Both mostly wait for the disk and the log, so
+// more cores do that at a time than the node has processors.
+func (t *term) open(ctx context.Context) (r Restoring, err error) {
+	var opening turn
+	if err := opening.take(ctx, t.group.turns.opening[t.Kind], t.Source); err != nil {
+		return r, err
+	}
+	defer opening.give()
+	if t.store, err = t.openStore(); err != nil {
+		return r, err
+	}
+	return t.restoring(ctx)
 }
 
 // restore builds the core as it was at a checkpoint.
@@ -114,11 +129,11 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 
 // readJournal notes where the journal goes on, and from where a replay would read it.
 func (t *term) readJournal(ctx context.Context, c *eventlog.Checkpoint) error {
-	journal, err := t.group.Log.Offsets(ctx, t.group.Topics.Journal)
+	journal, err := t.group.Log.PartitionOffsets(ctx, t.group.Topics.Journal, t.group.BookPartition(t.Partition))
 	if err != nil {
 		return err
 	}
-	t.journalNext = journal[t.group.BookPartition(t.Partition)].High
+	t.journalNext = journal.High
 	t.marks = []journalMark{{-1, t.journalNext}}
 	if c != nil {
 		t.marks[0].journal = c.JournalOffset
@@ -226,11 +241,11 @@ func (t *term) journalEntries(ctx context.Context, r Restoring, from int64) ([]p
 	if journalFrom >= t.journalNext {
 		return nil, nil
 	}
-	ranges, err := t.group.Log.Offsets(ctx, topic)
+	offsets, err := t.group.Log.PartitionOffsets(ctx, topic, book)
 	if err != nil {
 		return nil, err
 	}
-	start := ranges[book].Start
+	start := offsets.Start
 	var entries []partition.Entry
 	oldest := eventlog.JournalEntry{Seq: c.JournalSeq + 1, Position: c.Offset} // of the core's entries that are left
 	err = t.group.Log.ReadRange(ctx, topic, book, max(journalFrom, start), t.journalNext, func(rec *eventlog.Record) error {

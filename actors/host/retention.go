@@ -63,10 +63,7 @@ func (h *Host) checkRetention(start int64) {
 // need: a log that deletes below it loses nothing. It reports false for topics
 // that no core reads.
 func (g *Group) Floor(topic string, partition int32) (offset int64, ok bool) {
-	for _, h := range g.All() {
-		if h.Source != topic || h.Partition != partition {
-			continue
-		}
+	for _, h := range g.readersOf(topic, partition) {
 		need := h.flushed.Load()
 		if r := h.rewind.Load(); r >= 0 && !h.BoundedInput {
 			need = min(need, r)
@@ -86,8 +83,8 @@ func (g *Group) Floor(topic string, partition int32) (offset int64, ok bool) {
 // replay records below offset. The log calls it when Floor holds retention back: stores are
 // otherwise saved by the number of records, whatever their size. It does not block.
 func (g *Group) RaiseFloor(topic string, partition int32, offset int64) {
-	for _, h := range g.All() {
-		if h.Source == topic && h.Partition == partition && h.flushed.Load() < offset {
+	for _, h := range g.readersOf(topic, partition) {
+		if h.flushed.Load() < offset {
 			signal(h.saveNow)
 		}
 	}

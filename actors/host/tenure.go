@@ -163,8 +163,8 @@ func (g *Group) Copy(partition int32, wanted bool) {
 
 // Warm reports whether the copies of a partition's cores are at the newest checkpoints.
 func (g *Group) Warm(partition int32) bool {
-	for _, h := range g.All() {
-		if g.BookPartition(h.Partition) == partition && (h.Status().State != "copying" || h.lagging.Load()) {
+	for _, h := range g.where(func(h *Host) bool { return g.BookPartition(h.Partition) == partition }) {
+		if h.Status().State != "copying" || h.lagging.Load() {
 			return false
 		}
 	}

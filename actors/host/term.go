@@ -136,29 +136,24 @@ func (h *Host) term(ctx context.Context, tenure *tenure, w *warm) (err error) {
 	if w != nil {
 		err = w.promote(ctx)
 	} else {
-		err = t.recoverInTurn(ctx, func() (err error) {
-			if t.store, err = h.openStore(); err == nil {
-				err = t.recover(ctx)
-			}
-			return err
-		})
+		err = t.recover(ctx)
 	}
 	if err != nil {
 		return err
 	}
 	asked := h.group.Clocks()
-	offsets, err := h.group.Log.Offsets(ctx, h.Source)
+	offsets, err := h.group.Log.PartitionOffsets(ctx, h.Source, h.Partition)
 	if err != nil {
 		return err
 	}
 	next := t.core.Position()
-	if r := offsets[h.Partition]; next < r.Start {
-		return inputDeleted(t.Source, t.Partition, next, r)
+	if next < offsets.Start {
+		return inputDeleted(t.Source, t.Partition, next, offsets)
 	}
-	h.checkRetention(offsets[h.Partition].Start)
+	h.checkRetention(offsets.Start)
 	// What a copy has fetched beyond the checkpoint comes again.
-	t.queue = h.Feed.open(h.Source, h.Partition, next, offsets[h.Partition].Stable, asked)
-	t.behind = offsets[h.Partition].Stable
+	t.queue = h.Feed.open(h.Source, h.Partition, next, offsets.Stable, asked)
+	t.behind = offsets.Stable
 	if err := t.change(ctx); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -34,10 +35,11 @@ import (
 //
 // A core gives up its turn for input before it waits for a commit or for another kind of turn.
 type turns struct {
-	heavy  map[string]*turnQueue // recovering and saving, by kind of core
-	copies *turnQueue            // recovering copies, for which nobody waits
-	input  *turnQueue            // applying input of pipelines
-	lanes  *turnQueue            // applying input of lanes, which leave processors to live input
+	opening map[string]*turnQueue // see term.open; by kind of core
+	heavy   map[string]*turnQueue // recovering and saving, by kind of core
+	copies  *turnQueue            // recovering copies, for which nobody waits
+	input   *turnQueue            // applying input of pipelines
+	lanes   *turnQueue            // applying input of lanes, which leave processors to live input
 }
 
 const (
@@ -53,11 +55,13 @@ func newTurns(n int) *turns {
 	if n <= 0 {
 		n = max(2, runtime.GOMAXPROCS(0))
 	}
+	opening := max(n, fanout.Width)
 	return &turns{
-		heavy:  map[string]*turnQueue{KindDevices: newTurnQueue(n, longSlice), KindPipelines: newTurnQueue(n, longSlice)},
-		copies: newTurnQueue(max(1, n/2), longSlice),
-		lanes:  newTurnQueue(max(1, n/2), longSlice),
-		input:  newTurnQueue(n, inputSlice),
+		opening: map[string]*turnQueue{KindDevices: newTurnQueue(opening, longSlice), KindPipelines: newTurnQueue(opening, longSlice)},
+		heavy:   map[string]*turnQueue{KindDevices: newTurnQueue(n, longSlice), KindPipelines: newTurnQueue(n, longSlice)},
+		copies:  newTurnQueue(max(1, n/2), longSlice),
+		lanes:   newTurnQueue(max(1, n/2), longSlice),
+		input:   newTurnQueue(n, inputSlice),
 	}
 }
 

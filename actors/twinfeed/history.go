@@ -75,8 +75,7 @@ func (h *history) skip() {
 }
 
 func (h *history) bounds(ctx context.Context) (eventlog.Range, error) {
-	ranges, err := h.log.Offsets(ctx, h.topic)
-	return ranges[h.partition], err
+	return h.log.PartitionOffsets(ctx, h.topic, h.partition)
 }
 
 // read returns the record at a cursor, or nil if there is none before end.

@@ -66,7 +66,7 @@ var directions = []direction{
 		why: "who should have a partition is a pure function of what a process has seen"},
 	{from: []string{"actors/wire"}, not: []string{"..."},
 		why: "it carries messages of any package"},
-	{from: []string{"actors/host"}, not: []string{"..."}, but: []string{"actors/partition", "persistence/...", "windows", "device", "internal/pause", "internal/nodetime"},
+	{from: []string{"actors/host"}, not: []string{"..."}, but: []string{"actors/partition", "persistence/...", "windows", "device", "internal/fanout", "internal/pause", "internal/nodetime"},
 		why: "it keeps any core alive and knows none"},
 	{from: []string{"actors/registry"}, not: []string{"actors/...", "cluster/...", "ingest/...", "api/..."}, but: []string{"actors/host", "actors/partition", "actors/partition/devices", "actors/partition/twinhistory", "actors/wire"},
 		why: "who asks it is not its business"},

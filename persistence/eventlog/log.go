@@ -46,9 +46,10 @@ type Log struct {
 	packers     packers
 	continued   atomic.Pointer[continuedTopics] // nil: none
 
-	reads *readBudget
-	ends  endWatch
-	syncs *syncwait.Scheduler // nil if Options.SyncWait is 0
+	reads   *readBudget
+	layouts layouts
+	ends    endWatch
+	syncs   *syncwait.Scheduler // nil if Options.SyncWait is 0
 }
 
 // Open connects to the log. It returns once a broker has answered with these
@@ -67,6 +68,7 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 		return nil, fmt.Errorf("cannot create a Kafka client for the log %s: %w", strings.Join(o.Seeds, ","), err)
 	}
 	l := &Log{opts: o, cl: cl, adm: kadm.NewClient(cl), reads: newReadBudget(o.ReadBytes, o.Clock.Now)}
+	l.layouts.turn = make(chan struct{}, 1)
 	l.syncs = syncwait.New(o.SyncWait, l.startSync)
 	if err := l.awaitBroker(ctx); err != nil {
 		cl.Close()

@@ -139,16 +139,10 @@ func (l *Log) newFetcher(topic string, partition int32) (*fetcher, error) {
 
 func (f *fetcher) close() { f.cl.Close() }
 
-func (f *fetcher) bounds(ctx context.Context, l *Log) (Range, error) {
-	ranges, err := l.Offsets(ctx, f.topic)
-	if err != nil {
-		return Range{}, err
-	}
-	r, ok := ranges[f.partition]
-	if !ok {
-		return r, fmt.Errorf("topic %s partition %d: %w", f.topic, f.partition, ErrNoTopic)
-	}
-	return r, nil
+// bounds returns the range of the partition, and notes its leader for the next fetch.
+func (f *fetcher) bounds(ctx context.Context, l *Log) (r Range, err error) {
+	r, f.leader, err = l.locate(ctx, f.topic, f.partition)
+	return r, err
 }
 
 type fetched struct {

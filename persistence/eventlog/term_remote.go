@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,6 +30,7 @@ import (
 // its own, so that nothing of an earlier one can be taken for a part of it (KIP-890). An older
 // log has to be told of each partition before the first batch for it.
 type remoteTransactions struct {
+	log      *Log
 	cl       *kgo.Client
 	syncs    *syncwait.Scheduler
 	id       string
@@ -43,10 +43,8 @@ type remoteTransactions struct {
 
 // remoteTopic is what the log has said of a topic.
 type remoteTopic struct {
-	info    TopicInfo
-	leaders map[int32]int32
-	asked   time.Time
-	stale   bool // a broker did not agree
+	*layout
+	stale bool // a broker did not agree
 }
 
 const (
@@ -59,7 +57,7 @@ const (
 
 // newRemoteTransactions begins them; implicit tells that the log knows transactions as in Kafka 4.
 func (l *Log) newRemoteTransactions(ctx context.Context, id string, timeout time.Duration, implicit bool) (*remoteTransactions, error) {
-	r := &remoteTransactions{id: id, syncs: l.syncs, implicit: implicit, topics: make(map[string]*remoteTopic), added: make(map[*termPartition]bool)}
+	r := &remoteTransactions{log: l, id: id, syncs: l.syncs, implicit: implicit, topics: make(map[string]*remoteTopic), added: make(map[*termPartition]bool)}
 	var limits []kgo.Opt
 	if !implicit {
 		v := kversion.Stable()
@@ -141,10 +139,21 @@ func (r *remoteTransactions) topic(ctx context.Context, name string) (TopicInfo,
 	if t != nil && !t.stale && time.Since(t.asked) < topicMaxAge {
 		return t.info, nil
 	}
+	// After an error the term's own client asks, because that also updates its addresses of the brokers.
+	if t == nil || !t.stale {
+		maxAge := layoutMaxAge
+		if t == nil {
+			maxAge = 0 // the term keeps the first ID that it sees, and the topic may just have been created again
+		}
+		if shared, err := r.log.sharedLayout(ctx, name, maxAge); err == nil {
+			r.topics[name] = &remoteTopic{layout: shared}
+			return shared.info, nil
+		}
+	}
 	for missing := 0; ; {
-		t, err := r.describe(ctx, name)
+		t, err := requestLayout(ctx, r.cl, name)
 		if err == nil {
-			r.topics[name] = t
+			r.topics[name] = &remoteTopic{layout: t}
 			return t.info, nil
 		}
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
@@ -154,31 +163,6 @@ func (r *remoteTransactions) topic(ctx context.Context, name string) (TopicInfo,
 			return TopicInfo{}, err
 		}
 	}
-}
-
-// describe asks the log for a topic. Partitions without a leader are left out of leaders.
-func (r *remoteTransactions) describe(ctx context.Context, name string) (*remoteTopic, error) {
-	md, err := kadm.NewClient(r.cl).Metadata(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	d, ok := md.Topics[name]
-	if !ok {
-		return nil, kerr.UnknownTopicOrPartition
-	}
-	if d.Err != nil {
-		return nil, d.Err
-	}
-	t := &remoteTopic{
-		info:    TopicInfo{Name: name, ID: d.ID, Partitions: int32(len(d.Partitions)), Replication: d.Partitions.NumReplicas()},
-		leaders: make(map[int32]int32, len(d.Partitions)), asked: time.Now(),
-	}
-	for n, p := range d.Partitions {
-		if p.Leader >= 0 {
-			t.leaders[n] = p.Leader
-		}
-	}
-	return t, nil
 }
 
 func (r *remoteTransactions) write(ctx context.Context, batches []*termBatch, last bool) error {

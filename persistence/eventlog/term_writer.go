@@ -100,7 +100,7 @@ func (w *termWriter) add(ctx context.Context, part []Row) error {
 		if r.Timestamp.IsZero() {
 			r.Timestamp = w.stamp
 		}
-		b, err := w.batchFor(ctx, w.topic.partitions[r.Partition], r.bytes())
+		b, err := w.batchFor(ctx, w.topic.partition(r.Partition), r.bytes())
 		if err != nil {
 			return err
 		}
@@ -129,11 +129,20 @@ func (t *Term) lookUp(ctx context.Context, name string) (*termTopic, error) {
 	if info.ID != topic.info.ID {
 		return nil, kerr.InconsistentTopicID // it was made anew
 	}
-	for n := int32(len(topic.partitions)); n < info.Partitions; n++ {
-		topic.partitions = append(topic.partitions, &termPartition{topic: topic, number: n})
+	if more := int(info.Partitions) - len(topic.partitions); more > 0 {
+		topic.partitions = append(topic.partitions, make([]*termPartition, more)...)
 	}
 	topic.seen = t.commits
 	return topic, nil
+}
+
+// partition returns the state of a partition, which is created at its first use. A term writes to only
+// one partition of most topics.
+func (t *termTopic) partition(n int32) *termPartition {
+	if t.partitions[n] == nil {
+		t.partitions[n] = &termPartition{topic: t, number: n}
+	}
+	return t.partitions[n]
 }
 
 // batchFor returns the batch that takes a record of a size.
