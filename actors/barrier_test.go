@@ -111,6 +111,15 @@ func TestTheBarrierWaitsForTheLastNodeOfAnEarlierBuild(t *testing.T) {
 	if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, csv); !errors.Is(err, pipeline.ErrDefinition) || !strings.Contains(err.Error(), "until all nodes are upgraded") {
 		t.Errorf("a pipeline over CSV while a node runs an earlier build: %v", err)
 	}
+	// It would also send to all partitions of the shuffle topic.
+	narrow := pipeline.Default()
+	narrow.Name, narrow.Query, narrow.ShufflePartitions = "narrow", countByDevice, 1
+	if err := h.node.ApplyPipelines(t.Context(), device.Audit{}, narrow); !errors.Is(err, pipeline.ErrDefinition) {
+		t.Errorf("shuffle partitions while a node runs an earlier build: %v", err)
+	}
+	if stored := string(h.node.Setting(settings.Pipeline + "counts")); strings.Contains(stored, "shufflePartitions") {
+		t.Errorf("stored while a node runs an earlier build: %s", stored)
+	}
 
 	s.Stop("old")
 	s.Start("old", dir)

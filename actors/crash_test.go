@@ -1,6 +1,7 @@
 package actors_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -85,7 +86,7 @@ func (r *rig) run(dir string, o actors.Options) *running {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	o.Log, o.Cluster, o.Hub, o.Data, o.Partitions = log, joinCluster, "hub", dir, 2
+	o.Log, o.Cluster, o.Hub, o.Data, o.Partitions = log, joinCluster, "hub", dir, cmp.Or(o.Partitions, 2)
 	o.CommitEvery = 10 * time.Millisecond
 	if o.IdleTick == 0 {
 		o.IdleTick = 20 * time.Millisecond

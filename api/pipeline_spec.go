@@ -24,6 +24,8 @@ type PipelineSpec struct {
 	Key          string `json:"key,omitempty"`
 	Arrival      string `json:"arrival,omitempty"`
 
+	ShufflePartitions int `json:"shufflePartitions,omitempty"`
+
 	Inputs  pipeline.Names `json:"inputs,omitempty"`
 	Outputs pipeline.Names `json:"outputs,omitempty"`
 
@@ -44,6 +46,7 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 		OnLate: d.OnLate, OnOutOfOrder: d.OnOutOfOrder, OnEarly: d.OnEarly, Key: d.Key, Arrival: d.Arrival,
 		Inputs: d.Inputs, Outputs: d.Outputs, Functions: d.Functions, References: d.References,
 		Format: d.Format, Delimiter: d.Delimiter, Header: d.Header, Columns: d.Columns,
+		ShufflePartitions: d.ShufflePartitions,
 	}
 	if d.Grace != 0 {
 		s.Grace = d.Grace.Duration().String()
@@ -59,6 +62,8 @@ type pipelineBody struct {
 	FileOnLate       string `json:"on_late"`
 	FileOnOutOfOrder string `json:"on_out_of_order"`
 	FileOnEarly      string `json:"on_early"`
+
+	FileShufflePartitions int `json:"shuffle_partitions"`
 }
 
 // definition is the way back from SpecOf; what the body leaves out has its default.
@@ -70,6 +75,7 @@ func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 	d.OnLate = cmp.Or(b.OnLate, b.FileOnLate, d.OnLate)
 	d.OnOutOfOrder = cmp.Or(b.OnOutOfOrder, b.FileOnOutOfOrder, d.OnOutOfOrder)
 	d.OnEarly = cmp.Or(b.OnEarly, b.FileOnEarly, d.OnEarly)
+	d.ShufflePartitions = cmp.Or(b.ShufflePartitions, b.FileShufflePartitions)
 	d.Key, d.Arrival = cmp.Or(b.Key, d.Key), cmp.Or(b.Arrival, d.Arrival)
 	for _, s := range []struct {
 		key, text string
@@ -101,6 +107,8 @@ func (b *pipelineBody) member(key string) string {
 		return "onOutOfOrder"
 	case key == "on_early" && b.OnEarly != "":
 		return "onEarly"
+	case key == "shuffle_partitions" && b.ShufflePartitions != 0:
+		return "shufflePartitions"
 	}
 	return key
 }

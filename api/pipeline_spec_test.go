@@ -28,7 +28,7 @@ func definitionOf(t *testing.T, text string) (pipeline.Definition, error) {
 func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 	d := pipeline.Definition{
 		Name: "p", Query: "q", Late: windows.Second, OutOfOrder: 2 * windows.Minute, Early: 3 * windows.Day,
-		OnLate: "accept", OnOutOfOrder: "drop", OnEarly: "clamp", Grace: 4 * windows.Hour, Key: "site", Arrival: "read",
+		OnLate: "accept", OnOutOfOrder: "drop", OnEarly: "clamp", Grace: 4 * windows.Hour, Key: "site", Arrival: "read", ShufflePartitions: 3,
 		Inputs: `{"in":"devices"}`, Outputs: `{"out":"alarms"}`, Functions: `{"f":"function main() {}"}`,
 		References: pipeline.ReferencesOf(pipeline.Reference{Name: "r", File: "r.csv", Loaded: true, Rows: "{\"a\":1}\n"}),
 		Format:     pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
@@ -39,14 +39,14 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 			t.Fatalf("%s is not tried", v.Type().Field(i).Name)
 		}
 	}
-	want := `{"name":"p","query":"q","late":"1s","outOfOrder":"2m0s","early":"72h0m0s","onLate":"accept","onOutOfOrder":"drop","onEarly":"clamp","grace":"4h0m0s","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"references":{"r":{"file":"r.csv","rows":[{"a":1}]}},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`
+	want := `{"name":"p","query":"q","late":"1s","outOfOrder":"2m0s","early":"72h0m0s","onLate":"accept","onOutOfOrder":"drop","onEarly":"clamp","grace":"4h0m0s","key":"site","arrival":"read","shufflePartitions":3,"inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"references":{"r":{"file":"r.csv","rows":[{"a":1}]}},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`
 	text := string(rest.Marshal(SpecOf(&d)))
 	if text != want {
 		t.Errorf("%s\nwant %s", text, want)
 	}
 	for _, text := range []string{
 		text,
-		`{"name":"p","query":"q","late":"1s","out_of_order":"2m","early":"3d","on_late":"accept","on_out_of_order":"drop","on_early":"clamp","grace":"4h","key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"references":{"r":{"file":"r.csv","rows":[{"a":1}]}},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`,
+		`{"name":"p","query":"q","late":"1s","out_of_order":"2m","early":"3d","on_late":"accept","on_out_of_order":"drop","on_early":"clamp","grace":"4h","shuffle_partitions":3,"key":"site","arrival":"read","inputs":{"in":"devices"},"outputs":{"out":"alarms"},"functions":{"f":"function main() {}"},"references":{"r":{"file":"r.csv","rows":[{"a":1}]}},"format":"csv","delimiter":";","header":true,"columns":["a","b"]}`,
 	} {
 		if got, err := definitionOf(t, text); err != nil || got != d {
 			t.Errorf("%s\nis read as %+v, %v", text, got, err)
@@ -69,6 +69,7 @@ func TestAMistakeIsNamedAsTheRequestHasIt(t *testing.T) {
 		`"late":"soon"`: "late", `"early":"0s"`: "early", `"grace":"21d"`: "grace", `"arrival":"x"`: "arrival",
 		`"outOfOrder":"-5s"`: "outOfOrder", `"out_of_order":"-5s"`: "out_of_order", `"outOfOrder":"21d"`: "outOfOrder",
 		`"onLate":"x"`: "onLate", `"on_late":"x"`: "on_late", `"onOutOfOrder":"x"`: "onOutOfOrder", `"onEarly":"accept"`: "onEarly",
+		`"shufflePartitions":-1`: "shufflePartitions", `"shuffle_partitions":1025`: "shuffle_partitions",
 	} {
 		_, err := definitionOf(t, `{"name":"p","query":"q",`+member+`}`)
 		if !errors.Is(err, pipeline.ErrDefinition) || !strings.HasPrefix(err.Error(), `pipeline "p": `+key+": ") {

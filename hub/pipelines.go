@@ -163,6 +163,9 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 	}
 	fmt.Fprintf(&b, "\npolicies: late %s, out of order %s, early %s",
 		duration.Format(d.Late.Duration()), duration.Format(d.OutOfOrder.Duration()), duration.Format(d.Early.Duration()))
+	if n := st.ShufflePartitions(); n > 0 {
+		fmt.Fprintf(&b, "\nshuffle partitions: %d", n)
+	}
 	b.WriteString("\npartition  position       lag  watermark                     open windows   keys\n")
 	source := ""
 	if len(st.Sources) == 1 {

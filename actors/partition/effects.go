@@ -32,7 +32,6 @@ type Effects struct {
 	outputs []output
 	chunks  [][]byte
 	bytes   int
-	places  map[int]int32 // partitions of the outputs that are placed
 	inputs  []inputTime
 
 	// Pool, if set, lends the chunks, and Reset returns them. Without a pool, the effects keep
@@ -55,6 +54,7 @@ type output struct {
 	topic                 uint16
 	tombstone, alongside  bool
 	placed, hidden        bool
+	partition             uint16 // if placed; a hub has at most 1,024 partitions
 	chunk                 uint32
 	key, value, end, tail uint32
 }
@@ -228,11 +228,8 @@ func (e *Effects) Writes(topic string) bool {
 
 // Place puts the newest output into a partition.
 func (e *Effects) Place(partition int32) {
-	if e.places == nil {
-		e.places = map[int]int32{}
-	}
-	n := len(e.outputs) - 1
-	e.outputs[n].placed, e.places[n] = true, partition
+	o := &e.outputs[len(e.outputs)-1]
+	o.placed, o.partition = true, uint16(partition)
 }
 
 // WithHeaders attaches headers to the newest output.
@@ -270,7 +267,7 @@ func (e *Effects) ReadOutput(i int, out *Output) {
 	out.Topic, out.Key, out.Value, out.Partition = e.topics[o.topic], c[o.key:o.value:o.value], nil, 0
 	out.Alongside, out.Placed, out.Hidden = o.alongside, o.placed, o.hidden
 	if o.placed {
-		out.Partition = e.places[i]
+		out.Partition = int32(o.partition)
 	}
 	if !o.tombstone {
 		out.Value = c[o.value:o.end:o.end]
@@ -330,7 +327,6 @@ func (e *Effects) Reset() {
 	}
 	e.chunks = e.chunks[:0]
 	e.bytes = 0
-	clear(e.places)
 	e.inputs = e.inputs[:0]
 	clear(e.Replies)
 	e.Replies = e.Replies[:0]

@@ -13,15 +13,11 @@ func (e *Effects) Retract(ranges [][2]int) {
 	n := 0
 	for i, o := range e.outputs {
 		moved[i] = n
-		place := e.places[i]
-		delete(e.places, i)
 		if removed[i] {
 			e.bytes -= int(o.tail - o.key)
 			continue
 		}
-		if e.outputs[n] = o; o.placed {
-			e.places[n] = place
-		}
+		e.outputs[n] = o
 		n++
 	}
 	moved[len(e.outputs)] = n

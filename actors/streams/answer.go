@@ -121,16 +121,20 @@ func (rn *Runner) ask(ctx context.Context, topic string, p int32, st *coreState,
 	rn.mu.Lock()
 	s := rn.sources[topic]
 	rn.mu.Unlock()
-	if s == nil || p < 0 || int(p) >= len(s.hosts) {
+	var hosts []*host.Host
+	if s != nil {
+		hosts = s.hosts()
+	}
+	if p < 0 || int(p) >= len(hosts) {
 		st.State = "starting"
 		return nil
 	}
-	h := s.hosts[p].Status()
+	h := hosts[p].Status()
 	*st = coreState{State: h.State, Cause: h.Cause, Position: h.Position, Lag: h.Lag}
 	if st.State != "running" {
 		return s
 	}
-	if err := s.hosts[p].Do(ctx, func(c host.Core) { f(c.(*pipelinesCore)) }); err != nil {
+	if err := hosts[p].Do(ctx, func(c host.Core) { f(c.(*pipelinesCore)) }); err != nil {
 		st.Failed = err.Error()
 	}
 	return s

@@ -32,7 +32,7 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if d.Rules, err = rn.rulesFor(d, stored, How{}); err != nil {
 		return Checked{}, err
 	}
-	d.Shuffle = stored.Shuffle
+	d.Shuffle, d.ShufflePartitions = stored.Shuffle, rn.shufflePartitionsFor(&d, &stored)
 	noData := rn.checkReferences(&d)
 	d = withoutRows(d.EnsureDefaults())
 	if !slices.Contains(defs, d) {
@@ -67,7 +67,7 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	}
 	if i := slices.IndexFunc(defs, func(o pipelines.Definition) bool { return o.Name == d.Name }); i >= 0 {
 		sources, _, err := rn.sourcesOf(&defs[i])
-		single := !slices.ContainsFunc(sources, func(s *source) bool { return len(s.hosts) > 1 })
+		single := !slices.ContainsFunc(sources, func(s *source) bool { return s.partitions > 1 })
 		c.KeepsWindows = err == nil && pipelines.KeepsWindows(&defs[i], &d, single)
 		c.Recomputes = rn.Settings.Has(settings.GraphsReady) && !pipelines.SameQueries(&defs[i], &d) && rn.canSwitch(&change{def: d}, &defs[i])
 	}

@@ -46,7 +46,7 @@ func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
 		return c.TickApart(estimate, wall, c.peers(wall))
 	}
 	if c.Sends() {
-		for _, h := range c.source.hosts {
+		for _, h := range c.source.hosts() {
 			estimate = max(estimate, min(h.Arrival(), wall))
 		}
 	}
@@ -106,7 +106,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 	c.skipped.store(cp)
 	c.checkpointReferences(cp)
 	if c.Rules() >= partition.Rules4 { // nodes of earlier releases cannot read such a checkpoint
-		cp.Partitions = int32(len(c.source.hosts))
+		cp.Partitions = c.source.partitions
 	}
 }
 
@@ -177,9 +177,11 @@ func (rn *Runner) pipelinesHost(s *source, p, partitions int32) host.Options {
 	}
 }
 
+func (h *pipelinesHooks) plan() *sourcePlan { return h.source.planOf(h.partition) }
+
 // Restore implements host.Hooks.
 func (h *pipelinesHooks) Restore(ctx context.Context, r host.Restoring) (host.Core, int64, error) {
-	plans := h.source.plan.Load() // a later plan has no earlier start
+	plans := h.plan() // a later plan has no earlier start
 	c, from, err := h.runner.restorePipelines(ctx, h.source, h.partition, h.partitions, r)
 	if err != nil || r.Copying || len(c.(*pipelinesCore).Starts()) > 0 {
 		return c, from, err
@@ -197,7 +199,7 @@ func (h *pipelinesHooks) Restore(ctx context.Context, r host.Restoring) (host.Co
 
 // Reapplied implements host.Hooks.
 func (h *pipelinesHooks) Reapplied(c *eventlog.Checkpoint) bool {
-	return !slices.ContainsFunc(h.source.plan.Load().pipelines, func(d pipelines.Definition) bool {
+	return !slices.ContainsFunc(h.plan().pipelines, func(d pipelines.Definition) bool {
 		return h.runner.Settings.Written(settings.Pipeline+d.Name) <= c.SettingsVersion
 	})
 }
@@ -205,22 +207,22 @@ func (h *pipelinesHooks) Reapplied(c *eventlog.Checkpoint) bool {
 // Differs reports whether there may be something to change. A change begins with saving the
 // core, for which a partition that was just taken must not wait without need.
 func (h *pipelinesHooks) Differs(c host.Core) bool {
-	c.(*pipelinesCore).direct(h.source.plan.Load()) // duties alone need no barrier
+	c.(*pipelinesCore).direct(h.plan()) // duties alone need no barrier
 	if c.(*pipelinesCore).Unfinished() {
 		return len(h.runner.refusedBy(h.source, h.partition)) > 0
 	}
 	if c.(*pipelinesCore).Rules() < h.runner.hubRules() || c.(*pipelinesCore).switchesEnrichments() {
 		return true
 	}
-	if !c.(*pipelinesCore).HasReferences(h.source.plan.Load().references) {
+	if !c.(*pipelinesCore).HasReferences(h.plan().references) {
 		return true
 	}
-	return !c.(*pipelinesCore).Runs(h.source.plan.Load().pipelines) || len(h.runner.refusedBy(h.source, h.partition)) > 0
+	return !c.(*pipelinesCore).Runs(h.plan().pipelines) || len(h.runner.refusedBy(h.source, h.partition)) > 0
 }
 
 // Change switches the core to the rules and the pipelines of the settings.
 func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
-	core, plans := c.(*pipelinesCore), h.source.plan.Load()
+	core, plans := c.(*pipelinesCore), h.plan()
 	refused := h.runner.refusedBy(h.source, h.partition)
 	if core.direct(plans); core.Unfinished() {
 		return core.SuspendRefused(refused)
@@ -261,7 +263,7 @@ func (h *pipelinesHooks) Applied(*partition.Effects) {}
 // a second.
 func (h *pipelinesHooks) Look(c host.Core, caughtUp bool) {
 	now := h.runner.Group.Now()
-	if len(h.source.plan.Load().pipelines) > fewPipelines && now.Sub(h.looked) < lookEvery {
+	if len(h.plan().pipelines) > fewPipelines && now.Sub(h.looked) < lookEvery {
 		return
 	}
 	h.looked = now
@@ -295,10 +297,6 @@ func (h *pipelinesHooks) Refused(ctx context.Context, err *eventlog.SinkError) b
 // restorePipelines brings back the pipelines that the checkpoint names; those
 // that were added or changed since come with the switch that follows recovery.
 func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions int32, r host.Restoring) (host.Core, int64, error) {
-	scratch, err := r.Store.Scratch()
-	if err != nil {
-		return nil, 0, err
-	}
 	producerTime := s.topic != rn.topics.DeviceLog && !rn.isShuffle(s.topic)
 	engine := &yieldingEngine{FunctionEngine: rn.functions, yield: r.Yield}
 	var c *pipelinesCore
@@ -306,7 +304,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
 		FromDevices: s.topic == rn.topics.DeviceLog, Messages: s.messages, ProducerTime: producerTime, LogTime: s.logTime,
 		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
-		State:     r.Store, Scratch: scratch, Budget: rn.budget,
+		State:     r.Store, Scratch: &lazyScratch{store: r.Store}, Budget: rn.budget,
 		Partitions: partitions, Shuffles: rn.topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.isShuffle(s.topic),
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
 		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks,
@@ -317,16 +315,16 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 	if d := rn.Delay; d > 0 {
 		c.delay = func() { pause.For(ctx, d) }
 	}
-	plans := s.plan.Load()
+	plans := s.planOf(p)
 	c.direct(plans)
 	switch {
 	case r.Checkpoint == nil:
-		offsets, err := rn.log.Offsets(ctx, s.topic)
+		offsets, err := rn.log.PartitionOffsets(ctx, s.topic, p)
 		if err != nil {
 			return nil, 0, err
 		}
-		c.Skip(offsets[p].Start)
-		return c, offsets[p].Start, c.StartUnder(firstBarriers(rn.hubRules()), offsets[p].Start)
+		c.Skip(offsets.Start)
+		return c, offsets.Start, c.StartUnder(firstBarriers(rn.hubRules()), offsets.Start)
 	case r.Usable:
 		saved, err := eventlog.DecodeCheckpoint(r.Applied.Extra)
 		if err != nil {
@@ -369,7 +367,7 @@ func splitFrom(c *eventlog.Checkpoint) int64 {
 // refusedBy returns the causes of a core's suspended pipelines by name.
 func (rn *Runner) refusedBy(s *source, p int32) map[string]string {
 	by, refused := map[string]string{}, s.refusals(p)
-	plan := s.plan.Load()
+	plan := s.planOf(p)
 	if len(refused) == 0 && len(plan.stopped) == 0 {
 		return by
 	}

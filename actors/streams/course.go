@@ -155,6 +155,9 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 		if err := edit(&course, c, stored, version+1); err != nil {
 			return nil, err
 		}
+		if err := rn.checkInheritedShuffle(&course, &c.def); err != nil {
+			return nil, err
+		}
 	}
 	e, err := course.Entry(name)
 	return []settings.Entry{e}, err

@@ -3,9 +3,8 @@ package streams
 import (
 	"context"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/windows/graph"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -20,23 +19,15 @@ func (rn *Runner) Graph(ctx context.Context, d *pipelines.Definition, queries []
 	}
 	var all []graph.Measurement
 	for _, s := range sources {
-		answers := make([][]graph.Measurement, len(s.hosts))
-		var asking errgroup.Group
-		asking.SetLimit(reportConcurrency)
-		for p := range answers {
-			asking.Go(func() error {
-				ask := &getTime{Source: s.topic, Partition: int32(p), Pipeline: d.Name, Stages: true}
-				if r, err := askOwner[*timeReport](ctx, rn, int32(p), ask); err == nil {
-					answers[p] = r.Stages
-				}
-				return nil
-			})
-		}
-		_ = asking.Wait() // its functions return no error
-		for _, answer := range answers {
-			if all = append(all, answer...); len(answer) == 0 {
+		answers, errs := fanout.Gather(s.partitionsOf(d.Name), func(p int32) (*timeReport, error) {
+			return askOwner[*timeReport](ctx, rn, p, &getTime{Source: s.topic, Partition: p, Pipeline: d.Name, Stages: true})
+		})
+		for p, answer := range answers {
+			if errs[p] != nil || len(answer.Stages) == 0 {
 				g.MissingPartitions++
+				continue
 			}
+			all = append(all, answer.Stages...)
 		}
 	}
 	g.Measure(all)

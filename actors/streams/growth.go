@@ -49,7 +49,7 @@ func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.Top
 	if info.Partitions < 2 || s.topic == rn.topics.DeviceLog || rn.isShuffle(s.topic) {
 		return true, nil
 	}
-	cp, err := s.hosts[0].LastCheckpoint(ctx)
+	cp, err := s.hosts()[0].LastCheckpoint(ctx)
 	if err != nil || cp == nil {
 		return err == nil, err
 	}

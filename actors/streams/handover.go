@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -156,6 +157,7 @@ type committedCore struct {
 	topic     string
 	partition int32
 	logTime   bool
+	plan      *sourcePlan
 }
 
 // entries returns the core's entries of all runs of a pipeline.
@@ -168,21 +170,19 @@ func (c *committedCore) entries(name string) (list []*eventlog.PipelineClock) {
 	return list
 }
 
-// committedCores returns the cores of all sources that have a matching run, by topic and partition.
+// committedCores returns the cores that have a matching run, by topic and partition.
 func (rn *Runner) committedCores(ctx context.Context, matches func(*pipelines.Definition) bool) (cores []committedCore, err error) {
 	rn.mu.Lock()
 	sources := maps.Clone(rn.sources)
 	rn.mu.Unlock()
 	for _, topic := range slices.Sorted(maps.Keys(sources)) {
 		s := sources[topic]
-		if !slices.ContainsFunc(s.plan.Load().pipelines, func(d pipelines.Definition) bool { return matches(&d) }) {
-			continue
+		hosts := slices.DeleteFunc(slices.Clone(s.hosts()), func(h *host.Host) bool { return !s.planOf(h.Partition).has(matches) })
+		if err := readCommitted(ctx, hosts); err != nil {
+			return nil, err
 		}
-		for _, h := range s.hosts {
-			if err := h.ReadCommitted(ctx); err != nil {
-				return nil, err
-			}
-			core := committedCore{h.Committed(), topic, h.Partition, s.logTime || topic == rn.topics.DeviceLog}
+		for _, h := range hosts {
+			core := committedCore{h.Committed(), topic, h.Partition, s.logTime || topic == rn.topics.DeviceLog, s.planOf(h.Partition)}
 			if core.Checkpoint == nil {
 				core.Checkpoint = &eventlog.Checkpoint{}
 			}

@@ -23,7 +23,7 @@ func (rn *Runner) InputUse(topic string) (use InputUse, read bool) {
 		}
 		return use, read || err != nil
 	}
-	if c := s.hosts[0].Committed(); c != nil {
+	if c := s.hosts()[0].Committed(); c != nil {
 		floor, _ := rn.Group.Floor(topic, 0)
 		use = inputUseAt(c, floor)
 	}

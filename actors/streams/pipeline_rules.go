@@ -63,14 +63,14 @@ func olderRules(d, stored pipelines.Definition, limit windows.Rules) windows.Rul
 }
 
 // withRules returns the definitions with their defaults, their stored shuffle topics, and the versions
-// that they get if they are applied now.
+// and shuffle partitions that they get if they are applied now.
 func (rn *Runner) withRules(defs []pipelines.Definition, how How) (list []pipelines.Definition, err error) {
 	for _, d := range defs {
 		stored := rn.storedPipeline(d.Name)
 		if d.Rules, err = rn.rulesFor(d, stored, how); err != nil {
 			return nil, err
 		}
-		d.Shuffle = stored.Shuffle
+		d.Shuffle, d.ShufflePartitions = stored.Shuffle, rn.shufflePartitionsFor(&d, &stored)
 		list = append(list, d.EnsureDefaults())
 	}
 	return list, nil

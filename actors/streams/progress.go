@@ -8,7 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )
@@ -32,7 +34,7 @@ func (s *source) addLead(l *pipelines.Lead, id string, wall windows.Tick) {
 	if p.noted == nil {
 		p.noted = map[int32]*eventlog.Checkpoint{}
 	}
-	for _, h := range s.hosts {
+	for _, h := range s.hosts() {
 		if cp := h.Committed(); cp != p.noted[h.Partition] {
 			p.noted[h.Partition] = cp
 			p.cores.Note(h.Partition, windows.Tick(cp.Arrival), windows.TickOf(time.UnixMilli(cp.WrittenAt)), pipelineClocks(cp))
@@ -67,10 +69,11 @@ func (s *source) readProgress(ctx context.Context) error {
 	if !s.progress.wanted.Load() {
 		return nil
 	}
-	for _, h := range s.hosts {
-		if err := h.ReadCommitted(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+	return readCommitted(ctx, s.hosts())
+}
+
+// readCommitted reads the newest checkpoint of each core of which this node knows no checkpoint.
+func readCommitted(ctx context.Context, hosts []*host.Host) error {
+	unknown := slices.DeleteFunc(slices.Clone(hosts), func(h *host.Host) bool { return h.Committed() != nil })
+	return fanout.Each(ctx, int32(len(unknown)), func(ctx context.Context, i int32) error { return unknown[i].ReadCommitted(ctx) })
 }

@@ -27,8 +27,11 @@ func (c *pipelinesCore) referenceNeed(cp *eventlog.Checkpoint, name string) pipe
 	// of a pipeline that is suspended there takes over from where it has stopped.
 	rn, plan, watermark := c.runner, c.source.plan.Load(), newestWatermark(cp, name)
 	for _, shuffle := range rn.shuffleSources() {
-		for i := 0; shuffle != c.source && i < len(shuffle.hosts); i++ {
-			if merged := newestWatermark(shuffle.hosts[i].Committed(), name); merged > windows.MinTick {
+		if shuffle == c.source {
+			continue
+		}
+		for _, h := range shuffle.hosts() {
+			if merged := newestWatermark(h.Committed(), name); merged > windows.MinTick {
 				watermark = min(watermark, merged)
 			}
 		}

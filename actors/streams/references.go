@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/device"
@@ -248,10 +249,14 @@ func (u *referenceUsers) Needed(ctx context.Context) (map[string]uint64, error) 
 			if _, known := needed[key]; !known {
 				needed[key] = math.MaxUint64
 			}
-			for _, h := range s.hosts {
-				if err := h.ReadCommitted(ctx); err != nil {
-					return nil, err
-				}
+			hosts := slices.DeleteFunc(slices.Clone(s.hosts()), func(h *host.Host) bool {
+				_, joins := s.planOf(h.Partition).references[key]
+				return !joins
+			})
+			if err := readCommitted(ctx, hosts); err != nil {
+				return nil, err
+			}
+			for _, h := range hosts {
 				needed[key] = min(needed[key], oldestVersion(h.Committed(), key))
 			}
 		}

@@ -28,8 +28,11 @@ func (rn *Runner) settle(ctx context.Context, course *settings.Course, d *pipeli
 	if err != nil || len(cores) == 0 {
 		return false, err
 	}
+	current := func(o *pipelines.Definition) bool { return o.Name == d.Name && o.Run == run.Number }
 	for _, core := range cores {
-		if core.SettingsVersion < run.Number || slices.ContainsFunc(core.entries(d.Name), func(at *eventlog.PipelineClock) bool { return at.Lane.Behind }) {
+		// A core that has only earlier runs has no reason to commit the settings of the current run.
+		unaware := core.SettingsVersion < run.Number && core.plan.has(current)
+		if unaware || slices.ContainsFunc(core.entries(d.Name), func(at *eventlog.PipelineClock) bool { return at.Lane.Behind }) {
 			return false, nil
 		}
 		// A core whose old run is not held any more has created the new run.

@@ -28,7 +28,7 @@ func (rn *Runner) followRules() error {
 	sources := slices.Collect(maps.Values(rn.sources))
 	rn.mu.Unlock()
 	for _, s := range sources {
-		for _, h := range s.hosts {
+		for _, h := range s.hosts() {
 			h.Tell()
 		}
 	}

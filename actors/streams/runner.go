@@ -158,7 +158,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	for _, s := range gone {
 		// A last switch to no pipelines commits that they are gone.
 		s.plan.Store(&sourcePlan{version: version})
-		rn.Group.Retire(s.hosts)
+		rn.Group.Retire(s.hosts())
 	}
 	rn.widen(widths)
 	stopped := rn.sendersToStop(ctx, runs.Courses)

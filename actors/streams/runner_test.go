@@ -16,8 +16,7 @@ func TestANodeThatStopsBeginsNoCore(t *testing.T) {
 	g := &host.Group{GroupOptions: host.GroupOptions{Logger: slog.New(slog.DiscardHandler), Clock: func() (at, stamp time.Time) { return at, stamp }}}
 	run := New(t.Context(), Options{Group: g})
 	run.Close()
-	s := &source{topic: "t", hosts: []*host.Host{host.New(g, host.Options{})}}
-	if err := run.begin(s); !errors.Is(err, device.ErrUnavailable) {
+	if err := run.begin(&source{topic: "t"}, []*host.Host{host.New(g, host.Options{})}); !errors.Is(err, device.ErrUnavailable) {
 		t.Errorf("begun after the stop: %v", err)
 	}
 	if len(run.sources) > 0 || len(g.All()) > 0 {

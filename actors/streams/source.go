@@ -16,19 +16,29 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// source is an input topic with the hosts of its cores. topic, logTime, messages and hosts never change.
+// source is an input topic with the hosts of its cores. topic, logTime, messages and partitions never change.
 type source struct {
-	topic    string
-	hosts    []*host.Host
-	logTime  bool // the topic has the log set its timestamps
-	messages bool // the topic is an input of a pipeline module
-	plan     atomic.Pointer[sourcePlan]
-	progress progress
+	topic      string
+	partitions int32                        // of the topic
+	hostList   atomic.Pointer[[]*host.Host] // see hosts
+	logTime    bool                         // the topic has the log set its timestamps
+	messages   bool                         // the topic is an input of a pipeline module
+	plan       atomic.Pointer[sourcePlan]
+	progress   progress
 
 	recentReports sync.Map // *report by partition: see publishReport
 
 	mu      sync.Mutex // guards refused; nothing is called while it is held
 	refused map[refusedTopic]refusal
+}
+
+// hosts returns the hosts by partition. The caller must not change the slice. For a shuffle topic, the
+// next call may return more or fewer hosts: see shuffle_partitions.go.
+func (s *source) hosts() []*host.Host {
+	if list := s.hostList.Load(); list != nil {
+		return *list
+	}
+	return nil
 }
 
 // refusedTopic is a result topic that refuses the rows of a core.
@@ -52,6 +62,20 @@ type sourcePlan struct {
 	stopped    map[string]string           // see sendersToStop
 	parks      bool                        // suspended pipelines keep their place
 	enriched   bool                        // queries see message enrichments
+
+	// byPartition is nil unless the source is a shuffle topic. Its last plan has no pipelines, and also
+	// applies to all later partitions.
+	byPartition []*sourcePlan
+}
+
+// has reports whether the plan has a matching run.
+func (p *sourcePlan) has(matches func(*pipelines.Definition) bool) bool {
+	for i := range p.pipelines {
+		if matches(&p.pipelines[i]) {
+			return true
+		}
+	}
+	return false
 }
 
 // sameRuns reports whether two plans have the same runs, and start and stop them alike.
@@ -88,14 +112,14 @@ func (rn *Runner) widen(widths map[string]int32) {
 	rn.mu.Lock()
 	var changed []*source
 	for topic, s := range rn.sources {
-		if n := widths[topic]; n > 0 && int(n) != len(s.hosts) {
+		if n := widths[topic]; n > 0 && n != s.partitions {
 			changed = append(changed, s)
 			delete(rn.sources, topic)
 		}
 	}
 	rn.mu.Unlock()
 	for _, s := range changed {
-		rn.Group.Retire(s.hosts)
+		rn.Group.Retire(s.hosts())
 	}
 }
 
@@ -105,14 +129,22 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	rn.mu.Lock()
 	s := rn.sources[topic]
 	rn.mu.Unlock()
+	if rn.isShuffle(topic) {
+		rn.dividePlan(p)
+	}
 	if s != nil {
 		rn.retrySinks(s, p.pipelines, there)
+		added, removed := rn.fitHosts(s, p)
 		old := s.plan.Swap(p)
+		if err := rn.begin(s, added); err != nil {
+			return err
+		}
 		if !old.sameRuns(p) || !maps.Equal(old.references, p.references) || old.enriched != p.enriched {
-			for _, h := range s.hosts {
+			for _, h := range s.hosts() {
 				h.Tell()
 			}
 		}
+		rn.Group.Retire(removed)
 		if err := s.readProgress(ctx); err != nil && ctx.Err() == nil {
 			rn.Group.Logger.Warn("cannot read the progress of the partitions of a pipeline source", "topic", topic, "err", err)
 		}
@@ -122,31 +154,29 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	if err != nil {
 		return err
 	}
-	s = &source{topic: topic, refused: map[refusedTopic]refusal{}}
+	s = &source{topic: topic, partitions: info.Partitions, refused: map[refusedTopic]refusal{}}
 	s.messages = !rn.isShuffle(topic) && slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool { return d.Messages })
 	if topic != rn.topics.DeviceLog && !rn.isShuffle(topic) {
 		// If the log does not tell, each core learns it from its first record.
 		s.logTime, _ = rn.log.StampsRecords(ctx, topic)
 	}
 	s.plan.Store(p)
-	for i := range info.Partitions {
-		s.hosts = append(s.hosts, host.New(rn.Group, rn.pipelinesHost(s, i, info.Partitions)))
-	}
+	added, _ := rn.fitHosts(s, p)
 	if ready, err := rn.followGrowth(ctx, s, info); !ready {
 		return err
 	}
-	return rn.begin(s)
+	return rn.begin(s, added)
 }
 
-// begin starts the cores of a source, unless the node stops.
-func (rn *Runner) begin(s *source) error {
+// begin starts cores of a source, unless the node stops.
+func (rn *Runner) begin(s *source, hosts []*host.Host) error {
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
 	if rn.stopped {
 		return fmt.Errorf("the node is shutting down: %w", device.ErrUnavailable)
 	}
 	rn.sources[s.topic] = s
-	for _, h := range s.hosts {
+	for _, h := range hosts {
 		rn.Group.Run(rn.ctx, h)
 	}
 	return nil
@@ -213,7 +243,7 @@ func (rn *Runner) retrySinks(s *source, defs []pipelines.Definition, there map[s
 	retry := len(s.refused) < before
 	s.mu.Unlock()
 	if retry {
-		for _, h := range s.hosts {
+		for _, h := range s.hosts() {
 			h.Tell()
 		}
 	}

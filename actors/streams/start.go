@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -99,7 +97,7 @@ type switched struct {
 // follows returns the version of the settings that a core is known to run by, or 0 if a switch is
 // due. It is called on the core's goroutine, where a switch is either committed or not begun.
 func (rn *Runner) follows(c *pipelinesCore, p int32) uint64 {
-	plan := c.source.plan.Load()
+	plan := c.source.planOf(p)
 	if c.switchesEnrichments() {
 		return 0
 	}
@@ -150,29 +148,23 @@ func (rn *Runner) awaitSwitch(ctx context.Context, defs []pipelines.Definition, 
 // before ctx ends. It does not wait for a core that has failed, whose next term begins with a
 // switch, nor for a node of a release that can't confirm.
 func (rn *Runner) awaitCores(ctx context.Context, s *source, version uint64) bool {
-	var confirmed atomic.Int32
-	var g errgroup.Group
-	g.SetLimit(reportConcurrency)
-	for p := range int32(len(s.hosts)) {
-		g.Go(func() error {
-			for {
-				r, err := askOwner[*report](ctx, rn, p, &getReport{Source: s.topic, Partition: p, Brief: true})
-				switch {
-				case err != nil:
-				case r.Follows == nil, r.State == "waiting", r.State == "fenced":
-					return nil
-				case *r.Follows >= version:
-					confirmed.Add(1)
-					return nil
-				}
-				if !pause.For(ctx, switchPoll) {
-					return nil
-				}
+	confirmed, _ := fanout.Gather(int32(len(s.hosts())), func(p int32) (bool, error) {
+		for int(p) < len(s.hosts()) {
+			r, err := askOwner[*report](ctx, rn, p, &getReport{Source: s.topic, Partition: p, Brief: true})
+			switch {
+			case err != nil:
+			case r.Follows == nil, r.State == "waiting", r.State == "fenced":
+				return false, nil
+			case *r.Follows >= version:
+				return true, nil
 			}
-		})
-	}
-	_ = g.Wait() // its functions return no error
-	return int(confirmed.Load()) == len(s.hosts)
+			if !pause.For(ctx, switchPoll) {
+				return false, ctx.Err()
+			}
+		}
+		return true, nil // the last pipeline has left this shuffle partition
+	})
+	return !slices.Contains(confirmed, false)
 }
 
 // starts says where a pipeline that was just applied begins to read each of its sources. before

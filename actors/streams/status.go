@@ -7,10 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
@@ -32,6 +31,16 @@ type Status struct {
 	CatchUp    CatchUp   // while the state is StateCatchingUp
 	Handover   *Handover // of the newest edit; nil: there is none
 	Backfilled bool      // the pipeline was started in the past
+}
+
+// ShufflePartitions returns how many partitions of the shuffle topic the pipeline runs on.
+func (s *Status) ShufflePartitions() (n int) {
+	for i := range s.Partitions {
+		if s.Partitions[i].Merges {
+			n++
+		}
+	}
+	return n
 }
 
 // Partition is where a pipeline stands on one partition of a source. Groups over several
@@ -86,27 +95,18 @@ func (rn *Runner) Pipeline(ctx context.Context, name string) (Status, []*sql.Que
 // once.
 type reports map[*source][]*report
 
-// reportConcurrency is how many cores are asked at a time: one whose partition is moving may
-// take seconds to answer.
-const reportConcurrency = 16
-
 func (r reports) of(ctx context.Context, rn *Runner, s *source) []*report {
 	if all := r[s]; all != nil {
 		return all
 	}
-	all := make([]*report, len(s.hosts))
-	var g errgroup.Group
-	g.SetLimit(reportConcurrency)
-	for p := range all {
-		g.Go(func() error {
-			var err error
-			if all[p], err = askOwner[*report](ctx, rn, int32(p), &getReport{Source: s.topic, Partition: int32(p)}); err != nil {
-				all[p] = &report{coreState: coreState{State: "running", Failed: err.Error()}}
-			}
-			return nil
-		})
+	all, errs := fanout.Gather(int32(len(s.hosts())), func(p int32) (*report, error) {
+		return askOwner[*report](ctx, rn, p, &getReport{Source: s.topic, Partition: p})
+	})
+	for p, err := range errs {
+		if err != nil {
+			all[p] = &report{coreState: coreState{State: "running", Failed: err.Error()}}
+		}
 	}
-	_ = g.Wait() // its functions return no error
 	r[s] = all
 	return all
 }
@@ -143,8 +143,9 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 	}
 	running, cores, suspended, behind := 0, 0, "", false
 	for _, src := range sources {
-		cores += len(src.hosts)
-		for i, r := range seen.of(ctx, rn, src) {
+		all, used := seen.of(ctx, rn, src), int(src.partitionsOf(d.Name))
+		cores += used
+		for i, r := range all[:min(used, len(all))] {
 			skipped := r.Skipped[d.Name]
 			p := Partition{
 				Source: src.topic, Partition: int32(i), Merges: rn.isShuffle(src.topic),

@@ -7,9 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -119,25 +118,20 @@ func (rn *Runner) renew(ctx context.Context, l *lastTime, d pipelines.Definition
 
 // askTimes asks the cores of a source for the time of a pipeline.
 func (rn *Runner) askTimes(ctx context.Context, s *source, name string) []*timeReport {
-	all := make([]*timeReport, len(s.hosts))
-	var g errgroup.Group
-	g.SetLimit(reportConcurrency)
-	for p := range all {
-		g.Go(func() error {
-			r, err := askOwner[*timeReport](ctx, rn, int32(p), &getTime{Source: s.topic, Partition: int32(p), Pipeline: name})
-			if err != nil || !r.Known {
-				lag := int64(0)
-				if r != nil {
-					lag = r.Lag
-				}
-				r = &timeReport{coreState: coreState{Lag: lag}}
-				r.Time.Newest, r.Time.Figures.Watermark, r.Time.Figures.Arrival = windows.Unset, windows.Unset, windows.Unset
-			}
-			all[p] = r
-			return nil
-		})
+	all, errs := fanout.Gather(s.partitionsOf(name), func(p int32) (*timeReport, error) {
+		return askOwner[*timeReport](ctx, rn, p, &getTime{Source: s.topic, Partition: p, Pipeline: name})
+	})
+	for p, r := range all {
+		if errs[p] == nil && r.Known {
+			continue
+		}
+		unknown := &timeReport{}
+		if r != nil {
+			unknown.Lag = r.Lag
+		}
+		unknown.Time.Newest, unknown.Time.Figures.Watermark, unknown.Time.Figures.Arrival = windows.Unset, windows.Unset, windows.Unset
+		all[p] = unknown
 	}
-	_ = g.Wait() // its functions return no error
 	return all
 }
 

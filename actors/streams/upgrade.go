@@ -26,6 +26,9 @@ func upgradeError(pipeline, feature string) error {
 // checkUpgrade refuses a definition during a rolling upgrade if a node with the previous build would
 // ignore one of its settings or could not compile its query.
 func (rn *Runner) checkUpgrade(d *pipelines.Definition) error {
+	if err := rn.checkShufflePartitions(d); err != nil {
+		return err
+	}
 	if rn.Settings.Has(settings.GraphsReady) && rn.Settings.Has(settings.EdgeReady) {
 		return nil
 	}
@@ -56,7 +59,7 @@ func newMember(d *pipelines.Definition) string {
 	known := []string{
 		"name", "query", "late", "outOfOrder", "early", "onLate", "onOutOfOrder", "onEarly", "key", "arrival",
 		"inputs", "outputs", "format", "delimiter", "header", "columns", "grace",
-		"rules", // it is not stored before all nodes are upgraded
+		"rules", "shufflePartitions", // they are not stored before all nodes are upgraded
 	}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		if !slices.Contains(known, name) {

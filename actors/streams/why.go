@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -78,21 +79,24 @@ func (rn *Runner) whyOf(ctx context.Context, s *Status, q *sql.Query, question *
 	if src == nil {
 		return pipelines.Why{Pipeline: name, Text: fmt.Sprintf("The pipeline %q is not running: %s\n", name, s.Cause)}
 	}
-	first, last := 0, len(src.hosts)
-	if p, ok := homeOf(q, key, len(src.hosts)); ok {
-		first, last = p, p+1
+	first, count := int32(0), src.partitionsOf(name)
+	if p, ok := homeOf(q, key, int(count)); ok {
+		first, count = int32(p), 1
 	}
+	answers, errs := fanout.Gather(count, func(i int32) (*explanation, error) {
+		m := *question
+		m.Source, m.Partition = src.topic, first+i
+		return askOwner[*explanation](ctx, rn, m.Partition, &m)
+	})
 	var found *pipelines.Why
 	var least windows.Tick
-	for p := first; p < last; p++ {
-		m := *question
-		m.Source, m.Partition = src.topic, int32(p)
-		r, err := askOwner[*explanation](ctx, rn, int32(p), &m)
+	for i, r := range answers {
+		p, err := first+int32(i), errs[i]
 		if err != nil {
-			return pipelines.Why{Pipeline: name, Partition: int32(p), Text: fmt.Sprintf("Partition %d of %s does not respond: %v\n", p, topic, err)}
+			return pipelines.Why{Pipeline: name, Partition: p, Text: fmt.Sprintf("Partition %d of %s does not respond: %v\n", p, topic, err)}
 		}
 		if r.State != "running" || r.Failed != "" {
-			return pipelines.Why{Pipeline: name, Partition: int32(p), Lag: r.Lag,
+			return pipelines.Why{Pipeline: name, Partition: p, Lag: r.Lag,
 				Text: fmt.Sprintf("Partition %d of %s is %s: %s\n", p, topic, r.State, cmp.Or(r.Cause, r.Failed, "retry in a few seconds"))}
 		}
 		if r.Known && (found == nil || r.before(found, least)) {

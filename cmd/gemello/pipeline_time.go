@@ -42,7 +42,7 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
-				{"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
+				{"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
 			} {
 				if line[1] != "" {
 					w.printf("%s\t%s\n", line[0], line[1])
@@ -56,6 +56,23 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// shuffleOf says how many partitions of the shuffle topic a pipeline runs on, or returns "" for none.
+func shuffleOf(p *api.Pipeline) string {
+	n := 0
+	for _, part := range p.Partitions {
+		if strings.HasSuffix(part.Source, ".shuffle") {
+			n++
+		}
+	}
+	switch n {
+	case 0:
+		return ""
+	case 1:
+		return "1 partition"
+	}
+	return fmt.Sprintf("%d partitions", n)
 }
 
 func newPipelineTimeCmd(a *app) *cobra.Command {

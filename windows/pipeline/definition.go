@@ -37,6 +37,8 @@ type Definition struct {
 	Delimiter string  `json:"delimiter,omitempty" yaml:"delimiter" usage:"character between the cells of a CSV line, or comma, semicolon, tab, space or pipe (default: comma)"`
 	Header    Header  `json:"header,omitempty" yaml:"header" usage:"whether each CSV message begins with a header line (default: true, unless columns is set)"`
 	Columns   Columns `json:"columns,omitempty" yaml:"columns" usage:"names of the CSV columns in their order, for messages without a header, such as time,temperature"`
+	// ShufflePartitions is 0 in a stored definition that uses all partitions: see ShuffleWidth.
+	ShufflePartitions int `json:"shufflePartitions,omitempty" yaml:"shuffle_partitions" usage:"maximum number of partitions that merge the groups and joins that span partitions, up to 1024; with 0, a new pipeline gets 8 and an existing pipeline keeps its number"`
 	// Grace is how long closed windows still take late records. The configuration says
 	// it in the query.
 	Grace windows.Tick `json:"grace,omitempty"`
@@ -71,6 +73,21 @@ const (
 	DefaultLate  = 5 * windows.Second
 	DefaultEarly = 5 * windows.Minute
 )
+
+// DefaultShufflePartitions is how many partitions of the shuffle topic a new pipeline uses at most.
+const DefaultShufflePartitions = 8
+
+// maxShufflePartitions is the greatest number of partitions that a hub can have.
+const maxShufflePartitions = 1024
+
+// ShuffleWidth returns how many partitions the pipeline uses of a shuffle topic with the given number.
+// The pipeline always uses the first partitions.
+func (d *Definition) ShuffleWidth(ofTopic int32) int32 {
+	if d.ShufflePartitions > 0 && d.ShufflePartitions < int(ofTopic) {
+		return int32(d.ShufflePartitions)
+	}
+	return ofTopic
+}
 
 // Default has Azure's defaults for times and actions: what a job does there it does
 // here, but that early records leave a trace.

@@ -52,7 +52,7 @@ func (p *pipeline) sendRow(row *stage.Row) {
 		key = x.key
 	}
 	if len(x.batches) == 0 {
-		x.batches = make([]rowBatch, c.o.ShufflePartitions)
+		x.batches = make([]rowBatch, p.shuffleWidth())
 	}
 	to := int32(stage.Hash(key) % uint64(len(x.batches)))
 	b := &x.batches[to]

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/stage"
 )
 
 // Groups whose records lie in several partitions take two stages, joined by a shuffle topic
@@ -17,8 +18,8 @@ import (
 //
 //  1. The core of each partition of the source aggregates what it has, slice by slice. When
 //     its watermark passes a slice, it sends a partial for each group. The group's key decides
-//     to which partition.
-//  2. Each commit tells all partitions of the topic how far the watermark has come, if it has
+//     to which of the pipeline's shuffle partitions.
+//  2. Each commit tells all of these partitions how far the watermark has come, if it has
 //     passed a slice since. That comes after the partials and in the same transaction.
 //  3. The core of each partition of the topic merges partials into windows. Its watermark is
 //     the least that it was told, so that none of them is late (merge.go).
@@ -129,6 +130,10 @@ func (p *pipeline) send(res *windows.Result) error {
 	s.partial = res.Partial
 	before := e.Bytes()
 	e.Done(topic, s.append(b), from, mid)
+	// With the whole topic, the log's partitioner places the group, as it does for earlier releases.
+	if n := p.shuffleWidth(); n < c.o.ShufflePartitions {
+		e.Place(int32(stage.Hash(res.Key) % uint64(n)))
+	}
 	if c.keepOutput(&p.tally, before) {
 		p.wrote()
 	}
@@ -136,6 +141,9 @@ func (p *pipeline) send(res *windows.Result) error {
 }
 
 func (p *pipeline) shuffleTopic() string { return p.core.o.Shuffles[p.def.Shuffle] }
+
+// shuffleWidth returns how many partitions of the shuffle topic the pipeline uses.
+func (p *pipeline) shuffleWidth() int32 { return p.def.ShuffleWidth(p.core.o.ShufflePartitions) }
 
 func (p *pipeline) shuffled(kind byte, t windows.Tick) shuffled {
 	parts := int32(p.segment.parts)
@@ -163,7 +171,7 @@ func (p *pipeline) passed(w windows.Tick) windows.Tick {
 	return lo
 }
 
-// tell sends the watermark to all partitions of the shuffle topic if it has passed a slice
+// tell sends the watermark to the pipeline's shuffle partitions if it has passed a slice
 // since it was sent last. A core that was restored repeats it, but not before something has
 // come: its first commit is made before it learns that the topic is gone.
 func (p *pipeline) tell() {
@@ -179,7 +187,7 @@ func (p *pipeline) tell() {
 	e := p.core.effects
 	topic := e.Topic(p.shuffleTopic())
 	s := p.shuffled(shuffleWatermark, w)
-	for to := range p.core.o.ShufflePartitions {
+	for to := range p.shuffleWidth() {
 		b := e.Room()
 		from := len(b)
 		e.Done(topic, s.append(b), from, from)

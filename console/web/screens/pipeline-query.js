@@ -42,12 +42,14 @@ export function query(text) {
 /** @param {import('../api').Pipeline} p */
 export function policies(p) {
   const fact = (/** @type {string} */ name, /** @type {string | undefined} */ by, /** @type {string | undefined} */ action) => [h('dt', {}, name), h('dd', { class: 'm' }, `${span(by) ? duration(span(by)).replace('.0 s', ' s') : '0 s'}${action ? `, then ${action}` : ''}`)];
+  const shuffled = (p.partitions ?? []).filter((q) => q.source?.endsWith('.shuffle')).length;
   return h('section', {}, h('dl', {},
     timed(p.query) ? [fact('Late tolerance', p.late, p.onLate), fact('Out-of-order tolerance', p.outOfOrder, p.onOutOfOrder), fact('Early tolerance', p.early, p.onEarly)]
       : [h('dt', {}, 'Records are timed by'), h('dd', {}, 'arrival time')],
     p.format && [h('dt', {}, 'Payload format'), h('dd', {}, describeFormat(p))],
     p.grace && [h('dt', {}, 'Grace period'), h('dd', { class: 'm' }, p.grace)],
     p.key && p.key !== 'deviceId' && [h('dt', {}, 'Partition key'), h('dd', { class: 'm' }, p.key)],
+    shuffled ? [h('dt', {}, 'Shuffle partitions'), h('dd', {}, String(shuffled))] : null,
     p.rules ? [h('dt', {}, 'SQL rules'), h('dd', {}, `version ${p.rules}`)] : null,
     p.functions && [h('dt', {}, 'Functions'), h('dd', { class: 'm' }, Object.keys(p.functions).join(', '))],
     Object.entries({ ...p.inputs, ...p.outputs }).map(([name, topic]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, topic)])));
