@@ -31,7 +31,7 @@ func TestNewsOfACore(t *testing.T) {
 		{name: "one is missing", journal: [][]byte{entries(5, 6)}, checkpoint: &eventlog.Checkpoint{JournalSeq: 5}, applied: 3, gap: true},
 	} {
 		h := &Host{Options: Options{Name: "core"}, news: news{changed: make(chan struct{}, 1)}}
-		g := &Group{hosts: []*Host{h}}
+		g := &Group{byName: map[string]*Host{h.Name: h}}
 		if err := g.Journaled("core", entries(1, 9)); err != nil || len(h.news.entries) > 0 {
 			t.Errorf("%s: %d entries are kept for no copy, %v", tt.name, len(h.news.entries), err)
 		}
