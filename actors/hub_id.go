@@ -42,7 +42,7 @@ type hubSetting struct {
 
 // checkHub refuses a data directory and a log that don't belong together.
 func (n *Node) checkHub(remote, local string, adopt bool) error {
-	if err := n.checkRestored(); err != nil {
+	if err := CheckRestored(n.settings, n.options.Hub); err != nil {
 		return err
 	}
 	switch {

@@ -2,9 +2,7 @@ package actors
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -31,71 +29,74 @@ type RestoreOptions struct {
 	// File takes a file of the data directory.
 	File func(name string, value []byte) error
 	Now  time.Time
-	// Work receives what will act on devices, and says whether to hold it back. It is required.
-	Work *devices.RestoredWork
+	// Plan is that of the same backup. It is required.
+	Plan *RestorePlan
 }
 
 const (
 	// restoreBatchRecords and restoreBatchBytes bound one transaction.
-	restoreBatchRecords = 2000
+	restoreBatchRecords = 8000
 	restoreBatchBytes   = 8 << 20
 )
 
-// Restore fills an empty log with a backup: state and twins of each partition,
-// with a checkpoint from which its core goes on, and the settings.
-func Restore(ctx context.Context, in *backup.Reader, o RestoreOptions) (backup.Summary, error) {
-	h := &in.Header
-	o.Work.Now = o.Now
-	r := &restore{o: o, header: h, topics: eventlog.NamesOf(h.Hub)}
+// Restore fills an empty log with a backup. It writes the state and the twins, then a checkpoint from
+// which each partition's core goes on, and last the settings, whose commit makes the hub complete.
+func Restore(ctx context.Context, in *backup.Reader, o RestoreOptions) error {
+	if err := o.Plan.Refusal(); err != nil {
+		return err
+	}
+	h := &o.Plan.verified.Header
+	r := &restore{o: o, header: h, topics: eventlog.NamesOf(h.Hub), work: devices.RestoredWork{Hold: o.Plan.Work.Hold, Now: o.Now}}
+	// All partitions begin at the same offset, above the end of every old partition. A reader's checkpoint
+	// is therefore too low even in a partition that has been removed and is now added again.
 	for _, p := range h.Positions {
-		r.first = max(r.first, device.RestoredFrom(o.Now, p.End))
+		r.first = max(r.first, device.RestoredFrom(o.Now, h.Created, p.End))
 	}
-	defer func() {
-		r.closeTerm()
-		if r.appender != nil {
-			r.appender.Close()
-		}
-	}()
+	defer r.close()
 	if err := r.begin(ctx); err != nil {
-		return backup.Summary{}, err
+		return err
 	}
-	for {
-		e, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err == nil {
-			err = r.entry(ctx, e)
-		}
-		if err != nil {
-			return in.Summary(), err
-		}
+	if err := o.Plan.read(ctx, in, func(e *backup.Entry) error { return r.entry(ctx, e) }); err != nil {
+		return err
 	}
-	if err := r.finishPartitions(ctx, h.Partitions); err != nil {
-		return in.Summary(), err
+	if err := r.finishState(ctx); err != nil {
+		return err
 	}
-	return in.Summary(), r.writeSettings(ctx)
+	if err := r.writeCheckpoints(ctx); err != nil {
+		return err
+	}
+	return r.writeSettings(ctx)
 }
 
-// restore is the state of Restore, which fills one partition after the other. Its goroutine
-// owns all fields but appendErr.
+// restore is the state of Restore. Its goroutine owns all fields but appendErr.
 type restore struct {
-	o         RestoreOptions
-	header    *backup.Header
-	topics    eventlog.TopicNames
-	first     int64          // offset at which the device log and the events begin
-	partition int32          // being filled
-	term      *eventlog.Term // of that partition; nil: not begun
-	batch     []eventlog.Record
-	bytes     int
-	settings  []eventlog.Record
-	appender  *eventlog.Appender
-	appendErr atomic.Pointer[error] // the first one, set by callbacks of the appender
+	o           RestoreOptions
+	header      *backup.Header
+	topics      eventlog.TopicNames
+	first       int64 // offset at which the device log and the events begin
+	partition   int32 // the partition of the backup that is being read
+	work        devices.RestoredWork
+	withdrawals []*eventlog.Record // see noteWithdrawals
+	term        *eventlog.Term     // nil before the first commit
+	batch       []eventlog.Record
+	bytes       int
+	settings    []eventlog.Record
+	appender    *eventlog.Appender
+	appendErr   atomic.Pointer[error] // the first one, set by callbacks of the appender
+}
+
+func (r *restore) close() {
+	if r.term != nil {
+		r.term.Close()
+	}
+	if r.appender != nil {
+		r.appender.Close()
+	}
 }
 
 // begin creates the topics.
 func (r *restore) begin(ctx context.Context) (err error) {
-	specs := eventlog.HubTopics(r.header.Hub, r.header.Partitions, r.o.Topics)
+	specs := eventlog.HubTopics(r.header.Hub, r.o.Plan.Partitions, r.o.Topics)
 	if r.o.Begin == nil {
 		if err := r.beginBesideNodes(ctx, specs); err != nil {
 			return err
@@ -114,7 +115,7 @@ func (r *restore) begin(ctx context.Context) (err error) {
 	}
 	// Clients read the last four, and may have kept offsets of the old log.
 	for _, topic := range []string{r.topics.DeviceLog, r.topics.Events, r.topics.Twins, r.topics.Late, r.topics.DeadLetter} {
-		for p := range r.header.Partitions {
+		for p := range r.o.Plan.Partitions {
 			if err := r.o.Begin(ctx, topic, p, r.first); err != nil {
 				return err
 			}
@@ -159,31 +160,58 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 }
 
 func (r *restore) state(ctx context.Context, e *backup.Entry) error {
-	if e.Partition < r.partition {
-		return fmt.Errorf("%w: the partitions are out of order: the backup lists partition %d after partition %d", backup.ErrCorrupt, e.Partition, r.partition)
+	if e.Partition != r.partition {
+		if err := r.noteWithdrawals(); err != nil {
+			return err
+		}
+		r.partition = e.Partition
 	}
-	if err := r.finishPartitions(ctx, e.Partition); err != nil {
-		return err
-	}
-	state, view, entity, err := devices.Restored(e.Key, e.Value, r.first, r.o.Work)
+	state, view, entity, err := devices.Restored(e.Key, e.Value, r.first, &r.work)
 	if err != nil {
-		return fmt.Errorf("%w: cannot decode the backed-up state of %q: %w", backup.ErrCorrupt, e.Key, err)
+		return cannotDecode(e, err)
 	}
 	if state == nil {
 		return nil
 	}
-	key := []byte(e.Key)
-	r.batch = append(r.batch, eventlog.Record{Topic: r.topics.State, Partition: e.Partition, Key: key, Value: state})
-	r.bytes += len(state) + len(view)
-	if entity {
-		ref := device.ParseKey(e.Key)
-		r.batch = append(r.batch, eventlog.Record{Topic: r.topics.Twins, Partition: e.Partition, Key: []byte(ref.String()), Value: view})
-		r.appendRestored(ctx, ref, state)
+	records := []devices.StateRecord{{Partition: e.Partition, Key: e.Key, Value: state}}
+	if m := r.o.Plan.repartition; m != nil {
+		if records, err = m.Move(records[0]); err != nil {
+			return cannotMove(e, err)
+		}
 	}
-	if len(r.batch) >= restoreBatchRecords || r.bytes >= restoreBatchBytes {
-		return r.commit(ctx)
+	for _, s := range records {
+		if entity {
+			ref := device.ParseKey(s.Key)
+			r.add(r.topics.Twins, s.Partition, ref.String(), view)
+			r.appendRestored(ctx, ref, s.Value)
+		}
+		if err := r.writeState(ctx, s); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// finishState follows the last record of the backup.
+func (r *restore) finishState(ctx context.Context) error {
+	if m := r.o.Plan.repartition; m != nil {
+		return m.Finish(func(s devices.StateRecord) error { return r.writeState(ctx, s) })
+	}
+	return r.noteWithdrawals()
+}
+
+// writeState adds a record of the state topic to the batch, and commits a full batch.
+func (r *restore) writeState(ctx context.Context, s devices.StateRecord) error {
+	r.add(r.topics.State, s.Partition, s.Key, s.Value)
+	if len(r.batch) < restoreBatchRecords && r.bytes < restoreBatchBytes {
+		return nil
+	}
+	return r.commitBatch(ctx)
+}
+
+func (r *restore) add(topic string, p int32, key string, value []byte) {
+	r.batch = append(r.batch, eventlog.Record{Topic: topic, Partition: p, Key: []byte(key), Value: value})
+	r.bytes += len(key) + len(value)
 }
 
 // appendRestored appends the record that begins the history of a device or module on the
@@ -195,19 +223,18 @@ func (r *restore) appendRestored(ctx context.Context, ref device.Ref, state []by
 	r.append(ctx, rec)
 }
 
-// withdrawOffers appends the records that withdraw the partition's offers of held campaigns, and
-// waits until the records are durable.
-func (r *restore) withdrawOffers(ctx context.Context) error {
-	err := r.o.Work.EndPartition(func(id string, body []byte) {
-		key := registry.KeyIn(campaign.Key(id), r.partition, r.header.Partitions)
-		r.append(ctx, registry.ControlRecord(r.topics.DeviceLog, campaign.KindPart, key, body, []partition.Header{
+// noteWithdrawals ends a partition of the backup. It keeps the records that withdraw the partition's
+// offers of held campaigns, because these records must follow the checkpoint's offset.
+func (r *restore) noteWithdrawals() error {
+	return r.work.EndPartition(func(id string, body []byte) {
+		if r.o.Plan.repartition != nil {
+			return // all campaigns have ended
+		}
+		key := registry.KeyIn(campaign.Key(id), r.partition, r.o.Plan.Partitions)
+		r.withdrawals = append(r.withdrawals, registry.ControlRecord(r.topics.DeviceLog, campaign.KindPart, key, body, []partition.Header{
 			{Key: campaign.HeaderCampaign, Value: []byte(id)}, {Key: device.HeaderAction, Value: []byte(campaign.PartSync)},
 		}))
 	})
-	if err != nil {
-		return err
-	}
-	return r.flushRestored(ctx)
 }
 
 // append adds a record to the device log.
@@ -227,60 +254,52 @@ func (r *restore) flushRestored(ctx context.Context) error {
 		err = *failed
 	}
 	if err != nil {
-		return fmt.Errorf("cannot restore the device histories of partition %d: %w", r.partition, err)
+		return fmt.Errorf("cannot restore the device histories: %w", err)
 	}
 	return nil
 }
 
-// finishPartitions writes the checkpoints of all partitions below p. Their offsets are after
-// the records of appendRestored, and before the records of withdrawOffers.
-func (r *restore) finishPartitions(ctx context.Context, p int32) error {
-	for ; r.partition < p; r.partition++ {
-		if err := r.flushRestored(ctx); err != nil {
-			return err
-		}
-		log, err := r.o.Log.Offsets(ctx, r.topics.DeviceLog)
-		if err != nil {
-			return err
-		}
-		at := log[r.partition].High
-		if err := r.withdrawOffers(ctx); err != nil {
-			return err
-		}
+// writeCheckpoints writes the checkpoints of all partitions. Their offsets are after the records of
+// appendRestored, and before the withdrawals.
+func (r *restore) writeCheckpoints(ctx context.Context) error {
+	if err := r.commitBatch(ctx); err != nil {
+		return err
+	}
+	log, err := r.o.Log.Offsets(ctx, r.topics.DeviceLog)
+	if err != nil {
+		return err
+	}
+	for _, rec := range r.withdrawals {
+		r.append(ctx, rec)
+	}
+	for p := range r.o.Plan.Partitions {
 		c := &eventlog.Checkpoint{
-			Core: r.core(), Offset: at, Arrival: int64(windows.Unset), Watermark: int64(windows.Unset), RewindOffset: at,
-			WrittenAt: r.o.Now.UnixMilli(), Released: true, Node: "restore",
+			Core: fmt.Sprintf("%s.d.%d", r.header.Hub, p), Offset: log[p].High, RewindOffset: log[p].High,
+			Arrival: int64(windows.Unset), Watermark: int64(windows.Unset), WrittenAt: r.o.Now.UnixMilli(), Released: true, Node: "restore",
 		}
-		r.batch = append(r.batch, eventlog.Record{Topic: r.topics.Checkpoints, Partition: r.partition, Key: []byte(c.Core), Value: eventlog.AppendCheckpoint(nil, c)})
-		err = r.commit(ctx)
-		r.closeTerm()
-		if err != nil {
-			return err
-		}
+		r.add(r.topics.Checkpoints, p, c.Core, eventlog.AppendCheckpoint(nil, c))
 	}
-	return nil
+	return r.commitBatch(ctx)
 }
 
-func (r *restore) core() string { return fmt.Sprintf("%s.d.%d", r.header.Hub, r.partition) }
-
-func (r *restore) commit(ctx context.Context) (err error) {
-	if r.term == nil {
-		if r.term, err = r.o.Log.NewTerm(ctx, r.core(), eventlog.TermOptions{Timeout: time.Minute}); err != nil {
-			return err
+// commitBatch makes the batch and the appended records durable.
+func (r *restore) commitBatch(ctx context.Context) error {
+	if len(r.batch) > 0 {
+		if err := r.commit(ctx, r.batch); err != nil {
+			return fmt.Errorf("cannot restore the device state: %w", err)
 		}
-	}
-	if err := r.term.Commit(ctx, r.batch); err != nil {
-		return fmt.Errorf("cannot restore partition %d: %w", r.partition, err)
 	}
 	r.batch, r.bytes = nil, 0
-	return nil
+	return r.flushRestored(ctx)
 }
 
-func (r *restore) closeTerm() {
-	if r.term != nil {
-		r.term.Close()
-		r.term = nil
+func (r *restore) commit(ctx context.Context, records []eventlog.Record) (err error) {
+	if r.term == nil {
+		if r.term, err = r.o.Log.NewTerm(ctx, r.header.Hub+".restore", eventlog.TermOptions{Timeout: time.Minute}); err != nil {
+			return err
+		}
 	}
+	return r.term.Commit(ctx, records)
 }
 
 // writeSettings writes the settings last: a hub whose settings are there is whole.
@@ -290,7 +309,7 @@ func (r *restore) writeSettings(ctx context.Context) error {
 	}
 	// No node of an earlier build runs on the new log, so its first events are already numbered, and
 	// all features may be used.
-	entries := settings.AllGateEntries()
+	entries := append(settings.AllGateEntries(), settings.RestoredPartitionsEntry(r.o.Plan.Partitions))
 	if !slices.ContainsFunc(r.settings, func(s eventlog.Record) bool { return string(s.Key) == settings.IDScope }) {
 		entries = append(entries, settings.NewIDScopeEntry())
 	}
@@ -313,12 +332,7 @@ func (r *restore) writeSettings(ctx context.Context) error {
 }
 
 func (r *restore) putSettings(ctx context.Context, all []eventlog.Record) error {
-	term, err := r.o.Log.NewTerm(ctx, r.header.Hub+".restore", eventlog.TermOptions{})
-	if err != nil {
-		return err
-	}
-	defer term.Close()
-	if err := term.Commit(ctx, all); err != nil {
+	if err := r.commit(ctx, all); err != nil {
 		return fmt.Errorf("cannot restore the hub settings: %w", err)
 	}
 	return nil

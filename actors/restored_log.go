@@ -52,11 +52,11 @@ func (n *Node) continueOffsets() error {
 	return nil
 }
 
-// checkRestored refuses a log that holds a part of a backup.
-func (n *Node) checkRestored() error {
-	if n.settings.Get(settings.Restoring) == nil {
+// CheckRestored refuses a log that holds a part of a backup.
+func CheckRestored(s *settings.Settings, hub string) error {
+	if s.Get(settings.Restoring) == nil {
 		return nil
 	}
 	return fmt.Errorf("%w: a restore of hub %q is in progress or was interrupted; wait for it to finish, or delete the topics that start with %q and restore again",
-		settings.ErrRestoring, n.options.Hub, n.options.Hub+".")
+		settings.ErrRestoring, hub, hub+".")
 }

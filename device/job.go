@@ -280,3 +280,6 @@ func (j *Job) Step(action, reason string, at time.Time) error {
 	}
 	return nil
 }
+
+// JobKey is the key of a job's own records in the device log. No device ID contains a slash.
+func JobKey(id string) string { return "/jobs/" + id }

@@ -28,12 +28,22 @@ const (
 )
 
 // RestoredFrom returns the first offset of the device log and of the events of a hub that is
-// restored now. end is that of the log that was backed up. The result grows with the clock
-// faster than any partition grows, so it also lies above what the old hub wrote after the
-// backup, and above what an earlier restore of the same backup has written.
-func RestoredFrom(now time.Time, end int64) int64 {
-	byClock := now.Unix()*offsetsASecond + int64(now.Nanosecond())*offsetsASecond/int64(time.Second)
-	return max(restoredOffset, end+restoreGap, byClock)
+// restored now. end is the end of the device log at the time when the backup was taken. The result
+// grows with the clock faster than any partition grows, so it also lies above what the old hub wrote
+// after the backup, and above what an earlier restore of the same backup has written.
+func RestoredFrom(now, taken time.Time, end int64) int64 {
+	first := max(restoredOffset, offsetAt(now))
+	// The gap is only for a wrong clock. Adding it always would put a hub that is restored twice in an
+	// hour ahead of the clock, and a restore of an older backup would then begin below that hub.
+	if now.After(taken) && end < offsetAt(taken) {
+		return first
+	}
+	return max(first, end+restoreGap+max(0, offsetAt(now)-offsetAt(taken)))
+}
+
+// offsetAt returns the offset that stands for a time, or 0 before 1970.
+func offsetAt(t time.Time) int64 {
+	return max(0, t.Unix()*offsetsASecond+int64(t.Nanosecond())*offsetsASecond/int64(time.Second))
 }
 
 // changesAt is what the changes of a twin are counted from when it begins at an offset.

@@ -29,7 +29,7 @@ func TestNoEtagComesAgainAfterARestore(t *testing.T) {
 	note("the hub after the backup", patch(&twin))
 	note("an identity there", Position{Offset: end}.etag())
 	for _, later := range []time.Duration{time.Hour, time.Hour + time.Second} {
-		first := RestoredFrom(now.Add(later), end)
+		first := RestoredFrom(now.Add(later), now, end)
 		restored := backup
 		restored.Restore(first)
 		note("restored", restored.ETag())
@@ -50,18 +50,36 @@ func TestNoEtagComesAgainAfterARestore(t *testing.T) {
 
 func TestARestoredLogBeginsBehindAllThatWasThere(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	first := RestoredFrom(now, 100)
-	if again := RestoredFrom(now.Add(-time.Hour), first+10); again <= first+10 {
+	first := RestoredFrom(now, now.Add(-time.Minute), 100)
+	if again := RestoredFrom(now.Add(-time.Hour), now, first+10); again <= first+10 {
 		t.Errorf("with a clock that was set back it begins at %d, before the end %d", again, first+10)
 	}
-	if long := RestoredFrom(time.Time{}, 0); long < restoredOffset {
+	if long := RestoredFrom(time.Time{}, now, 0); long < restoredOffset {
 		t.Errorf("without a clock it begins at %d, like a log that was not restored", long)
 	}
 	// Programs read offsets from JSON, whose numbers are exact up to 2^53 in some languages.
-	if in2100 := RestoredFrom(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC), 0); in2100 >= 1<<53 || changesAt(in2100) < 0 {
+	if in2100 := RestoredFrom(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC), now, 0); in2100 >= 1<<53 || changesAt(in2100) < 0 {
 		t.Errorf("offsets of 2100 begin at %d", in2100)
 	}
 	if tw := NewTwinAt(Position{Offset: 1 << 40}); tw.ETag() != "AAAAAAAAAAE=" {
 		t.Errorf("a hub that was not restored gives a new twin the etag %s", tw.ETag())
+	}
+}
+
+// An operator tries several partition counts within minutes, and then returns to the first backup.
+func TestEveryRestoreBeginsAboveTheRestoreBefore(t *testing.T) {
+	minute := func(m int) time.Time { return time.Date(2026, 1, 2, 3, m, 0, 0, time.UTC) }
+	const written = 1_000_000
+	first := RestoredFrom(minute(1), minute(0), 100)
+	ahead := first + restoreGap // a hub that was restored with a wrong clock
+	for _, offsets := range [][]int64{
+		{first, RestoredFrom(minute(3), minute(2), first+10), RestoredFrom(minute(4), minute(2), first+10), RestoredFrom(minute(5), minute(0), 100)},
+		{ahead, RestoredFrom(minute(3), minute(2), ahead), RestoredFrom(minute(4), minute(2), ahead)},
+	} {
+		for i := 1; i < len(offsets); i++ {
+			if offsets[i] <= offsets[i-1]+written {
+				t.Errorf("restore %d of %v repeats offsets", i, offsets)
+			}
+		}
 	}
 }

@@ -32,7 +32,7 @@ func describeTopics(ctx context.Context, log *eventlog.Log, specs []eventlog.Top
 // checkTopics refuses to start on a topic of the hub whose settings would make the log delete
 // state. It runs before the node reads or writes anything: a hub whose settings topic was
 // emptied would otherwise look like a stranger's. What is merely unwise gives a warning, and so
-// does a log that does not show the settings.
+// does a log that does not show the settings. Afterwards, cfg has the hub's number of partitions.
 func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, logger *slog.Logger) error {
 	specs := allHubTopics(cfg, TopicOptions(cfg))
 	described, err := describeTopics(ctx, log, specs)
@@ -61,7 +61,7 @@ func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, log
 	if len(wrong) > 0 {
 		return config.Usagef("log: %s", strings.Join(wrong, "; "))
 	}
-	return nil
+	return resolvePartitions(ctx, log, cfg)
 }
 
 // alterCommand is the command of Apache Kafka that changes a setting of a topic.

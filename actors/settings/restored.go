@@ -21,6 +21,19 @@ const (
 	FirstEventOffset = "first-event-offset"
 )
 
+// RestoredPartitions is the number of partitions with which a restore has created this log.
+const RestoredPartitions = "restored-partitions"
+
+// RestoredPartitionsEntry returns the setting RestoredPartitions.
+func RestoredPartitionsEntry(partitions int32) Entry {
+	return Entry{Key: RestoredPartitions, Value: strconv.AppendInt(nil, int64(partitions), 10)}
+}
+
+// RestoredWith reports whether a restore has created the log with the given number of partitions.
+func (s *Settings) RestoredWith(partitions int32) bool {
+	return string(s.Get(RestoredPartitions)) == strconv.Itoa(int(partitions))
+}
+
 // Retention says which retention the hub has given to the topics of this log.
 const Retention = "retention"
 
@@ -30,7 +43,8 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // OfTheLog reports whether a setting is true of one log alone, and so is neither backed up
 // nor restored.
 func OfTheLog(key string) bool {
-	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || key == Restoring || key == FirstOffset || key == FirstEventOffset || key == Retention || slices.Contains(gateKeys(), key)
+	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) ||
+		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || slices.Contains(gateKeys(), key)
 }
 
 // Offset returns the value of FirstOffset or FirstEventOffset, and 0 if it is not set.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -59,7 +60,7 @@ const (
 )
 
 // openKafka connects to a log without topics of the hub.
-func (t *restoreTarget) openKafka(ctx context.Context, h *backup.Header) error {
+func (t *restoreTarget) openKafka(ctx context.Context) error {
 	options, err := hub.RemoteLog(t.kafka, t.logger)
 	if err != nil {
 		return err
@@ -71,7 +72,7 @@ func (t *restoreTarget) openKafka(ctx context.Context, h *backup.Header) error {
 	if err != nil {
 		return config.Usagef("restore: %v", err)
 	}
-	if err := checkNoHub(wait, log, h, strings.Join(t.kafka.Log.Kafka, ",")); err != nil {
+	if err := t.checkNoHub(wait, log); err != nil {
 		log.Close()
 		return err
 	}
@@ -86,8 +87,14 @@ func hubTopicNames(h *backup.Header) (names []string) {
 	return names
 }
 
-func checkNoHub(ctx context.Context, log *eventlog.Log, h *backup.Header, at string) error {
+func (t *restoreTarget) checkNoHub(ctx context.Context, log *eventlog.Log) error {
+	h, at := t.header, strings.Join(t.kafka.Log.Kafka, ",")
 	names := hubTopicNames(h)
+	if t.plan.Change != nil {
+		// A hub creates these topics on demand, and could not use them with the old number of partitions.
+		own := eventlog.NamesOf(h.Hub)
+		names = append(append(names, own.TwinHistory), own.Shuffles[:]...)
+	}
 	topics, err := log.Topics(ctx, names...)
 	if err != nil {
 		return err
@@ -105,20 +112,25 @@ func checkNoHub(ctx context.Context, log *eventlog.Log, h *backup.Header, at str
 func removeTopics(ctx context.Context, log *eventlog.Log, h *backup.Header) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	if err := log.DeleteTopics(ctx, hubTopicNames(h)...); err != nil {
+	// The settings go last, because they keep nodes from starting on whatever is left of the other topics.
+	settings := eventlog.NamesOf(h.Hub).Settings
+	err := log.DeleteTopics(ctx, slices.DeleteFunc(hubTopicNames(h), func(name string) bool { return name == settings })...)
+	if err == nil {
+		err = log.DeleteTopics(ctx, settings)
+	}
+	if err != nil {
 		return fmt.Errorf("cannot remove the topics of the failed restore; delete all topics whose names start with %q yourself: %w", h.Hub+".", err)
 	}
 	return nil
 }
 
-// startNodes says how nodes of a restored hub are started.
-func (s *kafkaSource) startNodes(c *config.Config, h *backup.Header, dir string, hasKey bool) string {
+// startNodes says how nodes of a restored hub are started. common has the flags that describe the hub.
+func (s *kafkaSource) startNodes(c *config.Config, common, dir string, hasKey bool) string {
 	var b strings.Builder
 	key := "KEY"
-	if dir != "" && hasKey {
+	if hasKey {
 		key = shellQuote(dir + "/" + datadir.HubKeyFile)
 	}
-	common := fmt.Sprintf("--hub %s --log.partitions %d", shellQuote(h.Hub), h.Partitions)
 	for _, arg := range s.args() {
 		common += " " + shellQuote(arg)
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -168,9 +167,10 @@ func interruptRestore(t *testing.T, file, kafka string, log *eventlog.Log) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	target := &restoreTarget{kafka: config.Default(), logger: slog.New(slog.DiscardHandler)}
+	target := plannedTarget(t, file, 0)
+	target.kafka = config.Default()
 	target.kafka.Log.Kafka = []string{kafka}
-	if err := target.openKafka(ctx, &in.Header); err != nil {
+	if err := target.openKafka(ctx); err != nil {
 		t.Fatal(err)
 	}
 	defer target.log.Close()
@@ -210,7 +210,7 @@ func TestARestoreIntoAKafkaIsWholeOrNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	gossip, _ := freeAddresses(t)
-	for _, more := range [][]string{nil, {"--adopt"}, {"--cluster.listen", gossip}} {
+	for _, more := range [][]string{nil, {"--adopt"}, {"--log.partitions", "3"}, {"--cluster.listen", gossip}} {
 		code, stdout, stderr := shell{}.run(t, append([]string{"serve", "--data", t.TempDir(), "--kafka", kafka, "--log.partitions", "2", "--logging.level", "error",
 			"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0"}, more...)...)
 		wantOneLine(t, code, exitUsage, stdout, stderr, "restore", "gemello.", "delete the topics")

@@ -3,32 +3,94 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/persistence/backup"
 )
 
-// printRestored describes a restored backup, and the work in it that acts on devices.
-func printRestored(a *app, asJSON bool, name string, r *backup.Reader, work *devices.RestoredWork) error {
-	if asJSON {
-		return (&adminFlags{app: a}).printJSON(struct {
+// print describes a restore that is complete, or a dry run.
+func (c *restoreCommand) print(name string, r *backup.Reader, plan *actors.RestorePlan) error {
+	if c.json {
+		header := r.Header
+		header.Partitions = plan.Partitions // scripts start the hub with this number
+		return (&adminFlags{app: c.app}).printJSON(struct {
 			File string `json:"file"`
 			backup.Header
 			backup.Summary
-			Pending *devices.RestoredWork `json:"pending"`
-		}{name, r.Header, r.Summary(), work})
+			Pending     *devices.RestoredWork      `json:"pending"`
+			DryRun      bool                       `json:"dryRun"`
+			Contents    devices.StateCounts        `json:"contents"`
+			Repartition *devices.RepartitionReport `json:"repartition,omitempty"`
+			NotRestored []string                   `json:"notRestored"`
+		}{name, header, r.Summary(), &plan.Work, c.dryRun, plan.Contents, plan.Change, notRestored(&r.Header, plan)})
 	}
-	if err := printBackup(nil, false, a.stdout, name, r); err != nil {
+	if err := printBackup(nil, false, c.app.stdout, name, r); err != nil {
 		return err
 	}
-	_, err := io.WriteString(a.stdout, restoredWorkText(work))
+	var text string
+	if c.dryRun || plan.Change != nil {
+		text = contentsText(&plan.Contents) + repartitionText(plan.Change) +
+			"the following does not move to the restored hub:\n  " + strings.Join(notRestored(&r.Header, plan), "\n  ") + "\n"
+	}
+	if plan.Refusal() == nil {
+		text += restoredWorkText(&plan.Work, c.dryRun)
+		if c.dryRun {
+			text += "dry run: the backup can be restored; nothing was written\n"
+		}
+	}
+	_, err := io.WriteString(c.app.stdout, text)
 	return err
 }
 
+func contentsText(c *devices.StateCounts) string {
+	return fmt.Sprintf("  devices: %d, modules: %d, enrollments: %d, registrations: %d, jobs: %d, campaigns: %d\n"+
+		"  queued commands: %d, feedback messages: %d, upload notifications: %d\n",
+		c.Devices, c.Modules, c.Enrollments, c.Registrations, c.Jobs, c.Campaigns, c.Commands, c.Feedback, c.UploadNotifications)
+}
+
+// repartitionText returns an empty string if the number of partitions stays the same.
+func repartitionText(r *devices.RepartitionReport) string {
+	if r == nil {
+		return ""
+	}
+	text := fmt.Sprintf("the number of partitions changes from %d to %d, with %d to %d devices in each\n", r.From, r.To, slices.Min(r.Devices), slices.Max(r.Devices))
+	text += "  restart Event Hubs consumers, and let them read a partition without a checkpoint from its beginning\n"
+	if r.ExcessNotifications > 0 {
+		text += fmt.Sprintf("  %d feedback messages and upload notifications exceed the limit of their partition; receive them before new ones replace them\n", r.ExcessNotifications)
+	}
+	if r.ForgetsBatches {
+		text += "  some edge gateways may deliver their last batch of messages twice, if the old hub has not confirmed it\n"
+	}
+	return text
+}
+
+// notRestored lists what the old hub has and the restored hub lacks.
+func notRestored(h *backup.Header, plan *actors.RestorePlan) []string {
+	windows := "open windows and read positions of pipelines"
+	if len(plan.Pipelines) > 0 {
+		windows += ": " + printable.Text(strings.Join(plan.Pipelines, ", "))
+	}
+	list := []string{
+		"changes that were made after the backup",
+		"telemetry and events, including those that consumers, sinks and webhooks have not received yet",
+		windows,
+		"pipeline results, late messages, dead letters and your own topics",
+		"twin history, the audit trail, console sessions, and import and export jobs",
+		"offsets of Kafka consumer groups and sinks, and topic settings that you changed",
+		"uploaded files, firmware images, Event Hubs checkpoints and the files of sinks; copy files.dir and archive.dir",
+	}
+	if !h.WithKey {
+		list = append(list, "the hub key and the TLS files, because the backup was created without --with-key")
+	}
+	return list
+}
+
 // restoredWorkText returns an empty string if nothing in the backup acts on devices.
-func restoredWorkText(w *devices.RestoredWork) string {
+func restoredWorkText(w *devices.RestoredWork, dryRun bool) string {
 	var list strings.Builder
 	add := func(state, held, format string, args ...any) {
 		if w.Hold {
@@ -56,6 +118,10 @@ func restoredWorkText(w *devices.RestoredWork) string {
 	switch {
 	case list.Len() == 0:
 		return ""
+	case dryRun && w.Hold:
+		return "the following would be held back:\n" + list.String()
+	case dryRun:
+		return "the following would act on devices when the hub starts, unless you restore with --hold:\n" + list.String()
 	case !w.Hold:
 		return "the following will act on devices when the hub starts, even if it was completed or cancelled after the backup:\n" + list.String() +
 			"to prevent this, delete the restored data before you start the hub, and restore again with --hold\n"

@@ -17,8 +17,8 @@ import (
 
 // Bounds of settings, with their reasons.
 const (
-	// maxPartitions: each is a core with a store, a transaction and a timer.
-	maxPartitions = 1024
+	// MaxPartitions bounds log.partitions: each is a core with a store, a transaction and a timer.
+	MaxPartitions = 1024
 	// maxCommitInterval: an owner that hasn't committed for longer is taken for
 	// dead by the others.
 	maxCommitInterval = 2 * time.Second
@@ -96,7 +96,7 @@ func (c *Config) validateLog() error {
 			return err
 		}
 	}
-	if err := c.upTo("log.partitions", l.Partitions, maxPartitions); err != nil {
+	if err := c.upTo("log.partitions", l.Partitions, MaxPartitions); err != nil {
 		return err
 	}
 	if l.Replication < 0 || l.Replication > 32 {

@@ -29,6 +29,8 @@ const (
 	TokenFile  = "admin.token"
 	HubKeyFile = "hub.key"
 	PkiDir     = "pki"
+	// RestoringFile is the first file that a restore writes, and is deleted when the restore is complete.
+	RestoringFile = "restoring"
 )
 
 // Dir is a node's directory, held by this process until Close.
@@ -87,6 +89,9 @@ func Open(path string) (*Dir, error) {
 // checkFormat reports whether the directory carries our stamp. One without a
 // stamp must be empty: its mode will change and files appear in it.
 func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error) {
+	if cutShort(entries) {
+		return false, config.Usagef("data: a restore into %q is in progress or was interrupted; wait for it to finish, or remove the directory and run gemello restore again", shown)
+	}
 	b, err := textfile.Read(filepath.Join(abs, FormatFile))
 	switch {
 	case err == nil:
@@ -98,9 +103,6 @@ func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error
 		return true, nil
 	case !errors.Is(err, fs.ErrNotExist):
 		return false, config.Usagef("data: cannot read %q: %w; give this user read permission", shown, err)
-	}
-	if cutShort(entries) {
-		return false, config.Usagef("data: a restore into %q was interrupted; remove the directory and run gemello restore again", shown)
 	}
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !allowedWhenNew(e.Name()) }) {
 		return false, config.Usagef("data: %q contains files that do not belong to gemello; choose an empty or a new directory with --data", shown)
@@ -114,9 +116,12 @@ func allowedWhenNew(name string) bool {
 	return MadeByFileSystem(name) || name == LockFile || name == NodeNameFile
 }
 
-// cutShort reports whether a directory without a stamp is one that gemello restore
-// was filling: it sets the stamp at the end.
+// cutShort reports whether gemello restore has not finished filling a directory. Earlier releases
+// wrote no RestoringFile, and left some of the hub's files without a format stamp.
 func cutShort(entries []fs.DirEntry) bool {
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == RestoringFile }) {
+		return true
+	}
 	some := false
 	for _, e := range entries {
 		switch e.Name() {

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -226,6 +227,9 @@ func (r *Reader) Next() (*Entry, error) {
 
 // Summary counts the entries read.
 func (r *Reader) Summary() Summary { return r.summary }
+
+// SameAs reports whether two readers have reached the end of the same backup.
+func (r *Reader) SameAs(other *Reader) bool { return r.end != nil && bytes.Equal(r.end, other.end) }
 
 func (r *Reader) finish(p []byte) error {
 	want := sumsBytes

@@ -187,7 +187,11 @@ func (d *Core) setSweep(s markSweep) {
 		d.values.put(nameMarkSweep, nil)
 		return
 	}
-	d.values.put(nameMarkSweep, append(binary.AppendVarint([]byte{markVersion}, int64(s.at)), s.after...))
+	d.values.put(nameMarkSweep, s.encode())
+}
+
+func (s markSweep) encode() []byte {
+	return append(binary.AppendVarint([]byte{markVersion}, int64(s.at)), s.after...)
 }
 
 func (d *Core) loadSweep() error {

@@ -92,6 +92,9 @@ func (f *fleet) take() *partition.Effects {
 	e := f.core.Take(&partition.Effects{})
 	for i := range e.Len() {
 		o := e.Output(i)
+		if o.Topic == "state" {
+			wantRule(f.t, string(o.Key))
+		}
 		to := map[string]map[string][]byte{"state": f.state, "twins": f.twins}[o.Topic]
 		switch {
 		case to == nil:

@@ -1,0 +1,158 @@
+package actors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+var errBackupChanged = errors.New("the backup file changed while it was being read; restore it again")
+
+// RestorePlanOptions say what a backup is to become.
+type RestorePlanOptions struct {
+	// Verified has read the backup to its end. Every later reading must find the same bytes.
+	Verified *backup.Reader
+	// Open starts another reading of the backup.
+	Open       func() (*backup.Reader, error)
+	Partitions int32 // of the restored hub
+	Hold       bool  // see devices.RestoredWork
+	Now        time.Time
+}
+
+// RestorePlan describes the restore of a backup whose records have all been checked. A plan serves
+// one call of [Restore].
+type RestorePlan struct {
+	Partitions int32
+	Contents   devices.StateCounts
+	Work       devices.RestoredWork
+	Pipelines  []string                   // their names
+	Change     *devices.RepartitionReport // nil if the partition count stays
+
+	verified    *backup.Reader
+	repartition *devices.Repartition // nil if the partition count stays
+}
+
+// PlanRestore checks the contents of a backup and writes nothing. A backup with unfinished work gets a
+// plan too, so that the plan can be shown: see [RestorePlan.Refusal].
+func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error) {
+	if o.Verified.Summary().Settings == 0 {
+		return nil, fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
+	}
+	p := &RestorePlan{Partitions: o.Partitions, Work: devices.RestoredWork{Hold: o.Hold, Now: o.Now}, verified: o.Verified}
+	passes := []func(*backup.Entry) error{p.check}
+	if from := o.Verified.Header.Partitions; from != o.Partitions {
+		p.repartition = devices.NewRepartition(from, o.Partitions, func(key string) int32 { return eventlog.Partition([]byte(key), o.Partitions) })
+		passes = []func(*backup.Entry) error{p.survey, p.check}
+	}
+	for _, visit := range passes {
+		in, err := o.Open()
+		if err == nil {
+			err = p.read(ctx, in, visit)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if p.repartition != nil {
+		p.Change = p.repartition.Report()
+	}
+	return p, nil
+}
+
+// read visits all entries of the backup, and fails unless they were those that have been verified.
+func (p *RestorePlan) read(ctx context.Context, in *backup.Reader, visit func(*backup.Entry) error) error {
+	if in.Header.Partitions != p.verified.Header.Partitions {
+		return errBackupChanged
+	}
+	var partition int32
+	for ctx.Err() == nil {
+		e, err := in.Next()
+		switch {
+		case errors.Is(err, io.EOF) && in.SameAs(p.verified):
+			return nil
+		case errors.Is(err, io.EOF):
+			return errBackupChanged
+		case err != nil:
+			return err
+		case e.Kind == backup.KindState && e.Partition < partition:
+			return fmt.Errorf("%w: the partitions are out of order: the backup lists partition %d after partition %d", backup.ErrCorrupt, e.Partition, partition)
+		}
+		partition = e.Partition
+		if err := visit(e); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (p *RestorePlan) survey(e *backup.Entry) error {
+	if e.Kind == backup.KindState {
+		return cannotMove(e, p.repartition.Survey(stateRecordOf(e)))
+	}
+	if e.Kind == backup.KindSetting {
+		return settings.CheckRepartition(e.Key)
+	}
+	return nil
+}
+
+func (p *RestorePlan) check(e *backup.Entry) error {
+	if name, ok := strings.CutPrefix(e.Key, settings.Pipeline); ok && e.Kind == backup.KindSetting {
+		p.Pipelines = append(p.Pipelines, name)
+	}
+	if e.Kind != backup.KindState {
+		return nil
+	}
+	p.Contents.Add(e.Key)
+	if _, _, _, err := devices.Restored(e.Key, e.Value, 0, &p.Work); err != nil {
+		return cannotDecode(e, err)
+	}
+	if p.repartition == nil {
+		return nil
+	}
+	return cannotMove(e, p.repartition.Count(stateRecordOf(e)))
+}
+
+// Refusal returns an error if unfinished jobs or campaigns prevent a change of the partition count. Their
+// progress consists of cursors and quotas that are true of the old partitions only.
+func (p *RestorePlan) Refusal() error {
+	if p.Change == nil {
+		return nil
+	}
+	var unfinished []string
+	for _, id := range p.Change.UnfinishedJobs {
+		unfinished = append(unfinished, fmt.Sprintf("job %q", id))
+	}
+	for _, id := range p.Change.UnfinishedCampaigns {
+		unfinished = append(unfinished, fmt.Sprintf("campaign %q", id))
+	}
+	if len(unfinished) == 0 {
+		return nil
+	}
+	return fmt.Errorf("cannot change the number of partitions, because the backup has unfinished work: %s; "+
+		`let the work finish or use "gemello job cancel" and "gemello campaign cancel", wait for the devices that have already begun, and create a new backup`,
+		strings.Join(unfinished, ", "))
+}
+
+func stateRecordOf(e *backup.Entry) devices.StateRecord {
+	return devices.StateRecord{Partition: e.Partition, Key: e.Key, Value: e.Value}
+}
+
+func cannotDecode(e *backup.Entry, err error) error {
+	return fmt.Errorf("%w: cannot decode the backed-up state of %.200q: %w", backup.ErrCorrupt, e.Key, err)
+}
+
+// cannotMove returns nil if err is nil.
+func cannotMove(e *backup.Entry, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("cannot move the record %.200q to another partition: %w", e.Key, err)
+}

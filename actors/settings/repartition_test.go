@@ -1,0 +1,28 @@
+package settings
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestEveryDocumentedSettingHasARepartitionRule(t *testing.T) {
+	page, err := os.ReadFile("../../docs/internals/formats/settings.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(page), "\n## Keys")
+	table, _, _ = strings.Cut(table, "\n## ")
+	rows := regexp.MustCompile("(?m)^\\| `([^|]+)` \\|").FindAllStringSubmatch(table, -1)
+	if len(rows) < 30 {
+		t.Fatalf("the table of keys has only %d rows", len(rows))
+	}
+	for _, row := range rows {
+		for key := range strings.SplitSeq(row[1], "`, `") {
+			if CheckRepartition(key) != nil {
+				t.Errorf("add the setting %s to CheckRepartition, or to OfTheLog if it has offsets or partition numbers", key)
+			}
+		}
+	}
+}

@@ -1,0 +1,285 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+func mustRestore(t *testing.T, args ...string) string {
+	t.Helper()
+	code, stdout, stderr := shell{}.run(t, append([]string{"restore"}, args...)...)
+	if code != exitDone {
+		t.Fatalf("restore %v: %d %s", args, code, stderr)
+	}
+	return stdout
+}
+
+func openBackup(t *testing.T, file string) *os.File {
+	t.Helper()
+	f, err := os.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { f.Close() })
+	return f
+}
+
+// plannedTarget returns the target of a restore, without a directory or a Kafka.
+func plannedTarget(t *testing.T, file string, partitions int) *restoreTarget {
+	t.Helper()
+	verified, err := verifyBackup(file, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := (&restoreCommand{app: &app{}, partitions: partitions}).plan(t.Context(), openBackup(t, file), verified)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &restoreTarget{header: &verified.Header, plan: plan, logger: slog.New(slog.DiscardHandler)}
+}
+
+// finishedBackup returns the backup of a release without its unfinished job and campaign. The keys in
+// renamed are replaced.
+func finishedBackup(t *testing.T, release string, renamed map[string]string) (file string) {
+	t.Helper()
+	in, err := backup.NewReader(openBackup(t, filepath.Join("testdata", "released", release+".backup")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var edited bytes.Buffer
+	out, err := backup.NewWriter(&edited, &in.Header, []byte("k"))
+	for err == nil {
+		var e *backup.Entry
+		if e, err = in.Next(); err != nil || e.Key == "/jlater" || strings.Contains(e.Key, "board-2") {
+			continue
+		}
+		if key, ok := renamed[e.Key]; ok {
+			e.Key = key
+		}
+		err = out.Add(e)
+	}
+	if errors.Is(err, io.EOF) {
+		_, err = out.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return configtest.File(t, "finished.backup", edited.String())
+}
+
+// sortedOutput runs commands and sorts the lines of each, because some lists are in the order of the
+// partitions. Every restore renews the ETags of twins, which have 12 characters, so they are left out.
+func (n *testNode) sortedOutput(t *testing.T, commands ...string) (all string) {
+	t.Helper()
+	for _, command := range commands {
+		all += strings.Join(slices.Sorted(strings.Lines(n.must(t, strings.Split(command, "|")...))), "")
+	}
+	return regexp.MustCompile(`"(etag|twinETag)": ?"[^"]{11}="`).ReplaceAllString(all, "")
+}
+
+func TestAHubGoesFrom8To64PartitionsAndBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	const scope, devices = "0ne00A1B2C3", 12
+	key, err := credential.ParseKey(movedKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	kafka, _ := startSharedLog(t)
+	n := startTestNode(t, filepath.Join(t.TempDir(), "data"), "--log.partitions", "8")
+	await := func(want string, args ...string) {
+		t.Helper()
+		hubtest.Eventually(t, fmt.Sprint(want, " in ", args), func() bool {
+			_, stdout, _ := n.run(t, "", args...)
+			return strings.Contains(stdout, want)
+		})
+	}
+	n.must(t, "provisioning", "set", "--id-scope", scope)
+	n.must(t, "enrollment-group", "create", "pumps", "--primary-key", movedKey, "--secondary-key", movedKey)
+	n.must(t, "configuration", "create", "net", "--target", "*", "--desired", `{"net":5}`)
+	n.must(t, "index", "create", "tags.job")
+	n.must(t, "pipeline", "apply", "all", "--query", "SELECT COUNT(*) AS total INTO totals FROM devices GROUP BY TumblingWindow(second, 1)")
+	state := []string{
+		"device|export", "query|SELECT * FROM devices WHERE tags.job = 1", "query|SELECT * FROM devices.modules", "enrollment|export",
+		"registration|list|--group|pumps|--json", "configuration|show|net|--json", "job|show|j|--json", "job|rows|j", "campaign|show|c|--json", "campaign|rows|c",
+	}
+	for i := range devices {
+		id := fmt.Sprint("d", i)
+		n.wantAssignment(t, scope, id, key.Derive(id), enrollment.InitialAssignment)
+		n.must(t, "enrollment", "create", "Meter-"+id)
+		n.must(t, "device", "create", id, "--module", "m")
+		n.must(t, "command", "send", id, "--body", "for "+id)
+		state = append(state, "command|list|"+id, "enrollment|show|Meter-"+id+"|--json")
+	}
+	n.must(t, "job", "create-twin", "j", "--tags", `{"job":1}`)
+	n.must(t, "update", "add", "fw", "2", configtest.File(t, "fw.bin", "firmware"))
+	n.must(t, "campaign", "create", "c", "--update", "fw:2", "--where", "*", "--stages", "3,100%")
+	await(`"offered"`, "campaign", "rows", "c")
+	n.must(t, "campaign", "cancel", "c")
+	await("completed", "job", "show", "j")
+
+	var checkpoint int64
+	for round, step := range []struct {
+		partitions int
+		flags      []string
+	}{{64, nil}, {8, []string{"--kafka", kafka}}, {64, nil}} {
+		checkpoint = max(checkpoint, n.nextEventOffset(t, "before"))
+		count, file := strconv.Itoa(step.partitions), ""
+		hubtest.Eventually(t, "a backup in which the campaign is settled", func() bool {
+			file = filepath.Join(t.TempDir(), "hub.backup")
+			n.must(t, "backup", file, "--with-key")
+			code, _, _ := shell{}.run(t, "restore", file, "--partitions", count, "--dry-run")
+			return code == exitDone
+		})
+		before := n.sortedOutput(t, state...)
+		n.stop()
+		data := filepath.Join(t.TempDir(), "data")
+		if out := mustRestore(t, append([]string{file, "--data", data, "--partitions", count}, step.flags...)...); !strings.Contains(out, "--log.partitions "+count) {
+			t.Errorf("the command that starts the hub lacks the new count: %s", out)
+		}
+		n = startTestNode(t, data, append([]string{"--log.partitions", count}, step.flags...)...)
+		await("completed", "job", "show", "j") // asks all partitions
+		if after := n.sortedOutput(t, state...); after != before {
+			t.Fatalf("with %s partitions:\n%s\nbefore:\n%s", count, after, before)
+		}
+		for i := round; i < devices; i += 3 {
+			id := fmt.Sprint("d", i)
+			if body := n.request(t, []string{"--device", id}, "GET", "/devices/"+id+"/messages/deviceBound", ""); body != "for "+id {
+				t.Errorf("%s receives the command %q", id, body)
+			}
+			n.must(t, "command", "purge", id)
+			n.must(t, "twin", "patch", id, `{"tags":{"moved":true}}`)
+			n.wantAssignment(t, scope, id, key.Derive(id), enrollment.SameAssignment)
+			n.request(t, []string{"--device", id}, "POST", "/devices/"+id+"/messages/events", "{}")
+		}
+		n.nextEventOffset(t, "after")
+		checkpoint = n.wantEventsAbove(t, checkpoint)
+		await("total", "tail", "totals", "--from", "start", "--follow=false")
+	}
+}
+
+// wantEventsAbove checks the offsets and sequence numbers of all events, and returns the highest.
+func (n *testNode) wantEventsAbove(t *testing.T, checkpoint int64) (highest int64) {
+	t.Helper()
+	events := n.must(t, "tail", "gemello.events", "--from", "start", "--follow=false")
+	if !strings.Contains(events, eventlog.HeaderSequenceNumber) {
+		t.Fatalf("the events have no sequence numbers: %s", events)
+	}
+	for _, match := range regexp.MustCompile(`"(?:offset|`+eventlog.HeaderSequenceNumber+`)":"?(\d+)`).FindAllStringSubmatch(events, -1) {
+		number, err := strconv.ParseInt(match[1], 10, 64)
+		if highest = max(highest, number); err != nil || number <= checkpoint {
+			t.Errorf("an event has %s, but a reader's checkpoint is %d", match[0], checkpoint)
+		}
+	}
+	return highest
+}
+
+func TestBackupsOfReleasesTakeAnotherPartitionCount(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	for _, release := range []string{"8f530b4f", "f558cfa9"} {
+		file := finishedBackup(t, release, nil)
+		stateWith := func(partitions string) string {
+			data := filepath.Join(t.TempDir(), "data")
+			mustRestore(t, file, "--data", data, "--partitions", partitions)
+			code, stdout, stderr := shell{}.run(t, "serve", "--data", data, "--log.partitions", "8", "--logging.level", "error",
+				"--log.listen", "127.0.0.1:0", "--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0")
+			wantOneLine(t, code, exitFailed, stdout, stderr, "set log.partitions to "+partitions, "gemello restore FILE --partitions 8")
+			h := startKilled(t, os.Args[0], data, "serve", "--log.listen", "127.0.0.1:0") // without log.partitions
+			defer h.kill()
+			return (&testNode{data: data}).sortedOutput(t, "job|show|painted|--json", "job|rows|painted", "device|export", "enrollment|export", "configuration|list|--json")
+		}
+		if same, changed := stateWith("2"), stateWith("5"); same != changed {
+			t.Errorf("%s with 2 partitions:\n%s\nwith 5 partitions:\n%s", release, same, changed)
+		}
+	}
+}
+
+func TestADryRunAndARefusedRestoreWriteNothing(t *testing.T) {
+	unfinished, finished := filepath.Join("testdata", "released", "8f530b4f.backup"), finishedBackup(t, "8f530b4f", nil)
+	kafka, log := startSharedLog(t)
+	if err := log.EnsureTopics(t.Context(), eventlog.TwinHistoryTopic("gemello", 2, eventlog.HubTopicOptions{})); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		file, flags string
+		code        int
+		says        []string
+	}{
+		{finished, "--partitions 5 --dry-run", exitDone, []string{"devices: 10, modules: 3", "from 2 to 5", "telemetry", "open windows", "counted", "nothing was written"}},
+		{finished, "--partitions 5 --dry-run --json", exitDone, []string{`"dryRun": true`, `"to": 5`, `"notRestored"`}},
+		{unfinished, "--partitions 2 --dry-run", exitDone, []string{"would act on devices", "job later"}},
+		{unfinished, "--partitions 5 --dry-run", exitFailed, []string{"telemetry", `job "later", campaign "board-2"`}},
+		{unfinished, "--partitions 5 --hold", exitFailed, []string{`job "later", campaign "board-2"`, "gemello job cancel"}},
+		{finished, "--partitions 0", exitUsage, []string{"from 1 to 1024"}},
+		{finished, "--partitions 1025", exitUsage, []string{"from 1 to 1024"}},
+		{finished, "--partitions 5 --kafka " + kafka, exitUsage, []string{"gemello.twin-history already exists"}},
+		{finishedBackup(t, "8f530b4f", map[string]string{"/jpainted": "/?new"}), "--partitions 5", exitFailed, []string{`"/?new"`, "does not know"}},
+		{finishedBackup(t, "8f530b4f", map[string]string{"policies": "new"}), "--partitions 5", exitFailed, []string{`does not know the setting "new"`}},
+		{finishedBackup(t, "8f530b4f", map[string]string{"/jpainted": "d9"}), "--dry-run", exitFailed, []string{"damaged", `"d9"`}},
+	} {
+		data := filepath.Join(t.TempDir(), "data")
+		code, stdout, stderr := shell{}.run(t, append([]string{"restore", c.file, "--data", data}, strings.Fields(c.flags)...)...)
+		for _, part := range c.says {
+			if code != c.code || !strings.Contains(stdout+stderr, part) {
+				t.Errorf("%s: exit code %d, and %q is expected in:\n%s%s", c.flags, code, part, stdout, stderr)
+			}
+		}
+		if _, err := os.Stat(data); err == nil {
+			t.Errorf("%s: the data directory was created", c.flags)
+		}
+	}
+}
+
+func TestNoNodeStartsOnAnIncompleteRestore(t *testing.T) {
+	file := finishedBackup(t, "f558cfa9", nil)
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	restore := func(ctx context.Context, target *restoreTarget, from string) error {
+		in, err := backup.NewReader(openBackup(t, from))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return target.restore(ctx, in, nil)
+	}
+	for name, stopsAsExpected := range map[string]func(*restoreTarget) bool{
+		"killed at the start": func(target *restoreTarget) bool { return target.prepare(nil) == nil },
+		"interrupted":         func(target *restoreTarget) bool { return restore(cancelled, target, file) != nil },
+		"backup replaced": func(target *restoreTarget) bool {
+			other := finishedBackup(t, "f558cfa9", map[string]string{"policies": "ipfilter"})
+			return strings.Contains(fmt.Sprint(restore(t.Context(), target, other)), "changed")
+		},
+	} {
+		target := plannedTarget(t, file, 3)
+		if target.dir = t.TempDir(); !stopsAsExpected(target) {
+			t.Fatalf("%s: the restore had another outcome", name)
+		}
+		for _, args := range [][]string{
+			{"restore", file},
+			{"serve", "--log.listen", "127.0.0.1:0", "--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0"},
+		} {
+			code, stdout, stderr := shell{}.run(t, append(args, "--data", target.dir)...)
+			wantOneLine(t, code, exitUsage, stdout, stderr, "was interrupted", "remove the directory")
+		}
+	}
+}
