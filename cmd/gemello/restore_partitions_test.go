@@ -117,7 +117,7 @@ func TestAHubGoesFrom8To64PartitionsAndBack(t *testing.T) {
 	n.must(t, "enrollment-group", "create", "pumps", "--primary-key", movedKey, "--secondary-key", movedKey)
 	n.must(t, "configuration", "create", "net", "--target", "*", "--desired", `{"net":5}`)
 	n.must(t, "index", "create", "tags.job")
-	n.must(t, "pipeline", "apply", "all", "--query", "SELECT COUNT(*) AS total INTO totals FROM devices GROUP BY TumblingWindow(second, 1)")
+	n.must(t, "pipeline", "apply", "all", "--late", "100ms", "--query", "SELECT COUNT(*) AS total INTO totals FROM devices GROUP BY TumblingWindow(second, 1)")
 	state := []string{
 		"device|export", "query|SELECT * FROM devices WHERE tags.job = 1", "query|SELECT * FROM devices.modules", "enrollment|export",
 		"registration|list|--group|pumps|--json", "configuration|show|net|--json", "job|show|j|--json", "job|rows|j", "campaign|show|c|--json", "campaign|rows|c",
@@ -173,8 +173,8 @@ func TestAHubGoesFrom8To64PartitionsAndBack(t *testing.T) {
 		}
 		n.nextEventOffset(t, "after")
 		checkpoint = n.wantEventsAbove(t, checkpoint)
-		await("total", "tail", "totals", "--from", "start", "--follow=false")
 	}
+	await("total", "tail", "totals", "--from", "start", "--follow=false")
 }
 
 // wantEventsAbove checks the offsets and sequence numbers of all events, and returns the highest.

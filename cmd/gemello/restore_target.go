@@ -70,8 +70,12 @@ func (t *restoreTarget) restore(ctx context.Context, in *backup.Reader, key []by
 	if err := t.prepare(key); err != nil {
 		return err
 	}
-	if err := fill(ctx, in); err != nil || t.dir == "" {
+	err := fill(ctx, in)
+	if t.dir == "" {
 		return err
+	}
+	if err != nil {
+		return fmt.Errorf("%w; the restore is incomplete, so remove the directory %q before you try again", err, t.dir)
 	}
 	if err := wholefile.Write(filepath.Join(t.dir, datadir.HubIDFile), []byte(t.header.HubID+"\n"), 0o600); err != nil {
 		return err
