@@ -251,6 +251,14 @@ func TestEveryNamedValueHasARepartitionRule(t *testing.T) {
 	}
 }
 
+func TestActivityRecordsFollowTheirDevice(t *testing.T) {
+	for _, key := range []string{"/Ld003", "/Ld003\x00m"} {
+		if moved, err := NewRepartition(1, 5, dealt(5)).Move(StateRecord{Key: key}); err != nil || len(moved) != 1 || moved[0].Partition != 3 {
+			t.Errorf("%q becomes %v, %v", key, moved, err)
+		}
+	}
+}
+
 func TestARepartitionRefusesWhatItDoesNotKnow(t *testing.T) {
 	for _, key := range []string{"", "/", "/?d1", "\x00", "\x00f1", "\x00x12345678", "d1\x00\x00x12345678", "/" + nameMirror} {
 		if err := NewRepartition(1, 2, dealt(2)).Survey(StateRecord{Key: key, Value: []byte("{}")}); err == nil {
