@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"runtime/debug"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/device"
@@ -37,7 +38,8 @@ type Surface struct {
 	Now     func() time.Time
 	Random  io.Reader
 	Timeout time.Duration
-	trouble func() error // ServiceOptions.Trouble
+	trouble func() error               // ServiceOptions.Trouble
+	healthy *atomic.Pointer[time.Time] // when troubled last found no trouble
 	// Heartbeat is how often a stream of events shows that it is alive.
 	Heartbeat time.Duration
 }
@@ -60,7 +62,7 @@ func NewSurface(log *slog.Logger, m *Metrics, now func() time.Time, random io.Re
 	if timeout <= 0 {
 		timeout = defaultTimeout
 	}
-	return Surface{log, m, now, random, timeout, trouble, liveHeartbeat}
+	return Surface{log, m, now, random, timeout, trouble, new(atomic.Pointer[time.Time]), liveHeartbeat}
 }
 
 // Call is one request and its response.
@@ -238,7 +240,7 @@ func (c *Call) Empty(status int) error {
 func (s *Surface) Answer(c *Call, handle func(context.Context, *Call) error, render func(f Failure, message string) []byte) {
 	start := s.Now()
 	timeout := s.Timeout
-	if s.whyNot() != nil {
+	if s.troubled() {
 		timeout = min(timeout, TroubledTimeout)
 	}
 	ctx, cancel := context.WithTimeout(c.R.Context(), timeout)

@@ -12,6 +12,26 @@ import (
 // what works nevertheless is quick, and the rest is to be told soon.
 const TroubledTimeout = 3 * time.Second
 
+// healthyFor is how long requests share a check that found no trouble. A check takes several system
+// calls on the data directory, which cost more than reading a twin.
+const healthyFor = 10 * time.Millisecond
+
+// troubled reports whether a new request gets TroubledTimeout. Like that timeout, it uses the real clock.
+func (s *Surface) troubled() bool {
+	if s.trouble == nil {
+		return false
+	}
+	if at := s.healthy.Load(); at != nil && time.Since(*at) < healthyFor {
+		return false
+	}
+	now := time.Now()
+	if s.trouble() != nil {
+		return true
+	}
+	s.healthy.Store(&now)
+	return false
+}
+
 // whyNot is what keeps the node from its work at present, nil when nothing is known.
 func (s *Surface) whyNot() error {
 	if s.trouble == nil {
