@@ -19,7 +19,7 @@ func TestOnlyAdminsGetProfiles(t *testing.T) {
 	secrets := b.CreateLevels()
 	for path, begins := range map[string]string{
 		"": "profile ", "/": "profile ", "/heap": gzipMagic, "/allocs": gzipMagic, "/threadcreate": gzipMagic,
-		"/goroutine?debug=2": "goroutine ", "/profile?seconds=0.001": gzipMagic, "/trace?seconds=0.001": "go 1.",
+		"/goroutine?debug=2": "goroutine ", "/heap?gc=1": gzipMagic, "/profile?seconds=0.001": gzipMagic, "/trace?seconds=0.001": "go 1.",
 	} {
 		get := func(secret string) *httptest.ResponseRecorder {
 			return b.Call("GET", "/debug/pprof"+path, "", "Authorization", "Bearer "+secret)
@@ -41,7 +41,7 @@ func TestBadRequestsForProfilesAreRejected(t *testing.T) {
 	b := newAdminBench(t)
 	for path, status := range map[string]int{
 		"profile?seconds=0": 400, "profile?seconds=NaN": 400, "profile?seconds=3601": 400, "trace?seconds=x": 400,
-		"heap?seconds=5": 400, "heap?debug=3": 400, "cmdline": 404, "heap/x": 404,
+		"heap?seconds=5": 400, "heap?debug=3": 400, "heap?gc=2": 400, "cmdline": 404, "heap/x": 404,
 	} {
 		if w := b.Call("GET", "/debug/pprof/"+path, ""); w.Code != status {
 			t.Errorf("%s: %d %.200q", path, w.Code, w.Body)
