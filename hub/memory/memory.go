@@ -96,7 +96,7 @@ func (l *collectorLimit) follow(inUse int64) {
 	if l.least <= 0 {
 		return
 	}
-	if want := min(l.ceiling, memoryLimit(l.least, inUse)); want != l.set {
+	if want := min(l.ceiling, memoryLimit(l.least, inUse, heapOverhead())); want != l.set {
 		debug.SetMemoryLimit(want)
 		l.set = want
 	}
@@ -109,9 +109,29 @@ func memoryInUse() int64 {
 	return int64(s[0].Value.Uint64() + s[1].Value.Uint64())
 }
 
+// heapOverhead returns the memory that counts against the collector's limit but holds no objects:
+// the gaps between objects, and the runtime's own data.
+func heapOverhead() int64 {
+	s := []metrics.Sample{
+		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
+	}
+	metrics.Read(s)
+	overhead := int64(s[0].Value.Uint64())
+	for _, part := range s[1:] {
+		overhead -= int64(part.Value.Uint64())
+	}
+	return overhead
+}
+
 // memoryLimit leaves the heap half of what is in use as room for garbage, in
 // steps so that it does not change all the time.
-func memoryLimit(least, live int64) int64 {
-	const step = 16 << 20
-	return max(least, (live+live/2+step-1)/step*step)
+//
+// While a fleet connects, the overhead can take nearly all of that room, and the collector would
+// run without a pause. So the overhead gets extra room. Only a large heap lets the overhead take a
+// part of the garbage's room, because its size decides how many devices fit.
+func memoryLimit(least, live, overhead int64) int64 {
+	const step, ample = 16 << 20, 128 << 20
+	leastRoom := max(live/3, min(live/2, ample))
+	return max(least, (live+max(live/2, overhead+leastRoom)+step-1)/step*step)
 }
