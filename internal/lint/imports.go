@@ -148,7 +148,7 @@ var libraries = []library{
 		why: "the MQTT client belongs to the bridge and to simulated devices"},
 	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge"},
 		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},
-	{prefix: "github.com/Azure/go-amqp", by: []string{"edge/...", "verify", "bench/devices", "bench/register"}, tests: []string{"ingest/amqp/...", "cmd/gemello"},
+	{prefix: "github.com/Azure/go-amqp", by: []string{"edge/...", "verify", "bench/devices", "bench/register"}, tests: []string{"ingest/amqp/...", "hub/admission", "cmd/gemello"},
 		why: "it is a client, and the hub is a server: only gateways, simulated devices and tests connect to a hub"},
 	{prefix: "github.com/coder/websocket", by: []string{"edge/..."},
 		why: "it is the client below a gateway's uplink; the hub has its own small server"},
