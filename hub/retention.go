@@ -102,6 +102,7 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 		done[s.topic] = []int64{s.want}
 		env.Logger.Info("applied log.retention to a topic", "topic", s.topic, "setting", s.name, "from", retentionWords(s.have), "to", retentionWords(s.want))
 	}
+	limitCompactionDelay(ctx, log, cfg, env.Logger)
 	plan.report(env.Logger)
 	applied()
 	return writes.do(ctx, func(ctx context.Context) error {

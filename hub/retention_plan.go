@@ -18,7 +18,8 @@ type retentionSetting struct {
 }
 
 // retentionSettings returns what a log.retention means for the hub's topics. A topic has at
-// most one such setting.
+// most one such setting. The compaction lag of the state topic is fixed, but earlier releases set it
+// to log.retention.
 func retentionSettings(cfg *config.Config, retention time.Duration) (all []retentionSetting) {
 	for _, s := range allHubTopics(cfg, eventlog.HubTopicOptions{Retention: retention}) {
 		switch {
@@ -60,6 +61,7 @@ type retentionPlan struct {
 // says, when one node of several restarts with an old file, or when a new node lacks the key.
 // So only a node whose own log.retention has changed shortens retention. A node that has never
 // applied one may lengthen it, and a node whose value is the same leaves the topics alone.
+// Any node corrects the compaction lag, because compaction deletes only replaced records.
 func planRetention(cfg *config.Config, topics map[string]eventlog.TopicConfigs, given givenRetention, change retentionChange) retentionPlan {
 	if given == nil {
 		given = inferGivenRetention(cfg, topics)
@@ -90,7 +92,7 @@ func planRetention(cfg *config.Config, topics map[string]eventlog.TopicConfigs, 
 			}
 		case !inherited && !slices.Contains(given[s.topic], s.have):
 			plan.byHand = append(plan.byHand, s)
-		case change == retentionChanged, longer && (change == retentionUnknown || inherited):
+		case change == retentionChanged, s.name == eventlog.ConfigCompactionLag, longer && (change == retentionUnknown || inherited):
 			plan.alter = append(plan.alter, s)
 			plan.given[s.topic] = []int64{s.have, s.want}
 		default:
@@ -103,16 +105,27 @@ func planRetention(cfg *config.Config, topics map[string]eventlog.TopicConfigs, 
 // inferGivenRetention finds out what a hub without a record of it has given to its topics.
 //
 // All topics were created for one log.retention, which the configuration may no longer have.
-// The compaction lag of the state topic shows it, and so does the retention of the journal:
+// The journal's retention shows it, and so does a compaction lag that an earlier release has set:
 // operators have no reason to change those two. A value counts if another topic confirms it.
 // Otherwise somebody else has created the topics, and the result is empty.
 func inferGivenRetention(cfg *config.Config, topics map[string]eventlog.TopicConfigs) givenRetention {
 	names := eventlog.NamesOf(cfg.Hub)
 	lag, _ := topics[names.State].Number(eventlog.ConfigCompactionLag)
 	journal, _ := topics[names.Journal].Number(eventlog.ConfigRetention)
-	for _, ms := range []int64{lag, journal / 2} {
+	fixedLag := lag == eventlog.StateCompactionLag.Milliseconds()
+	candidates := []int64{lag, journal / 2}
+	if fixedLag {
+		candidates = candidates[1:]
+	}
+	for _, ms := range candidates {
 		given, agree := givenRetention{}, 0
 		for _, s := range retentionSettings(cfg, time.Duration(ms)*time.Millisecond) {
+			if s.topic == names.State {
+				if fixedLag {
+					continue
+				}
+				s.want = ms
+			}
 			given[s.topic] = []int64{s.want}
 			if have, _ := topics[s.topic].Number(s.name); have == s.want && !topics[s.topic][s.name].Inherited {
 				agree++

@@ -23,27 +23,31 @@ func TestWhichTopicsGetTheConfiguredRetention(t *testing.T) {
 		change              retentionChange
 		alter, stay         string
 	}{
-		{"nothing has changed", 7 * oneDay, 7 * oneDay, nil, retentionUnknown, "", ""},
+		{"nothing has changed", 7 * oneDay, 7 * oneDay, set{"state": time.Hour}, retentionUnknown, "", ""},
+		{"a compaction lag set by hand", 7 * oneDay, 7 * oneDay, set{"state": oneDay}, retentionSame, "", "state"},
 		{"longer", 7 * oneDay, 30 * oneDay, nil, retentionChanged, all, ""},
 		{"shorter", 7 * oneDay, oneDay, nil, retentionChanged, all, ""},
 		{"upgrade with a longer value", 7 * oneDay, 30 * oneDay, nil, retentionUnknown, all, ""},
-		{"upgrade with a shorter value", 30 * oneDay, 7 * oneDay, nil, retentionUnknown, "", ""},
-		{"restart with an old, shorter value", 30 * oneDay, 7 * oneDay, nil, retentionSame, "", ""},
-		{"restart with an old, longer value", oneDay, 7 * oneDay, nil, retentionSame, "", ""},
+		{"upgrade with a shorter value", 30 * oneDay, 7 * oneDay, nil, retentionUnknown, "state", ""},
+		{"restart with an old, shorter value", 30 * oneDay, 7 * oneDay, nil, retentionSame, "state", ""},
+		{"restart with an old, longer value", oneDay, 7 * oneDay, nil, retentionSame, "state", ""},
 		{"set by hand, longer", 7 * oneDay, oneDay, set{"events": 90 * oneDay, "late": -time.Millisecond}, retentionChanged, "device-log journal state dead-letter", "events late"},
 		{"set by hand, shorter", 7 * oneDay, 30 * oneDay, set{"events": oneDay}, retentionUnknown, "device-log journal state dead-letter late", "events"},
 		{"most set by hand", 7 * oneDay, oneDay, set{"device-log": 9 * oneDay, "events": 9 * oneDay, "late": 9 * oneDay, "dead-letter": 9 * oneDay},
 			retentionChanged, "journal state", "device-log events dead-letter late"},
 		{"a log without a compaction lag", 7 * oneDay, 30 * oneDay, set{"state": 0}, retentionUnknown, "device-log journal events dead-letter late", ""},
 		{"topics that somebody else created", 9 * oneDay, 30 * oneDay, set{"state": 0, "journal": 9 * oneDay}, retentionChanged, "", "device-log journal events dead-letter late"},
-		{"handed back to the hub", 30 * oneDay, 30 * oneDay, set{"events": 0}, retentionSame, "events", ""},
-		{"the log's default is longer", oneDay, oneDay, set{"events": 0}, retentionUnknown, "", ""},
+		{"handed back to the hub", 30 * oneDay, 30 * oneDay, set{"events": 0}, retentionSame, "state events", ""},
+		{"the log's default is longer", oneDay, oneDay, set{"events": 0}, retentionUnknown, "state", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			cfg := config.Default()
 			cfg.Log.Retention = config.Duration(tc.configured)
 			topics := map[string]eventlog.TopicConfigs{}
 			for _, s := range retentionSettings(cfg, tc.created) {
+				if s.name == eventlog.ConfigCompactionLag {
+					s.want = tc.created.Milliseconds() // as earlier releases did
+				}
 				value := eventlog.TopicConfig{Value: strconv.FormatInt(s.want, 10)}
 				if d, ok := tc.byHand[strings.TrimPrefix(s.topic, "gemello.")]; ok && d == 0 {
 					value = eventlog.TopicConfig{Value: fmt.Sprint((7 * oneDay).Milliseconds()), Inherited: true}

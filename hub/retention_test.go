@@ -127,13 +127,13 @@ func TestAChangeOfRetentionReachesExistingTopics(t *testing.T) {
 		retention        time.Duration
 		want, said       string
 	}{
-		{"an upgrade with a shorter value", "a", "admin", 2 * oneDay, "7d 14d 7d 7d 7d 9d", "differs from this node's log.retention"},
-		{"a restart", "a", "admin", 2 * oneDay, "7d 14d 7d 7d 7d 9d", "differs from this node's log.retention"},
-		{"a change without the permission", "a", "writer", 9 * oneDay, "7d 14d 7d 7d 7d 9d", "--topic gemello.events --add-config retention.ms=777600000"},
-		{"the same with the permission", "a", "admin", 9 * oneDay, "9d 18d 9d 9d 9d 9d", "applied log.retention"},
-		{"a new node with the default", "b", "admin", 7 * oneDay, "9d 18d 9d 9d 9d 9d", "differs from this node's log.retention"},
-		{"a shorter value", "a", "admin", 3 * oneDay, "3d 6d 3d 3d 3d 9d", "manually set retention"},
-		{"a restart of the node that was not changed", "b", "admin", 7 * oneDay, "3d 6d 3d 3d 3d 9d", "differs from this node's log.retention"},
+		{"an upgrade with a shorter value", "a", "admin", 2 * oneDay, "7d 14d 1h 7d 7d 9d", "differs from this node's log.retention"},
+		{"a restart", "a", "admin", 2 * oneDay, "7d 14d 1h 7d 7d 9d", "differs from this node's log.retention"},
+		{"a change without the permission", "a", "writer", 9 * oneDay, "7d 14d 1h 7d 7d 9d", "--topic gemello.events --add-config retention.ms=777600000"},
+		{"the same with the permission", "a", "admin", 9 * oneDay, "9d 18d 1h 9d 9d 9d", "applied log.retention"},
+		{"a new node with the default", "b", "admin", 7 * oneDay, "9d 18d 1h 9d 9d 9d", "differs from this node's log.retention"},
+		{"a shorter value", "a", "admin", 3 * oneDay, "3d 6d 1h 3d 3d 9d", "manually set retention"},
+		{"a restart of the node that was not changed", "b", "admin", 7 * oneDay, "3d 6d 1h 3d 3d 9d", "differs from this node's log.retention"},
 	} {
 		var said collectedLog
 		cfg := r.config(filepath.Join(dir, step.node), step.user, step.retention)
@@ -169,7 +169,7 @@ func TestAChangeOfRetentionReachesTheEmbeddedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	if got, want := retentions(t, log), "2d 4d 2d 2d 2d 2d"; got != want {
+	if got, want := retentions(t, log), "2d 4d 1h 2d 2d 2d"; got != want {
 		t.Errorf("the topics have %s, want %s", got, want)
 	}
 }

@@ -89,10 +89,6 @@ type HubTopicOptions struct {
 	Retention time.Duration
 	// RetentionBytes of a device-log partition; 0 is no bound by size.
 	RetentionBytes int64
-	// ReplayHorizon is how far back a replay may start at most. The changelog
-	// keeps superseded versions that long, and the journal is kept at least so
-	// long; 0 is Retention.
-	ReplayHorizon time.Duration
 	// MaxMessageBytes of the topics that carry whole devices or rows; 0 is the
 	// log's default.
 	MaxMessageBytes int
@@ -100,20 +96,24 @@ type HubTopicOptions struct {
 
 const defaultRetention = 7 * 24 * time.Hour
 
+// StateCompactionLag is how long the state topic keeps a record after a newer record has replaced it.
+// Backups and standby copies read the topic up to a fixed offset while its owner writes on, so they
+// must finish within this time.
+const StateCompactionLag = time.Hour
+
 // HubTopics returns what the topics must be that a hub starts with (design 5).
 func HubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
 	retention := cmp.Or(o.Retention, defaultRetention)
-	horizon := cmp.Or(o.ReplayHorizon, retention)
 	names := NamesOf(hub)
 	return []TopicSpec{
 		{Name: names.DeviceLog, Partitions: partitions, Retention: retention,
 			RetentionBytes: o.RetentionBytes, LogAppendTime: true, MaxMessageBytes: o.MaxMessageBytes, Internal: true},
 		{Name: names.Checkpoints, Partitions: partitions, Compacted: true, Internal: true},
-		// Not compacted, since a replay needs every entry; twice the horizon,
+		// Not compacted, since a replay needs every entry; twice the retention,
 		// since a journal that is shorter than the input it belongs to is worse
 		// than none.
-		{Name: names.Journal, Partitions: partitions, Retention: 2 * max(horizon, retention), Internal: true},
-		{Name: names.State, Partitions: partitions, Compacted: true, CompactionLag: horizon,
+		{Name: names.Journal, Partitions: partitions, Retention: 2 * retention, Internal: true},
+		{Name: names.State, Partitions: partitions, Compacted: true, CompactionLag: StateCompactionLag,
 			MaxMessageBytes: o.MaxMessageBytes, Internal: true},
 		{Name: names.Twins, Partitions: partitions, Compacted: true, MaxMessageBytes: o.MaxMessageBytes},
 		{Name: names.Settings, Partitions: 1, Compacted: true, Internal: true},
@@ -128,7 +128,7 @@ func HubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
 func ShuffleTopics(hub string, partitions int32, o HubTopicOptions) (specs []TopicSpec) {
 	retention := cmp.Or(o.Retention, defaultRetention) // of the messages that the partials come from
 	for _, name := range NamesOf(hub).Shuffles {
-		specs = append(specs, TopicSpec{Name: name, Partitions: partitions, Retention: max(retention, o.ReplayHorizon), MaxMessageBytes: o.MaxMessageBytes, Internal: true})
+		specs = append(specs, TopicSpec{Name: name, Partitions: partitions, Retention: retention, MaxMessageBytes: o.MaxMessageBytes, Internal: true})
 	}
 	return specs
 }
@@ -137,7 +137,7 @@ func ShuffleTopics(hub string, partitions int32, o HubTopicOptions) (specs []Top
 // twins creates it. It is kept twice as long as the device log, because the twins for the oldest
 // message are in a snapshot that is older than that message.
 func TwinHistoryTopic(hub string, partitions int32, o HubTopicOptions) TopicSpec {
-	retention := max(cmp.Or(o.Retention, defaultRetention), o.ReplayHorizon)
+	retention := cmp.Or(o.Retention, defaultRetention)
 	return TopicSpec{Name: NamesOf(hub).TwinHistory, Partitions: partitions, Retention: 2 * retention, MaxMessageBytes: o.MaxMessageBytes, Internal: true}
 }
 

@@ -14,7 +14,20 @@ import (
 
 const compactedSegmentBytes = 64 << 20
 
-const configSegmentAge = "segment.ms"
+const (
+	configSegmentAge       = "segment.ms"
+	configMaxCompactionLag = "max.compaction.lag.ms"
+)
+
+// CompactionDeadline returns the settings that make a log compact a topic soon after the topic's
+// compaction lag. By default, a log waits until half of the topic is new, and Kafka also waits for
+// a segment to fill up.
+func CompactionDeadline(lag time.Duration) map[string]string {
+	return map[string]string{
+		configSegmentAge:       strconv.FormatInt(lag.Milliseconds(), 10),
+		configMaxCompactionLag: strconv.FormatInt(2*lag.Milliseconds(), 10),
+	}
+}
 
 // segmentAge returns the segment.ms for a retention in ms, where 0 is the broker's default. Kafka
 // deletes only whole segments, and by default a slow topic writes to one segment for a week.
@@ -69,6 +82,9 @@ func (s TopicSpec) configs(o Options) map[string]*string {
 	}
 	if s.CompactionLag > 0 {
 		set("min.compaction.lag.ms", strconv.FormatInt(s.CompactionLag.Milliseconds(), 10))
+		for name, value := range CompactionDeadline(s.CompactionLag) {
+			set(name, value)
+		}
 	}
 	if s.LogAppendTime {
 		set("message.timestamp.type", "LogAppendTime")
@@ -90,7 +106,7 @@ func (s TopicSpec) configs(o Options) map[string]*string {
 // better with these, and works without them.
 var (
 	// optionalConfigs are the settings to do without when an answer names none.
-	optionalConfigs = []string{"flush.messages", "min.compaction.lag.ms", "segment.bytes", configSegmentAge}
+	optionalConfigs = []string{"flush.messages", "min.compaction.lag.ms", configMaxCompactionLag, "segment.bytes", configSegmentAge}
 	// removableConfigs are those to do without when an answer names them. Not among them
 	// are the policy and the retention, without which records would be lost, and
 	// min.insync.replicas, which somebody asked for.
