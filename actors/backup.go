@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
@@ -29,7 +30,7 @@ type BackupFile struct {
 // the settings. files go along. withKey is noted in the header; the whole is sealed
 // under the hub's key.
 func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, withKey bool, hubKey []byte) (backup.Summary, error) {
-	header, ends, err := n.backupPoint(ctx)
+	header, ranges, err := n.backupPoint(ctx)
 	if err != nil {
 		return backup.Summary{}, err
 	}
@@ -47,7 +48,14 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 		return backup.Summary{}, err
 	}
 	for p := range header.Partitions {
-		if err := n.backupState(ctx, out, p, ends[p]); err != nil {
+		if time.Since(ranges[p].taken) > eventlog.StateCompactionLag/2 {
+			// The download is so slow that compaction could remove records of the ranges. The header keeps
+			// its positions: a restore also begins above all offsets that the clock allows.
+			if _, ranges, err = n.backupPoint(ctx); err != nil {
+				return backup.Summary{}, err
+			}
+		}
+		if err := n.backupState(ctx, out, p, ranges[p]); err != nil {
 			return backup.Summary{}, err
 		}
 	}
@@ -71,9 +79,17 @@ const (
 	backupPollInterval = 50 * time.Millisecond
 )
 
+// backupRange says which records make up the backup of a partition.
+type backupRange struct {
+	state eventlog.Range
+	// unsaved and end are the offsets of the device log between which the state topic may lack activity.
+	unsaved, end int64
+	taken        time.Time
+}
+
 // backupPoint waits until every core has committed what is in the device log now,
-// and returns the bounds of the state topic's partitions that hold it.
-func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []eventlog.Range, error) {
+// and returns for each partition the records that hold that state.
+func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []backupRange, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupTimeout)
 	defer cancel()
 	input, err := n.log.Offsets(ctx, n.topics.DeviceLog)
@@ -81,16 +97,19 @@ func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []eventlog.Rang
 		return nil, nil, err
 	}
 	h := &backup.Header{Hub: n.options.Hub, Partitions: n.options.Partitions, Created: n.now().UTC()}
+	ranges := make([]backupRange, h.Partitions)
 	for p := range h.Partitions {
-		if _, err := n.awaitCommit(ctx, p, input[p].High); err != nil {
+		c, err := n.awaitCommit(ctx, p, input[p].High)
+		if err != nil {
 			return nil, nil, err
 		}
+		// A later checkpoint could count on activity records beyond the end of the range.
+		ranges[p] = backupRange{unsaved: c.RewindOffset, end: input[p].High, taken: time.Now()}
 	}
 	state, err := n.log.Offsets(ctx, n.topics.State)
 	if err != nil {
 		return nil, nil, err
 	}
-	ends := make([]eventlog.Range, h.Partitions)
 	for p := range h.Partitions {
 		// What is in the topic below its stable end was committed with a
 		// checkpoint that is the newest one by now, or older.
@@ -98,10 +117,10 @@ func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []eventlog.Rang
 		if err != nil {
 			return nil, nil, err
 		}
-		ends[p] = state[p]
+		ranges[p].state = state[p]
 		h.Positions = append(h.Positions, backup.Position{Begin: input[p].High, End: c.Offset})
 	}
-	return h, ends, nil
+	return h, ranges, nil
 }
 
 // awaitCommit returns the newest checkpoint of a devices core once it covers the
@@ -131,27 +150,40 @@ func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*eventlog.Ch
 var errCompacted = errors.New("the device state topic was compacted during the backup; try again")
 
 // backupState writes the newest record of each key below the end: first it
-// learns which those are, one partition at a time, then it copies them.
-func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r eventlog.Range) error {
+// learns which those are, one partition at a time, then it copies them. The last activity of a
+// device goes into the device's record, so a backup has no activity records.
+func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r backupRange) error {
+	var activity devices.ActivityReplay
 	newest := map[string]int64{}
-	err := n.log.ReadRange(ctx, n.topics.State, p, r.Start, r.Stable, func(rec *eventlog.Record) error {
+	err := n.log.ReadRange(ctx, n.topics.State, p, r.state.Start, r.state.Stable, func(rec *eventlog.Record) error {
+		key := string(rec.Key)
 		if rec.Value == nil {
-			delete(newest, string(rec.Key))
-		} else {
-			newest[string(rec.Key)] = rec.Offset
+			delete(newest, key)
+		} else if !devices.IsActivityKey(key) {
+			newest[key] = rec.Offset
 		}
-		return nil
+		return activity.State(key, rec.Value)
 	})
+	if err == nil && time.Since(r.taken) >= eventlog.StateCompactionLag {
+		err = fmt.Errorf("%w: %w", errCompacted, device.ErrUnavailable)
+	}
+	if err == nil {
+		err = n.ReplayActivity(ctx, &activity, p, r.unsaved, r.end)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot back up the device state: %w", err)
 	}
 	copied := 0
-	err = n.log.ReadRange(ctx, n.topics.State, p, r.Start, r.Stable, func(rec *eventlog.Record) error {
+	err = n.log.ReadRange(ctx, n.topics.State, p, r.state.Start, r.state.Stable, func(rec *eventlog.Record) error {
 		if at, ok := newest[string(rec.Key)]; !ok || at != rec.Offset {
 			return nil
 		}
 		copied++
-		return out.Add(&backup.Entry{Kind: backup.KindState, Partition: p, Key: string(rec.Key), Value: rec.Value})
+		value, err := activity.Updated(string(rec.Key), rec.Value)
+		if err != nil {
+			return err
+		}
+		return out.Add(&backup.Entry{Kind: backup.KindState, Partition: p, Key: string(rec.Key), Value: value})
 	})
 	if err != nil {
 		return fmt.Errorf("cannot back up the device state: %w", err)

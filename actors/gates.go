@@ -55,6 +55,12 @@ func gates() []gate {
 		closed:  "update campaigns and message jobs cannot be created",
 		opened:  "update campaigns and message jobs can now be created",
 		tooOld:  "update campaigns and loses the answers of devices",
+	}, {
+		feature: "activity records", has: func(m peers.Member) bool { return m.Activity },
+		setting: settings.ActivityReady,
+		closed:  "telemetry rewrites each device's stored state once a minute",
+		opened:  "the last activity of devices is now saved once an hour",
+		tooOld:  "this hub's device state and cannot take over partitions",
 	}}
 }
 

@@ -187,6 +187,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		o.Forward, o.Alive = n.forwardReplies, n.owners.live
 	}
 	o.ProvisioningReady = n.settings.ProvisioningReady
+	o.ActivityReady = func() bool { return n.settings.Has(settings.ActivityReady) }
 	o.StoresRefusals = n.storesRefusals
 	n.Registry = registry.New(o)
 	n.Runner = streams.New(n.ctx, streams.Options{

@@ -159,7 +159,8 @@ func (v *clusterView) takeOver(p int32, owner *memberView, stateRecords func(int
 			}
 			if c.Kind == host.KindDevices {
 				t.Records += stateRecords(p)
-			} else if c.Rewind >= 0 {
+			}
+			if c.Rewind >= 0 {
 				t.Records += c.Committed - c.Rewind
 			}
 		}

@@ -32,7 +32,7 @@ func TestATakeOverGoesOnFromTheWorstThatTheHeirHas(t *testing.T) {
 		{"a copy and a store", []coreHolding{warm(d), stored(p)}, FromStore, 820},
 		{"stores", []coreHolding{stored(d), stored(p)}, FromStore, 1620},
 		{"a store and nothing", []coreHolding{stored(d), lost(p)}, FromLog, 1420},
-		{"nothing", []coreHolding{lost(d)}, FromLog, 5 + 600 + 20},
+		{"nothing", []coreHolding{lost(d)}, FromLog, 5 + 2*600 + 20},
 	} {
 		v := &clusterView{owners: []string{"a-1"}, heirs: []string{"b-1"}, members: []memberView{
 			{Member: peers.Member{Process: "a-1", Node: "a"}, holdings: &holdings{Cores: []coreHolding{owned(d), owned(p)}}},

@@ -60,7 +60,9 @@ type RoutingChange struct {
 	Fallback *bool `json:"fallback,omitempty"`
 	// SystemEvents says whether Event Hubs readers get twin, lifecycle, connection and job events
 	// without a route.
-	SystemEvents *bool        `json:"systemEvents,omitempty"`
+	SystemEvents *bool `json:"systemEvents,omitempty"`
+	// TwinActivity says whether telemetry writes a twin to the twins topic every minute instead of hourly.
+	TwinActivity *bool        `json:"twinActivity,omitempty"`
 	Routes       []Route      `json:"routes,omitempty"`
 	Enrichments  []Enrichment `json:"enrichments,omitempty"`
 	Webhooks     []Webhook    `json:"webhooks,omitempty"`
@@ -70,6 +72,7 @@ type RoutingChange struct {
 type RoutingStatus struct {
 	Fallback     bool              `json:"fallback"`
 	SystemEvents bool              `json:"systemEvents"`
+	TwinActivity bool              `json:"twinActivity"`
 	Routes       []Route           `json:"routes"`
 	Enrichments  []Enrichment      `json:"enrichments"`
 	Webhooks     []Webhook         `json:"webhooks"`

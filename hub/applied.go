@@ -128,7 +128,7 @@ func (s *sections) routing(ctx context.Context, a routingAdapter, cfg *config.Co
 
 // lacking returns what a hub has nothing of the same name for.
 func lacking(c api.RoutingChange, now *devices.Routing) api.RoutingChange {
-	c.Fallback, c.SystemEvents = nil, nil
+	c.Fallback, c.SystemEvents, c.TwinActivity = nil, nil, nil
 	c.Routes = slices.DeleteFunc(slices.Clone(c.Routes), func(r api.Route) bool {
 		return slices.ContainsFunc(now.Routes, func(x devices.Route) bool { return strings.EqualFold(x.Name, r.Name) })
 	})

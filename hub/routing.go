@@ -48,6 +48,9 @@ func (a routingAdapter) Apply(ctx context.Context, c api.RoutingChange, by devic
 		if c.SystemEvents != nil {
 			r.HideSystemEvents = !*c.SystemEvents
 		}
+		if c.TwinActivity != nil {
+			r.HourlyTwinActivity = !*c.TwinActivity
+		}
 		for i := range c.Routes {
 			x := routeOf(&c.Routes[i])
 			put(&r.Routes, x, func(o *devices.Route) bool { return strings.EqualFold(o.Name, x.Name) })
@@ -83,6 +86,9 @@ func ObjectsOf(c *api.RoutingChange) string {
 	}
 	if c.SystemEvents != nil {
 		names = append(names, "system-events")
+	}
+	if c.TwinActivity != nil {
+		names = append(names, "twin-activity")
 	}
 	for i := range c.Routes {
 		names = append(names, "routes/"+c.Routes[i].Name)
@@ -170,7 +176,7 @@ func (a routingAdapter) Status(ctx context.Context) (api.RoutingStatus, error) {
 		return api.RoutingStatus{}, err
 	}
 	out := api.RoutingStatus{
-		Fallback: !s.Routing.NoFallback, SystemEvents: !s.Routing.HideSystemEvents,
+		Fallback: !s.Routing.NoFallback, SystemEvents: !s.Routing.HideSystemEvents, TwinActivity: !s.Routing.HourlyTwinActivity,
 		Routes: []api.Route{}, Enrichments: []api.Enrichment{}, Webhooks: []api.Webhook{}, Endpoints: []api.RoutingEndpoint{},
 		Messages: map[string]int64{
 			"routed": s.Figures.Routed, "fallback": s.Figures.Fallback, "unmatched": s.Figures.Unmatched,

@@ -86,7 +86,11 @@ func (t *term) checkpoint(c *commit, released bool) {
 	if t.arrival.known {
 		cp.Arrival = int64(t.arrival.estimate(t.moment(c.started)))
 	}
-	cp.JournalOffset = t.journalFor(cp.OldestNeeded(true))
+	replayFrom := cp.Offset
+	if t.needsRewind() {
+		replayFrom = cp.OldestNeeded(true)
+	}
+	cp.JournalOffset = t.journalFor(replayFrom)
 }
 
 // journalFor returns where a replay from the given input position must begin

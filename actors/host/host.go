@@ -64,6 +64,8 @@ type Host struct {
 	looks    chan chan struct{}        // asks for a look while another process has the core
 	owned    bool                      // it has committed, so whoever commits later has taken over; its goroutine's own
 	begun    int64                     // offset of the checkpoint from which the newest term began, -1: none; its goroutine's own
+
+	inputStart atomic.Int64 // see InputStart
 }
 
 // Status says what a core's host is doing, for health and explain.

@@ -13,7 +13,7 @@ import (
 // partition back long after it has handed the partition over. A replay from that store would fail
 // forever, although nothing is lost.
 func (t *term) dropOutdatedStore(ctx context.Context, r *Restoring) error {
-	if !r.Usable || r.Applied.Offset >= r.Checkpoint.RewindOffset {
+	if !r.Usable || r.Applied.Offset >= t.rebuildFrom(r.Checkpoint) {
 		return nil
 	}
 	offsets, err := t.group.Log.PartitionOffsets(ctx, t.Source, t.Partition)
@@ -21,7 +21,7 @@ func (t *term) dropOutdatedStore(ctx context.Context, r *Restoring) error {
 		return err
 	}
 	start := offsets.Start
-	if start <= r.Applied.Offset || start > r.Checkpoint.RewindOffset {
+	if start <= r.Applied.Offset || start > t.rebuildFrom(r.Checkpoint) {
 		return nil
 	}
 	t.logger.Info("the local state store is older than the oldest record in the log; moving it aside and rebuilding it from the log",

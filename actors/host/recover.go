@@ -268,6 +268,7 @@ func (t *term) journalEntries(ctx context.Context, r Restoring, from int64) ([]p
 	})
 	switch {
 	case err != nil || start <= journalFrom:
+	case t.Kind == KindDevices: // without its entries, the core only saves some activity again
 	case r.Usable && oldest.Seq > r.Applied.JournalSeq+1:
 		err = fmt.Errorf("retention has deleted journal entries %d to %d of %s from topic %s before the local state store applied them; move %s aside to rebuild the store from the log: %w",
 			r.Applied.JournalSeq+1, oldest.Seq-1, t.Name, topic, t.group.storeOptions(t.Name).Dir, eventlog.ErrOffsetOutOfRange)

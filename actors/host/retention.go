@@ -42,9 +42,12 @@ func (g *Group) checkRetention(ctx context.Context) {
 // Only the core's owner raises the alarm, because the rewind point that another
 // process knows may be long outdated.
 func (h *Host) checkRetention(start int64) {
+	h.inputStart.Store(start)
 	need := h.rewind.Load()
 	if c := h.Committed(); c != nil && need >= 0 {
-		need = min(need, c.OldestNeeded(true))
+		if need = min(need, c.OldestNeeded(true)); !h.needsRewind() {
+			need = c.Offset
+		}
 	}
 	lost := need >= 0 && need < start && !h.BoundedInput // such an input is trimmed on purpose
 	switch h.Status().State {
@@ -65,7 +68,7 @@ func (h *Host) checkRetention(start int64) {
 func (g *Group) Floor(topic string, partition int32) (offset int64, ok bool) {
 	for _, h := range g.readersOf(topic, partition) {
 		need := h.flushed.Load()
-		if r := h.rewind.Load(); r >= 0 && !h.BoundedInput {
+		if r := h.rewind.Load(); r >= 0 && !h.BoundedInput && h.needsRewind() {
 			need = min(need, r)
 			// A suspended pipeline does not hold retention back: it could fill the disk.
 			if c := h.Committed(); c != nil {

@@ -85,7 +85,7 @@ type EntryKind byte
 
 // Kinds of journal entries; the numbers are on disk (docs/internals/formats/journal.md).
 const (
-	EntryIdle    EntryKind = 1 // the arrival clock advanced to Time without a record
+	EntryIdle    EntryKind = 1 // the arrival clock advanced to Time without a record; devices: the activity of that moment was saved
 	EntryArrival EntryKind = 2 // the record at Position was first read at Time
 	EntryPlans   EntryKind = 3 // Payload names the pipelines from Position on
 	EntrySuspend EntryKind = 4 // the pipeline named in Payload stops at Position

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
@@ -15,21 +16,26 @@ import (
 // devicesCore makes a [devices.Core] a [host.Core].
 type devicesCore struct {
 	*devices.Core
-	counted uint64 // the newest record of the twin history that the metrics have
+	registry *Registry
+	counted  uint64 // the newest record of the twin history that the metrics have
 }
 
 // Checkpoint implements host.Core.
 func (c *devicesCore) Checkpoint(cp *eventlog.Checkpoint) {
 	cp.Arrival = int64(c.Arrival())
 	cp.Watermark = int64(windows.Unset)
-	cp.RewindOffset = cp.Offset
+	cp.RewindOffset = c.OldestUnsaved()
 	cp.SettingsVersion, cp.PlanHash = c.RoutesVersion(), c.RoutesHash()
 	cp.TwinHistory = string(c.TwinHistory().Encode())
 }
 
 // Check has nothing to compare, because a devices core has no windows. It takes over the state of the
-// twin history, which a replay does not write.
+// twin history, which a replay does not write, and learns which activity is saved.
 func (c *devicesCore) Check(cp *eventlog.Checkpoint) (err error) {
+	c.registry.followUpgrade(c.Core)
+	if err := c.SavedBelow(cp.RewindOffset); err != nil {
+		return err
+	}
 	w := c.TwinHistory()
 	w.State, err = twinhistory.DecodeState([]byte(cp.TwinHistory))
 	c.counted = w.Seq
@@ -105,8 +111,8 @@ func (h *devicesHooks) awaited(c *devices.Core) {
 	}
 }
 
-// Look updates the metrics and continues a snapshot of the twins. Once the core has caught up, it also
-// appends records for what is due.
+// Look updates the metrics, continues a snapshot of the twins, and saves activity. Once the core has
+// caught up, it also appends records for what is due.
 func (h *devicesHooks) Look(c host.Core, caughtUp bool) {
 	var f partition.Figures
 	d := c.(*devicesCore).Core
@@ -116,6 +122,7 @@ func (h *devicesHooks) Look(c host.Core, caughtUp bool) {
 	m.commands.observe(h.partition, &f.Commands)
 	m.sessions.observe(h.partition, f.Sessions)
 	h.continueHistory(c.(*devicesCore))
+	h.saveActivity(d)
 	if caughtUp {
 		h.awaited(d)
 		h.timers.fire(d)
@@ -128,9 +135,7 @@ func (h *devicesHooks) Refused(ctx context.Context, err *eventlog.SinkError) boo
 	return !h.registry.CorrectClock(ctx, err) && (h.historyRefused(err) || h.registry.router.Refused(err))
 }
 
-// restoreDevices opens the store's state, or rebuilds a lost store from the
-// state topic: its records were committed with the checkpoint, so the newest
-// ones are the state at exactly that point.
+// restoreDevices opens the store's state, or rebuilds a lost store.
 func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restoring) (host.Core, int64, error) {
 	from := int64(0)
 	if r.Usable {
@@ -144,7 +149,8 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 	if err != nil {
 		return nil, 0, err
 	}
-	c := &devicesCore{Core: d}
+	c := &devicesCore{Core: d, registry: reg}
+	reg.followUpgrade(d)
 	plan := reg.router.Plan()
 	routes := plan.Hash() // a new core has no earlier plan to switch from
 	if r.Checkpoint != nil {
@@ -164,23 +170,46 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 		d.Skip(offsets[p].Start)
 		return c, offsets[p].Start, nil
 	}
+	if err := reg.rebuildDevices(ctx, p, r, d); err != nil {
+		return nil, 0, err
+	}
+	return c, r.Checkpoint.Offset, nil
+}
+
+// rebuildDevices brings an empty core to a checkpoint. The records of the state topic were committed
+// with the checkpoint, so the newest ones are the state at exactly that point. Only the unsaved
+// activity comes from the device log.
+func (reg *Registry) rebuildDevices(ctx context.Context, p int32, r host.Restoring, d *devices.Core) error {
+	began := time.Now()
 	state, err := reg.log.Offsets(ctx, reg.topics.State)
 	if err != nil {
-		return nil, 0, err
+		return err
 	}
 	if r.Copying {
 		if err := reg.sameCommit(ctx, p, r.Checkpoint, state[p]); err != nil {
-			return nil, 0, err
+			return err
 		}
 	}
+	var activity devices.ActivityReplay
 	err = reg.log.ReadRange(ctx, reg.topics.State, p, state[p].Start, state[p].High, func(rec *eventlog.Record) error {
-		return d.Restore(string(rec.Key), rec.Value)
+		key := string(rec.Key)
+		if err := d.Restore(key, rec.Value); err != nil {
+			return err
+		}
+		return activity.State(key, rec.Value)
 	})
 	if err != nil {
-		return nil, 0, fmt.Errorf("cannot rebuild the device state from topic %s: %w", reg.topics.State, err)
+		return fmt.Errorf("cannot rebuild the device state from topic %s: %w", reg.topics.State, err)
 	}
+	if r.Copying && time.Since(began) >= eventlog.StateCompactionLag {
+		return host.ErrMovedOn // compaction may have removed records that the owner has replaced since
+	}
+	if err := reg.ReplayActivity(ctx, &activity, p, r.Checkpoint.RewindOffset, r.Checkpoint.Offset); err != nil {
+		return err
+	}
+	d.RestoreActivity(&activity)
 	d.Skip(r.Checkpoint.Offset)
-	return c, r.Checkpoint.Offset, nil
+	return nil
 }
 
 // sameCommit returns an error unless the state topic up to its end is that of a checkpoint,

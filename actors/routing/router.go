@@ -26,10 +26,11 @@ import (
 // Setting is the key of the setting that holds a devices.Routing as JSON.
 const Setting = "routing"
 
-// InitialEntry returns the routing of a new hub, which hides system events as Azure IoT Hub does. The
-// default is the opposite, so that hubs and backups from before this option keep their behavior.
+// InitialEntry returns the routing of a new hub, which hides system events as Azure IoT Hub does, and
+// writes activity to the twins topic hourly. The defaults are the opposite, so that hubs and backups
+// from before these options keep their behavior.
 func InitialEntry() settings.Entry {
-	return settings.Entry{Key: Setting, Value: []byte(`{"hideSystemEvents":true}`)}
+	return settings.Entry{Key: Setting, Value: []byte(`{"hideSystemEvents":true,"hourlyTwinActivity":true}`)}
 }
 
 // Options configure a Router. All but Registerer and the sender of webhooks are required.

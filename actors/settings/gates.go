@@ -19,10 +19,13 @@ const (
 	// UpdatesReady allows update campaigns. An earlier build would send their records to the
 	// dead-letter topic, and would not apply the answers of devices.
 	UpdatesReady = "updates-ready"
+	// ActivityReady makes the hub save the last activity of devices in records of its own. An earlier
+	// build would ignore these records, and fail on their journal entries.
+	ActivityReady = "activity-ready"
 )
 
 func gateKeys() []string {
-	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady}
+	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady}
 }
 
 // GateEntry returns the setting that opens a gate.

@@ -29,6 +29,7 @@ type Member struct {
 	Provisions bool // it reads enrollments, registrations and the origins of devices
 	Edge       bool // it remembers the batches of edge gateways
 	Updates    bool // it applies the records of update campaigns
+	Activity   bool // it reads activity records
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -75,6 +76,7 @@ const (
 const (
 	metaEdge = 1 << iota
 	metaUpdates
+	metaActivity
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -118,6 +120,9 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Updates {
 		more |= metaUpdates
 	}
+	if m.Activity {
+		more |= metaActivity
+	}
 	return append(b, more)
 }
 
@@ -152,6 +157,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Provisions: flags&metaProvisions != 0,
 		Edge:       more&metaEdge != 0,
 		Updates:    more&metaUpdates != 0,
+		Activity:   more&metaActivity != 0,
 	}
 	return m, m.check()
 }

@@ -179,6 +179,9 @@ func TestARestoredReleaseKeepsSystemEventsOnAndNumbersThem(t *testing.T) {
 	}
 	n := startTestNode(t, data, "--kafka", kafka, "--listeners.amqps", "127.0.0.1:0")
 	n.must(t, "twin", "get", "own") // waits for the partition
+	if got := n.must(t, "route", "list"); !strings.Contains(got, "Twin activity is on") {
+		t.Errorf("the restore has changed the pace of the twins topic:\n%s", got)
+	}
 	r := n.eventReader(t, "own")
 	all := writeAroundTheSetting(t, n, r)
 	start, last := all[0].offset, all[len(all)-1]

@@ -24,7 +24,8 @@ import (
 
 func newRouteCmd(a *app) *cobra.Command {
 	return commandGroup("route", "Manage message routes, enrichments and webhooks",
-		newRouteApplyCmd(a), newRouteListCmd(a), newRouteDeleteCmd(a), newRouteFallbackCmd(a), newRouteSystemEventsCmd(a), newRouteTestCmd(a))
+		newRouteApplyCmd(a), newRouteListCmd(a), newRouteDeleteCmd(a), newRouteFallbackCmd(a), newRouteSystemEventsCmd(a),
+		newRouteTwinActivityCmd(a), newRouteTestCmd(a))
 }
 
 func newRouteApplyCmd(a *app) *cobra.Command {
@@ -176,6 +177,11 @@ func printRouting(out io.Writer, s *api.RoutingStatus) error {
 		state = "on; Event Hubs consumers receive twin, lifecycle, connection and job events without a route"
 	}
 	w.printf("\nSystem events are %s.\n", state)
+	state, period := "off", "hour"
+	if s.TwinActivity {
+		state, period = "on", "minute"
+	}
+	w.printf("Twin activity is %s; telemetry updates lastActivityTime in the twins topic every %s.\n", state, period)
 	if len(s.Enrichments) > 0 {
 		fmt.Fprintln(w, "\nENRICHMENT\tVALUE\tENDPOINTS")
 		for _, e := range s.Enrichments {
@@ -243,6 +249,17 @@ func newRouteSystemEventsCmd(a *app) *cobra.Command {
 		Example: "gemello route system-events on",
 	}
 	return routingSwitch(a, cmd, "system events are", func(on *bool) api.RoutingChange { return api.RoutingChange{SystemEvents: on} })
+}
+
+func newRouteTwinActivityCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "twin-activity on|off", Short: "Update lastActivityTime in the twins topic every minute",
+		Long: "Set how often telemetry makes the hub write a device's twin, with a new lastActivityTime, to the twins topic: " +
+			"every minute (on) or every hour (off). The APIs, queries and the console are accurate to a minute in both cases. " +
+			"Turn twin activity off for a large fleet, unless a reader of that topic needs the time.",
+		Example: "gemello route twin-activity off",
+	}
+	return routingSwitch(a, cmd, "twin activity is", func(on *bool) api.RoutingChange { return api.RoutingChange{TwinActivity: on} })
 }
 
 // routingSwitch completes a command that turns a routing setting on or off. The command prints the

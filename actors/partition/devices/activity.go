@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"maps"
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -9,64 +10,189 @@ import (
 )
 
 const (
-	// activityStep is by how much telemetry moves a device's last activity at
-	// least: it costs a write of the document, which a message does not.
+	// activityStep is by how much telemetry moves a device's last activity at least.
 	activityStep = windows.Minute
-	// maxActivity bounds the entities whose summaries are cached.
-	maxActivity = 1 << 16
+	// activityBatch is the number of senders after which SaveActivity begins no further slot.
+	activityBatch = 512
 )
 
-// activity caches what telemetry needs of documents, by their keys, so that most
-// messages need not read one. What it holds is not observable.
-type activity map[string]summary
+// DeferActivity lets the core write activity records, which all nodes must be able to read. Until
+// then, the core writes the whole document whenever telemetry moves the last activity.
+func (d *Core) DeferActivity() { d.activity.deferred = true }
 
-// summary is what telemetry needs of the document of a device or module.
-type summary struct {
-	exists, disabled bool
-	generation       string
-	last             windows.Tick // last activity
-}
-
-// summaryOf returns the summary of a document. It does not keep the key.
-func (d *Core) summaryOf(key string) (summary, error) {
-	if s, ok := d.active[key]; ok {
-		return s, nil
+// findSender returns what telemetry needs of a document. It does not keep the key.
+func (d *Core) findSender(key string) (sender, error) {
+	slot := d.activity.slotOf(key)
+	known := slot.senders[key]
+	if known != nil && known.exists {
+		return *known, nil
+	}
+	if _, ok := d.activity.unregistered[key]; ok {
+		return sender{}, nil
 	}
 	doc, err := d.cache.find(key)
 	if err != nil {
-		return summary{}, err
+		return sender{}, err
 	}
-	var s summary
-	if doc != nil {
-		s = summary{
-			exists: true, disabled: doc.Identity.Status == device.Disabled,
-			generation: strings.Clone(doc.Identity.GenerationID), last: windows.TickOf(doc.Presence.LastActivity),
-		}
+	if doc == nil {
+		d.activity.noteUnregistered(key)
+		return sender{}, nil
 	}
-	if len(d.active) >= maxActivity {
-		clear(d.active)
+	s := senderOf(doc)
+	if known != nil {
+		s.unsaved = known.unsaved
+		*known = s
+	} else if len(slot.senders) < maxSlotSenders {
+		slot.add(key, s)
 	}
-	d.active[strings.Clone(key)] = s
 	return s, nil
 }
 
-// noteActivity lets the last activity of a device or module follow its telemetry, and
-// returns the sender's summary.
-func (d *Core) noteActivity(r *partition.Record, from *origin) (summary, error) {
+// movedBy reports whether a message moves the sender's last activity.
+func (s *sender) movedBy(r *partition.Record, from *origin) bool {
+	return s.exists && r.Arrival-s.last >= activityStep && (from.generation == "" || hashOf(from.generation) == s.generation)
+}
+
+// noteActivity lets the last activity of a device or module follow its telemetry, and returns the sender.
+func (d *Core) noteActivity(r *partition.Record, from *origin) (sender, error) {
 	key := from.Key()
-	s, err := d.summaryOf(key)
-	if err != nil || !s.exists || r.Arrival-s.last < activityStep || from.generation != "" && from.generation != s.generation {
+	s, err := d.findSender(key)
+	if err != nil || !s.movedBy(r, from) {
 		return s, err
+	}
+	moved := d.activity.move(key, r.Arrival, r.Offset)
+	d.cache.setActivity(key, r.Arrival)
+	// A replay cannot tell whether the owner wrote the document. The next checkpoint tells.
+	rewrite := !d.suppressed && !d.activity.deferred
+	publish := !d.suppressed && !d.router.plan.hourly
+	if !rewrite && !publish && !d.changes.on {
+		return s, nil
 	}
 	key = strings.Clone(key)
 	doc, err := d.cache.get(key)
 	if err != nil {
 		return s, err
 	}
-	n := *doc
-	n.Presence.LastActivity = r.Arrival.Time()
-	d.put(key, &n)
-	s.last = r.Arrival
-	d.active[key] = s
+	if rewrite {
+		d.put(key, doc)
+		return s, nil
+	}
+	d.changes.put(key, doc, d.position)
+	if publish {
+		d.publishActivity(key, doc)
+		moved.published = true
+	}
 	return s, nil
+}
+
+// publishActivity writes a twin to the twins topic, unless the next commit has the twin anyway.
+func (d *Core) publishActivity(key string, doc *Device) {
+	if !d.isTouched[key] {
+		d.changelog(d.effects, d.effects.Topic(d.o.TwinsTopic), device.ParseKey(key).String(), doc, doc.AppendServiceView)
+	}
+}
+
+// writeActivity writes a sender's activity record to the state topic, or a tombstone for nil.
+func (d *Core) writeActivity(key string, s *sender) {
+	var value []byte
+	if s != nil {
+		value = appendActivity(make([]byte, 0, 32), d.position, s.last)
+	}
+	d.effects.Entry(d.effects.Topic(d.o.StateTopic), activityPrefix+key, value)
+	d.effects.Alongside()
+}
+
+// SaveActivity saves the slots whose moment has come, but only about activityBatch senders in one call.
+//
+// logStart is the oldest offset of the device log. If retention has deleted unsaved messages, a
+// rebuild could not find them, so their slots write activity records ahead of time.
+func (d *Core) SaveActivity(now windows.Tick, logStart int64) error {
+	for i, written := 0, 0; i < activitySlots && written < activityBatch && d.activity.unsaved > 0; i++ {
+		slot := &d.activity.slots[i]
+		if slot.unsaved == 0 {
+			continue
+		}
+		moment := now - (now-windows.Tick(i)*slotLength)%activityPeriod // the slot's latest one
+		waitsFrom := max(slot.since, slot.savedAt)
+		clockWentBack := waitsFrom > now+activityPeriod
+		switch {
+		case moment > waitsFrom || clockWentBack && moment != slot.savedAt || slot.unsaved >= maxSlotSenders:
+			written += slot.unsaved
+			if err := d.saveSlot(slot, true); err != nil {
+				return err
+			}
+			slot.savedAt = moment
+			d.effects.Journal = append(d.effects.Journal, partition.Entry{Position: d.position, Kind: partition.EntryIdle, Time: moment})
+		case slot.offset < min(logStart, d.position):
+			written += slot.unsaved / 8 // a record costs much less without its twin
+			for _, key := range slot.unsavedKeys() {
+				d.writeActivity(key, slot.senders[key])
+			}
+			slot.offset = d.position
+		}
+	}
+	return nil
+}
+
+// replaySave follows the journal entry with which the owner has saved a slot.
+func (d *Core) replaySave(moment windows.Tick) error {
+	slot := &d.activity.slots[uint64(moment/slotLength)%activitySlots]
+	slot.savedAt = moment
+	return d.saveSlot(slot, false)
+}
+
+// saveSlot moves a slot's unsaved times into the local documents, and forgets the senders that are
+// not connected. With write set, it also writes the activity records and the twins.
+func (d *Core) saveSlot(slot *activitySlot, write bool) error {
+	for _, key := range slot.unsavedKeys() {
+		doc, err := d.cache.get(key)
+		if err != nil {
+			return err
+		}
+		if s := slot.senders[key]; write && doc != nil {
+			d.writeActivity(key, s)
+			if !s.published {
+				d.publishActivity(key, doc)
+			}
+		}
+		d.cache.put(key, doc)
+		d.activity.put(key, doc)
+	}
+	maps.DeleteFunc(slot.senders, func(_ string, s *sender) bool { return !s.connected })
+	if len(slot.senders) == 0 {
+		slot.senders = nil // an empty map keeps its memory
+	}
+	return nil
+}
+
+// OldestUnsaved returns the offset from which the device log may hold activity that the state topic
+// lacks. That is the core's position if all activity is saved.
+func (d *Core) OldestUnsaved() int64 {
+	oldest := d.position
+	for i := range d.activity.slots {
+		if slot := &d.activity.slots[i]; slot.unsaved > 0 {
+			oldest = min(oldest, slot.offset)
+		}
+	}
+	return oldest
+}
+
+// SavedBelow tells a core that has replayed its input up to a checkpoint which oldest unsaved offset
+// the checkpoint names.
+func (d *Core) SavedBelow(offset int64) error {
+	if offset < d.position {
+		d.DeferActivity()
+	}
+	for i := range d.activity.slots {
+		slot := &d.activity.slots[i]
+		slot.offset = max(slot.offset, offset)
+		// During an upgrade, the owner writes whole documents. The store must have them too, because
+		// this node may still be downgraded.
+		if slot.unsaved > 0 && !d.activity.deferred {
+			if err := d.saveSlot(slot, false); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

@@ -47,11 +47,11 @@ const authBridge = "hub;bridge"
 //
 // The decision changes outputs only, never state, so a replay gives the same state whichever
 // version first applied the record.
-func (d *Core) admit(r *partition.Record, from *origin, sender summary) (bool, error) {
+func (d *Core) admit(r *partition.Record, from *origin, sender sender) (bool, error) {
 	owner := sender
 	if from.Module != "" {
 		var err error
-		if owner, err = d.summaryOf(device.Ref{Device: from.Device}.Key()); err != nil {
+		if owner, err = d.findSender(device.Ref{Device: from.Device}.Key()); err != nil {
 			return false, err
 		}
 	}
@@ -59,7 +59,7 @@ func (d *Core) admit(r *partition.Record, from *origin, sender summary) (bool, e
 	switch {
 	case from.generation != "" && !sender.exists:
 		reason, detail = partition.ReasonDeleted, fmt.Sprintf("%s was deleted before this message arrived", from.Ref)
-	case from.generation != "" && from.generation != sender.generation && !from.bridged:
+	case from.generation != "" && hashOf(from.generation) != sender.generation && !from.bridged:
 		reason, detail = partition.ReasonDeleted, fmt.Sprintf("%s was deleted and created again; this message is from the deleted identity", from.Ref)
 	case owner.disabled:
 		reason, detail = partition.ReasonDisabled, fmt.Sprintf("%s was disabled before this message arrived", from.Device)

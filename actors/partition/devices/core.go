@@ -44,7 +44,7 @@ type Core struct {
 	values     namedValues // beside devices
 	configs    configurations
 	indexes    indexes
-	active     activity
+	activity   activityTable
 	jobs       map[string]*device.Job        // some of the jobs that have devices here, as they were made
 	campaigns  map[string]*campaign.Campaign // likewise
 	touched    []string                      // keys of entities changed since the last Take, in order of change
@@ -70,10 +70,13 @@ func New(o DevicesOptions, position int64) (*Core, error) {
 		o: o, position: position, arrival: windows.Unset,
 		cache: newDocuments(o.State, o.CacheItems), contents: newContents(o.State), isTouched: map[string]bool{}, effects: &partition.Effects{},
 		feedback: newNotices[feedbackItem]('f', decodeFeedback), files: newNotices[fileItem]('n', decodeFile),
-		router: newRouter(o.Routing), values: newNamedValues(o.State), jobs: map[string]*device.Job{}, active: activity{},
+		router: newRouter(o.Routing), values: newNamedValues(o.State), jobs: map[string]*device.Job{},
 		campaigns: map[string]*campaign.Campaign{},
 	}
-	d.history.Topic = o.History
+	d.history.Topic, d.cache.activity = o.History, &d.activity
+	if err := d.activity.load(o.State); err != nil {
+		return nil, err
+	}
 	if err := d.loadCounts(); err != nil {
 		return nil, err
 	}
@@ -133,7 +136,7 @@ func (d *Core) Unsaved() int64 {
 	return max(d.unsaved, changedWeight*int64(len(d.cache.changed)), d.values.bytes/valueBytesPerRecord)
 }
 
-// Tick does nothing: no device state depends on idle time yet.
+// Tick does nothing: the host passes the time to SaveActivity, also while input arrives.
 func (d *Core) Tick(a, wall windows.Tick) error { return nil }
 
 // Touch does nothing: documents are read when they are changed.
@@ -145,8 +148,11 @@ func (d *Core) Stamp(estimate, wall windows.Tick) {}
 // Replay applies one journal entry. What messages were routed by needs no
 // replay: their copies were committed.
 func (d *Core) Replay(e partition.Entry) error {
-	if e.Kind == partition.EntryRoutes {
+	switch e.Kind {
+	case partition.EntryRoutes:
 		return nil
+	case partition.EntryIdle:
+		return d.replaySave(e.Time)
 	}
 	return fmt.Errorf("cannot replay device state: unexpected journal entry type %d", e.Kind)
 }
@@ -433,7 +439,10 @@ func (d *Core) put(key string, doc *Device) {
 		d.router.err = errors.Join(d.router.err, d.noteTwin(key, doc))
 	}
 	d.cache.put(key, doc)
-	delete(d.active, key)
+	d.activity.put(key, doc)
+	if doc == nil && d.activity.deferred && !d.suppressed {
+		d.writeActivity(key, nil)
+	}
 	d.changes.put(key, doc, d.position)
 	d.schedule(key, doc)
 	if !d.isTouched[key] {

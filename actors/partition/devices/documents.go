@@ -33,6 +33,8 @@ type documents struct {
 	// some of them repeatedly, while noting.
 	fresh  []string
 	noting bool
+
+	activity *activityTable // has newer times than the stored documents
 }
 
 func newDocuments(state windows.State, limit int) documents {
@@ -61,6 +63,7 @@ func (c *documents) get(id string) (*Device, error) {
 			if doc, err = decodeDevice(v); err != nil {
 				return nil, fmt.Errorf("cannot read stored device %q: %w", id, err)
 			}
+			c.activity.update(id, &doc.Presence.LastActivity)
 		}
 	}
 	c.remember(id, doc)
@@ -91,6 +94,18 @@ func (c *documents) put(id string, doc *Device) {
 	}
 	c.changed[id] = doc
 	c.note(id)
+}
+
+// setActivity gives a document a new last activity if the document is decoded. It does not keep the key.
+func (c *documents) setActivity(key string, last windows.Tick) {
+	for _, decoded := range [...]map[string]*Device{c.changed, c.young, c.old} {
+		if doc := decoded[key]; doc != nil {
+			n := *doc
+			n.Presence.LastActivity = last.Time()
+			decoded[strings.Clone(key)] = &n
+			return // this version hides the others until they are replaced
+		}
+	}
 }
 
 // peek returns a changed document.
@@ -293,14 +308,23 @@ func appendState(dst []byte, position int64, d *Device) ([]byte, error) {
 }
 
 func decodeState(b []byte) (*Device, error) {
+	_, stored, err := splitState(b)
+	if err != nil {
+		return nil, err
+	}
+	return decodeDevice(stored)
+}
+
+// splitState returns the log offset and the encoded device of a record of the state topic.
+func splitState(b []byte) (position int64, stored []byte, err error) {
 	if len(b) == 0 || b[0] != 1 {
-		return nil, fmt.Errorf("%w: a record in the device state topic has an unknown format version", partition.ErrCorrupt)
+		return 0, nil, fmt.Errorf("%w: a record in the device state topic has an unknown format version", partition.ErrCorrupt)
 	}
-	_, n := binary.Varint(b[1:])
+	position, n := binary.Varint(b[1:])
 	if !shortest(b[1:], n) {
-		return nil, fmt.Errorf("%w: cannot decode the log offset of a record in the device state topic", partition.ErrCorrupt)
+		return 0, nil, fmt.Errorf("%w: cannot decode the log offset of a record in the device state topic", partition.ErrCorrupt)
 	}
-	return decodeDevice(b[1+n:])
+	return position, b[1+n:], nil
 }
 
 func appendCounts(dst []byte, s *device.Statistics) []byte {

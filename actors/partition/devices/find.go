@@ -171,6 +171,14 @@ func (f *finder) indexed(r *query.Reach, budget int) (*way, error) {
 	f.core.freshen()
 	w := &way{indexes: []string{x.text}}
 	left := budget
+	if x.text == activityIndex {
+		unsaved, ok := f.core.activity.candidates(r.Spans, budget)
+		if !ok {
+			return nil, nil
+		}
+		left -= len(unsaved)
+		w.keys = slices.DeleteFunc(unsaved, func(key string) bool { return key <= f.after })
+	}
 	take := func(entry string) error {
 		f.entries++
 		if left--; left < 0 {
@@ -222,7 +230,7 @@ func (x *index) stateScan(d *Core, prefix []byte, lo, hi string, take func(entry
 // visitKeys visits the entities with the given keys above after that exist.
 func (d *Core) visitKeys(keys []string, after string, modules bool, limit int, visit func(*Row) error) (last string, more bool, err error) {
 	last = after
-	row := newRow()
+	row := newRow(&d.activity)
 	for i, key := range keys {
 		if i == limit {
 			return last, true, nil

@@ -134,7 +134,7 @@ type indexes struct {
 // loadIndexes reads the definitions that the store holds.
 func (d *Core) loadIndexes() error {
 	x := &d.indexes
-	*x = indexes{state: d.o.State, old: newRow(), is: newRow()}
+	*x = indexes{state: d.o.State, old: newRow(nil), is: newRow(nil)}
 	err := x.state.Scan([]byte{0, 1, indexKind}, []byte{0, 1, indexKind + 1}, func(k, v []byte) error {
 		if one, ok := decodeIndex(k[3:], v); ok {
 			x.list = append(x.list, one)

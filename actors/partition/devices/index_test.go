@@ -77,7 +77,7 @@ func (f *fleet) entriesAgree() {
 			if !i.covers(k[3:]) {
 				continue
 			}
-			if err := f.core.indexes.entries(i, newRow(), k[3:], v, func(e []byte) { want[string(append(i.prefix(), e...))] = true }); err != nil {
+			if err := f.core.indexes.entries(i, newRow(nil), k[3:], v, func(e []byte) { want[string(append(i.prefix(), e...))] = true }); err != nil {
 				f.t.Fatal(err)
 			}
 		}

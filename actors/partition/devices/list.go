@@ -66,6 +66,7 @@ func (c *documents) list(after string, limit int, want func(key string) bool) (o
 			if doc, err = decodeDevice(stored); err != nil {
 				return fmt.Errorf("cannot read stored device %q: %w", key, err)
 			}
+			c.activity.update(key, &doc.Presence.LastActivity)
 		}
 		out = append(out, *doc)
 		return nil
@@ -89,6 +90,7 @@ func (d *Core) ListEntries(after string, limit int) (out []device.Entry, err err
 		if err != nil {
 			return fmt.Errorf("cannot read stored device %q: %w", key, err)
 		}
+		d.activity.update(key, &e.Presence.LastActivity)
 		out = append(out, e)
 		return nil
 	})

@@ -24,7 +24,7 @@ func (d *Core) schedule(id string, doc *Device) {
 
 func (d *Core) saveDue(b windows.Batch, id string, doc *Device) {
 	if doc == nil || doc.Queue.Len() == 0 {
-		b.DeleteRange(dueKey(id), append(dueKey(id), 0))
+		b.Delete(dueKey(id))
 		return
 	}
 	v := binary.BigEndian.AppendUint64(nil, uint64(windows.TickOf(doc.Queue.Next())))

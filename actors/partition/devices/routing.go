@@ -21,10 +21,13 @@ type Routing struct {
 	NoFallback bool `json:"noFallback,omitempty"` // telemetry that no route matches is dropped
 	// HideSystemEvents withholds from Event Hubs readers the twin, lifecycle, connection and job
 	// events that reach the built-in endpoint without a route. A new hub starts with it set.
-	HideSystemEvents bool         `json:"hideSystemEvents,omitempty"`
-	Routes           []Route      `json:"routes,omitempty"`
-	Enrichments      []Enrichment `json:"enrichments,omitempty"`
-	Webhooks         []Webhook    `json:"webhooks,omitempty"`
+	HideSystemEvents bool `json:"hideSystemEvents,omitempty"`
+	// HourlyTwinActivity lets telemetry write a twin to the twins topic at most once an hour instead
+	// of once a minute. A new hub starts with it set.
+	HourlyTwinActivity bool         `json:"hourlyTwinActivity,omitempty"`
+	Routes             []Route      `json:"routes,omitempty"`
+	Enrichments        []Enrichment `json:"enrichments,omitempty"`
+	Webhooks           []Webhook    `json:"webhooks,omitempty"`
 }
 
 // Route sends the messages of a source that pass a condition to endpoints.
@@ -315,6 +318,7 @@ type compiledRoutes struct {
 	fallback  uint64         // endpoints of telemetry that no route matches
 	builtin   uint64         // the bit of EndpointEvents
 	hide      bool           // Routing.HideSystemEvents
+	hourly    bool           // Routing.HourlyTwinActivity
 	twins     bool           // a condition may look at the twin
 	gateway   *gatewayRouter // nil unless the node is an edge gateway
 }
@@ -336,7 +340,7 @@ type compiledEndpoint struct {
 }
 
 func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
-	c := &compiledRoutes{hash: p.Hash(), version: p.Version, hide: p.Routing.HideSystemEvents}
+	c := &compiledRoutes{hash: p.Hash(), version: p.Version, hide: p.Routing.HideSystemEvents, hourly: p.Routing.HourlyTwinActivity}
 	bit := func(name string) uint64 {
 		i := slices.IndexFunc(c.endpoints, func(e compiledEndpoint) bool { return e.name == name })
 		if i < 0 {

@@ -39,6 +39,7 @@ func (d *Core) Save(b windows.Batch) error {
 	d.feedback.save(b)
 	d.files.save(b)
 	d.values.save(b)
+	d.activity.save(b)
 	d.cache.saved()
 	d.savedIndexes()
 	b.Set(countsKey, appendCounts(nil, &d.counts))
@@ -48,8 +49,12 @@ func (d *Core) Save(b windows.Batch) error {
 }
 
 // Restore takes one record of the state topic while a lost store is rebuilt: a
-// nil value is a tombstone. The newest record of a key wins.
+// nil value is a tombstone. The newest record of a key wins. Activity records are left to
+// RestoreActivity.
 func (d *Core) Restore(key string, value []byte) error {
+	if IsActivityKey(key) {
+		return nil
+	}
 	if d.values.restore(key, value) {
 		d.unsaved++
 		d.configs.loaded, d.sweep.loaded, d.mirror.loaded = false, false, false

@@ -52,11 +52,13 @@ type Row struct {
 	source query.Source
 	parts  query.Stored
 	err    error
+
+	activity *activityTable // nil: the row has the stored last activity, as indexes do
 }
 
 // newRow returns the row that a scan fills anew for each entity.
-func newRow() *Row {
-	r := &Row{}
+func newRow(activity *activityTable) *Row {
+	r := &Row{activity: activity}
 	r.parts.Decoded = func() *device.Document {
 		doc, err := r.Device()
 		if err != nil {
@@ -82,6 +84,9 @@ func (r *Row) of(key string, b []byte) error {
 	r.Ref, r.doc, r.stored, r.err = device.ParseKey(key), nil, b, nil
 	r.parts.Ref, r.parts.Twin, r.parts.Presence = r.Ref, device.StoredTwin(s.twin), s.presence
 	r.source = &r.parts
+	if r.activity != nil {
+		r.activity.update(key, &r.parts.Presence.LastActivity)
+	}
 	return nil
 }
 
@@ -92,7 +97,9 @@ func (r *Row) Source() query.Source { return r.source }
 // that can't be read.
 func (r *Row) Device() (*Device, error) {
 	if r.doc == nil && r.err == nil {
-		r.doc, r.err = decodeDevice(r.stored)
+		if r.doc, r.err = decodeDevice(r.stored); r.err == nil {
+			r.doc.Presence.LastActivity = r.parts.Presence.LastActivity
+		}
 	}
 	return r.doc, r.err
 }
@@ -126,7 +133,7 @@ func (d *Core) scan(after string, in query.Span, modules bool, limit int, visit 
 		changed = changed[:to]
 	}
 	last = after
-	row := newRow()
+	row := newRow(&d.activity)
 	// pass visits an entity unless it is gone or of the other sort.
 	pass := func(key string, doc *Device, stored []byte) error {
 		last = key

@@ -54,6 +54,8 @@ export function open(page, place, signal) {
             r.fallback ? h('td', { class: 'm' }, 'events') : h('td', { class: 'late' }, 'None (messages are dropped)'), taken(''), h('td', { class: 'n m' }, count(r.fallback ? r.messages.fallback ?? 0 : null)))))),
       h('div', { class: 'body' }, r.systemEvents ? 'System events are on: Event Hubs consumers receive twin, lifecycle, connection and job events without a route. ' : 'System events are off: Event Hubs consumers receive twin, lifecycle, connection and job events only through a route. ',
         editable && h('button', { type: 'button', class: 'small', click: systemEvents }, r.systemEvents ? 'Turn off system events' : 'Turn on system events')),
+      h('div', { class: 'body' }, `Twin activity is ${r.twinActivity ? 'on' : 'off'}: telemetry updates lastActivityTime in the twins topic every ${r.twinActivity ? 'minute' : 'hour'}. `,
+        editable && h('button', { type: 'button', class: 'small', click: twinActivity }, r.twinActivity ? 'Turn off twin activity' : 'Turn on twin activity')),
       command('route', 'list'));
   }
 
@@ -131,6 +133,12 @@ export function open(page, place, signal) {
     const words = on ? 'Event Hubs consumers will also receive events whose bodies are not telemetry.' : 'Event Hubs consumers will not receive later twin, lifecycle, connection and job events, unless a route sends these events to the built-in endpoint.';
     if (!await confirm({ title: `Turn ${word} system events?`, words, action: `Turn ${word}`, command: ['route', 'system-events', word] })) return;
     change(() => call('PATCH', 'routing', { body: { systemEvents: on } }), `Turned ${word} system events`);
+  }
+  async function twinActivity() {
+    const on = !state.routing?.twinActivity, word = on ? 'on' : 'off';
+    const words = on ? 'The hub will write the twin of each active device to the twins topic every minute, which is costly for a large fleet.' : 'In the twins topic, lastActivityTime will be up to an hour old. The APIs, queries and the console stay accurate to a minute.';
+    if (!await confirm({ title: `Turn ${word} twin activity?`, words, action: `Turn ${word}`, command: ['route', 'twin-activity', word] })) return;
+    change(() => call('PATCH', 'routing', { body: { twinActivity: on } }), `Turned ${word} twin activity`);
   }
   /** @param {string} key */
   async function removeEnrichment(key) {

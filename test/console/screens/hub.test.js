@@ -61,6 +61,16 @@ test('system events are turned on and off', async () => {
   }
 });
 
+test('twin activity is turned on and off', async () => {
+  const page = await visit('#/routes');
+  for (const word of ['on', 'off']) {
+    await page.getByRole('button', { name: `Turn ${word} twin activity` }).click();
+    await page.getByRole('dialog').getByRole('button', { name: `Turn ${word}`, exact: true }).click();
+    await page.getByText(`Twin activity is ${word}:`).waitFor();
+    equal((await call('GET', 'routing')).twinActivity, word === 'on');
+  }
+});
+
 test('a webhook shows how far it is behind', async (t) => {
   const { page } = await mocked(t, '#/routes', {
     'GET routing': (_, a) => a.json({
