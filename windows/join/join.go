@@ -154,7 +154,15 @@ func (s *Stage) Advance(watermark windows.Tick) error {
 
 // release joins and keeps the first row of the reorder buffer.
 func (s *Stage) release() error {
-	side, row := s.buffer.Next(s.watermark)
+	side, encoded, ok := s.buffer.NextEncoded(s.watermark)
+	if !ok {
+		return s.err()
+	}
+	if !s.plan.Left && len(s.plan.Absent) == 0 && !s.kept[1-side].MayHave(encoded.Key()) {
+		s.retain(side, encoded) // nothing needs the row's values yet
+		return nil
+	}
+	row := s.buffer.Decode(encoded)
 	if row == nil {
 		return s.err()
 	}
@@ -168,9 +176,7 @@ func (s *Stage) release() error {
 	if err := s.pair(side, row); err != nil {
 		return err
 	}
-	if s.keep[side] >= 0 {
-		s.kept[side].Append(row)
-	}
+	s.retain(side, encoded)
 	if side == left && s.plan.Left && len(s.plan.Anchors) > 0 {
 		s.values = append(append(s.values[:0], row.Values...), windows.DatetimeOf(row.Time))
 		s.arrival = *row
@@ -178,6 +184,13 @@ func (s *Stage) release() error {
 		s.deadlines.Add(left, &s.arrival)
 	}
 	return nil
+}
+
+// retain keeps a released row if a later row of the other side can match it.
+func (s *Stage) retain(side int, row rowstore.Encoded) {
+	if s.keep[side] >= 0 {
+		s.kept[side].AppendEncoded(row)
+	}
 }
 
 // span returns the first and the last time of the right rows that can match a left row.

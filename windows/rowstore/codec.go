@@ -52,15 +52,15 @@ func DecodeRow(b []byte, r *stage.Row) (rest []byte, err error) {
 // appendBody appends a row without its time. The key comes first, so that it can be compared
 // without decoding the rest.
 func appendBody(dst []byte, r *stage.Row) []byte {
-	dst = append(binary.AppendUvarint(dst, uint64(len(r.Key))), r.Key...)
-	dst = binary.AppendUvarint(dst, uint64(r.KeyFloats.Bits()))
-	dst = binary.AppendUvarint(dst, uint64(uint32(r.Origin)))
-	dst = binary.AppendUvarint(dst, uint64(r.Offset))
+	dst = append(appendUvarint(dst, uint64(len(r.Key))), r.Key...)
+	dst = appendUvarint(dst, uint64(r.KeyFloats.Bits()))
+	dst = appendUvarint(dst, uint64(uint32(r.Origin)))
+	dst = appendUvarint(dst, uint64(r.Offset))
 	dst = binary.LittleEndian.AppendUint64(dst, r.ID)
 	if r.RecordKey == nil { // Kafka tells a missing key from an empty key
 		dst = append(dst, 0)
 	} else {
-		dst = append(binary.AppendUvarint(dst, uint64(len(r.RecordKey))+1), r.RecordKey...)
+		dst = append(appendUvarint(dst, uint64(len(r.RecordKey))+1), r.RecordKey...)
 	}
 	return AppendValues(dst, r.Values)
 }
@@ -81,6 +81,15 @@ func decodeBody(b []byte, r *stage.Row) (rest []byte, err error) {
 	return d.rest()
 }
 
+// Encoded is a row as a container stores it. It can move to another container without being decoded.
+type Encoded struct {
+	time windows.Tick
+	body []byte
+}
+
+// Key returns the row's key.
+func (e Encoded) Key() []byte { return keyOfBody(e.body) }
+
 // keyOfBody returns the key of a row that appendBody has encoded.
 func keyOfBody(b []byte) []byte {
 	d := decoder{b: b}
@@ -89,7 +98,7 @@ func keyOfBody(b []byte) []byte {
 
 // AppendValues appends the number of values and then the values to dst.
 func AppendValues(dst []byte, values []windows.Value) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(values)))
+	dst = appendUvarint(dst, uint64(len(values)))
 	for i := range values {
 		dst = AppendValue(dst, &values[i])
 	}
@@ -100,7 +109,7 @@ func AppendValues(dst []byte, values []windows.Value) []byte {
 func AppendValue(dst []byte, v *windows.Value) []byte {
 	switch v.Kind() {
 	case windows.Bigint:
-		return binary.AppendVarint(append(dst, tagBigint), v.Bigint())
+		return appendLongUvarint(append(dst, tagBigint), uint64(v.Bigint()<<1^v.Bigint()>>63))
 	case windows.Float:
 		return binary.LittleEndian.AppendUint64(append(dst, tagFloat), math.Float64bits(v.Float()))
 	case windows.Datetime:
@@ -117,7 +126,7 @@ func AppendValue(dst []byte, v *windows.Value) []byte {
 		if o := v.Record(); o != nil {
 			fields = o.Fields
 		}
-		dst = binary.AppendUvarint(append(dst, tagRecord), uint64(len(fields)))
+		dst = appendUvarint(append(dst, tagRecord), uint64(len(fields)))
 		for i := range fields {
 			dst = AppendValue(appendText(dst, fields[i].Name), &fields[i].Value)
 		}
@@ -138,7 +147,7 @@ func DecodeValue(b []byte) (v windows.Value, rest []byte, err error) {
 }
 
 func appendText(dst []byte, s string) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
+	return append(appendUvarint(dst, uint64(len(s))), s...)
 }
 
 // decoder reads from b. After the first failure, every read returns zero.
@@ -161,6 +170,12 @@ func (d *decoder) uvarint() uint64 {
 	if d.at < len(d.b) && d.b[d.at] < 0x80 {
 		d.at++
 		return uint64(d.b[d.at-1])
+	}
+	if d.at+8 <= len(d.b) {
+		if n, size := uvarintOfWord(binary.LittleEndian.Uint64(d.b[d.at:])); size <= 8 {
+			d.at += size
+			return n
+		}
 	}
 	n, size := binary.Uvarint(d.b[d.at:])
 	if size <= 0 {

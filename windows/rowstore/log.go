@@ -13,7 +13,10 @@ const (
 	// firstBlockBytes is the size at which an empty log starts, because most logs stay small.
 	firstBlockBytes = 256
 	// blockOverhead is the memory that a block takes even when it is on disk.
-	blockOverhead = 8
+	blockOverhead = 8 + 2 // its name, and its share of a milestone
+	// milestoneEvery is the number of blocks from one milestone to the next.
+	milestoneEvery = 16
+	cacheLine      = 64
 )
 
 // entry is an element of a log. Its payload is never overwritten.
@@ -58,6 +61,10 @@ type log struct {
 	sealed    bool     // the next entry starts a new block
 	memory    int64    // bytes of the resident blocks
 	bytes     int64    // bytes of the entries
+	total     int64    // bytes of all entries so far, including the popped ones
+
+	milestones []milestone
+	warmed     byte // keeps the compiler from omitting the reads of warm
 
 	first       entry  // the entry numbered head
 	front       []byte // its block, if that is not resident
@@ -71,6 +78,14 @@ type log struct {
 	inStore     bool
 	scratchFrom uint64 // scratch space has no block below this name
 	inScratch   bool
+}
+
+// milestone describes the first entry of a block, so that the blocks before it can expire without
+// being read.
+type milestone struct {
+	name  uint64
+	time  windows.Tick
+	total int64 // of the log before the entry
 }
 
 // place locates an entry in a log without a search.
@@ -99,9 +114,34 @@ func (l *log) push(e entry) (entry, place) {
 	if l.empty() {
 		l.first, l.firstSize, l.frontAt = e, size, len(b)
 	}
+	return e, l.count(e.time, at, size)
+}
+
+// count notes a new entry at an offset of the last block, and returns its place.
+func (l *log) count(t windows.Tick, at, size int) place {
+	p := place{l.dropped + uint32(len(l.names)-1), uint32(at)}
+	if at == 0 && p.block%milestoneEvery == 0 && len(l.names) > 1 {
+		l.milestones = append(l.milestones, milestone{l.end, t, l.total})
+	}
 	l.end++
 	l.bytes += int64(size)
-	return e, place{l.dropped + uint32(len(l.names)-1), uint32(at)}
+	l.total += int64(size)
+	return p
+}
+
+// skip pops the entries up to the last milestone before a time. The log must be sorted by time.
+func (l *log) skip(before windows.Tick) {
+	head := l.head
+	for len(l.milestones) > 0 && l.milestones[0].time < before {
+		m := l.milestones[0]
+		for l.names[0] < m.name {
+			l.dropBlock()
+		}
+		l.head, l.bytes = m.name, l.total-m.total
+	}
+	if l.head != head {
+		l.readFirst()
+	}
 }
 
 // makeRoom enlarges the last block or starts a new one.
@@ -150,7 +190,9 @@ func (l *log) pop() {
 func (l *log) readFirst() {
 	b := l.front
 	if len(l.resident) == len(l.names) {
-		b = l.resident[0]
+		if b = l.resident[0]; l.frontAt == 0 {
+			l.warm(b)
+		}
 	} else if b == nil {
 		b, l.recent = l.block(0), nil
 		l.setFront(b)
@@ -159,6 +201,16 @@ func (l *log) readFirst() {
 		l.malformed()
 	}
 	l.frontAt += l.firstSize
+}
+
+// warm reads a block into the processor's cache. These reads wait for memory together, whereas each
+// entry would wait by itself.
+func (l *log) warm(b []byte) {
+	var sum byte
+	for i := 0; i < len(b); i += cacheLine {
+		sum += b[i]
+	}
+	l.warmed = sum
 }
 
 func (l *log) malformed() {
@@ -178,6 +230,9 @@ func (l *log) dropBlock() {
 	}
 	l.setFront(nil)
 	l.names, l.frontAt = l.names[1:], 0
+	if len(l.milestones) > 0 && l.milestones[0].name == l.names[0] { // the oldest block has no milestone
+		l.milestones = l.milestones[1:]
+	}
 	l.dropped++
 	l.sp.held -= blockOverhead
 }
@@ -272,10 +327,12 @@ func (l *log) save(b windows.Batch) {
 		b.DeleteRange(l.sp.key(kindBlock, l.id, l.storeFrom), l.sp.key(kindBlock, l.id, oldest))
 	}
 	l.inStore, l.storeFrom = !l.empty(), oldest
+	written := 0
 	if from := max(l.saved, l.head); from < l.end {
 		for i := l.blockOf(from); i < len(l.names) && l.sp.err == nil; i++ {
 			block := l.block(i)
 			b.Set(l.sp.tempKey(kindBlock, l.id, l.names[i]), block)
+			written++
 		}
 	}
 	l.saved, l.recent = l.end, nil
@@ -287,6 +344,18 @@ func (l *log) save(b windows.Batch) {
 		oldest = l.end
 	}
 	l.unspill(oldest)
+	l.evictStored(written)
+}
+
+// evictStored makes room for the blocks up to the next save, if the log is too large for memory. It
+// evicts at most so many blocks, all of which the store has. Otherwise the saved blocks of one log
+// would fill the budget while another log writes its new blocks to scratch space.
+func (l *log) evictStored(blocks int) {
+	for ; blocks > 0 && l.sp.tight() && len(l.resident) > 1; blocks-- {
+		if i := len(l.names) - len(l.resident); i == 0 || l.names[i] >= l.stored || !l.evict() {
+			return
+		}
+	}
 }
 
 // unspill deletes the blocks below a name from scratch space.
@@ -310,7 +379,7 @@ func (l *log) free() {
 	for len(l.names) > 0 {
 		l.dropBlock()
 	}
-	l.names, l.resident, l.recent = nil, nil, nil
+	l.names, l.resident, l.recent, l.milestones = nil, nil, nil, nil
 }
 
 // load reads the entries numbered from head to end-1 from the store and calls visit for each.
@@ -343,9 +412,7 @@ func (l *log) load(head, end uint64, visit func(entry, place) error, settle func
 				l.first, l.firstSize, l.frontAt = e, size, at+size
 			}
 			if n >= head {
-				l.end++
-				l.bytes += int64(size)
-				if err := visit(e, place{uint32(len(l.names) - 1), uint32(at)}); err != nil {
+				if err := visit(e, l.count(e.time, at, size)); err != nil {
 					return err
 				}
 			}

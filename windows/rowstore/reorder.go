@@ -58,14 +58,35 @@ func reusable(b []byte) []byte {
 // Next removes and returns the first row whose time is before the watermark. The row is nil if
 // there is none. The caller may change the row, which is valid until the next call of Next.
 func (r *Reorder) Next(watermark windows.Tick) (side int, row *stage.Row) {
-	if r.queue.oldest() >= watermark || r.sp.err != nil {
+	side, e, ok := r.NextEncoded(watermark)
+	if !ok {
 		return 0, nil
+	}
+	return side, r.Decode(e)
+}
+
+// NextEncoded is like Next, but does not decode the row. It reports whether there is a row.
+func (r *Reorder) NextEncoded(watermark windows.Tick) (side int, row Encoded, ok bool) {
+	if r.queue.oldest() >= watermark || r.sp.err != nil {
+		return 0, Encoded{}, false
 	}
 	e := r.queue.pop()
 	if r.sp.mustSpill() {
 		r.queue.spill()
 	}
-	return r.decode(e, &r.row)
+	if len(e.payload) < orderBytes {
+		r.sp.fail("read the pipeline's state", damaged("a row is malformed"))
+		return 0, Encoded{}, false
+	}
+	return int(e.payload[orderBytes-1]), Encoded{e.time, e.payload[orderBytes:]}, r.sp.err == nil
+}
+
+// Decode returns the row that Next would have returned, or nil if the row is malformed.
+func (r *Reorder) Decode(e Encoded) *stage.Row {
+	if !r.sp.decode(e.time, e.body, &r.row) {
+		return nil
+	}
+	return &r.row
 }
 
 func (r *Reorder) decode(e entry, row *stage.Row) (int, *stage.Row) {

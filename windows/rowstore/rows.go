@@ -22,7 +22,7 @@ type Ref uint64
 // Both parts know only a hash of each key, so a scan compares the key of every row that it reads.
 //
 // Over the budget, the larger of the log and the chains gives way. What must stay in memory is
-// about two bytes for each row and eight bytes for each block of 4 KiB.
+// about two bytes for each row and ten bytes for each block of 4 KiB.
 //
 // A row that a method returns is valid until the next call that returns a row. Its keys and texts
 // are never overwritten, but each of them keeps a block in memory that the budget does not see.
@@ -53,17 +53,23 @@ func (r *Rows) hash(key []byte) uint32 { return uint32(maphash.Bytes(r.seed, key
 // Append copies a row and returns its number. The row must not be older than a row that is
 // still kept.
 func (r *Rows) Append(row *stage.Row) Ref {
-	if row.Time < r.newest && !r.log.empty() {
+	b := appendBody(r.buf[:0], row)
+	r.buf = reusable(b)
+	return r.AppendEncoded(Encoded{row.Time, b})
+}
+
+// AppendEncoded is like Append for a row from [Reorder.NextEncoded].
+func (r *Rows) AppendEncoded(row Encoded) Ref {
+	if row.time < r.newest && !r.log.empty() {
 		r.sp.fail("keep a row", errors.New("the row's timestamp is earlier than that of the previously stored row"))
 	}
 	if r.sp.err != nil {
 		return r.End()
 	}
-	b := appendBody(r.buf[:0], row)
-	_, at := r.log.push(entry{row.Time, b})
-	r.chains.add(r.hash(row.Key), row.Time, at)
-	r.buf, r.newest = reusable(b), row.Time
-	r.sp.expect(min(r.sp.pending+int64(len(b)), r.log.bytes))
+	_, at := r.log.push(entry{row.time, row.body})
+	r.chains.add(r.hash(row.Key()), row.time, at)
+	r.newest = row.time
+	r.sp.expect(min(r.sp.pending+int64(len(row.body)), r.log.bytes))
 	if r.sp.mustSpill() {
 		r.spill()
 	}
@@ -81,6 +87,11 @@ func (r *Rows) spill() {
 			return
 		}
 	}
+}
+
+// MayHave reports false only if no row has the key. It never reads from disk.
+func (r *Rows) MayHave(key []byte) bool {
+	return !r.log.empty() && (len(r.runs.all) > 0 || r.chains.newest(r.hash(key)) != none)
 }
 
 // Scan calls visit for the rows of a key with from <= Time <= to, oldest first, until visit returns
@@ -177,6 +188,7 @@ func (r *Rows) Drop(before windows.Tick) {
 	if r.Oldest() >= before {
 		return
 	}
+	r.log.skip(before)
 	for r.Oldest() < before {
 		r.log.pop()
 	}

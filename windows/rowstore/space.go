@@ -81,6 +81,9 @@ func (s *space) book() (room int64) {
 // little more than it must, so that the next row does not exceed the budget again.
 func (s *space) crowded() bool { return s.err == nil && s.book() < s.floor }
 
+// tight reports whether so much of the budget is used that new rows may soon exceed it.
+func (s *space) tight() bool { return s.Budget != nil && s.book() < s.Budget.Limit()/4*3 }
+
 // expect notes how many bytes the next Save will write.
 func (s *space) expect(bytes int64) {
 	if s.Unsaved != nil {
