@@ -110,6 +110,22 @@ func (c *compiler) comparison(x *binaryExpr) (condition, error) {
 	// A column beside a constant is the usual filter.
 	if a.column > 0 && b.constant() {
 		i, w := a.column-1, b.value()
+		if w.Kind() == windows.Bigint {
+			n, below, equal, above := w.Bigint(), cmp.of(-1, true), cmp.of(0, true), cmp.of(1, true)
+			return condition{func(e *Env) tri {
+				v, result := &e.values[e.index[i]], equal
+				if v.Kind() != windows.Bigint {
+					return cmp.of(e.compare(v, &w, asText))
+				}
+				if v.Bigint() < n {
+					result = below
+				}
+				if v.Bigint() > n {
+					result = above
+				}
+				return result
+			}, onRow}, nil
+		}
 		return condition{func(e *Env) tri { return cmp.of(e.compare(&e.values[e.index[i]], &w, asText)) }, onRow}, nil
 	}
 	return condition{func(e *Env) tri {

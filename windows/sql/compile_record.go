@@ -108,7 +108,8 @@ func joinedRecord(items []selectItem, parts []code) code {
 	stars := slices.ContainsFunc(items, func(i selectItem) bool { return i.star })
 	return varying(func(e *Env) windows.Value {
 		o := e.scratch.newObject(len(parts))
-		for i, item := range items {
+		for i := range items {
+			item := &items[i]
 			if item.added && e.Legacy {
 				continue
 			}

@@ -63,14 +63,15 @@ func (e *Env) noJSON(x expr, v *windows.Value, reason string) windows.Value {
 // property finds a member by its exact name, else by one in another case, of
 // several the last.
 func property(o *windows.Object, name string) windows.Value {
-	var v windows.Value
 	for i := range o.Fields {
 		if o.Fields[i].Name == name {
 			return o.Fields[i].Value
 		}
+	}
+	for i := len(o.Fields) - 1; i >= 0; i-- {
 		if equalNames(o.Fields[i].Name, name) {
-			v = o.Fields[i].Value
+			return o.Fields[i].Value
 		}
 	}
-	return v
+	return windows.Value{}
 }

@@ -178,7 +178,11 @@ func addSize(size int, v *windows.Value, depth int) int {
 	case windows.Record:
 		fields := v.Record().Fields
 		for i := 0; i < len(fields) && size <= maxValue; i++ {
-			size = addSize(size+len(fields[i].Name), &fields[i].Value, depth+1)
+			if f := &fields[i]; f.Value.Kind() < windows.Record && depth < maxNestedIn { // saves a call
+				size += len(f.Name) + 2 + len(f.Value.Str())
+			} else {
+				size = addSize(size+len(f.Name), &f.Value, depth+1)
+			}
 		}
 	case windows.Array:
 		elements := v.Array()

@@ -41,6 +41,7 @@ type Scanner struct {
 	jsonText
 	root     *node
 	nodes    []*node
+	unneeded node            // has the shape of all objects that no query needs
 	values   []windows.Value // by slot
 	builtins []builtinSlot
 	twins    []twinSlot
@@ -85,7 +86,7 @@ type group struct {
 
 // NewScanner makes the scanner of queries that read the same source.
 func NewScanner(queries ...*Query) *Scanner {
-	s := &Scanner{root: &node{slot: -1}, device: -1}
+	s := &Scanner{root: &node{slot: -1}, unneeded: node{slot: -1}, device: -1}
 	slots := map[string]int32{}
 	s.nodes = append(s.nodes, s.root)
 	slotOf := func(f *field) int32 {
@@ -278,7 +279,7 @@ func (s *Scanner) object(i int, n *node, depth int) int {
 			return i
 		}
 		if h.group < 0 {
-			i = s.skip(i, depth)
+			i = s.skipMember(i, depth)
 		} else {
 			i = s.member(i, n, &h.meaning, depth)
 		}
@@ -287,6 +288,20 @@ func (s *Scanner) object(i int, n *node, depth int) int {
 		}
 		prev = h
 	}
+}
+
+// skipMember checks the value at i of a member that is not needed. A shape makes that faster for
+// objects, unless they have too many different names.
+func (s *Scanner) skipMember(i, depth int) int {
+	if i < len(s.data) && s.data[i] == '{' {
+		if s.unneeded.shape == nil {
+			s.unneeded.shape = new(shape)
+		}
+		if len(s.unneeded.shape.known) < maxHeads {
+			return s.object(i, &s.unneeded, depth+1)
+		}
+	}
+	return s.skip(i, depth)
 }
 
 // head reads the text from the opening brace, or from the end of the value of prev, up to the next

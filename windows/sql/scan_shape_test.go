@@ -170,3 +170,20 @@ func FuzzPlainPrefix(f *testing.F) {
 	f.Add([]byte("a text that is longer than two vectors, é\"\\"))
 	f.Fuzz(checkPlainPrefix)
 }
+
+func TestTheShapeOfUnneededObjectsChangesNoScan(t *testing.T) {
+	rng := rand.New(rand.NewPCG(2, 1))
+	without := scannerOf(shapePaths...)
+	for i := range maxHeads { // a full shape is not used
+		scanned(without, fmt.Appendf(nil, `{"x":{"n%d":1}}`, i))
+	}
+	for range 1000 {
+		with, payload := scannerOf(shapePaths...), []byte(`{"x":`+randomObject(rng, 0)+`,"a":1}`)
+		for range 3 {
+			if got, want := scanned(with, payload), scanned(without, payload); got != want {
+				t.Fatalf("%q gives %s, but without the shape %s", payload, got, want)
+			}
+			payload[rng.IntN(len(payload))] = "\x00 \"\\,:.-0e{}\xff"[rng.IntN(13)]
+		}
+	}
+}

@@ -30,9 +30,9 @@ func (p *padded) at(i int) byte { return p[i&(maxPadded-1)] }
 // most payloads are. It returns the place after the last simple member and the head of that member.
 //
 // A member is simple if the shape expects its head, it has not occurred in this object before, and
-// its value is a short plain string or a number of at most 18 characters without an exponent. All other
+// its value is a plain string or a number of at most 18 characters without an exponent. All other
 // members, and all faults, are left to Scanner.object, so this function changes no result. It is
-// faster because it makes no calls, and therefore keeps its variables in registers.
+// faster because it rarely makes a call, and therefore keeps its variables in registers.
 func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 	text := &s.padded
 	for {
@@ -52,12 +52,16 @@ func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 			at++
 			end := at
 			m := notPlain(text.word(end))
-			for ; m == 0; m = notPlain(text.word(end)) {
-				if end += 8; end-at > maxSimpleString {
-					return i, prev
-				}
+			if m == 0 {
+				end += 8
+				m = notPlain(text.word(end))
 			}
-			if end += bits.TrailingZeros64(m) >> 3; text.at(end) != '"' {
+			if m != 0 {
+				end += bits.TrailingZeros64(m) >> 3
+			} else {
+				end += 8 + plainPrefix(text[end+8:])
+			}
+			if text.at(end) != '"' {
 				return i, prev
 			}
 			if c := h.node; c != nil {
@@ -120,9 +124,6 @@ func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 		i, prev = end, h
 	}
 }
-
-// maxSimpleString is about the length from which vector instructions are faster.
-const maxSimpleString = 40
 
 // digitsEnd returns the place after the digits from i on.
 func (p *padded) digitsEnd(i int) int {
