@@ -201,6 +201,11 @@ func (t *keyTable) intern(key []byte) uint32 {
 	if ok {
 		return n
 	}
+	return t.add(key, hash)
+}
+
+// add is intern for a key that find has not found.
+func (t *keyTable) add(key []byte, hash uint32) (n uint32) {
 	if l := len(t.free); l > 0 {
 		n = t.free[l-1]
 		t.free = t.free[:l-1]
@@ -238,7 +243,7 @@ func (t *keyTable) rankAll() {
 	if len(t.fresh) == 0 {
 		return
 	}
-	slices.SortFunc(t.fresh, t.compare)
+	sortByTuple(t.fresh, t.name)
 	// The ranked keys move to the end, and the merge fills the order from its start.
 	t.order = slices.Insert(t.order, 0, t.fresh...)
 	out, old := t.order[:0], t.order[len(t.fresh):]

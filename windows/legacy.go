@@ -61,7 +61,7 @@ func (c *column) reorderList(m *multiset) {
 	for i := range old {
 		entry := old[i].decode()
 		c.reorder(entry.Array())
-		addValue(m, appendKey(nil, &entry, true), old[i].times)
+		m.add(alias(appendKey(nil, &entry, true)), old[i].times)
 	}
 }
 
@@ -71,7 +71,13 @@ func appendScalars(dst []Value, entry string) []Value {
 	rest, isArray := strings.CutPrefix(entry, string(rune(tagArray)))
 	for isArray && rest != "" && rest[0] != tagEnd {
 		var v Value
-		v, rest, _ = decodeKey(rest, 0, reading{floats: true, skips: true}) // an error leaves no rest
+		if rest[0] != tagRecord && rest[0] != tagArray {
+			v, rest, _ = decodeKey(rest, 0, reading{floats: true}) // an error leaves no rest
+		} else if end := skipKey(rest, 0, 0, true); end >= 0 {
+			rest = rest[end:]
+		} else {
+			break
+		}
 		dst = append(dst, v)
 	}
 	return dst

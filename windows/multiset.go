@@ -1,8 +1,8 @@
 package windows
 
 import (
-	"slices"
 	"strings"
+	"unsafe"
 )
 
 // multiset holds the values of an argument one by one, with how often each came, for the
@@ -35,7 +35,7 @@ import (
 // before the window closes.
 type multiset struct {
 	values []counted
-	index  map[string]int32 // places by value; nil: to be built by the next record
+	index  *valueIndex // places by value; nil: to be built by the next record
 	sorted bool
 	bytes  int // what the values take
 	over   bool
@@ -55,6 +55,8 @@ type counted struct {
 
 func compareCounted(a, b counted) int { return strings.Compare(a.value, b.value) }
 
+func sortCounted(values []counted) { sortByTuple(values, func(c counted) string { return c.value }) }
+
 const (
 	countedBytes = 56       // of a value beside its text, in values and index
 	maxMultiset  = 64 << 20 // about a million device ids
@@ -70,35 +72,35 @@ func (m *multiset) maxText() int {
 	return maxList
 }
 
-// addValue counts a value so many times.
-func addValue[T string | []byte](m *multiset, value T, times uint64) {
-	if m.over || m.last != "" && string(value) > m.last {
+// add counts a value so many times. It copies the value if it keeps it.
+func (m *multiset) add(value string, times uint64) {
+	if m.over || m.last != "" && value > m.last {
 		return
 	}
 	if m.sketch != nil {
-		m.sketch.add([]byte(value), times)
+		m.sketch.add(unsafe.Slice(unsafe.StringData(value), len(value)), times)
 		m.bytes = m.sketch.bytes()
 		return
 	}
-	if m.limit > 0 && m.limit <= maxInserted {
-		insertValue(m, value, times)
+	if m.isShortList() {
+		m.insert(value, times, true)
 		return
 	}
 	if m.index == nil {
-		m.index = make(map[string]int32, len(m.values))
-		for i := range m.values {
-			m.index[m.values[i].value] = int32(i)
-		}
+		m.index = newValueIndex(m.values)
 	}
-	if i, ok := m.index[string(value)]; ok {
+	n := len(m.values)
+	if i := m.index.place(m.values, value); i < n {
 		m.values[i].times += times
 		return
 	}
-	v := string(value)
-	n := len(m.values)
-	m.sorted = n == 0 || m.sorted && v > m.values[n-1].value
-	m.index[v] = int32(n)
-	m.push(counted{v, times})
+	m.sorted = n == 0 || m.sorted && value > m.values[n-1].value
+	if m.limit == 0 {
+		value = m.index.clone(value)
+	} else { // a list drops values, whose memory must become free
+		value = strings.Clone(value)
+	}
+	m.push(counted{value, times})
 	if m.limit == 0 {
 		m.bound()
 	} else if uint64(n) > 2*m.limit+32 || m.bytes-n*countedBytes > 2*m.maxText() {
@@ -107,16 +109,21 @@ func addValue[T string | []byte](m *multiset, value T, times uint64) {
 	}
 }
 
-// insertValue counts a value of a short list.
-func insertValue[T string | []byte](m *multiset, value T, times uint64) {
+func (m *multiset) isShortList() bool { return m.limit > 0 && m.limit <= maxInserted }
+
+// insert counts a value of a short list. A borrowed value is copied if the list keeps it.
+func (m *multiset) insert(value string, times uint64, borrowed bool) {
 	values, i := m.order(), 0
-	for i < len(values) && values[i].value < string(value) {
+	for i < len(values) && values[i].value < value {
 		i++
 	}
-	if i < len(values) && values[i].value == string(value) {
+	if i < len(values) && values[i].value == value {
 		values[i].times += times
 	} else {
-		v := counted{string(value), times}
+		v := counted{value, times}
+		if borrowed {
+			v.value = strings.Clone(value)
+		}
 		if uint64(len(values)) == m.limit && i < len(values) { // the last value makes room
 			m.bytes -= len(values[len(values)-1].value) + countedBytes
 			m.values = values[:len(values)-1]
@@ -129,6 +136,9 @@ func insertValue[T string | []byte](m *multiset, value T, times uint64) {
 }
 
 func (m *multiset) push(v counted) {
+	if n := len(m.values); n == cap(m.values) && n > 1 { // append grows a long slice by only a quarter
+		m.values = append(make([]counted, 0, 2*n), m.values...)
+	}
 	m.values = append(m.values, v)
 	m.bytes += len(v.value) + countedBytes
 }
@@ -136,7 +146,7 @@ func (m *multiset) push(v counted) {
 // order returns the values in order.
 func (m *multiset) order() []counted {
 	if !m.sorted {
-		slices.SortFunc(m.values, compareCounted)
+		sortCounted(m.values)
 		m.sorted, m.index = true, nil
 	}
 	return m.values
@@ -229,14 +239,24 @@ func (c *column) keepsFloats() bool { return !c.sets && !c.legacy }
 func (c *column) keepValue(w []uint64, v *Value, t *texts) {
 	m := c.ownMultiset(w, t)
 	before := m.bytes
+	if entry := v.Array(); m.last != "" && len(entry) > 1 {
+		// Most entries lie beyond a full list, and their first sort key shows that.
+		if t.tuple = appendKey(append(t.tuple[:0], tagArray), &entry[0], c.keepsFloats()); alias(t.tuple) > m.last {
+			return
+		}
+	}
 	t.tuple = appendKey(t.tuple[:0], v, c.keepsFloats())
-	addValue(m, t.tuple, 1)
+	m.add(alias(t.tuple), 1)
 	t.bytes += m.bytes - before
 }
 
-// takeValues adds those of a partial.
+// takeValues adds those of a partial, whose multiset the row may keep.
 func (c *column) takeValues(w []uint64, t *texts, from *multiset) {
 	if from == nil {
+		return
+	}
+	if w[c.wide.values] == 0 && from.sketch == nil {
+		w[c.wide.values] = t.hold(from)
 		return
 	}
 	m := c.ownMultiset(w, t)
@@ -249,9 +269,18 @@ func (c *column) takeValues(w []uint64, t *texts, from *multiset) {
 			m.condense()
 		}
 		m.join(from)
+	case m.sorted && m.limit == 0 && m.form == nil && !m.over && len(m.values) <= 4*len(from.values):
+		// Both are in order, so one pass needs neither an index nor copies of the values.
+		*m = *mergeMultisets(m, from)
+		t.bytes += m.bytes - before
+		return
 	}
 	for _, v := range from.values {
-		addValue(m, v.value, v.times)
+		if !m.isShortList() || m.over {
+			m.add(v.value, v.times)
+		} else if m.last == "" || v.value <= m.last {
+			m.insert(v.value, v.times, false)
+		}
 	}
 	t.bytes += m.bytes - before
 }

@@ -25,7 +25,7 @@ func appendMultiset(dst []byte, m *multiset) []byte {
 	values := m.values
 	if !m.sorted {
 		values = slices.Clone(values)
-		slices.SortFunc(values, compareCounted)
+		sortCounted(values)
 	}
 	return appendCounted(dst, values, m.over)
 }
@@ -86,8 +86,7 @@ func (c *column) readMultiset(p []byte) (*multiset, []byte, bool) {
 
 // isTuple reports whether a value can be decoded.
 func isTuple(v string, floats bool) bool {
-	_, rest, err := decodeKey(v, 0, reading{floats: floats, skips: true})
-	return err == nil && len(rest) == 0
+	return skipKey(v, 0, 0, floats) == len(v)
 }
 
 // partialText is about how many bytes of values go with a partial: a record of the log holds

@@ -123,7 +123,7 @@ func floatOf(v *Value) float64 {
 
 // list gives the lowest values in order.
 func (m *multiset) list(f *finisher) (Value, error) {
-	var list []Value
+	list := slices.Grow([]Value(nil), min(len(m.values), max(f.limit, 0)))
 	text := 0
 	for _, v := range m.order() {
 		for range v.times {

@@ -209,9 +209,9 @@ func (o *Operator) newSlice(lo, hi Tick, pos int64) *slice {
 
 // rowFor finds or makes the row of a key in a slice with an index.
 func (o *Operator) rowFor(s *slice, key []byte) (row int, isNew bool) {
-	n, _, ok := o.keys.find(key)
+	n, hash, ok := o.keys.find(key)
 	if !ok {
-		n = o.keys.intern(key)
+		n = o.keys.add(key, hash)
 	}
 	if row = s.index.find(s.rows.keys, n); row >= 0 {
 		if s.rows.words[row*s.rows.lay.stride] != 0 {

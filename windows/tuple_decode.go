@@ -29,10 +29,11 @@ func DecodeTuple(b []byte, dst []Value) ([]Value, error) {
 
 // CutTuple returns the encoding of the first value of a tuple that is not empty, and the rest.
 func CutTuple(b []byte) (first, rest []byte, err error) {
-	if _, rest, err = decodeKey(b, 0, reading{skips: true}); err != nil {
-		return nil, nil, err
+	end := skipKey(alias(b), 0, 0, false)
+	if end < 0 {
+		return nil, nil, malformed("invalid first value")
 	}
-	return b[:len(b)-len(rest)], rest, nil
+	return b[:end], b[end:], nil
 }
 
 func malformed(what string) error {
@@ -42,7 +43,6 @@ func malformed(what string) error {
 // reading says how decodeKey reads a value.
 type reading struct {
 	floats bool // it was written with floats: see appendKey
-	skips  bool // records and arrays are only checked, and come back as NULL
 }
 
 // decodeKey decodes the first value. Its strings are copies of bytes, but parts of a string, which
@@ -142,9 +142,6 @@ func decodeArrayKey[T string | []byte](b T, depth int, how reading) (_ Value, no
 		if len(b) == 0 {
 			return Value{}, none, malformed("unterminated array")
 		}
-		if b[0] == tagEnd && how.skips {
-			return Value{}, b[1:], nil
-		}
 		if b[0] == tagEnd {
 			return ArrayOf(append([]Value{}, a...)), b[1:], nil
 		}
@@ -152,9 +149,7 @@ func decodeArrayKey[T string | []byte](b T, depth int, how reading) (_ Value, no
 		if err != nil {
 			return Value{}, none, err
 		}
-		if b = rest; !how.skips {
-			a = append(a, v)
-		}
+		a, b = append(a, v), rest
 	}
 }
 
@@ -163,9 +158,6 @@ func decodeRecordKey[T string | []byte](b T, depth int, how reading) (_ Value, n
 	for {
 		if len(b) == 0 {
 			return Value{}, none, malformed("unterminated record")
-		}
-		if b[0] == tagEnd && how.skips {
-			return Value{}, b[1:], nil
 		}
 		if b[0] == tagEnd {
 			return RecordOf(&Object{Fields: append([]Field(nil), fields...)}), b[1:], nil
@@ -184,8 +176,47 @@ func decodeRecordKey[T string | []byte](b T, depth int, how reading) (_ Value, n
 		if err != nil {
 			return Value{}, none, err
 		}
-		if b = rest; !how.skips {
-			fields = append(fields, Field{name, v})
-		}
+		fields, b = append(fields, Field{name, v}), rest
 	}
+}
+
+// skipKey returns the position after the value at b[at], or -1 if decodeKey would refuse that value.
+func skipKey(b string, at, depth int, floats bool) int {
+	if at >= len(b) || depth > maxTupleDepth {
+		return -1
+	}
+	switch tag := b[at]; {
+	case tag == tagNumber && at+9 < len(b) && b[at+9] == integral:
+		return at + 10
+	case tag == tagString:
+		for {
+			zero := strings.IndexByte(b[at:], 0)
+			if zero < 0 {
+				return -1
+			}
+			if at += zero + 1; at == len(b) || b[at] != escapeOfZero {
+				return at
+			}
+		}
+	case tag == tagArray || tag == tagRecord:
+		for at++; at >= 0 && at < len(b); at = skipKey(b, at, depth+1, floats) {
+			if b[at] == tagEnd {
+				return at + 1
+			}
+			if tag == tagArray {
+				continue
+			}
+			if b[at] != tagString {
+				break
+			}
+			if at = skipKey(b, at, depth, floats); at < 0 { // the member's name
+				break
+			}
+		}
+		return -1
+	}
+	if _, rest, err := decodeKey(b[at:], depth, reading{floats: floats}); err == nil {
+		return len(b) - len(rest)
+	}
+	return -1
 }

@@ -113,3 +113,27 @@ func FuzzDecodeTuple(f *testing.F) {
 		}
 	})
 }
+
+func TestSkipKeyAgreesWithDecodeKey(t *testing.T) {
+	check := func(b []byte) {
+		want := -1
+		if _, rest, err := decodeKey(b, 0, reading{}); err == nil {
+			want = len(b) - len(rest)
+		}
+		if got := skipKey(string(b), 0, 0, false); got != want {
+			t.Fatalf("%x ends at %d, want %d", b, got, want)
+		}
+	}
+	whole := AppendTuple(nil, RecordOf(&Object{Fields: []Field{{"a\x00", ArrayOf(ascendingValues())}, {"", BigintOf(1)}}}))
+	for at := range whole {
+		check(whole[:at+1])
+		for _, c := range []byte{tagEnd, fractional, tagNumber, tagString, tagRecord, tagArray, escapeOfZero} {
+			damaged := bytes.Clone(whole)
+			damaged[at] = c
+			check(damaged)
+		}
+	}
+	for depth := maxTupleDepth; depth < maxTupleDepth+3; depth++ {
+		check(append(bytes.Repeat([]byte{tagArray}, depth), make([]byte, depth)...))
+	}
+}
