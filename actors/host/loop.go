@@ -169,8 +169,9 @@ func (t *term) closeBatch() {
 	t.queue.remind()
 }
 
-// pieceRecords is how many records are applied between two looks at the clock.
-const pieceRecords = 1024
+// pieceRecords is how many records are applied between two looks at the clock. A piece should still
+// be in the processor's cache when its records are applied.
+const pieceRecords = 128
 
 // applyPiece applies a part of a batch, up to the end of the time slice but at least one record.
 func (t *term) applyPiece(ctx context.Context, piece []*eventlog.Record) error {

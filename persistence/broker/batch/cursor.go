@@ -7,6 +7,8 @@ type Cursor struct {
 	Header        // of the batch
 	block  []byte // what is left of its records
 	left   int32
+	cold   int  // bytes at the end of block that warm has not read
+	warmed byte // keeps the compiler from omitting those reads
 }
 
 // Begin goes to the first record of b, which is one whole batch. A compressed block is
@@ -28,7 +30,20 @@ func (c *Cursor) Begin(b []byte, limit int) (err error) {
 }
 
 // BeginBlock goes to the first record of a batch whose block the caller has decompressed.
-func (c *Cursor) BeginBlock(h Header, block []byte) { *c = Cursor{h, block, h.Count} }
+func (c *Cursor) BeginBlock(h Header, block []byte) {
+	*c = Cursor{Header: h, block: block, left: h.Count, cold: len(block)}
+}
+
+// warm reads the next records into the processor's cache. These reads wait for memory together. Next
+// would wait for each record in turn, because only a record's length tells where the next begins.
+func (c *Cursor) warm() {
+	const ahead, cacheLine = 8 << 10, 64
+	b, sum := c.block[:min(ahead, len(c.block))], byte(0)
+	for i := 0; i < len(b); i += cacheLine {
+		sum += b[i]
+	}
+	c.cold, c.warmed = len(c.block)-len(b), sum
+}
 
 // Next decodes the next record into r and appends its headers to dst; ok is false after the last one.
 // Raw and Headers of the record are not set. Names of headers are what name makes of their
@@ -42,6 +57,9 @@ func Next[H ~struct {
 			return dst, false, fmt.Errorf("%w: %d unexpected bytes after the last record", ErrRecords, len(c.block))
 		}
 		return dst, false, nil
+	}
+	if len(c.block) <= c.cold {
+		c.warm()
 	}
 	size, at := varintAt(c.block, 0)
 	if size < 0 || size > int64(len(c.block)-at) {
