@@ -22,8 +22,15 @@ import (
 // from the start of the process on.
 type engine func(ctx context.Context, query int, out string) (time.Duration, error)
 
-// gemello runs a query on a new node of a new hub.
-func (r *run) gemello(ctx context.Context, query int, out string) (_ time.Duration, err error) {
+// gemello returns the engine of a gemello binary.
+func (r *run) gemello(binary string) engine {
+	return func(ctx context.Context, query int, out string) (time.Duration, error) {
+		return r.onNewHub(ctx, binary, query, out)
+	}
+}
+
+// onNewHub runs a query on a new node of a new hub.
+func (r *run) onNewHub(ctx context.Context, binary string, query int, out string) (_ time.Duration, err error) {
 	d, err := definition(query, r.Topic, out)
 	if err != nil {
 		return 0, err
@@ -34,7 +41,7 @@ func (r *run) gemello(ctx context.Context, query int, out string) (_ time.Durati
 	}
 	hub := out + "-hub"
 	args := []string{"--log.kafka", strings.Join(r.Seeds, ","), "--hub", hub, "--log.partitions", fmt.Sprint(r.Partitions)}
-	node, err := bench.StartNode(ctx, r.Binary, r.Dir, r.Host, append(args, r.ServeArgs...)...)
+	node, err := bench.StartNode(ctx, binary, r.Dir, r.Host, append(args, r.ServeArgs...)...)
 	if err != nil {
 		return 0, err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -22,6 +23,7 @@ type Options struct {
 	Partitions int32
 	Queries    []int
 	Flink      string // the script that runs a query on Flink; empty: gemello runs alone
+	Baseline   string // another gemello binary, which takes the place of Flink
 }
 
 type run struct {
@@ -35,7 +37,7 @@ type measurement struct {
 	perEvent float64 // CPU time in nanoseconds
 }
 
-// Run prints one Go benchmark line for each query. With Flink, it fails if the rows of any query differ.
+// Run prints one Go benchmark line for each query. With a peer, it fails if the rows of any query differ.
 func Run(ctx context.Context, o Options, out io.Writer) error {
 	if o.Events < 1 || o.Partitions < 1 {
 		return errors.New("the numbers of events and of partitions must be at least 1")
@@ -52,21 +54,23 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
+	other, name := r.peer()
+	unit := strings.ToLower(name)
 	var unequal []int
 	var logSum, withState float64
 	for _, query := range o.Queries {
-		ours, err := r.measure(ctx, r.gemello, query)
+		ours, err := r.measure(ctx, r.gemello(o.Binary), query)
 		if err != nil {
 			return fmt.Errorf("query %d on gemello: %w", query, err)
 		}
 		line := fmt.Sprintf("BenchmarkNEXMark/q%d\t%d\t%d rows\t%.0f cpu-ns/event", query, o.Events, ours.rows, ours.perEvent)
-		if o.Flink != "" {
-			peer, err := r.measure(ctx, r.flink, query)
+		if other != nil {
+			peer, err := r.measure(ctx, other, query)
 			if err != nil {
-				return fmt.Errorf("query %d on Flink: %w", query, err)
+				return fmt.Errorf("query %d on %s: %w", query, name, err)
 			}
 			ratio := ours.perEvent / peer.perEvent
-			line += fmt.Sprintf("\t%d flink-rows\t%.0f flink-cpu-ns/event\t%.3f of-flink", peer.rows, peer.perEvent, ratio)
+			line += fmt.Sprintf("\t%d %s-rows\t%.0f %s-cpu-ns/event\t%.3f of-%s", peer.rows, unit, peer.perEvent, unit, ratio, unit)
 			if ours.digest != peer.digest {
 				unequal = append(unequal, query)
 			}
@@ -77,15 +81,26 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 		fmt.Fprintln(out, line)
 	}
 	if withState > 0 {
-		fmt.Fprintf(out, "BenchmarkNEXMark/geomean-with-state\t%.0f\t%.3f of-flink\n", withState, math.Exp(logSum/withState))
+		fmt.Fprintf(out, "BenchmarkNEXMark/geomean-with-state\t%.0f\t%.3f of-%s\n", withState, math.Exp(logSum/withState), unit)
 	}
 	if len(unequal) > 0 {
-		return fmt.Errorf("gemello and Flink produced different rows for the queries %v", unequal)
+		return fmt.Errorf("gemello and %s produced different rows for the queries %v", name, unequal)
 	}
-	if o.Flink != "" {
+	if other != nil {
 		fmt.Fprintln(out, "The rows of all queries are equal.")
 	}
 	return nil
+}
+
+// peer returns the engine with which gemello is compared and its name, or nil.
+func (r *run) peer() (engine, string) {
+	switch {
+	case r.Flink != "":
+		return r.flink, "Flink"
+	case r.Baseline != "":
+		return r.gemello(r.Baseline), "baseline"
+	}
+	return nil, ""
 }
 
 // prepare builds the peer, and writes the events unless their topic has them already.

@@ -22,5 +22,7 @@ func (a *app) newBenchNEXMarkCmd() *cobra.Command {
 	f.StringVar(&o.Topic, "topic", "", "topic for the events, which later runs reuse (default: a name with the number of events)")
 	f.IntSliceVar(&o.Queries, "queries", nexmark.Queries, "numbers of the queries to run")
 	cmd.MarkFlagsOneRequired("kafka")
+	f.StringVar(&o.Baseline, "baseline", "", "another gemello binary whose CPU time and rows to compare with")
+	cmd.MarkFlagsMutuallyExclusive("flink", "baseline")
 	return cmd
 }

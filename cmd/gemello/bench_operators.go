@@ -12,16 +12,18 @@ import (
 func (a *app) newBenchOperatorsCmd() *cobra.Command {
 	var o operators.CompareOptions
 	var state config.Size
-	var confine bool
+	var confine, compare bool
 	memory := config.Size(512 << 20)
 	cmd := &cobra.Command{Use: "operators", Short: "Compare the CPU time of joins, windows and LAG with a tumbling window, or run a large join"}
 	f := cmd.Flags()
 	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		switch {
 		case f.Changed("state"):
-			return operators.LargeJoin(ctx, operators.LargeJoinOptions{NodeOptions: o.NodeOptions, State: int64(state), Memory: int64(memory), Confine: confine}, a.stdout)
+			return operators.LargeJoin(ctx, operators.LargeJoinOptions{NodeOptions: o.NodeOptions, State: int64(state), Memory: int64(memory), Confine: confine, Compare: compare}, a.stdout)
 		case f.Changed("memory") || confine:
 			return config.Usagef("--memory and --cgroup can be used only with --state")
+		case compare:
+			return config.Usagef("--compare can be used only with --state")
 		}
 		return operators.Compare(ctx, o, a.stdout)
 	})
@@ -31,6 +33,7 @@ func (a *app) newBenchOperatorsCmd() *cobra.Command {
 	f.TextVar(&state, "state", state, "instead of the comparison, run a join with this much state, such as 2GiB")
 	f.TextVar(&memory, "memory", memory, "with --state: the node's limits.total_memory")
 	f.BoolVar(&confine, "cgroup", false, "with --state: also enforce --memory with a cgroup (needs root on Linux)")
+	f.BoolVar(&compare, "compare", false, "with --state: run the join again with enough memory (about three times the state), and compare the CPU times")
 	for _, name := range []string{"records", "devices", "rounds"} {
 		cmd.MarkFlagsMutuallyExclusive("state", name)
 	}
