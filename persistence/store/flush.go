@@ -14,7 +14,7 @@ import (
 // A nil or empty batch moves Applied alone. b stays the caller's and may be
 // flushed again after an error.
 //
-// The batch is written as one finished table, synced, and then entered into
+// The batch is written as finished tables, which are synced and then together entered into
 // Pebble's table of contents; there is no write-ahead log and nothing passes
 // through a memtable. So a flush that runs into a full disk fails before
 // anything has changed, large batches need no second copy, and each byte is
@@ -59,11 +59,18 @@ func (s *Store) flush(b *Batch, a Applied) error {
 	if !s.hasStamp {
 		head = append(head, point{key: stampKey, value: []byte(formatStamp)})
 	}
-	s.flushes++
-	path := s.path(incomingDir, fmt.Sprintf("%d.sst", s.flushes))
-	err := s.writeTable(path, head, points, ranges, &b.disk)
+	var paths []string
+	var err error
+	for _, t := range divide(head, points, ranges) {
+		s.tables++
+		path := s.path(incomingDir, fmt.Sprintf("%d.sst", s.tables))
+		paths = append(paths, path)
+		if err = s.writeTable(path, t, &b.disk); err != nil {
+			break
+		}
+	}
 	if err == nil {
-		err = s.db.Ingest(context.Background(), []string{path})
+		err = s.db.Ingest(context.Background(), paths)
 	}
 	if err != nil {
 		if s.fs.isDetached.Load() {
@@ -71,30 +78,35 @@ func (s *Store) flush(b *Batch, a Applied) error {
 		}
 		// A table that was not taken and can't be removed now goes with the next
 		// Open.
-		_ = s.fs.Remove(path)
+		for _, path := range paths {
+			_ = s.fs.Remove(path)
+		}
 		return classify(err)
 	}
 	s.hasStamp = true
 	return nil
 }
 
-// writeTable writes head, ranges and points as one table and syncs it. All
+// writeTable writes a table and syncs it. All
 // entries of a table get one sequence number from Pebble, and a range delete
 // never hides a point of its own number: it acts on what was there before.
-func (s *Store) writeTable(path string, head, points []point, ranges []span, disk *overflow) error {
+func (s *Store) writeTable(path string, t table, disk *overflow) error {
 	f, err := s.fs.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
-	w := sstable.NewWriter(objstorageprovider.NewFileWritable(f),
-		s.engine.MakeWriterOptions(0, engineFormat.MaxTableFormat()))
+	o := s.engine.MakeWriterOptions(0, engineFormat.MaxTableFormat())
+	if t.run {
+		o.BlockSize = runBlockBytes
+	}
+	w := sstable.NewWriter(objstorageprovider.NewFileWritable(f), o)
 	err = func() error {
-		for _, r := range ranges {
+		for _, r := range t.ranges {
 			if err := w.DeleteRange(r.lo, r.hi); err != nil {
 				return err
 			}
 		}
-		for _, part := range [][]point{head, points} {
+		for _, part := range [][]point{t.head, t.points} {
 			for _, p := range part {
 				var err error
 				if p.onDisk.length > 0 {

@@ -47,11 +47,14 @@ func newGuardedFS(inner vfs.FS) *guardedFS {
 func (g *guardedFS) Unwrap() vfs.FS { return g.FS }
 
 // Create has a table of contents take its room ahead: it is what Pebble can't go on
-// without.
+// without. Tables get a write buffer.
 func (g *guardedFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := g.FS.Create(name, c)
 	if err == nil && strings.HasPrefix(g.PathBase(name), "MANIFEST-") {
 		f = disk.Ahead(f)
+	}
+	if err == nil && strings.HasSuffix(name, ".sst") {
+		f = &bufferedFile{File: f}
 	}
 	return f, err
 }

@@ -17,7 +17,7 @@ import (
 // Names inside Options.Dir.
 const (
 	contentsDir = "db"       // Pebble's
-	incomingDir = "incoming" // the table that a flush is writing; emptied by Open
+	incomingDir = "incoming" // the tables that a flush is writing; emptied by Open
 	scratchDir  = "scratch"  // removed by Open
 )
 
@@ -45,7 +45,7 @@ type Store struct {
 
 	// Owned by the goroutine that flushes.
 	hasStamp bool   // stampKey is written
-	flushes  uint64 // names the table of the next flush
+	tables   uint64 // names the next table of a flush
 
 	scratchMu sync.Mutex // guards scratch; opening it does I/O
 	scratch   *Scratch
@@ -61,6 +61,8 @@ func Open(o Options) (*Store, error) {
 	}
 	s := &Store{opts: o, fs: newGuardedFS(o.FS)}
 	s.engine = engineOptions(o, s.fs)
+	// A run often belongs between two keys of an older table: see divide.
+	s.engine.Experimental.IngestSplit = func() bool { return true }
 	s.engine.EnsureDefaults() // Open sets them on a copy, and flushes need them
 	if err := s.removeUnusedWALs(); err != nil {
 		return nil, remedy(o.Dir, err)

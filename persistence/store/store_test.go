@@ -180,7 +180,7 @@ func TestForeignDirectoryIsRefused(t *testing.T) {
 			fs := vfs.NewMem()
 			s := open(t, fs)
 			path := s.path(incomingDir, "x.sst")
-			if err := s.writeTable(path, head, nil, nil, nil); err != nil {
+			if err := s.writeTable(path, table{head: head}, nil); err != nil {
 				t.Fatal(err)
 			}
 			if err := s.db.Ingest(t.Context(), []string{path}); err != nil {
