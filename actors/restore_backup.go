@@ -149,6 +149,9 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 	case backup.KindState:
 		return r.state(ctx, e)
 	case backup.KindSetting:
+		if r.o.Plan.repartition != nil {
+			e.Value = settings.Repartitioned(e.Key, e.Value)
+		}
 		// A node backs up the settings that it does not know, whatever they are true of.
 		if !settings.OfTheLog(e.Key) {
 			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})

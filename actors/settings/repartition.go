@@ -1,8 +1,12 @@
 package settings
 
 import (
+	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
+
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // CheckRepartition returns an error unless a restore with another number of partitions knows what to do
@@ -19,7 +23,8 @@ func CheckRepartition(key string) error {
 	case "indexes":
 		// The setting has only the paths. Each partition builds its index entries from its devices.
 	case "pipeline":
-		// A pipeline's offsets are in settings of their own, which are of the log.
+		// A pipeline's offsets are in settings of their own, which are of the log. Its number of shuffle
+		// partitions is a maximum, so it also fits a smaller hub. See also Repartitioned.
 	case "sink":
 		// A sink's start offsets, positions and file names are bound to the ID of its topic, and the
 		// restored topics have new IDs.
@@ -27,4 +32,22 @@ func CheckRepartition(key string) error {
 		return fmt.Errorf("cannot change the number of partitions, because this version of gemello does not know the setting %.200q; use the version that created the backup", key)
 	}
 	return nil
+}
+
+// Repartitioned returns the value of a setting for a hub with another number of partitions.
+//
+// A pipeline of an earlier release shuffles to all partitions, so its traffic would grow with the square
+// of their number. A restored pipeline has no state, and can therefore get the limit of a new pipeline.
+func Repartitioned(key string, value []byte) []byte {
+	const member = "shufflePartitions"
+	var members map[string]json.RawMessage
+	if !strings.HasPrefix(key, Pipeline) || json.Unmarshal(value, &members) != nil || members == nil || members[member] != nil {
+		return value
+	}
+	members[member] = strconv.AppendInt(nil, pipeline.DefaultShufflePartitions, 10)
+	limited, err := json.Marshal(members)
+	if err != nil {
+		return value
+	}
+	return limited
 }

@@ -26,3 +26,15 @@ func TestEveryDocumentedSettingHasARepartitionRule(t *testing.T) {
 		}
 	}
 }
+
+func TestARepartitionLimitsTheShuffleOfEarlierPipelines(t *testing.T) {
+	for _, c := range []struct{ key, value, want string }{
+		{Pipeline + "p", `{"name":"p"}`, `{"name":"p","shufflePartitions":8}`},
+		{Pipeline + "p", `{"shufflePartitions":32}`, `{"shufflePartitions":32}`},
+		{Sink + "s", `{}`, `{}`},
+	} {
+		if got := string(Repartitioned(c.key, []byte(c.value))); got != c.want {
+			t.Errorf("%s becomes %s, want %s", c.value, got, c.want)
+		}
+	}
+}
