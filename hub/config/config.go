@@ -56,7 +56,7 @@ type LogConfig struct {
 	ListenTLS      string    `yaml:"listen_tls" usage:"address of a second Kafka port of the embedded log, such as :9093, which uses TLS with the hub's certificate and requires clients to sign in; if empty, there is no such port"`
 	AdvertiseTLS   string    `yaml:"advertise_tls" usage:"address (HOST:PORT) that clients of log.listen_tls are told to connect to, for a port that is published under another number; if empty, they are told the name from hostnames that they have used"`
 	AuthFile       string    `yaml:"auth_file" usage:"file that lists the users of the embedded log and their permissions; if empty, clients of log.listen can connect without authentication"`
-	Partitions     int       `yaml:"partitions" usage:"number of partitions that devices are spread over, from 1 to 1024; it cannot be changed after the first start"`
+	Partitions     int       `yaml:"partitions" usage:"number of partitions that devices are spread over, from 1 to 1024; after the first start, only gemello restore --partitions can change it"`
 	Replication    int       `yaml:"replication" usage:"replication factor of the topics that the hub creates, at most 32; 0 uses the default of the Kafka cluster"`
 	MinInsync      int       `yaml:"min_insync" usage:"min.insync.replicas of the topics that the hub creates; 0 uses the default of the Kafka cluster"`
 	Compression    string    `yaml:"compression" usage:"compression of the hub's device, event, twin and route topics: lz4 or none; pipeline results are never compressed"`
