@@ -53,7 +53,7 @@ func (r *jobRun) interrupt() { nudge(r.interrupted) }
 
 // appendAction appends a record of the job itself.
 func (r *jobRun) appendAction(ctx context.Context, action, reason string) error {
-	reply, err := r.jobs.jobCall(ctx, device.KindJob, jobKey(r.job.ID), r.job.ID, action, []byte(reason))
+	reply, err := r.jobs.jobCall(ctx, device.KindJob, device.JobKey(r.job.ID), r.job.ID, action, []byte(reason))
 	if err == nil {
 		r.setJob(reply.Job)
 	}
@@ -62,7 +62,7 @@ func (r *jobRun) appendAction(ctx context.Context, action, reason string) error 
 
 // appendPartAction appends a record for all devices of a partition.
 func (r *jobRun) appendPartAction(ctx context.Context, p int32, action string, body []byte) (*device.JobPart, error) {
-	reply, err := r.jobs.jobCall(ctx, device.KindJobPart, r.jobs.Registry.KeyIn(jobKey(r.job.ID), p), r.job.ID, action, body)
+	reply, err := r.jobs.jobCall(ctx, device.KindJobPart, r.jobs.Registry.KeyIn(device.JobKey(r.job.ID), p), r.job.ID, action, body)
 	return reply.Part, err
 }
 

@@ -122,7 +122,7 @@ func (js *JobRunner) leaveMoved() {
 	js.mu.Lock()
 	defer js.mu.Unlock()
 	for id, r := range js.running {
-		if !js.Registry.Owns(js.Registry.PartitionOf(jobKey(id))) {
+		if !js.Registry.Owns(js.Registry.PartitionOf(device.JobKey(id))) {
 			r.leave()
 		}
 	}

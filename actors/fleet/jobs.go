@@ -14,9 +14,6 @@ import (
 	"github.com/gemello/gemello/device/query"
 )
 
-// jobKey is the key of a job's own records. No device id holds a slash.
-func jobKey(id string) string { return "/jobs/" + id }
-
 // jobCall appends a record of a job and returns the core's answer.
 func (js *JobRunner) jobCall(ctx context.Context, kind, key, id, action string, body []byte, h ...partition.Header) (partition.Reply, error) {
 	h = append(h, partition.Header{Key: device.HeaderJob, Value: []byte(id)}, partition.Header{Key: device.HeaderAction, Value: []byte(action)})
@@ -49,7 +46,7 @@ func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit
 	if err != nil {
 		return device.JobView{}, err
 	}
-	r, err := js.jobCall(ctx, device.KindJob, jobKey(j.ID), j.ID, device.JobActionCreate, body, devices.AuditHeaders(a)...)
+	r, err := js.jobCall(ctx, device.KindJob, device.JobKey(j.ID), j.ID, device.JobActionCreate, body, devices.AuditHeaders(a)...)
 	if err != nil {
 		return device.JobView{}, err
 	}
@@ -60,7 +57,7 @@ func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit
 // CancelJob ends a job: devices that it has not started stay as they are. The error
 // wraps device.ErrJobNotFound or ErrJobEnded.
 func (js *JobRunner) CancelJob(ctx context.Context, id string, a device.Audit) (device.JobView, error) {
-	if _, err := js.jobCall(ctx, device.KindJob, jobKey(id), id, device.JobActionCancel, nil, devices.AuditHeaders(a)...); err != nil {
+	if _, err := js.jobCall(ctx, device.KindJob, device.JobKey(id), id, device.JobActionCancel, nil, devices.AuditHeaders(a)...); err != nil {
 		return device.JobView{}, err
 	}
 	js.signal()
@@ -81,7 +78,7 @@ func (js *JobRunner) Job(ctx context.Context, id string) (device.JobView, error)
 }
 
 func (js *JobRunner) readJob(ctx context.Context, id string) (*device.Job, error) {
-	j, err := registry.ReadDevice(ctx, js.Registry, jobKey(id), getJob{id})
+	j, err := registry.ReadDevice(ctx, js.Registry, device.JobKey(id), getJob{id})
 	if err == nil && j == nil {
 		err = fmt.Errorf("%w: %s", device.ErrJobNotFound, id)
 	}
