@@ -26,7 +26,7 @@ func (m *Repartition) ruleOf(key string) (moveRule, error) {
 		return moveRule{count: m.countEntity, move: m.follow(deviceOfKey)}, nil
 	case len(key) < 2:
 		return moveRule{}, errUnknownKind
-	case strings.HasPrefix(key, "/L"): // the activity of a device or module
+	case strings.HasPrefix(key, activityPrefix):
 		return moveRule{move: m.follow(func(key string) string { return deviceOfKey(firstField(key)) })}, nil
 	case key[0] == '/':
 		return m.ruleOfValue(key[1:2])
