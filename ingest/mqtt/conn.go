@@ -32,8 +32,9 @@ type conn struct {
 	will             *ingest.Message
 	java             bool // the client is the SDK for Java
 	shard            int
-	index            int   // in shard, guarded by the shard's lock
-	nextWrite        *conn // in Server.writes, guarded by that queue's lock
+	index            int           // in shard, or -1 after its removal; guarded by the shard's lock
+	due              time.Duration // server clock of its next check; guarded by the shard's lock
+	nextWrite        *conn         // in Server.writes, guarded by that queue's lock
 
 	// Owned by the reader.
 	buf              []byte // nil while a polled connection has nothing unread
@@ -53,6 +54,7 @@ type conn struct {
 	lastSeen   atomic.Int64 // server clock of the last read
 	busy       atomic.Bool  // the reader works or waits for the hub, not for the client
 	pooledBuf  atomic.Bool  // buf comes from the pool
+	resting    atomic.Bool  // sweeps skip the connection until it is due, or until wake is called
 	draining   atomic.Bool  // stop reading, wait for the hub, close
 	writeSince atomic.Int64 // server clock when the present write began, else 0
 

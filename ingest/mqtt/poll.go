@@ -49,6 +49,7 @@ func (c *conn) Readable() (more bool) {
 		return false
 	}
 	first := c.busy.Swap(true) // register has set it, or the previous call had more to read
+	c.wake()
 	got, more, b := c.readAvailable()
 	if b != nil {
 		c.leaveWorker()

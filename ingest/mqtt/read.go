@@ -44,6 +44,7 @@ func (c *conn) serve() *violation {
 		c.busy.Store(false)
 		n, err := c.nc.Read(c.buf[c.w:])
 		c.busy.Store(true)
+		c.wake()
 		if err != nil {
 			if !errors.Is(err, os.ErrDeadlineExceeded) {
 				return errLost

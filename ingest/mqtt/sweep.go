@@ -1,7 +1,7 @@
 package mqtt
 
 import (
-	"sync"
+	"container/heap"
 	"time"
 
 	"github.com/gemello/gemello/ingest"
@@ -11,11 +11,6 @@ import (
 // shards of the list of connections, so that connects don't queue behind the
 // sweep.
 const shards = 16
-
-type shard struct {
-	mu    sync.Mutex // before conn.mu
-	conns []*conn
-}
 
 // sweepInterval is the resolution of keep-alive, token expiry and write
 // time-outs. One goroutine watches all connections; none has a timer.
@@ -42,7 +37,9 @@ func (s *Server) sweepAll() {
 func (s *Server) sweep(old bool) {
 	wall, now := s.clock().UnixNano(), s.now()
 	s.coarse.Store(int64(now))
-	s.each(func(c *conn) { c.check(wall, now) })
+	for i := range s.shards {
+		s.shards[i].checkDue(wall, now)
+	}
 	if due := s.wills.takeDue(now); len(due) > 0 {
 		s.wg.Go(func() { publishWills(due) })
 	}
@@ -52,35 +49,44 @@ func (s *Server) sweep(old bool) {
 	}
 }
 
-// check looks at one connection, wall in Unix nanoseconds.
-func (c *conn) check(wall int64, now time.Duration) {
+// check looks at one connection, wall in Unix nanoseconds. It returns when the connection needs its next
+// check if nothing is read or written until then, or 0 for the next sweep.
+func (c *conn) check(wall int64, now time.Duration) (due time.Duration) {
 	if c.expires != 0 && wall >= c.expires {
 		c.close(errExpired)
-		return
+		return 0
 	}
-	if since := c.writeSince.Load(); since != 0 && now-time.Duration(since) > c.s.limits.WriteTime {
+	since := c.writeSince.Load()
+	if since != 0 && now-time.Duration(since) > c.s.limits.WriteTime {
 		c.close(errSlow)
-		return
+		return 0
 	}
 	if c.busy.Load() {
-		return
+		return 0
 	}
 	silence := now - time.Duration(c.lastSeen.Load())
 	if silence > c.keepAliveTimeout {
 		c.close(errKeepAlive)
-		return
+		return 0
 	}
 	if silence < idleBuffer {
-		return
+		return 0
 	}
+	c.mu.Lock()
+	c.queue.shrink()
+	c.mu.Unlock()
 	if c.pooledBuf.Load() && !c.polled {
 		c.nc.SetReadDeadline(time.Unix(1, 0))
+		return 0
 	}
-	if silence < 2*idleBuffer { // later sweeps would take the lock in vain
-		c.mu.Lock()
-		c.queue.shrink()
-		c.mu.Unlock()
+	if since != 0 {
+		return 0
 	}
+	left := c.keepAliveTimeout - silence
+	if c.expires != 0 {
+		left = min(left, time.Duration(c.expires-wall)-sweepInterval) // the two clocks may drift that far apart
+	}
+	return now + left
 }
 
 var errExpired = &violation{ingest.ReasonExpired, codeNotAuthorized, string(ingest.ReasonExpired)}
@@ -108,8 +114,7 @@ func (s *Server) add(c *conn) bool {
 	c.shard = shardOf(c.clientID)
 	sh := &s.shards[c.shard]
 	sh.mu.Lock()
-	c.index = len(sh.conns)
-	sh.conns = append(sh.conns, c)
+	heap.Push(&sh.conns, c)
 	sh.mu.Unlock()
 	s.conns.Add(1)
 	s.metrics.open(c).Inc()
@@ -141,11 +146,7 @@ func shardOf(client string) int {
 func (s *Server) remove(c *conn) {
 	sh := &s.shards[c.shard]
 	sh.mu.Lock()
-	last := len(sh.conns) - 1
-	sh.conns[c.index] = sh.conns[last]
-	sh.conns[c.index].index = c.index
-	sh.conns[last] = nil
-	sh.conns = sh.conns[:last]
+	heap.Remove(&sh.conns, c.index)
 	sh.mu.Unlock()
 	s.metrics.open(c).Dec()
 	s.conns.Done()

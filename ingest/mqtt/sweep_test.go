@@ -167,3 +167,43 @@ func whoDoesNotReadIsClosed(t *testing.T) {
 		})
 	}
 }
+
+func TestSweepsSkipAnIdleConnectionUntilItNeedsACheck(t *testing.T) {
+	for _, tt := range []struct {
+		rule string
+		then func(*fixture)
+		code byte
+	}{
+		{"its keep-alive ends", func(f *fixture) { f.clock.advance(150 * time.Second) }, codeKeepAlive},
+		{"the wall clock is set past its token", func(f *fixture) {
+			for i := range f.s.shards {
+				f.s.shards[i].checkDue(f.hub.expires.UnixNano(), f.s.now())
+			}
+		}, codeNotAuthorized},
+	} {
+		t.Run(tt.rule, func(t *testing.T) {
+			f := start(t, Limits{})
+			f.hub.expires = f.clock.now().Add(time.Hour)
+			c, _ := f.connect(hello{level: 5, keep: 100})
+			skipped := func() (skipped bool) {
+				f.s.sweep(false)
+				f.s.each(func(c *conn) { skipped = c.due > f.s.now()+time.Minute })
+				return skipped
+			}
+			for range 2 {
+				c.ping()
+				waiting(f)
+				if skipped() {
+					t.Fatal("sweeps skip an active connection")
+				}
+				f.clock.advance(idleBuffer)
+				f.eventually("sweeps that skip the idle connection", skipped)
+			}
+			tt.then(f)
+			f.s.sweep(false)
+			if code := c.closed(); code != tt.code {
+				t.Errorf("DISCONNECT %#x, want %#x", code, tt.code)
+			}
+		})
+	}
+}

@@ -92,6 +92,7 @@ func (c *conn) beginWrite() []byte {
 	if len(buf) > 0 {
 		c.mu.Unlock()
 		c.writeSince.Store(c.s.coarse.Load())
+		c.wake()
 		return buf
 	}
 	c.writing, c.closed = false, c.closing
