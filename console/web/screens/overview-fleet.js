@@ -10,6 +10,9 @@ import { repeat } from './shared-repeat.js';
 
 const DAY = 86_400_000;
 
+/** Whether a query that reads every device is too costly to repeat while the overview stays open. */
+export const isLargeFleet = () => (hub.value.statistics?.devices ?? 0) > 10_000;
+
 const activeCondition = () =>
   `lastActivityTime >= '${iso(Math.floor((now() - DAY) / 60_000) * 60_000)}'`;
 
@@ -32,6 +35,7 @@ export function fleet(signal, changed) {
   // Devices that sleep or use HTTPS are offline although they work, but they count as active.
   let active = NaN;
   function countActive() {
+    if (isLargeFleet() && active >= 0) return Promise.resolve([{ n: active }]);
     const query = `SELECT COUNT() AS n FROM devices WHERE ${activeCondition()}`;
     return call('POST', 'query', { body: { query }, reads: true, signal });
   }

@@ -9,6 +9,7 @@ import { command, operand } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { hub, silent, unavailable, withoutPaths } from '../frame/hub.js';
 import { registrationIdOf } from './device-origin.js';
+import { isLargeFleet } from './overview-fleet.js';
 import { lag } from './overview-lag.js';
 import { lateness, seconds } from './telemetry-time.js';
 
@@ -137,7 +138,7 @@ function ofRecords({ lastHour, stillLate, stillDead }) {
 export function health(signal, changed) {
   const state = { counts: /** @type {Counts} */ ({}), lag: /** @type {{ devices: number, where: string } | null} */ (null), refusals: /** @type {import('../api').RefusedSignIn[]} */ ([]) };
   poll(async () => { state.refusals = (await get('refusals', { query: { limit: 50, scope: 'cluster' }, signal })).refusals; }, 10_000);
-  poll(async () => { state.lag = await lag(signal); }, 30_000);
+  poll(async () => { if (!state.lag || !isLargeFleet()) state.lag = await lag(signal); }, 30_000);
   poll(async () => {
     state.counts = { lastHour: await sums('late', RECENT, signal), stillLate: await sums('late', QUIET, signal), stillDead: await sums('dead_letters', QUIET, signal) };
   }, 10_000);
