@@ -19,10 +19,13 @@ const (
 )
 
 // activation is the life of one device actor, from the message that called for
-// it to its last. All fields but id are guarded by Cluster.mu.
+// it until the actor ends or is parked. All fields but id and partition are guarded by Cluster.mu.
 type activation struct {
 	id         string
+	partition  int32
 	state      state
+	probed     bool // an idleProbe is in its mailbox
+	moved      bool // its partition was retired
 	failed     bool // its actor panicked
 	pid        *actor.PID
 	held       []heldMessage // bounded by Options.MaxHeld
@@ -40,6 +43,7 @@ type heldMessage struct {
 
 // post hands a message to the device's actor.
 func (c *Cluster) post(id string, m heldMessage) error {
+	partition := c.opts.Partitions(id)
 	c.mu.Lock()
 	if c.stopping {
 		c.mu.Unlock()
@@ -60,24 +64,39 @@ func (c *Cluster) post(id string, m heldMessage) error {
 		a.held = append(a.held, m)
 		return nil
 	}
-	if len(c.active) >= c.opts.MaxActivations {
-		c.evictLocked()
-		c.mu.Unlock()
-		c.metrics.refused.WithLabelValues(refusedActivations).Inc()
-		return ErrBusy
+	parked := c.parked.take(partition, id)
+	if parked == nil {
+		if !c.makeRoomLocked() && m.reply != nil {
+			c.evictLocked()
+			c.mu.Unlock()
+			c.metrics.refused.WithLabelValues(refusedActivations).Inc()
+			return ErrFull
+		}
+		c.metrics.actors.Inc()
 	}
-	a := c.addLocked(id, []heldMessage{m})
+	a := c.addLocked(id, partition, []heldMessage{m})
+	c.parkOldestLocked()
 	c.mu.Unlock()
-	c.activate(a)
+	c.activate(a, parked)
 	return nil
 }
 
-func (c *Cluster) addLocked(id string, messages []heldMessage) *activation {
-	a := &activation{id: id, held: messages, posts: 1, used: c.opts.Now()}
+// makeRoomLocked reports whether another actor fits, if necessary in place of an idle parked actor.
+func (c *Cluster) makeRoomLocked() bool {
+	return len(c.active)+c.parked.count < c.opts.MaxActivations || c.passivateParkedLocked(c.opts.Now())
+}
+
+func (c *Cluster) addLocked(id string, partition int32, messages []heldMessage) *activation {
+	a := &activation{id: id, partition: partition, held: messages, posts: 1, used: c.opts.Now()}
 	a.lruElement = c.lru.PushFront(a)
 	c.active[id] = a
-	c.metrics.actors.Inc()
 	return a
+}
+
+func (c *Cluster) unlistLocked(a *activation) {
+	a.state = removed
+	delete(c.active, a.id)
+	c.lru.Remove(a.lruElement)
 }
 
 func (c *Cluster) touchLocked(a *activation) {
@@ -109,9 +128,10 @@ func (c *Cluster) forget(r *reply) {
 	}
 }
 
-// activate makes the actor and gives it the messages held meanwhile.
-func (c *Cluster) activate(a *activation) {
-	pid, err := c.spawn(a)
+// activate starts a parked actor, or a new actor if parked is nil, and gives
+// it the messages held meanwhile.
+func (c *Cluster) activate(a *activation, parked actor.Actor) {
+	pid, err := c.spawn(a, parked)
 	if err != nil {
 		c.metrics.failed.Inc()
 		c.log.Error("cannot create a device actor", "device", a.id, "err", err)
@@ -121,7 +141,9 @@ func (c *Cluster) activate(a *activation) {
 		c.remove(a)
 		return
 	}
-	c.metrics.started.Inc()
+	if parked == nil {
+		c.metrics.started.Inc()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	a.pid = pid
@@ -133,13 +155,13 @@ func (c *Cluster) activate(a *activation) {
 		c.deliverLocked(a, m)
 	}
 	a.held = nil
-	if c.stopping {
+	if c.stopping || a.moved {
 		c.retireLocked(a)
 	}
 }
 
 // spawn turns a panic of the caller's props or producer into an error.
-func (c *Cluster) spawn(a *activation) (pid *actor.PID, err error) {
+func (c *Cluster) spawn(a *activation, parked actor.Actor) (pid *actor.PID, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("cannot create the actor that handles the device, because its constructor panicked: %v", r)
@@ -150,6 +172,9 @@ func (c *Cluster) spawn(a *activation) (pid *actor.PID, err error) {
 		actor.WithGuardian(c.guardian),
 		actor.WithDispatcher(c.dispatcher),
 	)
+	if parked != nil {
+		props.Configure(actor.WithProducer(func() actor.Actor { return parked }))
+	}
 	return c.system.Root.SpawnNamed(props, "device/"+a.id)
 }
 
@@ -163,9 +188,7 @@ func (c *Cluster) retireLocked(a *activation) {
 // learns of it, and what was held for the next one activates that.
 func (c *Cluster) remove(a *activation) {
 	c.mu.Lock()
-	a.state = removed
-	delete(c.active, a.id)
-	c.lru.Remove(a.lruElement)
+	c.unlistLocked(a)
 	c.metrics.actors.Dec()
 	for r := range a.waiting {
 		r.fail(ErrFailed)
@@ -177,7 +200,8 @@ func (c *Cluster) remove(a *activation) {
 	// After a failure nothing is tried again by itself: an actor that can't start
 	// would be made anew for ever.
 	if len(messages) > 0 && !a.failed && !c.stopping {
-		next = c.addLocked(a.id, messages)
+		next = c.addLocked(a.id, a.partition, messages)
+		c.metrics.actors.Inc()
 		messages = nil
 	}
 	refusal := ErrFailed
@@ -195,7 +219,7 @@ func (c *Cluster) remove(a *activation) {
 		m.reply.fail(refusal)
 	}
 	if next != nil {
-		c.activate(next)
+		c.activate(next, nil)
 	}
 }
 

@@ -32,7 +32,8 @@ type Cluster struct {
 	// actors never run under it.
 	mu       sync.Mutex
 	active   map[string]*activation
-	lru      *list.List    // activations, the one used last in front
+	lru      *list.List // activations, the one used last in front
+	parked   parking
 	stopping bool          // no message is taken any more
 	drained  chan struct{} // closed when stopping and no activation is left
 }
@@ -64,6 +65,7 @@ func Start(o Options) (c *Cluster, err error) {
 		swept:      make(chan struct{}),
 		ended:      make(chan struct{}),
 		active:     map[string]*activation{},
+		parked:     parking{byPartition: map[int32]map[string]parkedActor{}},
 		lru:        list.New(),
 		drained:    make(chan struct{}),
 	}
@@ -87,6 +89,9 @@ func (c *Cluster) Stop(ctx context.Context) error {
 		}
 	}
 	c.stopping = true
+	for partition := range c.parked.byPartition {
+		c.dropParkedLocked(partition)
+	}
 	for _, a := range c.active {
 		if a.state == live {
 			c.retireLocked(a)
@@ -127,8 +132,13 @@ func (c *Cluster) System() *actor.ActorSystem { return c.system }
 func (c *Cluster) Retire(partition int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for id, a := range c.active {
-		if a.state == live && c.opts.Partitions(id) == partition {
+	c.dropParkedLocked(partition)
+	for _, a := range c.active {
+		if a.partition != partition {
+			continue
+		}
+		a.moved = true
+		if a.state == live {
 			c.retireLocked(a)
 		}
 	}
@@ -194,8 +204,9 @@ func (c *Cluster) Send(deviceID string, msg any) error {
 // what only an actor that holds something has to know: an activation for each
 // device of a bulk change would cost more than the change.
 func (c *Cluster) Notify(deviceID string, msg any) error {
+	partition := c.opts.Partitions(deviceID)
 	c.mu.Lock()
-	here := c.active[deviceID] != nil
+	here := c.active[deviceID] != nil || c.parked.has(partition, deviceID)
 	c.mu.Unlock()
 	if !here {
 		return nil

@@ -6,6 +6,8 @@
 //   - A device actor is a virtual actor, so callers never create it. The first message
 //     activates the actor, and the actor is stopped (passivated) after it has been idle for a
 //     while.
+//   - An actor that must stay but gets no messages is parked: only its state is kept, until the
+//     next message. A parked actor costs no CPU time.
 //   - Each device belongs to a partition, and moves with that partition. The caller specifies
 //     the partition, because this package never hashes a device ID.
 //
@@ -17,6 +19,7 @@
 //     a message that arrives too late waits in a bounded queue for the next activation.
 //   - Request always returns: when the response arrives, the actor stops, or the context ends.
 //   - All queues and tables are bounded. Excess work is rejected with ErrBusy and counted.
+//     Only Send may exceed the number of actors, as Options.MaxActivations explains.
 //   - A device actor that panics is stopped rather than restarted. The next message activates a
 //     new actor, whose state is rebuilt from the log.
 //   - The package opens no port. It starts one goroutine, which looks for idle actors until

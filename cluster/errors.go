@@ -9,6 +9,8 @@ var (
 	// again later. It has a method Busy() bool that answers true, so that packages
 	// which may not import this one can recognise it.
 	ErrBusy error = busy{}
+	// ErrFull is the ErrBusy for Options.MaxActivations. It also has a method Full() bool.
+	ErrFull error = atLimit{}
 	// ErrStopped: the cluster is stopping or has stopped.
 	ErrStopped = errors.New("the cluster is stopped")
 	// ErrFailed: the device actor ended before it answered, most often because it
@@ -26,6 +28,12 @@ type busy struct{}
 
 func (busy) Error() string { return "busy" }
 func (busy) Busy() bool    { return true }
+
+type atLimit struct{}
+
+func (atLimit) Error() string { return "the node has no memory for another device" }
+func (atLimit) Full() bool    { return true }
+func (atLimit) Unwrap() error { return ErrBusy }
 
 // isBusy recognises the answer of a full mailbox, whichever package declares it.
 func isBusy(err error) bool {

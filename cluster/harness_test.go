@@ -38,6 +38,8 @@ type testDevice struct {
 
 func (d *testDevice) Idle() bool { return !d.busy }
 
+func (d *testDevice) Parkable() bool { return strings.HasPrefix(d.id, "parks") }
+
 func (d *testDevice) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:

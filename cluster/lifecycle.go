@@ -18,7 +18,10 @@ const maxEvicted = 16
 
 // idleProbe asks an actor to go if nothing was posted to it since. It passes
 // through the mailbox, so the answer is given between two messages.
-type idleProbe struct{ posts uint64 }
+type idleProbe struct {
+	posts    uint64
+	onlyPark bool // the actor has not been idle for long enough to be passivated
+}
 
 // lifecycle stands between mailbox and actor: it sees the actor's end, answers
 // for one that panics, and keeps idle probes away from it.
@@ -74,17 +77,31 @@ func (c *Cluster) fail(a *activation, env *actor.MessageEnvelope, reason any) {
 	}
 }
 
-// passivate runs on the actor's goroutine.
+// passivate ends or parks an actor that has nothing to do. It runs on the actor's goroutine.
 func (c *Cluster) passivate(a *activation, ctx actor.ReceiverContext, p idleProbe) {
-	idler, ok := ctx.Actor().(interface{ Idle() bool })
-	stays := ok && !idler.Idle()
+	c.mu.Lock()
+	a.probed = false
+	parked := a.state == removed
+	c.mu.Unlock()
+	if parked {
+		return // by an earlier probe, so the actor may be running on another goroutine
+	}
+	value := ctx.Actor()
+	idler, ok := value.(interface{ Idle() bool })
+	idle := !ok || idler.Idle()
+	parker, ok := value.(interface{ Parkable() bool })
+	parkable := ok && parker.Parkable()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if a.state != live || a.posts != p.posts || stays || len(a.waiting) > 0 {
-		return // asked again after another idle time
+	switch {
+	case a.state != live || a.posts != p.posts || len(a.waiting) > 0:
+		// The actor is asked again later.
+	case idle && !p.onlyPark:
+		c.metrics.passivated.Inc()
+		c.retireLocked(a)
+	case parkable:
+		c.parkLocked(a, value, idle)
 	}
-	c.metrics.passivated.Inc()
-	c.retireLocked(a)
 }
 
 func (c *Cluster) sweepEvery(d time.Duration) {
@@ -104,6 +121,11 @@ func (c *Cluster) sweep() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	since := c.opts.Now().Add(-c.opts.IdleTimeout)
+	for c.passivateParkedLocked(since) {
+		// A whole fleet may have left, and messages must not wait until all its actors are gone.
+		c.mu.Unlock()
+		c.mu.Lock()
+	}
 	for {
 		e := c.lru.Back()
 		if e == nil || e.Value.(*activation).used.After(since) {
@@ -116,7 +138,11 @@ func (c *Cluster) sweep() {
 // evictLocked asks the actors that were not used for longest to go.
 func (c *Cluster) evictLocked() {
 	for range min(maxEvicted, c.lru.Len()) {
-		c.probeLocked(c.lru.Back().Value.(*activation))
+		if a := c.lru.Back().Value.(*activation); a.probed {
+			c.touchLocked(a)
+		} else {
+			c.probeLocked(a)
+		}
 	}
 }
 
@@ -125,7 +151,8 @@ func (c *Cluster) evictLocked() {
 func (c *Cluster) probeLocked(a *activation) {
 	c.touchLocked(a)
 	if a.state == live {
-		c.system.Root.Send(a.pid, idleProbe{a.posts})
+		a.probed = true
+		c.system.Root.Send(a.pid, idleProbe{posts: a.posts})
 	}
 }
 

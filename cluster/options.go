@@ -28,6 +28,10 @@ type Options struct {
 	// An actor with a method Idle() bool is asked before it is passivated, from its
 	// own goroutine, and stays when it answers false. It should, as long as it
 	// holds a live session. Requests that wait for its answer keep it as well.
+	//
+	// An actor whose method Parkable() bool answers true may be parked between two
+	// messages. It then gets a new mailbox and another *actor.Started with its next
+	// message. An actor that ends while it is parked gets no *actor.Stopping.
 	DeviceProps func(deviceID string) *actor.Props
 
 	// IdleTimeout is how long after its last message an actor is passivated;
@@ -37,11 +41,15 @@ type Options struct {
 	// RequestTimeout bounds requests whose context has no deadline; 0 means 30 s.
 	RequestTimeout time.Duration
 
-	// MaxActivations bounds the device actors of this node; 0 means 200,000,
-	// each of which takes 1.7 KB and what it holds. Over it a message for another
-	// device is refused with ErrBusy, and the actors that were idle longest are
-	// asked to make room.
+	// MaxActivations limits the device actors of this node, running or parked; 0 means
+	// 200,000. At the limit, the actors that were idle longest make room. Until there is
+	// room, a Request for another device fails with ErrFull. Send ignores the limit,
+	// because it carries the news of sessions that a node has admitted already. After a
+	// failover, those sessions need their actors even on a full node.
 	MaxActivations int
+
+	// MaxRunning is the number of running actors above which actors are parked; 0 means 256.
+	MaxRunning int
 
 	// MaxHeld bounds the messages held for one device while its actor starts or
 	// stops; 0 means 128.
@@ -62,12 +70,13 @@ func (o Options) withDefaults() (Options, error) {
 	if o.DeviceProps == nil {
 		missing = append(missing, errors.New("the option DeviceProps is required; set it to the function that creates device actors"))
 	}
-	if o.IdleTimeout < 0 || o.RequestTimeout < 0 || o.MaxActivations < 0 || o.MaxHeld < 0 {
-		missing = append(missing, errors.New("the options IdleTimeout, RequestTimeout, MaxActivations and MaxHeld must not be negative; use 0 for the default"))
+	if o.IdleTimeout < 0 || o.RequestTimeout < 0 || o.MaxActivations < 0 || o.MaxRunning < 0 || o.MaxHeld < 0 {
+		missing = append(missing, errors.New("the options IdleTimeout, RequestTimeout, MaxActivations, MaxRunning and MaxHeld must not be negative; use 0 for the default"))
 	}
 	o.IdleTimeout = cmp.Or(o.IdleTimeout, 5*time.Minute)
 	o.RequestTimeout = cmp.Or(o.RequestTimeout, 30*time.Second)
 	o.MaxActivations = cmp.Or(o.MaxActivations, 200_000)
+	o.MaxRunning = cmp.Or(o.MaxRunning, 256)
 	o.MaxHeld = cmp.Or(o.MaxHeld, 128)
 	if o.Members == nil {
 		o.Members = func() int { return 1 }
