@@ -133,11 +133,8 @@ func (w *warm) follow(ctx context.Context) error {
 				return err
 			}
 		case <-save.C:
-			if w.core.Unsaved() > 0 && w.core.Position() == w.at.Offset {
-				w.journalNext = w.at.JournalOffset // what comes after the checkpoint may be there already
-				if err := w.saveInTurn(ctx, func() error { return w.save(w.at) }); err != nil {
-					return err
-				}
+			if err := w.saveAbove(ctx, 0); err != nil {
+				return err
 			}
 		}
 		for {
@@ -160,7 +157,22 @@ func (w *warm) follow(ctx context.Context) error {
 				break // its input is on the way
 			}
 		}
+		// Changed twins stay in memory until they are saved, and a fleet that connects changes them all.
+		if w.Kind == KindDevices && !w.lagging.Load() {
+			if err := w.saveAbove(ctx, w.group.FlushRecords); err != nil {
+				return err
+			}
+		}
 	}
+}
+
+// saveAbove saves a copy that is at a checkpoint and has more unsaved records than the given number.
+func (w *warm) saveAbove(ctx context.Context, unsaved int64) error {
+	if w.core.Unsaved() <= unsaved || w.core.Position() != w.at.Offset {
+		return nil
+	}
+	w.journalNext = w.at.JournalOffset // what comes after the checkpoint may be there already
+	return w.saveInTurn(ctx, func() error { return w.save(w.at) })
 }
 
 // fetch takes the next input from the feed.
