@@ -2,7 +2,9 @@ package actors
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/gemello/gemello/device"
@@ -56,17 +58,42 @@ type Attachment struct {
 type connections struct {
 	node *Node
 
-	mu      sync.Mutex // guards the following; nothing is called while it is held
+	mu      sync.Mutex // guards the following; only Options.DeviceLimit and the clock are called under it
 	of      map[string]*connection
 	telling map[int32]context.CancelFunc // ends what is being told about sessions, by partition
+	// byPartition lists the connections that count toward the device limit, so that the move of one
+	// partition does not visit the connections of all others. admitted is their number.
+	byPartition map[int32][]*connection
+	admitted    int
 }
 
 type connection struct {
-	ref     device.Ref
 	session Session
 	check   func(*device.Identity) error
 	record  func(done func(offset int64, err error))
-	known   sessionAt // what its actor knows, or must be told again; guarded by connections
+
+	// The following are guarded by connections, except for known.Ref and known.Session, which never change.
+	known    sessionAt // what its actor knows, or must be told again
+	index    int32     // in byPartition, if admitted
+	admitted bool
+}
+
+func (c *connections) listLocked(k *connection) {
+	p := c.node.PartitionOf(k.known.Ref.Device)
+	k.admitted, k.index = true, int32(len(c.byPartition[p]))
+	c.byPartition[p] = append(c.byPartition[p], k)
+	c.admitted++
+}
+
+func (c *connections) unlistLocked(k *connection) {
+	p := c.node.PartitionOf(k.known.Ref.Device)
+	list := c.byPartition[p]
+	last := len(list) - 1
+	list[last].index = k.index
+	list[k.index] = list[last]
+	list[last] = nil
+	c.byPartition[p], k.admitted = list[:last], false
+	c.admitted--
 }
 
 func (c *connections) get(id string) *connection {
@@ -78,6 +105,9 @@ func (c *connections) get(id string) *connection {
 func (c *connections) remove(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if k := c.of[id]; k != nil && k.admitted {
+		c.unlistLocked(k)
+	}
 	delete(c.of, id)
 }
 
@@ -128,18 +158,18 @@ const maxAttachTries = 10
 
 // Attach makes a connection the session of a device or module after its
 // credential has been verified against the identity; the errors are Check's,
-// ErrNotFound, ErrModuleNotFound, device.ErrUnavailable or device.ErrBusy.
+// ErrNotFound, ErrModuleNotFound, device.ErrUnavailable, device.ErrBusy or device.ErrDeviceLimit.
 func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
 	if _, aside := n.SteppedAside(); aside {
 		return errSteppedAside
 	}
 	c := &n.connections
 	c.mu.Lock()
-	k := &connection{ref: ref, session: a.Session, check: a.Check, record: a.Record}
+	k := &connection{session: a.Session, check: a.Check, record: a.Record}
 	k.known = sessionAt{Ref: ref, Session: a.ID, Expiry: a.Expiry, Commands: a.Commands}
 	c.of[a.ID] = k
 	c.mu.Unlock()
-	b, err := n.attach(ctx, ref, &a)
+	b, err := n.attach(ctx, k, &a)
 	if err != nil {
 		c.remove(a.ID)
 		return err
@@ -165,7 +195,8 @@ func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
 	return err
 }
 
-func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Beginning, error) {
+func (n *Node) attach(ctx context.Context, k *connection, a *Attachment) (Beginning, error) {
+	ref := k.known.Ref
 	for range maxAttachTries {
 		info, err := n.lookup(ctx, ref)
 		if err != nil {
@@ -174,10 +205,17 @@ func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Begin
 		if err := a.Check(&info.Identity); err != nil {
 			return Beginning{}, err
 		}
+		if err := n.connections.admit(k, info.Session); err != nil {
+			return Beginning{}, err
+		}
+		etag := strings.Clone(info.Identity.ETag) // the original keeps the whole stored identity in memory
 		r, err := ask[*attachReply](ctx, n, ref, &attach{
-			Session: a.ID, ETag: info.Identity.ETag, Status: info.Identity.Status,
+			Session: a.ID, ETag: etag, Status: info.Identity.Status,
 			Expiry: a.Expiry, Clean: a.Clean, Commands: a.Commands,
 		})
+		if errors.Is(err, device.ErrDeviceLimit) {
+			return Beginning{}, err
+		}
 		if err != nil {
 			n.Detach(ref, a.ID) // the actor may have taken the session all the same
 			return Beginning{}, fmt.Errorf("cannot register the connection of %s: %w", ref, err)
@@ -185,7 +223,7 @@ func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Begin
 		if !r.Outdated {
 			n.connections.change(a.ID, func(s *sessionAt) {
 				s.attached = true
-				s.ETag, s.Status, s.Desired = info.Identity.ETag, info.Identity.Status, max(s.Desired, info.Desired)
+				s.ETag, s.Status, s.Desired = etag, info.Identity.Status, max(s.Desired, info.Desired)
 			})
 			return r.Beginning, n.codec.Unpack(r.Err)
 		}

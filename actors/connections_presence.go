@@ -83,7 +83,7 @@ func (n *Node) recordOnce(id string, k *connection, done func(error)) {
 		k.record(func(offset int64, err error) {
 			if err == nil && n.owners != nil {
 				n.connections.change(id, func(s *sessionAt) { s.Offset = offset })
-				n.send(k.ref.String(), &recorded{id, offset})
+				n.send(k.known.Ref.String(), &recorded{id, offset})
 			}
 			done(err)
 		})

@@ -24,7 +24,7 @@ func (c *connections) verify(id string, k *connection) {
 		}
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		info, err := c.node.lookup(ctx, k.ref)
+		info, err := c.node.lookup(ctx, k.known.Ref)
 		switch {
 		case err == nil:
 			return k.check(&info.Identity)
@@ -35,7 +35,7 @@ func (c *connections) verify(id string, k *connection) {
 	})
 	if reason != "" {
 		k.session.Close(reason)
-		c.node.Detach(k.ref, id)
+		c.node.Detach(k.known.Ref, id)
 	}
 }
 

@@ -28,7 +28,7 @@ type deviceActor struct {
 	change   int                // number of the change that made them so
 	methods  methodQueue
 	commands commandFlow
-	session  *sessionState // nil: as the partition has it
+	session  sessionState // without a generation: as the partition has it
 }
 
 func (n *Node) deviceProps(id string) *actor.Props {
@@ -38,6 +38,9 @@ func (n *Node) deviceProps(id string) *actor.Props {
 
 // Idle says that the actor may be passivated.
 func (d *deviceActor) Idle() bool { return d.current == nil && len(d.methods.calls) == 0 }
+
+// Parkable says that the actor needs no notice of its end, because it has no calls to fail.
+func (d *deviceActor) Parkable() bool { return len(d.methods.calls) == 0 }
 
 // Receive handles one message; protoactor calls it from one goroutine at a time.
 func (d *deviceActor) Receive(ctx actor.Context) {
@@ -70,6 +73,8 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 		d.recorded(m)
 	case *resume:
 		d.resume(m)
+	case *sessionOrphaned:
+		d.sessionOrphaned()
 	case *methodTimeout:
 		d.methodTimedOut(m)
 	case *commandsReceived:

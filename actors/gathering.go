@@ -11,7 +11,7 @@ import (
 // which sessions they have there. Methods that are called meanwhile wait, and changes of
 // desired properties are kept for the sessions that are still to come.
 type gathering struct {
-	since time.Time
+	since time.Time       // of the takeover, or of the newest batch of an unfinished announcement
 	told  map[string]bool // processes
 	held  map[string][]partition.Notice
 	count int // of held
@@ -24,12 +24,14 @@ func (o *owners) gather(p int32) {
 	o.sessions[p] = &gathering{since: o.node.now(), told: map[string]bool{}, held: map[string][]partition.Notice{}}
 }
 
-// gathered notes that a process has told all its sessions.
-func (o *owners) gathered(p int32, process string) {
+// gathered notes that a process has told a batch of its sessions, which may be the last.
+func (o *owners) gathered(p int32, process string, last bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if g := o.sessions[p]; g != nil {
+	if g := o.sessions[p]; g != nil && last {
 		g.told[process] = true
+	} else if g != nil {
+		g.since = o.node.now()
 	}
 }
 

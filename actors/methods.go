@@ -181,7 +181,9 @@ func (q *methodQueue) end(c *methodCall, r methodEnd) {
 	if c.timer != nil {
 		c.timer.Stop()
 	}
-	delete(q.calls, c.rid)
+	if delete(q.calls, c.rid); len(q.calls) == 0 {
+		q.calls = nil // an empty map keeps its storage, and most devices are idle
+	}
 	if !c.sent {
 		q.waiting = slices.DeleteFunc(q.waiting, func(w *methodCall) bool { return w == c })
 	}

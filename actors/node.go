@@ -55,6 +55,7 @@ type Node struct {
 	cluster     Cluster
 	connections connections
 	presence    presenceRetries
+	refusals    deviceRefusals
 	codec       *wire.Codec
 	peers       Peers   // nil: there are no other processes
 	owners      *owners // nil as well then
@@ -91,7 +92,8 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 		options: o, log: o.Log, topics: eventlog.NamesOf(o.Hub), logger: o.Logger,
 		metrics: newMethodMetrics(o.Registerer), methodBytes: newMethodPool(o.Pools),
 	}
-	n.connections = connections{node: n, of: map[string]*connection{}, telling: map[int32]context.CancelFunc{}}
+	n.connections = connections{node: n, of: map[string]*connection{}, telling: map[int32]context.CancelFunc{}, byPartition: map[int32][]*connection{}}
+	n.registerDeviceLimit()
 	n.reconciled.moved = make(chan struct{})
 	var err error
 	if n.codec, err = newCodec(); err != nil {
@@ -184,7 +186,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Commands: n.options.Commands, Codec: n.codec, Requests: requests(), Sealer: n.options.Sealer, Registerer: n.options.Registerer,
 	}
 	if n.owners != nil {
-		o.Forward, o.Alive = n.forwardReplies, n.owners.live
+		o.Forward, o.Alive, o.Orphaned = n.forwardReplies, n.owners.live, n.releaseOrphan
 	}
 	o.ProvisioningReady = n.settings.ProvisioningReady
 	o.ActivityReady = func() bool { return n.settings.Has(settings.ActivityReady) }
@@ -201,6 +203,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Members:     n.members(),
 		Partitions:  func(entity string) int32 { return n.PartitionOf(device.ParseRef(entity).Device) },
 		DeviceProps: n.deviceProps,
+		MaxActors:   n.options.MaxActors,
 		Now:         n.now,
 		Logger:      n.logger,
 		Registerer:  n.options.Registerer,

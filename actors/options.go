@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"log/slog"
+	"math"
 	"path/filepath"
 	"time"
 
@@ -36,6 +37,7 @@ type ClusterNeeds struct {
 	Members     func() int                  // of the hub; nil: this process alone
 	Partitions  func(deviceID string) int32 // negative: not a device id
 	DeviceProps func(deviceID string) *actor.Props
+	MaxActors   int // see Options.MaxActors
 	Now         func() time.Time
 	Logger      *slog.Logger
 	Registerer  prometheus.Registerer
@@ -68,6 +70,13 @@ type Options struct {
 	StateBudget  int64         // bytes of window state in memory on this node; 0: 256 MiB
 	CacheBytes   int64         // block cache that all stores share; 0: 32 MiB
 	FlushRecords int64         // input that a restart may have to replay; 0: 200,000 records a core
+
+	// DeviceLimit returns how many devices and modules may be connected to this node, given how many
+	// are. It must not block. nil means no limit.
+	DeviceLimit func(connected int) int
+	// MaxActors is the number of device actors above which this node's partitions accept no new
+	// sessions. Sessions that move here with their partition are always accepted. 0: the Cluster's default.
+	MaxActors int
 
 	// Compress has the cores of devices compress what they write, and the device log what
 	// many devices send at a time: all of that repeats itself. Results of pipelines stay as any client reads them.
@@ -120,6 +129,9 @@ func (o Options) EnsureDefaults() Options {
 	setDefault(&o.ReleaseTimeout, 10*time.Second)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	if o.DeviceLimit == nil {
+		o.DeviceLimit = func(int) int { return math.MaxInt32 }
 	}
 	if o.Clock == nil {
 		o.Clock = o.Log.Now

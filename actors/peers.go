@@ -165,7 +165,7 @@ func (n *Node) answer(ctx context.Context, p int32, m any) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return n.cluster.Request(ctx, m.Entity, message)
+		return n.requestHere(ctx, m.Entity, message)
 	case *sessionsAt:
 		return &done{}, n.resumeSessions(ctx, p, m)
 	case queries.LiveMessage:
@@ -182,7 +182,7 @@ func (n *Node) answer(ctx context.Context, p int32, m any) (any, error) {
 func (n *Node) request(ctx context.Context, ref device.Ref, m any) (any, error) {
 	p := n.PartitionOf(ref.Device)
 	if n.owners == nil || p < 0 || n.owners.Here(p) {
-		return n.cluster.Request(ctx, ref.String(), n.sent(m))
+		return n.requestHere(ctx, ref.String(), n.sent(m))
 	}
 	b, err := n.codec.Encode(m)
 	if err != nil {

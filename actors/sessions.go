@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors/host"
@@ -34,7 +35,7 @@ type Beginning struct {
 // beginSession decides what the current connection goes on with.
 func (d *deviceActor) beginSession(known deviceInfo) Beginning {
 	old := d.session
-	if old == nil || old.generation != known.Identity.GenerationID {
+	if old.generation == "" || old.generation != known.Identity.GenerationID {
 		old = d.node.storedSession(known)
 	}
 	s := device.PersistentSession{Expiry: old.expiry}
@@ -44,14 +45,15 @@ func (d *deviceActor) beginSession(known deviceInfo) Beginning {
 	if b.Resumed {
 		b.Subscriptions = old.subscriptions
 	}
-	d.session = &sessionState{generation: known.Identity.GenerationID, expiry: d.current.Expiry, subscriptions: b.Subscriptions}
+	generation := strings.Clone(known.Identity.GenerationID) // the original keeps the whole stored identity in memory
+	d.session = sessionState{generation: generation, expiry: d.current.Expiry, subscriptions: b.Subscriptions}
 	return b
 }
 
 // storedSession is the session as the partition has it. A connection whose end
 // nobody noted was cut by the end of a process: that counts from this one's start.
-func (n *Node) storedSession(known deviceInfo) *sessionState {
-	s := &sessionState{disconnectedAt: known.Presence.Updated}
+func (n *Node) storedSession(known deviceInfo) sessionState {
+	s := sessionState{disconnectedAt: known.Presence.Updated}
 	if known.Persistent != nil {
 		s.expiry, s.subscriptions = known.Persistent.Expiry, known.Persistent.Subscriptions
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -42,7 +43,7 @@ type sessionsAt struct {
 // Bounds of telling sessions.
 const (
 	sessionsAtOnce = 256
-	gatherWithin   = 10 * time.Second // the owner knows all sessions then, or their process is gone
+	gatherWithin   = 10 * time.Second // how long a new owner waits for the next batch of sessions
 	maxHeld        = 16 << 10         // notices of a partition whose sessions are not all known
 )
 
@@ -70,37 +71,47 @@ func (c *connections) announce(p int32) {
 	}()
 }
 
+// tellAll sends one batch at a time, so the owner's core serves other requests in between.
 func (c *connections) tellAll(ctx context.Context, p int32) error {
-	var all []sessionAt
 	c.mu.Lock()
-	for _, k := range c.of {
-		if k.known.attached && c.node.PartitionOf(k.ref.Device) == p {
-			all = append(all, k.known)
-		}
-	}
+	all := slices.Clone(c.byPartition[p])
 	c.mu.Unlock()
 	for {
-		part := all[:min(len(all), sessionsAtOnce)]
-		all = all[len(part):]
-		if _, err := c.node.owners.Ask(ctx, p, &sessionsAt{c.node.life, part, len(all) == 0}); err != nil {
+		batch := all[:min(len(all), sessionsAtOnce)]
+		_, err := c.node.owners.Ask(ctx, p, &sessionsAt{c.node.life, c.describe(batch), len(batch) == len(all)})
+		if (isBusy(err) || errors.Is(err, device.ErrBusy)) && pause.For(ctx, resendDelay) {
+			continue // starting over would make a busy owner busier, and might never reach the end
+		}
+		if all = all[len(batch):]; err != nil || len(all) == 0 {
 			return err
 		}
-		if len(all) == 0 {
-			return nil
+	}
+}
+
+// describe returns the present state of those connections that are still open.
+func (c *connections) describe(batch []*connection) []sessionAt {
+	sessions := make([]sessionAt, 0, len(batch))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, k := range batch {
+		if k.admitted && k.known.attached {
+			sessions = append(sessions, k.known)
 		}
 	}
+	return sessions
 }
 
 // getConnected reads what a new owner compares sessions with.
 type getConnected struct{ Refs []device.Ref }
 
 type connectedDevice struct {
-	Known     bool
-	ETag      string
-	Status    device.Status
-	Connected bool
-	Session   string // of the newest connection in the log
-	Desired   int64
+	Known      bool
+	ETag       string
+	Status     device.Status
+	Connected  bool
+	Session    string // of the newest connection in the log
+	Desired    int64
+	NoCommands bool // its queue is empty; earlier releases never say so
 }
 
 type connectedDevices struct {
@@ -118,7 +129,7 @@ func (q getConnected) Serve(c *devices.Core) (connectedDevices, error) {
 		if err != nil {
 			return all, err
 		}
-		all.Devices[i] = connectedDevice{true, info.Identity.ETag, info.Identity.Status, info.Presence.Connected, info.Session, info.Desired}
+		all.Devices[i] = connectedDevice{true, info.Identity.ETag, info.Identity.Status, info.Presence.Connected, info.Session, info.Desired, info.Presence.Queued == 0}
 	}
 	return all, nil
 }
@@ -133,27 +144,56 @@ type resume struct {
 
 func (*resume) toItself() {}
 
-// resumeSessions takes the sessions of a process.
+// resumeSessions takes a batch of the sessions of a process. After an error, the process sends the batch
+// again.
+//
+// The devices are read twice. The core's notices reach only the actors that exist, so a notice between
+// the first read and the start of an actor is lost. The second read, which the core serves from its
+// cache, finds those changes. Having each actor fetch its commands just in case would cost a record in
+// the device log for every session.
 func (n *Node) resumeSessions(ctx context.Context, p int32, m *sessionsAt) error {
-	refs := make([]device.Ref, len(m.Sessions))
-	for i := range m.Sessions {
-		refs[i] = m.Sessions[i].Ref
-	}
-	known, err := registry.Ask(ctx, n.Registry, p, getConnected{refs})
+	known, err := n.readConnected(ctx, p, m.Sessions)
 	if err != nil {
 		return err
 	}
-	if len(known.Devices) != len(refs) {
-		return fmt.Errorf("cannot check the device connections: the partition returned %d results for %d connections: %w", len(known.Devices), len(refs), device.ErrUnavailable)
-	}
 	for i, s := range m.Sessions {
 		r := &resume{sessionAt: s, known: known.Devices[i], applied: s.Offset > 0 && s.Offset < known.Next, missed: n.owners.held(p, s.Ref)}
-		n.sendHere(s.Ref.String(), r, 0)
+		if err := n.cluster.Send(s.Ref.String(), r); err != nil {
+			return fmt.Errorf("%w: %w", device.ErrBusy, err)
+		}
 	}
-	if m.Last {
-		n.owners.gathered(p, m.Process)
+	later, err := n.readConnected(ctx, p, m.Sessions)
+	if err != nil {
+		return err
+	}
+	for i, s := range m.Sessions {
+		before, now := &known.Devices[i], &later.Devices[i]
+		if now.ETag != before.ETag || now.Status != before.Status {
+			err = errors.Join(err, n.notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeIdentity}))
+		}
+		if before.NoCommands && !now.NoCommands {
+			err = errors.Join(err, n.notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeCommands}))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", device.ErrBusy, err)
+	}
+	if m.Last || len(m.Sessions) > 1 { // announceOne must not prolong the wait
+		n.owners.gathered(p, m.Process, m.Last)
 	}
 	return nil
+}
+
+func (n *Node) readConnected(ctx context.Context, p int32, sessions []sessionAt) (connectedDevices, error) {
+	refs := make([]device.Ref, len(sessions))
+	for i := range sessions {
+		refs[i] = sessions[i].Ref
+	}
+	known, err := registry.Ask(ctx, n.Registry, p, getConnected{refs})
+	if err == nil && len(known.Devices) != len(refs) {
+		err = fmt.Errorf("cannot check the device connections: the partition returned %d results for %d connections: %w", len(known.Devices), len(refs), device.ErrUnavailable)
+	}
+	return known, err
 }
 
 // resume makes a session the current one, unless the log has a newer connection.
@@ -173,7 +213,7 @@ func (d *deviceActor) resume(m *resume) {
 	}
 	if d.current == nil {
 		d.current = &attach{Session: m.Session, ETag: m.ETag, Status: m.Status, Expiry: m.Expiry, Commands: m.Commands}
-		d.session = &sessionState{expiry: m.Expiry} // the next connection reads the rest from the partition
+		d.session = sessionState{expiry: m.Expiry} // the next connection reads the rest from the partition
 	}
 	d.offset = m.Offset
 	if m.Changes >= d.change {
@@ -187,7 +227,25 @@ func (d *deviceActor) resume(m *resume) {
 	}
 	d.tellMissed(m)
 	d.sendWaiting()
-	d.fetchCommands()
+	if !m.known.NoCommands {
+		d.fetchCommands()
+	}
+}
+
+// sessionOrphaned tells an actor that its device did not reconnect after the process of its session
+// had died. That process sent no detach, so the actor would otherwise stay in memory forever.
+type sessionOrphaned struct{}
+
+func (n *Node) releaseOrphan(ref device.Ref) {
+	if err := n.cluster.Notify(ref.String(), &sessionOrphaned{}); err != nil {
+		n.CountRefused()
+	}
+}
+
+func (d *deviceActor) sessionOrphaned() {
+	if d.current != nil && !d.node.alive(d.current.Session) {
+		d.endSession()
+	}
 }
 
 // tellMissed sends the changes of desired properties that the client lacks. If they are
@@ -244,8 +302,8 @@ func (c *connections) announceOne(id string) {
 	go func() {
 		ctx, cancel := context.WithTimeout(c.node.ctx, moveWithin)
 		defer cancel()
-		if _, err := c.node.owners.Ask(ctx, c.node.PartitionOf(k.ref.Device), &sessionsAt{Process: c.node.life, Sessions: []sessionAt{s}}); err != nil {
-			c.node.logger.Debug("cannot report a device connection to a partition's owner", "device", k.ref.String(), "err", err)
+		if _, err := c.node.owners.Ask(ctx, c.node.PartitionOf(k.known.Ref.Device), &sessionsAt{Process: c.node.life, Sessions: []sessionAt{s}}); err != nil {
+			c.node.logger.Debug("cannot report a device connection to a partition's owner", "device", k.known.Ref.String(), "err", err)
 		}
 	}()
 }

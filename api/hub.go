@@ -93,6 +93,8 @@ type Status struct {
 	Cores     []CoreStatus      `json:"cores,omitempty"`
 	Absent    []AbsentNode      `json:"absent,omitempty"`
 	Bridges   []BridgeStatus    `json:"bridges,omitempty"`
+	// NodeDevices counts the devices of this node alone.
+	NodeDevices *NodeDevices `json:"nodeDevices,omitempty"`
 	// GenericMQTT says that devices can sign in with their key and publish to their own topics.
 	GenericMQTT bool `json:"genericMqtt,omitempty"`
 	// Edge says that the node is an edge gateway.
@@ -110,6 +112,12 @@ type DeviceCounts struct {
 	Total     int64 `json:"total"`
 	Disabled  int64 `json:"disabled"`
 	Connected int64 `json:"connected"`
+}
+
+// NodeDevices says how many devices and modules are connected to a node, and how many fit into its memory.
+type NodeDevices struct {
+	Connected int `json:"connected"`
+	Limit     int `json:"limit"`
 }
 
 // TopicStatus is a topic with its extent.

@@ -29,3 +29,12 @@ type missing struct{}
 
 func (*missing) Error() string { return "missing argument" }
 func (*missing) Unwrap() error { return ErrArgument }
+
+// ErrDeviceLimit refuses a connection because a node has no memory for another device. It wraps ErrBusy,
+// so every protocol tells the device to try again.
+var ErrDeviceLimit error = deviceLimitError{}
+
+type deviceLimitError struct{}
+
+func (deviceLimitError) Error() string { return "not enough memory for another device" }
+func (deviceLimitError) Unwrap() error { return ErrBusy }

@@ -14,7 +14,7 @@ import (
 // startActors makes the place of the device actors of this process.
 func startActors(n actors.ClusterNeeds) (actors.Cluster, error) {
 	return cluster.Start(cluster.Options{
-		Members: n.Members, Partitions: n.Partitions, DeviceProps: n.DeviceProps,
+		Members: n.Members, Partitions: n.Partitions, DeviceProps: n.DeviceProps, MaxActivations: n.MaxActors,
 		Now: n.Now, Logger: n.Logger, Registerer: n.Registerer,
 	})
 }

@@ -37,6 +37,7 @@ func (h healthAdapter) Components() []api.Component {
 	report := h.n.watch.report()
 	list = append(list, report.components()...)
 	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.Component(h.n.started))
+	list = append(list, h.n.memory.DeviceComponents(h.n.node.DeviceLoad(), h.n.Env.Clock.Now())...)
 	list = append(list, h.cores(report)...)
 	list = append(list, h.n.bridges.Components()...)
 	list = append(list, h.n.features.health()...)
@@ -110,6 +111,8 @@ func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
 		Bridges: n.bridges.Status(), Program: program(), Data: n.Env.Data.Path, Edge: n.Env.IsGateway(),
 		GenericMQTT: n.cfg.MQTT.Generic,
 	}
+	load := n.node.DeviceLoad()
+	s.NodeDevices = &api.NodeDevices{Connected: load.Connected, Limit: load.Limit}
 	for _, l := range n.Env.Listeners.All {
 		if addrs := l.Addrs(); len(addrs) > 0 {
 			s.Listeners[l.Name] = addrs[0]

@@ -30,6 +30,7 @@ func Errors() map[string]error {
 		"device.too-many-modules":        device.ErrTooManyModules,
 		"device.scope":                   device.ErrScope,
 		"device.busy":                    device.ErrBusy,
+		"device.device-limit":            device.ErrDeviceLimit,
 		"device.unavailable":             device.ErrUnavailable,
 		"device.no-object":               device.ErrNoObject,
 		"device.no-history":              device.ErrNoHistory,

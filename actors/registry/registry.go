@@ -40,6 +40,8 @@ type Options struct {
 	Alive      func(process string) bool
 	Twins      TwinHistory           // nil: the cores write no twin history
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
+	// Orphaned, if not nil, is called for each device that stayed away after its process had died.
+	Orphaned func(device.Ref)
 	// ProvisioningReady reports whether all nodes can read a device's origin and initial twin; nil: they can.
 	ProvisioningReady func() bool
 	// StoresRefusals reports whether all nodes store why they refuse a request; nil: they do.

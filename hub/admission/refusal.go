@@ -55,6 +55,7 @@ var remedies = []struct {
 	{credential.ErrAudience, "create the SAS token for HOSTNAME/devices/ID, using one of this hub's host names and the device's own ID"},
 	{credential.ErrToken, "configure the device to send a complete SAS token as its password: SharedAccessSignature sr=…&sig=…&se=…"},
 	{credential.ErrCertificate, "give the device a certificate whose common name is its device ID, signed by a CA in tls.device_ca"},
+	{device.ErrDeviceLimit, "the device can retry later; give the node more memory (limits.total_memory or its cgroup limit), or add a node"},
 	{device.ErrBusy, "the device can retry later; if this continues, check gemello status and the throttle section of the configuration"},
 	{context.DeadlineExceeded, "the device can retry; if this continues, check gemello status"},
 }

@@ -65,8 +65,9 @@ func StopActors(t *testing.T, node *actors.Node) {
 
 func alone(n actors.ClusterNeeds) (actors.Cluster, error) {
 	return cluster.Start(cluster.Options{
-		Partitions: n.Partitions, DeviceProps: n.DeviceProps,
-		Now: n.Now, Logger: n.Logger, Registerer: n.Registerer,
+		Partitions: n.Partitions, DeviceProps: n.DeviceProps, MaxActivations: n.MaxActors,
+		MaxRunning: 1, // so that small tests also park their actors
+		Now:        n.Now, Logger: n.Logger, Registerer: n.Registerer,
 	})
 }
 

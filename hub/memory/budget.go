@@ -33,7 +33,7 @@ func Total(c *config.Config) (int64, string) {
 func Budget(ctx context.Context, c *config.Config, connections func() int, logger *slog.Logger, r prometheus.Registerer) *Guard {
 	total, from := Total(c)
 	s := shareMemory(total, c)
-	logger.Info("memory budget of the node", "total", megabytes(total), "from", from, "windows", megabytes(s.Windows), "in_use_at_most", megabytes(s.Live()))
+	logger.Info("memory budget of the node", "total", megabytes(total), "from", from, "windows", megabytes(s.Windows), "in_use_at_most", megabytes(s.Live()), "devices_at_most", s.devices())
 	ceiling := s.ceiling()
 	if c.Origin["limits.memory"] != "" {
 		ceiling = max(ceiling, int64(c.Limits.Memory))
@@ -53,6 +53,7 @@ func (g *Guard) Cores(o actors.Options) actors.Options {
 	o.StateBudget, o.CommitBytes = s.Windows, int(s.Rows/3)
 	o.CacheBytes = min(48<<20, s.Stores)             // Pebble takes the memtables of all stores out of the cache
 	o.Live.QueueBytes = int(min(4<<20, s.Total/512)) // for each of about 64 live queries
+	o.DeviceLimit, o.MaxActors = g.DeviceLimit, actorsPerDevice*s.devices()
 	o.Appender.MaxBytes = int(s.Appends)
 	o.Memory = host.MemoryOptions{Turns: s.turns(), InputBytes: int(s.Input), Short: g.IsShort}
 	return o

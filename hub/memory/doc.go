@@ -2,5 +2,5 @@
 //
 // [Budget] divides the budget into [Shares] for the parts of the node, and starts a [Guard]. The
 // guard holds back pipelines and new connections before the node exceeds the budget, and returns
-// unused memory to the system after a burst.
+// unused memory to the system after a burst. [Guard.DeviceLimit] says how many devices fit.
 package memory

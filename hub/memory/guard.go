@@ -25,6 +25,9 @@ type Guard struct {
 
 	limit *collectorLimit // follows what is in use; nil: nothing does
 
+	full          atomic.Bool  // more than Shares.fullAbove is in use
+	fleetWhenFull atomic.Int64 // the device limit while full; 0: not determined yet
+
 	Since     atomic.Int64 // when memory ran short, Unix nanoseconds; 0: there is enough
 	said      time.Time    // this and the following are run's own
 	collected time.Time
@@ -69,6 +72,7 @@ func (g *Guard) look(now time.Time) {
 	if g.limit != nil {
 		g.limit.follow(used)
 	}
+	g.noteFull(used)
 	switch {
 	case g.IsShort():
 		g.time.Add(CheckInterval.Seconds())

@@ -2,6 +2,7 @@ package amqp
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/netip"
 	"time"
@@ -91,10 +92,18 @@ func New(o Options) *Server {
 	return s
 }
 
-// tellRefused says that a device was not admitted.
+// tellRefused says that a device was not admitted. A hub that is full or busy has found no fault
+// with the credential, so that refusal must not look like an attack.
 func (s *Server) tellRefused(c *peer.Conn, protocol string, id identity, err error) {
-	s.log.Info("amqp authentication failed", "client", id.String(), "remote", c.Remote().String(), "err", err)
+	message, cause := "amqp authentication failed", "credentials"
+	switch {
+	case errors.Is(err, device.ErrDeviceLimit):
+		message, cause = "amqp connect rejected", "device_limit"
+	case errors.Is(err, device.ErrBusy), errors.Is(err, context.DeadlineExceeded):
+		message, cause = "amqp connect rejected", "busy"
+	}
+	s.log.Info(message, "cause", cause, "client", id.String(), "remote", c.Remote().String(), "err", err)
 	if s.refused != nil {
-		s.refused(ingest.Refusal{Listener: peer.ListenerOf(protocol), Client: id.String(), Remote: c.Remote(), Cause: "credentials", Err: err})
+		s.refused(ingest.Refusal{Listener: peer.ListenerOf(protocol), Client: id.String(), Remote: c.Remote(), Cause: cause, Err: err})
 	}
 }

@@ -146,6 +146,7 @@ var (
 	refuseUnencrypted = &refusal{connNotAuthorized, codeNotAuthorized, "unencrypted"}
 	refuseAuth        = &refusal{connNotAuthorized, codeNotAuthorized, "unauthorized"}
 	refuseBusy        = &refusal{connUnavailable, codeBusy, "busy"}
+	refuseDeviceLimit = &refusal{connUnavailable, codeBusy, "device_limit"}
 	refuseOther       = &refusal{connUnavailable, codeUnavailable, "unavailable"}
 	refuseWill        = &refusal{connNotAuthorized, codeNotAuthorized, "will"}
 )
@@ -159,6 +160,8 @@ func refusalOf(err error) *refusal {
 		return refuseAuth
 	case errors.Is(err, ingest.ErrInvalid):
 		return refuseCreds
+	case errors.Is(err, device.ErrDeviceLimit):
+		return refuseDeviceLimit
 	case errors.Is(err, device.ErrBusy):
 		return refuseBusy
 	}

@@ -1,0 +1,87 @@
+package actors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/gemello/gemello/device"
+)
+
+// DeviceLoad compares the devices and modules that are connected to a node with its limit.
+type DeviceLoad struct {
+	Connected, Limit int
+	// LastRefusal is when the node last refused a device for lack of memory; zero if it never has.
+	LastRefusal time.Time
+}
+
+// deviceRefusals counts the devices that did not fit into this node's memory. A device needs memory in
+// two places, which can be on different nodes: for its session, and for its actor on the owner of its
+// partition. The node that lacks the memory counts the refusal.
+type deviceRefusals struct {
+	total prometheus.Counter
+	last  atomic.Pointer[time.Time]
+}
+
+func (n *Node) registerDeviceLimit() {
+	f := promauto.With(n.options.Registerer)
+	n.refusals.total = f.NewCounter(prometheus.CounterOpts{
+		Name: "gemello_memory_devices_refused_total", Help: "Attempts of devices and modules to connect that were refused because this node had no memory for more devices.",
+	})
+	f.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "gemello_memory_devices", Help: "Devices and modules that are connected to this node. Each device on a shared AMQP connection counts.",
+	}, func() float64 { return float64(n.DeviceLoad().Connected) })
+	f.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "gemello_memory_device_limit", Help: "Maximum number of connected devices and modules that this node has memory for. The limit drops if memory fills up earlier.",
+	}, func() float64 { return float64(n.DeviceLoad().Limit) })
+}
+
+// DeviceLoad returns how close this node is to its device limit.
+func (n *Node) DeviceLoad() DeviceLoad {
+	n.connections.mu.Lock()
+	load := DeviceLoad{Connected: n.connections.admitted}
+	n.connections.mu.Unlock()
+	load.Limit = n.options.DeviceLimit(load.Connected)
+	if last := n.refusals.last.Load(); last != nil {
+		load.LastRefusal = *last
+	}
+	return load
+}
+
+// admit counts a connection toward the device limit, or refuses it. previous is the device's newest
+// session. A device may replace that session even on a full node, because a broken connection would
+// otherwise lock its own device out until the connection times out.
+func (c *connections) admit(k *connection, previous string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if k.admitted || c.of[k.known.Session] != k {
+		return nil
+	}
+	if limit := c.node.options.DeviceLimit(c.admitted); c.admitted >= limit && c.of[previous] == nil {
+		return c.node.refuseDevice(fmt.Sprintf("node %s has reached its limit of %d connected devices", c.node.options.Node, limit))
+	}
+	c.listLocked(k)
+	return nil
+}
+
+// requestHere sends a request to an actor of this node, and returns the reply.
+func (n *Node) requestHere(ctx context.Context, entity string, m any) (any, error) {
+	answer, err := n.cluster.Request(ctx, entity, m)
+	if _, connects := m.(*attach); connects && err != nil && errors.As(err, new(interface{ Full() bool })) {
+		return nil, n.refuseDevice(fmt.Sprintf("the partitions of node %s have too many connected devices", n.options.Node))
+	}
+	return answer, err
+}
+
+// refuseDevice counts a refusal and returns its error.
+func (n *Node) refuseDevice(cause string) error {
+	now := n.now()
+	n.refusals.total.Inc()
+	n.refusals.last.Store(&now)
+	return fmt.Errorf("%w: %s", device.ErrDeviceLimit, cause)
+}
