@@ -30,6 +30,10 @@ func ConfiguredRouting(c *config.Config) (api.RoutingChange, error) {
 		on := c.Routing.SystemEvents == "on"
 		change.SystemEvents = &on
 	}
+	if c.Routing.TwinActivity != "" {
+		on := c.Routing.TwinActivity == "on"
+		change.TwinActivity = &on
+	}
 	for i := range c.Routes {
 		r := &c.Routes[i]
 		change.Routes = append(change.Routes, api.Route{Name: r.Name, Source: r.Source, Condition: r.Condition, Endpoints: r.Endpoints, Enabled: &r.Enabled})
@@ -57,7 +61,7 @@ func apiEnrichment(e config.EnrichmentConfig) api.Enrichment {
 
 // applyRouting applies configured routing at a start; what was applied by hand stays.
 func applyRouting(ctx context.Context, a routingAdapter, change api.RoutingChange) error {
-	if change.Fallback == nil && change.SystemEvents == nil && len(change.Routes)+len(change.Enrichments)+len(change.Webhooks) == 0 {
+	if change.Fallback == nil && change.SystemEvents == nil && change.TwinActivity == nil && len(change.Routes)+len(change.Enrichments)+len(change.Webhooks) == 0 {
 		return nil
 	}
 	by := device.Audit{Actor: "node", Credential: "configuration", Address: "local", RequestID: "start"}

@@ -71,6 +71,22 @@ enrichments:
 	}
 }
 
+func TestTwinActivityIsOffInANewHubAndCanBeSwitched(t *testing.T) {
+	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
+	want := func(state string) {
+		t.Helper()
+		if got := n.must(t, "route", "list"); !strings.Contains(got, "Twin activity is "+state) {
+			t.Errorf("twin activity is not %s:\n%s", state, got)
+		}
+	}
+	want("off")
+	n.must(t, "route", "twin-activity", "on")
+	want("on")
+	n.stop()
+	n = startTestNode(t, n.data, "--routing.twin_activity", "off")
+	want("off")
+}
+
 func TestRoutesThatAreRefusedChangeNothing(t *testing.T) {
 	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
 	before := n.must(t, "route", "list", "--json")

@@ -157,6 +157,7 @@ type LoggingConfig struct {
 type RoutingConfig struct {
 	Fallback        string `yaml:"fallback" usage:"whether telemetry that matches no route goes to the built-in events endpoint: on or off; if empty, the hub keeps its current setting, which is initially on"`
 	SystemEvents    string `yaml:"system_events" usage:"whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route: on or off; if empty, the hub keeps its current setting, which is off in a new hub"`
+	TwinActivity    string `yaml:"twin_activity" usage:"whether telemetry updates lastActivityTime in the twins topic every minute instead of every hour: on or off; if empty, the hub keeps its current setting, which is off in a new hub"`
 	MaxRoutes       int    `yaml:"max_routes" usage:"maximum number of message routes, at most 200"`
 	MaxEndpoints    int    `yaml:"max_endpoints" usage:"maximum number of routing endpoints other than the built-in events endpoint, at most 60"`
 	MaxEnrichments  int    `yaml:"max_enrichments" usage:"maximum number of message enrichments, at most 200"`
