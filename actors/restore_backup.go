@@ -154,7 +154,8 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 		}
 		// A node backs up the settings that it does not know, whatever they are true of.
 		if !settings.OfTheLog(e.Key) {
-			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
+			value := settings.KeepShufflePartitions(e.Key, e.Value, r.header.Partitions, r.o.Plan.Partitions)
+			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: value})
 		}
 	case backup.KindFile:
 		return r.o.File(e.Key, e.Value)
