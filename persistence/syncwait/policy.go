@@ -26,6 +26,10 @@ const (
 	// A sync with this many messages or bytes is cheap enough without further waiting.
 	enoughMessages = 512
 	enoughBytes    = 256 << 10
+	// These limits are per usualWait, up to maxEnoughWaits. Otherwise a longer wait would end early on a
+	// busy node, and could not fill the batches of many partitions.
+	usualWait      = 20 * time.Millisecond
+	maxEnoughWaits = 10
 
 	// maxPauseWaits is the longest pause after useless waits, counted in waits.
 	maxPauseWaits = 128
@@ -122,7 +126,8 @@ func (p *policy) holds(s *sender, bytes int, now time.Duration) bool {
 	h := &p.held
 	h.count, h.bytes = h.count+1, h.bytes+bytes
 	h.last, h.lastWasEcho = now, now-time.Duration(p.acked.Load()) < echoTime
-	return h.count < enoughMessages && h.bytes < enoughBytes
+	waits := int(min(max(1, p.wait/usualWait), maxEnoughWaits))
+	return h.count < waits*enoughMessages && h.bytes < waits*enoughBytes
 }
 
 // commit holds a commit that nobody waits for until p.due.

@@ -193,6 +193,16 @@ func TestAFloodIsNotHeld(t *testing.T) {
 	}
 }
 
+func TestALongerWaitHoldsMoreMessages(t *testing.T) {
+	p, now := &policy{wait: 200 * ms, steady: true}, time.Hour
+	p.census.end, p.released = now+time.Second, now
+	for i := range 4000 { // 20,000 messages per second
+		if !p.message(uint32(i), 300, now) {
+			t.Fatalf("message %d was not held", i)
+		}
+	}
+}
+
 func TestACommitWaitsForMessagesOnlyUnderASteadyLoad(t *testing.T) {
 	const now = time.Hour
 	for _, c := range []struct {
