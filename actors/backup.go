@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -98,29 +99,33 @@ func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []backupRange, 
 	}
 	h := &backup.Header{Hub: n.options.Hub, Partitions: n.options.Partitions, Created: n.now().UTC()}
 	ranges := make([]backupRange, h.Partitions)
-	for p := range h.Partitions {
+	err = fanout.Each(ctx, h.Partitions, func(ctx context.Context, p int32) error {
 		c, err := n.awaitCommit(ctx, p, input[p].High)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
 		// A later checkpoint could count on activity records beyond the end of the range.
 		ranges[p] = backupRange{unsaved: c.RewindOffset, end: input[p].High, taken: time.Now()}
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
 	}
 	state, err := n.log.Offsets(ctx, n.topics.State)
 	if err != nil {
 		return nil, nil, err
 	}
-	for p := range h.Partitions {
+	h.Positions, err = fanout.Collect(ctx, h.Partitions, func(ctx context.Context, p int32) (backup.Position, error) {
 		// What is in the topic below its stable end was committed with a
 		// checkpoint that is the newest one by now, or older.
 		c, err := n.awaitCommit(ctx, p, input[p].High)
 		if err != nil {
-			return nil, nil, err
+			return backup.Position{}, err
 		}
 		ranges[p].state = state[p]
-		h.Positions = append(h.Positions, backup.Position{Begin: input[p].High, End: c.Offset})
-	}
-	return h, ranges, nil
+		return backup.Position{Begin: input[p].High, End: c.Offset}, nil
+	})
+	return h, ranges, err
 }
 
 // awaitCommit returns the newest checkpoint of a devices core once it covers the

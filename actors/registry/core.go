@@ -162,13 +162,13 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 	if r.Usable {
 		return c, from, nil
 	}
-	offsets, err := reg.log.Offsets(ctx, reg.topics.DeviceLog)
+	offsets, err := reg.log.PartitionOffsets(ctx, reg.topics.DeviceLog, p)
 	if err != nil {
 		return nil, 0, err
 	}
 	if r.Checkpoint == nil {
-		d.Skip(offsets[p].Start)
-		return c, offsets[p].Start, nil
+		d.Skip(offsets.Start)
+		return c, offsets.Start, nil
 	}
 	if err := reg.rebuildDevices(ctx, p, r, d); err != nil {
 		return nil, 0, err
@@ -181,17 +181,17 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 // activity comes from the device log.
 func (reg *Registry) rebuildDevices(ctx context.Context, p int32, r host.Restoring, d *devices.Core) error {
 	began := time.Now()
-	state, err := reg.log.Offsets(ctx, reg.topics.State)
+	state, err := reg.log.PartitionOffsets(ctx, reg.topics.State, p)
 	if err != nil {
 		return err
 	}
 	if r.Copying {
-		if err := reg.sameCommit(ctx, p, r.Checkpoint, state[p]); err != nil {
+		if err := reg.sameCommit(ctx, p, r.Checkpoint, state); err != nil {
 			return err
 		}
 	}
 	var activity devices.ActivityReplay
-	err = reg.log.ReadRange(ctx, reg.topics.State, p, state[p].Start, state[p].High, func(rec *eventlog.Record) error {
+	err = reg.log.ReadRange(ctx, reg.topics.State, p, state.Start, state.High, func(rec *eventlog.Record) error {
 		key := string(rec.Key)
 		if err := d.Restore(key, rec.Value); err != nil {
 			return err
@@ -219,11 +219,11 @@ func (reg *Registry) rebuildDevices(ctx context.Context, p int32, r host.Restori
 // no transaction may be open at the end of either topic: then the newest checkpoint is the
 // one that the newest state was committed with.
 func (reg *Registry) sameCommit(ctx context.Context, p int32, c *eventlog.Checkpoint, state eventlog.Range) error {
-	books, err := reg.log.Offsets(ctx, reg.topics.Checkpoints)
+	books, err := reg.log.PartitionOffsets(ctx, reg.topics.Checkpoints, p)
 	if err != nil {
 		return err
 	}
-	if state.Stable != state.High || books[p].Stable != books[p].High {
+	if state.Stable != state.High || books.Stable != books.High {
 		return host.ErrMovedOn
 	}
 	r, _, found, err := reg.log.LastCommitted(ctx, reg.topics.Checkpoints, p, []byte(reg.CoreName(p)))
