@@ -17,6 +17,10 @@ import (
 // devices: those of the log and of the stores, and connections of others.
 const filesBeside = 2000
 
+// filesBeside has room for coveredPartitions. Each further partition needs files for two stores and
+// their connections to the log, and after a failover one node may have all partitions.
+const coveredPartitions, filesPerPartition = 64, 16
+
 // reachedFor is how long after a connection was refused for want of a file the
 // node counts as at its limit: room comes and goes with single connections.
 const reachedFor = time.Minute
@@ -27,10 +31,15 @@ const reachedFor = time.Minute
 type fileLimit struct {
 	most        uint64                    // 0: unknown or without limit
 	Connections int                       // limits.connections
+	partitions  int                       // log.partitions
 	reached     atomic.Pointer[time.Time] // when a connection was refused last
 }
 
-func (f *fileLimit) need() uint64 { return uint64(f.Connections) + filesBeside }
+func (f *fileLimit) need() uint64 { return uint64(f.Connections) + f.beside() }
+
+func (f *fileLimit) beside() uint64 {
+	return uint64(filesBeside + filesPerPartition*max(0, f.partitions-coveredPartitions))
+}
 
 func (f *fileLimit) short() bool { return f.most > 0 && f.most < f.need() }
 
@@ -77,8 +86,8 @@ func (f *fileLimit) remedy() string {
 	if runtime.GOOS == "linux" {
 		allow += fmt.Sprintf(", set LimitNOFILE=%d in its systemd unit, or pass --ulimit nofile=%[1]d to its container", f.need())
 	}
-	if f.short() && f.most > 2*filesBeside {
-		allow += fmt.Sprintf("; or set limits.connections to %d", f.most-filesBeside)
+	if f.short() && f.most > f.beside()+filesBeside {
+		allow += fmt.Sprintf("; or set limits.connections to %d", f.most-f.beside())
 	}
 	return allow
 }

@@ -105,6 +105,7 @@ func NewBinder(freePorts bool) *binder {
 // Bind opens all configured ports, or none. It leaves the metrics listener to serveMetrics.
 func (b *binder) Bind(c *config.Config) (*Listeners, error) {
 	devices := newConnLimit(c.Limits.Connections)
+	devices.Files.partitions = c.Log.Partitions
 	b.openPools()
 	bound := &Listeners{Devices: devices, HandshakeData: b.handshakes, Scrapes: b.scrapes, Balancers: &balancers{ranges: c.Listeners.Balancers()}}
 	// Who may administer the node is not kept out by strangers on the other port.

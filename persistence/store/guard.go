@@ -30,7 +30,7 @@ type guardedFS struct {
 
 func newGuardedFS(inner vfs.FS) *guardedFS {
 	g := &guardedFS{failed: make(chan struct{}, 1)}
-	paused := vfs.OnDiskFull(inner, func() { time.Sleep(fullDiskPause) })
+	paused := vfs.OnDiskFull(shareDirs(inner), func() { time.Sleep(fullDiskPause) })
 	g.FS = errorfs.Wrap(paused, errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if g.isDetached.Load() && op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
 			if op.Kind == errorfs.OpCreate {
